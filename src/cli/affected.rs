@@ -57,15 +57,14 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
         .iter()
         .map(|file| resolve_directories(&current.join(file)));
     let mut files: BTreeSet<_> = files.collect();
-    let (mut deleted, mut snapshot) = (Vec::new(), loaded.snapshot.clone());
+    let (mut deleted, snapshot) = (Vec::new(), loaded.snapshot.clone());
     let mut before = None;
     if let Some(since) = since {
         let change = since.finish()?;
         let older = change.analyse_older(&mut loaded);
         deleted.extend(older.revision.deleted_stacks().map(StackId::name));
         files.extend(change.git.files.into_keys());
-        snapshot = older.compared_workspace();
-        before = Some(older.snapshot);
+        before = Some(older);
     }
     if files.iter().any(|path| path.is_dir()) {
         let mut all = list_all_files(&snapshot.root, snapshot.settings());
@@ -96,14 +95,23 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
         // Without a state, only the older revision has the links to a deleted block.
         let gone = deleted.iter().map(|name| StackId::new(name));
         for owner in edited.iter().copied().chain(gone) {
-            for revision in before.iter().chain([&snapshot]) {
+            for revision in before.iter().map(|it| &it.snapshot).chain([&snapshot]) {
                 listed.extend(find_dependents(revision, owner));
             }
         }
         listed.retain(|stack| snapshot.stacks.get_lazy(*stack).is_some());
     }
     let stacks = listed.iter().map(|stack| snapshot.stacks.lazy(*stack));
-    let order = LazyCell::new(|| ApplyOrder::new(&snapshot, &listed));
+    let order = LazyCell::new(|| {
+        // The order must rest on the same assumptions as the findings of `check --since`.
+        let assumed = before.map(|older| {
+            loaded
+                .analyzer
+                .assume_applied(&mut loaded.workspace, &older)
+                .0
+        });
+        ApplyOrder::new(assumed.as_ref().unwrap_or(&snapshot), &listed)
+    });
     match arguments.format {
         OutputFormat::Text if arguments.order => super::print(&render_waves(&order))?,
         OutputFormat::Text => {

@@ -109,10 +109,14 @@ provider "aws" {{
             .map(|(address, value)| (&address["output.".len()..], json!({ "value": value })));
         let outputs = Value::from_iter(outputs);
         let resources = rows.iter().map(|(address, attributes)| {
-            let parts = Vec::from_iter(address.trim_end_matches("[0]").rsplit('.'));
+            let (block, key) = address
+                .trim_end_matches(']')
+                .split_once('[')
+                .unwrap_or((address, ""));
+            let parts = Vec::from_iter(block.rsplit('.'));
             let mut instance = json!({ "attributes": attributes });
-            if address.ends_with("[0]") {
-                instance["index_key"] = json!(0);
+            if !key.is_empty() {
+                instance["index_key"] = key.parse().unwrap();
             }
             json!({
                 "mode": if parts.len() == 3 { "data" } else { "managed" },

@@ -13,7 +13,7 @@ mod missing_modules;
 mod orphans;
 mod pasted_blocks;
 mod readers;
-mod retirements;
+pub(crate) mod retirements;
 mod successors;
 pub(crate) mod touched;
 
@@ -37,7 +37,7 @@ use equal_blocks::{PastedBlocks, find_pasted_blocks};
 use heirs::find_inherited_states;
 use orphans::{OrphanedUse, find_orphaned_uses, find_stacks_without_ids};
 use pasted_blocks::{AddedSigns, find_added_signs};
-use retirements::{Retirements, find_retirements};
+use retirements::find_retirements;
 use successors::{find_successors, has_configuration};
 
 pub use merges::{MergedStack, find_merged_stacks};
@@ -64,7 +64,6 @@ pub struct Revision {
     /// The stacks whose blocks `pasted` may lack.
     pub(crate) cut_pastes: CutSearches,
     pub orphaned_uses: Vec<OrphanedUse>,
-    pub retirements: Retirements,
     /// The deleted stacks that have objects with unknown ids, so that their users are unknown too.
     pub(super) deleted_without_ids: Vec<StackId>,
 }
@@ -120,7 +119,12 @@ impl Analyzer {
         workspace.set_assumptions(assumptions);
         let (mut snapshot, mut diff) = self.update(workspace);
         snapshot.revision = Some(older.revision.clone());
-        snapshot.overview = Overview::for_revision(cuts).into();
+        let retirements = find_retirements(
+            &older.revision,
+            [&older.snapshot, &older.current],
+            &snapshot,
+        );
+        snapshot.overview = Overview::for_revision(cuts, retirements).into();
         review_reads(
             &mut snapshot,
             older.snapshot.outputs.reviewed.clone(),
@@ -187,13 +191,11 @@ impl Revision {
             abandoned_states,
             inherited_states: Vec::new(),
             orphaned_uses: Vec::new(),
-            retirements: Retirements::default(),
             deleted_without_ids: Vec::new(),
         };
         revision.inherited_states =
             find_inherited_states(&revision, [older, current], &diff.stacks);
         revision.orphaned_uses = find_orphaned_uses(&revision, [older, current]);
-        revision.retirements = find_retirements(&revision, [older, current]);
         revision.deleted_without_ids = find_stacks_without_ids(&revision, older);
         revision
     }
@@ -258,14 +260,6 @@ impl Snapshot {
 }
 
 impl OlderSnapshot {
-    /// Today's workspace, which knows the differences but assumes no state.
-    pub fn compared_workspace(&self) -> Snapshot {
-        let mut snapshot = self.current.clone();
-        snapshot.revision = Some(self.revision.clone());
-        snapshot.overview = Arc::default();
-        snapshot
-    }
-
     /// Whether the change adds the block of a recorded row. The user has then applied the change
     /// already, and the row does not belong to the older revision.
     pub fn is_applied_later(&self, row: RowRef) -> bool {

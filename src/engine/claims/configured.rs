@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use gantrycd_identity::IdHash;
 use gantrycd_inputs::project::StackId;
-use gantrycd_plan::uses::{ArgumentIds, DeclaredName, IdArgument, Reference};
+use gantrycd_plan::uses::{ArgumentIds, CarriedObject, DeclaredName, IdArgument, Reference};
 use rustc_hash::FxHashMap;
 
 use super::RowOrStack;
@@ -66,13 +66,15 @@ impl<T> HashIndex<T> {
 }
 
 impl ConfiguredUses {
-    /// `is_applied` says whether the last apply of a stack had a reference.
+    /// `is_applied` says whether the last apply of a stack had a reference. `former` has the objects that
+    /// only an older revision passes on.
     pub fn new(
         stacks: &[(StackId, &ArgumentIds)],
+        former: &[(StackId, CarriedObject)],
         is_applied: impl Fn(StackId, &Reference) -> bool,
     ) -> Self {
         let mut all = Self {
-            carried: join_references(stacks, is_applied),
+            carried: join_references(stacks, former, is_applied),
             ..Self::default()
         };
         for &(stack, ids) in stacks {

@@ -96,6 +96,8 @@ pub(super) struct NameUse<'a> {
     is_recorded: bool,
     /// Whether it is a data source with a recorded result.
     has_result: bool,
+    /// See [`IdArgument::is_input`].
+    is_input: bool,
 }
 
 impl<'a> NameUse<'a> {
@@ -110,6 +112,7 @@ impl<'a> NameUse<'a> {
             guess: None,
             is_recorded: used.action != Action::Create,
             has_result: used.is_read,
+            is_input: false,
         }
     }
 
@@ -124,6 +127,7 @@ impl<'a> NameUse<'a> {
             guess: argument.guess,
             is_recorded: false,
             has_result: false,
+            is_input: argument.is_input,
         }
     }
 }
@@ -477,7 +481,7 @@ fn find_grade(
         return None;
     }
     // Nothing confirms the type, the parent or the account.
-    let has_type = fit == Fit::Type && used.place.provider == name.place.provider;
+    let has_type = fit == Fit::Type && !used.is_input;
     if !has_type && (!has_parent || name.has_unknown_parent) && place != PlaceMatch::Same {
         return None;
     }

@@ -30,16 +30,18 @@ impl CarriedUse {
 /// Sorted by owner. `is_applied` says whether the last apply of a stack had a reference.
 pub(super) fn join_references(
     stacks: &[(StackId, &ArgumentIds)],
+    former: &[(StackId, CarriedObject)],
     is_applied: impl Fn(StackId, &Reference) -> bool,
 ) -> Vec<CarriedUse> {
     let mut by_state = FxHashMap::<_, Vec<_>>::default();
-    for (owner, ids) in stacks {
-        for object in &ids.carried {
-            by_state
-                .entry(&object.carrier.state)
-                .or_default()
-                .push((*owner, object));
-        }
+    let current = stacks
+        .iter()
+        .flat_map(|(owner, ids)| ids.carried.iter().map(|it| (*owner, it)));
+    for (owner, object) in current.chain(former.iter().map(|(owner, it)| (*owner, it))) {
+        by_state
+            .entry(&object.carrier.state)
+            .or_default()
+            .push((owner, object));
     }
     let mut uses = Vec::new();
     for (user, ids) in stacks {
@@ -104,6 +106,7 @@ fn to_argument(
         is_new: false,
         is_read: false,
         is_carried: true,
+        is_input: false,
         doubt: reference.doubt.clone(),
         guess: None,
         location: reference.location.clone(),

@@ -67,12 +67,8 @@ impl ApplyOrder {
         let (new, possibly_new) = find_needed_objects(snapshot, stacks);
         add_preferences(&mut graph, new);
         let retired = snapshot
-            .revision
-            .iter()
-            .flat_map(|it| &it.retirements.stacks)
-            .copied();
-        let retired =
-            retired.filter(|(owner, user)| stacks.contains(owner) && stacks.contains(user));
+            .retirements()
+            .filter(|(owner, user)| stacks.contains(owner) && stacks.contains(user));
         add_preferences(&mut graph, retired.collect());
         let owners_first = lasting.iter().map(|it| (it.reader.stack, it.owner.stack));
         add_preferences(&mut graph, owners_first.collect());

@@ -5,6 +5,17 @@ use super::*;
 const OUTPUT: &str = "output \"topic\" {\n  value = aws_sns_topic.sales.arn\n}\n";
 const KEPT: &str = "output \"id\" {\n  value = \"x\"\n}\n";
 const SCRIPT: &str = r#""publish ${data.terraform_remote_state.other.outputs.topic}""#;
+const TOPICS: &str = r#"variable "topics" {
+  default = ["sales"]
+}
+resource "aws_sns_topic" "all" {
+  for_each = toset(var.topics)
+  name     = each.key
+}
+output "topic" {
+  value = { for name, topic in aws_sns_topic.all : name => topic.arn }
+}
+"#;
 
 /// It also reads the state of the owner, which would put the owner first.
 fn user(entry: &str) -> String {
@@ -111,5 +122,52 @@ fn only_an_applied_reader_of_an_output_suffers_from_a_new_object() {
             repository.write("b/main.tf", user(&format!("SINK = {SCRIPT}")));
             assert_eq!(repository.new_findings(), expected, "{before} {recorded:?}");
         }
+    }
+}
+
+#[test]
+fn the_user_goes_first_if_an_edited_default_removes_the_object() {
+    let entry = format!("SINK = {}", SCRIPT.replace("topic", "topic.sales"));
+    for recorded in [TOPIC_ARN, "publish it"] {
+        let repository = Repository::new(&[("a", TOPICS), ("b", &user(&entry))]);
+        let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
+        let output = json!({ "sales": TOPIC_ARN });
+        repository.import_state(
+            "a",
+            &[
+                ("aws_sns_topic.all[\"sales\"]", topic),
+                ("output.topic", output),
+            ],
+        );
+        let function =
+            json!({ "function_name": "f", "environment": [{ "variables": { "SINK": recorded } }] });
+        repository.import_state("b", &[("aws_lambda_function.f", function)]);
+        repository.edit("a/main.tf", "\"sales\"", "");
+        repository.write("b/main.tf", user(""));
+        assert_eq!(order(&repository), "b\na\n", "{recorded}");
+    }
+}
+
+#[test]
+fn the_user_of_an_object_without_an_identity_goes_first() {
+    let record = "resource \"aws_route53_record\" \"r\" {\n  zone_id = \"Z0123456789\"\n  type = \"A\"\n  name = \"api.shop.example\"\n}\n";
+    let reader = user("SINK = \"https://api.shop.example/v1\"");
+    let repository = Repository::new(&[("a", &[record, KEPT].concat()), ("b", &reader)]);
+    repository.write("a/main.tf", KEPT);
+    repository.write("b/main.tf", user(""));
+    assert_eq!(order(&repository), "b\na\n");
+}
+
+#[test]
+fn without_states_only_the_read_key_of_a_map_must_stay() {
+    for (gone, expected) in [
+        ("\"sales\",", &["warning breaks-reader a"][..]),
+        ("\"spare\",", &[]),
+    ] {
+        let owner = TOPICS.replace("var.topics", "[\"sales\", \"spare\",]");
+        let entry = format!("SINK = {}", SCRIPT.replace("topic", "topic.sales"));
+        let repository = Repository::new(&[("a", &owner), ("b", &user(&entry))]);
+        repository.edit("a/main.tf", gone, "");
+        assert_eq!(repository.new_findings(), expected, "{gone}");
     }
 }

@@ -78,10 +78,7 @@ fn waiting_for_users(snapshot: &Snapshot) -> Vec<Conflict> {
             .ids_and_names()
             .flat_map(|id| snapshot.claims.rows_mentioning(id));
         users.any(|(user, _)| user.stack != owner.stack)
-            || snapshot
-                .revision
-                .as_ref()
-                .is_some_and(|it| it.retirements.users.contains_key(owner))
+            || snapshot.overview.retirements.users.contains_key(owner)
     });
     let mut conflicts =
         Vec::from_iter(mentioned.flat_map(|(owner, _)| find_harmed_users(snapshot, owner)));

@@ -226,7 +226,7 @@ impl<'a> ConcernSearch<'a> {
         {
             self.owners.insert(new);
             let owner = NameOwner::declared(older.claims.facts(old), name);
-            let mut carried = configured_uses(current).carried_from(new.into()).iter();
+            let mut carried = configured_uses(older).carried_from(old.into()).iter();
             if carried.any(|it| it.address == name.block.address)
                 || !current
                     .claims

@@ -15,16 +15,24 @@ use crate::harm::uses::{argument_ids, configured_uses};
 use super::Revision;
 
 #[derive(Default)]
-pub struct Retirements {
-    /// Each pair is an owner and a user. The user should be applied first, also in doubt.
-    pub stacks: BTreeSet<(StackId, StackId)>,
+pub(crate) struct Retirements {
+    stacks: BTreeSet<(StackId, StackId)>,
     /// The applied resources that have needed each destroyed object.
     pub(crate) users: BTreeMap<RowRef, Vec<Victim>>,
 }
 
+impl Snapshot {
+    /// Each pair is an owner and a user. The user should be applied first, also in doubt.
+    pub fn retirements(&self) -> impl Iterator<Item = (StackId, StackId)> {
+        self.overview.retirements.stacks.iter().copied()
+    }
+}
+
+/// `assumed` is the current workspace, under the assumption that the older one was applied.
 pub(super) fn find_retirements(
     revision: &Revision,
     [older, current]: [&Snapshot; 2],
+    assumed: &Snapshot,
 ) -> Retirements {
     let mut found = Retirements::default();
     // The rows of both revisions must be the same ones.
@@ -43,28 +51,32 @@ pub(super) fn find_retirements(
     );
     if deleted
         .iter()
-        .all(|(id, blocks)| blocks.is_empty() && !current.stacks.lazy(*id).outline.removes_objects)
+        .all(|(id, blocks)| blocks.is_empty() && !assumed.stacks.lazy(*id).outline.removes_objects)
     {
         return found;
     }
     let is_recorded =
         |row: &RowRef| row.row.index() < current.stacks.lazy(row.stack).record_count();
     let is_destroyed = |owner: RowOrStack, address: &str| {
+        // An edited default counts only under the assumption. Assumed rows have other numbers.
+        let has_same_rows = assumed
+            .stacks
+            .get_lazy(owner.stack)
+            .is_some_and(|it| it.assumed.is_none());
+        let next = if has_same_rows { assumed } else { current };
         deleted.get(&owner.stack).is_some_and(|blocks| {
             blocks.contains(address)
                 || owner
                     .row()
                     .filter(is_recorded)
-                    .is_some_and(|row| current.row(row).change.action == Action::Destroy)
+                    .is_some_and(|row| next.row(row).change.action == Action::Destroy)
         })
     };
     for link in older.claims.links_from(&edited, configured_uses(older)) {
         let (owner, user) = (link.owner.party, link.user.party);
         let address = match &link.owner.block {
             Some(block) => Some(block.address.to_string()),
-            None => owner
-                .row()
-                .and_then(|row| Some(older.claims.address(row)?.to_string())),
+            None => owner.row().and_then(|row| older.address_text(row)),
         };
         if !is_destroyed(owner, &address.unwrap_or_default()) {
             continue;

@@ -13,6 +13,7 @@ use crate::harm::output_values::find_output_losses;
 use crate::harm::passed_values::find_value_harms;
 use crate::harm::stack_moves::find_stack_moves;
 use crate::harm::uses::find_second_matches;
+use crate::revision::retirements::Retirements;
 use crate::{OutputLoss, Snapshot, StackMove, ValueHarm};
 
 /// Each update of a snapshot starts with an empty one.
@@ -26,14 +27,16 @@ pub(crate) struct Overview {
     cut_searches: OnceLock<CutSearches>,
     /// The limits that have ended the search for the assumed rows of a revision.
     pub(crate) cut_assumptions: CutSearches,
+    pub(crate) retirements: Retirements,
     realms: OnceLock<BTreeMap<Realm, usize>>,
     stacks_with_harm: OnceLock<FxHashSet<StackId>>,
 }
 
 impl Overview {
-    pub(crate) fn for_revision(cut_assumptions: CutSearches) -> Self {
+    pub(crate) fn for_revision(cut_assumptions: CutSearches, retirements: Retirements) -> Self {
         Self {
             cut_assumptions,
+            retirements,
             ..Self::default()
         }
     }

@@ -47,6 +47,7 @@ pub(super) fn find_backend_uses(evaluations: &Evaluations, stack: &Stack) -> Vec
             is_new: false,
             is_read: true,
             is_carried: false,
+            is_input: false,
             doubt: None,
             guess: None,
             location: block.location.clone(),

@@ -11,7 +11,7 @@ use gantrycd_inputs::state::OutputShape;
 use serde::{Deserialize, Serialize};
 
 use crate::evaluation::{BlockInstance, Evaluations, InstanceId, Repetition, SourceAttribute};
-use crate::model::Stack;
+use crate::model::{Action, Stack};
 
 /// An output or a parameter, or a part of its value.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -66,11 +66,36 @@ impl Carrier {
     }
 }
 
+impl CarriedObject {
+    /// This object of an older revision, if today's version of its stack destroys it.
+    pub fn find_destroyed(&self, stack: &Stack) -> Option<Self> {
+        let (row, record) = stack.records_enumerated().find(|(row, record)| {
+            stack.rows.change(*row).action == Action::Destroy
+                && record.row.deposed.is_none()
+                && record.row.address.to_string() == *self.address
+        })?;
+        let id = match self.recorded {
+            Some((_, id)) => id,
+            None => choose_id(&record.row, "name", None)?,
+        };
+        Some(Self {
+            recorded: Some((row, id)),
+            is_unchanged: false,
+            ..self.clone()
+        })
+    }
+}
+
 pub(super) fn find_carried_objects(evaluations: &Evaluations, stack: &Stack) -> Vec<CarriedObject> {
     let evaluation = evaluations.with_defaults.without_resources();
     let (state, mut found) = (stack.state.as_ref().map(|state| &state.file), Vec::new());
+    let applied = state.and_then(|state| state.outputs.as_ref());
     let own_state = StateIdentity::new(stack, stack.state_address.clone());
     for (name, block) in evaluations.tree.root_module().outputs.iter() {
+        // No reader has got the value of an output that is not applied yet.
+        if applied.is_some_and(|names| names.iter().all(|it| it != name)) {
+            continue;
+        }
         let output = BlockInstance {
             block,
             module_instance: InstanceId::ROOT,

@@ -70,6 +70,8 @@ pub struct IdArgument {
     pub is_read: bool,
     /// Whether its last apply got the id through an output or a parameter.
     pub is_carried: bool,
+    /// Whether it is an input of a module that was not read.
+    pub is_input: bool,
     /// The reason why the block may not exist, or may get another value.
     pub doubt: Option<Doubt>,
     pub guess: Option<Guess>,
@@ -406,6 +408,7 @@ impl IdSearch<'_, '_> {
             is_new: !searched.is_recorded && block.kind != BlockKind::Provider,
             is_read,
             is_carried: false,
+            is_input: block.kind == BlockKind::UnreadCall,
             doubt,
             guess,
             location: location

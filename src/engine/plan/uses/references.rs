@@ -102,7 +102,7 @@ impl ReferenceSearch<'_> {
             let location = find_argument(block.block, name);
             found.push(Reference {
                 carrier,
-                is_selection: flow.selection.is_some(),
+                is_selection: flow.selection.is_some() || flow.is_in_template,
                 is_uncertain: flow.is_uncertain,
                 kind: MentionKind::new(is_policy, false),
                 row: instance.row,

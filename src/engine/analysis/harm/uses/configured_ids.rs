@@ -9,7 +9,7 @@ use gantrycd_claims::{ConfiguredUses, RowRef, SharedKey, User};
 use gantrycd_identity::IdHash;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::LazyStack;
-use gantrycd_plan::uses::{ArgumentIds, Reference, find_argument_ids};
+use gantrycd_plan::uses::{ArgumentIds, CarriedObject, Reference, find_argument_ids};
 use rayon::prelude::*;
 
 use crate::harm::stack_moves::has_state_file;
@@ -27,10 +27,39 @@ pub fn configured_uses(snapshot: &Snapshot) -> &ConfiguredUses {
     get_or_compute(&snapshot.overview.configured_uses, || {
         let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
         let found = stacks.map(|stack| (stack.id, argument_ids(snapshot, stack)));
-        ConfiguredUses::new(&found.collect::<Vec<_>>(), |stack, reference| {
-            is_applied(snapshot, stack, reference)
-        })
+        ConfiguredUses::new(
+            &found.collect::<Vec<_>>(),
+            &list_former_objects(snapshot),
+            |stack, reference| is_applied(snapshot, stack, reference),
+        )
     })
+}
+
+/// The destroyed objects that the change under review takes out of an output or a parameter. Their
+/// readers keep the old value until their own apply.
+fn list_former_objects(snapshot: &Snapshot) -> Vec<(StackId, CarriedObject)> {
+    let mut found = Vec::new();
+    for (&id, old) in snapshot.revision.iter().flat_map(|it| &it.edited) {
+        let Some(new) = snapshot
+            .stacks
+            .get_lazy(id)
+            .filter(|it| it.outline.removes_objects)
+        else {
+            continue;
+        };
+        let kept = BTreeSet::from_iter(
+            argument_ids(snapshot, new)
+                .carried
+                .iter()
+                .map(|it| &it.address),
+        );
+        for object in &argument_ids(snapshot, old).carried {
+            if !kept.contains(&object.address) {
+                found.extend(object.find_destroyed(new.force()).map(|it| (id, it)));
+            }
+        }
+    }
+    found
 }
 
 /// A reference that the change under review adds gets the value after the owner's apply.

@@ -168,10 +168,7 @@ fn list_former_users(
     owner: RowRef,
     users: &[User],
 ) -> Vec<Victim> {
-    let retired = snapshot
-        .revision
-        .iter()
-        .flat_map(|it| it.retirements.users.get(&owner));
+    let retired = snapshot.overview.retirements.users.get(&owner).into_iter();
     let former = retired.flatten().filter(|old| {
         claims.compares(owner.stack, old.party.stack)
             && !users.iter().any(|user| {

@@ -4,7 +4,10 @@ use std::hash::Hasher;
 
 use gantrycd_identity::InstanceKey;
 use gantrycd_identity::mention::is_ignored_start;
-use gantrycd_language::syntax::{Body, Expression, ExpressionKind, KeyExpression, TemplatePart};
+use gantrycd_language::eval::Scope;
+use gantrycd_language::syntax::{
+    Body, Expression, ExpressionKind, ForExpression, KeyExpression, TemplatePart,
+};
 use rustc_hash::FxHasher;
 
 use super::{SourceContext, SourceSearch, split_name, to_key};
@@ -206,6 +209,23 @@ impl SourceSearch<'_> {
             ExpressionKind::Unary(..) | ExpressionKind::Binary(..) => flow.uncertain(),
             ExpressionKind::For(parts) if parts.condition.is_some() => flow.selected(path),
             _ if calls(expression, SELECTING_FUNCTIONS) || !path.is_empty() => flow.selected(path),
+            ExpressionKind::For(parts) if keeps_keys(parts) => {
+                let result = self.add(
+                    context.with(&flow.reshaped_below_keys()),
+                    &parts.collection,
+                    &[],
+                );
+                let entry = parts.result_key.iter().chain([&parts.result]);
+                return self
+                    .add_all(context.with(&flow.reshaped()), entry, &[])
+                    .and(result);
+            }
+            _ if calls(expression, "templatefile") => {
+                let file = operands
+                    .first()
+                    .and_then(|path| context.scope.file(context.evaluate(path).as_text()?));
+                flow.through_template(file.as_ref().and_then(|it| str::from_utf8(it).ok()))
+            }
             _ => flow.reshaped(),
         };
         if let (true, [map, key, ..]) = (calls(expression, "lookup"), &operands[..])
@@ -274,4 +294,12 @@ fn find_part<'e>(collection: &'e Expression, path: &[InstanceKey]) -> Option<&'e
             )
         }
     }
+}
+
+/// Whether a loop has the form `{ for key, value in … : key => … }`.
+fn keeps_keys(parts: &ForExpression) -> bool {
+    let keys = parts.key.as_ref().zip(parts.result_key.as_ref());
+    keys.is_some_and(
+        |(key, result)| matches!(&result.kind, ExpressionKind::Variable(name) if *name == key.text),
+    )
 }

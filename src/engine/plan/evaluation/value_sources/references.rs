@@ -82,6 +82,8 @@ impl SourceSearch<'_> {
         block: &MergedBlock,
         path: &[InstanceKey],
     ) -> Option<()> {
+        let is_whole_map =
+            path.is_empty() && context.flow.selection.is_none() && is_repeated(block);
         let (keys, path) = self.select_instances(context.scope.instance, block, path)?;
         for key in keys {
             self.take_step()?;
@@ -91,7 +93,11 @@ impl SourceSearch<'_> {
             let source = SourceAttribute {
                 address: self.evaluation.instance_address(&resource)?,
                 path: path.to_vec(),
-                flow: context.flow.clone(),
+                flow: if is_whole_map {
+                    context.flow.below(key)
+                } else {
+                    context.flow.clone()
+                },
             };
             match split_name(path) {
                 Some(("output", rest)) if source.address.resource_type == "terraform_data" => {
