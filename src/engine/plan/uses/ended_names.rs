@@ -58,7 +58,16 @@ pub(crate) fn find_ended_names(
                     .filter(|name| is_ended(evaluations, (row, recorded), &resource, name)),
             );
         }
-        if !lost.is_empty() && may_omit_zone(evaluations, row, recorded) {
+        if !lost.is_empty()
+            && let Some(resource) = evaluations.with_defaults.resource_at(row.planned_address())
+            && may_omit_zone(
+                recorded,
+                evaluations
+                    .with_defaults
+                    .argument(&resource, "name")
+                    .as_text(),
+            )
+        {
             continue;
         }
         // The provider builds its other names from the given ones.
@@ -79,16 +88,12 @@ pub(crate) fn find_ended_names(
 }
 
 /// Whether a DNS record now has only the start of its recorded name. The provider adds the zone.
-fn may_omit_zone(evaluations: &Evaluations, row: &ResolvedRow, recorded: &StateRow) -> bool {
-    let evaluation = evaluations.with_defaults;
-    if ResourceType::find(&row.address.resource_type).is_dns_record
-        && let Some(old) = OverlapType::recorded_reference(&recorded.attributes, "name")
-        && let Some(record) = evaluation.resource_at(row.planned_address())
-        && let Some(new) = evaluation.argument(&record, "name").as_text()
-    {
-        return old.starts_with(&format!("{new}."));
-    }
-    false
+fn may_omit_zone(recorded: &StateRow, new_name: Option<&str>) -> bool {
+    let old_name = OverlapType::recorded_reference(&recorded.attributes, "name");
+    ResourceType::find(&recorded.address.resource_type).is_dns_record
+        && old_name
+            .zip(new_name)
+            .is_some_and(|(old, new)| old.starts_with(&format!("{new}.")))
 }
 
 fn is_argument(block: &MergedBlock, name: &OwnName) -> bool {
@@ -166,6 +171,14 @@ pub(super) fn ends_name(change: &ResourceChange, name: &OwnName) -> bool {
     let Some(after) = &change.after else {
         return false;
     };
+    let new_name = OverlapType::recorded_reference(&after.row.attributes, "name");
+    if change
+        .before
+        .as_ref()
+        .is_some_and(|before| may_omit_zone(&before.row, new_name))
+    {
+        return false;
+    }
     let mut unknown = after.unknown_attributes.iter();
     if unknown.any(|it| **it == *split_path(&name.path).0) {
         return change.action == ResourceAction::Replace;
