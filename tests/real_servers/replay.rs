@@ -6,11 +6,11 @@ use std::process::Command;
 use std::time::Duration;
 use std::{fs, thread};
 
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 
 use super::scenario::{RECORDED, Recording, Scenario, elements, with_port};
 use crate::support::example::Example;
-use crate::support::{client, tools};
+use crate::support::{client, law_cases, tools};
 
 /// Each secret, Helm value, manifest body and role name of the scenarios has this text.
 const PLANTED: &str = "planted";
@@ -36,6 +36,7 @@ fn plans_report_exactly_the_harmed_resources() {
     let mut arguments = Vec::new();
     for (scenario, recording) in &*RECORDED {
         let id = scenario.id();
+        workspace.export_case(scenario, recording);
         workspace.home.write(&id, recording.plan.to_string());
         arguments.push(format!(
             "--plan={id}/a={}",
@@ -173,6 +174,19 @@ impl ReplayWorkspace {
             }
         }
         self.files.write("gantrycd.hcl", settings);
+    }
+
+    fn export_case(&self, scenario: &Scenario, recording: &Recording) {
+        let (id, kind) = (scenario.id(), scenario.kind);
+        let files = Example::copy_of(&self.files.path(&id));
+        let settings = ["a", "b"]
+            .into_iter()
+            .zip(recording.ports)
+            .map(|(name, port)| {
+                format!("stack \"{name}\" {{ scopes = {{ {kind} = \"at-{port}\" }} }}\n")
+            });
+        files.write("gantrycd.hcl", String::from_iter(settings));
+        law_cases::export(&id, &files, json!({ "a": recording.plan }));
     }
 
     fn command(&self) -> Command {

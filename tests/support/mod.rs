@@ -8,6 +8,7 @@ pub mod example;
 pub mod growth;
 pub mod index_client;
 pub mod large_inputs;
+pub mod law_cases;
 pub mod manual;
 pub mod names;
 pub mod organization;

@@ -12,10 +12,13 @@ mod verdict;
 use std::collections::BTreeSet;
 use std::slice;
 
+use serde_json::json;
+
 use self::edit::{Edit, Effects};
 use self::runs::Cases;
 use crate::real_provider::{check, cloud, packed, text};
 use crate::support::example::Example;
+use crate::support::law_cases;
 use crate::support::programs::{Tool, with_each_tool};
 use crate::support::tools::can_run_slow;
 
@@ -108,6 +111,11 @@ fn restore_workspace(tool: Tool, cases: &Cases, name: &str, edits: &[Edit]) -> E
     for (stack, state) in ["a", "b"].iter().zip(&case.states) {
         workspace.write(&format!("{stack}/terraform.tfstate"), state.to_string());
     }
+    law_cases::export(
+        &format!("{}-{name}", tool.name()),
+        &workspace,
+        json!({ "b": case.plan }),
+    );
     workspace.write("plan.json", case.plan.to_string());
     workspace
 }

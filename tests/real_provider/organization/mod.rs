@@ -23,6 +23,7 @@ use self::checker::{Checker, is_error_or_warning};
 use self::edit::Edit;
 use self::runs::{Case, Recording};
 use crate::real_provider::{cloud, packed};
+use crate::support::law_cases;
 use crate::support::tools::can_run_slow;
 
 const FEATURE: &str = "an organization of public modules";
@@ -114,9 +115,22 @@ fn restore_case(edit: &Edit, checker: &Checker) -> &'static Case {
     })
 }
 
+fn export_case(name: &str, checker: &Checker, case: &Case) {
+    let plans = case
+        .plans
+        .iter()
+        .map(|(stack, plan)| (workspace::directory(stack), plan.clone()));
+    law_cases::export(
+        &format!("organization-{name}"),
+        &checker.workspace,
+        plans.collect(),
+    );
+}
+
 /// The mistakes of the binary, and of the edit's label.
 fn judge_planned_edit(edit: &Edit, checker: &Checker) -> Vec<String> {
     let (name, case) = (&edit.name, restore_case(edit, checker));
+    export_case(name, checker, case);
     let findings = checker.check(&edit.stacks[0].stack, &case.plans, &[]);
     if edit.victims.is_empty() {
         assert_eq!(case.plans.len(), edit.stacks.len(), "{name}: a plan fails");
@@ -142,6 +156,7 @@ fn judge_applied_edit(edit: &Edit, checker: &mut Checker) -> Vec<String> {
 
     let mut mistakes = Vec::new();
     checker.import_states(&case.applies[0].states_before);
+    export_case(name, checker, case);
     if let [first, .., last] = &edit.order[..] {
         mistakes.extend(false_findings(name, checker.check("", &case.plans, &[])));
         let order = checker.order(edit);

@@ -1,7 +1,7 @@
 //! Turns the recorded plans of the real providers into cases.
 
 use std::collections::BTreeMap;
-use std::fs;
+use std::{env, fs};
 
 use serde_json::Value;
 
@@ -16,14 +16,33 @@ pub fn list_recorded_cases() -> Vec<Case> {
             .map(read_generated_change)
             .filter(|case| !case.plans.is_empty()),
     );
+    let replays = env::var_os("GANTRYCD_LAW_CASES");
+    for path in replays.iter().flat_map(|it| list_files(it.as_ref())) {
+        cases.push(read_replay(read_json(&path).unwrap()));
+    }
     // A recording has no description, and the next one would overwrite it.
     let exceptions = fs::read_to_string(in_repository("tests/cases/exceptions.txt")).unwrap();
     for line in exceptions.lines().filter(|line| !line.starts_with('#')) {
         let (name, exception) = line.split_once(' ').unwrap();
+        if replays.is_none() && name.starts_with("replay/") {
+            continue;
+        }
         let case = cases.iter_mut().find(|case| case.name == name);
         case.expect(line).description += &format!("{exception}\n");
     }
     cases
+}
+
+fn read_replay(mut case: Value) -> Case {
+    let mut plans: BTreeMap<String, Value> = serde_json::from_value(case["plans"].take()).unwrap();
+    // `check` refuses a plan that has failed.
+    plans.retain(|_, plan| plan["errored"] != true);
+    Case {
+        name: case["name"].as_str().unwrap().to_owned(),
+        files: case["files"].as_str().unwrap().to_owned(),
+        plans,
+        ..Case::default()
+    }
 }
 
 fn read_plan_folders() -> Vec<Case> {
