@@ -133,7 +133,9 @@ impl EvaluationScope<'_> {
             self.evaluation.append_symbol(instance, symbol, pattern);
         } else {
             let value = self.evaluation.evaluate_in(self, expression);
-            pattern.append(&known_or(Some(&value), || self.known_parts(expression)));
+            pattern.append(&known_or(Some(&value), || {
+                self.known_parts(expression, &value)
+            }));
         }
     }
 
@@ -147,7 +149,7 @@ impl EvaluationScope<'_> {
         }
     }
 
-    fn known_parts(&self, expression: &Expression) -> Option<TextPattern> {
+    fn known_parts(&self, expression: &Expression, value: &Value) -> Option<TextPattern> {
         match &expression.kind {
             ExpressionKind::Template(template) => {
                 let mut pattern = TextPattern::default();
@@ -161,6 +163,15 @@ impl EvaluationScope<'_> {
                 Some(self.pattern(if is_true { then } else { otherwise }))
             }
             ExpressionKind::Call(call) if !call.expands_last => self.call_pattern(call),
+            ExpressionKind::Attribute(..) | ExpressionKind::Index(..) if !value.is_sensitive() => {
+                let mut parts = value.outline()?.known_parts();
+                let mut pattern = TextPattern::from(parts.next()?);
+                for part in parts {
+                    pattern.push_gap();
+                    pattern.push_text(part);
+                }
+                Some(pattern)
+            }
             _ => None,
         }
     }
