@@ -217,7 +217,7 @@ pub const LARGE_INPUTS: &[LargeInput] = &[
         || chain(600, "NEXT", "\"a/b\"", "local.l0"),
     ),
     beyond("value of 200 levels", "150 levels of nesting", || {
-        chain(200, "[NEXT]", "1", "jsonencode(local.l0)")
+        chain(200, "[NEXT]", "1", "md5(jsonencode(local.l0))")
     }),
     beyond("YAML of 200 levels", "150 levels of nesting", || {
         data_file("yamldecode", &brackets(200))
@@ -264,7 +264,7 @@ pub const LARGE_INPUTS: &[LargeInput] = &[
     beyond("jsonencode of 512 MB", TEXT, || {
         with_text(
             512 << 10,
-            "jsonencode([for i in range(1000) : local.text])",
+            "md5(jsonencode([for i in range(1000) : local.text]))",
             "",
         )
     }),
