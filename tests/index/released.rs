@@ -80,6 +80,7 @@ fn a_fresh_clone_reads_its_own_released_rows() {
 /// If a key changes, repositories with different versions no longer meet, and no finding says so.
 #[test]
 fn the_same_keys_and_rows_are_published() {
+    let parent = regex::Regex::new(r#""parent":"\w+","#).unwrap();
     for release in RELEASES_WITH_INDEX {
         let (Some(old), Some(new)) = (restored_index(release), Index::new()) else {
             return;
@@ -97,6 +98,10 @@ fn the_same_keys_and_rows_are_published() {
         assert!(old.len() > 1000, "{}", old.len());
         // A later version may publish more.
         let (mut lost, added) = (&old - &new, &new - &old);
+        // It may also know the parent of a name, such as the role of an inline policy.
+        for row in &added {
+            lost.remove(&*parent.replace(row, ""));
+        }
         // Its name has a `/`. The released key had only the last part, so that `a/app` met `b/app`.
         if release == "1aa028a" {
             lost.retain(|row| !row.starts_with("types|google_sourcerepo_repository_iam_member."));

@@ -187,12 +187,10 @@ impl RecordedTexts<'_> {
             let (Some(name), path) = (found.as_name(), to_path(attribute, found)) else {
                 continue;
             };
-            if !self.rules.is_own_name(&path) || self.rules.is_sensitive(attribute, found) {
-                continue;
-            }
-            // An edit shows in the argument, and not in its copy `fqdn`.
-            names.retain(|known| known.id != name.id || known.path != "fqdn");
-            if names.iter().all(|known| known.id != name.id) {
+            if self.rules.is_own_name(&path)
+                && !self.rules.is_sensitive(attribute, found)
+                && names.iter().all(|known| known.id != name.id)
+            {
                 let mut own = OwnName::given(name, intern(&path));
                 if name.shape == NameShape::Random && self.is_generated(&path) {
                     own.form = NameForm::Generated;

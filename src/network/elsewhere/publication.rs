@@ -167,14 +167,15 @@ fn id_usage(stack: &Stack, recorded: &RecordedId) -> Option<(IndexUsage, Option<
         RecordedAs::OwnId => return Some((IndexUsage::OwnsId { id }, None)),
         RecordedAs::OwnName(name) => {
             let names = stack.record(recorded.row)?.row.own_names();
-            let path = &names.iter().find(|own| own.id == id)?.path;
+            // Released clients know only the forms that a stored state has.
+            let stored = names.iter().find(|own| own.id == id)?;
             let usage = IndexUsage::OwnsName {
                 id,
-                form: name.form,
+                form: stored.form,
                 region: name.place.region,
                 parent: name.parent.map(NameHash),
             };
-            return Some((usage, Some(path.replace('.', "/"))));
+            return Some((usage, Some(stored.path.replace('.', "/"))));
         }
         RecordedAs::Mention(used) => used,
     };

@@ -3,6 +3,7 @@
 //! It does not matter whether the provider renames or replaces the object. So this needs no rule, and
 //! works for each provider.
 
+use std::borrow::Cow;
 use std::cell::LazyCell;
 
 use gantrycd_identity::mention::{NameForm, OwnName, PlainName, ReferringType};
@@ -36,7 +37,7 @@ pub(crate) fn find_ended_names(
         {
             continue;
         }
-        let names = recorded.own_names();
+        let names = list_written_names(recorded);
         let mut lost = Vec::new();
         if stack.assumed.is_some() {
             let new = evaluations.configured_names(&guesses, row.planned_address(), block);
@@ -85,6 +86,19 @@ pub(crate) fn find_ended_names(
     ended.sort_unstable();
     ended.dedup();
     ended
+}
+
+/// The names of a row, each with the path at which an edit shows. If the `name` of a DNS record equals
+/// its `fqdn`, the row has only the second one.
+fn list_written_names(recorded: &StateRow) -> Cow<'_, [OwnName]> {
+    let mut names = recorded.own_names();
+    if ResourceType::find(&recorded.address.resource_type).is_dns_record
+        && names.iter().all(|name| name.path != "name")
+        && let Some(copy) = names.iter().position(|name| name.path == "fqdn")
+    {
+        names.to_mut()[copy].path = "name".into();
+    }
+    names
 }
 
 /// Whether a DNS record now has only the start of its recorded name. The provider adds the zone.
