@@ -30,7 +30,7 @@ inputs:
   baseline:
     description: A file of `check --write-baseline`. Only new findings and new harm are reported
   since:
-    description: A commit or branch, such as HEAD^ in a pull request. Only new findings and new harm are reported, also for stacks without a state
+    description: A commit or branch, such as HEAD^ in a pull request or after its merge. Only new findings and new harm are reported, also for stacks without a state
   paths:
     description: Reports only problems in these paths, one on each line
   fail-on:
@@ -39,7 +39,7 @@ inputs:
   sarif:
     description: Also writes the findings to this file, for code scanning
   cache:
-    description: Whether GitHub's cache keeps the copies of states and the analysis. Each pull request can read it, so `auto` keeps them only in private repositories. Only `false` also leaves out a binary that the action has built
+    description: Whether GitHub's cache keeps the stored states and the analysis. Each pull request can read it, so `auto` keeps them only in private repositories. Only `false` also leaves out a binary that the action has built
     default: auto
   check:
     description: With `false`, the action only installs gantrycd-ls for later steps
@@ -116,7 +116,10 @@ runs:
       with:
         path: ${{ steps.cache.outputs.directory }}
         key: ${{ steps.cache.outputs.key }}
-        restore-keys: ${{ steps.cache.outputs.prefix }}
+        # A job that runs only in pull requests needs the entry of another job of the default branch.
+        restore-keys: |
+          ${{ steps.cache.outputs.job-prefix }}
+          ${{ steps.cache.outputs.prefix }}
     - name: Check the stacks
       id: check
       shell: bash
@@ -138,7 +141,7 @@ runs:
         INPUT_SARIF: ${{ inputs.sarif }}
         CACHE_DIRECTORY: ${{ steps.cache.outputs.directory }}
     - name: Save the cache
-      if: always() && steps.cache.outputs.key && steps.cache.outputs.save && steps.check.outputs.summary-file
+      if: always() && steps.cache.outputs.key && steps.cache.outputs.save && steps.check.outputs.save
       uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ${{ steps.cache.outputs.directory }}

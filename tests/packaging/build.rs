@@ -8,7 +8,6 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
-use crate::packaging::recipes::recipe;
 use crate::packaging::release::{VERSION, archive_name, serve};
 use crate::packaging::runner::{Job, can_test};
 use crate::packaging::{in_repository, read};
@@ -117,12 +116,12 @@ fn a_local_copy_is_built_once_although_its_check_fails() {
 }
 
 #[test]
-fn a_pull_request_reuses_the_build_of_the_documented_workflow() {
+fn a_pull_request_reuses_the_build_of_a_push() {
     let Some(project) = Project::new() else {
         return;
     };
     let mut job = project.job();
-    let code = job.run_steps(&recipe("The binary")["jobs"]["build"]["steps"]);
+    let code = job.run_action(&install_only());
     assert_eq!((code, project.cache_keys().len()), (0, 1), "{}", job.log);
     assert!(!project.builds(&mut project.job(), json!({}), 1));
 }

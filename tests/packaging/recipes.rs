@@ -16,7 +16,7 @@ use crate::support::programs::{self, Tool};
 use crate::support::tools;
 
 const FINDING: &str = "The next apply breaks live/reader: it removes the output queue";
-const FIRST_WORKFLOW: &str = "Protect your pull requests";
+pub const FIRST_WORKFLOW: &str = "Protect your pull requests";
 const FIRST_WORKFLOW_PAGE: &str = "docs/guide/protect-pull-requests.md";
 
 fn yaml_blocks(page: &str) -> impl Iterator<Item = &str> {
@@ -63,14 +63,14 @@ fn actionlint_accepts_all_workflows() {
 }
 
 /// `live/reader` reads an output of `live/web`. Their states are on a server.
-struct Repository {
-    files: Example,
+pub struct Repository {
+    pub files: Example,
     _states: Example,
 }
 
 impl Repository {
     /// `None` if the test is skipped.
-    fn new() -> Option<Self> {
+    pub fn new() -> Option<Self> {
         if !(runner::can_test() && Tool::OpenTofu.can_test("recipes for pipelines")) {
             return None;
         }
@@ -122,7 +122,7 @@ impl Repository {
     }
 
     /// A job on a runner that has the binary. Only the real plan shows the effect of `keep`.
-    fn job_with_binary(&self, keep: bool) -> Job<'_> {
+    pub fn job_with_binary(&self, keep: bool) -> Job<'_> {
         let mut job = Job::new(&self.files);
         let directory = std::path::Path::new(env!("CARGO_BIN_EXE_gantrycd-ls"))
             .parent()

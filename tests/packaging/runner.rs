@@ -24,6 +24,14 @@ pub fn can_test() -> bool {
     tools::can_test("the GitHub Action", &["binutils", "curl", "git", "jq"])
 }
 
+/// The last entry of [`Job::cache`] whose key starts with `prefix`.
+pub fn newest_entry(cache: &Path, prefix: &str) -> Option<PathBuf> {
+    let entries = fs::read_dir(cache).unwrap();
+    let names = entries.map(|entry| entry.unwrap().file_name().into_string().unwrap());
+    let names = names.filter(|name| name.split_once(' ').unwrap().1.starts_with(prefix));
+    names.max().map(|name| cache.join(name))
+}
+
 /// One job. The binary is not on its `PATH` until the action has installed it.
 pub struct Job<'a> {
     workspace: &'a Example,
@@ -34,7 +42,7 @@ pub struct Job<'a> {
     pub context: Value,
     /// Standard output and standard error of all steps.
     pub log: String,
-    /// GitHub's cache. A binary is stored under its key. Every other key finds `entry`.
+    /// GitHub's cache. The name of each entry is a rising number, a space, and its key.
     pub cache: Option<PathBuf>,
     is_installed: bool,
 }
@@ -142,16 +150,22 @@ impl<'a> Job<'a> {
 
     fn run_cache_action(&self, name: &str, with: &Value) {
         let key = self.expand(text(&with["key"]));
-        let is_binary = key.starts_with("gantrycd-ls-binary-");
         let cache = self.cache.as_ref().unwrap();
-        let entry = cache.join(if is_binary { &key } else { "entry" });
-        let path = self.expand(text(&with["path"])).into();
-        let [from, to] = match name.split_once('@').unwrap().0 {
-            "actions/cache/restore" => [entry, path],
-            "actions/cache/save" => [path, entry],
+        let path = PathBuf::from(self.expand(text(&with["path"])));
+        let (from, to) = match name.split_once('@').unwrap().0 {
+            "actions/cache/restore" => {
+                let others = self.expand(with["restore-keys"].as_str().unwrap_or(""));
+                let mut prefixes = key.lines().chain(others.lines());
+                let entry = prefixes.find_map(|prefix| newest_entry(cache, prefix));
+                (entry, path)
+            }
+            "actions/cache/save" => {
+                let number = fs::read_dir(cache).unwrap().count();
+                (Some(path), cache.join(format!("{number:03} {key}")))
+            }
             other => panic!("{other} is unknown"),
         };
-        if from.exists() {
+        if let Some(from) = from {
             _ = fs::remove_dir_all(&to);
             tools::run(Command::new("cp").arg("-pR").args([from, to]));
         }
