@@ -155,7 +155,7 @@ fn the_first_steps_lead_to_a_protected_pull_request() {
     let (page, _) = pages.split_once("## When the check fails").unwrap();
     let blocks = manual::code_blocks(page).filter(|block| block.language == "sh");
     let blocks = blocks.map(|block| json!({ "run": block.code }));
-    let [version, set_up, try_edit, commit] = &Vec::from_iter(blocks)[..] else {
+    let [version, history, set_up, try_edit, commit] = &Vec::from_iter(blocks)[..] else {
         panic!("the page has other commands than this test runs");
     };
     // only `init` finds this backend file
@@ -193,6 +193,11 @@ fn the_first_steps_lead_to_a_protected_pull_request() {
     files.write("live/web/main.tf", "");
     assert_eq!(user.run_script(&commit_all), 0);
     check_fresh_checkout(false);
+
+    // Only the last commit does harm.
+    let mut user = repository.job_with_binary(true);
+    assert_eq!(user.run_script(history), 0, "{}", user.log);
+    assert_eq!(user.log.matches(FINDING).count(), 1, "{}", user.log);
 }
 
 #[test]
