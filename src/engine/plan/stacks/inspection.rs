@@ -12,6 +12,11 @@ use crate::evaluation::{BlockInstances, Evaluation, InspectedExpression, Inspect
 use super::lazy_stack::LazyStack;
 
 impl LazyStack {
+    /// Whether one of its blocks reads the outputs of a state.
+    pub fn has_state_readers(&self) -> bool {
+        self.evaluation_context().state_readers().next().is_some()
+    }
+
     /// The values of an expression in the first `limit` instances of a module node. `unit_inputs`
     /// have the marks of the secrets that Terragrunt passes.
     pub fn inspect(

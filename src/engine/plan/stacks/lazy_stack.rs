@@ -35,7 +35,8 @@ enum Planning {
     /// It keeps all that the plan has read from the disk. So a later plan has the same result.
     Deferred {
         registry: Arc<IdentityRegistry>,
-        toolchain: Toolchain,
+        /// `None` if no earlier plan has read it.
+        toolchain: Option<Toolchain>,
         files: PinnedFiles,
         stack: OnceLock<Arc<Stack>>,
     },
@@ -73,11 +74,26 @@ impl LazyStack {
     ) -> Self {
         let planning = Planning::Deferred {
             registry: registry.clone(),
-            toolchain,
+            toolchain: Some(toolchain),
             files,
             stack: OnceLock::new(),
         };
         Self::new(input, outline, Some(digest), planning)
+    }
+
+    /// A stack that was never planned with these inputs. `outline` belongs to an earlier version.
+    pub fn unplanned(
+        input: StackInput,
+        outline: StackOutline,
+        registry: &Arc<IdentityRegistry>,
+    ) -> Self {
+        let planning = Planning::Deferred {
+            registry: registry.clone(),
+            toolchain: None,
+            files: PinnedFiles::default(),
+            stack: OnceLock::new(),
+        };
+        Self::new(input, outline, None, planning)
     }
 
     fn new(
@@ -110,7 +126,10 @@ impl LazyStack {
                 if let Some(overlay) = &files.overlay {
                     input.overlay = overlay.clone();
                 }
-                let context = StackContext::new(input, None).with_toolchain(toolchain);
+                let mut context = StackContext::new(input, None);
+                if let Some(toolchain) = toolchain {
+                    context = context.with_toolchain(toolchain);
+                }
                 let stack = plan_in_context(context, registry);
                 stack.drop_root_bodies();
                 stack.into_packed(registry).into()
@@ -161,7 +180,9 @@ impl LazyStack {
     pub fn file_dependencies_unchanged(&self) -> bool {
         let has_same_toolchain = match &self.planning {
             Planning::Done(stack) => stack.suits_current_toolchain(),
-            Planning::Deferred { toolchain, .. } => *toolchain == self.read_toolchain(),
+            Planning::Deferred { toolchain, .. } => {
+                toolchain.iter().all(|it| *it == self.read_toolchain())
+            }
         };
         has_same_toolchain && self.read_log.is_unchanged()
     }
@@ -175,8 +196,13 @@ impl LazyStack {
         (!files.is_empty()).then_some(files)
     }
 
+    /// The context with the facts from its state. It needs no plan.
+    pub fn context(&self) -> StackContext {
+        StackContext::new(self.input.clone(), self.if_planned().map(|it| &it.context))
+    }
+
     /// The context for an evaluation that needs no plan.
-    pub(crate) fn evaluation_context(&self) -> StackContext {
+    pub fn evaluation_context(&self) -> StackContext {
         StackContext::without_observed_types(self.input.clone())
     }
 
