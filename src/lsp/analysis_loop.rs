@@ -1,17 +1,19 @@
 //! The loop that analyses the workspaces after changes and publishes the results.
 //!
 //! Findings in an edited stack appear at once. Findings that compare stacks appear when the user
-//! stops typing. A module that many stacks share gets a preview while they are planned.
+//! stops typing. During a slow step, a draft gives the findings at the cursor.
 
 use std::panic::AssertUnwindSafe;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::FutureExt as _;
+use futures::stream::FuturesUnordered;
+use futures::{FutureExt as _, StreamExt as _};
 use tokio::time::{Instant, timeout};
 
 use super::analysis_thread::{AnalysisThread, Event};
+use super::draft;
 use super::failure::{Failure, recover};
 use super::file_watcher::DirectoryWatcher;
 use super::init_notice::InitNotice;
@@ -20,7 +22,7 @@ use super::publish::Publisher;
 use super::session::Session;
 
 /// The checks that compare stacks run after the user has not typed for this long.
-const TYPING_PAUSE: Duration = Duration::from_millis(150);
+pub(super) const TYPING_PAUSE: Duration = Duration::from_millis(150);
 
 /// The longest delay of these checks if the user types without a pause.
 const MAX_DELAY: Duration = Duration::from_secs(1);
@@ -41,9 +43,11 @@ pub(super) async fn run(session: Arc<Session>) {
             Event::Changed(changes) => changes.revision.max(last.view.revision),
             Event::Loading | Event::Paused => last.view.revision,
         };
-        // Previews and the status use threads too, so they can fail like the analysis.
+        // The status uses threads too, so it can fail like the analysis.
         let step = AssertUnwindSafe(analysis_loop.run_step(event, &last)).catch_unwind();
         let outcome = step.await.map_err(Failure::from_panic).flatten();
+        // The next step takes changes that these drafts would miss, and they keep old stacks alive.
+        session.drafts.send_replace(Vec::new());
         last = match outcome {
             Ok(result) => result,
             Err(failure) => {
@@ -74,16 +78,30 @@ impl AnalysisLoop {
         last: &AnalysisResult,
     ) -> Result<AnalysisResult, Failure> {
         let session = &self.session;
-        let mut previewed = last.view.revision;
         let mut step = pin!(self.analysis.run(event));
-        let result = loop {
-            tokio::select! {
-                biased;
-                result = &mut step => break result?,
-                () = session.wait_for_change_after(previewed) => previewed = session.revision(),
+        let result = 'step: loop {
+            let revision = session.revision();
+            let mut paths = session.open_paths();
+            paths.retain(|_| !session.capabilities().pull_diagnostics);
+            let mut lists =
+                FuturesUnordered::from_iter(paths.into_iter().map(|path| {
+                    draft::diagnostics(session, path.clone()).map(|list| (path, list))
+                }));
+            loop {
+                tokio::select! {
+                    biased;
+                    result = &mut step => break 'step result?,
+                    Some((path, list)) = lists.next() => if let Some((document, list)) = list {
+                        self.publisher.send(session, &path, Some(document), list).await;
+                    },
+                    () = session.wait_for_change_after(revision) => break,
+                }
             }
-            self.publisher.publish_previews(session).await;
         };
+        // The result knows more than the drafts of the start. The others also serve while it is published.
+        session
+            .drafts
+            .send_modify(|all| all.retain(|it| it.loading_since.is_none()));
         let mut result = recover(session, last, result);
         session.view.send_replace(result.view.clone());
         if let Some((directories, folders)) = result.watch_targets.take() {

@@ -1,8 +1,11 @@
 //! Converts results into the protocol's types.
 
+use std::path::Path;
+
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{self, Encoding, Source, Span, escape_control_characters};
 use gantrycd_checks::Severity;
+use gantrycd_inputs::settings::Settings;
 use gantrycd_language::eval::Location;
 use gantrycd_views::ide::{self, Completion, CompletionKind};
 use tower_lsp::ls_types as lsp;
@@ -90,12 +93,20 @@ fn markdown(value: String) -> lsp::MarkupContent {
 }
 
 pub(super) fn hover(file: &OpenFile, offset: u32) -> Option<lsp::Hover> {
+    hover_with(file, offset, ide::hover)
+}
+
+pub(super) fn hover_with(
+    file: &OpenFile,
+    offset: u32,
+    find: impl Fn(&Snapshot, &Settings, &Path, u32, ide::LinkBuilder) -> Option<ide::Hover>,
+) -> Option<lsp::Hover> {
     let link = |target: &Location| {
         let uri = file.link(target);
         uri.map_or(String::new(), |uri| uri.as_str().to_owned())
     };
     let settings = &file.view.editor_settings;
-    let hover = ide::hover(file.snapshot, settings, &file.path, offset, &link)?;
+    let hover = find(file.snapshot, settings, &file.path, offset, &link)?;
     let mut text = name_fetch_action(&file.snapshot.stacks.hide_sensitive_ids(hover.markdown));
     if let Some(states) = describe_states(file, Span::empty_at(offset as usize)) {
         text += &format!("\n\n{states}");

@@ -107,7 +107,12 @@ impl Session {
         };
         received.current = settings;
         // recorded while the lock is held, so that settings apply in order
-        self.record_change(|changes| changes.editor_settings = Some(Arc::new(editor_settings)));
+        self.record_change(|changes| {
+            let settings = changes.editor_settings.insert(Arc::new(editor_settings));
+            for draft in &*self.drafts.borrow() {
+                draft.editor_settings.lock().clone_from(settings);
+            }
+        });
         drop(received);
         if !mistakes.is_empty() {
             let client = self.client.clone();

@@ -11,6 +11,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use gantrycd_base::pool::require_threads;
+use gantrycd_inputs::project::Workspace;
 use gantrycd_inputs::project::normalize;
 use notify::{EventKind, RecommendedWatcher, RecursiveMode, Watcher as _};
 use parking_lot::Mutex;
@@ -49,6 +50,18 @@ impl FileChanges {
             0 => Self::None,
             1..=MAX_PATHS => Self::Paths(paths),
             _ => Self::All,
+        }
+    }
+
+    /// Reads the files again. Returns whether the watched directories may have changed.
+    pub(super) fn reload(&self, workspace: &mut Workspace) -> bool {
+        match self {
+            Self::None => false,
+            Self::Paths(paths) => workspace.reload_paths(paths),
+            Self::All => {
+                workspace.reload();
+                true
+            }
         }
     }
 

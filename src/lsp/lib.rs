@@ -7,7 +7,7 @@
 //! 3. [`analysis_loop`] takes all changes since its last run, and analyses the changed workspaces.
 //! 4. [`publish`] sends the lists of diagnostics that differ.
 //!
-//! A request waits until the analysis has seen the latest edit.
+//! A request waits until the analysis has seen the latest edit, unless a [`draft`] can answer it.
 
 mod actions;
 mod analysis_loop;
@@ -22,6 +22,7 @@ mod comparison;
 mod convert;
 mod decorations;
 mod document;
+mod draft;
 mod editor_settings;
 mod explain;
 mod failure;
@@ -36,7 +37,6 @@ mod notice;
 mod open_workspaces;
 mod organization_index;
 mod parent_process;
-mod preview;
 mod publish;
 mod pull_diagnostics;
 mod redact;
@@ -64,6 +64,8 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::FutureExt as _;
+use futures::future::Either;
 use gantrycd_base::pool::start_pool;
 use gantrycd_network::fetch::{CancelToken, start_runtime};
 use tower_lsp::LanguageServer;
@@ -146,9 +148,27 @@ impl LspHandler {
         at: lsp::TextDocumentPositionParams,
         answer: impl FnOnce(&OpenFile, u32) -> Option<T> + Send + 'static,
     ) -> Result<Option<T>> {
-        self.session.state_fetcher.note_activity();
-        let answer = move |file: &OpenFile| answer(file, file.offset(at.position));
-        self.respond_in(at.text_document, answer).await
+        self.respond_early(at, async { None }, answer).await
+    }
+
+    /// Like [`Self::respond_at`], unless a draft has the answer before the analysis.
+    async fn respond_early<T: Send + 'static>(
+        &self,
+        at: lsp::TextDocumentPositionParams,
+        early: impl Future<Output = Option<Option<T>>>,
+        answer: impl FnOnce(&OpenFile, u32) -> Option<T> + Send + 'static,
+    ) -> Result<Option<T>> {
+        let session = self.session.clone();
+        session.state_fetcher.note_activity();
+        let view = match session.view_or(early).await {
+            Either::Left(view) => view,
+            Either::Right(answer) => return Ok(answer),
+        };
+        let answer = move || {
+            let file = OpenFile::new(&session, &view, &at.text_document.uri)?;
+            answer(&file, file.offset(at.position))
+        };
+        Ok(run_blocking(answer).await)
     }
 
     /// Handles `gantrycd/tree`.
@@ -241,7 +261,8 @@ impl LanguageServer for LspHandler {
 
     async fn hover(&self, params: lsp::HoverParams) -> Result<Option<lsp::Hover>> {
         let at = params.text_document_position_params;
-        self.respond_at(at, convert::hover).await
+        let early = draft::hover(&self.session, at.clone()).map(|hover| hover.map(Some));
+        self.respond_early(at, early, convert::hover).await
     }
 
     async fn completion(
@@ -249,7 +270,8 @@ impl LanguageServer for LspHandler {
         params: lsp::CompletionParams,
     ) -> Result<Option<lsp::CompletionResponse>> {
         let at = params.text_document_position;
-        self.respond_at(at, convert::completion).await
+        let early = draft::completion(&self.session, at.clone());
+        self.respond_early(at, early, convert::completion).await
     }
 
     async fn goto_definition(

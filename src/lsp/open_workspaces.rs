@@ -5,9 +5,12 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::thread::sleep;
+use std::time::Duration;
 
-use gantrycd_analysis::{Analyzer, Snapshot, SnapshotDiff};
+use gantrycd_analysis::{Analyzer, Draft, Snapshot, SnapshotDiff};
 use gantrycd_base::cache::Cache;
+use gantrycd_base::durations::adjustable;
 use gantrycd_checks::{FindingCache, Findings};
 use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::project::{Workspace, find_root, is_editable, is_same_arc};
@@ -16,17 +19,15 @@ use gantrycd_network::elsewhere::IndexFacts;
 use tokio::time::Instant;
 use tower_lsp::ls_types::MessageType;
 
+use super::analysis_loop::TYPING_PAUSE;
 use super::comparison::{BaseStatus, Comparison};
 use super::decorations::{SentHeadlines, StaleDecorations, UnsentChanges};
-use super::document::Document;
+use super::draft::{MIN_STACKS, SharedDraft, is_widely_shared};
 use super::file_watcher::FileChanges;
 use super::help_pages;
 use super::session::{Session, SessionChanges};
 use super::view::AnalysisView;
 use super::workspace_view::WorkspaceView;
-
-/// How many states are loaded before newer changes are handled.
-const STATES_PER_RUN: usize = 64;
 
 /// The result of one step of the analysis.
 #[derive(Default)]
@@ -40,8 +41,8 @@ pub(super) struct AnalysisResult {
     pub(super) has_file_changes: bool,
     /// Documents that the client opened, edited or closed.
     pub(super) edited_documents: BTreeSet<Arc<Path>>,
-    /// The client has requested diagnostics and got a preview.
-    pub(super) replaces_preview: bool,
+    /// The client has requested diagnostics and got those of a draft.
+    pub(super) replaces_draft: bool,
     pub(super) stale_decorations: StaleDecorations,
     /// Stacks, claims or dependencies may have changed.
     pub(super) stacks_changed: bool,
@@ -72,13 +73,16 @@ struct OpenWorkspace {
     /// `None` until all states are loaded.
     findings: Option<Findings>,
     view: Option<Arc<WorkspaceView>>,
+    opened_at: Instant,
+    /// Whether the stacks of open files get a step of their own, before the others are loaded.
+    starts_with_open_files: bool,
     unsent_changes: UnsentChanges,
     sent_headlines: SentHeadlines,
     comparison: Comparison,
 }
 
 impl OpenWorkspaces {
-    /// Applies changes, loads some more states, and analyses what changed.
+    /// Applies changes, and analyses what changed.
     pub(super) fn update(
         &mut self,
         session: &Arc<Session>,
@@ -101,18 +105,21 @@ impl OpenWorkspaces {
             self.reset();
         }
         let folders_changed = self.update_folders(session, &changes);
-        let mut directories_changed = self.reload_files(&changes.files) || folders_changed;
+        let mut directories_changed = folders_changed;
         for workspace in &mut self.workspaces {
+            (workspace.workspace).set_variables(&self.view.editor_settings.variables);
+            // first, because a reload reads all states
+            workspace.read_remaining_modules(session, &self.view);
+            directories_changed |= changes.files.reload(&mut workspace.workspace);
             let status = find_base_status(session, &changes, &workspace.workspace);
             workspace.comparison.note_change_on_disk(status);
         }
         result.changed_files = &changes.documents | &changes.compared_documents;
         for path in &result.changed_files {
-            let document = session.documents.get(path).map(|document| document.clone());
-            self.update_document(path, document);
+            self.update_document(session, path);
         }
         result.edited_documents = changes.documents;
-        result.replaces_preview = changes.has_sent_preview;
+        result.replaces_draft = changes.has_sent_draft;
         result.all_files_changed = folders_changed;
         result.stacks_changed = folders_changed;
         self.view.is_partial = false;
@@ -124,8 +131,18 @@ impl OpenWorkspaces {
             if changes.editor_settings.is_some() {
                 workspace.comparison.note_new_snapshot();
             }
+            if workspace.has_slow_update() {
+                session.offer_draft(workspace.build_draft(&self.view));
+            }
+        }
+        for workspace in &mut self.workspaces {
             let is_loading = workspace.findings.is_none();
-            workspace.update(&mut self.view, &mut self.deferred_since, &mut result);
+            workspace.update(
+                session,
+                &mut self.view,
+                &mut self.deferred_since,
+                &mut result,
+            );
             if is_loading {
                 workspace.update_comparison(session, &self.view.editor_settings);
             }
@@ -148,6 +165,11 @@ impl OpenWorkspaces {
     pub(super) fn run_cross_stack_checks(&mut self, session: &Arc<Session>) -> AnalysisResult {
         let mut result = AnalysisResult::default();
         self.deferred_since = None;
+        for workspace in &self.workspaces {
+            if workspace.large_snapshot().is_some() {
+                session.offer_draft(workspace.build_draft(&self.view));
+            }
+        }
         for open_workspace in &mut self.workspaces {
             if let (Some(findings), Some(view)) =
                 (&mut open_workspace.findings, &open_workspace.view)
@@ -187,23 +209,6 @@ impl OpenWorkspaces {
         }
     }
 
-    /// Reads changed files again. Returns whether the watched directories may have changed.
-    fn reload_files(&mut self, files: &FileChanges) -> bool {
-        let mut directories_changed = false;
-        for OpenWorkspace { workspace, .. } in &mut self.workspaces {
-            workspace.set_variables(&self.view.editor_settings.variables);
-            directories_changed |= match files {
-                FileChanges::None => false,
-                FileChanges::Paths(paths) => workspace.reload_paths(paths),
-                FileChanges::All => {
-                    workspace.reload();
-                    true
-                }
-            };
-        }
-        directories_changed
-    }
-
     /// Opens and closes workspaces to match the client's folders. Returns whether any were opened
     /// or closed.
     fn update_folders(&mut self, session: &Session, changes: &SessionChanges) -> bool {
@@ -237,28 +242,16 @@ impl OpenWorkspaces {
             session.loading.set_active(true);
             let opened = roots.iter().map(|root| OpenWorkspace::open(session, root));
             self.workspaces.extend(opened);
-            for document in &session.documents {
-                self.update_document(document.key(), Some(document.clone()));
+            for path in session.open_paths() {
+                self.update_document(session, &path);
             }
         }
         has_changed
     }
 
-    fn update_document(&mut self, path: &Arc<Path>, document: Option<Document>) {
+    fn update_document(&mut self, session: &Session, path: &Arc<Path>) {
         let workspaces = self.workspaces.iter_mut().map(|it| &mut it.workspace);
-        self.view.document_versions.remove(path);
-        self.view.outdated_documents.remove(path);
-        if let Some(document) = document {
-            self.view
-                .document_versions
-                .insert(path.clone(), document.version);
-            if !document.is_outdated {
-                return workspaces
-                    .for_each(|it| _ = it.open_document(path, document.source.clone()));
-            }
-            self.view.outdated_documents.insert(path.clone());
-        }
-        workspaces.for_each(|workspace| workspace.close_document(path));
+        self.view.update_document(session, path, workspaces);
     }
 
     /// Closes all workspaces after a failure. The next update opens them again.
@@ -280,18 +273,15 @@ impl OpenWorkspace {
     fn open(session: &Session, root: &Path) -> Self {
         let registry = Arc::new(IdentityRegistry::built_in());
         let progress = session.loading.progress.clone();
-        // The client may open documents while the files are read.
-        let open_directories = || {
-            let documents = session.documents.iter();
-            documents
-                .filter_map(|it| Some(it.key().parent()?.to_path_buf()))
-                .collect()
-        };
+        let opened_at = Instant::now();
         let mut workspace = Workspace::list(root, registry, progress);
-        workspace.read_configuration_for(open_directories());
+        workspace.read_configuration_for(session.open_directories());
         workspace.use_cache();
-        workspace.load_first(open_directories());
+        // The client may have opened documents while the files were read.
+        workspace.load_first(session.open_directories());
         Self {
+            opened_at,
+            starts_with_open_files: !workspace.is_loaded(),
             workspace,
             analyzer: Analyzer::default(),
             index_facts: None,
@@ -300,6 +290,95 @@ impl OpenWorkspace {
             unsent_changes: UnsentChanges::default(),
             sent_headlines: SentHeadlines::default(),
             comparison: Comparison::default(),
+        }
+    }
+
+    /// The last snapshot, if its analysis can be slow.
+    fn large_snapshot(&self) -> Option<&Snapshot> {
+        let snapshot = self.view.as_ref().map(|view| &view.snapshot);
+        snapshot.filter(|it| it.stacks.len() >= MIN_STACKS)
+    }
+
+    fn build_draft(&self, view: &AnalysisView) -> SharedDraft {
+        let mut draft = SharedDraft::new(Draft::new(self.workspace.clone(), &self.analyzer), view);
+        draft.loading_since = self.findings.is_none().then_some(self.opened_at);
+        draft
+    }
+
+    /// Prepares the first analysis, and offers drafts for its duration.
+    fn read_remaining_modules(&mut self, session: &Session, view: &AnalysisView) {
+        if self.starts_with_open_files || self.findings.is_some() {
+            return;
+        }
+        if !self.workspace.is_loaded() {
+            // This draft is ready earlier than the next one, and has fewer stacks to discover.
+            let mut first = self.build_draft(view);
+            first.directories = Some(self.workspace.priority_directories.clone());
+            session.offer_draft(first);
+            self.workspace.load_modules();
+        }
+        session.offer_draft(self.build_draft(view));
+    }
+
+    fn has_slow_update(&self) -> bool {
+        let changes = &self.workspace.pending_changes;
+        self.large_snapshot().is_some_and(|snapshot| {
+            let mut files = changes.files.iter();
+            changes.states_or_listing
+                || changes.editor_variables
+                || files.len().max(changes.stacks.len()) >= MIN_STACKS
+                || files.any(|path| snapshot.stacks_affected_by(path).len() >= MIN_STACKS)
+        })
+    }
+
+    /// Shows the findings in the root modules of open files, which need no other stack.
+    fn check_open_files(&mut self, settings: &Settings) {
+        if self.workspace.priority_directories.is_empty() {
+            return;
+        }
+        let mut draft = Draft::new(self.workspace.clone(), &self.analyzer);
+        draft.update();
+        let snapshot = draft.plan_first_roots();
+        let files = snapshot.editable_files().map(|file| file.path.clone());
+        let findings = Findings::without_comparison(&snapshot, files, settings);
+        self.view = Some(Arc::new(WorkspaceView::new(&snapshot, findings)));
+    }
+
+    /// Updates the snapshot. After a key press in a widely shared module, it first waits for a pause. A
+    /// further key press there stops the plans, because it outdates all of them.
+    fn analyse(
+        &mut self,
+        session: &Arc<Session>,
+        view: &mut AnalysisView,
+        edited: &BTreeSet<Arc<Path>>,
+    ) -> (Snapshot, SnapshotDiff) {
+        if self.findings.is_none() {
+            // Tests hold the analysis here.
+            sleep(adjustable("FIRST_PLANS", Duration::ZERO));
+            self.workspace.load_all();
+            return self.analyzer.update(&mut self.workspace);
+        }
+        let is_shared = |path: &&Arc<Path>| {
+            self.large_snapshot()
+                .is_some_and(|it| is_widely_shared(it, path))
+        };
+        let changed = &self.workspace.pending_changes.files;
+        let Some(path) = edited.intersection(changed).find(is_shared).cloned() else {
+            return self.analyzer.update(&mut self.workspace);
+        };
+        loop {
+            let version = view.document_versions.get(&path).copied();
+            let is_outdated = {
+                let (session, path) = (session.clone(), path.clone());
+                move || session.documents.get(&path).map(|it| it.version) != version
+            };
+            sleep(adjustable("SHARED_PLANS", TYPING_PAUSE));
+            if !is_outdated()
+                && let Some(result) = self.analyzer.try_update(&mut self.workspace, is_outdated)
+            {
+                return result;
+            }
+            view.update_document(session, &path, [&mut self.workspace]);
         }
     }
 
@@ -337,26 +416,18 @@ impl OpenWorkspace {
 
     fn update(
         &mut self,
+        session: &Arc<Session>,
         all: &mut AnalysisView,
         deferred_since: &mut Option<Instant>,
         result: &mut AnalysisResult,
     ) {
-        let settings = &all.editor_settings;
-        if !self.workspace.is_loaded() && self.view.is_some() {
-            self.workspace.load_some(STATES_PER_RUN);
-        }
-        if !self.workspace.is_loaded() {
+        if std::mem::take(&mut self.starts_with_open_files) {
+            self.check_open_files(&all.editor_settings);
             all.is_partial = true;
-            if self.view.is_none() || !result.edited_documents.is_empty() {
-                let (snapshot, _) = self.analyzer.update(&mut self.workspace);
-                let findings = Findings::new(&snapshot, settings);
-                self.view = Some(Arc::new(WorkspaceView::partial(&snapshot, &findings)));
-                result.all_files_changed = true;
-                result.stacks_changed = true;
-            }
             return;
         }
-        let (snapshot, diff) = self.analyzer.update(&mut self.workspace);
+        let (snapshot, diff) = self.analyse(session, all, &result.edited_documents);
+        let settings = &all.editor_settings;
         result.stacks_changed |= diff.affects_stacks();
         let is_first = self.findings.is_none();
         let findings = if let Some(findings) = &mut self.findings {
@@ -364,7 +435,11 @@ impl OpenWorkspace {
             if diff != SnapshotDiff::default() {
                 deferred_since.get_or_insert_with(Instant::now);
                 self.comparison.note_new_snapshot();
-                if let Some(before) = &self.view {
+                // The search for changed decorations can take longer than the plan.
+                let client = session.capabilities();
+                if let Some(before) = &self.view
+                    && (client.refreshes_lenses || client.refreshes_hints)
+                {
                     self.unsent_changes.add(&before.snapshot, &diff);
                 }
             }
@@ -384,7 +459,7 @@ impl OpenWorkspace {
         result.changed_files.append(&mut changed);
         self.view = Some(Arc::new(match &self.view {
             Some(view) => view.updated(&snapshot, findings),
-            None => WorkspaceView::new(&snapshot, findings),
+            None => WorkspaceView::new(&snapshot, findings.by_file().clone()),
         }));
     }
 }

@@ -14,7 +14,6 @@ use tower_lsp::ls_types::{Diagnostic, MessageType};
 use super::document::Document;
 use super::finding_totals::FindingTotals;
 use super::open_workspaces::AnalysisResult;
-use super::preview;
 use super::session::Session;
 use super::status::StatusReporter;
 use super::uri::uri_of;
@@ -73,7 +72,7 @@ impl Publisher {
             for path in open.into_iter().chain(closed) {
                 self.publish_diagnostics(session, view, path).await;
             }
-        } else if result.replaces_preview || !files.is_subset(&result.edited_documents) {
+        } else if result.replaces_draft || !files.is_subset(&result.edited_documents) {
             // the client itself requests the diagnostics of documents that it edits
             self.diagnostic_refresh.send();
         }
@@ -110,21 +109,8 @@ impl Publisher {
         self.send(session, path, document, diagnostics).await;
     }
 
-    /// Publishes the previews of the shared modules that the analysis has not seen yet.
-    pub(super) async fn publish_previews(&mut self, session: &Session) {
-        if session.capabilities().pull_diagnostics {
-            return;
-        }
-        let open = session.documents.iter();
-        let open = Vec::from_iter(open.map(|it| (it.key().clone(), it.value().clone())));
-        for (path, document) in open {
-            if let Some(list) = preview::diagnostics(session, &path, &document).await {
-                self.send(session, &path, Some(document), list).await;
-            }
-        }
-    }
-
-    async fn send(
+    /// Sends a list unless the client has it.
+    pub(super) async fn send(
         &mut self,
         session: &Session,
         path: &Arc<Path>,

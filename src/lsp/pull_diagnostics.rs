@@ -4,24 +4,30 @@
 //! is only that nothing changed.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 
+use futures::future::Either;
 use tower_lsp::ls_types::{self as lsp, Uri};
 
 use super::actions::hash_text;
+use super::draft;
 use super::session::Session;
 use super::uri::path_of;
 use super::view::AnalysisView;
 
 pub(super) async fn document_report(
-    session: &Session,
+    session: &Arc<Session>,
     params: &lsp::DocumentDiagnosticParams,
 ) -> lsp::DocumentDiagnosticReportResult {
     let path = path_of(&params.text_document.uri).unwrap_or_default();
-    let items = match preview(session, &path).await {
-        Some(preview) => preview,
-        None => session.view().await.diagnostics(session, &path),
+    let early = draft::diagnostics(session, path.as_path().into());
+    let items = match session.view_or(early).await {
+        Either::Left(view) => view.diagnostics(session, &path),
+        Either::Right((_, diagnostics)) => {
+            session.record_change(|changes| changes.has_sent_draft = true);
+            diagnostics
+        }
     };
     let id = result_id(&items);
     let report = if params.previous_result_id.as_ref() == Some(&id) {
@@ -82,14 +88,6 @@ pub(super) fn workspace_report(
     lsp::WorkspaceDiagnosticReportResult::Report(lsp::WorkspaceDiagnosticReport {
         items: reports.collect(),
     })
-}
-
-async fn preview(session: &Session, path: &Path) -> Option<Vec<lsp::Diagnostic>> {
-    let path: Arc<Path> = path.into();
-    let document = session.documents.get(&path)?.clone();
-    let diagnostics = super::preview::diagnostics(session, &path, &document).await?;
-    session.record_change(|changes| changes.has_sent_preview = true);
-    Some(diagnostics)
 }
 
 /// The id of a list of diagnostics.

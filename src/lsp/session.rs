@@ -11,6 +11,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use dashmap::DashMap;
+use futures::future::Either;
 use gantrycd_base::durations::adjustable;
 use gantrycd_inputs::settings::Settings;
 use parking_lot::Mutex;
@@ -21,6 +22,7 @@ use tower_lsp::ls_types::{self as lsp, MessageType, Uri};
 
 use super::capabilities::{ClientCapabilities, server_capabilities};
 use super::document::Document;
+use super::draft::SharedDraft;
 use super::editor_settings::ReceivedSettings;
 use super::file_watcher::{FileChanges, FileEventDebouncer};
 use super::loading::LoadingStatus;
@@ -35,7 +37,7 @@ const MAX_LOG_LINES: usize = 64;
 
 /// How long a response waits for the first load of all stacks. After that, it uses the loaded
 /// stacks.
-const LOADING_TIMEOUT: Duration = Duration::from_secs(1);
+pub(super) const LOADING_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub(super) struct Session {
     pub(super) client: Client,
@@ -49,6 +51,8 @@ pub(super) struct Session {
     wake: Notify,
     revision: AtomicU64,
     pub(super) view: watch::Sender<Arc<AnalysisView>>,
+    /// The drafts of the running step of the analysis. The first one with a file counts.
+    pub(super) drafts: watch::Sender<Vec<Arc<SharedDraft>>>,
     pub(super) loading: LoadingStatus,
     pub(super) state_fetcher: StateFetcher,
     pub(super) index: IndexChannel,
@@ -72,8 +76,8 @@ pub(super) struct SessionChanges {
     pub(super) added_folders: Vec<PathBuf>,
     pub(super) removed_folders: Vec<PathBuf>,
     pub(super) editor_settings: Option<Arc<Settings>>,
-    /// A request for diagnostics got a preview, so the client must ask again.
-    pub(super) has_sent_preview: bool,
+    /// A request for diagnostics got those of a draft, so the client must ask again.
+    pub(super) has_sent_draft: bool,
     /// Git may have moved the base.
     pub(super) has_moved_branch: bool,
     /// The workspaces must be opened again. See [`LostRows`](gantrycd_inputs::state::LostRows).
@@ -101,6 +105,7 @@ impl Session {
             wake: Notify::new(),
             revision: AtomicU64::new(0),
             view: watch::Sender::new(Arc::default()),
+            drafts: watch::Sender::default(),
             loading: LoadingStatus::default(),
             state_fetcher: StateFetcher::default(),
             index: IndexChannel::default(),
@@ -208,6 +213,13 @@ impl Session {
         self.documents.iter().map(|it| it.key().clone()).collect()
     }
 
+    pub(super) fn open_directories(&self) -> BTreeSet<PathBuf> {
+        let documents = self.documents.iter();
+        documents
+            .filter_map(|it| Some(it.key().parent()?.to_path_buf()))
+            .collect()
+    }
+
     /// The URI of a path. Open files have the URI that the client uses.
     pub(super) fn uri_of(&self, path: &Path) -> Option<Uri> {
         let client_uri = self.documents.get(path).map(|it| it.uri.clone());
@@ -239,6 +251,9 @@ impl Session {
             }
         }
         self.record_change(|changes| {
+            for draft in &*self.drafts.borrow() {
+                draft.files.lock().merge(files.clone());
+            }
             changes.files.merge(files);
             changes.compared_documents.append(&mut compared);
         });
@@ -293,6 +308,17 @@ impl Session {
         }
     }
 
+    /// Lets requests use a draft until this step of the analysis ends.
+    pub(super) fn offer_draft(&self, mut draft: SharedDraft) {
+        // The lock is held to the end, so that the draft misses no change.
+        let pending = self.pending_changes.lock();
+        draft.files.get_mut().clone_from(&pending.files);
+        if let Some(settings) = &pending.editor_settings {
+            draft.editor_settings.get_mut().clone_from(settings);
+        }
+        self.drafts.send_modify(|all| all.push(Arc::new(draft)));
+    }
+
     /// Takes all changes since the last call.
     pub(super) fn take_changes(&self) -> SessionChanges {
         std::mem::take(&mut self.pending_changes.lock())
@@ -310,6 +336,20 @@ impl Session {
         let mut views = self.view.subscribe();
         let current = views.wait_for(|view| view.revision >= revision).await;
         current.map_or_else(|_| Arc::default(), |view| view.clone())
+    }
+
+    /// Like [`Self::view`], unless `early` has a result before the analysis is complete.
+    pub(super) async fn view_or<T>(
+        &self,
+        early: impl Future<Output = Option<T>>,
+    ) -> Either<Arc<AnalysisView>, T> {
+        // A partial view has fewer files than a draft, so it only counts if `early` has no result.
+        tokio::select! {
+            biased;
+            view = self.complete_view() => return Either::Left(view),
+            answer = early => if let Some(answer) = answer { return Either::Right(answer) },
+        }
+        Either::Left(self.view().await)
     }
 
     /// Waits for an analysis that has seen all changes until now, and all stacks.

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{Position, Source, Span};
+use gantrycd_inputs::project::Workspace;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_language::eval::Location;
 use tower_lsp::ls_types::{self as lsp, Uri};
@@ -33,6 +34,30 @@ pub(super) struct AnalysisView {
 impl AnalysisView {
     pub(super) fn snapshots(&self) -> impl Iterator<Item = &Snapshot> {
         self.workspaces.iter().map(|workspace| &workspace.snapshot)
+    }
+
+    /// Gives the workspaces the latest text of a document, and records its version.
+    pub(super) fn update_document<'a>(
+        &mut self,
+        session: &Session,
+        path: &Arc<Path>,
+        workspaces: impl IntoIterator<Item = &'a mut Workspace>,
+    ) {
+        let document = session.documents.get(path).map(|it| it.clone());
+        self.document_versions.remove(path);
+        self.outdated_documents.remove(path);
+        if let Some(document) = &document {
+            self.document_versions
+                .insert(path.clone(), document.version);
+            self.outdated_documents
+                .extend(document.is_outdated.then(|| path.clone()));
+        }
+        for workspace in workspaces {
+            match document.as_ref().filter(|it| !it.is_outdated) {
+                Some(document) => _ = workspace.open_document(path, document.source.clone()),
+                None => workspace.close_document(path),
+            }
+        }
     }
 
     /// The diagnostics of a file.

@@ -41,10 +41,7 @@ pub(super) struct ShownFinding<'a> {
 
 impl<'a> ShownFinding<'a> {
     /// Joins the findings that one edit causes.
-    pub(super) fn join(
-        snapshot: &'a Snapshot,
-        findings: impl IntoIterator<Item = &'a Finding>,
-    ) -> Vec<Self> {
+    fn join(snapshot: &'a Snapshot, findings: impl IntoIterator<Item = &'a Finding>) -> Vec<Self> {
         let joined = join_findings(snapshot, findings).map(|finding| Self {
             snapshot,
             span: locate_shown(snapshot, &finding),
@@ -70,27 +67,14 @@ impl<'a> ShownFinding<'a> {
 }
 
 impl WorkspaceView {
-    pub(super) fn new(snapshot: &Snapshot, findings: &Findings) -> Self {
+    pub(super) fn new(snapshot: &Snapshot, findings: FindingsByFile) -> Self {
         Self {
             snapshot: snapshot.clone(),
-            findings: findings.by_file().clone(),
+            findings,
             base: None,
             added: None,
             is_compared: true,
             old_states: Arc::default(),
-        }
-    }
-
-    /// The view while some states are not loaded. Leaves out the findings that those states could
-    /// change.
-    pub(super) fn partial(snapshot: &Snapshot, findings: &Findings) -> Self {
-        let is_final = |finding: &Finding| {
-            !Check::by_code(finding.code).is_some_and(Check::is_cross_stack)
-                && snapshot.file(&finding.location.path).is_some()
-        };
-        Self {
-            findings: findings.by_file().filtered(is_final),
-            ..Self::new(snapshot, findings)
         }
     }
 
@@ -149,18 +133,39 @@ impl WorkspaceView {
         !self.is_compared && added.any(|it| it.findings.with_relocated(path).next().is_some())
     }
 
-    pub(super) fn shown_findings<'a>(&'a self, path: &Path) -> Vec<ShownFinding<'a>> {
-        let own = ShownFinding::join(&self.snapshot, self.findings.with_relocated(path));
-        self.complete(own, path, self.snapshot.source(path))
+    /// The findings of a file whose new text `fresh` has checked in one stack. That stack gives the findings
+    /// at the edit. The others move with their text.
+    pub(super) fn shown_after_edit<'a>(
+        &'a self,
+        path: &Path,
+        fresh: &'a Self,
+    ) -> Option<Vec<ShownFinding<'a>>> {
+        let (old, new) = (self.snapshot.source(path)?, fresh.snapshot.source(path)?);
+        let change = TextChange::new(old.text(), new.text());
+        let needs_no_stack =
+            |it: &ShownFinding| Check::by_code(it.finding.code).is_some_and(Check::needs_no_stack);
+        let kept = self
+            .shown_findings(path)
+            .into_iter()
+            .filter(|it| !needs_no_stack(it));
+        let mut shown = Vec::from_iter(kept.filter_map(|old| {
+            let span = change.move_span(old.span)?;
+            Some(ShownFinding { span, ..old })
+        }));
+        for new in fresh.shown_findings(path) {
+            let is_same =
+                |it: &ShownFinding| it.finding.code == new.finding.code && it.span == new.span;
+            if needs_no_stack(&new) || change.touches(new.span) && !shown.iter().any(is_same) {
+                shown.push(new);
+            }
+        }
+        shown.sort_by_key(|it| it.span.start);
+        Some(shown)
     }
 
-    /// Completes the findings of `check` in a file with this text.
-    pub(super) fn complete<'a>(
-        &'a self,
-        mut shown: Vec<ShownFinding<'a>>,
-        path: &Path,
-        source: Option<&Source>,
-    ) -> Vec<ShownFinding<'a>> {
+    pub(super) fn shown_findings<'a>(&'a self, path: &Path) -> Vec<ShownFinding<'a>> {
+        let source = self.snapshot.source(path);
+        let mut shown = ShownFinding::join(&self.snapshot, self.findings.with_relocated(path));
         shown.iter_mut().for_each(|it| self.note_old_states(it));
         let Some(AddedFindings { snapshot, findings }) = self.added.as_deref() else {
             return shown;

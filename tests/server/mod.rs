@@ -3,6 +3,7 @@
 mod completion;
 #[cfg(unix)]
 mod damaged_cache;
+mod drafts;
 mod editing;
 mod init_notice;
 mod large_workspace;

@@ -39,12 +39,12 @@ fn start(example: &Example, capabilities: Value) -> Client {
 }
 
 #[test]
-fn the_published_preview_is_replaced() {
+fn the_published_draft_is_replaced() {
     let example = workspace();
     let mut client = start(&example, json!({}));
     client.edit(MODULE, 2, &[SPACE_IN_REALM]);
     let mut next = || realm_message(&client.receive_diagnostics_of_version(MODULE, 2).diagnostics);
-    // On a busy machine, the analysis can be ready before the preview starts.
+    // On a busy machine, the analysis can be ready before the draft starts.
     assert!(next().contains(ALL_STACKS) || next().contains(ALL_STACKS));
 
     client.edit(MODULE, 3, &[([1, 50, 1, 51], "")]);
@@ -54,7 +54,7 @@ fn the_published_preview_is_replaced() {
 }
 
 #[test]
-fn an_undo_during_the_analysis_removes_the_preview() {
+fn an_undo_during_the_analysis_removes_the_draft() {
     let example = workspace();
     let mut client = start(&example, json!({}));
     client.edit(MODULE, 2, &[SPACE_IN_REALM]);
@@ -66,7 +66,7 @@ fn an_undo_during_the_analysis_removes_the_preview() {
 }
 
 #[test]
-fn a_client_that_requested_a_preview_is_told_to_ask_again() {
+fn a_client_that_requested_a_draft_is_told_to_ask_again() {
     let example = workspace();
     let capabilities = json!({
         "textDocument": { "diagnostic": {} },

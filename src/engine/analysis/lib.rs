@@ -33,10 +33,9 @@ pub use revision::{MergedStack, OlderSnapshot, find_merged_stacks};
 pub use snapshot::diff::SnapshotDiff;
 pub use snapshot::edits::{locate_deletion, locate_edit};
 pub use snapshot::labels::{ScopeContradiction, find_scope_contradictions, list_set_scopes};
-pub use snapshot::preview::{Preview, build_preview, is_widely_shared};
 pub use snapshot::skipped_files::is_skipped;
 pub use snapshot::tag_destination::{TagDestination, find_tag_destination, supports_block};
-pub use snapshot::update::{Analyzer, EditedFiles, MAX_ACTIVE_STACKS, analyze};
+pub use snapshot::update::{Analyzer, Draft, EditedFiles, MAX_ACTIVE_STACKS, analyze};
 pub use snapshot::{ModuleNodeRef, Snapshot};
 
 /// Items that only `tests/unit` uses.

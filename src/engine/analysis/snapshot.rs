@@ -10,7 +10,6 @@ pub(crate) mod labels;
 mod module_nodes;
 pub(crate) mod overview;
 mod pinned_files;
-pub(crate) mod preview;
 pub(crate) mod skipped_files;
 mod stack_cache;
 pub(crate) mod tag_destination;

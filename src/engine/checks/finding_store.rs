@@ -47,7 +47,7 @@ impl FindingsByFile {
     }
 
     /// The findings for which `is_wanted` is true.
-    pub fn filtered(&self, is_wanted: impl Fn(&Finding) -> bool) -> Self {
+    pub(super) fn filtered(&self, is_wanted: impl Fn(&Finding) -> bool) -> Self {
         let files = self.0.iter().map(|(path, findings)| {
             let wanted = findings.iter().filter(|it| is_wanted(it));
             (path.clone(), wanted.cloned().collect::<Arc<[_]>>())

@@ -9,7 +9,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use gantrycd_analysis::{
-    MAX_ACTIVE_STACKS, Preview, Snapshot, SnapshotDiff, UNFINISHED_MOVE, find_configured_losses,
+    MAX_ACTIVE_STACKS, Snapshot, SnapshotDiff, UNFINISHED_MOVE, find_configured_losses,
     find_conflicts, is_skipped, known_configured_losses, prepare_users,
 };
 use gantrycd_base::files::file_name;
@@ -98,14 +98,20 @@ impl Findings {
         findings
     }
 
-    /// Checks only the edited file and the planned stack.
-    pub(super) fn for_preview(preview: &Preview, editor: &Settings) -> Self {
-        let snapshot = &preview.snapshot;
+    /// Checks some files, and each stack alone. Leaves out the findings that further stacks could change.
+    pub fn without_comparison(
+        snapshot: &Snapshot,
+        files: impl IntoIterator<Item = Arc<Path>>,
+        editor: &Settings,
+    ) -> FindingsByFile {
         let mut findings = Self::empty(snapshot, editor);
-        findings.check_files(snapshot, std::iter::once(preview.path.clone()));
-        findings.check_stacks(snapshot, vec![preview.stack], None);
-        findings.store.commit(snapshot);
+        findings.checks.retain(|check| !check.is_cross_stack());
+        findings.check_files(snapshot, files.into_iter());
+        findings.check_stacks(snapshot, snapshot.stacks.ids().collect(), None);
+        commit_with_shared_files(&mut findings.store, snapshot, &BTreeSet::new());
         findings
+            .by_file()
+            .filtered(|it| snapshot.file(&it.location.path).is_some())
     }
 
     fn empty(snapshot: &Snapshot, editor: &Settings) -> Self {

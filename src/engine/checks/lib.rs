@@ -15,7 +15,6 @@ mod fixes;
 mod generated_code;
 mod ignored_calls;
 mod outdated_copies;
-mod preview;
 mod review;
 mod rules;
 mod settings;
@@ -46,7 +45,6 @@ pub use fixes::{
     ignore_comment_fix, list_fixes, scope_fix,
 };
 pub use ignored_calls::calls_download;
-pub use preview::preview_findings;
 pub use review::{Review, Reviewer};
 pub use rules::stacks::apply_order::SPLIT_THE_CHANGE;
 pub use rules::{ALL, UnreachedTag, describe_malformed_realm, find_cycles, unreached_tag};
@@ -101,6 +99,11 @@ impl Check {
             CheckScope::Several(scopes) => scopes,
             only => std::slice::from_ref(only),
         }
+    }
+
+    /// Whether the check reads only the text of one file.
+    pub fn needs_no_stack(&self) -> bool {
+        matches!(self.scopes()[0], CheckScope::File(_))
     }
 
     /// Whether the check compares several stacks.

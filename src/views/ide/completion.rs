@@ -10,7 +10,7 @@ use std::path::Path;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::Span;
-use gantrycd_inputs::project::is_editable;
+use gantrycd_inputs::project::{WORKSPACE_FILE, is_editable};
 use gantrycd_language::syntax::CursorContext;
 
 use super::settings;
@@ -85,6 +85,17 @@ pub fn completion(snapshot: &Snapshot, path: &Path, offset: u32) -> Vec<Completi
     completions.extend(allow_comment::complete(file, offset));
     completions.extend(outputs::complete(snapshot, file, offset));
     completions
+}
+
+/// Whether [`completion`] needs more than the inputs of the stacks that use the file.
+pub fn completes_from_other_stacks(snapshot: &Snapshot, path: &Path, offset: u32) -> bool {
+    snapshot.file(snapshot.used_path(path)).is_none_or(|file| {
+        path.ends_with(WORKSPACE_FILE)
+            // A state that is not loaded yet can make a directory a stack.
+            || snapshot.stacks_affected_by(path).is_empty()
+            || tags::follows_realm_key(snapshot, file, offset)
+            || outputs::find_states(snapshot, file, offset).is_some()
+    })
 }
 
 /// The name that a cursor touches. It can be empty.

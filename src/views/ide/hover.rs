@@ -41,6 +41,15 @@ pub struct Hover {
     pub span: Span,
 }
 
+impl Hover {
+    fn with_generator(mut self, snapshot: &Snapshot, path: &Path) -> Self {
+        if let Some(generator) = snapshot.generator(path) {
+            self.markdown += &format!("\n\n{}.", capitalize(&generator.describe()));
+        }
+        self
+    }
+}
+
 /// Makes the URI that opens a location in the editor.
 pub type LinkBuilder<'a> = &'a dyn Fn(&Location) -> String;
 
@@ -53,26 +62,38 @@ pub fn hover(
     link: LinkBuilder,
 ) -> Option<Hover> {
     let file = snapshot.file(snapshot.used_path(path))?;
-    let printer = HoverPrinter {
-        snapshot,
-        link,
-        states: snapshot.merged_settings(editor).states,
-    };
+    let printer = HoverPrinter::new(snapshot, editor, link);
     let name = || printer.name(file, offset);
     let identity = || find_hover(&printer, editor, file, offset);
     // The search for an identity plans all stacks that use the file, but a value needs no plan.
-    let may_declare = file.block_at(offset).is_some_and(|block| {
-        block.keyword == "provider" || mentions_gantrycd_tag(file.source().slice(block.span))
-    });
-    let mut hover = if may_declare || !is_module_file(path) {
+    let hover = if may_declare_identity(file, offset) {
         identity().or_else(name)
     } else {
         name().or_else(identity)
-    }?;
-    if let Some(generator) = snapshot.generator(path) {
-        hover.markdown += &format!("\n\n{}.", capitalize(&generator.describe()));
-    }
-    Some(hover)
+    };
+    Some(hover?.with_generator(snapshot, path))
+}
+
+/// The result of [`hover`], if that shows only values. It needs neither plans nor claims.
+pub fn value_hover(
+    snapshot: &Snapshot,
+    editor: &Settings,
+    path: &Path,
+    offset: u32,
+    link: LinkBuilder,
+) -> Option<Hover> {
+    let file = snapshot.file(snapshot.used_path(path));
+    let file = file.filter(|file| !may_declare_identity(file, offset))?;
+    let hover = HoverPrinter::new(snapshot, editor, link).plain_value(file, offset)?;
+    Some(hover.with_generator(snapshot, path))
+}
+
+/// Whether the text at the cursor may end up in a gantrycd tag, or belongs to a provider.
+fn may_declare_identity(file: &ConfigFile, offset: u32) -> bool {
+    !is_module_file(&file.path)
+        || file.block_at(offset).is_some_and(|block| {
+            block.keyword == "provider" || mentions_gantrycd_tag(file.source().slice(block.span))
+        })
 }
 
 fn find_hover(
@@ -194,7 +215,15 @@ struct HoverPrinter<'a> {
     states: StateSettings,
 }
 
-impl HoverPrinter<'_> {
+impl<'a> HoverPrinter<'a> {
+    fn new(snapshot: &'a Snapshot, editor: &Settings, link: LinkBuilder<'a>) -> Self {
+        Self {
+            snapshot,
+            link,
+            states: snapshot.merged_settings(editor).states,
+        }
+    }
+
     fn ignore_comment(
         &self,
         file: &Arc<ConfigFile>,

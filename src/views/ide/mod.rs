@@ -27,13 +27,12 @@ pub mod tree;
 mod unit_paths;
 
 pub use action::{OfferedFix, actions, fix_all};
-pub use completion::{Completion, CompletionKind, completion};
+pub use completion::{Completion, CompletionKind, completes_from_other_stacks, completion};
 pub(crate) use definition::Definition;
 pub use definition::definition;
 pub use hierarchy::{RelatedStack, owner_stacks, reader_stacks, stacks_at};
 pub use hints::{Hint, hints};
-pub use hover::hover;
-pub(crate) use hover::{Hover, LinkBuilder};
+pub use hover::{Hover, LinkBuilder, hover, value_hover};
 pub use lens::{lens, lens_spans};
 pub use links::links;
 pub use references::{references, victims_at};

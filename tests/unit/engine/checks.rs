@@ -10,7 +10,6 @@ mod help_pages;
 mod ignored_calls;
 mod incremental;
 mod many_stacks;
-mod preview;
 mod provider_tests;
 mod rules;
 mod settings;

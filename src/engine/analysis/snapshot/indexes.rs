@@ -6,7 +6,6 @@ use std::sync::Arc;
 use gantrycd_claims::StackFacts;
 use gantrycd_plan::Stacks;
 
-use super::module_nodes::{index_module_nodes, update_module_nodes};
 use crate::harm::uses::update_searched_stacks;
 use crate::{Snapshot, SnapshotDiff};
 
@@ -26,14 +25,7 @@ impl Snapshot {
         let facts = facts.into_iter().map(|facts| (facts.id, Some(facts)));
         let facts = Vec::from_iter(facts.chain(removed.map(|id| (id, None))));
         let changed = BTreeSet::from_iter(facts.iter().map(|(id, _)| *id));
-        if stack_list_changed {
-            self.module_nodes = index_module_nodes(&self.stacks);
-        } else {
-            for &id in &changed {
-                let (before, after) = (previous.lazy(id), self.stacks.lazy(id));
-                update_module_nodes(&mut self.module_nodes, id, before, after);
-            }
-        }
+        self.update_node_index(previous, &changed);
         let mut claims = self.claims.update(facts);
         let resolved = self.claims.resolve_short_ids(|id| &self.stacks[id]);
         if !resolved.is_empty() {

@@ -8,7 +8,21 @@ use gantrycd_inputs::project::{NodeId, StackId, StackInput};
 use gantrycd_plan::Stacks;
 use rustc_hash::FxHashMap;
 
-use crate::snapshot::{ModuleNodeRef, PathMap};
+use crate::snapshot::{ModuleNodeRef, PathMap, Snapshot};
+
+impl Snapshot {
+    /// Updates the index, which still describes the `previous` stacks.
+    pub(crate) fn update_node_index(&mut self, previous: &Stacks, changed: &BTreeSet<StackId>) {
+        if !previous.has_same_ids(&self.stacks) {
+            self.module_nodes = index_module_nodes(&self.stacks);
+            return;
+        }
+        for &id in changed {
+            let (before, after) = (previous.lazy(id), self.stacks.lazy(id));
+            update_module_nodes(&mut self.module_nodes, id, before, after);
+        }
+    }
+}
 
 /// The directories of a stack's modules, with their node.
 fn nodes_by_directory(stack: &StackInput) -> Vec<(Arc<Path>, ModuleNodeRef)> {
@@ -36,7 +50,7 @@ fn nodes_by_directory(stack: &StackInput) -> Vec<(Arc<Path>, ModuleNodeRef)> {
 }
 
 /// Builds the index from all stacks. The nodes of a module are sorted by stack.
-pub(crate) fn index_module_nodes(stacks: &Stacks) -> PathMap<Arc<[ModuleNodeRef]>> {
+fn index_module_nodes(stacks: &Stacks) -> PathMap<Arc<[ModuleNodeRef]>> {
     // The nodes of a module share its path. A pointer is much faster to hash.
     let mut by_pointer = FxHashMap::default();
     for (directory, node) in stacks.iter_lazy().flat_map(|it| nodes_by_directory(it)) {
@@ -55,7 +69,7 @@ pub(crate) fn index_module_nodes(stacks: &Stacks) -> PathMap<Arc<[ModuleNodeRef]
 }
 
 /// Updates the index after the stack at position `at` changed.
-pub(crate) fn update_module_nodes(
+fn update_module_nodes(
     module_nodes: &mut PathMap<Arc<[ModuleNodeRef]>>,
     at: StackId,
     before: &StackInput,

@@ -15,7 +15,7 @@ use gantrycd_inputs::config::{
 use gantrycd_inputs::project::{InputVariables, ModuleTree, NodeId, StackId, is_module_file};
 use gantrycd_inputs::terragrunt::GeneratedFile;
 use gantrycd_language::eval::{Location, Value, ValueEntry};
-use gantrycd_plan::{BlockInstances, Evaluation, InstanceId, Repetition, Stack, takes_tags};
+use gantrycd_plan::{BlockInstances, Evaluation, InstanceId, LazyStack, Repetition, takes_tags};
 
 use crate::snapshot::Snapshot;
 
@@ -56,14 +56,14 @@ impl TagDestination {
 
 /// A stack with its modules and variables as after an edit.
 struct EditedStack<'a> {
-    stack: &'a Stack,
+    stack: &'a LazyStack,
     tree: Arc<ModuleTree>,
     inputs: InputVariables,
     generated: Vec<Arc<GeneratedFile>>,
 }
 
 impl<'a> EditedStack<'a> {
-    fn new(stack: &'a Stack, tree: Arc<ModuleTree>, inputs: InputVariables) -> Self {
+    fn new(stack: &'a LazyStack, tree: Arc<ModuleTree>, inputs: InputVariables) -> Self {
         Self {
             stack,
             tree,
@@ -138,7 +138,7 @@ fn with_speculative_edit<'s>(
             .chain(beside)
             .take(MAX_STACKS);
         let stacks = stacks.filter_map(|at| {
-            let stack = &*snapshot.stacks[at];
+            let stack = snapshot.stacks.lazy(at);
             let variables = sources.variables(stack, stack.module()?, stack.backend.as_deref());
             Some(EditedStack::new(stack, stack.tree.clone()?, variables))
         });
@@ -149,7 +149,7 @@ fn with_speculative_edit<'s>(
     let mut module: Option<Arc<Module>> = None;
     let stacks = nodes_by_stack.take(MAX_STACKS).filter_map(|nodes| {
         let at = nodes[0];
-        let stack = &*snapshot.stacks[at.stack];
+        let stack = snapshot.stacks.lazy(at.stack);
         let tree = stack.tree.as_ref()?;
         // Each unit has its own root module.
         module.take_if(|_| stack.unit.is_some());
@@ -167,7 +167,7 @@ fn edit_unit<'s>(
     stack: StackId,
     file: &Arc<ConfigFile>,
 ) -> Option<EditedStack<'s>> {
-    let stack = &*snapshot.stacks[stack];
+    let stack = snapshot.stacks.lazy(stack);
     let unit = snapshot.unit_with_file(stack.unit.as_ref()?, file)?;
     let definition = stack.with_unit(&unit);
     Some(EditedStack {
@@ -186,7 +186,7 @@ fn find_destination<'s>(
     is_edited_entry: &dyn Fn(&ValueEntry) -> bool,
     destination: &'s mut TagDestination,
 ) {
-    let (stack, tree) = (edited.stack, &*edited.tree);
+    let (stack, tree) = (&edited.stack.context(), &*edited.tree);
     let inputs = with_empty_maps(&edited.inputs, tree.root_module());
     let evaluation = Evaluation::new(tree, &inputs, stack);
     let has_edited_entry = |node, block: &MergedBlock, tags: Argument| {

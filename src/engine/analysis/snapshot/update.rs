@@ -6,21 +6,22 @@
 //! files in the workspace changed.
 
 mod discovery;
+mod draft;
 mod edited_copy;
 mod inputs;
 mod modules;
 mod planning;
-mod unplanned;
 
 use std::collections::{HashMap, HashSet};
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::Path;
 use std::sync::Arc;
 
 use gantrycd_base::files::Overlay;
-use gantrycd_claims::{ClaimIndex, OtherStacks, SharedKey, StackFacts};
+use gantrycd_claims::{ClaimIndex, OtherStacks, SharedKey};
 use gantrycd_inputs::config::{ConfigFile, Module};
 use gantrycd_inputs::github::paths::owning_directory;
-use gantrycd_inputs::project::{PendingChanges, StackId, Workspace, discover, is_module_file};
+use gantrycd_inputs::project::{PendingChanges, StackId, Workspace, is_module_file};
 use gantrycd_inputs::settings::LabelIds;
 use gantrycd_plan::{DataFiles, LazyStack, Stacks};
 use rustc_hash::FxHashMap;
@@ -30,7 +31,10 @@ use super::skipped_files::find_skipped_files;
 use super::units::UnitIndex;
 use crate::snapshot::Snapshot;
 
+use discovery::{DiscoveredStack, StackUpdates};
+pub use draft::Draft;
 pub use edited_copy::EditedFiles;
+use inputs::InputChanges;
 
 /// If an update touches more stacks than this, it is a branch switch, not an edit: their rows are
 /// packed, and the parsed bodies of their blocks are dropped.
@@ -86,42 +90,23 @@ impl Analyzer {
         }
         if let Some(cache) = &self.cache
             && workspace.pending_changes.is_empty()
-            && workspace.is_loaded() != cache.is_partial
         {
-            return (cache.visible_snapshot(workspace), SnapshotDiff::default());
+            return (cache.snapshot.clone(), SnapshotDiff::default());
         }
-        workspace.update_units();
-        let mut changes = std::mem::take(&mut workspace.pending_changes);
         // If this update panics, the next one starts without a cache.
-        let mut cache = self.cache.take().unwrap_or_else(|| {
-            // At the first start, the changes have all files already.
-            if !changes.files.iter().eq(workspace.config_files.keys()) {
-                changes.files = workspace.config_files.keys().cloned().collect();
-            }
-            AnalysisCache::new(workspace)
-        });
-        // A change in one settings file or workflow can change the findings in all of them.
-        changes.github |= changes
-            .files
-            .iter()
-            .any(|path| owning_directory(path).is_some());
-        changes.github |=
-            changes.file_dependencies && cache.snapshot.github().has_changed_scripts();
-        if changes.github {
-            changes
-                .files
-                .extend(cache.snapshot.github().paths().clone());
-        }
-
+        let mut cache = self
+            .cache
+            .take()
+            .unwrap_or_else(|| AnalysisCache::new(workspace));
         let previous = cache.snapshot.stacks.clone();
-        cache.snapshot.packages = workspace.packages.clone();
-        cache.load_changed_files(workspace, &changes);
-        let inputs = cache.update_input_sources(workspace, &changes);
-        cache.update_registry(workspace);
-        let module_changes = cache.update_modules(&changes);
-        let stacks = cache.discover_stacks(workspace, &changes, &module_changes, &inputs);
+        let (mut changes, inputs, stacks) = cache.read_changes(workspace);
         let facts = cache.plan_stacks(workspace, &changes, &inputs, stacks);
-        cache.update_unit_index(workspace, &mut changes, &previous, &facts);
+        cache.update_unit_index(
+            workspace,
+            &mut changes,
+            &previous,
+            facts.iter().map(|it| it.id),
+        );
         let has_new_listing = cache.is_new || changes.states_or_listing || changes.layout;
         cache.is_new = false;
         let mut diff = cache.snapshot.update_indexes(&previous, facts);
@@ -141,11 +126,39 @@ impl Analyzer {
             .update_unread_paths(workspace, has_new_listing, &mut diff);
         cache.pack_inactive_stacks(&diff);
 
-        let snapshot = cache.visible_snapshot(workspace);
+        let snapshot = cache.snapshot.clone();
         self.cache = Some(cache);
         (snapshot, diff)
     }
+
+    /// Like [`Self::update`] after a first one, but asks `is_outdated` before each stack. If that
+    /// stops the update, its changes stay pending.
+    pub fn try_update(
+        &mut self,
+        workspace: &mut Workspace,
+        is_outdated: impl Fn() -> bool + Send + Sync + 'static,
+    ) -> Option<(Snapshot, SnapshotDiff)> {
+        // The units report each of their changes only once.
+        workspace.update_units();
+        let before = (self.clone(), workspace.pending_changes.clone());
+        if let Some(cache) = &mut self.cache {
+            cache.is_outdated = Some(Arc::new(is_outdated));
+        }
+        let result = catch_unwind(AssertUnwindSafe(|| self.update(workspace)));
+        if let Some(cache) = &mut self.cache {
+            cache.is_outdated = None;
+        }
+        match result {
+            Ok(result) => return Some(result),
+            Err(reason) if reason.is::<Outdated>() => (*self, workspace.pending_changes) = before,
+            Err(panic) => resume_unwind(panic),
+        }
+        None
+    }
 }
+
+/// Unwinds an update from any thread of the pool.
+struct Outdated;
 
 /// The last snapshot and its inputs.
 #[derive(Clone)]
@@ -158,8 +171,8 @@ struct AnalysisCache {
     terragrunt_modules: HashSet<Arc<Path>>,
     /// No update has finished yet.
     is_new: bool,
-    /// Some modules or states were not loaded yet.
-    is_partial: bool,
+    /// Set during [`Analyzer::try_update`].
+    is_outdated: Option<Arc<dyn Fn() -> bool + Send + Sync>>,
     /// The stacks of the last edit. Their parsed bodies are kept.
     active_stacks: Vec<Arc<LazyStack>>,
     label_ids: LabelIds,
@@ -202,7 +215,7 @@ impl AnalysisCache {
             files_by_module: FxHashMap::default(),
             terragrunt_modules: HashSet::new(),
             is_new: true,
-            is_partial: false,
+            is_outdated: None,
             active_stacks: Vec::new(),
             label_ids: LabelIds::new(),
             has_frozen_label_ids: false,
@@ -211,23 +224,41 @@ impl AnalysisCache {
         }
     }
 
-    /// The snapshot that checks and editors see. While states are being loaded, it has only the
-    /// files of the stacks that were loaded first.
-    fn visible_snapshot(&self, workspace: &Workspace) -> Snapshot {
-        let mut snapshot = self.snapshot.clone();
-        if self.is_partial {
-            let called = discover::called_directories(&self.modules);
-            let roots = workspace.priority_directories.iter();
-            let roots = roots.filter(|directory| {
-                !called.contains(*directory) && !self.terragrunt_modules.contains(&***directory)
-            });
-            let paths = roots
-                .filter_map(|it| self.files_by_module.get(&**it))
-                .flat_map(ModuleFiles::keys);
-            let file = |path: &Arc<Path>| Some((path.clone(), self.snapshot.file(path)?.clone()));
-            snapshot.files = paths.filter_map(file).collect();
+    fn stop_if_outdated(&self) {
+        if self.is_outdated.as_ref().is_some_and(|test| test()) {
+            resume_unwind(Box::new(Outdated));
         }
-        snapshot
+    }
+
+    /// Takes the changes of the workspace, and updates the files and the modules. Also returns the stacks
+    /// that may need a new plan.
+    fn read_changes(
+        &mut self,
+        workspace: &mut Workspace,
+    ) -> (PendingChanges, InputChanges, StackUpdates<DiscoveredStack>) {
+        workspace.update_units();
+        let mut changes = std::mem::take(&mut workspace.pending_changes);
+        // At the first start, the changes have all files already.
+        if self.is_new && !changes.files.iter().eq(workspace.config_files.keys()) {
+            changes.files = workspace.config_files.keys().cloned().collect();
+        }
+        // A change in one settings file or workflow can change the findings in all of them.
+        changes.github |= changes
+            .files
+            .iter()
+            .any(|path| owning_directory(path).is_some());
+        changes.github |= changes.file_dependencies && self.snapshot.github().has_changed_scripts();
+        if changes.github {
+            changes.files.extend(self.snapshot.github().paths().clone());
+        }
+
+        self.snapshot.packages = workspace.packages.clone();
+        self.load_changed_files(workspace, &changes);
+        let inputs = self.update_input_sources(workspace, &changes);
+        self.update_registry(workspace);
+        let module_changes = self.update_modules(&changes);
+        let stacks = self.discover_stacks(workspace, &changes, &module_changes, &inputs);
+        (changes, inputs, stacks)
     }
 
     /// Copies changed files into the snapshot.
@@ -276,7 +307,7 @@ impl AnalysisCache {
         workspace: &Workspace,
         changes: &mut PendingChanges,
         previous: &Stacks,
-        facts: &[Arc<StackFacts>],
+        changed: impl Iterator<Item = StackId>,
     ) {
         let (old, stacks) = (&self.snapshot.units, &self.snapshot.stacks);
         let updated = if changes.units || !previous.has_same_ids(stacks) || self.is_new {
@@ -284,11 +315,7 @@ impl AnalysisCache {
         } else if changes.edited_units.is_empty() {
             return;
         } else {
-            old.updated(
-                workspace,
-                [previous, stacks],
-                facts.iter().map(|facts| facts.id),
-            )
+            old.updated(workspace, [previous, stacks], changed)
         };
         let units = updated.unwrap_or_else(|| UnitIndex::new(workspace, stacks));
         changes.files.extend(units.changed_broken_files(old));

@@ -11,7 +11,7 @@ pub const MIN_FILES: usize = 1000;
 
 impl Workspace {
     /// Reads the configuration and lists the states. In a large workspace, it may read only the
-    /// modules in `directories` and those that they call. [`Self::load_some`] reads the rest.
+    /// modules in `directories` and those that they call. [`Self::load_modules`] reads the rest.
     pub fn read_configuration_for(&mut self, directories: BTreeSet<PathBuf>) {
         // A unit may read any file.
         let may_defer =
@@ -73,8 +73,7 @@ impl Workspace {
         module.backend().is_some() || self.listing.states.contains(&state)
     }
 
-    /// Loads the states of the stacks in these directories first. Until the others are loaded, a
-    /// snapshot has only these stacks, and only files that no other stack is known to use.
+    /// Loads the states of the stacks in these directories first.
     pub fn load_first(&mut self, mut directories: BTreeSet<PathBuf>) {
         if let Some(first) = &self.first_modules {
             directories.retain(|directory| first.contains(directory));

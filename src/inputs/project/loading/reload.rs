@@ -270,20 +270,17 @@ impl Workspace {
 
     /// Loads all remaining modules and states.
     pub fn load_all(&mut self) {
-        while !self.is_loaded() {
-            self.load_some(usize::MAX);
-        }
+        self.load_modules();
+        let states = std::mem::take(&mut self.unread_states);
+        self.load_states(states);
     }
 
-    /// Loads the remaining modules, and at most `limit` of the remaining states.
-    pub fn load_some(&mut self, limit: usize) {
+    /// Reads the remaining modules, and lists their states.
+    pub fn load_modules(&mut self) {
         if self.first_modules.take().is_some() {
             self.reload_config_files();
             self.list_states();
         }
-        let from = self.unread_states.len().saturating_sub(limit);
-        let next_states = self.unread_states.split_off(from);
-        self.load_states(next_states);
     }
 
     pub(super) fn load_states(&mut self, states: Vec<(Arc<Path>, Option<StateFile>)>) {

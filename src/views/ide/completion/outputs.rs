@@ -7,7 +7,7 @@ use std::sync::Arc;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{Source, Span};
 use gantrycd_inputs::config::{BlockRef, ConfigFile, MergedBlock};
-use gantrycd_inputs::project::{StackId, StateAddress};
+use gantrycd_inputs::project::StateAddress;
 use gantrycd_plan::find_output_reads_in_block;
 
 use crate::report::markdown::prose;
@@ -18,14 +18,12 @@ use super::{Completion, CompletionKind, closers, name_at};
 const MAX_MODULE_NODES: usize = 20;
 
 pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> Vec<Completion> {
-    let text = file.source().text();
-    let follows_dot_or_quote = |name: &Span| text[..name.range().start].ends_with(['.', '"']);
-    let Some(span) = name_at(text, offset).filter(follows_dot_or_quote) else {
+    let Some((span, states)) = find_states(snapshot, file, offset) else {
         return Vec::new();
     };
+    let owners = BTreeSet::from_iter(states.iter().flat_map(|it| snapshot.state_owners(it)));
     let mut completions = BTreeMap::new();
-    for owner in find_owners(snapshot, file, span).unwrap_or_default() {
-        let owner = &snapshot.stacks[owner];
+    for owner in owners.into_iter().filter_map(|id| snapshot.stacks.get(*id)) {
         for name in owner.outputs.planned() {
             let block = owner.module().and_then(|root| root.outputs.get(name));
             completions.entry(name).or_insert_with(|| Completion {
@@ -38,33 +36,50 @@ pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> V
     completions.into_values().collect()
 }
 
-/// The stacks whose output a name at `span` would read.
-fn find_owners(snapshot: &Snapshot, file: &ConfigFile, span: Span) -> Option<BTreeSet<StackId>> {
-    if snapshot.is_terragrunt_file(&file.path) {
-        return find_dependency_owners(snapshot, file, span);
-    }
-    let nodes = snapshot.nodes_of_file(file).iter();
-    let mut nodes = nodes
-        .filter(|node| !snapshot.stacks[node.stack].remote_states.is_empty())
-        .peekable();
-    nodes.peek()?;
-    let block = repair_block(file, span)?;
-    let owners = nodes
-        .take(MAX_MODULE_NODES)
-        .flat_map(|node| {
-            find_output_reads_in_block(&snapshot.stacks[node.stack], node.node, &block)
-        })
-        .filter(|read| read.location.span.start == span.start)
-        .flat_map(|read| snapshot.claims.states.owners(&read.state));
-    Some(owners.copied().collect())
+/// The name at the cursor, and the states whose output it would read. `None` without any.
+pub(super) fn find_states(
+    snapshot: &Snapshot,
+    file: &ConfigFile,
+    offset: u32,
+) -> Option<(Span, Vec<StateAddress>)> {
+    let text = file.source().text();
+    let follows_dot_or_quote = |name: &Span| text[..name.range().start].ends_with(['.', '"']);
+    let span = name_at(text, offset).filter(follows_dot_or_quote)?;
+    let states = if snapshot.is_terragrunt_file(&file.path) {
+        find_dependency_states(snapshot, file, span)?
+    } else {
+        find_remote_states(snapshot, file, span)?
+    };
+    (!states.is_empty()).then_some((span, states))
 }
 
-/// The same for `dependency.NAME.outputs.` in a Terragrunt file.
-fn find_dependency_owners(
+fn find_remote_states(
     snapshot: &Snapshot,
     file: &ConfigFile,
     span: Span,
-) -> Option<BTreeSet<StackId>> {
+) -> Option<Vec<StateAddress>> {
+    let nodes = snapshot.nodes_of_file(file).iter();
+    let mut nodes = nodes
+        .filter(|node| snapshot.stacks.lazy(node.stack).has_state_readers())
+        .peekable();
+    nodes.peek()?;
+    let block = repair_block(file, span)?;
+    let reads = nodes
+        .take(MAX_MODULE_NODES)
+        .flat_map(|node| {
+            let stack = snapshot.stacks.lazy(node.stack).evaluation_context();
+            find_output_reads_in_block(&stack, node.node, &block)
+        })
+        .filter(|read| read.location.span.start == span.start);
+    Some(reads.map(|read| StateAddress::clone(&read.state)).collect())
+}
+
+/// The same for `dependency.NAME.outputs.` in a Terragrunt file.
+fn find_dependency_states(
+    snapshot: &Snapshot,
+    file: &ConfigFile,
+    span: Span,
+) -> Option<Vec<StateAddress>> {
     let before = file.source().slice(0..span.start);
     let block = before
         .strip_suffix(".outputs.")
@@ -75,8 +90,7 @@ fn find_dependency_owners(
         .flat_map(|(_, unit)| &unit.dependencies);
     let named = declared.filter(|it| it.name.as_deref() == Some(name));
     let states = named.map(|it| StateAddress::Unit(it.directory.to_path_buf()));
-    let owners = states.flat_map(|it| snapshot.state_owners(&it));
-    Some(owners.copied().collect())
+    Some(states.collect())
 }
 
 /// The block with a name at `span`, because a reference without one is a syntax error. If that is not

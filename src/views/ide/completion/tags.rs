@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use gantrycd_analysis::{Snapshot, TagDestination, find_tag_destination};
 use gantrycd_base::text::{Source, Span, count_noun};
-use gantrycd_identity::TagScheme;
+use gantrycd_identity::{Realm, TagScheme};
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_language::syntax::{CursorContext, CursorWord, WordKind};
 
@@ -45,6 +45,15 @@ pub(super) fn complete(
         }
         _ => None,
     }
+}
+
+/// Whether the cursor may be at a realm, for which those of other stacks are offered.
+pub(super) fn follows_realm_key(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> bool {
+    let line = file
+        .source()
+        .slice(file.source().line_start(offset)..offset);
+    let mut schemes = snapshot.registry.tag_schemes();
+    schemes.any(|scheme| line.contains(scheme.realm_key))
 }
 
 /// The text around the cursor.
@@ -147,24 +156,27 @@ impl TagCompleter<'_> {
     /// other stacks use it.
     fn realms_in_use(&self, snapshot: &Snapshot, typed: &str) -> Vec<(String, usize)> {
         let readers = snapshot.stacks_affected_by(self.path);
-        let is_only_typed = |realm: &str| {
-            realm == typed && {
-                snapshot.stacks.iter_lazy().all(|stack| {
-                    readers.contains(&stack.id)
-                        || !stack
-                            .outline
-                            .realms
-                            .iter()
-                            .any(|known| known.as_str() == realm)
-                })
-            }
+        // The outlines of a draft still have the realm from before the last key presses.
+        let first = readers.first().map(|id| snapshot.stacks.lazy(*id));
+        let is_replaced = |realm: &Realm| {
+            first.is_some_and(|it| {
+                it.outline.realms.contains(realm) && !it.force().realms.contains(realm)
+            })
+        };
+        let is_only_typed = |realm: &Realm| {
+            let mut users = snapshot
+                .stacks
+                .iter_lazy()
+                .filter(|it| it.outline.realms.contains(realm));
+            users.all(|stack| readers.contains(&stack.id))
+                && (realm.as_str() == typed || is_replaced(realm))
         };
         let counts = snapshot
             .realms()
             .iter()
             .map(|(realm, count)| (realm, *count));
         let mut realms: Vec<_> = counts
-            .filter(|(realm, _)| !is_only_typed(realm.as_str()))
+            .filter(|(realm, _)| !is_only_typed(realm))
             .map(|(realm, count)| (realm.as_str().to_owned(), count))
             .collect();
         realms.sort_by_key(|(_, count)| std::cmp::Reverse(*count));

@@ -31,6 +31,26 @@ impl HoverPrinter<'_> {
         })
     }
 
+    /// The result of [`Self::name`] for a variable, a local or the name of an argument.
+    pub(super) fn plain_value(&self, file: &ConfigFile, offset: u32) -> Option<Hover> {
+        let (body, block) = (read_body(file), file.block_at(offset)?);
+        if block.keyword == "variable" && block.header.touches(offset) {
+            return self.header(file, &body, offset);
+        }
+        let path = body.path_at(offset)?;
+        let is_plain = match path.reference_names().as_deref() {
+            _ if !path.expression.span.touches(offset) => true,
+            Some([("var" | "local" | "each" | "count", _), names @ ..]) => {
+                // A further name can select an output of another stack.
+                let mut stacks = self.snapshot.stacks_of(file).into_iter();
+                names.len() == 1
+                    || !stacks.any(|id| self.snapshot.stacks.lazy(id).has_state_readers())
+            }
+            _ => false,
+        };
+        is_plain.then(|| self.value(file, &path, offset))?
+    }
+
     fn header(&self, file: &ConfigFile, body: &Body, offset: u32) -> Option<Hover> {
         let block = file
             .block_at(offset)

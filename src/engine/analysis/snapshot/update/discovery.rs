@@ -50,12 +50,10 @@ impl AnalysisCache {
         module_changes: &ModuleChanges,
         inputs: &InputChanges,
     ) -> StackUpdates<DiscoveredStack> {
-        let was_partial = std::mem::replace(&mut self.is_partial, !workspace.is_loaded());
         if module_changes.affects_discovery
             || changes.states_or_listing
             || changes.manifests
             || changes.layout
-            || was_partial
         {
             self.update_terragrunt_modules(workspace);
             return self.rediscover_stacks(workspace, changes, module_changes);
@@ -145,14 +143,9 @@ impl AnalysisCache {
             }
         }
         let Discovery {
-            mut stacks,
-            mut unused_directories,
+            stacks,
+            unused_directories,
         } = discover::discover(workspace, &self.modules);
-        if self.is_partial {
-            // Their states and their callers may not be loaded yet.
-            unused_directories.clear();
-            stacks.retain(|stack| workspace.priority_directories.contains(&*stack.directory));
-        }
         self.snapshot.unused_directories = unused_directories.into();
         trees.build_missing(&stacks);
         let updates = stacks.into_iter().map(|stack| {

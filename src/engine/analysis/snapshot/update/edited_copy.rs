@@ -33,22 +33,13 @@ impl Snapshot {
     /// # Errors
     /// The stack that gets another state, or calls a further module.
     pub fn with_files(&self, files: &EditedFiles) -> Result<(Self, SnapshotDiff), StackId> {
-        self.with_files_in(files, |_| true)
-    }
-
-    /// Like [`Self::with_files`], but the other stacks that use the files keep their plans.
-    pub(crate) fn with_files_in(
-        &self,
-        files: &EditedFiles,
-        is_chosen: impl Fn(&StackId) -> bool,
-    ) -> Result<(Self, SnapshotDiff), StackId> {
         let mut copy = self.clone();
         copy.outputs.cache = None;
         copy.units = Arc::new(self.units.with_files(files.values()));
         let stacks = BTreeSet::from_iter(files.values().flat_map(|it| copy.replace_file(it)));
         let mut modules = EditedModules::default();
         let mut updates = StackUpdates::some([]);
-        for id in stacks.into_iter().filter(is_chosen) {
+        for id in stacks {
             let input = copy
                 .edit_input(self.stacks.lazy(id), files, &mut modules)
                 .ok_or(id)?;

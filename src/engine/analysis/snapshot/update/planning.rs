@@ -87,6 +87,7 @@ impl AnalysisCache {
         let cache = StackCache::new(workspace, snapshot);
 
         let planned = stacks.map(|mut input| {
+            self.stop_if_outdated();
             input.scopes = input.scopes.with_label_ids(&self.label_ids);
             let (states, previous) = (&snapshot.outputs.states, snapshot.stacks.get_lazy(input.id));
             let previous = previous.filter(|_| !changes.stacks.contains(&input.id));

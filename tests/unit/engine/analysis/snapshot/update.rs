@@ -1,10 +1,13 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
-use gantrycd_analysis::Analyzer;
+use gantrycd_analysis::{Analyzer, Draft};
+use gantrycd_base::text::Source;
 use gantrycd_fixture::Fixture;
 use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::project::Workspace;
+use gantrycd_views::ide;
 
 const STACKS: &str = r#"
 #- a/main.tf
@@ -31,11 +34,12 @@ fn a_partial_snapshot_has_only_final_results() {
     let registry = Arc::new(IdentityRegistry::built_in());
     let root = fixture.path("");
     let mut workspace = Workspace::open_without_states(&root, registry, Arc::default());
-    let mut analyzer = Analyzer::default();
     let first = ["b", "m"].map(|it| fixture.path(it));
     workspace.load_first(BTreeSet::from(first));
     assert!(!workspace.is_loaded());
-    let snapshot = analyzer.update(&mut workspace).0;
+    let mut draft = Draft::new(workspace, &Analyzer::default());
+    draft.update();
+    let snapshot = draft.plan_first_roots();
     let names: Vec<_> = snapshot.stacks.plan_all().map(|it| &*it.name).collect();
     assert_eq!(names, ["b"]);
     assert_eq!(snapshot.duplicates().count(), 0);
@@ -47,18 +51,66 @@ fn a_partial_snapshot_has_only_final_results() {
     // Edits count while states are loaded.
     let text = "data \"aws_sqs_queue\" \"q\" {}\n";
     let path = fixture.path("b/main.tf");
-    workspace.open_document(&path, gantrycd_base::text::Source::new(text));
-    let snapshot = analyzer.update(&mut workspace).0;
-    assert!(snapshot.stacks[0].rows[0].planned_claim().is_none());
-    workspace.close_document(&path);
+    draft.workspace.open_document(&path, Source::new(text));
+    draft.update();
+    assert!(
+        draft.plan_first_roots().stacks[0].rows[0]
+            .planned_claim()
+            .is_none()
+    );
+}
 
-    workspace.load_all();
-    assert!(workspace.is_loaded());
-    let (snapshot, diff) = analyzer.update(&mut workspace);
-    assert!(diff.stack_list_changed);
-    assert_eq!(snapshot.stacks.len(), 2);
-    assert_eq!(snapshot.duplicates().count(), 1);
-    assert_eq!(snapshot.editable_files().count(), 3);
+#[test]
+fn completion_and_values_in_a_draft_plan_no_stack() {
+    let stack = |number| {
+        format!(
+            "#- s{number}/main.tf\nterraform {{\n  backend \"local\" {{}}\n}}\nmodule \"m\" {{\n  source = \"../m\"\n}}\n"
+        )
+    };
+    let fixture = Fixture::new(&(String::from_iter((0..300).map(stack)) + "#- m/main.tf\n"));
+    let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+    let at_start = Draft::new(workspace.clone(), &analyzer);
+    analyzer.update(&mut workspace);
+    let text = "locals {\n  a = 1\n}\nresource \"aws_vpc\" \"v\" {\n  b = local.a\n  tags = { \"gan\" = 1 }\n}\n";
+    let after = |word: &str| (text.find(word).unwrap() + word.len()) as u32;
+    let path = fixture.path("m/main.tf");
+    for mut draft in [at_start, Draft::new(workspace, &analyzer)] {
+        draft.workspace.open_document(&path, Source::new(text));
+        draft.update();
+        let snapshot = draft.snapshot();
+        assert_eq!(ide::completion(snapshot, &path, after("gan")).len(), 2);
+        assert_eq!(ide::completion(snapshot, &path, after("local.")), []);
+        let hover = |word| {
+            ide::value_hover(snapshot, &Default::default(), &path, after(word), &|_| {
+                String::new()
+            })
+        };
+        assert!(hover("local.").is_some());
+        assert_eq!(hover("aws_"), None);
+        let unplanned = snapshot
+            .stacks
+            .iter_lazy()
+            .filter(|it| it.if_planned().is_none());
+        assert_eq!(unplanned.count(), 300);
+    }
+}
+
+#[test]
+fn a_stopped_update_loses_no_change() {
+    let fixture = Fixture::new(STACKS);
+    let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+    analyzer.update(&mut workspace);
+    workspace.open_document(&fixture.path("m/main.tf"), Source::new(""));
+    let has_begun = AtomicBool::new(false);
+    let after_one_stack = move || has_begun.swap(true, Ordering::SeqCst);
+    assert!(
+        analyzer
+            .try_update(&mut workspace, after_one_stack)
+            .is_none()
+    );
+    let (_, diff) = analyzer.try_update(&mut workspace, || false).unwrap();
+    assert_eq!((diff.files.len(), diff.stacks.len()), (1, 2));
+    assert!(!diff.stack_list_changed);
 }
 
 #[test]

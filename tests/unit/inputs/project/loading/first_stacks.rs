@@ -1,7 +1,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use gantrycd_analysis::{Analyzer, analyze};
+use gantrycd_analysis::{Analyzer, Draft, analyze};
 use gantrycd_checks as checks;
 use gantrycd_fixture::Fixture;
 use gantrycd_identity::IdentityRegistry;
@@ -68,7 +68,9 @@ fn an_open_stack_needs_only_the_modules_that_it_calls() {
     let fixture = large_fixture();
     let (mut workspace, mut analyzer) = (open(&fixture, &["app"]), Analyzer::default());
     assert_eq!(workspace.file_count(), 3);
-    let first = analyzer.update(&mut workspace).0;
+    let mut draft = Draft::new(workspace.clone(), &analyzer);
+    draft.update();
+    let first = draft.plan_first_roots();
     let [app] = Vec::from_iter(first.stacks.plan_all())[..] else {
         panic!("expected only the open stack");
     };

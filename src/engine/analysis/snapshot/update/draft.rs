@@ -1,0 +1,133 @@
+//! Follows the changes of a workspace without planning its stacks.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use gantrycd_claims::ClaimIndex;
+use gantrycd_inputs::project::{StackId, StackInput, Workspace, discover};
+use gantrycd_plan::{LazyStack, Stacks, plan_stack, with_address_outputs};
+
+use crate::snapshot::stack_cache::AnalysedStack;
+use crate::snapshot::units::UnitIndex;
+use crate::{Snapshot, SnapshotDiff};
+
+use super::discovery::StackUpdates;
+use super::{AnalysisCache, Analyzer};
+
+/// A copy of an analysis that has the latest files, but plans a stack only when a query needs it.
+pub struct Draft {
+    /// It need not be loaded completely.
+    pub workspace: Workspace,
+    analysis: AnalysisCache,
+}
+
+impl Draft {
+    /// [`Self::update`] must follow.
+    pub fn new(mut workspace: Workspace, analyzer: &Analyzer) -> Self {
+        workspace.cache = None;
+        let analysis = analyzer.cache.clone();
+        Self {
+            analysis: analysis.unwrap_or_else(|| AnalysisCache::new(&workspace)),
+            workspace,
+        }
+    }
+
+    /// The outlines and the claims are still those of the last analysis, or empty without one. So no
+    /// check may read this snapshot.
+    pub fn snapshot(&self) -> &Snapshot {
+        &self.analysis.snapshot
+    }
+
+    /// Gives new inputs to the stacks that the changes of the workspace concern.
+    pub fn update(&mut self) {
+        let (workspace, analysis) = (&mut self.workspace, &mut self.analysis);
+        if workspace.pending_changes.is_empty() && !analysis.is_new {
+            return;
+        }
+        let previous = analysis.snapshot.stacks.clone();
+        let (mut changes, _, stacks) = analysis.read_changes(workspace);
+        let stacks = analysis.resolve_inputs(workspace, stacks);
+        let mut stacks = stacks.map(with_address_outputs);
+        let snapshot = &mut analysis.snapshot;
+        snapshot.update_readable_states(&mut stacks);
+        let stacks = stacks.map(|mut input| {
+            input.scopes = input.scopes.with_label_ids(&analysis.label_ids);
+            input.readable_states = snapshot.outputs.states.clone();
+            let outline = previous.get_lazy(input.id).map(|it| it.outline.clone());
+            let outline = outline.unwrap_or_default();
+            Arc::new(LazyStack::unplanned(input, outline, &snapshot.registry))
+        });
+        let changed = BTreeSet::from_iter(stacks.stacks.iter().map(|stack| stack.id));
+        snapshot.stacks = if stacks.are_all {
+            Stacks::new(stacks.stacks)
+        } else {
+            previous.with_versions(stacks.stacks)
+        };
+        snapshot.update_node_index(&previous, &changed);
+        analysis.update_unit_index(workspace, &mut changes, &previous, changed.iter().copied());
+        analysis.update_skipped_files(&mut SnapshotDiff {
+            stacks: changed,
+            ..SnapshotDiff::default()
+        });
+        analysis.is_new = false;
+    }
+
+    /// A snapshot for checks, in which the other stacks do not exist.
+    pub fn plan_only(&self, ids: BTreeSet<StackId>) -> Snapshot {
+        let all = self.snapshot();
+        let planned = StackUpdates::some(ids).map(|id| {
+            let stack = plan_stack(StackInput::clone(all.stacks.lazy(id)), &all.registry, None);
+            let AnalysedStack { stack, facts } = AnalysedStack::new(stack, &all.registry, None);
+            (Arc::new(stack), Arc::new(facts))
+        });
+        let (stacks, facts) = planned.stacks.into_iter().unzip();
+        let stacks = Stacks::new(stacks);
+        let mut snapshot = Snapshot {
+            units: Arc::new(UnitIndex::new(&self.workspace, &stacks)),
+            stacks,
+            claims: ClaimIndex::default(),
+            elsewhere: None,
+            module_nodes: Default::default(),
+            unused_directories: Arc::default(),
+            ..all.clone()
+        };
+        snapshot.update_indexes(&Stacks::default(), facts);
+        snapshot
+    }
+
+    /// The directories whose states were loaded first, unless another stack may use their files.
+    pub fn first_roots(&self) -> BTreeSet<&Path> {
+        let called = discover::called_directories(&self.analysis.modules);
+        let first = self.workspace.priority_directories.iter();
+        first
+            .map(PathBuf::as_path)
+            .filter(|it| !called.contains(*it) && !self.analysis.terragrunt_modules.contains(*it))
+            .collect()
+    }
+
+    /// A snapshot with only the stacks and the files of [`Self::first_roots`].
+    pub fn plan_first_roots(&self) -> Snapshot {
+        let roots = self.first_roots();
+        let stacks = self.snapshot().stacks.iter_lazy();
+        let stacks = stacks.filter(|stack| roots.contains(&*stack.directory));
+        let mut snapshot = self.plan_only(stacks.map(|stack| stack.id).collect());
+        let modules = roots
+            .iter()
+            .filter_map(|it| self.analysis.files_by_module.get(*it));
+        let files = modules
+            .flatten()
+            .filter_map(|(path, file)| Some((path.clone(), file.clone()?)));
+        snapshot.files = files.collect();
+        snapshot
+    }
+}
+
+impl Snapshot {
+    /// The [snapshot of a draft](Draft::snapshot), for a command that needs only the list of stacks.
+    pub fn without_plans(workspace: Workspace) -> Self {
+        let mut draft = Draft::new(workspace, &Analyzer::default());
+        draft.update();
+        draft.analysis.snapshot
+    }
+}
