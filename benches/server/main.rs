@@ -12,6 +12,7 @@ mod base;
 #[allow(dead_code)]
 mod client;
 mod compare;
+mod completion;
 #[path = "../../tests/support/editor.rs"]
 #[allow(dead_code)]
 mod editor;
@@ -90,6 +91,14 @@ fn measure(
     let cache = workspace.beside("cache")?;
     let peer = Peer::measure(workspace.root(), &opened.path)?;
     let cat = workspace.time_cat()?.min(workspace.time_cat()?);
+    let empty_cache = tempfile::tempdir()?;
+    let early = completion::during_start(
+        workspace.root(),
+        &options.binary,
+        empty_cache.path(),
+        &opened.path,
+    );
+    column.add("key and completion, during the first start", "", early);
     let mut first = Start::new(workspace, &options.binary, &cache, opened);
     first.add_to(column, "first start");
     let name = "first start: the opened file's findings ÷ terraform-ls";
@@ -130,6 +139,10 @@ fn measure(
     ] {
         if file != opened.path {
             editor.open_from_disk(file);
+        }
+        if file != settings {
+            let completions = completion::after_keys(&mut editor, file);
+            column.add(format!("key and completion, {what}"), "", completions);
         }
         let text = editor.text(file);
         let (at, block) = if file == settings {

@@ -1,0 +1,43 @@
+//! Measures the time from a key press to its completions.
+
+use std::path::Path;
+use std::time::Duration;
+
+use crate::MAX_WAIT;
+use crate::editor::Editor;
+use crate::start::connect;
+use crate::table::Times;
+
+const BEFORE_CURSOR: &str = "\nresource \"aws_sqs_queue\" \"completed\" {\n  tags = {\n    \"";
+const AFTER_CURSOR: &str = "\" = \"\"\n  }\n}\n";
+const TYPED: &str = "gantrycd:resource-id";
+
+/// Longer than the server's pause, so that the next key meets a running analysis.
+const PAUSE: Duration = Duration::from_millis(200);
+
+/// Types the key of a tag into an open file, and removes it again.
+pub fn after_keys(editor: &mut Editor, file: &str) -> Times {
+    let end = editor.text(file).len();
+    editor.replace(file, end..end, &[BEFORE_CURSOR, AFTER_CURSOR].concat());
+    let mut times = Times::default();
+    for (at, letter) in (end + BEFORE_CURSOR.len()..).zip(TYPED.chars()) {
+        editor.replace(file, at..at, &letter.to_string());
+        let id = editor.send_request_at("textDocument/completion", file, at + 1);
+        let answer = editor.answer(id, MAX_WAIT);
+        times.add(editor.edited.elapsed());
+        assert!(answer["items"][0].is_object(), "no completion in {file}");
+        editor.read_until(PAUSE, |_| false);
+    }
+    editor.replace(file, end..editor.text(file).len(), "");
+    // This answer waits for the analysis.
+    let id = editor.send_request_at("textDocument/references", file, 0);
+    editor.answer(id, MAX_WAIT);
+    times
+}
+
+/// The same in a server that has just started. The cache must be empty.
+pub fn during_start(root: &Path, program: &Path, cache: &Path, file: &str) -> Times {
+    let mut editor = connect(root, program, cache);
+    editor.open_from_disk(file);
+    after_keys(&mut editor, file)
+}
