@@ -5,6 +5,7 @@ use std::cell::Cell;
 use gantrycd_base::limits::Limit;
 use gantrycd_base::work::Work;
 
+use super::children::Contents;
 use super::functions::RegexCache;
 use super::value::Value;
 
@@ -43,31 +44,6 @@ pub struct Budget {
 pub(super) struct BudgetUse {
     steps: usize,
     produced_bytes: usize,
-}
-
-/// The size of a value. Values share their parts, so the size can exceed the memory in use.
-#[derive(Clone, Copy, Default)]
-pub(super) struct ValueSize {
-    /// The value itself and everything in it.
-    pub(super) values: usize,
-    /// The bytes of all texts and keys.
-    pub(super) bytes: usize,
-}
-
-impl ValueSize {
-    /// Adds a value. Stops at the first limit that it exceeds.
-    fn add(&mut self, value: &Value, depth: usize) -> Result<(), Limit> {
-        let keys = value.entries().iter().map(|entry| entry.key.len());
-        self.values += 1;
-        self.bytes += value.as_text().map_or_else(|| keys.sum(), str::len);
-        if !Limit::Nesting.allows(depth) {
-            return Err(Limit::Nesting);
-        }
-        if !Limit::ValueSize.allows(self.values) {
-            return Err(Limit::ValueSize);
-        }
-        value.children().try_for_each(|it| self.add(it, depth + 1))
-    }
 }
 
 impl Drop for Budget {
@@ -171,10 +147,15 @@ impl Budget {
     }
 
     /// Takes a step for each element of a value. `None` if that exceeds a limit.
-    pub(super) fn measure(&self, value: &Value) -> Option<ValueSize> {
-        let mut size = ValueSize::default();
-        let result = size.add(value, 0).map_err(|limit| self.refuse(limit));
-        (self.spend_steps(size.values) && result.is_ok()).then_some(size)
+    pub(super) fn measure(&self, value: &Value) -> Option<Contents> {
+        self.check_size(value)
+            .filter(|size| self.spend_steps(size.values))
+    }
+
+    fn check_size(&self, value: &Value) -> Option<Contents> {
+        Some(value.contents()).filter(|size| {
+            self.check(Limit::Nesting, size.depth) && self.check(Limit::ValueSize, size.values)
+        })
     }
 
     /// Counts new text.
@@ -183,19 +164,18 @@ impl Budget {
             && self.add(&self.produced_bytes, Limit::ProducedText, bytes)
     }
 
-    /// Like [`Self::measure`], outside of an expression. Returns the number of values.
-    pub(super) fn measure_for_stack(&self, value: &Value) -> Option<usize> {
-        let mut size = ValueSize::default();
-        let result = size.add(value, 0).map_err(|limit| self.refuse(limit));
-        (self.spend_stack_steps(size.values) && result.is_ok()).then_some(size.values)
+    /// Like [`Self::measure`], outside of an expression.
+    pub(super) fn measure_for_stack(&self, value: &Value) -> Option<Contents> {
+        self.check_size(value)
+            .filter(|size| self.spend_stack_steps(size.values))
     }
 
     /// Counts a value that stays in memory.
     pub fn keep(&self, value: &Value) -> bool {
-        let Some(values) = self.measure_for_stack(value) else {
+        let Some(size) = self.check_size(value) else {
             return false;
         };
-        let kept = self.kept_values.get() + values;
+        let kept = self.kept_values.get() + size.values;
         let is_kept = self.check(Limit::KeptValues, kept);
         if is_kept {
             self.kept_values.set(kept);

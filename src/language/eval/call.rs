@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use gantrycd_base::text::Span;
 
+use super::children::Children;
 use super::convert::{EvalError, EvalResult, convert};
 use super::decoded_texts::{self, shared_source};
 use super::evaluate::{Evaluator, Frame};
@@ -91,6 +92,12 @@ impl Evaluator<'_> {
             ("lookup", [map, key, rest @ ..]) if !call.expands_last => {
                 (self.eval_map_and_key(map, key, frame)?.into(), rest)
             }
+            // An inspection searches each argument for secrets.
+            ("element" | "length", [collection, rest @ ..])
+                if !call.expands_last && !self.scope.is_inspection() =>
+            {
+                (vec![self.eval_source(collection, frame)?], rest)
+            }
             (_, all) => (Vec::with_capacity(all.len()), all),
         };
         for argument in rest {
@@ -120,14 +127,16 @@ impl Evaluator<'_> {
         if arguments.len() < required || arguments.len() > required && function.rest.is_none() {
             return Err(EvalError);
         }
-        if !arguments
-            .iter()
-            .all(|argument| self.spend_steps_for(argument).is_some())
-        {
-            return Ok(self.unsupported());
-        }
         let parameters = function.parameters.iter();
         let parameters = parameters.chain(function.rest.iter().cycle());
+        let mut has_unread_argument = false;
+        for (argument, parameter) in arguments.iter().zip(parameters.clone()) {
+            if parameter.allows(functions::ANY_SIZE) && argument.is_collection() {
+                has_unread_argument = true;
+            } else if self.spend_steps_for(argument).is_none() {
+                return Ok(self.unsupported());
+            }
+        }
         let mut is_unknown = false;
         let mut marks = Marks::default();
         for (argument, parameter) in arguments.iter_mut().zip(parameters) {
@@ -155,7 +164,9 @@ impl Evaluator<'_> {
         } else {
             (function.apply)(self, &arguments)?
         };
-        if !self.budget.produce_text(count_new_bytes(&value)) {
+        if has_unread_argument && self.budget.measure(&value).is_none()
+            || !self.budget.produce_text(count_new_bytes(&value))
+        {
             value = self.unsupported();
         }
         if value.data == ValueData::Unknown(Type::Unknown) {
@@ -216,11 +227,13 @@ fn count_new_bytes(value: &Value) -> usize {
         1 => text.len(),
         _ => 0,
     };
-    match &value.data {
-        ValueData::Text(text) => return if_new(text),
-        ValueData::Object(entries) if Arc::strong_count(entries) > 1 => return 0,
-        ValueData::Tuple(elements) if Arc::strong_count(elements) > 1 => return 0,
-        _ => {}
+    if let ValueData::Text(text) = &value.data {
+        return if_new(text);
+    }
+    if value.element_list().is_some_and(Children::is_shared)
+        || value.entry_list().is_some_and(Children::is_shared)
+    {
+        return 0;
     }
     let keys = value.entries().iter().map(|entry| if_new(&entry.key));
     keys.chain(value.children().map(count_new_bytes)).sum()

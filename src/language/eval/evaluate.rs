@@ -11,7 +11,8 @@ use std::sync::Arc;
 use gantrycd_base::limits::Limit;
 use gantrycd_base::text::Span;
 
-use super::budget::{BYTES_PER_STEP, Budget, ValueSize};
+use super::budget::{BYTES_PER_STEP, Budget};
+use super::children::Contents;
 use super::convert::{EvalError, EvalResult, convert};
 use super::number::Number;
 use super::scope::Scope;
@@ -148,7 +149,7 @@ impl Evaluator<'_> {
     }
 
     /// Takes the steps for reading a value with its texts. `None` if that exceeds a limit.
-    pub(super) fn spend_steps_for(&self, value: &Value) -> Option<ValueSize> {
+    pub(super) fn spend_steps_for(&self, value: &Value) -> Option<Contents> {
         self.budget.measure(value).filter(|size| {
             self.budget.check(Limit::TextLength, size.bytes)
                 && self.spend_steps(size.bytes / BYTES_PER_STEP)
@@ -188,7 +189,7 @@ impl Evaluator<'_> {
 
     /// Sets the origin of everything in `value` that has none: the expression at `span`.
     pub(super) fn fill_origins(&self, value: Value, span: Span) -> Value {
-        if !lacks_origin(&value) {
+        if !value.contents().lacks_origin {
             return value;
         }
         if value.as_text().is_some() {
@@ -239,10 +240,9 @@ impl Evaluator<'_> {
             ExpressionKind::Object(entries) => {
                 self.mark_secret_entries(self.eval_object(entries, frame))
             }
-            ExpressionKind::Variable(_) | ExpressionKind::Attribute(..) => {
-                self.eval_traversal(expression, frame)
-            }
-            ExpressionKind::Index(source, key) => self.eval_index(source, key, frame),
+            ExpressionKind::Variable(_)
+            | ExpressionKind::Attribute(..)
+            | ExpressionKind::Index(..) => self.eval_traversal(expression, frame),
             ExpressionKind::Splat(splat) => {
                 self.finish_operation(self.eval_splat(splat, frame), None)
             }
@@ -345,13 +345,4 @@ impl Evaluator<'_> {
         }
         convert(&value, &Type::Text)
     }
-}
-
-/// Whether a value without elements in it, or the value itself, has no origin.
-fn lacks_origin(value: &Value) -> bool {
-    let mut children = value.children().peekable();
-    if children.peek().is_none() {
-        return value.origin.is_none();
-    }
-    children.any(lacks_origin)
 }

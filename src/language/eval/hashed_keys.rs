@@ -27,7 +27,7 @@ impl Value {
         let mut entries = Vec::from_iter(entries.map(|(hash, it)| (hash, ValueEntry::new("", it))));
         entries.sort_unstable_by_key(|(hash, _)| *hash);
         ValueData::Partial(Arc::new(PartialObject {
-            entries: Arc::default(),
+            entries: Default::default(),
             possible_keys: Arc::default(),
             may_have_more: !entries.is_empty(),
             hashed_entries: Some(HashedEntries(entries.into())),

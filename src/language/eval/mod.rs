@@ -6,6 +6,7 @@
 
 mod budget;
 mod call;
+mod children;
 mod composition;
 mod conditional;
 mod constraint;
@@ -33,6 +34,7 @@ mod unknown_calls;
 pub mod value;
 
 pub use budget::{BYTES_PER_STEP, Budget, YAML_BYTES_PER_STEP};
+pub use children::Children;
 pub use composition::{PieceText, TextPiece};
 pub use constraint::{TypeConstraint, parse_type_constraint};
 pub use convert::{EvalError, EvalResult};

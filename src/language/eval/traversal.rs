@@ -17,29 +17,34 @@ use crate::syntax::{Expression, ExpressionKind};
 /// The cost of resolving a reference.
 const STEPS_PER_REFERENCE: usize = 4;
 
-/// A value, and the reference that led to it, if there is one.
-type ReferencedValue = (Value, Option<CompactString>);
-
 impl Evaluator<'_> {
-    /// Evaluates `a.b.c`.
+    /// Evaluates `a.b[c]`. It takes a step for each value in the result, which the caller may then read.
     pub(super) fn eval_traversal(&self, expression: &Expression, frame: Frame<'_>) -> EvalResult {
-        let (value, reference) = self.eval_path(expression, frame)?;
-        Ok(self.add_reference_step(value, reference, expression.span))
+        let value = self.eval_source(expression, frame)?;
+        // The variable of a loop counts too: each use of it can double a value.
+        match self.budget.measure(&value) {
+            Some(_) => Ok(value),
+            None => Ok(self.unsupported()),
+        }
     }
 
-    /// Evaluates `source[key]`. Only the element gets a reference step, because the source can be
-    /// large.
-    pub(super) fn eval_index(
-        &self,
-        source: &Expression,
-        key: &Expression,
-        frame: Frame<'_>,
-    ) -> EvalResult {
-        let (value, reference) = self.eval_path(source, frame)?;
-        let key = self.eval(key, frame)?;
-        let element = index(&value, &key)?;
-        self.note_missing_part(&value, key.as_text(), &element);
-        Ok(self.add_reference_step(element, reference, source.span))
+    /// Evaluates a collection of which the caller reads only one child, or the size.
+    pub(super) fn eval_source(&self, expression: &Expression, frame: Frame<'_>) -> EvalResult {
+        match &expression.kind {
+            ExpressionKind::Variable(_) | ExpressionKind::Attribute(..) => {
+                self.eval_path(expression, frame)
+            }
+            ExpressionKind::Index(source, key) => {
+                let Some(value) = self.budget.descend(|| self.eval_source(source, frame)) else {
+                    return Ok(self.unsupported());
+                };
+                let (value, key) = (value?, self.eval(key, frame)?);
+                let element = index(&value, &key)?;
+                self.note_missing_part(&value, key.as_text(), &element);
+                Ok(element)
+            }
+            _ => self.eval(expression, frame),
+        }
     }
 
     /// Evaluates the first two arguments of `lookup`. The map keeps only the entry with the key,
@@ -50,26 +55,22 @@ impl Evaluator<'_> {
         key: &Expression,
         frame: Frame<'_>,
     ) -> Result<[Value; 2], EvalError> {
-        let (mut map, reference) = self.eval_path(source, frame)?;
-        let key = self.eval(key, frame)?;
-        let needed = match key.as_text().map(|key| map.get(key)) {
-            Some(KeyLookup::Entry(entry)) => Some(Arc::from([entry.clone()])),
-            Some(KeyLookup::Absent) => Some(Arc::default()),
-            Some(KeyLookup::Unknown) | None => None,
-        };
-        if let (ValueData::Map(_, entries) | ValueData::Object(entries), Some(needed)) =
-            (&mut map.data, needed)
-        {
-            *entries = needed;
+        let (mut map, key) = (self.eval_source(source, frame)?, self.eval(key, frame)?);
+        let name = convert(&key, &Type::Text).ok();
+        let needed = name.and_then(|name| map.pick_entry(name.as_text()?));
+        match &mut map.data {
+            ValueData::Map(_, entries) | ValueData::Object(entries) => {
+                *entries = needed.into_iter().collect()
+            }
+            ValueData::Partial(partial) => {
+                Arc::make_mut(partial).entries = needed.into_iter().collect()
+            }
+            _ => {}
         }
-        Ok([self.add_reference_step(map, reference, source.span), key])
+        Ok([map, key])
     }
 
-    fn eval_path(
-        &self,
-        expression: &Expression,
-        frame: Frame<'_>,
-    ) -> Result<ReferencedValue, EvalError> {
+    fn eval_path(&self, expression: &Expression, frame: Frame<'_>) -> EvalResult {
         let mut names: SmallVec<[&str; 4]> = SmallVec::new();
         let mut root = expression;
         while let ExpressionKind::Attribute(source, name) = &root.kind {
@@ -78,35 +79,28 @@ impl Evaluator<'_> {
         }
         names.reverse();
         let ExpressionKind::Variable(variable) = &root.kind else {
-            let value = self.eval(root, frame)?;
-            return Ok((self.get_attributes(value, &names)?, None));
+            return self.get_attributes(self.eval_source(root, frame)?, &names);
         };
         if let Some(value) = frame.find(variable) {
-            return Ok((self.get_attributes(value.clone(), &names)?, None));
+            return self.get_attributes(value.clone(), &names);
         }
         if !self.spend_steps(STEPS_PER_REFERENCE) {
-            return Ok((self.unsupported(), None));
+            return Ok(self.unsupported());
         }
-        let (mut value, reference) = match self.scope.resolve(variable, &names) {
+        let mut value = match self.scope.resolve(variable, &names) {
             Some(resolved) => {
                 let (used, rest) = names.split_at(resolved.names_used.min(names.len()));
-                let reference = (!frame.is_in_text).then(|| {
-                    let mut reference = variable.clone();
-                    for name in used {
-                        reference.push('.');
-                        reference.push_str(name);
-                    }
-                    reference
-                });
-                (self.get_attributes(resolved.value, rest)?, reference)
+                let mut value = self.get_attributes(resolved.value, rest)?;
+                if !frame.is_in_text && (value.origin.is_some() || value.child_count() > 0) {
+                    value.add_reference(&self.describe_reference(variable, used, expression.span));
+                }
+                value
             }
             None if self.scope.lacks_variable(variable) => return Err(EvalError),
-            None => (
-                self.scope
-                    .fill_hole(expression.span)
-                    .unwrap_or_else(|| self.unsupported()),
-                None,
-            ),
+            None => self
+                .scope
+                .fill_hole(expression.span)
+                .unwrap_or_else(|| self.unsupported()),
         };
         // A text from a partly known object must not explain why a later result is unknown.
         if value.as_text().is_some() && value.marks.has_references() && self.scope.is_inspection() {
@@ -115,7 +109,7 @@ impl Evaluator<'_> {
         if !value.is_known() && !value.marks.has_references() {
             value.marks |= self.scope.mark_unknown(variable, &names, expression.span);
         }
-        Ok((value, reference))
+        Ok(value)
     }
 
     fn get_attributes(&self, mut value: Value, names: &[&str]) -> EvalResult {
@@ -129,7 +123,11 @@ impl Evaluator<'_> {
 
     /// An unknown element or attribute may not exist. One with known parts does.
     fn note_missing_part(&self, source: &Value, key: Option<&str>, part: &Value) {
-        let has_entry = || key.is_some_and(|key| source.entry_value(key).is_some());
+        let has_entry = || {
+            key.is_some_and(|key| {
+                source.pick_entry(key).is_some() || source.entry_value(key).is_some()
+            })
+        };
         if matches!(part.data, ValueData::Unknown(_))
             && !(self.scope.asks_for_failures() && has_entry())
         {
@@ -137,53 +135,25 @@ impl Evaluator<'_> {
         }
     }
 
-    /// Adds a reference step to the origin of everything in `value`.
-    fn add_reference_step(
-        &self,
-        value: Value,
-        reference: Option<CompactString>,
-        span: Span,
-    ) -> Value {
-        // The variable of a loop counts too: each use of it can double a value.
-        if self.budget.measure(&value).is_none() {
-            return self.unsupported();
+    fn describe_reference(&self, root: &str, names: &[&str], span: Span) -> Arc<ReferenceStep> {
+        let mut reference = CompactString::from(root);
+        for name in names {
+            reference.push('.');
+            reference.push_str(name);
         }
-        let Some(reference) = reference else {
-            return value;
-        };
-        let location = self.location(span);
-        // neighbours with the same previous reference share a step
-        let mut last: Option<Arc<ReferenceStep>> = None;
-        let mut add_step = |mut value: Value| {
-            let Some(origin) = &mut value.origin else {
-                return value;
-            };
-            let previous = &origin.last_reference;
-            let is_same = |step: &&Arc<ReferenceStep>| match (&step.previous, previous) {
-                (Some(a), Some(b)) => Arc::ptr_eq(a, b),
-                (a, b) => a.is_none() && b.is_none(),
-            };
-            let step = last.as_ref().filter(is_same).cloned().unwrap_or_else(|| {
-                Arc::new(ReferenceStep {
-                    reference: reference.clone(),
-                    location: location.clone(),
-                    previous: previous.clone(),
-                })
-            });
-            last = Some(step.clone());
-            origin.last_reference = Some(step);
-            value
-        };
-        if value.as_text().is_some() {
-            add_step(value)
-        } else {
-            value.map_all(&mut add_step)
-        }
+        Arc::new(ReferenceStep {
+            reference,
+            location: self.location(span),
+            previous: None,
+        })
     }
 }
 
 /// `value.name`
 fn attribute(value: &Value, name: &str) -> EvalResult {
+    if let Some(entry) = value.pick_entry(name) {
+        return Ok(entry.value.with_marks(value.marks));
+    }
     let found = match (&value.data, value.get(name)) {
         (ValueData::Unknown(ty), _) if !ty.may_be_object() => return Err(EvalError),
         (_, KeyLookup::Entry(entry)) => entry.value.clone(),
@@ -250,6 +220,6 @@ fn element(value: &Value, key: &Value) -> EvalResult {
             let ty = ty.children().nth(index).ok_or(EvalError)?;
             Ok(Value::unknown_of(ty.clone()))
         }
-        _ => value.elements().get(index).cloned().ok_or(EvalError),
+        _ => value.pick_element(index).ok_or(EvalError),
     }
 }

@@ -38,7 +38,7 @@ impl Value {
         let mut value = self.with_data(match self.origin.as_ref()?.unconverted? {
             Unconverted::Bool(flag) => ValueData::Bool(flag),
             Unconverted::Number(number) => Value::integer(number.into()).data,
-            Unconverted::EmptySequence => ValueData::Tuple([].into()),
+            Unconverted::EmptySequence => ValueData::Tuple(Default::default()),
         });
         value.origin.as_mut()?.unconverted = None;
         Some(value)

@@ -3,6 +3,7 @@
 //! Values are cheap to clone: everything that can be large is shared.
 
 use std::hash::{Hash, Hasher};
+use std::mem;
 use std::ops::{BitOr, BitOrAssign};
 use std::path::Path;
 use std::sync::Arc;
@@ -12,6 +13,7 @@ use gantrycd_base::text::Span;
 use serde::{Deserialize, Serialize};
 use unicode_normalization::{IsNormalized, UnicodeNormalization, is_nfc_quick};
 
+use super::children::Children;
 use super::composition::Composition;
 use super::convert::{convert, to_bool};
 use super::hashed_keys::HashedEntries;
@@ -108,15 +110,15 @@ pub enum ValueData {
     /// A text in Unicode normalization form C.
     Text(Arc<str>),
     /// `[a, b]`
-    Tuple(Arc<[Value]>),
+    Tuple(Children<Value>),
     /// Elements of one type.
-    List(Type, Arc<[Value]>),
+    List(Type, Children<Value>),
     /// Distinct elements of one type, in Terraform's order.
-    Set(Type, Arc<[Value]>),
+    Set(Type, Children<Value>),
     /// Entries of one type, sorted by key.
-    Map(Type, Arc<[ValueEntry]>),
+    Map(Type, Children<ValueEntry>),
     /// `{ a = b }`, sorted by key.
-    Object(Arc<[ValueEntry]>),
+    Object(Children<ValueEntry>),
     /// An object or a map of which only a part is known.
     Partial(Arc<PartialObject>),
     /// A value that is not known. Its type can be known.
@@ -127,7 +129,7 @@ pub enum ValueData {
 #[derive(Clone, PartialEq, Hash, Debug)]
 pub struct PartialObject {
     /// Entries that certainly exist, sorted by key. Their values can be unknown.
-    pub(crate) entries: Arc<[ValueEntry]>,
+    pub(crate) entries: Children<ValueEntry>,
     /// Other keys that may exist, sorted.
     pub(crate) possible_keys: Arc<[Arc<str>]>,
     /// Whether there may be keys that are in neither list.
@@ -143,7 +145,7 @@ impl PartialObject {
     }
 
     /// A value with other entries and the same uncertainty.
-    pub(super) fn with_entries(&self, entries: Arc<[ValueEntry]>) -> ValueData {
+    pub(super) fn with_entries(&self, entries: Children<ValueEntry>) -> ValueData {
         ValueData::Partial(Arc::new(Self {
             entries,
             possible_keys: self.possible_keys.clone(),
@@ -318,8 +320,8 @@ impl Value {
     }
 
     /// `[a, b]`
-    pub fn tuple(elements: impl Into<Arc<[Value]>>) -> Self {
-        ValueData::Tuple(elements.into()).into()
+    pub fn tuple(elements: impl Into<Vec<Value>>) -> Self {
+        ValueData::Tuple(Children::from(elements.into())).into()
     }
 
     /// A list of texts.
@@ -424,19 +426,17 @@ impl Value {
 
     /// Whether it and everything in it is known.
     pub fn is_wholly_known(&self) -> bool {
-        self.is_known() && self.children().all(Value::is_wholly_known)
+        !self.contents().has_unknown
     }
 
     /// Whether it is a set whose elements may turn out to be equal, so that it has fewer.
     pub(super) fn is_uncertain_set(&self) -> bool {
-        matches!(self.data, ValueData::Set(..))
-            && self.elements().len() > 1
-            && !self.is_wholly_known()
+        matches!(self.data, ValueData::Set(..)) && self.child_count() > 1 && !self.is_wholly_known()
     }
 
     /// The marks of it and of everything in it.
     pub fn all_marks(&self) -> Marks {
-        self.children().map(Value::all_marks).collect::<Marks>() | self.marks
+        self.contents().marks
     }
 
     /// The marks of its unknown parts, and of the values around them. A known part can have the marks of an
@@ -486,28 +486,18 @@ impl Value {
 
     /// The elements of a tuple, a list or a set.
     pub fn elements(&self) -> &[Value] {
-        match &self.data {
-            ValueData::Tuple(elements)
-            | ValueData::List(_, elements)
-            | ValueData::Set(_, elements) => elements,
-            _ => &[],
-        }
+        self.element_list().map_or(&[], |elements| elements)
     }
 
     /// The known entries of an object or a map.
     pub fn entries(&self) -> &[ValueEntry] {
-        match &self.data {
-            ValueData::Map(_, entries) | ValueData::Object(entries) => entries,
-            ValueData::Partial(partial) => &partial.entries,
-            _ => &[],
-        }
+        self.entry_list().map_or(&[], |entries| entries)
     }
 
     /// Looks up a key. Values other than objects and maps have no keys.
     pub fn get(&self, key: &str) -> KeyLookup<'_> {
-        let entries = self.entries();
-        if let Ok(index) = entries.binary_search_by(|entry| (*entry.key).cmp(key)) {
-            return KeyLookup::Entry(&entries[index]);
+        if let Some(position) = self.entry_list().and_then(|it| it.position_of(key)) {
+            return KeyLookup::Entry(&self.entries()[position]);
         }
         let may_exist = match &self.data {
             ValueData::Partial(partial) => {
@@ -625,6 +615,32 @@ impl Value {
         }
     }
 
+    /// Like [`Hash`], but a value that is only written elsewhere gives the same hash.
+    pub fn hash_without_locations(&self, hasher: &mut impl Hasher) {
+        let unconverted = self.origin.as_ref().and_then(|origin| origin.unconverted);
+        (
+            mem::discriminant(&self.data),
+            self.marks,
+            unconverted,
+            self.child_count(),
+        )
+            .hash(hasher);
+        match &self.data {
+            ValueData::Tuple(_) | ValueData::Object(_) => {}
+            ValueData::List(ty, _) | ValueData::Set(ty, _) | ValueData::Map(ty, _) => {
+                ty.hash(hasher)
+            }
+            ValueData::Partial(partial) => partial.with_entries(Children::default()).hash(hasher),
+            plain => plain.hash(hasher),
+        }
+        for entry in self.entries() {
+            entry.key.hash(hasher);
+        }
+        for child in self.children() {
+            child.hash_without_locations(hasher);
+        }
+    }
+
     /// Removes the marks at all levels. Returns the plain value and the removed marks.
     pub(crate) fn split_marks(&self) -> (Value, Marks) {
         let marks = self.all_marks();
@@ -669,7 +685,7 @@ impl ValueEntry {
 }
 
 /// Sorts entries by key and keeps the last one of each key.
-fn sort_entries(mut entries: Vec<ValueEntry>) -> Arc<[ValueEntry]> {
+fn sort_entries(mut entries: Vec<ValueEntry>) -> Children<ValueEntry> {
     if !entries.is_sorted_by(|a, b| a.key < b.key) {
         entries.reverse();
         entries.sort_by(|a, b| a.key.cmp(&b.key));

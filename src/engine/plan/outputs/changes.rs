@@ -1,7 +1,6 @@
 //! Compares the recorded shapes of a stack's outputs with their values after its next apply.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use arcstr::ArcStr;
 use gantrycd_base::text::KeyHash;
@@ -365,7 +364,7 @@ pub(super) fn to_visible_part(value: Value) -> Value {
     if value.is_sensitive() {
         Value::unknown()
     } else if value.is_untyped_empty_sequence() {
-        ValueData::List(Type::Unknown, Arc::default()).into()
+        ValueData::List(Type::Unknown, Default::default()).into()
     } else {
         value.data.into()
     }

@@ -1,9 +1,7 @@
 //! Turns the shapes of outputs into the values that a reader evaluates.
 
-use std::sync::Arc;
-
 use gantrycd_identity::StateRow;
-use gantrycd_language::eval::{Type, Value, ValueData, ValueEntry};
+use gantrycd_language::eval::{Children, Type, Value, ValueData, ValueEntry};
 
 use crate::state::{
     OutputShape, OutputShapes, PlannedShape, RecordedRows, RowReference, SequenceKind,
@@ -89,7 +87,7 @@ impl<Key> OutputShape<Key> {
     }
 }
 
-fn to_sequence(kind: SequenceKind, elements: Arc<[Value]>) -> Value {
+fn to_sequence(kind: SequenceKind, elements: Children<Value>) -> Value {
     let is_text = |element: &Value| element.is_primitive() && element.ty() == Type::Text;
     let ty = if !elements.is_empty() && elements.iter().all(is_text) {
         Type::Text

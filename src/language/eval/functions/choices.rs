@@ -24,7 +24,12 @@ pub(super) const FUNCTIONS: &[Function] = &[
         BOOL,
         contains,
     ),
-    fixed("element", &[COLLECTION, NUMBER], ANY, element),
+    fixed(
+        "element",
+        &[COLLECTION.allow(ANY_SIZE), NUMBER],
+        ANY,
+        element,
+    ),
     fixed("index", &[ANY, ANY], NUMBER, index),
     fixed("one", &[ANY.allow(UNKNOWN_CONTENT)], ANY, one),
 ];
@@ -83,17 +88,20 @@ fn contains(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
 }
 
 fn element(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
-    let (elements, index) = (args[0].elements(), integer(&args[1])?);
-    if !is_sequence(&args[0]) || elements.is_empty() {
+    let (count, index) = (args[0].child_count(), integer(&args[1])?);
+    if !is_sequence(&args[0]) || count == 0 {
         return Err(EvalError);
     }
-    let wrapped = index.rem_euclid(elements.len() as i64) as usize;
+    let wrapped = index.rem_euclid(count as i64) as usize;
     if index < 0 && wrapped != 0 && matches!(args[0].data, ValueData::Tuple(_)) {
         // an error in Terraform 1.11, but not in later versions
         evaluator.note_possible_error();
         return Err(EvalError);
     }
-    Ok(elements[wrapped].clone().with_marks(args[0].marks))
+    Ok(args[0]
+        .pick_element(wrapped)
+        .ok_or(EvalError)?
+        .with_marks(args[0].marks))
 }
 
 fn index(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {

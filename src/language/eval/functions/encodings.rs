@@ -90,7 +90,7 @@ fn csvdecode(evaluator: &Evaluator<'_>, text: &str) -> Option<Value> {
         (record.len() == header.len() && object.entries().len() == header.len()).then_some(object)
     });
     let objects: Vec<Value> = objects.collect::<Option<_>>()?;
-    Some(ValueData::List(objects[0].ty(), objects[1..].into()).into())
+    Some(ValueData::List(objects[0].ty(), objects[1..].to_vec().into()).into())
 }
 
 /// `None` for a misplaced quote, which Go refuses. The CSV libraries of Rust accept it.

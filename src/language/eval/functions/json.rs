@@ -51,7 +51,9 @@ fn to_json_type(value: Value) -> Value {
     match value.data {
         // Unknown elements have no place in the order of a set.
         ValueData::Set(..) if !value.is_wholly_known() => Value::unknown(),
-        ValueData::List(_, elements) | ValueData::Set(_, elements) => Value::tuple(elements),
+        ValueData::List(_, elements) | ValueData::Set(_, elements) => {
+            ValueData::Tuple(elements).into()
+        }
         ValueData::Map(_, entries) => ValueData::Object(entries).into(),
         ValueData::Null(_) => Value::null(Type::Any),
         ValueData::Unknown(ref ty) if !ty.is_primitive() => Value::unknown(),

@@ -129,7 +129,7 @@ fn merge(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
         marks |= map.marks;
     }
     possible_keys.retain(|key| !entries.contains_key(key));
-    let entries: Arc<[ValueEntry]> = entries.into_values().collect();
+    let entries = entries.into_values().collect();
     // The type of an object is slow to build, and only the type of a map matters here.
     let is_object = |first: &&Value| matches!(first.data, ValueData::Object(_));
     let ty = args.first().filter(|it| !is_object(it)).map(Value::ty);

@@ -5,12 +5,13 @@
 
 use std::cell::RefCell;
 use std::rc::Rc;
-use std::sync::{Arc, LazyLock};
+use std::sync::LazyLock;
 
 use regex::{Captures, Regex, RegexBuilder};
 use rustc_hash::FxHashMap;
 
 use super::*;
+use crate::eval::Children;
 use crate::eval::value::ValueEntry;
 
 pub(super) const FUNCTIONS: &[Function] = &[
@@ -125,7 +126,7 @@ fn regexall(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     }
     let matches = regex.captures_iter(text);
     let matches = matches.map(|captures| captures_to_value(&regex, &captures));
-    let matches: Arc<[Value]> = matches.collect::<Result<_, _>>()?;
+    let matches: Children<Value> = matches.collect::<Result<_, _>>()?;
     let ty = match matches.first().map(Value::ty) {
         Some(ty) => ty,
         None if regex.captures_len() == 1 => Type::Text,

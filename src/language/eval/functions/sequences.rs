@@ -16,7 +16,12 @@ pub(super) const FUNCTIONS: &[Function] = &[
     variadic("concat", &[], COLLECTION.allow(UNKNOWN), ANY, concat),
     fixed("distinct", &[LIST], ANY, distinct),
     fixed("flatten", &[COLLECTION], ANY, flatten),
-    fixed("length", &[COLLECTION.allow(UNKNOWN)], NUMBER, length),
+    fixed(
+        "length",
+        &[COLLECTION.allow(UNKNOWN | ANY_SIZE)],
+        NUMBER,
+        length,
+    ),
     fixed("matchkeys", &[LIST, LIST, LIST], ANY, matchkeys),
     variadic("max", &[], NUMBER, NUMBER, |_, args| {
         let numbers: Vec<Number> = args.iter().map(number).collect::<Result<_, _>>()?;
@@ -201,7 +206,7 @@ fn length(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
         ValueData::Unknown(_) => None,
         ValueData::Partial(partial) if !partial.all_keys_known() => None,
         ValueData::Null(_) | ValueData::Bool(_) | ValueData::Number(_) => return Err(EvalError),
-        _ => Some(args[0].children().count()),
+        _ => Some(args[0].child_count()),
     };
     let length = length.map_or_else(Value::unknown, |length| Value::integer(length as i64));
     Ok(length.with_marks(args[0].marks))

@@ -1,0 +1,247 @@
+//! The elements or the entries of a collection, which all copies of the collection share.
+//!
+//! A map can have thousands of entries, and each instance of a block can refer to it. So neither a
+//! reference to it nor a question about its size visits them.
+
+use std::fmt;
+use std::hash::{Hash, Hasher};
+use std::ops::Deref;
+use std::sync::{Arc, OnceLock};
+
+use super::value::{Marks, ReferenceStep, Value, ValueData, ValueEntry};
+
+/// It can be used like a slice.
+#[derive(Clone)]
+pub struct Children<T> {
+    stored: Arc<StoredChildren<T>>,
+    reference: Option<Arc<PendingReference<T>>>,
+}
+
+struct StoredChildren<T> {
+    all: Box<[T]>,
+    contents: Contents,
+}
+
+/// A reference to the whole collection. The origins of the children get it when they are first read.
+struct PendingReference<T> {
+    step: Arc<ReferenceStep>,
+    applied: OnceLock<Arc<StoredChildren<T>>>,
+}
+
+/// Facts about a value and everything in it. Values share their parts, so the size can exceed the
+/// memory in use.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Contents {
+    pub(super) values: usize,
+    /// The bytes of all texts and keys.
+    pub(super) bytes: usize,
+    /// The levels below the value.
+    pub(super) depth: usize,
+    pub(super) marks: Marks,
+    pub(super) has_unknown: bool,
+    /// Whether a value without children has no origin.
+    pub(super) lacks_origin: bool,
+}
+
+/// An element or an entry.
+pub trait Child: Clone {
+    /// The key of an element is empty.
+    fn key_and_value(&self) -> (&str, &Value);
+
+    fn value_mut(&mut self) -> &mut Value;
+}
+
+impl Child for Value {
+    fn key_and_value(&self) -> (&str, &Value) {
+        ("", self)
+    }
+
+    fn value_mut(&mut self) -> &mut Value {
+        self
+    }
+}
+
+impl Child for ValueEntry {
+    fn key_and_value(&self) -> (&str, &Value) {
+        (&self.key, &self.value)
+    }
+
+    fn value_mut(&mut self) -> &mut Value {
+        &mut self.value
+    }
+}
+
+impl<T: Child> Children<T> {
+    /// One child. The others stay as they are.
+    pub(super) fn pick(&self, position: usize) -> Option<T> {
+        let mut child = self.stored.all.get(position)?.clone();
+        if let Some(reference) = &self.reference {
+            child.value_mut().add_reference(&reference.step);
+        }
+        Some(child)
+    }
+
+    pub(super) fn position_of(&self, key: &str) -> Option<usize> {
+        let all = &self.stored.all;
+        all.binary_search_by(|it| it.key_and_value().0.cmp(key))
+            .ok()
+    }
+
+    pub(super) fn is_shared(&self) -> bool {
+        Arc::strong_count(&self.stored) > 1
+    }
+
+    fn add_reference(&mut self, step: &Arc<ReferenceStep>) {
+        self.stored = self.apply_reference().clone();
+        self.reference = Some(Arc::new(PendingReference {
+            step: step.clone(),
+            applied: OnceLock::new(),
+        }));
+    }
+
+    fn apply_reference(&self) -> &Arc<StoredChildren<T>> {
+        let Some(reference) = &self.reference else {
+            return &self.stored;
+        };
+        reference.applied.get_or_init(|| {
+            let (mut all, contents) = (self.stored.all.clone(), self.stored.contents);
+            for child in &mut all {
+                child.value_mut().add_reference(&reference.step);
+            }
+            Arc::new(StoredChildren { all, contents })
+        })
+    }
+}
+
+impl Value {
+    pub(super) fn element_list(&self) -> Option<&Children<Value>> {
+        match &self.data {
+            ValueData::Tuple(elements)
+            | ValueData::List(_, elements)
+            | ValueData::Set(_, elements) => Some(elements),
+            _ => None,
+        }
+    }
+
+    pub(super) fn entry_list(&self) -> Option<&Children<ValueEntry>> {
+        match &self.data {
+            ValueData::Map(_, entries) | ValueData::Object(entries) => Some(entries),
+            ValueData::Partial(partial) => Some(&partial.entries),
+            _ => None,
+        }
+    }
+
+    pub(super) fn pick_element(&self, position: usize) -> Option<Value> {
+        self.element_list()?.pick(position)
+    }
+
+    pub(super) fn pick_entry(&self, key: &str) -> Option<ValueEntry> {
+        let entries = self.entry_list()?;
+        entries.pick(entries.position_of(key)?)
+    }
+
+    pub(super) fn child_count(&self) -> usize {
+        self.element_list().map_or(0, |it| it.stored.all.len())
+            + self.entry_list().map_or(0, |it| it.stored.all.len())
+    }
+
+    #[inline]
+    pub(super) fn contents(&self) -> Contents {
+        let inner = match (self.element_list(), self.entry_list()) {
+            (Some(elements), _) => elements.stored.contents,
+            (_, Some(entries)) => entries.stored.contents,
+            (None, None) => Contents::default(),
+        };
+        Contents {
+            values: inner.values.saturating_add(1),
+            bytes: self.as_text().map_or(inner.bytes, str::len),
+            depth: inner.depth,
+            marks: inner.marks | self.marks,
+            has_unknown: inner.has_unknown || !self.is_known(),
+            lacks_origin: inner.lacks_origin || inner.values == 0 && self.origin.is_none(),
+        }
+    }
+
+    /// Adds a reference to the origin of everything in the value. The step has no previous one.
+    pub(super) fn add_reference(&mut self, step: &Arc<ReferenceStep>) {
+        if let Some(origin) = &mut self.origin {
+            origin.last_reference = Some(match origin.last_reference.take() {
+                None => step.clone(),
+                previous => Arc::new(ReferenceStep {
+                    reference: step.reference.clone(),
+                    location: step.location.clone(),
+                    previous,
+                }),
+            });
+        }
+        match &mut self.data {
+            ValueData::Tuple(elements)
+            | ValueData::List(_, elements)
+            | ValueData::Set(_, elements) => elements.add_reference(step),
+            ValueData::Map(_, entries) | ValueData::Object(entries) => entries.add_reference(step),
+            ValueData::Partial(partial) => Arc::make_mut(partial).entries.add_reference(step),
+            _ => {}
+        }
+    }
+}
+
+impl<T: Child> Deref for Children<T> {
+    type Target = [T];
+
+    fn deref(&self) -> &[T] {
+        &self.apply_reference().all
+    }
+}
+
+impl<T: Child> From<Vec<T>> for Children<T> {
+    fn from(all: Vec<T>) -> Self {
+        let mut contents = Contents::default();
+        for (key, value) in all.iter().map(T::key_and_value) {
+            let child = value.contents();
+            contents.values = contents.values.saturating_add(child.values);
+            contents.bytes = contents
+                .bytes
+                .saturating_add(child.bytes)
+                .saturating_add(key.len());
+            contents.depth = contents.depth.max(child.depth + 1);
+            contents.marks |= child.marks;
+            contents.has_unknown |= child.has_unknown;
+            contents.lacks_origin |= child.lacks_origin;
+        }
+        let all = all.into_boxed_slice();
+        Self {
+            stored: Arc::new(StoredChildren { all, contents }),
+            reference: None,
+        }
+    }
+}
+
+impl<T: Child> FromIterator<T> for Children<T> {
+    fn from_iter<I: IntoIterator<Item = T>>(children: I) -> Self {
+        Vec::from_iter(children).into()
+    }
+}
+
+impl<T: Child> Default for Children<T> {
+    fn default() -> Self {
+        Vec::new().into()
+    }
+}
+
+impl<T: Child + PartialEq> PartialEq for Children<T> {
+    fn eq(&self, other: &Self) -> bool {
+        **self == **other
+    }
+}
+
+impl<T: Child + Hash> Hash for Children<T> {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        (**self).hash(hasher);
+    }
+}
+
+impl<T: Child + fmt::Debug> fmt::Debug for Children<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        (**self).fmt(f)
+    }
+}
