@@ -10,6 +10,7 @@ use gantrycd_plan::uses::{ArgumentIds, CarriedObject, DeclaredName, IdArgument, 
 use rustc_hash::FxHashMap;
 
 use super::RowOrStack;
+use super::common_names::KnownMeanings;
 use super::references::{CarriedUse, join_references};
 
 #[derive(Default)]
@@ -18,6 +19,7 @@ pub struct ConfiguredUses {
     names: HashIndex<DeclaredName>,
     /// Sorted by owner.
     pub carried: Vec<CarriedUse>,
+    pub(super) meanings: KnownMeanings,
 }
 
 /// Shares the lists of the stacks, so that it is cheap to build after each edit.

@@ -267,6 +267,9 @@ impl ClaimIndex {
         {
             return None;
         }
+        if self.has_many_namesakes(&owner, configured) {
+            return self.find_grade_among_many(used, &owner, configured);
+        }
         let mut meant = self
             .find_named_objects(used, configured, Some(owner))
             .into_iter();

@@ -48,9 +48,16 @@ struct KeyUsers<'a> {
 impl<'a> KeyUsers<'a> {
     fn new(mut all: Vec<KeyUser<'a>>) -> Self {
         if all.len() > MAX_PAIRED_USERS {
-            let separate = StateIdentity::find_separate(all.iter().map(|it| &it.stack.state));
-            for (user, is_separate) in all.iter_mut().zip(separate) {
-                user.has_own_state = is_separate;
+            let by_stack = all.chunk_by(|a, b| a.stack.id == b.stack.id);
+            let states = Vec::from_iter(by_stack.map(|users| &users[0].stack.state));
+            let separate = StateIdentity::find_separate(states.into_iter());
+            for (users, is_separate) in all
+                .chunk_by_mut(|a, b| a.stack.id == b.stack.id)
+                .zip(separate)
+            {
+                for user in users {
+                    user.has_own_state = is_separate;
+                }
             }
         }
         let staying = (0..all.len()).filter(|at| all[*at].used.stays());
@@ -237,6 +244,14 @@ impl ClaimIndex {
             && users
                 .iter()
                 .all(|user| user.has_only_identity_of(&users[0]))
+        {
+            return Vec::new();
+        }
+        // Thousands of subnets can share a slot, because they have one VPC.
+        if with_ignored.is_none()
+            && users
+                .iter()
+                .all(|user| user.used.has_entry_of(users[0].used))
         {
             return Vec::new();
         }
