@@ -26,6 +26,7 @@ use std::sync::Arc;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::is_ignored_by_git;
 use gantrycd_base::text::{Source, Span};
+use gantrycd_claims::RowRef;
 use gantrycd_identity::Mode;
 use gantrycd_identity::comment::IGNORE_TRUE;
 use gantrycd_inputs::config::{BlockRef, ConfigFile, is_override};
@@ -66,6 +67,8 @@ pub enum FixKind {
     Comment,
     /// It must also finish the move from one stack to another.
     Move([StackId; 2]),
+    /// It must also keep the object of a row.
+    Restore(RowRef),
 }
 
 impl Fix {

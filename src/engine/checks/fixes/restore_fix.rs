@@ -12,7 +12,7 @@ use gantrycd_language::syntax::string_literal;
 use gantrycd_plan::causes::{LiteralEdit, edited_arguments, literal_edits};
 
 use super::trial::{removed_rows, try_edits};
-use super::{Edit, Fix, UnsoundState};
+use super::{Edit, Fix, FixKind, UnsoundState};
 
 /// The maximum number of stacks that may use the edited file. The fix plans each of them.
 const MAX_STACKS: usize = 16;
@@ -42,7 +42,7 @@ pub(crate) fn list_restorable_names(snapshot: &Snapshot, at: RowRef) -> Vec<(&st
     Vec::from_iter(arguments.filter_map(|(argument, name)| Some((argument, name?))))
 }
 
-/// `None` unless one edit certainly keeps the object, and removes no other.
+/// One edit that keeps the object, and removes no other.
 pub(crate) fn restore_fix(snapshot: &Snapshot, at: RowRef) -> Option<Fix> {
     let names = list_restorable_names(snapshot, at);
     if names.is_empty() || removed_rows(snapshot.stack(at)).nth(MAX_REMOVALS).is_some() {
@@ -50,15 +50,30 @@ pub(crate) fn restore_fix(snapshot: &Snapshot, at: RowRef) -> Option<Fix> {
     }
     let (stack, address) = (snapshot.stack(at), snapshot.planned_address(at));
     let replacement = stack.rows[at.row].change.replacement();
+    let is_only_name = names.len() == 1;
     names.into_iter().find_map(|(argument, name)| {
-        let literals = literal_edits(&stack.temporary(), address, argument, name).into_iter();
-        let edits = literals.filter_map(|literal| edit_literal(snapshot, at.stack, literal));
-        let edits = edits.chain(replace_argument(snapshot, at, argument, name));
-        let counted =
-            edits.filter_map(|edit| Some((count_removals_after(snapshot, at, &edit)?, edit)));
-        let (_, edit) = counted.min_by_key(|(count, _)| *count)?;
+        let literals = literal_edits(stack, address, argument, name).into_iter();
+        let mut edits = Vec::from_iter(
+            literals.filter_map(|literal| edit_literal(snapshot, at.stack, literal)),
+        );
         let noun = replacement.map_or("name", |_| argument);
         let title = format!("Restore the recorded {noun} {name:?} of {address}");
+        if let Some(whole) = replace_argument(snapshot, at, argument, name) {
+            let is_inside = |edit: &Edit| {
+                edit.location.path == whole.location.path
+                    && whole.location.span.contains(edit.location.span)
+            };
+            // These edits have one effect, so the choice needs no trial. A report limits the later one.
+            if is_only_name && edits.iter().all(is_inside) {
+                let edit = edits.into_iter().next().unwrap_or(whole);
+                return Some(Fix::new(title, vec![edit]).with_kind(FixKind::Restore(at)));
+            }
+            edits.push(whole);
+        }
+        let counted = edits
+            .into_iter()
+            .filter_map(|edit| Some((count_removals_after(snapshot, at, &edit)?, edit)));
+        let (_, edit) = counted.min_by_key(|(count, _)| *count)?;
         Some(Fix::new(title, vec![edit]))
     })
 }

@@ -48,7 +48,7 @@ pub(super) fn needs_no_plan(snapshot: &Snapshot, fix: &Fix) -> bool {
     match fix.kind {
         FixKind::Code => are_contained(snapshot, &fix.edits),
         FixKind::Comment => true,
-        FixKind::Move(_) => false,
+        FixKind::Move(_) | FixKind::Restore(_) => false,
     }
 }
 
@@ -56,6 +56,7 @@ pub(super) fn needs_no_plan(snapshot: &Snapshot, fix: &Fix) -> bool {
 pub(super) fn try_fix(snapshot: &Snapshot, fix: &Fix) -> bool {
     try_edits(snapshot, &fix.edits).is_ok_and(|after| match fix.kind {
         FixKind::Code | FixKind::Comment => true,
+        FixKind::Restore(at) => removed_rows(after.stack(at)).all(|row| row != at.row),
         FixKind::Move(stacks) => {
             DirectoryMove::between(snapshot, stacks).is_some_and(|it| it.is_finished_in(&after))
         }
