@@ -12,7 +12,6 @@ mod stored_bytes;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeSet;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -276,9 +275,7 @@ impl Cache {
 
 fn digest_content(path: &Path, stamp: FileStamp) -> io::Result<Digest> {
     if path.is_dir() {
-        let entries =
-            fs::read_dir(path)?.map(|entry| entry.map(|it| (it.file_name(), it.path().is_dir())));
-        return Ok(Digest::new(entries.collect::<io::Result<BTreeSet<_>>>()?));
+        return files::read_directory(path).map(Digest::new);
     }
     // The analysis reads no larger file.
     if usize::try_from(stamp.length).is_ok_and(|length| Limit::FileSize.allows(length)) {

@@ -28,7 +28,7 @@ pub use git_directory::{GitDirectory, list_submodules};
 pub use git_ignore::{is_ignored_by_git, read_ignore_patterns};
 pub use json_document::{DocumentError, check_lines_after, parse_json, skip_lines_before};
 pub use links::{links_to, resolve_directories};
-pub use overlay::{FileVersion, Overlay};
+pub use overlay::{FileVersion, Overlay, read_directory};
 pub use paths::{clean_path, file_name, normalize, relative};
 pub use read_files::ReadFiles;
 pub use read_log::ReadLog;

@@ -1,6 +1,7 @@
 //! Other versions of some files, which hide those on disk.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
 use std::ops::Bound;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -11,6 +12,9 @@ use super::{FileStamp, normalize, relative};
 /// A longer chain of links counts as a cycle.
 const MAX_LINKS: usize = 8;
 
+/// Each name, and whether it is that of a directory.
+pub type DirectoryEntries = BTreeSet<(OsString, bool)>;
+
 /// The version of one file in an [`Overlay`].
 #[derive(Clone, PartialEq, Eq)]
 pub enum FileVersion {
@@ -18,6 +22,8 @@ pub enum FileVersion {
     Content(Arc<[u8]>),
     /// A symbolic link, with its absolute target.
     Link(PathBuf),
+    /// The entries of a directory. Only [`Overlay::list_files_below`] reads them.
+    Directory(Arc<DirectoryEntries>),
 }
 
 /// The file system, with other versions of some files. The default hides no file. Cheap to clone.
@@ -115,13 +121,36 @@ impl Overlay {
         on_disk.chain(own).collect()
     }
 
+    /// The relative names of the files down to a depth below a directory, and the number of the visited
+    /// entries. `None` unless the overlay has all directories on the way.
+    pub fn list_files_below(&self, directory: &Path, depth: usize) -> Option<(Vec<String>, usize)> {
+        let FileVersion::Directory(entries) = self.0.as_ref()?.get(&normalize(directory))? else {
+            return None;
+        };
+        let (mut files, mut count) = (Vec::new(), entries.len());
+        for (name, is_directory) in entries.iter() {
+            let name = name.to_str()?;
+            if !is_directory {
+                files.push(name.to_owned());
+            } else if depth > 1 {
+                let (inner, inner_count) =
+                    self.list_files_below(&directory.join(name), depth - 1)?;
+                files.extend(inner.iter().map(|file| format!("{name}/{file}")));
+                count += inner_count;
+            }
+        }
+        Some((files, count))
+    }
+
     /// Corrects the relative names of the files on disk, down to a depth below a directory.
     pub fn correct_names(&self, directory: &Path, depth: usize, names: &mut Vec<String>) {
         let directory = normalize(directory);
         for (path, version) in self.versions_below(&directory) {
             let name = relative(&directory, path);
             names.retain(|other| *other != *name);
-            if *version != FileVersion::Missing && name.split('/').count() <= depth {
+            if matches!(version, FileVersion::Content(_) | FileVersion::Link(_))
+                && name.split('/').count() <= depth
+            {
                 names.push(name.into());
             }
         }
@@ -144,7 +173,7 @@ impl Overlay {
         };
         for _ in 0..MAX_LINKS {
             match files.get(&normalize(path)) {
-                None => return FileSource::Disk(path),
+                None | Some(FileVersion::Directory(_)) => return FileSource::Disk(path),
                 Some(FileVersion::Content(bytes)) => return FileSource::Memory(bytes),
                 Some(FileVersion::Missing) => break,
                 Some(FileVersion::Link(target)) => path = target,
@@ -166,4 +195,10 @@ impl fmt::Debug for Overlay {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_list().entries(self.paths()).finish()
     }
+}
+
+pub fn read_directory(path: &Path) -> io::Result<DirectoryEntries> {
+    fs::read_dir(path)?
+        .map(|entry| entry.map(|it| (it.file_name(), it.path().is_dir())))
+        .collect()
 }

@@ -361,7 +361,7 @@ impl OlderBlob {
 /// Git also lists a file of which only the time or the line ends have changed.
 fn is_on_disk(path: &Path, version: &FileVersion) -> bool {
     match version {
-        FileVersion::Missing => false,
+        FileVersion::Missing | FileVersion::Directory(_) => false,
         FileVersion::Link(old) => {
             fs::read_link(path).is_ok_and(|new| normalize(&path.with_file_name(new)) == *old)
         }

@@ -29,7 +29,7 @@ impl<'a> FilePinner<'a> {
         }
     }
 
-    /// `None` if the stack has listed a directory, or if a file has changed already.
+    /// `None` if a file or a directory has changed already.
     pub(crate) fn pin(
         &self,
         stack: &StackInput,
@@ -42,6 +42,7 @@ impl<'a> FilePinner<'a> {
         for (path, stamp) in files.stamps() {
             let version = match stamp {
                 _ if !boundary.contains(&path, &stack.overlay) => continue,
+                Some(stamp) if path.is_dir() => self.read_directory(&path, stamp)?,
                 Some(stamp) => FileVersion::Content(self.read_content(&path, stamp)?),
                 None => FileVersion::Missing,
             };
@@ -63,6 +64,14 @@ impl<'a> FilePinner<'a> {
             pinned.overlay = Some(stack.overlay.with_versions(contents));
         }
         Some(pinned)
+    }
+
+    /// `None` also with a broken link, because `fileset` then has no result.
+    fn read_directory(&self, path: &Path, stamp: FileStamp) -> Option<FileVersion> {
+        let entries = files::read_directory(path).ok()?;
+        let is_same = Digest::new(&entries) == self.cache.content_digest(path, stamp)?;
+        (is_same && entries.iter().all(|(name, _)| path.join(name).exists()))
+            .then(|| FileVersion::Directory(entries.into()))
     }
 
     /// The bytes that the digest of the file stands for.

@@ -159,13 +159,24 @@ impl Scope for EvaluationScope<'_> {
         }
         self.evaluation.depend_on(&start);
         self.check_boundary(&start)?;
+        let budget = self.evaluation.budget();
+        // A cached stack must see the directories as its first plan did.
+        if let Some((files, count)) = self
+            .evaluation
+            .stack
+            .overlay
+            .list_files_below(&start, depth)
+        {
+            let fits = budget.check(Limit::ListedFiles, count)
+                && budget.spend_stack_steps((count + 1) * STEPS_PER_ENTRY);
+            return fits.then_some(files);
+        }
         let mut walk = ignore::WalkBuilder::new(&start);
         walk.standard_filters(false)
             .follow_links(true)
             .max_depth(Some(depth));
         let mut files = Vec::new();
         for (count, entry) in walk.build().enumerate() {
-            let budget = self.evaluation.budget();
             if !budget.check(Limit::ListedFiles, count)
                 || !budget.spend_stack_steps(STEPS_PER_ENTRY)
             {
