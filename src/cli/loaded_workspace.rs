@@ -5,8 +5,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use gantrycd_analysis::{Analyzer, Snapshot};
-use gantrycd_base::cache::Cache;
-use gantrycd_checks::{self as checks, Finding, FindingCache, Findings};
+use gantrycd_checks::{self as checks, Finding, Findings};
 use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::project::{GivenPlan, Workspace};
 use gantrycd_inputs::settings::Settings;
@@ -35,14 +34,11 @@ pub(super) struct LoadedWorkspace {
 }
 
 /// Dropping it saves the cache.
-pub(super) struct UnsavedCache {
-    cache: Arc<Cache>,
-    snapshot: Snapshot,
-}
+pub(super) struct UnsavedCache(Snapshot);
 
 impl Drop for UnsavedCache {
     fn drop(&mut self) {
-        self.snapshot.save_cache(&self.cache);
+        self.0.save_cache();
     }
 }
 
@@ -53,10 +49,7 @@ impl LoadedWorkspace {
         Self {
             stats: Stats::new(&workspace, &snapshot, start.elapsed()),
             files: workspace.file_count(),
-            cache: workspace.cache.take().map(|cache| UnsavedCache {
-                cache,
-                snapshot: snapshot.clone(),
-            }),
+            cache: Some(UnsavedCache(snapshot.clone())),
             snapshot,
             workspace,
             analyzer,
@@ -73,8 +66,7 @@ impl LoadedWorkspace {
 
     /// The findings of the whole workspace.
     pub(super) fn find_all(&self) -> Vec<Finding> {
-        let cache = self.finding_cache();
-        let mut findings = Findings::for_command(&self.snapshot, cache.as_ref()).into_vec();
+        let mut findings = Findings::new(&self.snapshot, &Settings::default()).into_vec();
         checks::dedup_symlinks(&self.snapshot, &mut findings);
         findings
     }
@@ -82,11 +74,6 @@ impl LoadedWorkspace {
     /// The snapshot to which the reported findings refer.
     pub(super) fn checked_snapshot(&self) -> &Snapshot {
         (self.review.as_ref()).map_or(&self.snapshot, |review| &review.snapshot)
-    }
-
-    pub(super) fn finding_cache(&self) -> Option<FindingCache<'_>> {
-        let cache = &self.cache.as_ref()?.cache;
-        FindingCache::new(cache, self.checked_snapshot(), &Settings::default())
     }
 }
 

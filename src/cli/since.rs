@@ -82,8 +82,7 @@ impl ChangeSince {
         loaded: &mut LoadedWorkspace,
         prepare: impl Fn(&mut Finding),
     ) -> Result<Vec<Finding>, String> {
-        let cache = loaded.finding_cache();
-        let all = Findings::for_command(&loaded.snapshot, cache.as_ref());
+        let all = Findings::new(&loaded.snapshot, &Settings::default());
         let mut reviewer = Reviewer {
             workspace: &mut loaded.workspace,
             analyzer: &mut loaded.analyzer,

@@ -9,9 +9,8 @@ use std::thread::sleep;
 use std::time::Duration;
 
 use gantrycd_analysis::{Analyzer, Draft, Snapshot, SnapshotDiff};
-use gantrycd_base::cache::Cache;
 use gantrycd_base::durations::adjustable;
-use gantrycd_checks::{FindingCache, Findings};
+use gantrycd_checks::Findings;
 use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::project::{Workspace, find_root, is_editable, is_same_arc};
 use gantrycd_inputs::settings::Settings;
@@ -447,9 +446,9 @@ impl OpenWorkspace {
         } else {
             result.all_files_changed = true;
             result.stale_decorations = StaleDecorations::ALL;
-            let cache = self.workspace.cache.take();
-            self.findings
-                .insert(check_first(&snapshot, settings, cache))
+            // A key press must not wait for digests. The snapshots still read the cache.
+            self.workspace.cache = None;
+            self.findings.insert(check_first(&snapshot, settings))
         };
         let mut changed = findings.take_changed();
         self.sent_headlines.add_changed_files(&changed);
@@ -491,14 +490,10 @@ fn find_base_status(
 }
 
 /// Runs all checks. The cache is then saved in the background.
-fn check_first(snapshot: &Snapshot, settings: &Settings, cache: Option<Arc<Cache>>) -> Findings {
-    let Some(cache) = cache else {
-        return Findings::new(snapshot, settings);
-    };
-    let keys = FindingCache::new(&cache, snapshot, settings);
-    let findings = Findings::with_cache(snapshot, settings, keys.as_ref());
+fn check_first(snapshot: &Snapshot, settings: &Settings) -> Findings {
+    let findings = Findings::new(snapshot, settings);
     let snapshot = snapshot.clone();
     // If the system refuses the thread, only the next start is slower.
-    _ = std::thread::Builder::new().spawn(move || snapshot.save_cache(&cache));
+    _ = std::thread::Builder::new().spawn(move || snapshot.save_cache());
     findings
 }

@@ -378,7 +378,7 @@ fn a_stack_that_loses_data_is_planned_only_after_its_edit() {
         "{first}"
     );
     assert_eq!(workspace.run(&[]), first);
-    assert_eq!(read_count(&workspace.check_json(), "stacks planned"), 0);
+    assert_eq!(workspace.count_plans().1, 0);
 
     workspace.write("a/notes.tf", "# a comment\n");
     assert_eq!(workspace.count_plans().1, 1);
@@ -406,15 +406,22 @@ fn the_cached_advice_for_lost_data_follows_the_files_that_git_ignores() {
 
 #[cfg(unix)]
 #[test]
-fn a_fix_is_tried_again_after_an_edit_of_any_stack() {
+fn a_stack_that_lists_a_directory_is_planned_only_after_a_new_file() {
     let workspace = Workspace::new();
-    workspace.write("b/main.tf", "provider \"aws\" {}\n");
-    workspace.write("b/terraform.tfstate", &table_state());
-    wait_until_cacheable();
-    let count_trials = || read_count(&workspace.check_json(), "trials");
-    assert_eq!([count_trials(), count_trials()], [1, 0]);
-    workspace.write("a/notes.tf", "# a comment\n");
-    assert_eq!([count_trials(), count_trials()], [1, 0]);
+    let bucket = "resource \"aws_s3_bucket\" \"b\" {\n  for_each = fileset(\"names\", \"**\")\n  bucket = basename(each.key)\n}\n";
+    workspace.write("a/bucket.tf", bucket);
+    workspace.write(
+        "b/bucket.tf",
+        "resource \"aws_s3_bucket\" \"b\" { bucket = \"taken\" }\n",
+    );
+    for (file, is_duplicate) in [("a/names/team/free", false), ("a/names/team/taken", true)] {
+        workspace.write(file, "");
+        wait_until_cacheable();
+        assert_eq!(workspace.run(&[]).contains("aws_s3_bucket"), is_duplicate);
+        assert_eq!(workspace.count_plans().1, 0);
+        // Its fixes plan the cached stack.
+        workspace.check_json();
+    }
 }
 
 #[cfg(unix)]
@@ -427,7 +434,7 @@ fn a_second_report_of_duplicates_plans_no_stack() {
     let first = workspace.check_json();
     assert!(String::from_utf8_lossy(&first.stdout).contains("malformed-realm"));
     assert_eq!(read_count(&first, "stacks planned"), 3);
-    assert_eq!(read_count(&workspace.check_json(), "stacks planned"), 0);
+
     assert_eq!(workspace.count_plans(), (Some(1), 0));
 
     // The fix that reads the object here writes a `removed` block.

@@ -104,16 +104,17 @@ fn the_output_is_the_same_with_and_without_the_cache() {
     }
     wait_until_cacheable();
     let (mut last, all_stacks) = workspace.compare("json", "first check");
-    for format in ["json", "text", "sarif"] {
-        assert_eq!(workspace.compare(format, format).1, 0, "{format}");
-    }
+    // The other formats plan the stacks of their fixes.
+    assert_eq!(workspace.compare("text", "second check").1, 0);
+    workspace.compare("sarif", "third check");
 
     let mut without_effect = BTreeSet::new();
     for (file, versions) in &files {
         for (number, version) in versions.iter().enumerate().skip(1) {
             let step = format!("version {number} of {file}");
             workspace.write(file, version);
-            let (output, planned) = workspace.compare("json", &step);
+            let (_, planned) = workspace.compare("text", &step);
+            let (output, _) = workspace.compare("json", &step);
             if ["b/main.tf", "b/terraform.tfstate", "module/main.tf"].contains(file) {
                 assert!(planned < all_stacks, "{step}");
             }

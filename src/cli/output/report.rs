@@ -83,8 +83,7 @@ impl<'a> CheckReport<'a> {
 
     /// The fixes of each finding that may be printed, and the number of fixes beyond the limits.
     pub(super) fn list_fixes(&self) -> (Vec<Vec<Fix>>, usize) {
-        let cache = self.workspace.finding_cache();
-        let listed = list_fixes(self.snapshot, self.findings, cache.as_ref());
+        let listed = list_fixes(self.snapshot, self.findings);
         if listed.untried_count > 0 {
             print_message(format!(
                 "note: the report omits {}, because it would take too long to try all. \

@@ -97,7 +97,7 @@ impl Analyzer {
         workspace.use_overlay(overlay);
         let (mut snapshot, mut diff) = self.clone().update(workspace);
         let revision = Revision::new(name, [&snapshot, &current], &diff, &workspace.overlay);
-        let reads = find_reviewed_reads(&current, revision.edited.keys().copied());
+        let reads = find_reviewed_reads(&current, &revision.edited);
         review_reads(&mut snapshot, reads.into(), &mut diff);
         OlderSnapshot {
             snapshot,
@@ -275,6 +275,7 @@ impl OlderSnapshot {
             && !is_moved
             && old.has_same_state(new)
             && row.row.index() < old.record_count()
+            && !old.has_same_changes(new)
             && !has_block(old)
             && has_block(new)
     }
@@ -285,8 +286,10 @@ fn is_edited([old, new]: [&LazyStack; 2], overlay: &Overlay) -> bool {
         let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
         Vec::from_iter(nodes.map(|node| node.module.digest()))
     };
-    old.unit != new.unit
-        || old.input_variables != new.input_variables
-        || modules(old) != modules(new)
-        || new.reads_from(overlay)
+    modules(old) != modules(new) || has_other_inputs([old, new], overlay)
+}
+
+/// Whether its unit, its variables or its data files differ.
+fn has_other_inputs([old, new]: [&LazyStack; 2], overlay: &Overlay) -> bool {
+    old.unit != new.unit || old.input_variables != new.input_variables || new.reads_from(overlay)
 }

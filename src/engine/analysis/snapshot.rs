@@ -22,6 +22,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::Path;
 use std::sync::Arc;
 
+use gantrycd_base::cache::Cache;
 use gantrycd_base::text::{Source, Span};
 use gantrycd_claims::{
     ClaimIndex, Duplicate, IdentityMatches, ObjectKey, RowOrStack, RowRef, StackDependency,
@@ -90,6 +91,8 @@ pub struct Snapshot {
     pub(super) module_nodes: PathMap<Arc<[ModuleNodeRef]>>,
     pub(super) sources: Arc<InputSources>,
     pub(super) outputs: SharedOutputs,
+    /// All later snapshots can read it, also after it was saved.
+    pub cache: Option<Arc<Cache>>,
     pub(super) overview: Arc<Overview>,
     /// The files and directories that could not be read.
     pub unread_paths: Arc<BTreeMap<Arc<Path>, UnreadPath>>,
@@ -568,7 +571,7 @@ impl Snapshot {
     pub fn replacing_argument_location(&self, at: RowRef) -> Option<Location> {
         // Most findings must not plan their stack.
         let stack = self.stacks.get_lazy(at.stack);
-        let stack = stack.filter(|it| it.outline.removes_objects)?.force();
+        let stack = stack.filter(|it| it.outline.has_replacements)?.force();
         let row = &stack.rows[at.row];
         let (resource_id, argument) = (row.resource_id?, row.change.replacement()?.argument);
         let location = stack.resource(resource_id).locate_argument(argument)?;

@@ -21,7 +21,7 @@ use gantrycd_inputs::settings::Settings;
 use rayon::prelude::*;
 use rustc_hash::FxHashSet;
 
-use super::finding_cache::{FindingCache, PackedFindings, cached};
+use super::finding_cache::{FindingCache, PackedFindings, SharedKeys, cached, stack_key};
 use super::finding_store::{FindingSource, FindingStore, FindingsByFile};
 use super::outdated_copies::append_outdated_copies;
 use super::rules::inputs::{syntax, unreadable_file};
@@ -40,6 +40,7 @@ pub struct Findings {
     settings: Settings,
     /// The checks that the settings leave on.
     checks: Vec<&'static Check>,
+    cache: Option<FindingCache>,
     store: FindingStore,
     merged: MergedFindings,
     /// Objects and states that changed since the last [`Self::update_cross_stack`].
@@ -53,29 +54,16 @@ pub struct Findings {
 impl Findings {
     /// Runs all checks. `editor` are the settings of an editor, which override `gantrycd.hcl`.
     pub fn new(snapshot: &Snapshot, editor: &Settings) -> Self {
-        Self::with_cache(snapshot, editor, None)
+        Self::empty(snapshot, editor).check_all(snapshot)
     }
 
-    /// Like [`Self::new`]. The cache must belong to the same snapshot and settings.
-    pub fn with_cache(
-        snapshot: &Snapshot,
-        editor: &Settings,
-        cache: Option<&FindingCache>,
-    ) -> Self {
-        Self::empty(snapshot, editor).check_all(snapshot, cache)
-    }
-
-    /// Runs all checks for a command.
-    pub fn for_command(snapshot: &Snapshot, cache: Option<&FindingCache>) -> Self {
-        Self::empty(snapshot, &Settings::default()).check_all(snapshot, cache)
-    }
-
-    fn check_all(mut self, snapshot: &Snapshot, cache: Option<&FindingCache>) -> Self {
+    fn check_all(mut self, snapshot: &Snapshot) -> Self {
+        self.cache = FindingCache::new(snapshot, &self.checks);
         self.check_all_files(snapshot);
-        self.check_stacks(snapshot, snapshot.stacks.ids().collect(), cache);
+        self.check_stacks(snapshot, snapshot.stacks.ids().collect());
         let keys = snapshot.claim_indexes().flat_map(ClaimIndex::shared_keys);
         let keys = Vec::from_iter(BTreeSet::from_iter(keys));
-        self.check_shared(snapshot, keys, cache);
+        self.check_shared(snapshot, keys, SharedKeys::new(snapshot).as_ref());
         self.update_cross_stack(snapshot);
         self
     }
@@ -107,7 +95,7 @@ impl Findings {
         let mut findings = Self::empty(snapshot, editor);
         findings.checks.retain(|check| !check.is_cross_stack());
         findings.check_files(snapshot, files.into_iter());
-        findings.check_stacks(snapshot, snapshot.stacks.ids().collect(), None);
+        findings.check_stacks(snapshot, snapshot.stacks.ids().collect());
         commit_with_shared_files(&mut findings.store, snapshot, &BTreeSet::new());
         findings
             .by_file()
@@ -119,6 +107,7 @@ impl Findings {
         Self {
             checks: enabled_checks(&settings).collect(),
             settings,
+            cache: None,
             store: FindingStore::default(),
             merged: MergedFindings::default(),
             pending_keys: BTreeSet::new(),
@@ -154,7 +143,7 @@ impl Findings {
         let settings = snapshot.merged_settings(editor);
         if !settings.has_same_checks(&self.settings, CHECK_CODES) {
             let empty = Self::empty(snapshot, editor);
-            let before = std::mem::replace(self, empty.check_all(snapshot, None));
+            let before = std::mem::replace(self, empty.check_all(snapshot));
             self.store.mark_differences(before.store);
         } else {
             if diff.stack_list_changed {
@@ -162,7 +151,7 @@ impl Findings {
                 self.check_all_files(snapshot);
             }
             self.check_files(snapshot, diff.files.iter().cloned());
-            self.check_stacks(snapshot, diff.stacks.iter().copied().collect(), None);
+            self.check_stacks(snapshot, diff.stacks.iter().copied().collect());
             self.pending_keys.extend(diff.shared.clone());
             self.pending_keys
                 .extend(known_configured_losses(&self.snapshot, &diff.stacks));
@@ -291,12 +280,7 @@ impl Findings {
         self.merge_and_store(snapshot, by_file);
     }
 
-    fn check_stacks(
-        &mut self,
-        snapshot: &Snapshot,
-        stacks: Vec<StackId>,
-        cache: Option<&FindingCache>,
-    ) {
+    fn check_stacks(&mut self, snapshot: &Snapshot, stacks: Vec<StackId>) {
         let is_bulk_change = stacks.len() > MAX_ACTIVE_STACKS;
         let check_stack = |stack: StackId| {
             let mut findings = StackFindings::new(Some(stack));
@@ -320,7 +304,9 @@ impl Findings {
             findings
         };
         let by_stack = stacks.into_par_iter().map(|stack| {
-            let findings = cached(cache, |it| it.stack_key(stack), || check_stack(stack));
+            let findings = cached(self.cache.as_ref(), stack_key(snapshot, stack), || {
+                check_stack(stack)
+            });
             (Reporter::Stack(stack), findings)
         });
         let by_stack = by_stack.collect();
@@ -349,7 +335,7 @@ impl Findings {
         &mut self,
         snapshot: &Snapshot,
         keys: Vec<SharedKey>,
-        cache: Option<&FindingCache>,
+        cached_keys: Option<&SharedKeys>,
     ) {
         prepare_users(snapshot, &keys);
         let check_key = |key: SharedKey| {
@@ -361,7 +347,12 @@ impl Findings {
                 });
                 PackedFindings::new(findings)
             };
-            let findings = cached(cache, |it| it.shared_key(&key), run_all).unpack();
+            let findings = cached(
+                self.cache.as_ref(),
+                cached_keys.and_then(|it| it.find(&key)),
+                run_all,
+            )
+            .unpack();
             let findings = self.apply_settings(snapshot, findings);
             (FindingSource::Shared(key), findings)
         };
@@ -453,6 +444,6 @@ fn is_checked_alone(snapshot: &Snapshot, path: &Path) -> bool {
         && !is_test_file(file_name(path))
 }
 
-pub(super) fn enabled_checks(settings: &Settings) -> impl Iterator<Item = &'static Check> {
+fn enabled_checks(settings: &Settings) -> impl Iterator<Item = &'static Check> {
     ALL.iter().filter(|it| !is_off(settings, it))
 }

@@ -35,7 +35,7 @@ pub use causes::{
 pub use conflict::published_age;
 pub(crate) use finding::RelatedLocation;
 pub use finding::{Finding, Severity};
-pub use finding_cache::FindingCache;
+
 pub use finding_store::FindingsByFile;
 pub use findings::Findings;
 pub use fixes::move_fix::{DirectoryMove, finish_together};
@@ -51,13 +51,12 @@ pub use rules::{ALL, UnreachedTag, describe_malformed_realm, find_cycles, unreac
 pub use settings::{CHECK_CODES, has_settings_errors, read_editor_settings};
 pub use state_age::format_age;
 
+use finding::FixData;
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::Conflict;
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::settings::Settings;
-
-use finding::FixData;
 use stack_findings::StackFindings;
 
 /// One kind of finding.

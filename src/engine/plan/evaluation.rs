@@ -109,7 +109,7 @@ pub use tag_support::{
 };
 pub(super) use unread_modules::{ModuleCall, find_unread_call};
 pub(super) use value_flow::Flow;
-pub(super) use value_sources::SourceAttribute;
+pub(super) use value_sources::{SourceAttribute, SourceValue};
 
 /// A block in a module instance: the instance, the address of the file, and the block.
 type BlockKey = (InstanceId, usize, BlockId);
@@ -149,6 +149,7 @@ pub struct Evaluation<'a> {
     /// How often an expression has read `each` or `count`. Shared by the evaluations of a stack.
     key_reads: Rc<Cell<usize>>,
     symbol_patterns: patterns::SymbolPatterns,
+    source_values: value_sources::SourceValues,
     instances: RefCell<IndexVec<InstanceId, ModuleInstance>>,
     /// By parent instance, node and key.
     instance_ids: RefCell<FxHashMap<(InstanceId, NodeId, RepetitionKey), InstanceId>>,
@@ -213,6 +214,7 @@ impl<'a> Evaluation<'a> {
             guess: None,
             key_reads: Rc::default(),
             symbol_patterns: RefCell::default(),
+            source_values: RefCell::default(),
             single_instance: [Repetition::Single].into_iter().collect(),
             instances: RefCell::new(index_vec::index_vec![root]),
             instance_ids: RefCell::default(),

@@ -30,19 +30,19 @@ pub use model::{
     NewName, NewRead, ObjectScope, OutputRead, OverlapUse, PendingImport, Place, PlaceMatch,
     PlaceScope, PlanReason, PlannedOutcome, PossibleRead, ProviderConfig, ProviderLogin,
     ReadTarget, ReplacementDoubt, ResolvedRow, ResolvedTagValue, ResourceConfig, ResourceEndpoint,
-    RowServers, ScopeKey, SearchIndex, SectionTags, ShownScope, Stack, StackOutputs, Successor,
-    Successors, Tag, UniqueName, UnknownReference, UnreadUse, UnrecognizedKey,
+    RowServers, ScopeKey, SearchIndex, SectionTags, ShownScope, Stack, StackContext, StackOutputs,
+    Successor, Successors, Tag, UniqueName, UnknownReference, UnreadUse, UnrecognizedKey,
     may_ignore_tag_changes, overlap_uses_of_row, rule_input,
 };
 pub use outputs::{
-    NextOutputs, OutputChanges, PassedValues, ReadVerdict, ReadVerdicts, Rehearsal, ShapeChange,
-    find_output_reads_in_block, find_value_failure, predict_output_changes, read_targets,
+    NextOutputs, OutputChanges, PassedValue, PlannedOutputs, ReadVerdict, ReadVerdicts, Rehearsal,
+    ShapeChange, find_output_reads_in_block, find_value_failure, read_targets,
     with_address_outputs,
 };
 pub use real_plan::is_needed_argument;
 pub use stacks::{
-    GapExtent, LazyStack, PinnedFiles, PossibleState, ResourceCoverage, StackOutline, Stacks,
-    plan_stack,
+    GapExtent, LazyStack, PinnedFiles, PossibleState, ResourceCoverage, StackOutline, StackSummary,
+    Stacks, plan_stack,
 };
 
 /// Items that only `tests/unit` uses.

@@ -39,7 +39,7 @@ pub(crate) use change::PlanEvidence;
 pub use change::{Action, Change, ChangeEvidence, IdentityAfter};
 pub(crate) use configs::ServingProvider;
 pub use configs::{ProviderConfig, ResourceConfig};
-pub(crate) use context::StackContext;
+pub use context::StackContext;
 pub(super) use context::TagObservation;
 pub use doubt::Doubt;
 pub use endpoint::{Endpoint, EndpointProof, ResourceEndpoint};

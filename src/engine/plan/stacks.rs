@@ -9,6 +9,7 @@ mod planning;
 mod possible_states;
 mod sensitive_ids;
 mod stack_list;
+mod summary;
 mod used_paths;
 
 pub use coverage::{GapExtent, ResourceCoverage};
@@ -17,3 +18,4 @@ pub use outline::StackOutline;
 pub use planning::plan_stack;
 pub use possible_states::PossibleState;
 pub use stack_list::Stacks;
+pub use summary::StackSummary;

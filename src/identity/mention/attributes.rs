@@ -4,7 +4,6 @@ use std::cell::RefCell;
 use std::sync::OnceLock;
 
 use arcstr::ArcStr;
-use compact_str::format_compact;
 use rustc_hash::{FxHashMap, FxHashSet};
 use serde::{Deserialize, Deserializer};
 
@@ -12,6 +11,7 @@ use crate::provider::is_type_without_objects;
 use crate::{CLOUDS, ProviderRules, ResourceType};
 
 use super::KeyMeaning;
+use super::references::join;
 
 /// The content of a `computed.json`. A name is `ATTRIBUTE`, or `BLOCK.ATTRIBUTE` for any depth below
 /// a top-level block.
@@ -78,7 +78,7 @@ pub fn has_objects(resource_type: &str) -> bool {
 
 /// Whether an attribute at any depth below a top-level block can mention an object.
 pub(super) fn can_mention_nested(resource_type: &str, block: &str, attribute: &str) -> bool {
-    !is_computed(resource_type, &format_compact!("{block}.{attribute}"))
+    !is_computed(resource_type, &join(block, attribute))
 }
 
 /// Whether the provider fills an attribute from other resources. It stays stale after they are

@@ -25,6 +25,7 @@ const MIN_LENGTH: usize = 10;
 const MIN_NUMBER: u64 = 100_000;
 
 /// An id or a plain name in a value.
+#[derive(Clone)]
 pub struct FoundId {
     pub id: IdHash,
     kind: KindByKey,

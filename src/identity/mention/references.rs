@@ -310,7 +310,7 @@ pub(super) fn to_path(attribute: &str, found: &FoundId) -> CompactString {
 }
 
 /// This is much faster than formatting.
-fn join(start: &str, end: &str) -> CompactString {
+pub(super) fn join(start: &str, end: &str) -> CompactString {
     let mut path = CompactString::new(start);
     path.push('.');
     path.push_str(end);

@@ -88,7 +88,7 @@ impl PathEntry {
     }
 
     /// `None` if the file or the directory is too new.
-    pub(super) fn digest(&self, cache: &Cache) -> Option<Digest> {
+    pub(super) fn digest(&self, cache: &Cache, overlay: &Overlay) -> Option<Digest> {
         let content = |file: &Option<Arc<ConfigFile>>| file.as_ref().map(|it| it.digest());
         let mut builder = DigestBuilder::default();
         builder.add((self.path.as_os_str(), mem::discriminant(&self.kind)));
@@ -99,6 +99,8 @@ impl PathEntry {
                     builder.add((file.path.as_os_str(), content(&file.content)));
                 }
             }
+            // The cache knows only the names on disk.
+            PathKind::Directory(_) if overlay.affects(&self.path) => return None,
             PathKind::File(stamp) | PathKind::Directory(stamp) => {
                 builder.add(cache.content_digest(&self.path, *stamp)?);
             }

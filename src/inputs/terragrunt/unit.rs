@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::SystemTime;
 
 use gantrycd_base::cache::{Cache, Digest};
-use gantrycd_base::files::{ReadFiles, file_name};
+use gantrycd_base::files::{Overlay, ReadFiles, file_name};
 use gantrycd_base::text::{Source, Span};
 use gantrycd_language::eval::{Location, Value};
 
@@ -307,12 +307,12 @@ impl Unit {
     }
 
     /// Stands for everything that its evaluation has read. `None` if a file is too new.
-    pub(crate) fn digest(&self, cache: &Cache) -> Option<Digest> {
+    pub(crate) fn digest(&self, cache: &Cache, overlay: &Overlay) -> Option<Digest> {
         // The cache must not get the hash of a file that no function may read.
         if !self.outside_readers.is_empty() {
             return None;
         }
-        let reads = self.reads.iter().map(|entry| entry.digest(cache));
+        let reads = self.reads.iter().map(|entry| entry.digest(cache, overlay));
         let mut reads: Vec<_> = reads.collect::<Option<_>>()?;
         reads.sort_unstable();
         Some(Digest::new((&self.directory, &self.location, reads)))

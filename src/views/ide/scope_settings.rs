@@ -46,9 +46,11 @@ impl<'a> ScopePosition<'a> {
         for (stack, login) in list_logins(snapshot).filter(|(_, it)| it.key.provider() == provider)
         {
             let set = snapshot.stacks.lazy(stack).scopes.get(login.key.as_str());
-            let known = login
-                .shown_id
-                .iter()
+            let known = snapshot
+                .stacks
+                .lazy(stack)
+                .login_scope(&login.key)
+                .into_iter()
                 .chain(set.and_then(|it| it.value.as_ref()));
             for value in known {
                 let about = || {

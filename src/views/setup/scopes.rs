@@ -176,8 +176,8 @@ impl<'a> ScopeEvidence<'a> {
         for &stack in applied.iter().filter(|_| applied.len() <= max_states) {
             for login in stack.logins() {
                 let scopes = shown.entry((login.key.provider(), login.digest));
-                let id = login.shown_id.as_deref();
-                scopes.or_default().extend(id.map(|id| (id, &**stack)));
+                let id = stack.login_scope(&login.key);
+                scopes.or_default().extend(id.map(|id| (&**id, &**stack)));
             }
         }
         Self {

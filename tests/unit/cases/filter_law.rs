@@ -93,7 +93,7 @@ fn check_filters(case: &Case, fixture: &Fixture, file: &ConfigFile, older: &str)
 
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let (snapshot, _) = analyzer.update(&mut workspace);
-    let all = Findings::for_command(&snapshot, None);
+    let all = Findings::new(&snapshot, &Settings::default());
     let [mut unknown, mut selected] = [(); 2].map(|()| all.clone().into_vec());
     baseline.remove_known(&snapshot, &mut unknown);
     let selection = PathSelection::new(&snapshot, &paths, &selected);

@@ -4,7 +4,7 @@ use std::time::Duration;
 use std::{fs, thread};
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_checks::{Check, Finding, FindingCache, Findings, join_findings};
+use gantrycd_checks::{Check, Finding, Findings, join_findings};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_network::fetch::import_state;
 
@@ -39,7 +39,7 @@ fn the_editor_shows_each_finding_of_check_in_a_source_file() {
         let fixture = case.write_without_plans();
         let snapshot = fixture.snapshot();
         let in_editor = Findings::new(&snapshot, &Settings::default());
-        for finding in Findings::for_command(&snapshot, None).into_vec() {
+        for finding in Findings::new(&snapshot, &Settings::default()).into_vec() {
             // A stack without code and an unreadable file have no text to underline.
             let mut stacks = finding.responsible_stacks();
             let has_text = snapshot.source(&finding.location.path).is_some()
@@ -54,9 +54,12 @@ fn the_editor_shows_each_finding_of_check_in_a_source_file() {
 }
 
 /// The findings with their copies, and the gaps.
-fn describe_verdict(snapshot: &Snapshot, cache: Option<&FindingCache>) -> Vec<String> {
+fn describe_verdict(snapshot: &Snapshot) -> Vec<String> {
     let mut lines = Vec::from_iter(list_gaps(snapshot).into_iter().map(|(gap, _)| gap));
-    for (path, findings) in Findings::for_command(snapshot, cache).by_file().files() {
+    for (path, findings) in Findings::new(snapshot, &Settings::default())
+        .by_file()
+        .files()
+    {
         let file = snapshot
             .source(path)
             .map_or("a state".into(), |_| snapshot.relative(path));
@@ -104,14 +107,11 @@ fn local_stored_and_cached_states_give_one_verdict() {
         let (fixture, mut differences) = (fixtures.next().unwrap(), Vec::new());
         let snapshot = fixture.snapshot();
         let (local, cached) = (
-            describe_verdict(&snapshot, None),
-            fixture.run_twice(|snapshot, cache| {
-                let keys = FindingCache::new(cache, snapshot, &Settings::default());
-                describe_verdict(snapshot, keys.as_ref())
-            }),
+            describe_verdict(&snapshot),
+            fixture.run_twice(describe_verdict),
         );
         let count = store_states(&snapshot);
-        let stored = describe_verdict(&fixture.snapshot(), None);
+        let stored = describe_verdict(&fixture.snapshot());
         for (kind, verdict) in [("cached", cached), ("stored", stored)] {
             if verdict != local {
                 differences.push(format!("local {local:?}, {kind} {verdict:?}"));

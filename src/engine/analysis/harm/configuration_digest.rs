@@ -9,7 +9,7 @@ use gantrycd_inputs::config::{Argument, BlockHeader, ConfigFile, MergedBlock, Mo
 use gantrycd_inputs::project::is_local;
 use gantrycd_language::eval::{Value, ValueData, value_to_json};
 use gantrycd_language::syntax::{Body, Expression};
-use gantrycd_plan::{BlockInstances, Evaluation, Repetition, Stack};
+use gantrycd_plan::{BlockInstances, Evaluation, Repetition, StackContext};
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
 /// The hashes of the known parts of a configuration, by the hash of their position. Comments, white
@@ -20,7 +20,7 @@ use rustc_hash::{FxBuildHasher, FxHashMap};
 pub(crate) struct ConfigurationDigest(FxHashMap<u64, u64>);
 
 impl ConfigurationDigest {
-    pub(crate) fn new(stack: &Stack) -> Self {
+    pub(crate) fn new(stack: &StackContext) -> Self {
         let mut digest = Self::default();
         if let Some(unit) = stack.unit.as_ref().filter(|unit| unit.gap.is_some()) {
             // The module is not downloaded, so its source without the version stands for it.
@@ -83,7 +83,7 @@ impl ConfigurationDigest {
         }
     }
 
-    fn add_inputs(&mut self, stack: &Stack, root: &Module) {
+    fn add_inputs(&mut self, stack: &StackContext, root: &Module) {
         let inputs = &stack.input_variables;
         for name in root.variables.names().filter(|it| root.uses("var", it)) {
             let position = hash(("input", name));

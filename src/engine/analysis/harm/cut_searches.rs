@@ -11,7 +11,7 @@ use gantrycd_language::eval::Location;
 use gantrycd_plan::ExceededLimits;
 
 use super::outputs::add_cut_reads;
-use super::uses::{argument_ids, find_rows_leaving_searches};
+
 use crate::Snapshot;
 
 /// A limit has ended a search in a stack, so findings may be missing.
@@ -63,7 +63,7 @@ impl CutSearches {
     pub(crate) fn add_users(&mut self, snapshot: &Snapshot, owners: &BTreeSet<StackId>) {
         for stack in snapshot.stacks.iter_lazy() {
             if owners.iter().any(|owner| *owner != stack.id) {
-                self.add(stack.id, &argument_ids(snapshot, stack).limits);
+                self.add(stack.id, &stack.argument_ids().limits);
             }
         }
     }
@@ -76,7 +76,7 @@ pub(crate) fn find_cut_searches(snapshot: &Snapshot) -> CutSearches {
     for stack in snapshot.stacks.ids() {
         add_cut_reads(snapshot, stack, &mut cuts);
         if snapshot.claims.is_searched(stack) {
-            let leaving = find_rows_leaving_searches(snapshot, stack);
+            let leaving = &snapshot.stacks.lazy(stack).search_changes().leaving;
             cuts.add(stack, &leaving.limits);
             if !leaving.found.is_empty() {
                 owners.insert(stack);
@@ -100,7 +100,7 @@ pub(crate) fn find_cut_searches(snapshot: &Snapshot) -> CutSearches {
 pub fn find_cut_links(snapshot: &Snapshot) -> BTreeMap<Limit, Vec<StackId>> {
     let mut stacks = BTreeMap::<_, Vec<_>>::new();
     for stack in snapshot.stacks.iter_lazy() {
-        let limits = argument_ids(snapshot, stack).limits.keys();
+        let limits = stack.argument_ids().limits.keys();
         for limit in limits.filter(|limit| limit.hides_values()) {
             stacks.entry(*limit).or_default().push(stack.id);
         }

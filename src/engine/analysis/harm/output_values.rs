@@ -6,19 +6,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use arcstr::ArcStr;
-use gantrycd_base::cache::Digest;
+use gantrycd_base::cache::{Digest, DigestBuilder};
 use gantrycd_base::limits::Limit;
 use gantrycd_claims::RowRef;
 use gantrycd_identity::{Mode, ResourceType};
 use gantrycd_inputs::project::{ReadableOutputs, RowId, StackId, StateAddress};
 use gantrycd_language::eval::{Value, ValueEntry};
 use gantrycd_plan::{
-    Action, ExceededLimits, GapReason, LazyStack, Limited, NextOutputs, Stack, plan_stack,
-    predict_output_changes,
+    Action, ExceededLimits, GapReason, LazyStack, Limited, NextOutputs, OutputChanges, Stack,
+    plan_stack,
 };
 use parking_lot::Mutex;
 use rayon::prelude::*;
-use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::outputs::{find_applied_owner, find_output_changes};
@@ -37,7 +36,7 @@ pub struct OutputLoss {
 }
 
 /// An output of the stack that decides a value.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct OutputRef {
     pub owner: StackId,
     pub state: StateAddress,
@@ -76,6 +75,17 @@ struct LaterPlan {
     removed: Vec<(RowId, Action)>,
     /// Its own outputs, and the names of those that its usual plan does not know.
     outputs: Option<(NextOutputs, BTreeSet<ArcStr>)>,
+    /// See [`OutputChanges::digest`].
+    digest: Option<Digest>,
+    limits: ExceededLimits,
+}
+
+/// The part of a [`LaterPlan`] that the readers of its stack need first. It has no values, so it is cached.
+#[derive(Clone, Default, Hash, Serialize, Deserialize)]
+struct PassedOutputs {
+    /// The outputs that only this plan knows, each with its origin.
+    causes: Vec<(ArcStr, OutputRef)>,
+    digest: Option<Digest>,
     limits: ExceededLimits,
 }
 
@@ -89,9 +99,12 @@ pub(crate) fn find_output_losses(snapshot: &Snapshot, cuts: &mut CutSearches) ->
     let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
     let readers = stacks.filter(|it| reached.contains(&it.id) && may_lose_much(snapshot, it));
     let by_reader = readers.map(|stack| {
+        let given = digest_given_outputs(snapshot, stack.id, Limit::PassingStacks.maximum());
         (
             stack.id,
-            query_with_owners(snapshot, "output losses", stack, find_losses),
+            snapshot.query(("output losses", given), stack, || {
+                find_losses(snapshot, stack)
+            }),
         )
     });
     let mut losses = Vec::new();
@@ -145,15 +158,9 @@ fn find_reached_readers(snapshot: &Snapshot, cuts: &mut CutSearches) -> BTreeSet
     for (reader, owners) in &readers {
         let facts = snapshot.claims.facts(*reader);
         for (state, owner) in owners.iter().filter(|(_, it)| farthest.contains(it)) {
-            let names = unfollowed.entry(owner).or_insert_with(|| {
-                let owner = snapshot.stacks.lazy(*owner);
-                query_with_owners(
-                    snapshot,
-                    "unfollowed outputs",
-                    owner,
-                    find_unfollowed_outputs,
-                )
-            });
+            let names = unfollowed
+                .entry(owner)
+                .or_insert_with(|| find_unfollowed_outputs(snapshot, *owner));
             if names.iter().any(|name| facts.may_use_output(state, name)) {
                 cuts.add_without_location(*reader, Limit::PassingStacks);
             }
@@ -163,19 +170,11 @@ fn find_reached_readers(snapshot: &Snapshot, cuts: &mut CutSearches) -> BTreeSet
 }
 
 /// The outputs of a stack whose next values come from too far away for the search of its readers.
-fn find_unfollowed_outputs(snapshot: &Snapshot, stack: &LazyStack) -> BTreeSet<ArcStr> {
-    let list_given =
-        |depth| list_given_outputs(snapshot, stack.id, depth, &mut ExceededLimits::new());
+fn find_unfollowed_outputs(snapshot: &Snapshot, stack: StackId) -> BTreeSet<ArcStr> {
     let depth = Limit::PassingStacks.maximum();
-    let followed = depth.checked_sub(1).map(list_given).unwrap_or_default();
-    let all = list_given(depth);
-    if all == followed {
-        return BTreeSet::new();
-    }
-    let [followed, all] = [followed, all].map(|given| {
-        let plan = plan_later(snapshot, stack, &given);
-        let passed_on = plan.outputs.as_ref().map(|(_, names)| names.clone());
-        passed_on.unwrap_or_default()
+    let [followed, all] = [depth, depth + 1].map(|depth| {
+        let passed = find_passed_outputs(snapshot, stack, depth);
+        BTreeSet::from_iter(passed.causes.into_iter().map(|(name, _)| name))
     });
     &all - &followed
 }
@@ -207,30 +206,40 @@ fn may_lose_much(snapshot: &Snapshot, stack: &LazyStack) -> bool {
                 .any(|it| it.owner.row().is_some()))
 }
 
-/// Caches a result that also depends on the stacks behind the outputs that a stack reads.
-fn query_with_owners<T: Serialize + DeserializeOwned>(
-    snapshot: &Snapshot,
-    kind: &str,
-    stack: &LazyStack,
-    find: fn(&Snapshot, &LazyStack) -> T,
-) -> T {
-    let find = || find(snapshot, stack);
-    match digest_owners(snapshot, stack.id, Limit::PassingStacks.maximum()) {
-        Some(owners) => snapshot.query((kind, owners), stack, find),
-        None => find(),
+/// The outputs that a stack passes on from others. `depth` counts it and the stacks before it that do so.
+fn find_passed_outputs(snapshot: &Snapshot, id: StackId, depth: usize) -> PassedOutputs {
+    if depth == 0 || !snapshot.claims.has_stack(id) || list_owners(snapshot, id).is_empty() {
+        return PassedOutputs::default();
     }
+    let (stack, given) = (
+        snapshot.stacks.lazy(id),
+        digest_given_outputs(snapshot, id, depth - 1),
+    );
+    snapshot.query(("passed outputs", given), stack, || {
+        let mut passed = PassedOutputs::default();
+        let earlier = list_given_outputs(snapshot, id, depth - 1, &mut passed.limits);
+        let later = plan_later(snapshot, stack, &earlier);
+        passed.limits.extend(later.limits.clone());
+        if let Some((_, names)) = &later.outputs
+            && let Some((_, origin)) = earlier.iter().find_map(|outputs| outputs.causes.first())
+        {
+            passed
+                .causes
+                .extend(names.iter().map(|name| (name.clone(), origin.clone())));
+            passed.digest = later.digest;
+        }
+        passed
+    })
 }
 
-/// `None` if one of the stacks behind the outputs cannot be cached.
-fn digest_owners(snapshot: &Snapshot, reader: StackId, depth: usize) -> Option<Digest> {
-    let mut digests = Vec::new();
-    for (_, owner) in list_owners(snapshot, reader) {
-        digests.push(snapshot.stacks.lazy(owner).cacheable_digest()?);
-        if depth > 0 {
-            digests.push(digest_owners(snapshot, owner, depth - 1)?);
-        }
+/// Stands for the result of [`list_given_outputs`]. Most edits of an owner leave it equal.
+fn digest_given_outputs(snapshot: &Snapshot, reader: StackId, depth: usize) -> Digest {
+    let mut builder = DigestBuilder::default();
+    for (state, owner) in list_owners(snapshot, reader) {
+        builder.add((state, owner, find_output_changes(snapshot, owner).digest));
+        builder.add(find_passed_outputs(snapshot, owner, depth));
     }
-    Some(Digest::new(digests))
+    builder.build()
 }
 
 fn find_losses(snapshot: &Snapshot, stack: &LazyStack) -> Limited<Vec<OutputLoss>> {
@@ -270,7 +279,7 @@ fn blame(snapshot: &Snapshot, row: RowRef, given: &[GivenOutputs]) -> Option<Out
             value,
             ..(*outputs).clone()
         };
-        plan_with(snapshot, snapshot.stack(row), &[alone]).rows[row.row]
+        plan_with(snapshot, snapshot.stacks.lazy(row.stack), &[alone]).rows[row.row]
             .change
             .action
             .removes_object()
@@ -300,31 +309,32 @@ fn list_given_outputs(
             let (state, name) = (state.clone(), name.clone());
             causes.push((name.clone(), OutputRef { owner, state, name }));
         }
-        let mut value = None;
-        if depth > 0 && snapshot.claims.has_stack(owner) {
-            let earlier = list_given_outputs(snapshot, owner, depth - 1, limits);
-            let later = plan_later(snapshot, stack, &earlier);
-            limits.extend(later.limits.clone());
-            let mut origins = earlier.iter().flat_map(|outputs| &outputs.causes);
-            if let (Some((outputs, passed_on)), Some((_, origin))) =
-                (&later.outputs, origins.next())
-            {
-                let used = passed_on.iter().filter(|name| is_used(name));
-                causes.extend(used.map(|name| (name.clone(), origin.clone())));
-                value = Some(outputs.to_next_value(state));
-            }
+        let passed = find_passed_outputs(snapshot, owner, depth);
+        limits.extend(passed.limits);
+        causes.extend(
+            passed
+                .causes
+                .iter()
+                .filter(|(name, _)| is_used(name))
+                .cloned(),
+        );
+        if causes.is_empty() {
+            continue;
         }
-        if !causes.is_empty() {
-            let value = value.unwrap_or_else(|| {
-                NextOutputs::new(stack.force(), changes, &names).to_next_value(state)
-            });
-            given.push(GivenOutputs {
-                state: state.clone(),
-                owner,
-                value,
-                causes,
-            });
+        let mut earlier = Vec::new();
+        if !passed.causes.is_empty() {
+            earlier = list_given_outputs(snapshot, owner, depth - 1, limits);
         }
+        let value = match &plan_later(snapshot, stack, &earlier).outputs {
+            Some((outputs, _)) => outputs.to_next_value(state),
+            None => stack.next_outputs(&names).to_next_value(state),
+        };
+        given.push(GivenOutputs {
+            state: state.clone(),
+            owner,
+            value,
+            causes,
+        });
     }
     given
 }
@@ -339,14 +349,13 @@ fn plan_later(snapshot: &Snapshot, stack: &LazyStack, given: &[GivenOutputs]) ->
     {
         return plan.clone();
     }
-    let usual = stack.force();
-    let later = plan_with(snapshot, usual, given);
-    let removed = list_further_removals(snapshot, usual, &later).into_iter();
+    let later = plan_with(snapshot, stack, given);
+    let removed = list_further_removals(snapshot, stack, &later).into_iter();
     let removed = removed
         .map(|row| (row, later.rows.change(row).action))
         .collect();
     let (changes, own) = (
-        predict_output_changes(&later),
+        OutputChanges::find(&later),
         find_output_changes(snapshot, stack.id).list_telling(),
     );
     let names = changes.list_telling();
@@ -354,19 +363,23 @@ fn plan_later(snapshot: &Snapshot, stack: &LazyStack, given: &[GivenOutputs]) ->
     let mut plan = LaterPlan {
         removed,
         outputs: None,
+        digest: changes.digest,
         limits: later.exceeded_limits(),
     };
     plan.limits.extend(changes.limits.clone());
     if !passed_on.is_empty() {
-        plan.outputs = Some((NextOutputs::new(&later, &changes, &names), passed_on));
+        plan.outputs = Some((
+            NextOutputs::new(&later, &changes, &changes.evaluate(&later), &names),
+            passed_on,
+        ));
     }
     let plan = Arc::new(plan);
     *last.lock() = Some((given.to_vec(), plan.clone()));
     plan
 }
 
-fn plan_with(snapshot: &Snapshot, stack: &Stack, given: &[GivenOutputs]) -> Stack {
-    let mut input = stack.without_plan();
+fn plan_with(snapshot: &Snapshot, stack: &LazyStack, given: &[GivenOutputs]) -> Stack {
+    let mut input = stack.pinned_input().without_plan();
     for outputs in given {
         let value = ReadableOutputs::Planned(outputs.value.clone());
         input
@@ -379,13 +392,14 @@ fn plan_with(snapshot: &Snapshot, stack: &Stack, given: &[GivenOutputs]) -> Stac
 /// The rows whose object only the second plan of a stack removes.
 pub(crate) fn list_further_removals(
     snapshot: &Snapshot,
-    usual: &Stack,
+    usual: &LazyStack,
     later: &Stack,
 ) -> Vec<RowId> {
     let removes = |stack: &Stack, row: RowId| stack.rows.change(row).action.removes_object();
-    let recorded = usual.rows.indices().take(usual.record_count());
-    let mut rows =
-        Vec::from_iter(recorded.filter(|row| removes(later, *row) && !removes(usual, *row)));
+    let recorded = (0..usual.record_count()).map(RowId::new);
+    let mut rows = Vec::from_iter(
+        recorded.filter(|row| removes(later, *row) && !removes(usual.force(), *row)),
+    );
     // The second plan is a prediction, which also differs from a real plan with `-target`.
     if usual.plan.is_some() && !rows.is_empty() {
         let predicted = plan_with(snapshot, usual, &[]);

@@ -7,21 +7,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use dashmap::DashMap;
-use gantrycd_base::cache::{Cache, Digest};
+use gantrycd_base::cache::Digest;
 use gantrycd_claims::{Conflict, HarmDoubt, MissingOutput, RowRef, SharedKey, Victim};
 use gantrycd_inputs::project::{ReadableOutputs, ReadableStates, RowId, StackId, StateAddress};
-use gantrycd_plan::{
-    NextOutputs, OutputChanges, ReadVerdict, ReadVerdicts, Rehearsal, predict_output_changes,
-};
+use gantrycd_plan::{LazyStack, OutputChanges, ReadVerdict, ReadVerdicts, Rehearsal};
 
-use super::uses::argument_ids;
 use crate::{CutSearches, Snapshot, SnapshotDiff};
 
 /// The outputs that the stacks of a snapshot read from each other.
 #[derive(Clone, Default)]
 pub(crate) struct SharedOutputs {
     pub(crate) states: ReadableStates,
-    pub(crate) cache: Option<Arc<Cache>>,
+
     /// With an older revision: the readers of each state, if they or its owner are edited.
     pub(crate) reviewed: Arc<ReviewedReads>,
     /// The results so far. They are valid for one snapshot.
@@ -199,11 +196,7 @@ fn find_verdicts(snapshot: &Snapshot, reader: StackId) -> ReadVerdicts {
             );
             Some((
                 state.clone(),
-                NextOutputs::new(
-                    &snapshot.stacks[owner],
-                    find_output_changes(snapshot, owner),
-                    &names,
-                ),
+                snapshot.stacks.lazy(owner).next_outputs(&names),
             ))
         });
     let rehearsal = Rehearsal {
@@ -219,16 +212,25 @@ fn find_verdicts(snapshot: &Snapshot, reader: StackId) -> ReadVerdicts {
 }
 
 /// An edited owner may be applied already, and an edited reader needs no change of its owner to
-/// fail. So these reads get a rehearsal even if no output changes.
+/// fail. So these reads get a rehearsal even if no output differs from its state. `edited` has
+/// the older versions.
 pub(crate) fn find_reviewed_reads(
     snapshot: &Snapshot,
-    edited: impl Iterator<Item = StackId>,
+    edited: &BTreeMap<StackId, Arc<LazyStack>>,
 ) -> ReviewedReads {
     let mut reads = ReviewedReads::new();
-    for stack in edited.filter(|stack| snapshot.claims.has_stack(*stack)) {
+    for (&stack, old) in edited
+        .iter()
+        .filter(|(stack, _)| snapshot.claims.has_stack(**stack))
+    {
         let facts = snapshot.claims.facts(stack);
         for state in facts.read_states() {
             reads.entry(state.clone()).or_default().insert(stack);
+        }
+        let new = snapshot.stacks.lazy(stack);
+        if old.has_same_state(new) && old.output_changes().digest == new.output_changes().digest {
+            // Its readers get the same outputs in both revisions.
+            continue;
         }
         for state in facts.state.addresses() {
             reads
@@ -318,7 +320,7 @@ fn find_unstable_rows(snapshot: &Snapshot, stack: StackId) -> Option<UnstableRow
 
 /// Whether a parameter carries one object before and after the next apply.
 fn is_parameter_kept(snapshot: &Snapshot, owner: StackId, parameter: &StateAddress) -> bool {
-    let carried = &argument_ids(snapshot, snapshot.stacks.lazy(owner)).carried;
+    let carried = &snapshot.stacks.lazy(owner).argument_ids().carried;
     let ids = &snapshot.claims.facts(owner).ids;
     let mut objects = carried.iter().filter(|it| it.carrier.state == *parameter);
     objects.any(|it| {
@@ -330,11 +332,7 @@ fn is_parameter_kept(snapshot: &Snapshot, owner: StackId, parameter: &StateAddre
 }
 
 pub(crate) fn find_output_changes(snapshot: &Snapshot, owner: StackId) -> &OutputChanges {
-    let stack = snapshot.stacks.lazy(owner);
-    let compute = || predict_output_changes(stack.force());
-    stack
-        .answers
-        .get_or_init(|| snapshot.query("outputs", stack, compute))
+    snapshot.stacks.lazy(owner).output_changes()
 }
 
 /// The digest of the stacks whose outputs a stack reads. `None` if one of them cannot be cached.

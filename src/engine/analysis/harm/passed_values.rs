@@ -2,18 +2,17 @@
 //!
 //! No state keeps such a value here, so only a second evaluation of the reader shows that.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use gantrycd_base::cache::Digest;
 use gantrycd_claims::{RowRef, Timing};
 use gantrycd_identity::ResourceType;
-use gantrycd_inputs::project::{RowId, StackId, StackInput};
+use gantrycd_inputs::project::{StackId, StackInput};
 use gantrycd_language::eval::{Location, Value};
 use gantrycd_plan::{
-    ExceededLimits, LazyStack, Limited, PassedValues, find_value_failure, plan_stack,
+    ExceededLimits, LazyStack, Limited, PassedValue, find_value_failure, plan_stack,
 };
-use parking_lot::Mutex;
 use rayon::prelude::*;
 use serde::{Deserialize, Serialize};
 
@@ -35,18 +34,12 @@ pub enum ValueEffect {
 }
 
 /// A data source, and the resource whose value it returns.
-#[derive(Clone, Copy, PartialEq)]
+#[derive(Clone, Copy, Hash)]
 struct ValueRead {
     reader: RowRef,
     owner: RowRef,
+    value: Digest,
 }
-
-/// The rows of an owner whose value is known.
-#[derive(Serialize, Deserialize)]
-struct KnownValues(Limited<BTreeSet<RowId>>);
-
-/// Most edits of an owner leave its values as they are.
-type LastTrial = Mutex<Option<(Vec<(ValueRead, Value)>, Limited<Vec<ValueHarm>>)>>;
 
 /// Sorted.
 pub(crate) fn find_value_harms(snapshot: &Snapshot, cuts: &mut CutSearches) -> Vec<ValueHarm> {
@@ -75,15 +68,9 @@ fn find_in_reader(
     if reads.is_empty() {
         return Vec::new();
     }
-    let owners = BTreeSet::from_iter(reads.iter().map(|read| read.owner.stack));
-    let digests = owners
-        .into_iter()
-        .map(|owner| snapshot.stacks.lazy(owner).cacheable_digest());
-    let find = || try_values(snapshot, stack, &reads);
-    let harms = match digests.collect::<Option<Vec<_>>>() {
-        Some(digests) => snapshot.query(("value harms", Digest::new(digests)), stack, find),
-        None => find(),
-    };
+    let harms = snapshot.query(("value harms", &reads), stack, || {
+        try_values(snapshot, stack, &reads)
+    });
     cuts.add(stack.id, &harms.limits);
     harms.found
 }
@@ -104,33 +91,27 @@ fn list_reads(snapshot: &Snapshot, stack: &LazyStack, cuts: &mut CutSearches) ->
         }) {
             continue;
         }
-        let KnownValues(known) = find_known_values(snapshot, snapshot.stacks.lazy(owner.stack));
+        let known = snapshot.stacks.lazy(owner.stack).passed_values();
         cuts.add(owner.stack, &known.limits);
-        if known.found.contains(&owner.row) {
-            reads.push(ValueRead { reader, owner });
+        if let Some(passed) = known.found.get(&owner.row) {
+            reads.push(ValueRead {
+                reader,
+                owner,
+                value: passed.digest,
+            });
         }
     }
     reads
 }
 
-fn find_known_values<'a>(snapshot: &Snapshot, owner: &'a LazyStack) -> &'a KnownValues {
-    let find = || {
-        let PassedValues(values) = list_values(owner);
-
-        KnownValues(Limited {
-            found: values.found.keys().copied().collect(),
-            limits: values.limits.clone(),
-        })
-    };
-    owner
-        .answers
-        .get_or_init(|| snapshot.query("known values", owner, find))
-}
-
-fn list_values(owner: &LazyStack) -> &PassedValues {
-    owner
-        .answers
-        .get_or_init(|| PassedValues::find(owner.force()))
+fn find_value(snapshot: &Snapshot, row: RowRef) -> Option<Value> {
+    let owner = snapshot.stacks.lazy(row.stack);
+    let values = owner.answers.get_or_init(|| {
+        let passed = &owner.passed_values().found;
+        let values = PassedValue::evaluate_all(&owner.evaluation_context(), passed.values());
+        BTreeMap::from_iter(passed.keys().copied().zip(values))
+    });
+    values.get(&row.row)?.clone()
 }
 
 fn try_values(
@@ -138,24 +119,11 @@ fn try_values(
     stack: &LazyStack,
     reads: &[ValueRead],
 ) -> Limited<Vec<ValueHarm>> {
-    let find_value = |owner: RowRef| {
-        list_values(snapshot.stacks.lazy(owner.stack))
-            .0
-            .found
-            .get(&owner.row)
-            .cloned()
-    };
     let values = Vec::from_iter(
         reads
             .iter()
-            .filter_map(|read| Some((*read, find_value(read.owner)?))),
+            .filter_map(|read| Some((*read, find_value(snapshot, read.owner)?))),
     );
-    let last = stack.answers.get_or_init(LastTrial::default);
-    if let Some((question, harms)) = &*last.lock()
-        && *question == values
-    {
-        return harms.clone();
-    }
     let mut limits = ExceededLimits::new();
     let mut find = |values: &[_]| find_effects(snapshot, stack, values, &mut limits);
     let effects = find(&values);
@@ -172,12 +140,10 @@ fn try_values(
             });
         }
     }
-    let harms = Limited {
+    Limited {
         found: harms,
         limits,
-    };
-    *last.lock() = Some((values, harms.clone()));
-    harms
+    }
 }
 
 fn find_effects(
@@ -187,13 +153,12 @@ fn find_effects(
 
     limits: &mut ExceededLimits,
 ) -> Vec<ValueEffect> {
-    let usual = stack.force();
     let by_address = values
         .iter()
         .map(|(read, value)| (snapshot.planned_address(read.reader).clone(), value.clone()));
     let input = StackInput {
         read_values: Some(Arc::new(by_address.collect())),
-        ..usual.without_plan()
+        ..stack.pinned_input().without_plan()
     };
     if let Some(location) = find_value_failure(&input, limits) {
         return vec![ValueEffect::Fails(
@@ -204,7 +169,7 @@ fn find_effects(
 
     let later = plan_stack(input, &snapshot.registry, None);
     limits.extend(later.exceeded_limits());
-    let removed = list_further_removals(snapshot, usual, &later).into_iter();
+    let removed = list_further_removals(snapshot, stack, &later).into_iter();
     Vec::from_iter(removed.map(|row| {
         ValueEffect::Removes(RowRef {
             stack: stack.id,

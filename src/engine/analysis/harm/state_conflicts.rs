@@ -1,6 +1,5 @@
 //! Finds different configurations that write one state, and what the apply of each destroys.
 
-use std::cell::OnceCell;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,7 +15,7 @@ use gantrycd_inputs::project::{
 };
 use gantrycd_inputs::published::IndexUsage;
 use gantrycd_inputs::terragrunt::UnitGap;
-use gantrycd_plan::{Action, Stack, plan_stack};
+use gantrycd_plan::{Action, LazyStack, Stack, plan_stack};
 use rustc_hash::FxHashSet;
 
 use super::configuration_digest::ConfigurationDigest;
@@ -32,10 +31,10 @@ type Losses = BTreeMap<StackId, Vec<Address>>;
 
 /// A stack that may write the state at its address.
 struct StateWriter<'a> {
-    stack: &'a Arc<Stack>,
+    stack: &'a LazyStack,
     written: WrittenStates,
     checkout: CheckoutPosition<'a>,
-    digest: OnceCell<ConfigurationDigest>,
+    address: Option<StateAddress>,
 }
 
 /// The conflicts between the writers of a state: within the workspace, then with other
@@ -44,12 +43,14 @@ pub(crate) fn find_state_conflicts(snapshot: &Snapshot, address: &StateAddress) 
     let mut conflicts = compare_owners(snapshot, address);
     for (other, published) in snapshot.writers_elsewhere(address) {
         let owners = snapshot.claims.states.owners(address).iter();
-        let owners = owners.map(|id| &snapshot.stacks[*id]).filter(|stack| {
-            is_applied_as_written(snapshot, stack)
-                && !stack.may_have_partial_backend()
-                && StateWriter::new(stack).writes(address)
-        });
-        conflicts.extend(owners.filter_map(|it| conflict_elsewhere(it, other, published)));
+        let owners = owners
+            .map(|id| &**snapshot.stacks.lazy(*id))
+            .filter(|stack| {
+                is_applied_as_written(snapshot, stack)
+                    && !stack.may_have_partial_backend()
+                    && StateWriter::new(stack).writes(address)
+            });
+        conflicts.extend(owners.filter_map(|it| conflict_elsewhere(it.force(), other, published)));
     }
     conflicts
 }
@@ -60,23 +61,21 @@ fn compare_owners(snapshot: &Snapshot, address: &StateAddress) -> Vec<Conflict> 
     if owners.len() < 2 || matches!(address, StateAddress::Unit(_)) {
         return Vec::new();
     }
-    let stacks = owners.iter().map(|id| &snapshot.stacks[*id]);
+    let stacks = owners.iter().map(|id| &**snapshot.stacks.lazy(*id));
     let writers = stacks.filter(|stack| is_applied_as_written(snapshot, stack));
     let mut writers: Vec<_> = writers.map(StateWriter::new).collect();
     if writers.len() > MAX_CONFLICTING_WRITERS {
         // The newest copies of the state prove the most harm.
         writers.sort_by_key(|writer| Reverse(state_version(writer.stack)));
     }
-    let prefixes = CopiedPrefixes::find(writers.iter().map(|writer| &**writer.stack));
+    let prefixes = CopiedPrefixes::find(writers.iter().map(|writer| writer.stack));
     let mut losses: BTreeMap<StackId, Losses> = BTreeMap::new();
     let mut conflicting = 0;
     let mut end_of_twins = 0;
     for (position, first) in writers.iter().enumerate() {
         if position == end_of_twins {
             let later = writers[position + 1..].iter();
-            end_of_twins += 1 + later
-                .take_while(|it| are_twins(snapshot, first, it))
-                .count();
+            end_of_twins += 1 + later.take_while(|it| are_twins(first, it)).count();
         }
         let mut conflicts_with_all = end_of_twins == position + 1;
         for second in &writers[end_of_twins..] {
@@ -103,16 +102,17 @@ fn compare_owners(snapshot: &Snapshot, address: &StateAddress) -> Vec<Conflict> 
 
 /// Twins have no conflict, so their pairs need no comparison. A template with an unfinished backend
 /// can have thousands of copies.
-fn are_twins(snapshot: &Snapshot, first: &StateWriter, second: &StateWriter) -> bool {
-    let removes = |it: &StateWriter| snapshot.stacks.lazy(it.stack.id).outline.removes_objects;
-    state_version(first.stack) == state_version(second.stack)
-        && !removes(first)
-        && !removes(second)
+fn are_twins(first: &StateWriter, second: &StateWriter) -> bool {
+    // Stacks for Terraform workspaces are quick to compare, and need no digest.
+    !first.addresses(second).is_empty()
+        && state_version(first.stack) == state_version(second.stack)
+        && !first.stack.outline.removes_objects
+        && !second.stack.outline.removes_objects
         && first.digest() == second.digest()
 }
 
 /// Whether a stack is more than a template, a folder of shared files or a called module.
-fn is_applied_as_written(snapshot: &Snapshot, stack: &Stack) -> bool {
+fn is_applied_as_written(snapshot: &Snapshot, stack: &LazyStack) -> bool {
     if let Some(unit) = &stack.unit {
         // The address of a remote module stands for its blocks.
         let is_known = matches!(
@@ -168,11 +168,11 @@ fn compare_writers(
 }
 
 /// The stack after it has loaded the shared state.
-fn plan_with_state_of(snapshot: &Snapshot, stack: &Arc<Stack>, newest: &Stack) -> Arc<Stack> {
+fn plan_with_state_of(snapshot: &Snapshot, stack: &LazyStack, newest: &LazyStack) -> Arc<Stack> {
     if state_version(stack) == state_version(newest) {
-        return stack.clone();
+        return stack.force().clone();
     }
-    let mut input = stack.input.clone();
+    let mut input = stack.pinned_input();
     Arc::make_mut(&mut input.definition)
         .state
         .clone_from(&newest.state);
@@ -180,18 +180,20 @@ fn plan_with_state_of(snapshot: &Snapshot, stack: &Arc<Stack>, newest: &Stack) -
 }
 
 impl<'a> StateWriter<'a> {
-    fn new(stack: &'a Arc<Stack>) -> Self {
+    fn new(stack: &'a LazyStack) -> Self {
         Self {
             stack,
             written: stack.written_states(),
             checkout: CheckoutPosition::find(&stack.directory),
-            digest: OnceCell::new(),
+            address: stack.find_state_address(),
         }
     }
 
+    /// It has hashes of secrets, so it is not cached.
     fn digest(&self) -> &ConfigurationDigest {
-        self.digest
-            .get_or_init(|| ConfigurationDigest::new(self.stack))
+        self.stack
+            .answers
+            .get_or_init(|| ConfigurationDigest::new(&self.stack.evaluation_context()))
     }
 
     /// The states that it writes. If either stack was applied in `default`, assume that both use it.
@@ -203,7 +205,7 @@ impl<'a> StateWriter<'a> {
             {
                 &[]
             }
-            WrittenStates::AnyWorkspace | WrittenStates::Own => self.stack.state_address.as_slice(),
+            WrittenStates::AnyWorkspace | WrittenStates::Own => self.address.as_slice(),
         }
     }
 
@@ -213,8 +215,7 @@ impl<'a> StateWriter<'a> {
 
     /// Whether it seems to be made for Terraform workspaces, but was applied in `default`.
     fn disproves_workspaces(&self) -> bool {
-        matches!(self.written, WrittenStates::AnyWorkspace)
-            && kept_resources(self.stack).next().is_some()
+        matches!(self.written, WrittenStates::AnyWorkspace) && self.stack.outline.keeps_objects
     }
 }
 
@@ -296,7 +297,7 @@ fn conflict_elsewhere(stack: &Stack, other: StackId, published: &[OtherUse]) -> 
 }
 
 /// Orders the copies of one state. The state in a real plan has no serial, but is current.
-fn state_version(stack: &Stack) -> Option<(bool, Option<u64>)> {
+fn state_version(stack: &LazyStack) -> Option<(bool, Option<u64>)> {
     Some((stack.plan.is_some(), stack.state.as_ref()?.file.serial))
 }
 

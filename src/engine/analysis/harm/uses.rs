@@ -7,7 +7,7 @@ mod needed_rows;
 mod searches;
 mod second_matches;
 
-pub(crate) use configured_ids::{argument_ids, find_unknown_uses, restore_argument_ids};
+pub(crate) use configured_ids::find_unknown_uses;
 pub use configured_ids::{
     configured_uses, find_configured_losses, has_new_configured_uses, known_configured_losses,
     prepare_users,
@@ -16,5 +16,5 @@ pub(crate) use harm::find_harmed_users;
 pub(crate) use id_users::IdUsers;
 pub(crate) use needed_rows::users_of;
 pub use needed_rows::{find_holder, is_needed_by_others, row_coverage};
-pub(crate) use searches::{find_rows_leaving_searches, update_searched_stacks};
+pub(crate) use searches::update_searched_stacks;
 pub(crate) use second_matches::find_second_matches;

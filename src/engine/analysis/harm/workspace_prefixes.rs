@@ -7,14 +7,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use gantrycd_base::files::file_name;
-use gantrycd_plan::Stack;
+use gantrycd_plan::LazyStack;
 
 /// The prefixes that several directories have, although each is meant for one.
 pub(crate) struct CopiedPrefixes<'a>(BTreeSet<&'a str>);
 
 impl<'a> CopiedPrefixes<'a> {
     /// `stacks` have one address in the `default` workspace.
-    pub(crate) fn find(stacks: impl Iterator<Item = &'a Stack>) -> Self {
+    pub(crate) fn find(stacks: impl Iterator<Item = &'a LazyStack>) -> Self {
         let mut users: BTreeMap<&str, BTreeSet<&Path>> = BTreeMap::new();
         for stack in stacks {
             if let Some(prefix) = stack.workspace_key_prefix() {
@@ -30,7 +30,7 @@ impl<'a> CopiedPrefixes<'a> {
         Self(copied.map(|(prefix, _)| prefix).collect())
     }
 
-    pub(crate) fn is_shared_by(&self, first: &Stack, second: &Stack) -> bool {
+    pub(crate) fn is_shared_by(&self, first: &LazyStack, second: &LazyStack) -> bool {
         let prefix = first.workspace_key_prefix();
         prefix.is_some_and(|it| self.0.contains(it)) && prefix == second.workspace_key_prefix()
     }

@@ -19,7 +19,7 @@ use gantrycd_plan::predict::{assume_rows, deciding_variables, is_default_in_use,
 use gantrycd_plan::{LazyStack, Stack, StackOutputs, overlap_uses_of_row};
 use rayon::prelude::*;
 
-use crate::harm::uses::{argument_ids, configured_uses};
+use crate::harm::uses::configured_uses;
 use crate::{CutSearches, Snapshot};
 
 use super::OlderSnapshot;
@@ -58,8 +58,8 @@ impl OlderSnapshot {
                 if self.needs_assumed_rows(stacks) {
                     search.add_unrecorded_objects(old.force(), id);
                 }
-                if new.state.is_some() {
-                    search.add_stack_with_state(old.force(), new.force());
+                if new.state.is_some() && may_remove_more(old, new) {
+                    search.add_stack_with_state(&old.force().temporary(), &new.force().temporary());
                 }
             }
         }
@@ -162,7 +162,7 @@ impl<'a> ConcernSearch<'a> {
         let current = &self.older.current;
         let facts = current.claims.facts(id);
         let older = &self.older.snapshot;
-        let in_arguments = &argument_ids(older, older.stacks.lazy(old.id)).limits;
+        let in_arguments = &older.stacks.lazy(old.id).argument_ids().limits;
         for limit in old.exceeded_limits().keys().chain(in_arguments.keys()) {
             // An object beyond the limit gets no assumed row, so its removal is not found.
             if limit.hides_values() {
@@ -217,7 +217,7 @@ impl<'a> ConcernSearch<'a> {
     fn find_used_names(&mut self, old: StackId, new: StackId) -> Vec<Address> {
         let (older, current) = (&self.older.snapshot, &self.older.current);
         let [before, after] = [(older, old), (current, new)]
-            .map(|(snapshot, id)| &argument_ids(snapshot, snapshot.stacks.lazy(id)).declared);
+            .map(|(snapshot, id)| &snapshot.stacks.lazy(id).argument_ids().declared);
         let kept = BTreeSet::from_iter(after.iter().map(|it| (it.name.id, &it.block.address)));
         let mut addresses = Vec::new();
         for name in before
@@ -248,7 +248,7 @@ impl<'a> ConcernSearch<'a> {
             defaults.retain(|name| is_default_in_use(old, name));
         }
         for (id, _) in new.records_enumerated() {
-            let is_removed = |stack: &Stack| stack.rows[id].change.action.removes_object();
+            let is_removed = |stack: &Stack| stack.rows.change(id).action.removes_object();
             // A default can remove any object of the stack.
             let may_be_lost = is_removed(new) || !defaults.is_empty();
             if !may_be_lost || is_predicted && is_removed(old) {
@@ -373,12 +373,20 @@ fn list_outputs(outputs: &StackOutputs) -> Option<Box<[ArcStr]>> {
     outputs.is_complete.then(|| names.collect())
 }
 
+/// Decides without a plan whether a stack with a state may lose an object that its older version keeps.
+fn may_remove_more(old: &LazyStack, new: &LazyStack) -> bool {
+    let roots = old.module().zip(new.module());
+    new.plan.is_some()
+        || !old.has_same_changes(new)
+        || roots.is_some_and(|(before, after)| find_edited_defaults(before, after).next().is_some())
+}
+
 /// The variables with an edited default, and those that keep an edited block from being compared.
 /// Both stacks have the same state.
 fn find_defaults_in_question(old: &Stack, new: &Stack) -> BTreeSet<Box<str>> {
-    let recorded = new.records_enumerated().map(|(id, _)| id);
+    let recorded = new.rows.indices().take(new.record_count());
     let doubtful = Vec::from_iter(recorded.filter(|id| {
-        let (before, after) = (&old.rows[*id].extras, &new.rows[*id].extras);
+        let [before, after] = [old, new].map(|stack| &stack.rows.unpack_all()[*id].extras);
         after.doubt.is_some() && after.doubt != before.doubt
             || after.replacement_doubt.is_some()
                 && after.replacement_doubt != before.replacement_doubt

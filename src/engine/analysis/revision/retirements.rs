@@ -10,7 +10,7 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Action;
 
 use crate::Snapshot;
-use crate::harm::uses::{argument_ids, configured_uses};
+use crate::harm::uses::configured_uses;
 
 use super::Revision;
 
@@ -118,7 +118,7 @@ fn list_deleted_blocks(stack: StackId, revisions: [&Snapshot; 2]) -> BTreeSet<&s
         return BTreeSet::new();
     }
     let [old, new] = revisions.map(|snapshot| {
-        let ids = argument_ids(snapshot, snapshot.stacks.lazy(stack));
+        let ids = snapshot.stacks.lazy(stack).argument_ids();
         let named = ids.declared.iter().map(|it| it.block.address.as_str());
         let carried = ids.carried.iter().map(|it| it.address.as_str());
         BTreeSet::from_iter(

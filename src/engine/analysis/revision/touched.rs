@@ -11,12 +11,16 @@ use gantrycd_identity::overlap::{OverlapEffect, OverlapKey, OverlapRole};
 use gantrycd_identity::{Address, TagScheme};
 use gantrycd_inputs::project::{RowId, StackId};
 use gantrycd_language::eval::Location;
-use gantrycd_plan::causes::{ResourceEdit, StackEdits, find_output_resources};
+use gantrycd_plan::causes::{
+    EditInterest, OlderStack, ResourceEdit, StackEdits, find_output_resources,
+};
 use gantrycd_plan::{Action, GapReason, LazyStack, Stack, overlap_uses_of_row};
 use rayon::prelude::*;
 
 use crate::Snapshot;
 use crate::harm::uses::{configured_uses, row_coverage, users_of};
+
+use super::has_other_inputs;
 
 /// Everything that a change may affect.
 #[derive(Default)]
@@ -81,9 +85,10 @@ impl ChangeReach {
             .and_then(|it| it.edited.get(&lazy.id));
         let snapshot = &snapshot.with_temporary(lazy.id);
         let stack = &snapshot.stacks[lazy.id];
+        let search = UserSearch::new(snapshot, stack);
         let edits = match (stack.saved_plan(), old) {
             (Some(plan), _) => StackEdits::from_plan(stack, plan),
-            (None, Some(old)) => StackEdits::between(&old.force().temporary(), stack),
+            (None, Some(old)) => search.find_edits_since(old),
             // A new stack only adds objects.
             (None, None) => StackEdits::default(),
         };
@@ -92,20 +97,12 @@ impl ChangeReach {
             old.is_none_or(|old| old.outline.coverage.gaps.get(reason) != gaps.get(reason))
         };
         let mut reasons = Vec::from_iter(gaps.keys().filter(is_new_gap).copied());
-        for edit in &edits.resources {
-            reasons.extend(match (edit.row, edit.block) {
-                (Some(row), _) => row_coverage(
-                    snapshot,
-                    RowRef {
-                        stack: stack.id,
-                        row,
-                    },
-                )
-                .gap(),
-                (None, Some(block)) => stack.block_coverage(block, &snapshot.registry).gap(),
-                (None, None) => None,
-            });
-        }
+        reasons.extend(
+            edits
+                .resources
+                .iter()
+                .filter_map(|edit| search.find_gap(edit)),
+        );
         let has_unread_code = old.is_some() && gaps.keys().any(|reason| reason.hides_code());
         Self {
             changes_objects: has_unread_code
@@ -114,7 +111,7 @@ impl ChangeReach {
                     .resources
                     .iter()
                     .any(|edit| edit.action != Action::Create),
-            touched: UserSearch::new(snapshot, stack).find_touched(&edits),
+            touched: search.find_touched(&edits),
             stacks: BTreeSet::from([stack.id]),
             own_gaps: reasons
                 .into_iter()
@@ -156,12 +153,18 @@ struct UserSearch<'a> {
     readers: BTreeMap<&'a str, BTreeSet<StackId>>,
     /// The users that no row shows, by the address of the object.
     without_row: BTreeMap<String, BTreeSet<StackId>>,
+    parents: BTreeMap<OverlapKey, RowId>,
 }
 
 impl<'a> UserSearch<'a> {
     fn new(snapshot: &'a Snapshot, stack: &'a Stack) -> Self {
         let claims = &snapshot.claims;
+        let parents = stack
+            .overlap_uses
+            .iter()
+            .filter(|used| used.role() == OverlapRole::Parent);
         let mut search = Self {
+            parents: parents.map(|used| (used.key, used.row)).collect(),
             snapshot,
             stack,
             readers: BTreeMap::new(),
@@ -210,6 +213,24 @@ impl<'a> UserSearch<'a> {
         search
     }
 
+    fn find_edits_since(&self, old: &LazyStack) -> StackEdits {
+        let new = self.snapshot.stacks.lazy(self.stack.id);
+        let older = OlderStack {
+            context: &old.evaluation_context(),
+            plan: if old.has_same_changes(new) {
+                self.stack
+            } else {
+                &old.force().temporary()
+            },
+            has_same_inputs: old.has_same_state(new)
+                && old.scopes == new.scopes
+                && !has_other_inputs([old, new], &old.overlay),
+        };
+        let edits = StackEdits::between(&older, self.stack, |edit| self.find_interest(edit));
+        new.drop_inactive_bodies();
+        edits
+    }
+
     fn find_touched(&self, edits: &StackEdits) -> Vec<TouchedObject> {
         let mut objects = BTreeMap::new();
         for edit in edits
@@ -227,22 +248,16 @@ impl<'a> UserSearch<'a> {
             }
             objects.insert(&edit.address, object);
         }
-        let parents = self.index_parents();
+
         let created = edits
             .resources
             .iter()
             .filter(|edit| edit.action == Action::Create);
         let created = BTreeSet::from_iter(created.filter_map(|edit| edit.row));
         for edit in edits.resources.iter().filter(|edit| !is_only_tagged(edit)) {
-            let uses = edit.row.map_or(&[][..], |row| {
-                overlap_uses_of_row(&self.stack.overlap_uses, row)
-            });
-            // A subnet is in its VPC too, but is an object of its own, which the cloud does not delete with it.
-            let parts = uses.iter().filter(|it| {
-                it.role() == OverlapRole::Content && it.effect == OverlapEffect::Deletes
-            });
-            let parents = parts.filter_map(|used| parents.get(&used.key));
-            for parent in BTreeSet::from_iter(parents.filter(|row| !created.contains(row))) {
+            for parent in
+                BTreeSet::from_iter(self.list_parents(edit).filter(|row| !created.contains(row)))
+            {
                 let address = self.stack.rows[*parent].planned_address();
                 let object = objects
                     .entry(address)
@@ -283,13 +298,45 @@ impl<'a> UserSearch<'a> {
         self.others(stacks)
     }
 
-    fn index_parents(&self) -> BTreeMap<OverlapKey, RowId> {
-        let parents = self
-            .stack
-            .overlap_uses
+    /// The objects of which a resource is a part.
+    fn list_parents(&self, edit: &ResourceEdit) -> impl Iterator<Item = &RowId> {
+        let uses = edit.row.map_or(&[][..], |row| {
+            overlap_uses_of_row(&self.stack.overlap_uses, row)
+        });
+        // A subnet is in its VPC too, but is an object of its own, which the cloud does not delete with it.
+        let parts = uses
             .iter()
-            .filter(|used| used.role() == OverlapRole::Parent);
-        parents.map(|used| (used.key, used.row)).collect()
+            .filter(|it| it.role() == OverlapRole::Content && it.effect == OverlapEffect::Deletes);
+        parts.filter_map(|used| self.parents.get(&used.key))
+    }
+
+    fn find_interest(&self, edit: &ResourceEdit) -> EditInterest {
+        let parents = self
+            .list_parents(edit)
+            .map(|row| (self.stack.rows[*row].planned_address(), Some(*row)));
+        let mut objects = parents.chain([(&edit.address, edit.row)]);
+        if objects.all(|(address, row)| self.find_users(address, row, false).is_empty()) {
+            EditInterest::OneOf(self.find_gap(edit))
+        } else {
+            EditInterest::Always
+        }
+    }
+
+    fn find_gap(&self, edit: &ResourceEdit) -> Option<GapReason> {
+        match edit.row {
+            Some(row) => row_coverage(
+                self.snapshot,
+                RowRef {
+                    stack: self.stack.id,
+                    row,
+                },
+            )
+            .gap(),
+            None => self
+                .stack
+                .block_coverage(edit.block?, &self.snapshot.registry)
+                .gap(),
+        }
     }
 
     fn new_object(

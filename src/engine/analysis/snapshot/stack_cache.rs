@@ -7,8 +7,7 @@ use gantrycd_base::cache::{Cache, Digest};
 use gantrycd_claims::StackFacts;
 use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::project::{ReadableStates, StackInput, StateAddress, Workspace};
-use gantrycd_plan::{LazyStack, Stack, StackOutline};
-use rayon::prelude::*;
+use gantrycd_plan::{LazyStack, Stack, StackOutline, StackSummary};
 
 use super::file_entries::{FileEntries, Lookup};
 use super::pinned_files::FilePinner;
@@ -57,16 +56,34 @@ impl<'a> StackCache<'a> {
     /// `None` if no stack can be cached.
     pub(crate) fn new(workspace: &'a Workspace, snapshot: &'a Snapshot) -> Option<Self> {
         let cache = workspace.cache.as_deref()?;
-        let files = Vec::from_iter(snapshot.files.values());
-        files
-            .into_par_iter()
-            .for_each(|file| file.restore_syntax_errors(cache));
         Some(Self {
             cache,
             settings: workspace.settings_digest(),
             registry: &snapshot.registry,
             files: FilePinner::new(cache),
         })
+    }
+
+    /// Gives a stack its summary. That reads further files than a plan does, so it has its own entry.
+    pub(crate) fn summarize(&self, stack: &mut LazyStack) {
+        let lookup = stack
+            .digest
+            .map(|it| self.entries(stack).look_up(Digest::new(("summary", it))));
+        let (summary, digest) = match lookup {
+            Some(Lookup::Found { result, key, files }) => {
+                // An edit of these files must still reach the stack.
+                stack.read_log.extend(&files);
+                (result, Some(key))
+            }
+            Some(Lookup::Missing(key)) => {
+                let summary = StackSummary::new(stack);
+                let digest = self.entries(stack).insert(key, &summary);
+                (summary, digest)
+            }
+            Some(Lookup::Uncacheable) | None => (StackSummary::new(stack), None),
+        };
+        stack.set_summary(summary);
+        stack.set_digest(digest);
     }
 
     /// Calls `plan` only if the cache does not have the stack.

@@ -203,6 +203,7 @@ impl AnalysisCache {
                 module_nodes: Default::default(),
                 sources: Arc::default(),
                 outputs: Default::default(),
+                cache: None,
                 overview: Arc::default(),
                 unread_paths: Arc::default(),
                 missing_content: Arc::default(),

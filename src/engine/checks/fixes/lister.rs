@@ -13,7 +13,6 @@ use gantrycd_language::eval::Location;
 use rayon::prelude::*;
 
 use crate::finding::FixData;
-use crate::finding_cache::{FindingCache, cached, cached_if_key_stays, has_local_fixes};
 use crate::rules::tags::declaration_does_not_reach;
 use crate::{Finding, Severity};
 
@@ -130,35 +129,14 @@ pub struct ListedFixes {
 }
 
 /// Computes the fixes in parallel. The findings must be sorted by location.
-pub fn list_fixes(
-    snapshot: &Snapshot,
-    findings: &[Finding],
-    cache: Option<&FindingCache>,
-) -> ListedFixes {
-    let (local, others): (Vec<_>, Vec<_>) = findings.iter().partition(|it| has_local_fixes(it));
-    let local_fixes = list_by_file(&local, |findings| {
-        let key = |keys: &FindingCache| keys.local_fixes_key(&findings[0].location.path, findings);
-        cached(cache, key, || list_in_file(snapshot, findings))
-    });
-    let list_others = || list_by_file(&others, |findings| list_in_file(snapshot, findings));
-    let other_fixes = cached_if_key_stays(cache, |it| it.other_fixes_key(&others), list_others);
-    let mut lists = [local_fixes, other_fixes].map(Vec::into_iter);
-    let untried = Vec::from_iter(findings.iter().filter_map(|finding| {
-        let [local, others] = &mut lists;
-        if has_local_fixes(finding) {
-            local.next()
-        } else {
-            others.next()
-        }
-    }));
+pub fn list_fixes(snapshot: &Snapshot, findings: &[Finding]) -> ListedFixes {
+    let by_file = findings.par_chunk_by(|a, b| a.location.path == b.location.path);
+    let untried: Vec<_> = by_file
+        .flat_map_iter(|findings| list_in_file(snapshot, findings))
+        .collect();
     let (selected, untried_count) = select_trials(findings, &untried);
-    let try_all = || {
-        let verdicts = selected.par_iter().map(|fix| try_fix(snapshot, fix));
-        verdicts.collect::<Vec<bool>>()
-    };
-    let verdicts = cached_if_key_stays(cache, |it| it.trials_key(&selected), try_all);
-    let passed = selected.iter().zip(verdicts).filter(|(_, passes)| *passes);
-    let passed = HashSet::<Vec<Edit>>::from_iter(passed.map(|(fix, _)| fix.edits.clone()));
+    let passed = selected.par_iter().filter(|fix| try_fix(snapshot, fix));
+    let passed: HashSet<Vec<Edit>> = passed.map(|fix| fix.edits.clone()).collect();
     let fixes = untried.into_iter().map(|mut fixes| {
         fixes.retain(|(fix, is_contained)| *is_contained || passed.contains(&fix.edits));
         Vec::from_iter(fixes.into_iter().map(|(fix, _)| fix))
@@ -172,26 +150,17 @@ pub fn list_fixes(
 /// The fixes of one finding. Each says whether it passes the trial without a plan.
 type MarkedFixes = Vec<(Fix, bool)>;
 
-fn list_by_file(
-    findings: &[&Finding],
-    list: impl Fn(&[&Finding]) -> Vec<MarkedFixes> + Send + Sync,
-) -> Vec<MarkedFixes> {
-    let by_file = findings.par_chunk_by(|a, b| a.location.path == b.location.path);
-    by_file.flat_map_iter(list).collect()
-}
-
 /// The findings must have one file.
-fn list_in_file(snapshot: &Snapshot, findings: &[&Finding]) -> Vec<MarkedFixes> {
+fn list_in_file(snapshot: &Snapshot, findings: &[Finding]) -> Vec<MarkedFixes> {
     let path = &findings[0].location.path;
     // The fixes would otherwise leave a third of all rows unpacked.
-    let stack = findings[0]
+    let temporary = findings[0]
         .stack()
-        .and_then(|id| snapshot.stacks.get_lazy(id)?.if_planned());
-    let temporary = stack.map(|stack| snapshot.with_temporary(stack.id));
+        .map(|stack| snapshot.with_temporary(stack));
     let snapshot = temporary.as_ref().unwrap_or(snapshot);
     let mut lister = FixLister::new(snapshot);
     let fixes = findings.iter().map(|it| lister.untried_fixes(it));
-    let marked = mark_contained(snapshot, path, fixes);
+    let marked = mark_contained(snapshot, fixes);
     snapshot.file(path).inspect(|file| file.drop_bodies());
     marked
 }
@@ -228,19 +197,16 @@ fn select_trials<'a>(findings: &[Finding], untried: &'a [MarkedFixes]) -> (Vec<&
     (selected, omitted.difference(&seen).count())
 }
 
-/// Adds to each fix whether it passes the trial without a plan. The key in the cache covers that proof
-/// only for the file at `path`.
+/// Adds to each fix whether it passes the trial without a plan.
 fn mark_contained(
     snapshot: &Snapshot,
-    path: &Arc<Path>,
     by_finding: impl Iterator<Item = Vec<Fix>>,
 ) -> Vec<MarkedFixes> {
     // The instances of a block repeat their edits, and each proof parses the whole block.
     let mut proofs = HashMap::new();
     let mut mark = |fix: Fix| {
-        let is_in_file = fix.edits.iter().all(|it| it.location.path == *path);
         let prove = || needs_no_plan(snapshot, &fix);
-        let is_contained = is_in_file && *proofs.entry(fix.edits.clone()).or_insert_with(prove);
+        let is_contained = *proofs.entry(fix.edits.clone()).or_insert_with(prove);
         (fix, is_contained)
     };
     Vec::from_iter(by_finding.map(|fixes| fixes.into_iter().map(&mut mark).collect()))

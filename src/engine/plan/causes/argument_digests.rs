@@ -18,7 +18,7 @@ const MAX_DEPTH: usize = 3;
 pub(super) type ArgumentDigests = BTreeMap<Box<str>, u64>;
 
 pub(super) struct Digester<'a> {
-    pub(super) evaluation: &'a Evaluation<'a>,
+    pub(super) evaluation: Evaluation<'a>,
     /// The recorded address of each moved resource, so that a `moved` block changes no digest.
     pub(super) old_addresses: BTreeMap<&'a Address, &'a Address>,
 }
@@ -44,7 +44,7 @@ impl<'a> Digester<'a> {
         name: &str,
         depth: usize,
     ) -> Option<u64> {
-        let evaluation = self.evaluation;
+        let evaluation = &self.evaluation;
         let (value, mut hasher) = (
             evaluation.argument_or_blocks(block, name),
             FxHasher::default(),
@@ -58,10 +58,11 @@ impl<'a> Digester<'a> {
         }
         let sources = evaluation.find_sources(block, name);
         sources.transforming_code.hash(&mut hasher);
-        sources
-            .known
-            .iter()
-            .for_each(|part| hash_value(part, &mut hasher));
+        for part in &sources.known {
+            part.answers
+                .get_or_init(|| ValueDigest::new(&part.value))
+                .hash(&mut hasher);
+        }
         for source in &sources.attributes {
             source.path.hash(&mut hasher);
             let is_followed = source.address.mode == Mode::Data && depth < MAX_DEPTH;
@@ -74,6 +75,17 @@ impl<'a> Digester<'a> {
             }
         }
         Some(hasher.finish())
+    }
+}
+
+#[derive(Hash)]
+struct ValueDigest(u64);
+
+impl ValueDigest {
+    fn new(value: &Value) -> Self {
+        let mut hasher = FxHasher::default();
+        hash_value(value, &mut hasher);
+        Self(hasher.finish())
     }
 }
 

@@ -10,9 +10,10 @@ use gantrycd_inputs::project::{ResourceId, RowId};
 use gantrycd_inputs::state::saved_plan::{ResourceAction, SavedPlan};
 
 use crate::evaluation::{BlockInstance, Evaluation, Instance, InstanceId, Repetition};
-use crate::model::{Action, Stack};
+use crate::model::{Action, GapReason, Stack, StackContext};
 
 use super::argument_digests::{ArgumentDigests, Digester};
+use super::edit_reach::find_reached_nodes;
 
 #[derive(Default)]
 pub struct StackEdits {
@@ -31,11 +32,20 @@ pub struct ResourceEdit {
     pub arguments: Vec<Box<str>>,
 }
 
-/// The digests of one revision.
-#[derive(Default)]
-struct StackDigests {
-    resources: BTreeMap<Address, (ResourceId, ArgumentDigests)>,
-    outputs: BTreeMap<ArcStr, Option<u64>>,
+/// The version of a stack in an older revision.
+pub struct OlderStack<'a> {
+    pub context: &'a StackContext,
+    /// A plan with its removals and moves. That of the new version often has the same.
+    pub plan: &'a Stack,
+    /// Whether only the code of its modules differs.
+    pub has_same_inputs: bool,
+}
+
+/// Says whether the caller needs the edit of a resource. Comparing its arguments is slow.
+pub enum EditInterest {
+    Always,
+    /// One edited resource with this gap is enough. Without a gap, any edited one is.
+    OneOf(Option<GapReason>),
 }
 
 impl StackEdits {
@@ -75,47 +85,70 @@ impl StackEdits {
         }
     }
 
-    pub fn between(old: &Stack, new: &Stack) -> Self {
-        let (mut before, after) = (StackDigests::new(old), StackDigests::new(new));
-        let (old_rows, rows) = (index_rows(old), index_rows(new));
-        // The older revision can have a pending removal too.
-        let find_removal = |row: RowId| {
-            let (action, address) = (new.rows.change(row).action, new.rows[row].planned_address());
-            let is_older = old_rows
-                .get(address)
-                .is_some_and(|it| old.rows.change(*it).action == action);
-            ((action.removes_object() || action == Action::Forget) && !is_older).then_some(action)
+    pub fn between(
+        old: &OlderStack,
+        new: &Stack,
+        find_interest: impl Fn(&ResourceEdit) -> EditInterest,
+    ) -> Self {
+        let (before, after) = (
+            Revision::new(old.context, old.plan),
+            Revision::new(new, new),
+        );
+        let (mut older_resources, mut edits) = (before.list_resources(), Self::default());
+        let reached = match (&before.digester, &after.digester) {
+            (Some(before), Some(after)) if old.has_same_inputs => find_reached_nodes(before, after),
+            _ => None,
         };
-        let mut resources = Vec::new();
-        for (address, (block, digests)) in after.resources {
-            let row = rows.get(&address).copied();
-            let recorded_address = row.map_or(&address, |row| new.address(row));
-            let older = before
-                .resources
-                .remove(&address)
-                .or_else(|| before.resources.remove(recorded_address));
-            let arguments = older
+        let mut edited_gaps = BTreeSet::new();
+        for (address, block) in after.list_resources() {
+            let row = after.rows.get(&address).copied();
+            let recorded = row.map_or(&address, |row| new.address(row));
+            let older = older_resources
+                .remove_entry(&address)
+                .or_else(|| older_resources.remove_entry(recorded));
+
+            let is_reached = reached
                 .as_ref()
-                .map_or_else(Vec::new, |(_, older)| list_differences(older, &digests));
-            let action = match row.and_then(find_removal) {
-                Some(action) => action,
-                None if older.is_none() => Action::Create,
-                None if arguments.is_empty() => continue,
-                None if may_replace(new, &address, row, &arguments) => Action::Unknown,
-                None => Action::Update,
-            };
-            resources.push(ResourceEdit {
+                .is_none_or(|it| it.contains(&block.module_node));
+            if !is_reached && older.is_some() && after.find_removal(&address).is_none() {
+                continue;
+            }
+            let mut edit = ResourceEdit {
                 address,
                 row,
                 block: Some(block),
-                action,
-                arguments,
-            });
+                action: Action::Update,
+                arguments: Vec::new(),
+            };
+            let gap = match find_interest(&edit) {
+                EditInterest::OneOf(gap) if edited_gaps.contains(&gap) => continue,
+                EditInterest::OneOf(gap) => gap,
+                EditInterest::Always => None,
+            };
+            if let Some((address, id)) = &older {
+                edit.arguments = list_differences(
+                    &before.digest_resource(address, *id),
+                    &after.digest_resource(&edit.address, block),
+                );
+            }
+            // The older revision can have a pending removal too.
+            edit.action = match after.find_removal(&edit.address) {
+                Some(action) if before.find_removal(&edit.address) != Some(action) => action,
+                _ if older.is_none() => Action::Create,
+                _ if edit.arguments.is_empty() => continue,
+                _ if may_replace(new, &edit.address, row, &edit.arguments) => Action::Unknown,
+                _ => Action::Update,
+            };
+            if edit.action != Action::Create {
+                edited_gaps.extend([gap, None]);
+            }
+            edits.resources.push(edit);
         }
-        for address in before.resources.into_keys() {
-            let row = rows.get(&address).copied();
+
+        for address in older_resources.into_keys() {
+            let row = after.rows.get(&address).copied();
             let action = row.map_or(Action::Destroy, |row| new.rows.change(row).action);
-            resources.push(ResourceEdit {
+            edits.resources.push(ResourceEdit {
                 address,
                 row,
                 block: None,
@@ -123,20 +156,22 @@ impl StackEdits {
                 arguments: Vec::new(),
             });
         }
-        let outputs =
-            before
-                .outputs
-                .into_iter()
-                .filter_map(|(name, old)| match after.outputs.get(&name) {
-                    Some(new) if *new == old => None,
-                    Some(_) => Some((name, Action::Update)),
-                    None => Some((name, Action::Destroy)),
-                });
-        Self {
-            resources,
-            outputs: outputs.collect(),
-        }
+        edits.outputs = compare_outputs(&before, &after);
+        edits
     }
+}
+
+fn compare_outputs(before: &Revision, after: &Revision) -> Vec<(ArcStr, Action)> {
+    let outputs = after.digest_outputs();
+    let edits = before
+        .digest_outputs()
+        .into_iter()
+        .filter_map(|(name, old)| match outputs.get(&name) {
+            Some(new) if *new == old => None,
+            Some(_) => Some((name, Action::Update)),
+            None => Some((name, Action::Destroy)),
+        });
+    edits.collect()
 }
 
 fn index_rows(stack: &Stack) -> BTreeMap<&Address, RowId> {
@@ -174,51 +209,84 @@ fn may_replace(stack: &Stack, address: &Address, row: Option<RowId>, edited: &[B
     })
 }
 
-impl StackDigests {
-    fn new(stack: &Stack) -> Self {
-        let Some(tree) = &stack.tree else {
-            return Self::default();
-        };
-        let evaluation = Evaluation::new(tree, &stack.input_variables, stack);
-        let moved = stack
+/// One of the two versions of a stack.
+struct Revision<'a> {
+    plan: &'a Stack,
+    rows: BTreeMap<&'a Address, RowId>,
+    /// `None` without a configuration.
+    digester: Option<Digester<'a>>,
+}
+
+impl<'a> Revision<'a> {
+    fn new(stack: &'a StackContext, plan: &'a Stack) -> Self {
+        let addresses = plan
             .rows
             .unpack_all()
             .iter()
-            .filter(|row| *row.planned_address() != row.address);
-        let digester = Digester {
-            evaluation: &evaluation,
-            old_addresses: moved
-                .map(|row| (row.planned_address(), &row.address))
-                .collect(),
+            .map(|row| (row.planned_address(), &row.address));
+        Self {
+            plan,
+            rows: index_rows(plan),
+            digester: stack.tree.as_ref().map(|tree| Digester {
+                evaluation: Evaluation::new(tree, &stack.input_variables, stack),
+                old_addresses: addresses.filter(|(new, old)| new != old).collect(),
+            }),
+        }
+    }
+
+    fn find_removal(&self, address: &Address) -> Option<Action> {
+        let action = self.plan.rows.change(*self.rows.get(address)?).action;
+        (action.removes_object() || action == Action::Forget).then_some(action)
+    }
+
+    fn list_resources(&self) -> BTreeMap<Address, ResourceId> {
+        let mut resources = BTreeMap::new();
+        let Some(Digester { evaluation, .. }) = &self.digester else {
+            return resources;
         };
-        let mut digests = Self::default();
-        for (node, called) in tree.nodes().iter_enumerated() {
+        for (node, called) in evaluation.tree.nodes().iter_enumerated() {
             let modules = evaluation.module_instances(node);
             for (position, block) in called.module.resources().iter().enumerate() {
                 if !matches!(block.base().resource(), Some((Mode::Managed, ..))) {
                     continue;
                 }
-                let id = ResourceId::new(node, position);
-                for instance in evaluation.list_instances(node, &modules, block) {
-                    let (Instance::Known(address) | Instance::Any(address, _)) = instance;
-                    let resource = evaluation.instance_at(&address, block);
-                    let resource = resource.unwrap_or_else(|| evaluation.any_resource_instance(id));
-                    digests
-                        .resources
-                        .insert(address, (id, digester.digest_block(&resource, 0)));
+                for Instance::Known(address) | Instance::Any(address, _) in
+                    evaluation.list_instances(node, &modules, block)
+                {
+                    resources.insert(address, ResourceId::new(node, position));
                 }
             }
         }
-        for name in tree.root_module().outputs.names() {
-            let digest =
-                output_block(stack, name).and_then(|it| digester.digest_argument(&it, "value", 0));
-            digests.outputs.insert(name.into(), digest);
-        }
-        digests
+        resources
+    }
+
+    fn digest_resource(&self, address: &Address, id: ResourceId) -> ArgumentDigests {
+        let Some(digester @ Digester { evaluation, .. }) = &self.digester else {
+            return ArgumentDigests::new();
+        };
+        let resource = evaluation.instance_at(address, evaluation.stack.resource(id));
+        digester.digest_block(
+            &resource.unwrap_or_else(|| evaluation.any_resource_instance(id)),
+            0,
+        )
+    }
+
+    fn digest_outputs(&self) -> BTreeMap<ArcStr, Option<u64>> {
+        let Some(digester @ Digester { evaluation, .. }) = &self.digester else {
+            return BTreeMap::new();
+        };
+        let digests = evaluation.tree.root_module().outputs.names().map(|name| {
+            let block = output_block(evaluation.stack, name);
+            (
+                name.into(),
+                block.and_then(|it| digester.digest_argument(&it, "value", 0)),
+            )
+        });
+        digests.collect()
     }
 }
 
-fn output_block<'a>(stack: &'a Stack, name: &str) -> Option<BlockInstance<'a>> {
+fn output_block<'a>(stack: &'a StackContext, name: &str) -> Option<BlockInstance<'a>> {
     Some(BlockInstance {
         block: stack.module()?.outputs.get(name)?,
         module_instance: InstanceId::ROOT,

@@ -153,6 +153,15 @@ impl Evaluation<'_> {
         self.named_provider(InstanceId::ROOT, wanted)
     }
 
+    /// The scope that the block or the state of each configuration of the root module shows.
+    pub(crate) fn list_login_scopes(&self) -> Vec<(ScopeKey, Arc<str>)> {
+        let scopes = self.root_providers().into_iter().filter_map(|wanted| {
+            let provider = self.root_provider(&wanted)?;
+            Some((provider.scope_key.clone()?, self.shown_scope(&provider)?))
+        });
+        scopes.collect()
+    }
+
     /// How each configuration of the root module logs in.
     pub(crate) fn list_logins(&self) -> Box<[ProviderLogin]> {
         let logins = self.root_providers().into_iter().filter_map(|wanted| {
@@ -175,7 +184,6 @@ impl Evaluation<'_> {
                     [("profile", LoginValue::Known(name))] => Some(name.clone()),
                     _ => None,
                 },
-                shown_id: self.shown_scope(&provider),
             })
         });
         logins.collect()

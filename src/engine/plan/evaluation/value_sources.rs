@@ -6,21 +6,30 @@
 mod expressions;
 mod references;
 
+use std::cell::RefCell;
+use std::rc::Rc;
+
+use compact_str::CompactString;
 use gantrycd_base::limits::Limit;
+use gantrycd_base::text::Span;
 use gantrycd_identity::naming::is_name_argument;
 use gantrycd_identity::overlap::OverlapType;
 use gantrycd_identity::{Address, InstanceKey, Mode, ResourceType};
 use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::NodeId;
 use gantrycd_language::eval::{Value, ValueData};
-use gantrycd_language::syntax::Expression;
+use gantrycd_language::syntax::{Expression, ExpressionKind};
+use rustc_hash::FxHashMap;
+
+use crate::model::Answers;
 
 use super::{BlockInstance, Evaluation, EvaluationScope, Flow, InstanceId, Repetition};
 
 /// Everything that an argument is made of.
 #[derive(Default)]
 pub(crate) struct ValueSources {
-    pub known: Vec<Value>,
+    /// After the limit, it also has the partly known values that were not searched.
+    pub known: Vec<Rc<SourceValue>>,
     pub attributes: Vec<SourceAttribute>,
     /// The references that lead to no definition, such as an unset variable: the root, then the keys.
     pub open_references: Vec<(Vec<InstanceKey>, Flow)>,
@@ -32,6 +41,24 @@ pub(crate) struct ValueSources {
     pub is_transformed: bool,
     /// A hash of the code that does so, without its spaces.
     pub transforming_code: u64,
+}
+
+/// The value of an expression. Each instance of a block can lead to one large map, so they share it.
+pub(crate) struct SourceValue {
+    pub value: Value,
+    /// The results that follow from the value alone.
+    pub answers: Answers,
+}
+
+/// The values that need neither `each` nor `count`, by module instance and code.
+pub(super) type SourceValues = RefCell<FxHashMap<(InstanceId, SourceCode), Rc<SourceValue>>>;
+
+#[derive(PartialEq, Eq, Hash)]
+pub(super) enum SourceCode {
+    /// Many blocks can have one reference, such as `local.sites`.
+    Text(CompactString),
+    /// The address of a file, and a span in it.
+    Location(usize, Span),
 }
 
 /// A part of a resource or a data source that only its provider knows.
@@ -148,7 +175,7 @@ impl Evaluation<'_> {
                 is_complete &= result.is_some();
             }
         }
-        search.found.is_cut = !Limit::SourceSteps.allows(search.steps);
+        search.found.is_cut = search.is_cut();
         if search.found.is_cut {
             self.report_limit(
                 Limit::SourceSteps,
@@ -179,9 +206,36 @@ impl<'a> SourceContext<'a> {
         self.scope.evaluation.evaluate_in(&self.scope, expression)
     }
 
+    fn evaluate_source(&self, expression: &Expression) -> Rc<SourceValue> {
+        let evaluation = self.scope.evaluation;
+        let (file, span) = (self.scope.file, expression.span);
+        let code = match expression.kind {
+            ExpressionKind::Attribute(..) => SourceCode::Text(file.source().slice(span).into()),
+            _ => SourceCode::Location(std::ptr::from_ref(file) as usize, span),
+        };
+        let key = (self.scope.instance, code);
+        if let Some(known) = evaluation.source_values.borrow().get(&key)
+            && evaluation.budget().spend_stack_steps(1)
+        {
+            return known.clone();
+        }
+        let (value, is_common) = evaluation.for_any_key(|| self.evaluate(expression));
+        let source = Rc::new(SourceValue {
+            value,
+            answers: Answers::default(),
+        });
+        if is_common {
+            evaluation
+                .source_values
+                .borrow_mut()
+                .insert(key, source.clone());
+        }
+        source
+    }
+
     fn evaluate_key(&self, key: &Expression) -> Option<InstanceKey> {
-        match self.evaluate(key).data {
-            ValueData::Text(name) => Some(to_key(&name)),
+        match &self.evaluate_source(key).value.data {
+            ValueData::Text(name) => Some(to_key(name)),
             ValueData::Number(index) => index.as_integer().map(InstanceKey::Index),
             _ => None,
         }
@@ -208,6 +262,10 @@ impl<'a> SourceSearch<'a> {
             enters_templates,
             active: Vec::new(),
         }
+    }
+
+    fn is_cut(&self) -> bool {
+        !Limit::SourceSteps.allows(self.steps)
     }
 
     fn take_step(&mut self) -> Option<()> {

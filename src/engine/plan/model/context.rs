@@ -4,6 +4,7 @@ use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
 use arcstr::ArcStr;
+use gantrycd_base::cache::DigestBuilder;
 use gantrycd_identity::replacement::{
     ComparedArgument, ProviderVersion, ReplacementTable, ValueDigest,
 };
@@ -134,6 +135,15 @@ impl StackContext {
             let version = || self.provider_version(&row.address.resource_type);
             Some((argument.in_version(version)?, recorded))
         })
+    }
+
+    /// Starts the digest of values that other stacks read. It stays equal after most edits of the code.
+    /// A value can be a password from a variable, so the digest covers all variables: like the key of the
+    /// stack in the cache, it confirms only a guess of all of them.
+    pub fn start_value_digest(&self) -> DigestBuilder {
+        let mut builder = DigestBuilder::default();
+        builder.add((self.id, self.input_variables.digest()));
+        builder
     }
 
     /// The tool that applies the stack. `None` if only `PATH` decides.

@@ -31,7 +31,7 @@ pub(crate) enum OriginEvent {
 }
 
 /// The sign that the next apply may replace an object.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum ReplacementDoubt {
     /// The configured or the recorded value of this argument is unknown.
     Unknown(&'static str),

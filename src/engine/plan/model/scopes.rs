@@ -49,8 +49,6 @@ pub struct ProviderLogin {
     pub is_inherited: bool,
     /// The name of the profile, if nothing else decides the login.
     pub profile: Option<Arc<str>>,
-    /// The scope that its block or its state shows.
-    pub shown_id: Option<Arc<str>>,
 }
 
 /// A name that can exist only once. It may have stand-ins for its unknown parts.

@@ -1,7 +1,11 @@
 //! Finds the changed outputs that cause each failure of a reader.
 //!
-//! Each question needs a run of the whole reader. With many changes, a run therefore tests half of
-//! them: the changes whose position has a certain bit. A failure with one cause then spells its position.
+//! Each question needs a run of the whole reader. With many changes, those that lack a selected key are
+//! therefore tested together. If they do not explain all failures, a run tests half of the changes: those
+//! whose position has a certain bit. A failure with one cause then spells its position.
+
+use gantrycd_base::text::Span;
+use gantrycd_language::eval::Location;
 
 use super::failures::{FailingPart, Failure, Failures};
 
@@ -24,7 +28,13 @@ pub(super) struct Blame<'a> {
 }
 
 /// One result for each of `count` changes. `new` has the failures that all of them cause together.
-pub(super) fn blame_changes<'a>(new: &'a Failures, count: usize, run: RunWith) -> Vec<Blame<'a>> {
+/// `suspects` are the positions of the changes that lack a key, each with the argument that selects it.
+pub(super) fn blame_changes<'a>(
+    new: &'a Failures,
+    count: usize,
+    suspects: impl Iterator<Item = (usize, &'a Location)>,
+    run: RunWith,
+) -> Vec<Blame<'a>> {
     let mut blames = vec![Blame::default(); count];
     let mut open = Vec::from_iter(&new.expressions);
     if open.is_empty() {
@@ -35,6 +45,9 @@ pub(super) fn blame_changes<'a>(new: &'a Failures, count: usize, run: RunWith) -
         return blames;
     }
     if count > FEW_CHANGES {
+        if let Some(blames) = blame_suspects(new, count, suspects, run) {
+            return blames;
+        }
         let bits = 0..count.next_power_of_two().ilog2();
         let halves =
             bits.map(|bit| [0, 1].map(|side| run(&|position| (position >> bit) & 1 == side)));
@@ -64,6 +77,33 @@ pub(super) fn blame_changes<'a>(new: &'a Failures, count: usize, run: RunWith) -
         blame.failures.sort_by_key(|(part, _)| *part);
     }
     blames
+}
+
+/// `None` unless the suspects cause all failures, and the other changes cause none.
+fn blame_suspects<'a>(
+    new: &'a Failures,
+    count: usize,
+    suspects: impl Iterator<Item = (usize, &'a Location)>,
+    run: RunWith,
+) -> Option<Vec<Blame<'a>>> {
+    let mut blames = vec![Blame::default(); count];
+    for (position, argument) in suspects {
+        let rest = new
+            .expressions
+            .range((argument.clone(), Span::empty_at(0))..);
+        blames[position]
+            .failures
+            .extend(rest.take_while(|((own, _), _)| own == argument));
+    }
+    let is_suspect = |position: usize| !blames[position].failures.is_empty();
+    if !(0..count).all(is_suspect) {
+        let (alone, others) = (run(&is_suspect), run(&|position| !is_suspect(position)));
+        let mut failures = new.expressions.iter();
+        if failures.any(|(part, failure)| !alone.has(part, failure) || others.has(part, failure)) {
+            return None;
+        }
+    }
+    Some(blames)
 }
 
 /// `None` unless, for each bit, exactly one half has the failure.

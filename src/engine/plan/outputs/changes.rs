@@ -3,15 +3,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use arcstr::ArcStr;
+use gantrycd_base::cache::Digest;
 use gantrycd_base::text::KeyHash;
 use gantrycd_inputs::state::{OutputShape, OutputShapes, RecordedRows, SequenceKind, State};
 use gantrycd_language::eval::{Type, Value, ValueData};
 use serde::{Deserialize, Serialize};
 
 use crate::evaluation::{Evaluation, Evaluations};
-use crate::model::{Action, ExceededLimits, Stack, StackContext};
-use crate::overlaps::StackConfiguration;
+use crate::model::{Action, ExceededLimits, Stack, StackContext, StackOutputs};
 use crate::predict::search_stack;
+
+use super::lasting_rows::LastingRows;
 
 /// The effect of a stack's next apply on its recorded outputs.
 #[derive(Clone, Default, Debug, Serialize, Deserialize)]
@@ -22,19 +24,24 @@ pub struct OutputChanges {
     /// The outputs with a known value that their recorded shape does not confirm. It may be new.
     pub(crate) known_values: BTreeSet<ArcStr>,
     pub limits: ExceededLimits,
+    /// Stands for all that a reader can get, also with the defaults of variables. See
+    /// [`StackContext::start_value_digest`].
+    pub digest: Option<Digest>,
+    pub(super) outputs: StackOutputs,
+    rows: LastingRows,
 }
 
 /// The outputs after the next apply. They can have secrets, so they are never stored or shown.
-pub(crate) type PlannedOutputs = BTreeMap<ArcStr, Value>;
+pub type PlannedOutputs = BTreeMap<ArcStr, Value>;
 
 #[derive(Default)]
-pub(super) struct OutputPrediction {
-    pub(super) changes: OutputChanges,
-    pub(super) planned: PlannedOutputs,
+struct OutputPrediction {
+    changes: OutputChanges,
+    planned: PlannedOutputs,
 }
 
 /// A change of one output that can make a reader fail.
-#[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Hash, Debug, Serialize, Deserialize)]
 pub struct OutputChange {
     /// `None` if the state loses the output.
     pub shape: Option<ShapeChange>,
@@ -65,6 +72,45 @@ impl ShapeChange {
 }
 
 impl OutputChanges {
+    pub fn find(stack: &Stack) -> Self {
+        let outputs = stack.outputs.clone();
+        if stack.state.is_none() || outputs.actions.is_empty() {
+            return Self {
+                outputs,
+                ..Self::default()
+            };
+        }
+        let rows = search_stack(stack, |it| LastingRows::find(stack, it));
+        let OutputPrediction {
+            mut changes,
+            planned,
+        } = OutputPrediction::new(stack, &outputs, &rows.found);
+        changes.limits.extend(rows.limits);
+        let mut digest = stack.start_value_digest();
+        digest.add((
+            changes.digest,
+            &changes.changed,
+            &changes.known_values,
+            &outputs.actions,
+            outputs.is_complete,
+        ));
+        for (name, value) in &planned {
+            digest.add(name);
+            value.hash_without_locations(&mut digest);
+        }
+        Self {
+            digest: Some(digest.build()),
+            outputs,
+            rows: rows.found,
+            ..changes
+        }
+    }
+
+    /// Evaluates the outputs again. It needs no plan.
+    pub fn evaluate(&self, owner: &StackContext) -> PlannedOutputs {
+        OutputPrediction::new(owner, &self.outputs, &self.rows).planned
+    }
+
     /// The outputs whose next value can give a reader another plan than the recorded shape does.
     pub fn list_telling(&self) -> BTreeSet<&ArcStr> {
         let changed = self
@@ -85,15 +131,15 @@ impl OutputChanges {
 }
 
 impl OutputPrediction {
-    pub(super) fn new(stack: &Stack) -> Self {
+    fn new(stack: &StackContext, outputs: &StackOutputs, rows: &LastingRows) -> Self {
         let Some(state) = stack.state.as_ref().map(|state| &*state.file) else {
             return Self::default();
         };
-        let predicted = search_stack(stack, |it| Self::predict(stack, state, it));
+        let predicted = search_stack(stack, |it| Self::predict(outputs, state, rows, it));
         let mut prediction = match stack.saved_plan() {
             Some(plan) => {
                 let planned = |name: &str| Some(plan.changed_outputs.get(name)?.to_planned_value());
-                let mut prediction = Self::compare(stack, state, planned, |_| None);
+                let mut prediction = Self::compare(outputs, state, planned, |_| None);
                 // Only the shapes of a plan's outputs are kept, so the configuration gives the texts.
                 let Self { changes, planned } = predicted.found;
                 for (name, value) in planned {
@@ -111,7 +157,7 @@ impl OutputPrediction {
         };
         prediction.changes.limits = predicted.limits;
         prediction.add_documents(state);
-        prediction.add_sensitive_outputs(stack, state);
+        prediction.add_sensitive_outputs(stack, outputs, state);
         prediction
     }
 
@@ -131,9 +177,14 @@ impl OutputPrediction {
     }
 
     /// Neither a state nor a plan gives their shapes, but the configuration does.
-    fn add_sensitive_outputs(&mut self, stack: &Stack, state: &State) {
+    fn add_sensitive_outputs(
+        &mut self,
+        stack: &StackContext,
+        outputs: &StackOutputs,
+        state: &State,
+    ) {
         let shapes = &state.output_shapes;
-        let sensitive = stack.outputs.actions.iter().filter(|(name, action)| {
+        let sensitive = outputs.actions.iter().filter(|(name, action)| {
             // An older inventory has no shapes at all.
             let was_sensitive = !shapes.is_empty() && shapes.get(name).is_none();
             matches!(action, Action::Keep | Action::Update)
@@ -184,9 +235,13 @@ impl OutputPrediction {
 
     /// A default proves no other shape, because the user may override it. But if it gives the
     /// recorded value, that value stays.
-    fn predict(stack: &Stack, state: &State, evaluations: &Evaluations) -> Self {
-        let objects = StackConfiguration::new(stack, stack.rows.unpack_all(), evaluations, false);
-        let objects = objects.lasting_objects();
+    fn predict(
+        outputs: &StackOutputs,
+        state: &State,
+        rows: &LastingRows,
+        evaluations: &Evaluations,
+    ) -> Self {
+        let (stack, objects) = (evaluations.stack, rows.to_objects(evaluations.stack));
         let [certain, likely] = [evaluations.without_defaults, evaluations.with_defaults]
             .map(|evaluation| evaluation.with_objects(objects.clone()));
         let evaluate = |evaluation: &Evaluation, name: &str| {
@@ -198,18 +253,26 @@ impl OutputPrediction {
             Some(value.map_all(&mut to_visible_part))
         };
         let has_defaults = evaluations.have_defaults();
-        Self::compare(
-            stack,
+        let mut prediction = Self::compare(
+            outputs,
             state,
             |name| evaluate(&certain, name),
             |name| has_defaults.then(|| evaluate(&likely, name))?,
-        )
+        );
+        if has_defaults {
+            let mut digest = stack.start_value_digest();
+            for value in outputs.planned().filter_map(|name| evaluate(&likely, name)) {
+                value.hash_without_locations(&mut digest);
+            }
+            prediction.changes.digest = Some(digest.build());
+        }
+        prediction
     }
 
     /// `certain` gives the planned value of an output, or `None` if it stays the same. `likely` gives
     /// a value that can show that further parts stay the same.
     fn compare(
-        stack: &Stack,
+        outputs: &StackOutputs,
         state: &State,
         certain: impl Fn(&str) -> Option<Value>,
         likely: impl Fn(&str) -> Option<Value>,
@@ -262,9 +325,8 @@ impl OutputPrediction {
         };
         changes
             .changed
-            .extend(stack.outputs.removed().map(|name| (name.clone(), removal)));
-        let new = stack
-            .outputs
+            .extend(outputs.removed().map(|name| (name.clone(), removal)));
+        let new = outputs
             .actions
             .iter()
             .filter(|(_, action)| **action == Action::Create);
@@ -354,7 +416,7 @@ fn is_document(value: &Value) -> bool {
         .is_some_and(|text| text.starts_with(['{', '[']) || text.contains('\n'))
 }
 
-fn is_sensitive_output(stack: &Stack, name: &str) -> bool {
+fn is_sensitive_output(stack: &StackContext, name: &str) -> bool {
     let output = stack.module().and_then(|root| root.outputs.get(name));
     output.is_some_and(|it| it.sensitive_mark().is_sensitive())
 }

@@ -47,6 +47,8 @@ pub(super) struct Failures {
     pub reshaped: BTreeSet<ArcStr>,
     /// The outputs that reach code which is unknown, or which selects by an unknown key.
     lost: OutputParts,
+    /// The outputs that lack a selected key, each with the argument that selects it.
+    pub missing_keys: BTreeSet<(OutputPart, Location)>,
     pub limits: ExceededLimits,
 }
 
@@ -223,6 +225,18 @@ impl OutputTracer<'_> {
                     None
                 }
             };
+            if selected.is_none()
+                && value.is_known()
+                && self.is_testing(scope)
+                && parts.len() == 1
+                && let Some(argument) = scope.argument
+            {
+                let argument = Location::new(&scope.file.path, argument);
+                self.failures
+                    .borrow_mut()
+                    .missing_keys
+                    .extend(parts.first().map(|output| (output.clone(), argument)));
+            }
             if selected.is_some_and(|it| !it.is_collection() && !it.is_null()) {
                 return OutputTrace::Empty;
             }

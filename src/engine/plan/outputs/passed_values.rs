@@ -3,41 +3,73 @@
 
 use std::collections::BTreeMap;
 
-use gantrycd_identity::{Mode, ResourceType};
+use gantrycd_base::cache::Digest;
+use gantrycd_identity::{Address, Mode, ResourceType};
 use gantrycd_inputs::project::{RowId, StackInput};
 use gantrycd_language::eval::{Location, Value};
+use serde::{Deserialize, Serialize};
 
 use crate::evaluation::Evaluations;
 use crate::model::{Action, ExceededLimits, Limited, Stack, StackContext};
-use crate::predict::search_stack;
+use crate::predict::{search_stack, with_evaluations};
 
 use super::Rehearsal;
 use super::failures::{Defaults, FailureKind, find_failures};
 
-/// The certain values after the next apply. They can be secrets, so they are never stored or shown.
-pub struct PassedValues(pub Limited<BTreeMap<RowId, Value>>);
+/// A resource whose value is certain after the next apply. That value can be a secret, so it is never
+/// stored or shown.
+#[derive(Serialize, Deserialize)]
+pub struct PassedValue {
+    address: Address,
+    /// See [`StackContext::start_value_digest`].
+    pub digest: Digest,
+}
 
-impl PassedValues {
-    pub fn find(stack: &Stack) -> Self {
-        let stack = &stack.temporary();
-        let find = |evaluations: &Evaluations| {
-            let rows = stack.records_enumerated();
-            rows.filter_map(|(row, _)| Some((row, read_value(evaluations, stack, row)?)))
-                .collect()
-        };
-        Self(search_stack(stack, find))
+impl PassedValue {
+    /// Evaluates some values of one stack again.
+    pub fn evaluate_all<'a>(
+        owner: &StackContext,
+        all: impl Iterator<Item = &'a Self>,
+    ) -> Vec<Option<Value>> {
+        let values = with_evaluations(owner, |evaluations| {
+            all.map(|it| read_value(evaluations, &it.address)).collect()
+        });
+        values.unwrap_or_default()
     }
 }
 
-fn read_value(evaluations: &Evaluations, stack: &Stack, row: RowId) -> Option<Value> {
-    let (row, evaluation) = (&stack.rows[row], evaluations.without_defaults);
-    let names = &ResourceType::find(&row.address.resource_type).passed_values;
-    let is_kept = row.address.mode == Mode::Managed
-        && matches!(row.change.action, Action::Keep | Action::Update);
-    if names.is_empty() || !is_kept || evaluations.find_unread_block(row).is_some() {
-        return None;
-    }
-    let resource = evaluation.resource_at(row.planned_address())?;
+pub(crate) fn find_passed_values(stack: &Stack) -> Limited<BTreeMap<RowId, PassedValue>> {
+    search_stack(stack, |evaluations| {
+        let (mut found, start) = (BTreeMap::new(), stack.start_value_digest());
+        for (id, _) in stack.records_enumerated() {
+            let row = &stack.rows[id];
+            if row.address.mode == Mode::Managed
+                && matches!(row.change.action, Action::Keep | Action::Update)
+                && !ResourceType::find(&row.address.resource_type)
+                    .passed_values
+                    .is_empty()
+                && evaluations.find_unread_block(row).is_none()
+                && let Some(value) = read_value(evaluations, row.planned_address())
+            {
+                let (address, mut digest) = (row.planned_address().clone(), start.clone());
+                digest.add(value);
+                found.insert(
+                    id,
+                    PassedValue {
+                        address,
+                        digest: digest.build(),
+                    },
+                );
+            }
+        }
+        found
+    })
+}
+
+fn read_value(evaluations: &Evaluations, address: &Address) -> Option<Value> {
+    let evaluation = evaluations.without_defaults;
+    let names = &ResourceType::find(&address.resource_type).passed_values;
+    let resource = evaluation.resource_at(address)?;
     // Many blocks have only a placeholder, and a person sets the real value.
     if names
         .iter()

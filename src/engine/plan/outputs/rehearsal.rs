@@ -8,10 +8,10 @@ use gantrycd_inputs::project::{ReadableOutputs, StackId, StackInput, StateAddres
 use gantrycd_language::eval::{Location, Value, ValueEntry};
 use parking_lot::Mutex;
 
-use crate::model::{Answers, Doubt, ExceededLimits, Stack, StackContext};
+use crate::model::{Answers, Doubt, ExceededLimits, StackContext};
 
 use super::blame::blame_changes;
-use super::changes::{OutputChange, OutputChanges, OutputPrediction, PlannedOutputs, ShapeChange};
+use super::changes::{OutputChange, OutputChanges, PlannedOutputs, ShapeChange};
 use super::failures::{Defaults, FailingPart, Failure, FailureKind, Failures, find_failures};
 
 /// The question to one reader.
@@ -80,11 +80,13 @@ type Run<'a> = &'a dyn Fn(OutputVersion) -> Failures;
 
 impl NextOutputs {
     /// Only the outputs in `names` change. The failures of others would hide theirs.
-    pub fn new(owner: &Stack, changes: &OutputChanges, names: &BTreeSet<&ArcStr>) -> Self {
-        let outputs = &owner.outputs;
-        let KeptOutputs(planned) = owner
-            .answers
-            .get_or_init(|| KeptOutputs(OutputPrediction::new(owner).planned));
+    pub fn new(
+        owner: &StackInput,
+        changes: &OutputChanges,
+        planned: &PlannedOutputs,
+        names: &BTreeSet<&ArcStr>,
+    ) -> Self {
+        let outputs = &changes.outputs;
         let recorded = |name: &str| {
             let state = &owner.state.as_ref()?.file;
             Some(state.output_shapes.get(name)?.to_value(&state.rows, true))
@@ -141,18 +143,6 @@ impl NextOutputs {
             Value::partial(entries.collect(), true)
         }
     }
-}
-
-/// The planned outputs of an owner, for the rehearsals of its readers.
-struct KeptOutputs(PlannedOutputs);
-
-/// Keeps the planned outputs if any of them changes, because its readers then need them.
-pub fn predict_output_changes(stack: &Stack) -> OutputChanges {
-    let OutputPrediction { changes, planned } = OutputPrediction::new(stack);
-    if !changes.changed.is_empty() {
-        stack.answers.get_or_init(|| KeptOutputs(planned));
-    }
-    changes
 }
 
 /// Most edits of an owner leave the question to its readers as it is.
@@ -246,10 +236,20 @@ impl Rehearsal {
                 .iter()
                 .map(move |(name, (change, _))| ((state, name), change))
         }));
-        let blames = blame_changes(new, changes.len(), &|is_included| {
+        let find_position = |state: &StateAddress, name: &ArcStr| {
+            changes
+                .binary_search_by(|(output, _)| output.cmp(&(state, name)))
+                .ok()
+        };
+        let suspects = new
+            .missing_keys
+            .iter()
+            .filter_map(|((state, name), argument)| {
+                Some((find_position(state, name.as_ref()?)?, argument))
+            });
+        let blames = blame_changes(new, changes.len(), suspects, &|is_included| {
             run(OutputVersion::Only(&|state, name| {
-                let position = changes.binary_search_by(|(output, _)| output.cmp(&(state, name)));
-                position.is_ok_and(is_included)
+                find_position(state, name).is_some_and(is_included)
             }))
         });
         let mut verdicts = BTreeMap::new();

@@ -20,7 +20,7 @@ use super::planning::plan_in_context;
 pub struct LazyStack {
     input: StackInput,
     pub outline: StackOutline,
-    /// Stands for everything that planning reads. `None` if its results cannot be cached.
+    /// Stands for everything that its plan and its summary read. `None` if its results cannot be cached.
     pub digest: Option<Digest>,
     /// The number of read paths that the digest covers.
     digested_paths: usize,
@@ -119,14 +119,10 @@ impl LazyStack {
             Planning::Deferred {
                 registry,
                 toolchain,
-                files,
                 stack,
+                ..
             } => stack.get_or_init(|| {
-                let mut input = self.input.clone();
-                if let Some(overlay) = &files.overlay {
-                    input.overlay = overlay.clone();
-                }
-                let mut context = StackContext::new(input, None);
+                let mut context = StackContext::new(self.pinned_input(), None);
                 if let Some(toolchain) = toolchain {
                     context = context.with_toolchain(toolchain);
                 }
@@ -135,6 +131,17 @@ impl LazyStack {
                 stack.into_packed(registry).into()
             }),
         }
+    }
+
+    /// Its inputs, with the files as its plan has read them.
+    pub fn pinned_input(&self) -> StackInput {
+        let mut input = self.input.clone();
+        if let Planning::Deferred { files, .. } = &self.planning
+            && let Some(overlay) = &files.overlay
+        {
+            input.overlay = overlay.clone();
+        }
+        input
     }
 
     pub fn if_planned(&self) -> Option<&Arc<Stack>> {
@@ -167,9 +174,20 @@ impl LazyStack {
         of_state.max(of_stack).unwrap_or(0)
     }
 
+    /// Whether both versions of a stack remove, move and doubt the same rows.
+    pub fn has_same_changes(&self, other: &Self) -> bool {
+        self.has_same_state(other) && self.outline.changes == other.outline.changes
+    }
+
     /// Whether planning with these inputs would give the same result.
     pub fn has_same_inputs(&self, other: &StackInput) -> bool {
         self.input == *other && self.file_dependencies_unchanged()
+    }
+
+    /// The digest must cover all files that the stack has read so far.
+    pub fn set_digest(&mut self, digest: Option<Digest>) {
+        self.digest = digest;
+        self.digested_paths = self.read_log.path_count();
     }
 
     /// Whether a query has read a file that the digest does not cover.
@@ -198,12 +216,12 @@ impl LazyStack {
 
     /// The context with the facts from its state. It needs no plan.
     pub fn context(&self) -> StackContext {
-        StackContext::new(self.input.clone(), self.if_planned().map(|it| &it.context))
+        StackContext::new(self.pinned_input(), self.if_planned().map(|it| &it.context))
     }
 
     /// The context for an evaluation that needs no plan.
     pub fn evaluation_context(&self) -> StackContext {
-        StackContext::without_observed_types(self.input.clone())
+        StackContext::without_observed_types(self.pinned_input())
     }
 
     /// How the provider configurations of its root module log in. It needs no plan.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use gantrycd_base::cache::{Digest, DigestBuilder};
 use gantrycd_identity::{IdentityRegistry, Mode, NoIdentity, Realm};
 use gantrycd_inputs::project::StateAddress;
 use serde::{Deserialize, Serialize};
@@ -23,14 +24,21 @@ pub struct StackOutline {
     pub rows_not_compared: usize,
     /// The number of recorded rows with an identity.
     pub recorded_claims: usize,
+    /// Whether the next apply keeps the object of a recorded resource.
+    pub keeps_objects: bool,
     /// Whether the next apply removes the object of a row.
     pub removes_objects: bool,
+    /// Whether an edited argument replaces one of them.
+    pub has_replacements: bool,
     /// Whether one of these objects has contents.
     pub loses_data: bool,
     /// Whether no new object replaces one of those.
     pub destroys_data: bool,
     /// Whether the next apply imports an object, and replaces it or overwrites its secret.
     pub has_harmful_imports: bool,
+    /// Stands for the removals, the new addresses and the doubts of its rows. If an edit leaves it equal,
+    /// the comparison with the older revision needs no plan of that.
+    pub changes: Option<Digest>,
     pub move_signs: MoveSigns,
     pub coverage: StackCoverage,
     /// See [`Stack::read_states`].
@@ -50,24 +58,31 @@ impl StackOutline {
                     && !stack.has_slot(*index)
                     && row.address.mode == Mode::Managed
             });
-        let recorded = stack.rows.unpack_all().iter().take(stack.record_count());
-        let claims = recorded.filter_map(ResolvedRow::recorded_claim);
+        let mut recorded = stack.rows.unpack_all().iter().take(stack.record_count());
+        let claims = recorded.clone().filter_map(ResolvedRow::recorded_claim);
         let without_row = stack.realms_without_row(registry);
         Self {
             realms: stack.realms.clone(),
             realms_without_row: without_row.map(|(realm, _)| realm.into()).collect(),
             rows_not_compared: not_compared.count(),
             recorded_claims: claims.count(),
+            keeps_objects: recorded
+                .any(|row| row.address.mode == Mode::Managed && row.keeps_object()),
             removes_objects: stack
                 .rows
                 .unpack_all()
                 .iter()
                 .any(|row| row.change.action.removes_object()),
+            has_replacements: stack
+                .rows
+                .indices()
+                .any(|row| stack.rows.change(row).replacement().is_some()),
             loses_data: stack.rows_that_lose_data().next().is_some(),
             destroys_data: stack
                 .rows_that_lose_data()
                 .any(|row| stack.rows.change(row).action == Action::Destroy),
             has_harmful_imports: stack.imports.harmful().next().is_some(),
+            changes: Some(digest_changes(stack)),
             move_signs: MoveSigns::new(stack),
             coverage: StackCoverage::new(stack, registry),
             read_states: stack.read_states[..].into(),
@@ -88,4 +103,23 @@ fn lacks_identity(row: &ResolvedRow) -> bool {
         ),
         (None, identity_after) => *identity_after == IdentityAfter::UnknownId,
     }
+}
+
+fn digest_changes(stack: &Stack) -> Digest {
+    let mut builder = DigestBuilder::default();
+    for (id, row) in stack.rows.unpack_all().iter_enumerated() {
+        let removal =
+            Some(row.change.action).filter(|it| it.removes_object() || *it == Action::Forget);
+        let change = (
+            removal,
+            &row.extras.moved_to,
+            &row.extras.doubt,
+            row.extras.replacement_doubt,
+        );
+        let has_block = row.resource_id.is_some();
+        if !has_block || !matches!(change, (None, None, None, None)) {
+            builder.add((id, &row.address, has_block, change));
+        }
+    }
+    builder.build()
 }

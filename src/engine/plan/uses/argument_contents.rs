@@ -13,7 +13,7 @@ use crate::evaluation::{Evaluations, SourceAttribute};
 use crate::model::{Doubt, Stack};
 use crate::predict::{asks_for_other_object, has_predictable_id, name_argument};
 
-use super::found_ids::find_ids_in;
+use super::found_ids::{find_ids_in, has_source_hash};
 use super::future_uses::FutureUse;
 
 /// The objects that an argument may name. A user's state has only the hash of an id, so the owner
@@ -118,8 +118,7 @@ fn find_supplied_objects(
     let has_id = sources
         .known
         .iter()
-        .flat_map(find_ids_in)
-        .any(|found| found.id == mention.id);
+        .any(|source| has_source_hash(source, mention.id));
     if has_id || sources.has_other_source || sources.is_transformed {
         return None;
     }

@@ -12,7 +12,7 @@ use crate::evaluation::{Evaluation, Evaluations, SourceAttribute};
 use crate::model::Stack;
 use crate::predict::{name_argument, with_evaluations};
 
-use super::found_ids::has_hash;
+use super::found_ids::{has_hash, has_source_hash};
 use super::mentioned_ids::RowMention;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -75,7 +75,7 @@ fn read_parts(
     if sources.is_cut || evaluations.has_cut_values() || !resource.block.is_complete() {
         return None;
     }
-    parts.has_id |= sources.known.iter().any(|part| has_hash(part, id));
+    parts.has_id |= sources.known.iter().any(|part| has_source_hash(part, id));
     // The id belongs to another stack, so no own resource has it.
     for source in sources
         .attributes

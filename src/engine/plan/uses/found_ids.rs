@@ -3,10 +3,11 @@
 use gantrycd_identity::mention::{FoundId, IdFinder, ReferringType};
 use gantrycd_identity::{Address, IdHash, Mention, MentionKind};
 use gantrycd_language::eval::Value;
+use rustc_hash::FxHashSet;
 use serde::de::DeserializeSeed as _;
 use serde_json::Value as Json;
 
-use crate::evaluation::{BlockInstance, Evaluation};
+use crate::evaluation::{BlockInstance, Evaluation, SourceValue};
 
 /// The ids in the value of an argument that [bind](MentionKind::Binding) its resource.
 pub fn bound_ids(value: &Value, address: &Address, argument: &str) -> Vec<IdHash> {
@@ -89,9 +90,32 @@ pub(super) fn find_source_ids(
     instance: &BlockInstance,
     name: &str,
 ) -> Vec<FoundId> {
-    let sources = evaluation.find_sources(instance, name);
-    let found = sources.known.iter().flat_map(find_ids_in);
-    found.filter(FoundId::is_id).collect()
+    let mut found = Vec::new();
+    for source in evaluation.find_sources(instance, name).known {
+        let ids = list_ids(&source);
+        if evaluation.budget().spend_stack_steps(ids.len()) {
+            found.extend_from_slice(ids);
+        }
+    }
+    found
+}
+
+fn list_ids(source: &SourceValue) -> &[FoundId] {
+    source.answers.get_or_init::<Box<[FoundId]>>(|| {
+        find_ids_in(&source.value)
+            .into_iter()
+            .filter(FoundId::is_id)
+            .collect()
+    })
+}
+
+/// Like [`has_hash`].
+pub(super) fn has_source_hash(source: &SourceValue, id: IdHash) -> bool {
+    let hashes = source.answers.get_or_init(|| {
+        let found = find_ids_in_json(known_texts(&source.value, true));
+        FxHashSet::from_iter(found.iter().map(|found| found.id))
+    });
+    hashes.contains(&id)
 }
 
 /// The ids in the blocks of a data source that builds a policy. They count as in the JSON of a policy.

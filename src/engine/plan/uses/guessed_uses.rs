@@ -24,7 +24,8 @@ pub(super) fn find_guessed_mentions(
     for (guess, evaluation) in guesses.iter() {
         let value = evaluate(evaluation);
         let mut mentions = find(&value);
-        if guess == Guess::EqualInputs {
+        let has_account = |text: &&str| replace_accounts(text, ANY_ACCOUNT).is_some();
+        if guess == Guess::EqualInputs && value.list_texts().iter().any(has_account) {
             // The owner of an id may not know its own account.
             mentions.extend(find(&value.map_all(&mut to_any_account)));
         }

@@ -28,7 +28,7 @@ use super::found_ids::{find_source_ids, to_mentions};
 use super::guessed_uses::{find_guessed_mentions, find_wanted_tag};
 use super::new_reads::find_name_argument;
 use super::references::{Reference, find_references};
-use super::unknown_ids::{UnknownId, find_unknown_ids, find_unknown_name};
+use super::unknown_ids::{UnknownId, find_unknown_ids, find_unknown_name, reports_unknown_ids};
 use super::using_blocks::{
     BlockKind, UsingBlock, UsingInstance, asks_by_name_or_id, find_argument, list_using_blocks,
 };
@@ -102,8 +102,7 @@ enum Evidence {
 }
 
 /// Evaluates all arguments of a stack. Its plan needs only few of them.
-pub fn find_argument_ids(stack: &Stack) -> ArgumentIds {
-    let stack = &stack.temporary();
+pub(crate) fn find_argument_ids(stack: &Stack) -> ArgumentIds {
     let found = with_evaluations(stack, |evaluations| {
         let guesses = Guesses::new(evaluations);
         let mut search = IdSearch {
@@ -113,7 +112,7 @@ pub fn find_argument_ids(stack: &Stack) -> ArgumentIds {
             without_outputs: evaluations.with_defaults.without_outputs(),
             own_ids: stack.records().flat_map(|it| it.row.own_ids()).collect(),
             known: find_backend_uses(evaluations, stack),
-            unknown: Vec::new(),
+            unknown: reports_unknown_ids(stack).then(Vec::new),
             declared: list_planned_names(stack),
         };
         let blocks = list_using_blocks(evaluations);
@@ -125,7 +124,7 @@ pub fn find_argument_ids(stack: &Stack) -> ArgumentIds {
             .retain(|it| !search.own_ids.contains(&it.mention.id));
         ArgumentIds {
             known: search.known.into(),
-            unknown: search.unknown,
+            unknown: search.unknown.unwrap_or_default(),
             declared: search.declared.into(),
             carried: find_carried_objects(evaluations, stack),
             references: find_references(evaluations, stack, &blocks),
@@ -145,7 +144,8 @@ struct IdSearch<'a, 's> {
     without_outputs: Option<Evaluation<'a>>,
     own_ids: FxHashSet<IdHash>,
     known: Vec<IdArgument>,
-    unknown: Vec<UnknownId>,
+    /// `None` if no gap would show them.
+    unknown: Option<Vec<UnknownId>>,
     declared: Vec<DeclaredName>,
 }
 
@@ -294,9 +294,15 @@ impl IdSearch<'_, '_> {
         let mut found = self.known[start..].iter();
         if !found
             .any(|it| it.mention.is_id() && it.guess.is_none() && it.mention.attribute == *argument)
+            && let Some(unknown) = &mut self.unknown
         {
-            let unknown = find_unknown_name(self.evaluations, block, instance, &argument, read);
-            self.unknown.extend(unknown);
+            unknown.extend(find_unknown_name(
+                self.evaluations,
+                block,
+                instance,
+                &argument,
+                read,
+            ));
         }
     }
 
@@ -329,9 +335,8 @@ impl IdSearch<'_, '_> {
         }
         if is_unknown {
             // For a recorded block, the state has the ids from outside, and `future_use` judges them.
-            if !is_recorded {
-                self.unknown
-                    .extend(find_unknown_ids(evaluations, block, address, name));
+            if !is_recorded && let Some(unknown) = &mut self.unknown {
+                unknown.extend(find_unknown_ids(evaluations, block, address, name));
             }
             for mention in list_possible_mentions(evaluations.with_defaults, searched, name) {
                 // A source lacks the key above it, so it does not show the kind of a mention.

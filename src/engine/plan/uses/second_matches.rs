@@ -17,7 +17,9 @@ use crate::predict::search_stack;
 use super::declared_names::LinkedBlock;
 use super::object_properties::{ObjectProperties, new_properties};
 use super::search_criteria::{Criterion, MOST_RECENT, read_search};
-use super::searchable_objects::{configured_properties, find_searchable_objects};
+use super::searchable_objects::{
+    SearchableObjects, configured_properties, find_searchable_objects,
+};
 
 /// A recorded data source that fails with a second result, and whose criteria are all known.
 #[derive(Serialize, Deserialize)]
@@ -63,8 +65,7 @@ impl ExactSearch {
     }
 }
 
-pub fn list_exact_searches(stack: &Stack) -> Limited<Vec<ExactSearch>> {
-    let stack = &stack.temporary();
+pub(crate) fn list_exact_searches(stack: &Stack) -> Limited<Vec<ExactSearch>> {
     let find = |evaluations: &Evaluations| {
         let rows = stack.records_enumerated();
         rows.filter_map(|(row, _)| read_exact_search(evaluations, stack, row))
@@ -125,11 +126,33 @@ fn read_exact_search(evaluations: &Evaluations, stack: &Stack, at: RowId) -> Opt
     })
 }
 
-/// Only for a stack whose rows are all known. Otherwise each object would look new.
-pub fn list_gained_objects(stack: &Stack) -> Limited<Vec<GainedObject>> {
-    let stack = &stack.temporary();
+/// The effect of a stack's next apply on the searches of other stacks.
+#[derive(Default, Serialize, Deserialize)]
+pub struct SearchChanges {
+    /// The rows whose object is removed or loses a property. Sorted.
+    pub leaving: Limited<Arc<[RowId]>>,
+    pub gained: Limited<Vec<GainedObject>>,
+}
+
+pub(crate) fn find_search_changes(stack: &Stack) -> SearchChanges {
+    let mut changes = SearchChanges::default();
+    if stack.record_count() == 0 && !stack.knows_all_rows() {
+        return changes;
+    }
     // Few stacks need these objects again, so the stack does not keep them.
     let objects = find_searchable_objects(stack);
+    // Otherwise each object would look new.
+    if stack.knows_all_rows() {
+        changes.gained = list_gained_objects(stack, &objects);
+    }
+    changes.leaving = Limited {
+        found: objects.changed_rows,
+        limits: objects.limits,
+    };
+    changes
+}
+
+fn list_gained_objects(stack: &Stack, objects: &SearchableObjects) -> Limited<Vec<GainedObject>> {
     let find = |evaluations: &Evaluations| {
         let mut gained = list_new_objects(evaluations, stack);
         for object in &objects.all {
@@ -154,7 +177,7 @@ pub fn list_gained_objects(stack: &Stack) -> Limited<Vec<GainedObject>> {
         gained
     };
     let mut gained = search_stack(stack, find);
-    gained.limits.extend(objects.limits);
+    gained.limits.extend(objects.limits.clone());
     gained
 }
 

@@ -7,6 +7,7 @@ use arcstr::ArcStr;
 use gantrycd_identity::mention::KeyMeaning;
 use gantrycd_identity::naming::{id_prefixes, is_name_argument};
 use gantrycd_identity::{Address, Mode, ProviderRules, ResourceType};
+use gantrycd_inputs::project::{StackInput, StateAddress};
 use gantrycd_language::eval::{TextPattern, Type};
 use serde::{Deserialize, Serialize};
 
@@ -69,6 +70,14 @@ impl UnknownId {
     }
 }
 
+/// Whether the unknown arguments of a stack can be a gap. Without its remote state, each block looks
+/// new. That stack has a gap already, and so has a directory that may be only a module.
+pub fn reports_unknown_ids(stack: &StackInput) -> bool {
+    stack.completeness.is_root_module()
+        && (stack.knows_all_rows()
+            || matches!(stack.find_state_address(), Some(StateAddress::File(_))))
+}
+
 /// The ids that an argument may get from outside. Its value must be partly unknown.
 pub(super) fn find_unknown_ids(
     evaluations: &Evaluations,
@@ -77,13 +86,10 @@ pub(super) fn find_unknown_ids(
     name: &str,
 ) -> Vec<UnknownId> {
     let find = |evaluation: &Evaluation| {
-        let instance = evaluation.instance_at(address, block.block);
-        let Some(instance) =
-            instance.filter(|it| is_from_outside(evaluations, evaluation, it, name))
-        else {
+        let Some(instance) = evaluation.instance_at(address, block.block) else {
             return Vec::new();
         };
-        match block.kind {
+        let candidates = match block.kind {
             BlockKind::Resource => {
                 let id = find_pattern(evaluation, &instance, name);
                 // An argument such as `location` or `instance_type` names no object.
@@ -96,7 +102,12 @@ pub(super) fn find_unknown_ids(
             BlockKind::Provider => list_provider_candidates(evaluation, &instance, name),
             // A reader needs the object of its name, and an unread module has a gap of its own.
             BlockKind::Reader | BlockKind::UnreadCall => Vec::new(),
+        };
+        // The search for the sources is slow, so it comes last.
+        if candidates.is_empty() || !is_from_outside(evaluations, evaluation, &instance, name) {
+            return Vec::new();
         }
+        candidates
     };
     let all = evaluations.prove(Vec::is_empty, find).into_iter();
     Vec::from_iter(all.map(|candidates| UnknownId::new(block, address, name, candidates)))

@@ -5,6 +5,7 @@
 use std::hash::Hash;
 
 use gantrycd_base::cache::{Cache, Digest, DigestBuilder};
+use gantrycd_base::files::Overlay;
 use gantrycd_identity::UserFile;
 
 use crate::project::{ModuleNode, ModuleTree, StackDefinition, StackInput, Workspace};
@@ -35,7 +36,7 @@ impl StackInput {
             read_values: _,
             root,
             tool_setting,
-            overlay: _,
+            overlay,
             read_log: _,
             scopes,
         } = self;
@@ -43,7 +44,7 @@ impl StackInput {
             .iter()
             .map(|it| (&it.provider, &it.provider_version));
         Some(Digest::new((
-            definition.digest(cache)?,
+            definition.digest(cache, overlay)?,
             tree.as_ref().map(|tree| tree.digest()),
             backend,
             state_selection,
@@ -58,7 +59,7 @@ impl StackInput {
 }
 
 impl StackDefinition {
-    fn digest(&self, cache: &Cache) -> Option<Digest> {
+    fn digest(&self, cache: &Cache, overlay: &Overlay) -> Option<Digest> {
         let Self {
             id,
             origin,
@@ -94,7 +95,7 @@ impl StackDefinition {
         ));
         builder.add((unit.is_some(), state.is_some(), absent_state.is_some()));
         if let Some(unit) = unit {
-            builder.add(unit.digest(cache)?);
+            builder.add(unit.digest(cache, overlay)?);
         }
         if let Some(state) = state {
             builder.add((&state.path, state.file.digest?));

@@ -136,7 +136,7 @@ impl InputVariables {
         unset.map(|(name, _)| name)
     }
 
-    pub(crate) fn digest(&self) -> Digest {
+    pub fn digest(&self) -> Digest {
         let values = BTreeMap::from_iter(&self.values);
         Digest::new((
             values,

@@ -153,7 +153,7 @@ output "main_vpc_id" {
     let found = findings(&snapshot);
 
     let edits = Vec::from_iter(
-        list_fixes(&snapshot, &found, None)
+        list_fixes(&snapshot, &found)
             .by_finding
             .iter()
             .map(|it| it[0].edits.len()),

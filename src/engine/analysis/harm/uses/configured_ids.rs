@@ -1,7 +1,4 @@
 //! Lists the ids in the arguments of all stacks.
-//!
-//! That needs all arguments of a stack. So the first analysis finds them while the blocks are parsed,
-//! and the cache keeps them. After an edit, they are found only if an apply may take an object away.
 
 use std::collections::BTreeSet;
 
@@ -9,24 +6,20 @@ use gantrycd_claims::{ConfiguredUses, RowRef, SharedKey, User};
 use gantrycd_identity::IdHash;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::LazyStack;
-use gantrycd_plan::uses::{ArgumentIds, CarriedObject, Reference, find_argument_ids};
+use gantrycd_plan::uses::{ArgumentIds, CarriedObject, Reference, reports_unknown_ids};
 use rayon::prelude::*;
 
-use crate::harm::stack_moves::has_state_file;
 use crate::snapshot::overview::get_or_compute;
 use crate::{MAX_ACTIVE_STACKS, Snapshot};
 
 /// Up to this number of losses, each is checked again after any edit.
 const FEW_LOSSES: usize = 16;
 
-/// The name of the answers in the cache.
-const QUERY: &str = "argument ids";
-
 /// The first call waits for other threads, so the caller must hold no lock.
 pub fn configured_uses(snapshot: &Snapshot) -> &ConfiguredUses {
     get_or_compute(&snapshot.overview.configured_uses, || {
         let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
-        let found = stacks.map(|stack| (stack.id, argument_ids(snapshot, stack)));
+        let found = stacks.map(|stack| (stack.id, stack.argument_ids()));
         ConfiguredUses::new(
             &found.collect::<Vec<_>>(),
             &list_former_objects(snapshot),
@@ -47,13 +40,8 @@ fn list_former_objects(snapshot: &Snapshot) -> Vec<(StackId, CarriedObject)> {
         else {
             continue;
         };
-        let kept = BTreeSet::from_iter(
-            argument_ids(snapshot, new)
-                .carried
-                .iter()
-                .map(|it| &it.address),
-        );
-        for object in &argument_ids(snapshot, old).carried {
+        let kept = BTreeSet::from_iter(new.argument_ids().carried.iter().map(|it| &it.address));
+        for object in &old.argument_ids().carried {
             if !kept.contains(&object.address) {
                 found.extend(object.find_destroyed(new.force()).map(|it| (id, it)));
             }
@@ -70,7 +58,7 @@ fn is_applied(snapshot: &Snapshot, stack: StackId, reference: &Reference) -> boo
     let older = revision
         .edited
         .get(&stack)
-        .map(|old| &argument_ids(snapshot, old).references);
+        .map(|old| &old.argument_ids().references);
     older
         .into_iter()
         .flatten()
@@ -98,7 +86,7 @@ pub fn find_configured_losses(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -
         return Vec::from_iter(losses.map(|(owner, _)| snapshot.claims.loss_key(owner)));
     }
     let stacks = stacks.iter().filter_map(|id| snapshot.stacks.get_lazy(*id));
-    Vec::from_iter(stacks.flat_map(|stack| list_loss_keys(snapshot, argument_ids(snapshot, stack))))
+    Vec::from_iter(stacks.flat_map(|stack| list_loss_keys(snapshot, stack.argument_ids())))
 }
 
 /// The part of [`find_configured_losses`] that a search has found already. A finding can name
@@ -137,13 +125,6 @@ fn list_loss_keys(snapshot: &Snapshot, ids: &ArgumentIds) -> Vec<SharedKey> {
     keys
 }
 
-pub(crate) fn argument_ids<'a>(snapshot: &Snapshot, stack: &'a LazyStack) -> &'a ArgumentIds {
-    let find = || find_argument_ids(stack.force());
-    stack
-        .answers
-        .get_or_init(|| snapshot.query(QUERY, stack, find))
-}
-
 /// Whether an edit of a stack has changed the ids and names that only its configuration has. If no query
 /// has needed the older ones, no result depends on them.
 pub fn has_new_configured_uses(before: &LazyStack, snapshot: &Snapshot) -> bool {
@@ -159,7 +140,7 @@ pub fn has_new_configured_uses(before: &LazyStack, snapshot: &Snapshot) -> bool 
         )
     }
     before.answers.get::<ArgumentIds>().is_some_and(|old| {
-        let new = argument_ids(snapshot, snapshot.stacks.lazy(before.id));
+        let new = snapshot.stacks.lazy(before.id).argument_ids();
         let [before, after] = [old, new].map(|ids| {
             ids.references
                 .iter()
@@ -169,26 +150,13 @@ pub fn has_new_configured_uses(before: &LazyStack, snapshot: &Snapshot) -> bool 
     })
 }
 
-/// Takes the ids of a stack from the cache. It would drop them if runs without a removal never did.
-pub(crate) fn restore_argument_ids(snapshot: &Snapshot, stack: &LazyStack) {
-    if let Some(ids) = snapshot.cached_answer::<ArgumentIds>(QUERY, stack) {
-        stack.answers.get_or_init(|| ids);
-    }
-}
-
 /// The unknown arguments by which a stack may use an object that another stack removes.
 pub fn find_unknown_uses(snapshot: &Snapshot, user: StackId) -> Vec<&str> {
     let (stack, claims) = (snapshot.stacks.lazy(user), &snapshot.claims);
-    // Without its remote state, each block looks new. That stack has a gap already, and so
-    // has a directory that may be only a module.
-    if claims.losses().next().is_none()
-        || !stack.completeness.is_root_module()
-        || !claims.has_stack(user)
-        || !snapshot.knows_all_rows(user) && has_state_file(stack).is_none()
-    {
+    if claims.losses().next().is_none() || !claims.has_stack(user) || !reports_unknown_ids(stack) {
         return Vec::new();
     }
-    let (ids, mut found) = (argument_ids(snapshot, stack), Vec::new());
+    let (ids, mut found) = (stack.argument_ids(), Vec::new());
     let is_loss =
         |owner, id| claims.can_use(user.into(), owner, id) && claims.lost_ids(owner).is_some();
     for argument in ids.known.iter() {

@@ -4,17 +4,15 @@
 //! changes all of these objects. They are then compared with the objects after the apply.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use arcstr::ArcStr;
 use gantrycd_claims::{Conflict, ConflictSubject, RowRef, SharedKey, Timing, Victim};
 use gantrycd_identity::Mode;
 use gantrycd_identity::search::{FILTER_BLOCK, SearchType};
-use gantrycd_inputs::project::{RowId, StackId};
 use gantrycd_plan::uses::{
     Criterion, ObjectProperties, SearchableObject, find_search, recorded_scope, searchable_objects,
 };
-use gantrycd_plan::{LazyStack, Limited, ObjectScope};
+use gantrycd_plan::{LazyStack, ObjectScope};
 use rayon::prelude::*;
 use rustc_hash::FxHashMap;
 
@@ -34,28 +32,10 @@ struct SearchQuestion {
 pub(crate) fn update_searched_stacks(snapshot: &mut Snapshot) -> Vec<SharedKey> {
     let stacks = snapshot.claims.unexamined_searched_stacks().into_par_iter();
     let rows = stacks.map(|stack| {
-        let leaving = find_rows_leaving_searches(snapshot, stack);
+        let leaving = &snapshot.stacks.lazy(stack).search_changes().leaving;
         (stack, leaving.found.clone())
     });
     snapshot.claims.examine_searched_stacks(rows.collect())
-}
-
-/// Plans a cached stack only if the cache lacks the result.
-pub(crate) fn find_rows_leaving_searches(
-    snapshot: &Snapshot,
-    stack: StackId,
-) -> &Limited<Arc<[RowId]>> {
-    let stack = snapshot.stacks.lazy(stack);
-    let find = || {
-        let objects = searchable_objects(stack.force());
-        Limited {
-            found: objects.changed_rows.clone(),
-            limits: objects.limits.clone(),
-        }
-    };
-    stack
-        .answers
-        .get_or_init(|| snapshot.query("searched resources", stack, find))
 }
 
 /// Adds those `endangered` searches that find no other object. `conflicts` are those of the owner.

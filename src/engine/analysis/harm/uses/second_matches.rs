@@ -7,9 +7,7 @@ use gantrycd_identity::MentionKind;
 use gantrycd_identity::search::FILTER_BLOCK;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::LazyStack;
-use gantrycd_plan::uses::{
-    ExactSearch, GainedObject, list_exact_searches, list_gained_objects, searchable_objects,
-};
+use gantrycd_plan::uses::{ExactSearch, GainedObject, searchable_objects};
 use rayon::prelude::*;
 
 use crate::{CutSearches, Snapshot};
@@ -24,15 +22,9 @@ pub fn find_second_matches(snapshot: &Snapshot, cuts: &mut CutSearches) -> Vec<L
     if gained.is_empty() {
         return Vec::new();
     }
-    let by_reader = readers.into_par_iter().map(|reader| {
-        let stack = snapshot.stacks.lazy(reader);
-        let find = || {
-            snapshot.query("exact searches", stack, || {
-                list_exact_searches(stack.force())
-            })
-        };
-        (reader, stack.answers.get_or_init(find))
-    });
+    let by_reader = readers
+        .into_par_iter()
+        .map(|reader| (reader, snapshot.stacks.lazy(reader).exact_searches()));
     let by_reader: Vec<_> = by_reader.collect();
     for (reader, searches) in &by_reader {
         cuts.add(*reader, &searches.limits);
@@ -55,14 +47,10 @@ fn list_gains<'a>(
         types.iter().any(|it| has_blocks_of_type(stack, it)) && snapshot.knows_all_rows(stack.id)
     };
     let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
-    let by_stack = stacks.map(|stack| &**stack).filter(may_gain).map(|stack| {
-        let find = || {
-            snapshot.query("gained objects", stack, || {
-                list_gained_objects(stack.force())
-            })
-        };
-        (stack.id, stack.answers.get_or_init(find))
-    });
+    let by_stack = stacks
+        .map(|stack| &**stack)
+        .filter(may_gain)
+        .map(|stack| (stack.id, &stack.search_changes().gained));
     let mut gained = Vec::new();
     for (stack, objects) in by_stack.collect::<Vec<_>>() {
         cuts.add(stack, &objects.limits);

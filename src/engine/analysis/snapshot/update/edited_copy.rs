@@ -34,7 +34,7 @@ impl Snapshot {
     /// The stack that gets another state, or calls a further module.
     pub fn with_files(&self, files: &EditedFiles) -> Result<(Self, SnapshotDiff), StackId> {
         let mut copy = self.clone();
-        copy.outputs.cache = None;
+
         copy.units = Arc::new(self.units.with_files(files.values()));
         let stacks = BTreeSet::from_iter(files.values().flat_map(|it| copy.replace_file(it)));
         let mut modules = EditedModules::default();

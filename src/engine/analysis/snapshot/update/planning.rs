@@ -5,11 +5,11 @@ use std::sync::Arc;
 
 use gantrycd_claims::StackFacts;
 use gantrycd_inputs::project::{PendingChanges, ReadableStates, StackInput, Workspace};
-use gantrycd_plan::{Stacks, plan_stack, with_address_outputs};
+use gantrycd_plan::{StackSummary, Stacks, plan_stack, with_address_outputs};
+use rayon::prelude::*;
 use rustc_hash::FxHashSet;
 
 use crate::Snapshot;
-use crate::harm::uses::{argument_ids, restore_argument_ids};
 use crate::snapshot::labels::{find_label_ids, has_imported_labels};
 use crate::snapshot::stack_cache::{AnalysedStack, StackCache};
 
@@ -42,7 +42,14 @@ impl AnalysisCache {
         let stacks = self.resolve_inputs(workspace, stacks);
         let mut stacks = stacks.map(with_address_outputs);
         self.snapshot.update_readable_states(&mut stacks);
-        self.snapshot.outputs.cache.clone_from(&workspace.cache);
+        if let Some(cache) = &workspace.cache {
+            let files = changes
+                .files
+                .par_iter()
+                .filter_map(|path| self.snapshot.files.get(path));
+            files.for_each(|file| file.restore_syntax_errors(cache));
+            self.snapshot.cache = Some(cache.clone());
+        }
         let has_new_settings = stacks.are_all || matches!(inputs, InputChanges::All);
         let previous = self.snapshot.stacks.clone();
         let mut facts = self.plan_resolved_stacks(workspace, changes, stacks);
@@ -83,7 +90,7 @@ impl AnalysisCache {
         stacks: StackUpdates<StackInput>,
     ) -> Vec<Arc<StackFacts>> {
         let snapshot = &self.snapshot;
-        let (are_all, are_many) = (stacks.are_all, stacks.stacks.len() > MAX_ACTIVE_STACKS);
+        let are_many = stacks.stacks.len() > MAX_ACTIVE_STACKS;
         let cache = StackCache::new(workspace, snapshot);
 
         let planned = stacks.map(|mut input| {
@@ -108,19 +115,18 @@ impl AnalysisCache {
                 Some(cache) => cache.analyse(input, plan),
                 None => AnalysedStack::new(plan(input), &snapshot.registry, None),
             };
-            let is_planned = stack.if_planned().is_some();
-            // Otherwise the first removal would plan and parse all stacks again.
-            if !is_planned {
-                restore_argument_ids(snapshot, &stack);
-            } else if are_all && (are_many || cache.is_some()) {
-                argument_ids(snapshot, &stack);
+            // After an edit, the next key press plans the stack again, and needs all its rows.
+            let is_packed = previous.is_none() || are_many;
+            match &cache {
+                Some(cache) => cache.summarize(&mut stack),
+                None if is_packed => stack.set_summary(StackSummary::new(&stack)),
+                None => {}
             }
-            // The facts and the ids read bodies, so this must follow them.
-            if is_planned && are_many {
+            // The facts and the summary read bodies, so this must follow them.
+            if are_many && stack.if_planned().is_some() {
                 stack.drop_root_bodies();
             }
-            // After an edit, the next key press plans the stack again, and needs all its rows.
-            if previous.is_none() || are_many {
+            if is_packed {
                 stack = stack.into_packed(&snapshot.registry);
             }
             (Arc::new(stack), Some(Arc::new(facts)))

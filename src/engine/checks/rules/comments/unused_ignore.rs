@@ -44,10 +44,15 @@ pub(crate) const CHECK: Check = Check {
 
 fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     let has_calls = has_comments(snapshot, stack);
-    for (row, resolved) in snapshot.stacks[stack].rows.unpack_all().iter_enumerated() {
+    let rows = &snapshot.stacks[stack].rows;
+    if has_calls {
+        // Each row is then read, and that is faster for all at once.
+        rows.unpack_all();
+    }
+    for row in rows.indices() {
         let row = RowRef { stack, row };
-        let own = resolved
-            .resource_id
+        let own = rows
+            .resource_id(row.row)
             .map(|id| snapshot.stacks[stack].resource(id).base());
         let own = own.filter(|it| !it.file.comments.is_empty() && is_editable(&it.file.path));
         let calls = has_calls.then(|| find_ignored_calls(snapshot, row));

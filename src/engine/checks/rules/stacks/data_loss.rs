@@ -57,9 +57,6 @@ pub(crate) const CHECK: Check = Check {
     fixes,
 };
 
-/// The findings of a stack, after the digest of their other inputs.
-struct KnownLosses(Digest, Vec<Finding>);
-
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let moving = list_named_moves(snapshot);
     let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
@@ -86,12 +83,7 @@ fn check_stack(snapshot: &Snapshot, stack: &LazyStack, moving: &BTreeSet<RowRef>
     let Some(surroundings) = digest_surroundings(snapshot, stack) else {
         return find();
     };
-    let key = Digest::new((CHECK.code, surroundings, &moving));
-    let query = || snapshot.query(key, stack, find);
-    match stack.answers.get_or_init(|| KnownLosses(key, query())) {
-        KnownLosses(known_key, findings) if *known_key == key => findings.clone(),
-        KnownLosses(..) => query(),
-    }
+    snapshot.query((CHECK.code, surroundings, &moving), stack, find)
 }
 
 /// The facts outside of a stack that decide the location of a finding, and whether a fix keeps its

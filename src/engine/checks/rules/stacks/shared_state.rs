@@ -66,9 +66,8 @@ use std::collections::HashMap;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{count_noun, join_first};
 use gantrycd_claims::{Conflict, ConflictSubject};
-use gantrycd_inputs::project::{StackId, locating_arguments};
+use gantrycd_inputs::project::{StackId, StackInput, locating_arguments};
 use gantrycd_language::eval::Location;
-use gantrycd_plan::Stack;
 
 use crate::fixes::conflict_fixes;
 use crate::{Check, CheckScope, Finding, Severity};
@@ -115,7 +114,7 @@ fn describe(snapshot: &Snapshot, id: StackId, conflict: &Conflict) -> Option<Fin
         first if cause == id => (first, first),
         _ => (cause, id),
     };
-    let stack = &snapshot.stacks[id];
+    let stack = snapshot.stacks.lazy(id);
     let location = locate_address(stack)?;
     let finding = if conflict.is_mutual() {
         CHECK
@@ -143,8 +142,8 @@ fn describe(snapshot: &Snapshot, id: StackId, conflict: &Conflict) -> Option<Fin
         let note = format!("{cause} destroys {destroyed}");
         CHECK.finding(location, title).with_note(note)
     };
-    let other_location = locate_address(&snapshot.stacks[other])?;
-    let [own, others] = [id, other].map(|it| prefix_in_use(&snapshot.stacks[it]));
+    let other_location = locate_address(snapshot.stacks.lazy(other))?;
+    let [own, others] = [id, other].map(|it| prefix_in_use(snapshot.stacks.lazy(it)));
     let is_prefix = own.is_some() && own == others;
     let prefix_note =
         "both have one `workspace_key_prefix`, so each workspace name has one state for both";
@@ -158,14 +157,14 @@ fn describe(snapshot: &Snapshot, id: StackId, conflict: &Conflict) -> Option<Fin
 }
 
 /// The `workspace_key_prefix` of a stack, unless a state shows that it uses `default`.
-fn prefix_in_use(stack: &Stack) -> Option<&str> {
+fn prefix_in_use(stack: &StackInput) -> Option<&str> {
     stack
         .workspace_key_prefix()
         .filter(|_| stack.record_count() == 0)
 }
 
 /// The `remote_state` of a unit, or else the backend block.
-fn locate_address(stack: &Stack) -> Option<Location> {
+fn locate_address(stack: &StackInput) -> Option<Location> {
     let of_unit = stack
         .unit
         .as_ref()
@@ -173,7 +172,7 @@ fn locate_address(stack: &Stack) -> Option<Location> {
     of_unit.or_else(|| stack.backend_location())
 }
 
-fn describe_backend_files(snapshot: &Snapshot, stack: &Stack) -> Vec<String> {
+fn describe_backend_files(snapshot: &Snapshot, stack: &StackInput) -> Vec<String> {
     let paths = stack.backend_files.iter().map(|it| snapshot.relative(it));
     let setting =
         (!stack.backend_arguments.is_empty()).then(|| "`backend_config` in gantrycd.hcl".into());
@@ -184,7 +183,7 @@ fn describe_backend_files(snapshot: &Snapshot, stack: &Stack) -> Vec<String> {
 }
 
 /// Names the argument but not its value, which can contain credentials.
-fn describe_remedy(stack: &Stack, is_prefix: bool) -> String {
+fn describe_remedy(stack: &StackInput, is_prefix: bool) -> String {
     let argument = stack
         .backend
         .as_deref()

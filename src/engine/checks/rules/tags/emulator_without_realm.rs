@@ -61,6 +61,9 @@ pub(crate) const CHECK: Check = Check {
 
 fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
     let stack = &snapshot.stacks[stack_id];
+    if !stack.uses_emulator {
+        return;
+    }
     let providers = tag_keys::supported_providers(snapshot, stack);
     let endpoints: Vec<_> = providers
         .filter_map(|it| endpoint_finding(stack, it))

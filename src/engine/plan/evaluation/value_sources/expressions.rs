@@ -41,9 +41,9 @@ impl SourceSearch<'_> {
                         self.evaluation.find_definition(instance, &symbol).is_some()
                     });
         if !is_passed_through {
-            let value = context.evaluate(expression);
-            if value.is_wholly_known() {
-                self.found.known.push(value);
+            let source = context.evaluate_source(expression);
+            if source.value.is_wholly_known() {
+                self.found.known.push(source);
                 return Some(());
             }
         }
@@ -136,7 +136,7 @@ impl SourceSearch<'_> {
             },
             ExpressionKind::Conditional(parts) => {
                 let [condition, then, otherwise] = &**parts;
-                match context.evaluate(condition).as_bool() {
+                match context.evaluate_source(condition).value.as_bool() {
                     Some(is_true) => {
                         self.add(context, if is_true { then } else { otherwise }, path)
                     }
@@ -247,10 +247,16 @@ impl SourceSearch<'_> {
     fn add_parts(&mut self, context: SourceContext, collection: &Expression) -> Option<()> {
         let mut result = Some(());
         for (index, element) in (0..).zip(collection.elements()) {
+            if self.is_cut() {
+                break;
+            }
             let flow = context.flow.below(Some(InstanceKey::Index(index)));
             result = self.add(context.with(&flow), element, &[]).and(result);
         }
         for entry in collection.entries() {
+            if self.is_cut() {
+                break;
+            }
             let flow = context
                 .flow
                 .below(entry.key.literal().map(|(key, _)| to_key(key)));
@@ -258,6 +264,10 @@ impl SourceSearch<'_> {
                 result = self.add(context.with(&flow), key, &[]).and(result);
             }
             result = self.add(context.with(&flow), &entry.value, &[]).and(result);
+        }
+        if self.is_cut() {
+            self.found.known.push(context.evaluate_source(collection));
+            return None;
         }
         result
     }

@@ -1,0 +1,66 @@
+//! Finds the modules of a stack whose values an edit of its code can change.
+//!
+//! A shared module has hundreds of callers. Only its outputs lead to their other resources.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use gantrycd_identity::ModulePath;
+use gantrycd_inputs::project::{ModuleTree, NodeId};
+
+use crate::evaluation::{BlockInstance, Repetition};
+
+use super::argument_digests::Digester;
+
+/// The edited nodes of the new tree, with those below them. `None` if the edit can reach all nodes. Both
+/// versions must have the same variables and data files.
+pub(super) fn find_reached_nodes(old: &Digester, new: &Digester) -> Option<BTreeSet<NodeId>> {
+    let trees = [old, new].map(|it| it.evaluation.tree);
+    let (old_nodes, nodes) = (
+        list_edited_nodes(trees[0], trees[1]),
+        list_edited_nodes(trees[1], trees[0]),
+    );
+    if nodes.contains(&NodeId::ROOT) {
+        return None;
+    }
+    let (before, after) = (
+        digest_outputs(old, &old_nodes)?,
+        digest_outputs(new, &nodes)?,
+    );
+    // No unedited block names a new output.
+    before
+        .iter()
+        .all(|(output, digest)| after.get(output) == Some(digest))
+        .then_some(nodes)
+}
+
+fn list_edited_nodes(tree: &ModuleTree, other: &ModuleTree) -> BTreeSet<NodeId> {
+    let known = BTreeSet::from_iter(other.nodes().iter().map(|node| node.module.digest()));
+    let nodes = tree.nodes().indices();
+    nodes
+        .filter(|node| {
+            tree.with_callers(*node)
+                .any(|it| !known.contains(&it.module.digest()))
+        })
+        .collect()
+}
+
+/// By module instance and name. `None` if the instances of a node are unknown.
+fn digest_outputs<'a>(
+    digester: &Digester<'a>,
+    nodes: &BTreeSet<NodeId>,
+) -> Option<BTreeMap<(ModulePath, &'a str), Option<u64>>> {
+    let (evaluation, mut digests) = (&digester.evaluation, BTreeMap::new());
+    for &node in nodes {
+        for (name, block) in evaluation.tree.nodes()[node].module.outputs.iter() {
+            for (module_instance, path) in evaluation.module_instances(node)? {
+                let output = BlockInstance {
+                    block,
+                    module_instance,
+                    repetition: Repetition::Single,
+                };
+                digests.insert((path, name), digester.digest_argument(&output, "value", 0));
+            }
+        }
+    }
+    Some(digests)
+}

@@ -1,0 +1,52 @@
+//! The only part of a plan that the outputs of a stack need. With it, a cached stack can evaluate them.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use gantrycd_identity::Address;
+use gantrycd_inputs::project::RowId;
+use serde::{Deserialize, Serialize};
+
+use crate::evaluation::{Evaluations, LastingObjects};
+use crate::model::{Stack, StackContext};
+use crate::overlaps::StackConfiguration;
+
+/// The stored form of [`LastingObjects`].
+#[derive(Clone, Default, Debug, Serialize, Deserialize)]
+pub(super) struct LastingRows {
+    rows: Vec<RowId>,
+    new_addresses: BTreeMap<RowId, Address>,
+}
+
+impl LastingRows {
+    pub(super) fn find(stack: &Stack, evaluations: &Evaluations) -> Self {
+        let configuration =
+            StackConfiguration::new(stack, stack.rows.unpack_all(), evaluations, false);
+        let (objects, mut found) = (configuration.lasting_objects(), Self::default());
+        for (id, record) in stack.records_enumerated() {
+            let address = stack.rows[id].planned_address();
+            // A deposed object has the address of the current one.
+            if objects
+                .get(address)
+                .is_some_and(|it| std::ptr::eq(*it, &record.row.attributes))
+            {
+                found.rows.push(id);
+                if *address != record.row.address {
+                    found.new_addresses.insert(id, address.clone());
+                }
+            }
+        }
+        found
+    }
+
+    pub(super) fn to_objects<'a>(&self, stack: &'a StackContext) -> LastingObjects<'a> {
+        let objects = self.rows.iter().map(|id| {
+            let row = &stack.records.unpack_all()[id.index()].row;
+            (
+                self.new_addresses.get(id).unwrap_or(&row.address).clone(),
+                &row.attributes,
+            )
+        });
+        Rc::new(objects.collect())
+    }
+}

@@ -1,0 +1,112 @@
+//! The results of a stack that the searches between stacks need, besides its facts and its outline.
+//!
+//! They need all rows and all arguments. So they are found before the stack is packed, and the cache
+//! keeps them. While the user edits a stack, each part waits for its first use.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use arcstr::ArcStr;
+use gantrycd_inputs::project::RowId;
+use serde::{Deserialize, Serialize};
+
+use crate::evaluation::Evaluation;
+use crate::model::{Limited, ScopeKey, Stack, StackContext};
+use crate::outputs::{NextOutputs, OutputChanges, PassedValue, find_passed_values};
+use crate::uses::{
+    ArgumentIds, ExactSearch, SearchChanges, find_argument_ids, find_search_changes,
+    list_exact_searches,
+};
+
+use super::LazyStack;
+
+#[derive(Serialize, Deserialize)]
+pub struct StackSummary {
+    argument_ids: ArgumentIds,
+    exact_searches: Limited<Vec<ExactSearch>>,
+    search_changes: SearchChanges,
+    output_changes: OutputChanges,
+    passed_values: Limited<BTreeMap<RowId, PassedValue>>,
+    login_scopes: Vec<(ScopeKey, Arc<str>)>,
+}
+
+impl StackSummary {
+    pub fn new(stack: &LazyStack) -> Self {
+        stack.search(|stack| Self {
+            argument_ids: find_argument_ids(stack),
+            exact_searches: list_exact_searches(stack),
+            search_changes: find_search_changes(stack),
+            output_changes: OutputChanges::find(stack),
+            passed_values: find_passed_values(stack),
+            login_scopes: list_login_scopes(stack),
+        })
+    }
+}
+
+impl LazyStack {
+    pub fn set_summary(&self, summary: StackSummary) {
+        self.answers.get_or_init(|| summary.argument_ids);
+        self.answers.get_or_init(|| summary.exact_searches);
+        self.answers.get_or_init(|| summary.search_changes);
+        self.answers.get_or_init(|| summary.output_changes);
+        self.answers.get_or_init(|| summary.passed_values);
+        self.answers.get_or_init(|| summary.login_scopes);
+    }
+
+    pub fn argument_ids(&self) -> &ArgumentIds {
+        self.answers.get_or_init(|| self.search(find_argument_ids))
+    }
+
+    pub fn exact_searches(&self) -> &Limited<Vec<ExactSearch>> {
+        self.answers
+            .get_or_init(|| self.search(list_exact_searches))
+    }
+
+    pub fn search_changes(&self) -> &SearchChanges {
+        self.answers
+            .get_or_init(|| self.search(find_search_changes))
+    }
+
+    pub fn output_changes(&self) -> &OutputChanges {
+        self.answers
+            .get_or_init(|| self.search(OutputChanges::find))
+    }
+
+    pub fn passed_values(&self) -> &Limited<BTreeMap<RowId, PassedValue>> {
+        self.answers.get_or_init(|| self.search(find_passed_values))
+    }
+
+    /// The scope that the block or the state shows for one of its [logins](Self::logins).
+    pub fn login_scope(&self, key: &ScopeKey) -> Option<&Arc<str>> {
+        let scopes = self
+            .answers
+            .get_or_init(|| list_login_scopes(&self.evaluation_context()));
+        scopes
+            .iter()
+            .find(|(own, _)| own == key)
+            .map(|(_, scope)| scope)
+    }
+
+    /// See [`NextOutputs::new`]. No summary has their values, but they need no plan either.
+    pub fn next_outputs(&self, names: &BTreeSet<&ArcStr>) -> NextOutputs {
+        let changes = self.output_changes();
+        let planned = self
+            .answers
+            .get_or_init(|| changes.evaluate(&self.evaluation_context()));
+        NextOutputs::new(self, changes, planned, names)
+    }
+
+    fn search<T>(&self, find: impl FnOnce(&Stack) -> T) -> T {
+        let found = find(&self.force().temporary());
+        // The parsed bodies of all stacks would need too much memory.
+        self.drop_inactive_bodies();
+        found
+    }
+}
+
+fn list_login_scopes(stack: &StackContext) -> Vec<(ScopeKey, Arc<str>)> {
+    match &stack.tree {
+        Some(tree) => Evaluation::new(tree, &stack.input_variables, stack).list_login_scopes(),
+        None => Vec::new(),
+    }
+}
