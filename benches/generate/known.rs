@@ -102,7 +102,10 @@ impl Writer {
                 );
             }
         }
-        if index % 200 == 5 {
+    }
+
+    pub(super) fn deposed_object(&mut self) {
+        if self.stack.index % 200 == 5 {
             let name = format!("{}-replaced", self.stack.prefix);
             self.known(BUCKET, "replaced", &name, Repeat::Once, Declares::Nothing);
             self.add_deposed(BUCKET, &format!("{name}-old"));

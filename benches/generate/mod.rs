@@ -15,8 +15,10 @@
 mod blocks;
 mod kinds;
 mod known;
+pub mod pull_requests;
 mod random;
 pub mod saved_workspace;
+mod settled;
 mod stack;
 mod state;
 mod writer;
@@ -52,6 +54,8 @@ pub struct Shape {
     pub largest_file: usize,
     /// Workspaces with different seeds have different names and values.
     pub seed: u64,
+    /// Whether it is a workspace in daily use: it has no duplicates, and its stacks pass values on.
+    pub is_settled: bool,
 }
 
 impl Shape {
@@ -65,6 +69,14 @@ impl Shape {
             shared_queues: 2 * stacks,
             largest_file: 300_000,
             seed: 1,
+            is_settled: false,
+        }
+    }
+
+    pub const fn settled(stacks: usize) -> Self {
+        Self {
+            is_settled: true,
+            ..Self::with_stacks(stacks)
         }
     }
 }
@@ -154,6 +166,9 @@ pub fn generate(root: &Path, shape: Shape) -> io::Result<Answers> {
     let stack = |index| writer::write(root, shape, &shared, index);
     let notes: io::Result<Vec<_>> = (0..shape.stacks).into_par_iter().map(stack).collect();
     answers.compute(notes?);
+    if shape.is_settled {
+        settled::write_module(root)?;
+    }
     fs::write(root.join("gantrycd.hcl"), WORKSPACE_FILE)?;
     Ok(answers)
 }

@@ -21,6 +21,7 @@ const SOURCES: &str = concat!(
     include_str!("kinds.rs"),
     include_str!("known.rs"),
     include_str!("random.rs"),
+    include_str!("settled.rs"),
     include_str!("stack.rs"),
     include_str!("state.rs"),
     include_str!("writer.rs"),
@@ -38,7 +39,12 @@ impl SavedWorkspace {
         } else {
             std::process::id().to_string()
         };
-        let name = format!("gantrycd-ls-{}-stacks-{owner}", shape.stacks);
+        let kind = if shape.is_settled {
+            "settled"
+        } else {
+            "stacks"
+        };
+        let name = format!("gantrycd-ls-{}-{kind}-{owner}", shape.stacks);
         let directory = std::env::temp_dir().join(name);
         let root = directory.join("workspace");
         let hash = fingerprint(&format!("{shape:?}{SOURCES}"));
@@ -77,6 +83,9 @@ impl SavedWorkspace {
         while let Some(directory) = directories.pop() {
             for entry in fs::read_dir(directory)? {
                 let entry = entry?;
+                if entry.file_name() == ".git" {
+                    continue;
+                }
                 let is_directory = entry.file_type()?.is_dir();
                 let list = if is_directory {
                     &mut directories

@@ -63,14 +63,18 @@ impl Resource {
 }
 
 /// The text of a state.
-pub fn text(random: &mut Random, mut resources: Vec<Resource>) -> serde_json::Result<String> {
+pub fn text(
+    random: &mut Random,
+    mut resources: Vec<Resource>,
+    outputs: Map<String, Value>,
+) -> serde_json::Result<String> {
     resources.sort_by_cached_key(|it| (it.module.clone(), it.mode, it.r#type, it.name.clone()));
     let state = State {
         version: 4,
         terraform_version: "1.11.4",
         serial: 1 + random.below(300),
         lineage: random.uuid(),
-        outputs: Map::new(),
+        outputs,
         resources,
         check_results: None,
     };

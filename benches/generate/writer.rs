@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::{fs, io};
 
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
 use super::blocks::{self, KEYS, Repeat};
 use super::kinds::{KINDS, Kind, MODULES, QUEUE};
@@ -54,14 +54,22 @@ pub fn write(
         stack: Stack::new(index),
         files: (0..files).map(|_| Vec::new()).collect(),
         resources: Vec::new(),
+        outputs: Map::new(),
         notes: Notes {
             stack: index,
             ..Notes::default()
         },
     };
     writer.exports_and_reads();
-    writer.known_conflicts(shared);
-    writer.known_findings();
+    if shape.is_settled {
+        writer.daily_use();
+    } else {
+        writer.known_conflicts(shared);
+    }
+    writer.deposed_object();
+    if !shape.is_settled {
+        writer.known_findings();
+    }
     writer.fill();
     writer.configuration(root)?;
     writer.state(root)
@@ -72,8 +80,9 @@ pub(super) struct Writer {
     pub(super) wanted_rows: usize,
     pub(super) random: Random,
     pub(super) stack: Stack,
-    files: Vec<Vec<Block>>,
+    pub(super) files: Vec<Vec<Block>>,
     resources: Vec<Resource>,
+    pub(super) outputs: Map<String, Value>,
     pub(super) notes: Notes,
 }
 
@@ -349,7 +358,7 @@ impl Writer {
     }
 
     fn state(mut self, root: &Path) -> io::Result<Notes> {
-        let text = state::text(&mut self.random, self.resources)?;
+        let text = state::text(&mut self.random, self.resources, self.outputs)?;
         self.notes.state_bytes += text.len();
         let path = format!("{}/terraform.tfstate", self.stack.directory);
         fs::write(root.join(path), text)?;

@@ -3,28 +3,13 @@
 use std::fs;
 use std::io;
 use std::os::unix::fs::PermissionsExt as _;
-use std::process::Command;
 
 use crate::compare::{self, Side};
+use crate::generate::pull_requests::commit_all;
 use crate::table::Column;
 
 pub fn compare((workspace, program): Side, column: &mut Column) -> io::Result<()> {
-    let git = |arguments: &str| {
-        let mut command = Command::new("git");
-        command.args(["-c", "user.name=test", "-c", "user.email=test@example.com"]);
-        command
-            .args(arguments.split(' '))
-            .current_dir(workspace.root());
-        assert!(command.status()?.success(), "git {arguments}");
-        io::Result::Ok(())
-    };
-    git("init --quiet")?;
-    fs::write(
-        workspace.root().join(".git/info/exclude"),
-        "*.tfstate\n.gantrycd\n",
-    )?;
-    git("add --all")?;
-    git("commit --quiet --allow-empty --message=base")?;
+    commit_all(workspace.root())?;
     let without_git = workspace.beside("scripts")?.join("without-git");
     fs::write(
         &without_git,

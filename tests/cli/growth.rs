@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::{json, run};
 use crate::support::example::Example;
-use crate::support::growth::{GrowingShape, Usage, WITH_SHARED_FILE, list_shapes};
+use crate::support::growth::{GrowingShape, MAPS, Usage, WITH_SHARED_FILE, list_shapes};
 use crate::support::tools::can_run_slow;
 
 const COUNTS: [&str; 5] = [
@@ -23,10 +23,12 @@ fn count_work(shape: &GrowingShape, usage: Usage, size: usize) -> [u64; 5] {
     shape.write(example.root(), size);
     let arguments = [usage.arguments().unwrap(), &["--stats"]].concat();
     let stats = run(example.root(), &arguments).err;
-    COUNTS.map(|name| {
-        let count = stats.lines().find_map(|line| line.strip_prefix(name));
-        count.expect(&stats).trim().parse().unwrap()
-    })
+    COUNTS.map(|name| read_count(&stats, name))
+}
+
+fn read_count(stats: &str, name: &str) -> u64 {
+    let count = stats.lines().find_map(|line| line.strip_prefix(name));
+    count.expect(stats).trim().parse().unwrap()
 }
 
 /// A square would give 9 times the work. Two threads can do one piece of work twice. Up to 64 stacks,
@@ -51,6 +53,48 @@ fn three_times_the_input_is_at_most_seven_times_the_work() {
         }
     }
     assert!(squares.is_empty(), "{squares:#?}");
+}
+
+#[test]
+fn ten_times_the_entries_of_a_map_take_at_most_twelve_times_the_steps() {
+    for shape in MAPS {
+        let [small, large] = [50, 500].map(|size| {
+            let example = Example::empty();
+            shape.write(example.root(), size);
+            let mut check = super::binary(example.root(), shape.usages[0].arguments().unwrap());
+            // Two threads can do one piece of work twice.
+            let output = check
+                .arg("--stats")
+                .env("RAYON_NUM_THREADS", "1")
+                .output()
+                .unwrap();
+            let report = String::from_utf8(output.stdout).unwrap();
+            assert!(
+                report.matches(shape.code).count() >= (shape.findings)(size)
+                    && !report.contains("analysis-limit"),
+                "{}: {report}",
+                shape.name
+            );
+            read_count(
+                &String::from_utf8(output.stderr).unwrap(),
+                "evaluation steps",
+            )
+        });
+        assert!(
+            large <= 12 * small,
+            "{}: {small} and {large} steps",
+            shape.name
+        );
+    }
+}
+
+#[test]
+fn restoring_many_names_keeps_the_limit_of_trials() {
+    let shape = list_shapes()
+        .find(|it| it.name == "renamed objects in one file")
+        .unwrap();
+    let [.., trials] = count_work(shape, Usage::Json, 800);
+    assert_eq!(trials, 32);
 }
 
 #[test]

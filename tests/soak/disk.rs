@@ -25,6 +25,7 @@ impl Disk {
         let root = directory.path().canonicalize().unwrap().join("workspace");
         for (folder, stacks) in [("one", 40), ("two", 10)] {
             let shape = Shape {
+                is_settled: false,
                 stacks,
                 files_per_stack: 5,
                 rows_per_stack: 16,

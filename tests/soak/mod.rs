@@ -17,6 +17,8 @@ mod disk;
 mod edits;
 #[path = "../../benches/generate/mod.rs"]
 mod generate;
+#[cfg(unix)]
+mod pull_requests;
 mod script;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};

@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::large_inputs::{Files, file, repeat};
+use super::maps::remote_stack;
 use super::shapes::{
     GrowingShape, Usage, buckets, for_each_block, keyed_buckets, remote_state, resource, shape,
     stack, stacks, state, two_stacks,
@@ -96,6 +97,42 @@ pub const CHANGES: &[GrowingShape] = &[
         },
     ),
     shape(
+        "renamed objects in one file",
+        JSON,
+        ("breaks-reader", |n| n / 10),
+        |n| {
+            // A stack with more removals gets no fix.
+            let n = n / 10;
+            let blocks = repeat(n, |it| {
+                format!("resource \"aws_s3_bucket\" \"b{it}\" {{\n  bucket = \"files-{it}\"\n}}\n")
+            });
+            let mut reads = buckets("b", n);
+            reads
+                .iter_mut()
+                .for_each(|read| read["mode"] = json!("data"));
+            two_stacks([
+                (blocks.replace("files-", "new-"), state(buckets("b", n))),
+                (blocks.replace("resource", "data"), state(reads)),
+            ])
+        },
+    ),
+    shape("new subnets of one VPC", JSON, ("same-slot", |_| 0), |n| {
+        let subnet = |it: usize| {
+            format!(
+                "resource \"aws_subnet\" \"s{it}\" {{\n  vpc_id = \"vpc-0123456789abcdef0\"\n  \
+         cidr_block = \"10.{}.{}.0/24\"\n}}\n",
+                it / 256,
+                it % 256
+            )
+        };
+        Vec::from_iter((0..n / 5).map(|stack| {
+            remote_stack(
+                &format!("s{stack}"),
+                &repeat(5, |it| subnet(5 * stack + it)),
+            )
+        }))
+    }),
+    shape(
         "equal stacks with one state",
         JSON,
         ("shared-state", |_| 0),
@@ -109,7 +146,7 @@ pub const CHANGES: &[GrowingShape] = &[
 
 /// Each stack has the output of one module, whose recorded value has the keys `a` and `b`. The
 /// stack `hub` reads `a` from all.
-fn with_one_reader(count: usize, value: &str) -> Files {
+pub fn with_one_reader(count: usize, value: &str) -> Files {
     let with_outputs = |outputs: Value| {
         state(Vec::new()).replace("\"outputs\":{}", &format!("\"outputs\":{outputs}"))
     };

@@ -2,17 +2,19 @@
 
 mod changes;
 mod layouts;
+mod maps;
 mod shapes;
 
 #[allow(unused_imports)] // each binary uses a part of it
 pub use layouts::ENVIRONMENTS;
+pub use maps::MAPS;
 #[allow(unused_imports)]
 pub use shapes::{GrowingShape, Usage};
 
 use super::large_inputs;
 
 pub fn list_shapes() -> impl Iterator<Item = &'static GrowingShape> {
-    [shapes::SHAPES, layouts::LAYOUTS, changes::CHANGES]
+    [shapes::SHAPES, layouts::LAYOUTS, changes::CHANGES, MAPS]
         .into_iter()
         .flatten()
 }
