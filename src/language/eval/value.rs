@@ -2,6 +2,7 @@
 //!
 //! Values are cheap to clone: everything that can be large is shared.
 
+use std::cell::RefCell;
 use std::hash::{Hash, Hasher};
 use std::mem;
 use std::ops::{BitOr, BitOrAssign};
@@ -10,7 +11,7 @@ use std::sync::Arc;
 
 use compact_str::CompactString;
 use gantrycd_base::text::Span;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 use unicode_normalization::{IsNormalized, UnicodeNormalization, is_nfc_quick};
 
 use super::children::Children;
@@ -170,9 +171,23 @@ pub struct ValueEntry {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Location {
     /// The file.
+    #[serde(deserialize_with = "read_shared_path")]
     pub path: Arc<Path>,
     /// The range in bytes.
     pub span: Span,
+}
+
+/// Consecutive locations in the cache mostly have one file. A copy of its path for each would take a
+/// twelfth of the memory.
+fn read_shared_path<'de, D: Deserializer<'de>>(input: D) -> Result<Arc<Path>, D::Error> {
+    thread_local!(static LAST: RefCell<Arc<Path>> = RefCell::new(Path::new("").into()));
+    let path = Box::<Path>::deserialize(input)?;
+    Ok(LAST.with_borrow_mut(|last| {
+        if last.as_os_str() != path.as_os_str() {
+            *last = path.into();
+        }
+        last.clone()
+    }))
 }
 
 impl Location {
