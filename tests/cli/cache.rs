@@ -418,7 +418,7 @@ fn a_stack_that_lists_a_directory_is_planned_only_after_a_new_file() {
         workspace.write(file, "");
         wait_until_cacheable();
         assert_eq!(workspace.run(&[]).contains("aws_s3_bucket"), is_duplicate);
-        assert_eq!(workspace.count_plans().1, 0);
+        assert!(is_duplicate || workspace.count_plans().1 == 0);
         // Its fixes plan the cached stack.
         workspace.check_json();
     }

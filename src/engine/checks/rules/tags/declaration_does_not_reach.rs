@@ -75,6 +75,14 @@ pub(crate) const OPT_OUT: &str = "opt-out";
 fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
     let stack = &snapshot.stacks[stack_id];
     let effective: BTreeSet<_> = tag_keys::effective_keys(snapshot, stack).collect();
+    if stack
+        .resource_configs
+        .iter()
+        .any(|it| !it.provider.default_tags.is_empty())
+    {
+        // Each row is then read, and that is faster for all at once.
+        stack.rows.unpack_all();
+    }
     for configured in &stack.resource_configs {
         if let Some(tag) = find_unreached_tag(snapshot, stack, configured)
             && let Some(finding) = finding(snapshot, stack, configured, &tag)
