@@ -1,2 +1,3 @@
+mod pinned_files;
 mod skipped_files;
 mod update;

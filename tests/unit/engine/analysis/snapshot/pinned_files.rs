@@ -1,0 +1,33 @@
+use std::time::Duration;
+use std::{fs, thread};
+
+use gantrycd_fixture::Fixture;
+
+#[test]
+fn the_later_plan_of_a_cached_stack_lists_the_files_of_its_first_one() {
+    let fixture = Fixture::new(
+        r#"
+#- a/main.tf
+terraform {
+  backend "s3" {}
+}
+resource "aws_s3_bucket" "b" {
+  for_each = fileset("names", "**")
+  bucket   = basename(each.key)
+}
+#- a/names/team/first
+"#,
+    );
+    // The cache takes no file that is younger than two seconds.
+    thread::sleep(Duration::from_millis(2100));
+    let snapshot = fixture.cached_snapshot();
+    let stack = snapshot.stacks.iter_lazy().next().unwrap();
+    assert!(stack.if_planned().is_none());
+
+    fs::remove_dir_all(fixture.path("a/names/team")).unwrap();
+    fs::write(fixture.path("a/names/second"), "").unwrap();
+    let rows = stack.force().rows.unpack_all().iter();
+    let addresses = Vec::from_iter(rows.map(|row| row.address.to_string()));
+    assert_eq!(addresses, [r#"aws_s3_bucket.b["team/first"]"#]);
+    assert!(!stack.file_dependencies_unchanged());
+}
