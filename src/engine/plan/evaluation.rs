@@ -168,6 +168,8 @@ pub struct Evaluation<'a> {
     attribute_values: RefCell<FxHashMap<(BlockKey, CompactString), Value>>,
     /// `None` while the symbol is evaluated.
     pub(super) symbol_values: RefCell<FxHashMap<(InstanceId, ModuleSymbol), Option<Value>>>,
+    /// By parent instance, module node and variable.
+    common_inputs: RefCell<FxHashMap<(InstanceId, NodeId, CompactString), Value>>,
     data_files: RefCell<DataFiles>,
     manifests: Manifests,
     /// The unknown references so far. `None` if they are not collected.
@@ -225,6 +227,7 @@ impl<'a> Evaluation<'a> {
             repeated_values: RefCell::default(),
             attribute_values: RefCell::default(),
             symbol_values: RefCell::default(),
+            common_inputs: RefCell::default(),
             data_files: RefCell::default(),
             manifests: Manifests::default(),
             unknown_references: RefCell::default(),
@@ -344,14 +347,15 @@ impl<'a> Evaluation<'a> {
         }
         // Marks the symbol while it is evaluated, so that a cycle ends here.
         self.symbol_values.borrow_mut().insert(key.clone(), None);
-        let value = match &key.1 {
-            ModuleSymbol::Variable(name) => self.variable_value(instance, name),
+        let mut value = match &key.1 {
+            ModuleSymbol::Variable(name) => self.keep_variable(instance, name),
             ModuleSymbol::Local(_) => self
                 .find_definition(instance, &key.1)
-                .map(|local| local.evaluate()),
-            ModuleSymbol::Output(name) => self.output_value(instance, name),
+                .map(|local| self.keep(local.evaluate())),
+            ModuleSymbol::Output(name) => self
+                .output_value(instance, name)
+                .map(|value| self.keep(value)),
         };
-        let mut value = value.map(|value| self.keep(value));
         if self.is_inspection {
             value = value.map(|value| self.hide_secrets(&key, value));
         }
@@ -375,6 +379,25 @@ impl<'a> Evaluation<'a> {
             None => Value::unknown(),
         };
         Some(value.with_marks(output.sensitive_mark()))
+    }
+
+    /// The instances of a module call share each input that reads neither `each` nor `count`.
+    fn keep_variable(&self, instance: InstanceId, name: &str) -> Option<Value> {
+        let evaluate = || Some(self.keep(self.variable_value(instance, name)?));
+        let called = self.instance_data(instance);
+        if matches!(called.repetition, Repetition::Single) {
+            return evaluate();
+        }
+        let key = (called.parent?, called.module_node, name.into());
+        if let Some(known) = self.common_inputs.borrow().get(&key) {
+            return Some(known.clone());
+        }
+        let cuts = self.cut_count.get();
+        let (value, is_common) = self.for_any_key(evaluate);
+        if is_common && cuts == self.cut_count.get() {
+            self.common_inputs.borrow_mut().insert(key, value.clone()?);
+        }
+        value
     }
 
     pub(super) fn variable_value(&self, instance: InstanceId, name: &str) -> Option<Value> {

@@ -7,6 +7,7 @@ use gantrycd_base::work::Work;
 
 use super::children::Contents;
 use super::functions::RegexCache;
+use super::shared_calls::SharedCalls;
 use super::value::Value;
 
 /// The bytes of text that one step reads.
@@ -37,6 +38,7 @@ pub struct Budget {
     exceeded: Cell<Option<Limit>>,
     /// The compiled patterns. The steps for compiling them are already counted.
     pub(super) regexes: RegexCache,
+    pub(super) shared_calls: SharedCalls,
 }
 
 /// The part of a budget that some work has used.

@@ -49,17 +49,7 @@ impl Evaluator<'_> {
         let Some(arguments) = self.eval_arguments(call, frame)? else {
             return Ok(self.unsupported());
         };
-        let apply = |arguments: Vec<Value>| {
-            if needs_opaque_content(name, &arguments) {
-                return Ok(self.unsupported());
-            }
-            let result = join_peers(name, self.apply_function(function, arguments)?);
-            // The locations in a template file are of no use, but its outline is.
-            if name == "templatefile" && result.outline().is_some() {
-                return Ok(self.add_outline(result.clone(), result.outline_text(), false, span));
-            }
-            Ok(self.fill_origins(result, span))
-        };
+        let apply = |arguments| self.call_function(name, function, arguments, span);
         let is_explained = self.scope.is_inspection() || matches!(name, "jsonencode" | "format");
         let inspected = is_explained.then(|| arguments.clone());
         let result = match large_encoded_text(call, &arguments) {
@@ -73,6 +63,24 @@ impl Evaluator<'_> {
             Some(arguments) => Ok(self.explain_call(&call.name.text, &arguments, span, result?)),
             None => result,
         }
+    }
+
+    pub(super) fn call_function(
+        &self,
+        name: &str,
+        function: &Function,
+        arguments: Vec<Value>,
+        span: Span,
+    ) -> EvalResult {
+        if needs_opaque_content(name, &arguments) {
+            return Ok(self.unsupported());
+        }
+        let result = join_peers(name, self.apply_function(function, arguments)?);
+        // The locations in a template file are of no use, but its outline is.
+        if name == "templatefile" && result.outline().is_some() {
+            return Ok(self.add_outline(result.clone(), result.outline_text(), false, span));
+        }
+        Ok(self.fill_origins(result, span))
     }
 
     /// Whether `templatestring` certainly accepts its template. Terraform needs a reference.
@@ -93,7 +101,7 @@ impl Evaluator<'_> {
                 (self.eval_map_and_key(map, key, frame)?.into(), rest)
             }
             // An inspection searches each argument for secrets.
-            ("element" | "length", [collection, rest @ ..])
+            ("contains" | "element" | "index" | "length", [collection, rest @ ..])
                 if !call.expands_last && !self.scope.is_inspection() =>
             {
                 (vec![self.eval_source(collection, frame)?], rest)
@@ -131,7 +139,9 @@ impl Evaluator<'_> {
         let parameters = parameters.chain(function.rest.iter().cycle());
         let mut has_unread_argument = false;
         for (argument, parameter) in arguments.iter().zip(parameters.clone()) {
-            if parameter.allows(functions::ANY_SIZE) && argument.is_collection() {
+            let keeps_marks =
+                parameter.allows(functions::SENSITIVE) || argument.all_marks() == Marks::default();
+            if parameter.allows(functions::ANY_SIZE) && argument.is_collection() && keeps_marks {
                 has_unread_argument = true;
             } else if self.spend_steps_for(argument).is_none() {
                 return Ok(self.unsupported());

@@ -3,10 +3,10 @@
 //! A map can have thousands of entries, and each instance of a block can refer to it. So neither a
 //! reference to it nor a question about its size visits them.
 
-use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
+use std::{fmt, mem};
 
 use super::value::{Marks, ReferenceStep, Value, ValueData, ValueEntry};
 
@@ -20,6 +20,8 @@ pub struct Children<T> {
 struct StoredChildren<T> {
     all: Box<[T]>,
     contents: Contents,
+    /// The positions in the order of their texts, from the first search on. `None` unless all are texts.
+    by_text: OnceLock<Option<Box<[usize]>>>,
 }
 
 /// A reference to the whole collection. The origins of the children get it when they are first read.
@@ -108,12 +110,53 @@ impl<T: Child> Children<T> {
             for child in &mut all {
                 child.value_mut().add_reference(&reference.step);
             }
-            Arc::new(StoredChildren { all, contents })
+            Arc::new(StoredChildren {
+                all,
+                contents,
+                by_text: OnceLock::new(),
+            })
         })
     }
 }
 
+impl Children<Value> {
+    /// The first position of a text. `None` unless all elements are texts.
+    pub(super) fn search_text(&self, text: &str) -> Option<Result<usize, Absent>> {
+        let StoredChildren { all, by_text, .. } = &*self.stored;
+        let sorted = by_text.get_or_init(|| {
+            let mut positions = Box::from_iter(0..all.len());
+            positions.sort_unstable_by_key(|at| (all[*at].as_text(), *at));
+            all.iter()
+                .all(|it| it.as_text().is_some())
+                .then_some(positions)
+        });
+        let sorted = sorted.as_ref()?;
+        let first = sorted.get(sorted.partition_point(|at| all[*at].as_text() < Some(text)));
+        Some(
+            first
+                .copied()
+                .filter(|at| all[*at].as_text() == Some(text))
+                .ok_or(Absent),
+        )
+    }
+}
+
+pub(super) struct Absent;
+
 impl Value {
+    /// Whether both are copies of one known collection. It compares no children.
+    pub(super) fn shares_children_with(&self, other: &Self) -> bool {
+        let elements = self.element_list().zip(other.element_list());
+        let entries = self.entry_list().zip(other.entry_list());
+        let is_shared = elements.is_some_and(|(a, b)| Arc::ptr_eq(&a.stored, &b.stored))
+            || entries.is_some_and(|(a, b)| Arc::ptr_eq(&a.stored, &b.stored))
+            || self.child_count() + other.child_count() == 0 && self.data == other.data;
+        is_shared
+            && self.is_known()
+            && self.marks == other.marks
+            && mem::discriminant(&self.data) == mem::discriminant(&other.data)
+    }
+
     pub(super) fn element_list(&self) -> Option<&Children<Value>> {
         match &self.data {
             ValueData::Tuple(elements)
@@ -210,7 +253,11 @@ impl<T: Child> From<Vec<T>> for Children<T> {
         }
         let all = all.into_boxed_slice();
         Self {
-            stored: Arc::new(StoredChildren { all, contents }),
+            stored: Arc::new(StoredChildren {
+                all,
+                contents,
+                by_text: OnceLock::new(),
+            }),
             reference: None,
         }
     }

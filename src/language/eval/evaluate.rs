@@ -279,7 +279,7 @@ impl Evaluator<'_> {
 
     /// Notes a possible error if the result of an operation is not known. Sets the origin to `span`
     /// if there is one. The operations without a span can build objects.
-    fn finish_operation(&self, result: EvalResult, span: Option<Span>) -> EvalResult {
+    pub(super) fn finish_operation(&self, result: EvalResult, span: Option<Span>) -> EvalResult {
         let value = result?;
         if !value.is_known() {
             self.note_possible_error();

@@ -24,6 +24,7 @@ mod repetition;
 pub mod scope;
 mod secrets;
 mod set;
+mod shared_calls;
 mod template;
 mod text_pattern;
 mod traversal;

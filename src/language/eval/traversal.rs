@@ -43,6 +43,15 @@ impl Evaluator<'_> {
                 self.note_missing_part(&value, key.as_text(), &element);
                 Ok(element)
             }
+            ExpressionKind::Call(call) => match self.find_shared_function(call) {
+                Some(function) => {
+                    let call = || self.eval_shared_call(function, call, expression.span, frame);
+                    self.budget
+                        .descend(call)
+                        .unwrap_or_else(|| Ok(self.unsupported()))
+                }
+                None => self.eval(expression, frame),
+            },
             _ => self.eval(expression, frame),
         }
     }

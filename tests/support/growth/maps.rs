@@ -23,6 +23,39 @@ pub const MAPS: &[GrowingShape] = &[
             &rule("toset(keys(var.rules))", "lookup(var.rules, each.key)"),
         )
     }),
+    shape("the position of each key", SINCE, HARM, |n| {
+        with_rules(
+            n,
+            &rule(
+                "var.rules",
+                "values(var.rules)[index(sort(keys(var.rules)), each.key)]",
+            ),
+        )
+    }),
+    shape("a search among the keys", SINCE, HARM, |n| {
+        with_rules(
+            n,
+            &rule(
+                "{ for k, v in var.rules : k => v if contains(keys(var.rules), k) }",
+                "each.value",
+            ),
+        )
+    }),
+    shape(
+        "the whole map as the input of each call",
+        SINCE,
+        HARM,
+        |n| {
+            let call = "module \"e\" {\n  source = \"../e\"\n  for_each = var.rules\n  key = each.key\n  rules = var.rules\n}\n";
+            let inputs = "variable \"key\" {}\nvariable \"rules\" { type = map(object({ group = string, cidr = string })) }\n";
+            let mut files = with_rules(n, call);
+            files.push(file(
+                "e/main.tf",
+                inputs.to_owned() + &rule("toset([\"a\"])", "var.rules[var.key]"),
+            ));
+            files
+        },
+    ),
     shape("a map below an index", SINCE, HARM, |n| {
         let all = "locals { all = { prod = { rules = var.rules } } }\n".to_owned();
         with_rules(

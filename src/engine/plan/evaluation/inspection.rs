@@ -109,6 +109,7 @@ impl Evaluation<'_> {
     ) -> Vec<InspectedValue> {
         // Afterwards, the cache lists the variables that this instance has read.
         self.symbol_values.take();
+        self.common_inputs.take();
         self.attribute_values.take();
         self.repeated_values.take();
         self.has_read_argument.set(false);

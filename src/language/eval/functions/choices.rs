@@ -1,6 +1,7 @@
 //! Functions that choose or find an element.
 
 use super::*;
+use crate::eval::children::Absent;
 use crate::eval::convert::convert;
 use crate::eval::set::equal;
 use crate::eval::unify::unify;
@@ -20,7 +21,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
     variadic("coalescelist", &[], NULLABLE, ANY, coalescelist),
     fixed(
         "contains",
-        &[ANY.allow(UNKNOWN_CONTENT), ANY],
+        &[ANY.allow(UNKNOWN_CONTENT | ANY_SIZE), ANY],
         BOOL,
         contains,
     ),
@@ -30,7 +31,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         ANY,
         element,
     ),
-    fixed("index", &[ANY, ANY], NUMBER, index),
+    fixed("index", &[ANY.allow(ANY_SIZE), ANY], NUMBER, index),
     fixed("one", &[ANY.allow(UNKNOWN_CONTENT)], ANY, one),
 ];
 
@@ -72,9 +73,15 @@ fn coalescelist(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     Err(EvalError)
 }
 
-fn contains(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+fn contains(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     if !is_collection(&args[0]) {
         return Err(EvalError);
+    }
+    if let Some(found) = search_text(args) {
+        return Ok(Value::bool(found.is_ok()));
+    }
+    if evaluator.spend_steps_for(&args[0]).is_none() {
+        return Ok(evaluator.unsupported());
     }
     let mut result = Some(false);
     for element in args[0].elements() {
@@ -104,9 +111,15 @@ fn element(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
         .with_marks(args[0].marks))
 }
 
-fn index(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
+fn index(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     if !is_sequence(&args[0]) {
         return Err(EvalError);
+    }
+    if let Some(found) = search_text(args) {
+        return Ok(Value::integer(found.or(Err(EvalError))? as i64));
+    }
+    if evaluator.spend_steps_for(&args[0]).is_none() {
+        return Ok(evaluator.unsupported());
     }
     for (index, element) in (0..).zip(args[0].elements()) {
         match equal(element, &args[1]) {
@@ -127,4 +140,8 @@ fn one(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
         _ if args[0].is_uncertain_set() => Ok(Value::unknown()),
         _ => Err(EvalError),
     }
+}
+
+fn search_text(args: &[Value]) -> Option<Result<usize, Absent>> {
+    args[0].element_list()?.search_text(args[1].as_text()?)
 }

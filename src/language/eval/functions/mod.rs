@@ -69,7 +69,7 @@ pub(super) const UNKNOWN: u8 = 2;
 pub(super) const SENSITIVE: u8 = 4;
 /// Unknown elements in the argument cannot make the call an error.
 pub(super) const UNKNOWN_CONTENT: u8 = 8;
-/// The function reads only one child of the argument, or counts them.
+/// The function mostly needs only one child of the argument. Otherwise it takes the steps itself.
 pub(super) const ANY_SIZE: u8 = 16;
 
 impl ValueSpec {
