@@ -14,6 +14,8 @@ pub enum PullRequest {
     OwnerArgument,
     /// An argument of a stack that reads several others.
     ReaderArgument,
+    /// That owner gets an output that no stack reads.
+    NewOutput,
     /// A topic that other stacks read is deleted.
     Deletion,
     /// The readers of a parameter fail with its new value.
@@ -31,9 +33,10 @@ pub fn count_callers(stacks: usize) -> usize {
 }
 
 impl PullRequest {
-    pub const ALL: [Self; 7] = [
+    pub const ALL: [Self; 8] = [
         Self::OwnerArgument,
         Self::ReaderArgument,
+        Self::NewOutput,
         Self::Deletion,
         Self::ParameterValue,
         Self::OutputValue,
@@ -54,6 +57,11 @@ impl PullRequest {
         let (file, old, new) = match self {
             Self::OwnerArgument => (&*owner, "\"Before\"", "\"Afterwards\""),
             Self::ReaderArgument => (&*reader, "\"Before\"", "\"Afterwards\""),
+            Self::NewOutput => (
+                &*owner,
+                "output \"ports\"",
+                "output \"new\" {\n  value = 1\n}\n\noutput \"ports\"",
+            ),
             Self::Deletion => (&*owner, TOPIC, ""),
             Self::ParameterValue => (&*owner, "\"a,b\"", "\"a\""),
             Self::OutputValue => (&*owner, "\"80,443\"", "\"80\""),

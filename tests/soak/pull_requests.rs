@@ -69,7 +69,9 @@ fn a_pull_request_plans_only_the_stacks_that_it_concerns() {
             "{request:?}: {cached:?}"
         );
         let (name, most) = match request {
-            PullRequest::OwnerArgument | PullRequest::ReaderArgument => ("plans", 4),
+            PullRequest::OwnerArgument | PullRequest::ReaderArgument | PullRequest::NewOutput => {
+                ("plans", 4)
+            }
             PullRequest::Deletion => ("plans", 4 + 2 * VICTIM_COUNT),
             PullRequest::ParameterValue | PullRequest::OutputValue => {
                 ("plans", 4 + 2 * STACKS / 20)

@@ -94,6 +94,11 @@ impl StackFacts {
         !is_decided && (uses.next().is_some() || self.escaping_states().any(|it| it == state))
     }
 
+    /// Whether each read names its state and its output.
+    pub fn names_all_reads(&self) -> bool {
+        self.possible_reads.is_empty()
+    }
+
     pub fn may_use_output(&self, state: &StateAddress, name: &str) -> bool {
         self.uses_of_state(state)
             .iter()

@@ -58,8 +58,9 @@ pub(super) fn propose_scope_blocks(snapshot: &Snapshot, gap: &Gap) -> Option<(Ve
             &snapshot.plan_with_scopes(block.largest, &settings),
         );
         let open = count_resources(&[old]);
-        if count_resources(&[new]) < open {
-            let [old, new] = [old, new].map(|stack| stack.outline.coverage.compared);
+        let left = new.coverage.gaps.get(&GapReason::UnknownScope);
+        if left.map_or(0, |gap| gap.resources) < open {
+            let [old, new] = [&old.outline, new].map(|it| it.coverage.compared);
             gain += block.resources * new.saturating_sub(old) / open;
             texts.push(block.text);
         }

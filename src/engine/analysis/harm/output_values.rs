@@ -20,7 +20,7 @@ use parking_lot::Mutex;
 use rayon::prelude::*;
 use serde::{Deserialize, Serialize};
 
-use super::outputs::{find_applied_owner, find_output_changes};
+use super::outputs::{digest_read_outputs, find_applied_owner, find_output_changes};
 use super::uses::is_needed_by_others;
 use crate::{CutSearches, Snapshot};
 
@@ -236,7 +236,16 @@ fn find_passed_outputs(snapshot: &Snapshot, id: StackId, depth: usize) -> Passed
 fn digest_given_outputs(snapshot: &Snapshot, reader: StackId, depth: usize) -> Digest {
     let mut builder = DigestBuilder::default();
     for (state, owner) in list_owners(snapshot, reader) {
-        builder.add((state, owner, find_output_changes(snapshot, owner).digest));
+        builder.add((
+            state,
+            owner,
+            digest_read_outputs(
+                snapshot,
+                reader,
+                state,
+                find_output_changes(snapshot, owner),
+            ),
+        ));
         builder.add(find_passed_outputs(snapshot, owner, depth));
     }
     builder.build()
@@ -363,7 +372,7 @@ fn plan_later(snapshot: &Snapshot, stack: &LazyStack, given: &[GivenOutputs]) ->
     let mut plan = LaterPlan {
         removed,
         outputs: None,
-        digest: changes.digest,
+        digest: Some(changes.digest(|_| true)),
         limits: later.exceeded_limits(),
     };
     plan.limits.extend(changes.limits.clone());

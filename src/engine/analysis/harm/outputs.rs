@@ -10,7 +10,7 @@ use dashmap::DashMap;
 use gantrycd_base::cache::Digest;
 use gantrycd_claims::{Conflict, HarmDoubt, MissingOutput, RowRef, SharedKey, Victim};
 use gantrycd_inputs::project::{ReadableOutputs, ReadableStates, RowId, StackId, StateAddress};
-use gantrycd_plan::{LazyStack, OutputChanges, ReadVerdict, ReadVerdicts, Rehearsal};
+use gantrycd_plan::{GapReason, LazyStack, OutputChanges, ReadVerdict, ReadVerdicts, Rehearsal};
 
 use crate::{CutSearches, Snapshot, SnapshotDiff};
 
@@ -187,28 +187,59 @@ fn find_verdicts(snapshot: &Snapshot, reader: StackId) -> ReadVerdicts {
     if changed.is_empty() {
         return ReadVerdicts::default();
     }
-    let states = BTreeSet::from_iter(facts.read_states())
-        .into_iter()
-        .filter_map(|state| {
-            let (owner, names) = (
-                find_output_owner(snapshot, state)?,
-                changed.remove(state).unwrap_or_default(),
+    let mut states = Vec::new();
+    for state in BTreeSet::from_iter(facts.read_states()) {
+        if let Some(owner) = find_output_owner(snapshot, state) {
+            let values = digest_read_outputs(
+                snapshot,
+                reader,
+                state,
+                find_output_changes(snapshot, owner),
             );
-            Some((
-                state.clone(),
-                snapshot.stacks.lazy(owner).next_outputs(&names),
-            ))
-        });
-    let rehearsal = Rehearsal {
-        states: states.collect(),
-        edited,
-        has_readers: facts
-            .state
-            .addresses()
-            .any(|it| !snapshot.claims.states.readers(it).is_empty()),
-    };
+            states.push((
+                state,
+                owner,
+                changed.remove(state).unwrap_or_default(),
+                values,
+            ));
+        }
+    }
+    let has_readers = facts
+        .state
+        .addresses()
+        .any(|it| !snapshot.claims.states.readers(it).is_empty());
     let reader = snapshot.stacks.lazy(reader);
-    rehearsal.perform(reader, &reader.answers)
+    snapshot.query(("rehearsal", &states, &edited, has_readers), reader, || {
+        let next = states.iter().map(|(state, owner, names, _)| {
+            (
+                (*state).clone(),
+                snapshot.stacks.lazy(*owner).next_outputs(names),
+            )
+        });
+        let rehearsal = Rehearsal {
+            states: next.collect(),
+            edited: edited.clone(),
+            has_readers,
+        };
+        rehearsal.perform(&reader.pinned_input())
+    })
+}
+
+/// Stands for the next outputs of a state, as far as a stack may read them.
+pub(super) fn digest_read_outputs(
+    snapshot: &Snapshot,
+    reader: StackId,
+    state: &StateAddress,
+    outputs: &OutputChanges,
+) -> Digest {
+    let (stack, facts) = (snapshot.stacks.lazy(reader), snapshot.claims.facts(reader));
+    let may_read_any = !facts.names_all_reads()
+        || stack.outline.coverage.gaps.contains_key(&GapReason::Limit)
+        || stack
+            .unit
+            .as_ref()
+            .is_some_and(|unit| !unit.indirect_reads.is_empty());
+    outputs.digest(|name| may_read_any || facts.may_use_output(state, name))
 }
 
 /// An edited owner may be applied already, and an edited reader needs no change of its owner to
@@ -228,15 +259,19 @@ pub(crate) fn find_reviewed_reads(
             reads.entry(state.clone()).or_default().insert(stack);
         }
         let new = snapshot.stacks.lazy(stack);
-        if old.has_same_state(new) && old.output_changes().digest == new.output_changes().digest {
-            // Its readers get the same outputs in both revisions.
-            continue;
-        }
         for state in facts.state.addresses() {
-            reads
-                .entry(state.clone())
-                .or_default()
-                .extend(snapshot.claims.states.readers(state));
+            let readers = snapshot
+                .claims
+                .states
+                .readers(state)
+                .iter()
+                .filter(|reader| {
+                    let [before, after] = [old, new].map(|it| {
+                        digest_read_outputs(snapshot, **reader, state, it.output_changes())
+                    });
+                    before != after || !old.has_same_state(new)
+                });
+            reads.entry(state.clone()).or_default().extend(readers);
         }
     }
     reads.retain(|state, readers| {

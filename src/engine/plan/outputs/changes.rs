@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use arcstr::ArcStr;
-use gantrycd_base::cache::Digest;
+use gantrycd_base::cache::{Digest, DigestBuilder};
 use gantrycd_base::text::KeyHash;
 use gantrycd_inputs::state::{OutputShape, OutputShapes, RecordedRows, SequenceKind, State};
 use gantrycd_language::eval::{Type, Value, ValueData};
@@ -24,9 +24,9 @@ pub struct OutputChanges {
     /// The outputs with a known value that their recorded shape does not confirm. It may be new.
     pub(crate) known_values: BTreeSet<ArcStr>,
     pub limits: ExceededLimits,
-    /// Stands for all that a reader can get, also with the defaults of variables. See
+    /// Stands for all that a reader can get of each output, also with the defaults of variables. See
     /// [`StackContext::start_value_digest`].
-    pub digest: Option<Digest>,
+    digests: BTreeMap<ArcStr, Digest>,
     pub(super) outputs: StackOutputs,
     rows: LastingRows,
 }
@@ -86,24 +86,42 @@ impl OutputChanges {
             planned,
         } = OutputPrediction::new(stack, &outputs, &rows.found);
         changes.limits.extend(rows.limits);
-        let mut digest = stack.start_value_digest();
-        digest.add((
-            changes.digest,
-            &changes.changed,
-            &changes.known_values,
-            &outputs.actions,
-            outputs.is_complete,
-        ));
-        for (name, value) in &planned {
-            digest.add(name);
-            value.hash_without_locations(&mut digest);
+        let start = stack.start_value_digest();
+        for name in outputs.actions.keys() {
+            let mut digest = start.clone();
+            digest.add((
+                changes.digests.get(name),
+                changes.changed.get(name),
+                changes.known_values.contains(name),
+            ));
+            if let Some(value) = planned.get(name) {
+                value.hash_without_locations(&mut digest);
+            }
+            changes.digests.insert(name.clone(), digest.build());
         }
         Self {
-            digest: Some(digest.build()),
             outputs,
             rows: rows.found,
             ..changes
         }
+    }
+
+    /// Stands for some of its next outputs. An edit of anything else but the variables leaves it equal.
+    pub fn digest(&self, is_read: impl Fn(&str) -> bool) -> Digest {
+        let mut builder = DigestBuilder::default();
+        builder.add((
+            self.outputs.is_complete,
+            self.outputs.planned().next().is_none(),
+        ));
+        for (name, action) in self
+            .outputs
+            .actions
+            .iter()
+            .filter(|(name, _)| is_read(name))
+        {
+            builder.add((name, action, self.digests.get(name)));
+        }
+        builder.build()
     }
 
     /// Evaluates the outputs again. It needs no plan.
@@ -260,11 +278,17 @@ impl OutputPrediction {
             |name| has_defaults.then(|| evaluate(&likely, name))?,
         );
         if has_defaults {
-            let mut digest = stack.start_value_digest();
-            for value in outputs.planned().filter_map(|name| evaluate(&likely, name)) {
-                value.hash_without_locations(&mut digest);
+            for name in outputs.actions.keys() {
+                let mut digest = DigestBuilder::default();
+                if let Some(value) = evaluate(&likely, name) {
+                    value.hash_without_locations(&mut digest);
+                }
+                // `OutputChanges::find` completes it.
+                prediction
+                    .changes
+                    .digests
+                    .insert(name.clone(), digest.build());
             }
-            prediction.changes.digest = Some(digest.build());
         }
         prediction
     }

@@ -6,16 +6,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use arcstr::ArcStr;
 use gantrycd_inputs::project::{ReadableOutputs, StackId, StackInput, StateAddress};
 use gantrycd_language::eval::{Location, Value, ValueEntry};
-use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
 
-use crate::model::{Answers, Doubt, ExceededLimits, StackContext};
+use crate::model::{Doubt, ExceededLimits, StackContext};
 
 use super::blame::blame_changes;
 use super::changes::{OutputChange, OutputChanges, PlannedOutputs, ShapeChange};
 use super::failures::{Defaults, FailingPart, Failure, FailureKind, Failures, find_failures};
 
 /// The question to one reader.
-#[derive(PartialEq)]
 pub struct Rehearsal {
     pub states: BTreeMap<StateAddress, NextOutputs>,
     /// The states whose owner or reader is known to be edited. Only these are searched for misfits.
@@ -25,7 +24,6 @@ pub struct Rehearsal {
 }
 
 /// The outputs of one state after its owner's next apply.
-#[derive(PartialEq)]
 pub struct NextOutputs {
     owner: StackId,
     values: BTreeMap<ArcStr, Value>,
@@ -35,7 +33,7 @@ pub struct NextOutputs {
 }
 
 /// The effect of the next outputs on a reader.
-#[derive(Clone, PartialEq)]
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub enum ReadVerdict {
     /// Holds the first argument that fails, and the reason why Terraform may not evaluate it.
     Fails(Location, Option<Doubt>),
@@ -43,7 +41,7 @@ pub enum ReadVerdict {
 }
 
 /// The answer of one reader. Harmless outputs have no entry.
-#[derive(Clone, Default)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub struct ReadVerdicts {
     /// By state and changed output.
     pub(crate) changes: BTreeMap<(StateAddress, ArcStr), ReadVerdict>,
@@ -145,26 +143,10 @@ impl NextOutputs {
     }
 }
 
-/// Most edits of an owner leave the question to its readers as it is.
-type LastRehearsal = Mutex<Option<(Rehearsal, ReadVerdicts)>>;
-
 impl Rehearsal {
-    /// `answers` belong to the reader.
-    pub fn perform(self, reader: &StackInput, answers: &Answers) -> ReadVerdicts {
-        let last = answers.get_or_init(LastRehearsal::default);
-        if let Some((question, verdicts)) = &*last.lock()
-            && *question == self
-        {
-            return verdicts.clone();
-        }
-        let verdicts = self.find_verdicts(reader);
-        *last.lock() = Some((self, verdicts.clone()));
-        verdicts
-    }
-
     /// A pipeline may override the defaults of the reader's variables. They count if the recorded
     /// outputs fit them. Without that evidence, a result that needs them is only a doubt.
-    fn find_verdicts(&self, reader: &StackInput) -> ReadVerdicts {
+    pub fn perform(&self, reader: &StackInput) -> ReadVerdicts {
         let find = |defaults| self.judge(&|version| self.run(reader, version, defaults));
         let (mut verdicts, inputs) = (find(Defaults::Assumed), &*reader.input_variables);
         if reader

@@ -11,7 +11,7 @@ use gantrycd_base::files::{FileVersion, Overlay};
 use gantrycd_inputs::config::{ConfigFile, Module};
 use gantrycd_inputs::project::{StackDefinition, StackId, StackInput, is_module_file};
 use gantrycd_inputs::settings::Settings;
-use gantrycd_plan::{LazyStack, plan_stack, with_address_outputs};
+use gantrycd_plan::{LazyStack, StackOutline, plan_stack, with_address_outputs};
 use rustc_hash::FxHashMap;
 
 use crate::snapshot::stack_cache::AnalysedStack;
@@ -72,10 +72,13 @@ impl Snapshot {
         Ok((copy, diff))
     }
 
-    /// Plans one stack alone, with the `scopes` of other settings.
-    pub fn plan_with_scopes(&self, stack: &StackInput, settings: &Settings) -> LazyStack {
-        let stack = plan_stack(stack.with_scopes_of(settings), &self.registry, None);
-        LazyStack::planned(stack, &self.registry, None)
+    /// The outline of one stack with the `scopes` of other settings.
+    pub fn plan_with_scopes(&self, stack: &LazyStack, settings: &Settings) -> StackOutline {
+        let input = stack.pinned_input().with_scopes_of(settings);
+        self.query(("scopes", input.scopes.clone()), stack, || {
+            let planned = plan_stack(input, &self.registry, None);
+            LazyStack::planned(planned, &self.registry, None).outline
+        })
     }
 
     /// Returns the stacks that may read the file.
