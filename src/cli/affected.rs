@@ -9,7 +9,7 @@ use std::sync::Arc;
 use gantrycd_analysis::{Snapshot, configured_uses};
 use gantrycd_base::files::resolve_directories;
 use gantrycd_base::text::escape_control_characters;
-use gantrycd_inputs::project::{StackId, StackInput, list_all_files};
+use gantrycd_inputs::project::{StackId, StackInput};
 use gantrycd_inputs::state::merge_objects;
 use gantrycd_views::report::ApplyOrder;
 use gantrycd_views::report::json::FORMAT_VERSION;
@@ -60,14 +60,14 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
     let (mut deleted, snapshot) = (Vec::new(), loaded.snapshot.clone());
     let mut before = None;
     if let Some(since) = since {
-        let change = since.finish()?;
+        let change = since.finish(&loaded.workspace)?;
         let older = change.analyse_older(&mut loaded);
         deleted.extend(older.revision.deleted_stacks().map(StackId::name));
         files.extend(change.git.files.into_keys());
         before = Some(older);
     }
     if files.iter().any(|path| path.is_dir()) {
-        let mut all = list_all_files(&snapshot.root, snapshot.settings());
+        let mut all = snapshot.list_all_files();
         all.retain(|file| file.ancestors().any(|it| files.contains(it)));
         files.extend(all);
     }

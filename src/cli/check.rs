@@ -173,6 +173,14 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
     let index = IndexLookup::start(arguments.require_index)?;
     let mut read = arguments.plans.load_workspace(&arguments.paths[0])?;
     require_inventories(&read.snapshot).map_err(|error| error.to_string())?;
+    for copy in read.snapshot.skipped_copies.iter() {
+        if parts.iter().any(|path| path.starts_with(copy)) {
+            let name = read.snapshot.relative(copy);
+            super::print_message(format!(
+                "warning: {name} is not checked, because it counts as a copy"
+            ));
+        }
+    }
     // The findings of other stacks are not printed, but the check needs their states.
     super::warn_unreadable_states_if(&read.snapshot, |stack| {
         !is_in_paths(&parts, &stack.directory)
@@ -194,7 +202,7 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
     if let Some(index) = index {
         index.add_to(&mut read, |stack| is_checked(stack, &parts))?;
     }
-    let change = since.map(RevisionLookup::finish).transpose()?;
+    let change = since.map(|it| it.finish(&read.workspace)).transpose()?;
     let start_of_checks = Instant::now();
     let mut findings = match change {
         Some(change) => {

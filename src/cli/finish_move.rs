@@ -48,7 +48,7 @@ pub(super) fn run(arguments: &FinishMoveArgs) -> Result<ExitCode, String> {
     let mut loaded = super::load_workspace(&arguments.path)?;
     let before = &match since {
         Some(since) => {
-            let older = since.finish()?.analyse_older(&mut loaded);
+            let older = since.finish(&loaded.workspace)?.analyse_older(&mut loaded);
             (loaded.analyzer)
                 .assume_applied(&mut loaded.workspace, &older)
                 .0

@@ -34,6 +34,10 @@ enum InitError {
     )]
     Unreadable,
     #[error(
+        "a repository below this directory has its own {WORKSPACE_FILE}. Run `gantrycd-ls init` in each repository"
+    )]
+    NestedSettings,
+    #[error(
         "new settings would break {WORKSPACE_FILE}, so it is unchanged. Add them yourself:\n{0}"
     )]
     Misfit(String),
@@ -71,6 +75,9 @@ pub(super) fn run(arguments: &InitArgs) -> Result<ExitCode, String> {
 
 /// An edit of a file with a syntax error, or with bytes that are no text, could lose a part of it.
 fn require_readable_settings(snapshot: &Snapshot) -> Result<(), InitError> {
+    if !snapshot.has_common_settings() && snapshot.workspace_file().is_none() {
+        return Err(InitError::NestedSettings);
+    }
     let is_readable = match snapshot.workspace_file() {
         Some(file) => file.is_complete() && file.source().invalid_offsets().is_empty(),
         None => snapshot

@@ -139,7 +139,8 @@ fn load_snapshots(arguments: &RefreshArgs) -> Result<(Snapshot, Option<Snapshot>
     let mut loaded = super::load_workspace(directory)?;
     let mut older = None;
     if let Some(revision) = &arguments.since {
-        let change = RevisionLookup::start(&super::resolve(directory)?, revision).finish()?;
+        let change = RevisionLookup::start(&super::resolve(directory)?, revision)
+            .finish(&loaded.workspace)?;
         older = Some(change.analyse_older(&mut loaded).snapshot);
     }
     Ok((loaded.snapshot, older))

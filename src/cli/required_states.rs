@@ -75,9 +75,8 @@ pub(super) struct UnreadableInventories {
 /// # Errors
 /// A directory with inventories cannot be listed.
 pub(super) fn require_inventories(snapshot: &Snapshot) -> Result<(), UnreadableInventories> {
-    let inventories = snapshot.root.join(INVENTORY_DIRECTORY);
     let mut unread = snapshot.unread_paths.iter();
-    match unread.find(|(path, _)| path.starts_with(&inventories)) {
+    match unread.find(|(path, _)| path.ancestors().any(|it| it.ends_with(INVENTORY_DIRECTORY))) {
         Some((path, unread)) => Err(UnreadableInventories {
             path: snapshot.relative(path),
             reason: unread.reason.clone(),

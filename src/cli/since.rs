@@ -7,6 +7,7 @@ use gantrycd_analysis::{OlderSnapshot, Snapshot};
 use gantrycd_base::pool::RefusedThread;
 use gantrycd_base::text::count_noun;
 use gantrycd_checks::{Finding, Findings, Reviewer};
+use gantrycd_inputs::project::{Workspace, relative};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_network::git::{GitChange, GitError};
 use serde::Serialize;
@@ -55,7 +56,22 @@ impl RevisionLookup {
         }
     }
 
-    pub(super) fn finish(self) -> Result<ChangeSince, String> {
+    pub(super) fn finish(self, workspace: &Workspace) -> Result<ChangeSince, String> {
+        // Only the workspace shows the repositories below a plain directory.
+        let nested = workspace
+            .versioned_roots()
+            .into_iter()
+            .filter(|it| **it != *workspace.root);
+        let changes = nested.map(|root| {
+            GitChange::read(&root, &self.name)
+                .map_err(|error| format!("{}: {error}", relative(&workspace.root, &root)))
+        });
+        if let Some(git) = changes.reduce(|first, second| Ok(first?.join(second?))) {
+            return Ok(ChangeSince {
+                git: git?,
+                name: self.name,
+            });
+        }
         let change = self
             .change
             .map_err(|it| RefusedThread(it).to_string())?

@@ -23,6 +23,12 @@ pub(super) fn run(arguments: &WorkspaceArgs) -> Result<ExitCode, String> {
     let settings = snapshot.merged_settings(&Settings::default()).states;
     let advisor = Advisor::new(&snapshot);
     let coverage = CoverageReport::new(&advisor);
+    let copies = Vec::from_iter(
+        snapshot
+            .skipped_copies
+            .iter()
+            .map(|it| snapshot.relative(it)),
+    );
     if arguments.format == OutputFormat::Json {
         let states = stack_states_json(&snapshot, &settings, SystemTime::now());
         let stacks = states.into_iter().zip(snapshot.stacks.plan_all());
@@ -30,7 +36,7 @@ pub(super) fn run(arguments: &WorkspaceArgs) -> Result<ExitCode, String> {
             merge_objects([state, next_step_json(&snapshot, &advisor, stack)])
         });
         super::print_json(
-            &json!({ "version": FORMAT_VERSION, "stacks": Vec::from_iter(stacks), "coverage": coverage }),
+            &json!({ "version": FORMAT_VERSION, "stacks": Vec::from_iter(stacks), "coverage": coverage, "skipped_copies": copies }),
         )?;
         return Ok(ExitCode::SUCCESS);
     }
@@ -40,6 +46,12 @@ pub(super) fn run(arguments: &WorkspaceArgs) -> Result<ExitCode, String> {
     });
     super::print(&String::from_iter(lines))?;
     super::print_coverage(&coverage);
+    if !copies.is_empty() {
+        let names = join_briefly(copies.len(), &copies);
+        super::print_message(format!(
+            "note: skipped as a second checkout, or as a copy that git ignores: {names}"
+        ));
+    }
     let modules = snapshot.list_unused(LikelyRole::Module);
     if !modules.is_empty() {
         super::print_message(format!(

@@ -172,8 +172,14 @@ fn offered_actions<'a>(
         let findings = findings.with_relocated(&file.path);
         let mut found = ide::actions(snapshot, findings, &file.path, span, named);
         found.retain(|new| {
-            // An assumed row is no reason to offer an opt-out.
-            (new.finding.is_some() || snapshot.revision.is_none())
+            // An assumed row is no reason to offer an opt-out. And no commit spans two repositories.
+            (new.finding.is_some() || std::ptr::eq(snapshot, file.snapshot))
+                && (snapshot.root == file.snapshot.root
+                    || new
+                        .fix
+                        .edits
+                        .iter()
+                        .all(|it| it.location.path.starts_with(&file.snapshot.root)))
                 && !actions.iter().any(|it| it.fix.title == new.fix.title)
         });
         actions.append(&mut found);
@@ -204,8 +210,10 @@ fn with_state_warning<'a>(file: &OpenFile, mut action: OfferedFix<'a>) -> Offere
     let mut stacks = finding
         .source_stacks()
         .take(MAX_SEARCHED_STATES)
-        .filter_map(|id| snapshot.stacks.get_lazy(id));
-    if let Some(cause) = stacks.find_map(|it| describe_old_state(snapshot, it, &settings)) {
+        .filter_map(|id| file.workspace.find_stack(id));
+    if let Some(cause) =
+        stacks.find_map(|(snapshot, it)| describe_old_state(snapshot, it, &settings))
+    {
         action.fix.title += &format!(" (fetch the states first: {cause})");
     }
     action

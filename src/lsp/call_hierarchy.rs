@@ -11,7 +11,7 @@ use tower_lsp::ls_types as lsp;
 
 use super::convert::{location, range};
 use super::session::Session;
-use super::uri::path_of;
+
 use super::view::{AnalysisView, OpenFile};
 
 /// Identifies the stack of an item.
@@ -51,7 +51,7 @@ pub(super) fn outgoing_calls(
     item: &lsp::CallHierarchyItem,
 ) -> Option<Vec<lsp::CallHierarchyOutgoingCall>> {
     let (snapshot, stack) = find_stack(view, item)?;
-    let path = path_of(&item.uri)?;
+    let path = session.path_of(&item.uri)?;
     let file = OpenFile::new(session, view, &item.uri);
     let item_span = file.map_or(Span::empty_at(0), |file| file.span(item.selection_range));
     let owners = ide::owner_stacks(snapshot, stack, &path, item_span).into_iter();

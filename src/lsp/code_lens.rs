@@ -1,5 +1,6 @@
 //! Code lenses above blocks, and inlay hints with the identity of each resource.
 
+use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{Span, escape_control_characters};
 use gantrycd_views::ide;
 use gantrycd_views::report::RowRelation;
@@ -41,7 +42,7 @@ pub(super) fn lenses(file: &OpenFile) -> Option<Vec<lsp::CodeLens>> {
             relation,
         })),
     };
-    let spans = ide::lens_spans(file.snapshot, &file.path).into_iter();
+    let spans = list_spans(file).into_iter();
     let (capabilities, mut lenses) = (file.session.capabilities(), Vec::new());
     if !capabilities.shows_headlines {
         let findings = file.workspace.shown_findings(&file.path);
@@ -58,6 +59,34 @@ pub(super) fn lenses(file: &OpenFile) -> Option<Vec<lsp::CodeLens>> {
         lenses.extend(spans.map(to_lens));
     }
     Some(lenses)
+}
+
+fn list_spans(file: &OpenFile) -> Vec<(Span, RowRelation)> {
+    let mut spans = ide::lens_spans(file.snapshot, &file.path);
+    let in_window = file
+        .in_window()
+        .map(|it| ide::lens_spans(it.snapshot, &it.path));
+    for lens @ (span, relation) in in_window.into_iter().flatten() {
+        if !spans.contains(&lens) && find_window_of_lens(file, span.start, relation).is_some() {
+            spans.push(lens);
+        }
+    }
+    spans
+}
+
+/// The snapshot of the window, if a lens leads to another repository there.
+fn find_window_of_lens<'a>(
+    file: &OpenFile<'a>,
+    start: u32,
+    relation: RowRelation,
+) -> Option<&'a Snapshot> {
+    let window = file.in_window()?.snapshot;
+    let mut targets = ide::lens(window, &file.path, start, relation)?
+        .targets
+        .into_iter();
+    targets
+        .any(|it| !it.location.path.starts_with(&file.snapshot.root))
+        .then_some(window)
 }
 
 /// Names the harm of the next apply, also where a block was deleted. It leads to the other stack.
@@ -106,7 +135,8 @@ pub(super) fn resolve_lens(
 }
 
 fn find_command(file: &OpenFile, start: u32, relation: RowRelation) -> Option<lsp::Command> {
-    let content = ide::lens(file.snapshot, &file.path, start, relation)?;
+    let snapshot = find_window_of_lens(file, start, relation).unwrap_or(file.snapshot);
+    let content = ide::lens(snapshot, &file.path, start, relation)?;
     let targets = content.targets.iter();
     let locations = Vec::from_iter(targets.filter_map(|it| file.location(&it.location)));
     let position = file.range(content.span).start;

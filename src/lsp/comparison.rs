@@ -11,7 +11,7 @@ use std::time::Duration;
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_base::durations::adjustable;
 use gantrycd_checks::{Findings, FindingsByFile, Reviewer};
-use gantrycd_inputs::github::paths::find_repository_root;
+
 use gantrycd_inputs::project::Workspace;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_inputs::state::LostRows;
@@ -33,9 +33,9 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 static POOL: LazyLock<Option<ThreadPool>> =
     LazyLock::new(|| ThreadPoolBuilder::new().num_threads(1).build().ok());
 
-/// The findings that only the base shows. They can be older than the latest edit.
+/// The findings that only the base or the window shows. They can be older than the latest edit.
 pub(super) struct AddedFindings {
-    /// It assumes that the base was applied, so only these findings may use it.
+    /// It can assume that the base was applied, and have other names for the stacks.
     pub(super) snapshot: Snapshot,
     pub(super) findings: FindingsByFile,
 }
@@ -64,7 +64,8 @@ pub(super) enum BaseStatus {
 }
 
 enum Outcome {
-    Base(Result<Base, GitError>),
+    /// `None` without a repository.
+    Base(Option<Result<Base, GitError>>),
     Review(Option<Box<AddedFindings>>),
 }
 
@@ -117,10 +118,16 @@ impl Comparison {
             Outcome::Review(added) => self.added = added.map(Arc::from),
             // A file that was saved meanwhile would seem to have its text of the base.
             Outcome::Base(_) if self.base_status == BaseStatus::Outdated => {}
-            Outcome::Base(Ok(base)) => self.use_base(base, workspace, analyzer),
-            Outcome::Base(Err(error)) => {
+            Outcome::Base(Some(Ok(base))) => self.use_base(base, workspace, analyzer),
+            Outcome::Base(failure) => {
                 (self.base, self.added) = (None, None);
                 analyzer.set_base(workspace, None);
+                // The members of a window report their own failures.
+                let Some(Err(error)) =
+                    failure.filter(|_| !workspace.repositories().extent.is_window())
+                else {
+                    return;
+                };
                 let is_chosen = !editor.since.is_empty();
                 match error {
                     // The repository has no commit yet.
@@ -186,14 +193,14 @@ impl Comparison {
 
     fn start_git(&mut self, session: &Arc<Session>, workspace: &Workspace) {
         self.base_status = BaseStatus::Current;
-        let root = workspace.root().clone();
-        if self.base.is_none() && find_repository_root(&root).is_none() {
+        let roots = workspace.versioned_roots();
+        if self.base.is_none() && roots.is_empty() {
             self.is_review_due = false;
             return;
         }
         let revision = self.revision.clone().filter(|it| !it.is_empty());
         self.start(session, move || {
-            Outcome::Base(Base::read(&root, revision.as_deref()))
+            Outcome::Base(Base::read_all(&roots, revision.as_deref()))
         });
     }
 

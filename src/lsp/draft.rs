@@ -10,6 +10,7 @@ use std::sync::{Arc, LazyLock};
 use gantrycd_analysis::{Draft, Snapshot};
 use gantrycd_base::durations::adjustable;
 use gantrycd_checks::Findings;
+use gantrycd_inputs::project::Repositories;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_views::ide;
 use parking_lot::Mutex;
@@ -21,7 +22,7 @@ use super::convert;
 use super::document::Document;
 use super::file_watcher::FileChanges;
 use super::session::{LOADING_TIMEOUT, Session};
-use super::uri::path_of;
+
 use super::view::{AnalysisView, OpenFile};
 use super::workspace_view::WorkspaceView;
 
@@ -36,6 +37,7 @@ static POOL: LazyLock<Option<ThreadPool>> = LazyLock::new(|| {
 
 pub(super) struct SharedDraft {
     root: Arc<Path>,
+    repositories: Repositories,
     /// If set, the modules of other directories may be missing.
     pub(super) directories: Option<BTreeSet<PathBuf>>,
     /// When the first analysis began. `None` if the draft has the results of one.
@@ -53,6 +55,7 @@ impl SharedDraft {
         let documents = view.document_versions.keys().cloned().collect();
         Self {
             root: draft.workspace.root().clone(),
+            repositories: draft.workspace.repositories().clone(),
             directories: None,
             loading_since: None,
             files: Mutex::default(),
@@ -63,7 +66,9 @@ impl SharedDraft {
 
     fn has_file(&self, path: &Path) -> bool {
         let only = self.directories.as_ref().zip(path.parent());
-        path.starts_with(&self.root) && only.is_none_or(|(all, own)| all.contains(own))
+        path.parent()
+            .is_some_and(|it| self.repositories.covers(&self.root, it))
+            && only.is_none_or(|(all, own)| all.contains(own))
     }
 
     /// Most workspaces load so quickly that a result without the other states would only flicker.
@@ -140,7 +145,7 @@ pub(super) async fn completion(
     session: &Arc<Session>,
     at: lsp::TextDocumentPositionParams,
 ) -> Option<Option<lsp::CompletionResponse>> {
-    let shared = wait_for_draft(session, &path_of(&at.text_document.uri)?).await?;
+    let shared = wait_for_draft(session, &session.path_of(&at.text_document.uri)?).await?;
     let is_loading = shared.loading_since.is_some();
     let answer = shared.query(session, move |session, _, view| {
         let file = OpenFile::new(session, view, &at.text_document.uri)?;
@@ -157,7 +162,7 @@ pub(super) async fn hover(
     session: &Arc<Session>,
     at: lsp::TextDocumentPositionParams,
 ) -> Option<lsp::Hover> {
-    let shared = wait_for_draft(session, &path_of(&at.text_document.uri)?).await?;
+    let shared = wait_for_draft(session, &session.path_of(&at.text_document.uri)?).await?;
     shared.wait_for_quick_load().await;
     let answer = shared.query(session, move |session, draft, view| {
         let file = OpenFile::new(session, view, &at.text_document.uri)?;

@@ -4,7 +4,7 @@
 //! `{format, text}`; with `open`, the client shows the graph, and the result is the `{path}` of its
 //! file.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
@@ -18,7 +18,7 @@ use super::actions::hash_text;
 use super::command_error::CommandError;
 use super::notice::open_externally;
 use super::session::Session;
-use super::uri::{path_of, uri_of};
+use super::uri::uri_of;
 use super::view::AnalysisView;
 use super::{help_pages, run_blocking};
 
@@ -56,8 +56,13 @@ pub(super) async fn execute(
     let selection = Selection::new(&globs, depth, params.realm.as_deref())
         .map_err(|error| Error::invalid_params(error.to_string()))?;
     let view = session.complete_view().await;
+    let path = params
+        .uri
+        .as_ref()
+        .and_then(|it| session.path_of(it))
+        .unwrap_or_default();
     let render = move || {
-        let snapshot = select_snapshot(&view, params.uri.as_ref());
+        let snapshot = select_snapshot(&view, params.uri.as_ref().zip(Some(&path)));
         Some(snapshot.and_then(|it| render_graph(it, &selection, params.format, params.open)))
     };
     let result = run_blocking(render).await;
@@ -76,16 +81,16 @@ pub(super) async fn execute(
 
 fn select_snapshot<'a>(
     view: &'a AnalysisView,
-    uri: Option<&Uri>,
+    file: Option<(&Uri, &PathBuf)>,
 ) -> Result<&'a Snapshot, CommandError> {
-    let Some(uri) = uri else {
+    let Some((uri, path)) = file else {
         let with_stacks = view
             .snapshots()
             .find(|snapshot| !snapshot.stacks.is_empty());
         let snapshot = with_stacks.or_else(|| view.snapshots().next());
         return snapshot.ok_or(CommandError::NoWorkspace);
     };
-    let path = path_of(uri).unwrap_or_default();
+
     let containing = view
         .snapshots()
         .filter(|snapshot| path.starts_with(&snapshot.root));

@@ -44,6 +44,7 @@ mod rename;
 mod replay;
 mod session;
 mod session_log;
+mod spellings;
 mod state_fetch;
 mod state_hints;
 mod status;
@@ -218,7 +219,7 @@ impl LanguageServer for LspHandler {
     }
 
     async fn did_open(&self, params: lsp::DidOpenTextDocumentParams) {
-        let path = uri::path_of(&params.text_document.uri);
+        let path = self.session.path_of(&params.text_document.uri);
         self.session.open_document(params.text_document);
         if let Some(path) = path {
             unsaved_edits::note_text(&self.session, &path);
@@ -227,7 +228,7 @@ impl LanguageServer for LspHandler {
 
     async fn did_change(&self, params: lsp::DidChangeTextDocumentParams) {
         self.session.change_document(&params);
-        if let Some(path) = uri::path_of(&params.text_document.uri) {
+        if let Some(path) = self.session.path_of(&params.text_document.uri) {
             unsaved_edits::note_text(&self.session, &path);
         }
     }
@@ -240,7 +241,7 @@ impl LanguageServer for LspHandler {
         let uri = &params.text_document.uri;
         self.session.add_client_file_changes([uri].into_iter());
         self.session.file_events.catch_up();
-        if let Some(path) = uri::path_of(uri) {
+        if let Some(path) = self.session.path_of(uri) {
             self.session.fetch_after_save(&path);
             unsaved_edits::note_save(&self.session, &path);
         }
@@ -396,7 +397,10 @@ impl LanguageServer for LspHandler {
     ) -> Result<Option<lsp::CodeActionResponse>> {
         self.session.state_fetcher.note_activity();
         // A fix needs a finding with today's offsets.
-        let path = uri::path_of(&params.text_document.uri).unwrap_or_default();
+        let path = self
+            .session
+            .path_of(&params.text_document.uri)
+            .unwrap_or_default();
         let view = self.session.view().await;
         if view.workspaces.iter().any(|it| it.awaits_comparison(&path)) {
             self.session.compared_view().await;

@@ -6,7 +6,8 @@ use tower_lsp::ls_types as lsp;
 use super::view::OpenFile;
 
 pub(super) fn definition(file: &OpenFile, offset: u32) -> Option<lsp::GotoDefinitionResponse> {
-    let definition = ide::definition(file.snapshot, &file.path, offset)?;
+    let find = |file: &OpenFile| ide::definition(file.snapshot, &file.path, offset);
+    let definition = find(file).or_else(|| find(&file.in_window()?))?;
     let targets = definition.targets.iter();
     if !file.session.capabilities().definition_links {
         let locations = targets.filter_map(|target| file.location(&target.location));
@@ -31,6 +32,11 @@ pub(super) fn references(
     with_declaration: bool,
 ) -> Option<Vec<lsp::Location>> {
     let mut targets = ide::references(file.snapshot, &file.path, offset, with_declaration);
+    if let Some(window) = file.in_window() {
+        let all =
+            ide::references(window.snapshot, &file.path, offset, with_declaration).into_iter();
+        targets.extend(all.filter(|it| !it.location.path.starts_with(&file.snapshot.root)));
+    }
     for (snapshot, findings) in file.workspace.current_sets() {
         targets.extend(ide::victims_at(
             snapshot,

@@ -9,12 +9,13 @@ use tower_lsp::Client;
 use tower_lsp::ls_types::request::{
     CodeLensRefresh, InlayHintRefreshRequest, Request, WorkspaceDiagnosticRefresh,
 };
-use tower_lsp::ls_types::{Diagnostic, MessageType};
+use tower_lsp::ls_types::{Diagnostic, MessageType, Uri};
 
 use super::document::Document;
 use super::finding_totals::FindingTotals;
 use super::open_workspaces::AnalysisResult;
 use super::session::Session;
+use super::spellings::is_same_spelling;
 use super::status::StatusReporter;
 use super::uri::uri_of;
 use super::view::AnalysisView;
@@ -32,6 +33,7 @@ pub(super) struct Publisher {
 
 struct PublishedList {
     diagnostics: Vec<Diagnostic>,
+    uris: Vec<Uri>,
     /// Editors forget the diagnostics of a file when it is closed, so that they must be sent again
     /// when it is opened.
     opening_id: Option<u64>,
@@ -119,9 +121,12 @@ impl Publisher {
     ) {
         let version = document.as_ref().map(|document| document.version);
         let opening_id = document.as_ref().map(|document| document.opening_id);
+        let main = document.map(|it| it.uri).or_else(|| uri_of(path));
+        let uris = Vec::from_iter(main.into_iter().chain(session.further_uris(path)));
         let is_known = match self.published.get(path) {
             Some(list) => {
                 list.diagnostics == diagnostics
+                    && list.uris == uris
                     && !list.is_closed_since
                     && (opening_id.is_none() || list.opening_id == opening_id)
             }
@@ -130,20 +135,27 @@ impl Publisher {
         if is_known {
             return;
         }
-        if let Some(uri) = document
-            .map(|document| document.uri)
-            .or_else(|| uri_of(path))
+        let client = &session.client;
+        for old in self
+            .published
+            .remove(path)
+            .into_iter()
+            .flat_map(|it| it.uris)
         {
-            session
-                .client
-                .publish_diagnostics(uri, diagnostics.clone(), version)
+            if !uris.iter().any(|uri| is_same_spelling(uri, &old)) {
+                client.publish_diagnostics(old, Vec::new(), None).await;
+            }
+        }
+        for (position, uri) in uris.iter().enumerate() {
+            let version = version.filter(|_| position == 0);
+            client
+                .publish_diagnostics(uri.clone(), diagnostics.clone(), version)
                 .await;
         }
-        if diagnostics.is_empty() {
-            self.published.remove(path);
-        } else {
+        if !diagnostics.is_empty() {
             let list = PublishedList {
                 diagnostics,
+                uris,
                 opening_id,
                 is_closed_since: false,
             };

@@ -13,14 +13,16 @@ use tower_lsp::ls_types::{self as lsp, Uri};
 use super::actions::hash_text;
 use super::draft;
 use super::session::Session;
-use super::uri::path_of;
+
 use super::view::AnalysisView;
 
 pub(super) async fn document_report(
     session: &Arc<Session>,
     params: &lsp::DocumentDiagnosticParams,
 ) -> lsp::DocumentDiagnosticReportResult {
-    let path = path_of(&params.text_document.uri).unwrap_or_default();
+    let path = session
+        .path_of(&params.text_document.uri)
+        .unwrap_or_default();
     let early = draft::diagnostics(session, path.as_path().into());
     let items = match session.view_or(early).await {
         Either::Left(view) => view.diagnostics(session, &path),
@@ -61,7 +63,7 @@ pub(super) fn workspace_report(
         }
     }
     for previous in &params.previous_result_ids {
-        if let Some(path) = path_of(&previous.uri) {
+        if let Some(path) = session.path_of(&previous.uri) {
             files.insert(path, (previous.uri.clone(), Some(&previous.value)));
         }
     }

@@ -13,7 +13,7 @@ use tower_lsp::ls_types as lsp;
 use super::notice::{notice_text, show_notice};
 use super::run_blocking;
 use super::session::Session;
-use super::uri::path_of;
+
 use super::view::{AnalysisView, OpenFile};
 use super::workspace_edit::workspace_edit;
 
@@ -79,7 +79,10 @@ async fn respond<T: Send + 'static>(
     answer: impl FnOnce(&OpenFile, u32) -> Result<Option<T>> + Send + 'static,
 ) -> Result<Option<T>> {
     let view = session.complete_view().await;
-    check_current(&view, &path_of(&at.text_document.uri).unwrap_or_default())?;
+    check_current(
+        &view,
+        &session.path_of(&at.text_document.uri).unwrap_or_default(),
+    )?;
     let result = run_blocking(move || {
         let file = OpenFile::new(&session, &view, &at.text_document.uri)?;
         answer(&file, file.offset(at.position)).transpose()

@@ -27,6 +27,7 @@ use super::editor_settings::ReceivedSettings;
 use super::file_watcher::{FileChanges, FileEventDebouncer};
 use super::loading::LoadingStatus;
 use super::organization_index::IndexChannel;
+use super::spellings::Spellings;
 use super::state_fetch::StateFetcher;
 use super::unsaved_edits::UnsavedEdits;
 use super::uri::{path_of, uri_of};
@@ -46,6 +47,7 @@ pub(super) struct Session {
     pub(super) documents: DashMap<Arc<Path>, Document>,
     /// Open documents that are out of sync.
     desynced_documents: DashMap<Arc<Path>, Document>,
+    pub(super) spellings: Mutex<Spellings>,
     pending_changes: Mutex<SessionChanges>,
     pub(super) file_events: FileEventDebouncer,
     wake: Notify,
@@ -100,6 +102,7 @@ impl Session {
             received_settings: Mutex::default(),
             documents: DashMap::new(),
             desynced_documents: DashMap::new(),
+            spellings: Mutex::default(),
             pending_changes: Mutex::default(),
             file_events: FileEventDebouncer::default(),
             wake: Notify::new(),
@@ -120,10 +123,13 @@ impl Session {
         let new_capabilities = || ClientCapabilities::new(&params.capabilities);
         let capabilities = *self.capabilities.get_or_init(new_capabilities);
         let folders = params.workspace_folders.as_deref().unwrap_or_default();
-        let mut folders = Vec::from_iter(folder_paths(folders));
+        let mut folders = self.folder_paths(folders);
         if folders.is_empty() {
             #[allow(deprecated)] // clients without workspace folders send it
-            let root = params.root_uri.as_ref().and_then(path_of);
+            let root = params
+                .root_uri
+                .as_ref()
+                .and_then(|it| self.spellings.lock().add_folder(it));
             folders.extend(root);
         }
         self.record_change(|changes| changes.added_folders.extend(folders));
@@ -136,15 +142,14 @@ impl Session {
     }
 
     pub(super) fn open_document(&self, document: lsp::TextDocumentItem) {
-        let Some(path) = path_of(&document.uri) else {
-            return;
-        };
-        self.set_document(path.into(), Document::new(document, self.revision()));
+        if let Some((path, active)) = self.add_spelling(Document::new(document, self.revision())) {
+            self.set_document(path.into(), active);
+        }
     }
 
     /// Applies the edits of `didChange` to the document.
     pub(super) fn change_document(&self, params: &lsp::DidChangeTextDocumentParams) {
-        let Some(path) = path_of(&params.text_document.uri) else {
+        let Some(path) = self.activate(&params.text_document.uri) else {
             return;
         };
         let (version, edits) = (params.text_document.version, &params.content_changes);
@@ -177,9 +182,12 @@ impl Session {
     }
 
     pub(super) fn close_document(&self, uri: &Uri) {
-        let Some(path) = path_of(uri) else {
+        let Some((path, next)) = self.remove_spelling(uri) else {
             return;
         };
+        if let Some(next) = next {
+            return self.set_document(path.into(), next);
+        }
         self.desynced_documents.remove(&*path);
         if let Some((path, _)) = self.documents.remove(&*path) {
             self.record_change(|changes| _ = changes.documents.insert(path));
@@ -228,7 +236,10 @@ impl Session {
 
     /// Records files that changed on disk, according to the client.
     pub(super) fn add_client_file_changes<'a>(&self, uris: impl Iterator<Item = &'a Uri>) {
-        let paths = uris.filter_map(path_of);
+        // A state can be known by its path through a link.
+        let paths = uris
+            .flat_map(|uri| [path_of(uri), self.path_of(uri)])
+            .flatten();
         // an open document is complete: there is no need to wait for more writes
         let (open_paths, others): (BTreeSet<_>, BTreeSet<_>) =
             paths.partition(|path| self.documents.contains_key(&**path));
@@ -260,7 +271,7 @@ impl Session {
     }
 
     pub(super) fn change_folders(&self, event: &lsp::WorkspaceFoldersChangeEvent) {
-        let [added, removed] = [&event.added, &event.removed].map(|it| folder_paths(it));
+        let [added, removed] = [&event.added, &event.removed].map(|it| self.folder_paths(it));
         self.record_change(|changes| {
             for folder in removed {
                 changes.added_folders.retain(|added| *added != folder);
@@ -268,6 +279,14 @@ impl Session {
             }
             changes.added_folders.extend(added);
         });
+    }
+
+    fn folder_paths(&self, folders: &[lsp::WorkspaceFolder]) -> Vec<PathBuf> {
+        let mut spellings = self.spellings.lock();
+        folders
+            .iter()
+            .filter_map(|it| spellings.add_folder(&it.uri))
+            .collect()
     }
 
     /// Increases with each change.
@@ -386,8 +405,4 @@ impl Session {
     pub(super) fn is_shut_down(&self) -> bool {
         self.is_shut_down.load(Ordering::SeqCst)
     }
-}
-
-fn folder_paths(folders: &[lsp::WorkspaceFolder]) -> impl Iterator<Item = PathBuf> {
-    folders.iter().filter_map(|folder| path_of(&folder.uri))
 }

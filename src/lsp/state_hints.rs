@@ -47,9 +47,9 @@ pub(super) fn count_remote_stacks(snapshot: &Snapshot) -> usize {
 pub(super) fn may_change_with_fetch(file: &OpenFile, finding: &Finding) -> bool {
     let parties = finding.conflict.iter().flat_map(|it| it.parties());
     let stacks = list_state_sources(finding).chain(parties.map(|party| party.stack));
-    let mut stacks = stacks.filter_map(|id| file.snapshot.stacks.get_lazy(id));
+    let mut stacks = stacks.filter_map(|id| file.workspace.find_stack(id));
     file.session.state_fetcher.is_trusted()
-        && (stacks.any(|stack| is_remote(stack))
+        && (stacks.any(|(_, stack)| is_remote(stack))
             || finding
                 .editor_lines()
                 .any(|it| name_fetch_action(&it) != it))

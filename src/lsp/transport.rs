@@ -29,7 +29,7 @@ use tower_service::Service as _;
 use super::codec::{self, InvalidMessage, Message};
 use super::session::Session;
 use super::session_log::SessionLog;
-use super::uri::{DID_OPEN, UriNormalizer, path_of};
+use super::uri::{DID_OPEN, UriNormalizer};
 use super::{LspHandler, parent_process, tree};
 
 /// How long the last responses and the end of child processes may take.
@@ -176,9 +176,9 @@ impl Transport {
                     _ = parent_id.send(id);
                 }
             }
-            DID_OPEN => document = document_path(params),
+            DID_OPEN => document = document_path(&self.session, params),
             DID_CHANGE => {
-                document = document_path(params);
+                document = document_path(&self.session, params);
                 // tower-lsp would ignore the edit
                 if DidChangeTextDocumentParams::deserialize(params).is_err() {
                     match document {
@@ -232,9 +232,9 @@ impl Transport {
 }
 
 /// The path of the document that a notification is about.
-fn document_path(params: &Value) -> Option<PathBuf> {
+fn document_path(session: &Session, params: &Value) -> Option<PathBuf> {
     let uri = params["textDocument"]["uri"].as_str()?;
-    path_of(&uri.parse::<Uri>().ok()?)
+    session.path_of(&uri.parse::<Uri>().ok()?)
 }
 
 /// Writes messages to the client.

@@ -13,7 +13,7 @@ use tower_lsp::ls_types::{self as lsp, Uri};
 
 use super::convert;
 use super::session::Session;
-use super::uri::path_of;
+
 use super::workspace_view::WorkspaceView;
 
 /// The immutable result of one analysis of all open workspaces.
@@ -90,6 +90,7 @@ impl AnalysisView {
 }
 
 /// A configuration file, in the workspace that it belongs to.
+#[derive(Clone)]
 pub(super) struct OpenFile<'a> {
     pub(super) session: &'a Session,
     pub(super) view: &'a AnalysisView,
@@ -102,8 +103,8 @@ pub(super) struct OpenFile<'a> {
 
 impl<'a> OpenFile<'a> {
     pub(super) fn new(session: &'a Session, view: &'a AnalysisView, uri: &'a Uri) -> Option<Self> {
-        let path = path_of(uri)?;
-        if view.outdated_documents.contains(&*path) {
+        let path = session.path_of(uri)?;
+        if view.outdated_documents.contains(&*path) || session.has_other_text(&path, uri) {
             // The positions of the client belong to another text.
             return None;
         }
@@ -117,6 +118,16 @@ impl<'a> OpenFile<'a> {
             session,
             view,
             uri,
+        })
+    }
+
+    /// The same file among the stacks of all repositories. `None` until the window has its text.
+    pub(super) fn in_window(&self) -> Option<Self> {
+        let snapshot = &self.workspace.from_window.first()?.snapshot;
+        let has_text = snapshot.source(&self.path)?.is_same(self.source);
+        has_text.then(|| Self {
+            snapshot,
+            ..self.clone()
         })
     }
 
@@ -135,9 +146,11 @@ impl<'a> OpenFile<'a> {
         convert::range(self.source, span, self.session.capabilities().encoding)
     }
 
-    /// A location in any file of the same workspace.
+    /// A location in any file of the open workspaces.
     pub(super) fn location(&self, location: &Location) -> Option<lsp::Location> {
-        convert::location(self.session, self.snapshot, location)
+        let mut all = [self.snapshot].into_iter().chain(self.view.snapshots());
+        let with_file = all.find(|it| it.source(&location.path).is_some());
+        convert::location(self.session, with_file.unwrap_or(self.snapshot), location)
     }
 
     /// A URI that opens a location in an editor. The fragment is the line, counted from 1.

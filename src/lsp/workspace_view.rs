@@ -1,5 +1,5 @@
-//! The findings of one workspace as an editor shows them: those of `check`, and those that only
-//! `check --since` has.
+//! The findings of one workspace as an editor shows them: those of `check`, those that only
+//! `check --since` has, and those that need another repository of the window.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -12,6 +12,7 @@ use gantrycd_checks::{Check, Finding, Findings, FindingsByFile, join_findings};
 use gantrycd_inputs::project::{StackId, is_same_arc};
 use gantrycd_network::fetch::is_remote;
 use gantrycd_network::git::Base;
+use gantrycd_plan::LazyStack;
 
 use super::comparison::{AddedFindings, Comparison};
 use super::open_workspaces::AnalysisResult;
@@ -25,6 +26,8 @@ pub(super) struct WorkspaceView {
     pub(super) findings: FindingsByFile,
     pub(super) base: Option<Arc<Base>>,
     added: Option<Arc<AddedFindings>>,
+    /// The findings of the window without a base, and then with one. Empty for a single repository.
+    pub(super) from_window: Vec<Arc<AddedFindings>>,
     /// Whether the added findings belong to this snapshot.
     pub(super) is_compared: bool,
     /// The stacks whose stored states are older than the base.
@@ -53,7 +56,10 @@ impl<'a> ShownFinding<'a> {
     /// An output that no state has is a `missing-output`, but with an assumed state a `breaks-reader`.
     fn has_same_subject(&self, other: &Self) -> bool {
         let [own, others] = [self, other].map(|it| it.finding.output_block(it.snapshot));
-        self.finding.code == other.finding.code || own.is_some() && own == others
+        let objects = self.finding.object().zip(other.finding.object());
+        self.finding.code == other.finding.code
+            || objects.is_some_and(|(a, b)| a == b)
+            || own.is_some() && own == others
     }
 
     /// Follows an edit. If that has changed the underlined text, it goes to the first line that differs.
@@ -73,6 +79,7 @@ impl WorkspaceView {
             findings,
             base: None,
             added: None,
+            from_window: Vec::new(),
             is_compared: true,
             old_states: Arc::default(),
         }
@@ -91,11 +98,7 @@ impl WorkspaceView {
     pub(super) fn show_comparison(&mut self, comparison: &Comparison, result: &mut AnalysisResult) {
         self.is_compared = comparison.is_current();
         if !is_same_arc(self.added.as_ref(), comparison.added.as_ref()) {
-            let versions = [self.added.as_deref(), comparison.added.as_deref()];
-            let files = versions.iter().flatten().flat_map(|it| it.findings.files());
-            (result.changed_files).extend(files.map(|(path, _)| path.clone()));
-            let [old, new] = versions.map(list_headlines);
-            result.stale_decorations.lenses |= old != new;
+            note_replacement([self.added.as_slice(), comparison.added.as_slice()], result);
             self.added.clone_from(&comparison.added);
         }
         let has_new_base = !is_same_arc(self.base.as_ref(), comparison.base.as_ref());
@@ -105,6 +108,21 @@ impl WorkspaceView {
             result.all_files_changed |= old_states != *self.old_states;
             self.old_states = Arc::new(old_states);
         }
+    }
+
+    pub(super) fn show_window(
+        &mut self,
+        sets: Vec<Arc<AddedFindings>>,
+        result: &mut AnalysisResult,
+    ) {
+        note_replacement([&self.from_window, &sets], result);
+        self.from_window = sets;
+    }
+
+    /// A stack of any of its findings, with its snapshot.
+    pub(super) fn find_stack(&self, id: StackId) -> Option<(&Snapshot, &LazyStack)> {
+        self.finding_sets()
+            .find_map(|(it, _)| Some((it, &**it.stacks.get_lazy(id)?)))
     }
 
     fn find_old_states(&self) -> BTreeSet<StackId> {
@@ -118,18 +136,23 @@ impl WorkspaceView {
 
     /// The findings of `check`, and then the added ones, each with their snapshot.
     pub(super) fn finding_sets(&self) -> impl Iterator<Item = (&Snapshot, &FindingsByFile)> {
-        let added = self.added.iter().map(|it| (&it.snapshot, &it.findings));
+        let added = self
+            .added
+            .iter()
+            .chain(&self.from_window)
+            .map(|it| (&it.snapshot, &it.findings));
         [(&self.snapshot, &self.findings)].into_iter().chain(added)
     }
 
     /// The same without added findings whose offsets belong to an older text.
     pub(super) fn current_sets(&self) -> impl Iterator<Item = (&Snapshot, &FindingsByFile)> {
-        self.finding_sets().take(1 + usize::from(self.is_compared))
+        self.finding_sets()
+            .take(if self.is_compared { usize::MAX } else { 1 })
     }
 
     /// Whether a file shows added findings that are older than the latest edit.
     pub(super) fn awaits_comparison(&self, path: &Path) -> bool {
-        let mut added = self.added.iter();
+        let mut added = self.added.iter().chain(&self.from_window);
         !self.is_compared && added.any(|it| it.findings.with_relocated(path).next().is_some())
     }
 
@@ -164,12 +187,21 @@ impl WorkspaceView {
     }
 
     pub(super) fn shown_findings<'a>(&'a self, path: &Path) -> Vec<ShownFinding<'a>> {
-        let source = self.snapshot.source(path);
         let mut shown = ShownFinding::join(&self.snapshot, self.findings.with_relocated(path));
         shown.iter_mut().for_each(|it| self.note_old_states(it));
-        let Some(AddedFindings { snapshot, findings }) = self.added.as_deref() else {
-            return shown;
-        };
+        for set in self.added.iter().chain(&self.from_window) {
+            self.add_shown(&mut shown, set, path);
+        }
+        shown
+    }
+
+    fn add_shown<'a>(
+        &self,
+        shown: &mut Vec<ShownFinding<'a>>,
+        set: &'a AddedFindings,
+        path: &Path,
+    ) {
+        let (AddedFindings { snapshot, findings }, source) = (set, self.snapshot.source(path));
         let line = |it: &ShownFinding| source.map(|source| source.line_start(it.span.start));
         let mut additions = Vec::new();
         for mut added in ShownFinding::join(snapshot, findings.with_relocated(path)) {
@@ -190,7 +222,6 @@ impl WorkspaceView {
         }
         shown.append(&mut additions);
         shown.sort_by_key(|it| it.span.start);
-        shown
     }
 
     fn note_old_states(&self, shown: &mut ShownFinding) {
@@ -224,8 +255,19 @@ pub(super) fn list_state_sources(finding: &Finding) -> impl Iterator<Item = Stac
     finding.source_stacks().take(MAX_SEARCHED_STATES).chain(own)
 }
 
-fn list_headlines(added: Option<&AddedFindings>) -> Vec<(&Arc<Path>, &str)> {
-    let files = added.into_iter().flat_map(|it| it.findings.files());
+/// Adds the effect of new added findings on the client to a result.
+fn note_replacement(versions: [&[Arc<AddedFindings>]; 2], result: &mut AnalysisResult) {
+    let files = versions
+        .into_iter()
+        .flatten()
+        .flat_map(|it| it.findings.files());
+    (result.changed_files).extend(files.map(|(path, _)| path.clone()));
+    let [old, new] = versions.map(list_headlines);
+    result.stale_decorations.lenses |= old != new;
+}
+
+fn list_headlines(added: &[Arc<AddedFindings>]) -> Vec<(&Arc<Path>, &str)> {
+    let files = added.iter().flat_map(|it| it.findings.files());
     let headlines = files.flat_map(|(path, findings)| {
         findings
             .iter()

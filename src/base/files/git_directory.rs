@@ -1,6 +1,7 @@
 //! Reads facts of a checkout from the files of git, for the commands that must start no program.
 
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 
 use super::read_text;
 
@@ -9,6 +10,7 @@ pub struct GitDirectory {
     path: PathBuf,
     /// Whether `.git` is a file that names the directory, as in a linked worktree or a submodule.
     is_linked: bool,
+    index: OnceLock<Vec<u8>>,
 }
 
 impl GitDirectory {
@@ -19,6 +21,7 @@ impl GitDirectory {
         Self {
             path: linked.map_or(git, |path| repository.join(path.trim())),
             is_linked: linked.is_some(),
+            index: OnceLock::new(),
         }
     }
 
@@ -27,9 +30,13 @@ impl GitDirectory {
     }
 
     /// The directory of a linked worktree is `…/worktrees/NAME`.
-    pub fn is_linked_worktree(&self) -> bool {
+    pub(super) fn is_linked_worktree(&self) -> bool {
         let parent = self.path.parent();
         self.is_linked && parent.is_some_and(|it| it.ends_with("worktrees"))
+    }
+
+    pub(super) fn is_submodule(&self) -> bool {
+        self.is_linked && !self.is_linked_worktree()
     }
 
     /// The URL of the remote `origin`, as written.
@@ -84,8 +91,20 @@ impl GitDirectory {
     /// length of its path, the path, and a zero. The rare version 4 shortens paths, so it has none.
     pub(super) fn is_tracked(&self, path: &str) -> bool {
         let entry = [&(path.len() as u16).to_be_bytes(), path.as_bytes(), b"\0"].concat();
-        let index = super::read(&self.path.join("index")).unwrap_or_default();
-        memchr::memmem::find(&index, &entry).is_some()
+        memchr::memmem::find(self.index(), &entry).is_some()
+    }
+
+    /// Whether the index may have a path below a directory.
+    pub(super) fn may_track_below(&self, directory: &str) -> bool {
+        let (index, start) = (self.index(), format!("{directory}/"));
+        let mut matches = memchr::memmem::find_iter(index, start.as_bytes());
+        // No path has a zero, so one just before the match belongs to the length or to the flags.
+        index.starts_with(b"DIRC\0\0\0\x04")
+            || matches.any(|at| index[..at].iter().rev().take(2).any(|byte| *byte == 0))
+    }
+
+    fn index(&self) -> &[u8] {
+        (self.index).get_or_init(|| super::read(&self.path.join("index")).unwrap_or_default())
     }
 
     fn read(&self, name: &str) -> Option<String> {
@@ -93,9 +112,13 @@ impl GitDirectory {
     }
 
     /// Reads a file that all worktrees share.
-    fn read_shared(&self, name: &str) -> Option<String> {
-        let common = self.read("commondir").unwrap_or_default();
-        read_text(&self.path.join(common.trim()).join(name)).ok()
+    pub(super) fn read_shared(&self, name: &str) -> Option<String> {
+        read_text(&self.common_directory().join(name)).ok()
+    }
+
+    pub(super) fn common_directory(&self) -> PathBuf {
+        self.path
+            .join(self.read("commondir").unwrap_or_default().trim())
     }
 }
 
@@ -112,7 +135,7 @@ fn parse_commit(line: &str) -> Option<String> {
 }
 
 /// The values of a key in any section of a configuration file of git.
-fn config_values<'a>(text: &'a str, key: &'a str) -> impl Iterator<Item = &'a str> {
+pub(super) fn config_values<'a>(text: &'a str, key: &'a str) -> impl Iterator<Item = &'a str> {
     let entries = text.lines().filter_map(|line| line.split_once('='));
     entries
         .filter(move |(name, _)| name.trim().eq_ignore_ascii_case(key))

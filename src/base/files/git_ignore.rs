@@ -1,7 +1,9 @@
 //! Decides whether git leaves a file out of each commit. It reads the files of git, and starts no
 //! program.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::rc::Rc;
 use std::sync::LazyLock;
 
 use dashmap::DashMap;
@@ -24,6 +26,70 @@ pub fn is_ignored_by_git(root: &Path, file: &Path) -> bool {
         }
     }
     is_excluded(root, &[], file, false)
+}
+
+/// The directories in which git tracks no file, and would ignore a `.tf` file. `directories` are sorted,
+/// and start with the root of a workspace. Only those with `has_git_files` have `.git` or `.gitignore`.
+pub fn find_ignored_directories<'a>(
+    root: &'a Path,
+    directories: impl Iterator<Item = &'a Path>,
+    has_git_files: impl Fn(&Path) -> bool,
+) -> BTreeSet<PathBuf> {
+    let above = Vec::from_iter(root.ancestors().skip(1)).into_iter().rev();
+    let (mut levels, mut ignored) = (Vec::<(&Path, IgnoreRules)>::new(), Vec::new());
+    for directory in above.chain(directories) {
+        while levels
+            .pop_if(|(it, _)| !directory.starts_with(it))
+            .is_some()
+        {}
+        let mut rules = levels.last().map(|(_, it)| it.clone()).unwrap_or_default();
+        let is_below_root = !root.starts_with(directory);
+        rules.enter(directory, !is_below_root || has_git_files(directory));
+        match (rules.is_ignored, is_below_root) {
+            (true, true) => ignored.push(directory.to_owned()),
+            // A repository in the home directory often ignores the whole workspace.
+            (true, false) => rules = IgnoreRules::default(),
+            (false, _) => {}
+        }
+        levels.push((directory, rules));
+    }
+    ignored.into_iter().collect()
+}
+
+/// The patterns that count in one directory.
+#[derive(Clone, Default)]
+struct IgnoreRules<'a> {
+    repository: Option<(&'a Path, Rc<GitDirectory>)>,
+    patterns: Rc<Vec<Gitignore>>,
+    /// Whether a pattern matches the directory, or one above it.
+    is_excluded: bool,
+    is_ignored: bool,
+}
+
+impl<'a> IgnoreRules<'a> {
+    /// Turns the rules of its parent into those of a directory.
+    fn enter(&mut self, directory: &'a Path, has_git_files: bool) {
+        if has_git_files && directory.join(".git").exists() {
+            let git = GitDirectory::find(directory);
+            *self = Self {
+                patterns: read_excludes(directory, &git).into(),
+                repository: Some((directory, git.into())),
+                ..Self::default()
+            };
+        }
+        let Some((top, git)) = &self.repository else {
+            return;
+        };
+        let is_top = *top == directory;
+        self.is_excluded = self.is_excluded || !is_top && is_match(&self.patterns, directory, true);
+        if has_git_files && let Ok(text) = read_text(&directory.join(".gitignore")) {
+            Rc::make_mut(&mut self.patterns).push(compile(directory, text));
+        }
+        // Below an ignored directory, the index needs no further search.
+        self.is_ignored = !is_top
+            && (self.is_excluded || is_match(&self.patterns, &directory.join("any.tf"), false))
+            && (self.is_ignored || !git.may_track_below(&relative(top, directory)));
+    }
 }
 
 /// The texts with all patterns that can apply to the files of some directories, each with its own
@@ -72,15 +138,18 @@ fn is_excluded(top: &Path, excludes: &[Gitignore], path: &Path, is_directory: bo
         }
         current.push(name);
         let is_directory = is_directory || current != path;
-        let mut matches = patterns.iter().map(|it| it.matched(&current, is_directory));
-        if matches
-            .rfind(|it| !it.is_none())
-            .is_some_and(|it| it.is_ignore())
-        {
+        if is_match(&patterns, &current, is_directory) {
             return true;
         }
     }
     false
+}
+
+fn is_match(patterns: &[Gitignore], path: &Path, is_directory: bool) -> bool {
+    let mut matches = patterns.iter().map(|it| it.matched(path, is_directory));
+    matches
+        .rfind(|it| !it.is_none())
+        .is_some_and(|it| it.is_ignore())
 }
 
 /// Each fix asks again, and compiling takes much longer than reading.

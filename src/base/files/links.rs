@@ -44,7 +44,7 @@ pub fn resolve_directories(path: &Path) -> PathBuf {
 }
 
 /// Resolves all links of an absolute path. If it does not exist, only those of its directories.
-pub(super) fn resolve_links(path: &Path) -> PathBuf {
+pub fn resolve_links(path: &Path) -> PathBuf {
     path.canonicalize()
         .unwrap_or_else(|_| resolve_directories(path))
 }

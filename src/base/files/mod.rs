@@ -4,6 +4,7 @@
 //! Writing replaces a file completely or not at all.
 
 mod boundary;
+mod checkout;
 mod git_directory;
 mod git_ignore;
 mod json_document;
@@ -12,6 +13,7 @@ mod overlay;
 mod paths;
 mod read_files;
 mod read_log;
+mod remote_url;
 mod stamp;
 mod write;
 
@@ -24,14 +26,16 @@ use serde::de::DeserializeOwned;
 use crate::text::{FileEncoding, to_utf8};
 
 pub use boundary::FileBoundary;
+pub use checkout::Checkout;
 pub use git_directory::{GitDirectory, list_submodules};
-pub use git_ignore::{is_ignored_by_git, read_ignore_patterns};
+pub use git_ignore::{find_ignored_directories, is_ignored_by_git, read_ignore_patterns};
 pub use json_document::{DocumentError, check_lines_after, parse_json, skip_lines_before};
-pub use links::{links_to, resolve_directories};
+pub use links::{links_to, resolve_directories, resolve_links};
 pub use overlay::{FileVersion, Overlay, read_directory};
 pub use paths::{clean_path, file_name, normalize, relative};
 pub use read_files::ReadFiles;
 pub use read_log::ReadLog;
+pub use remote_url::RemoteUrl;
 pub use stamp::FileStamp;
 pub use write::{create, create_replacement, write, write_privately};
 

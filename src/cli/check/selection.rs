@@ -11,7 +11,7 @@ use std::sync::Arc;
 use gantrycd_analysis::Snapshot;
 use gantrycd_checks::Finding;
 use gantrycd_claims::Harm;
-use gantrycd_inputs::project::{StackId, list_all_files};
+use gantrycd_inputs::project::StackId;
 use gantrycd_plan::LazyStack;
 
 pub struct PathSelection<'a> {
@@ -134,7 +134,7 @@ fn list_files(
         paths.iter().cloned().partition(|path| path.is_dir());
     directories.retain(|directory| !own.contains(&**directory));
     if !directories.is_empty() {
-        let all = list_all_files(&snapshot.root, snapshot.settings());
+        let all = snapshot.list_all_files();
         files.extend(all.into_iter().filter(|file| {
             is_in_paths(&directories, file) && !file.ancestors().any(|it| own.contains(it))
         }));

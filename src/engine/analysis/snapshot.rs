@@ -19,7 +19,7 @@ mod unread_paths;
 pub(crate) mod update;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use gantrycd_base::cache::Cache;
@@ -33,7 +33,7 @@ use gantrycd_inputs::github::repository::GithubRepositories;
 use gantrycd_inputs::packages::PackageStore;
 use gantrycd_inputs::project::{
     InputSources, MissingContent, ModuleNode, NodeId, ResourceId, StackId, StateAddress,
-    UnreadPath, UnusedDirectory, is_editable, relative,
+    UnreadPath, UnusedDirectory, WorkspaceFile, is_editable, relative,
 };
 use gantrycd_inputs::settings::Settings;
 use gantrycd_inputs::terragrunt::DeclaredDependency;
@@ -99,6 +99,8 @@ pub struct Snapshot {
     pub missing_content: Arc<MissingContent>,
     /// Sorted by path.
     pub unused_directories: Arc<[UnusedDirectory]>,
+    /// Second checkouts of a repository, and copies of stacks that git ignores.
+    pub skipped_copies: Arc<BTreeSet<Arc<Path>>>,
     pub(super) units: Arc<UnitIndex>,
     pub packages: Arc<PackageStore>,
     /// See [`Self::is_skipped`].
@@ -263,6 +265,33 @@ impl Snapshot {
         &self.sources.workspace_file.settings
     }
 
+    /// `gantrycd.hcl`, with those of nested repositories.
+    pub fn settings_files(&self) -> &WorkspaceFile {
+        &self.sources.workspace_file
+    }
+
+    /// The settings of the repository with a path.
+    pub fn settings_at(&self, path: &Path) -> &Settings {
+        &self.settings_files().at(path).settings
+    }
+
+    /// The `gantrycd.hcl` at a path, if it counts for the workspace or for a nested repository.
+    pub fn settings_file(&self, path: &Path) -> Option<&Arc<ConfigFile>> {
+        let file = self.settings_files().at(path).file.as_ref();
+        file.filter(|file| *file.path == *path)
+    }
+
+    /// Whether a `gantrycd.hcl` at the root counts for all stacks.
+    pub fn has_common_settings(&self) -> bool {
+        self.settings_files().nested.is_empty()
+            && !self.sources.layout.repositories.extent.is_window()
+    }
+
+    /// The files in the directories that the analysis reads, sorted.
+    pub fn list_all_files(&self) -> Vec<PathBuf> {
+        self.sources.layout.list_all_files(&self.root)
+    }
+
     /// The text of the configuration or data file with an absolute path.
     pub fn source(&self, path: &Path) -> Option<&Source> {
         let configuration = self.file(path).map(|it| it.source());
@@ -354,9 +383,7 @@ impl Snapshot {
     /// The stacks that a change of a file may affect: those that contain it or take values of
     /// variables from it.
     pub fn stacks_affected_by(&self, path: &Path) -> BTreeSet<StackId> {
-        let is_for_all = self
-            .workspace_file()
-            .is_some_and(|file| *file.path == *path);
+        let is_for_all = self.settings_file(path).is_some();
         match self.file(path) {
             Some(file) if !is_for_all && self.github().of_file(path).is_none() => {
                 let mut stacks = self.stacks_of(file);

@@ -254,6 +254,17 @@ impl Finding {
         stacks.filter(|stack| !stack.is_elsewhere())
     }
 
+    /// All stacks that have a part in the problem. A stack can occur twice.
+    pub fn involved_stacks(&self) -> impl Iterator<Item = StackId> {
+        let parties = self.conflict.iter().flat_map(|it| it.parties());
+        let cycle = self.cycle.iter().flat_map(|it| &**it);
+        let further = cycle.chain(&self.further_sources).copied();
+        parties
+            .map(|party| party.stack)
+            .chain(self.responsible_stacks())
+            .chain(further)
+    }
+
     /// The victims, if they are the related locations.
     pub fn listed_victims(&self) -> Option<&Victims> {
         let conflict = self.conflict.as_ref()?;

@@ -26,10 +26,10 @@ use super::finding_store::{FindingSource, FindingStore, FindingsByFile};
 use super::outdated_copies::append_outdated_copies;
 use super::rules::inputs::{syntax, unreadable_file};
 use super::rules::stacks::breaks_reader;
-use super::settings::{apply_severity, is_excluded, is_off};
+use super::settings::{MergedSettings, apply_severity};
 use super::shared_files::commit_with_shared_files;
 use super::stack_findings::{MergedFindings, Reporter, StackFindings};
-use super::{ALL, CHECK_CODES, Check, CheckScope, Finding, state_age};
+use super::{Check, CheckScope, Finding, state_age};
 
 /// A finding that needs more stacks than this is not recomputed before the user stops typing.
 const MAX_STACKS_WHILE_TYPING: usize = 32;
@@ -37,7 +37,7 @@ const MAX_STACKS_WHILE_TYPING: usize = 32;
 /// All findings of a workspace.
 #[derive(Clone)]
 pub struct Findings {
-    settings: Settings,
+    settings: MergedSettings,
     /// The checks that the settings leave on.
     checks: Vec<&'static Check>,
     cache: Option<FindingCache>,
@@ -103,9 +103,9 @@ impl Findings {
     }
 
     fn empty(snapshot: &Snapshot, editor: &Settings) -> Self {
-        let settings = snapshot.merged_settings(editor);
+        let settings = MergedSettings::new(snapshot, editor);
         Self {
-            checks: enabled_checks(&settings).collect(),
+            checks: settings.enabled_checks().collect(),
             settings,
             cache: None,
             store: FindingStore::default(),
@@ -140,8 +140,8 @@ impl Findings {
         diff: &SnapshotDiff,
         editor: &Settings,
     ) {
-        let settings = snapshot.merged_settings(editor);
-        if !settings.has_same_checks(&self.settings, CHECK_CODES) {
+        let settings = MergedSettings::new(snapshot, editor);
+        if !settings.has_same_checks(&self.settings) {
             let empty = Self::empty(snapshot, editor);
             let before = std::mem::replace(self, empty.check_all(snapshot));
             self.store.mark_differences(before.store);
@@ -229,8 +229,8 @@ impl Findings {
 
     fn check_all_files(&mut self, snapshot: &Snapshot) {
         let files = snapshot.editable_files().map(|file| file.path.clone());
-        let unread = snapshot.unread_workspace_file();
-        let unread = unread.map(|(path, _)| path).into_iter();
+        let settings = snapshot.settings_files().with_nested();
+        let unread = settings.flat_map(|it| &it.problem).map(|(path, _)| path);
         let broken = snapshot.broken_terragrunt_files().keys();
         let unread = unread.chain(snapshot.unread_paths.keys()).chain(broken);
         self.check_files(snapshot, files.chain(unread.cloned()));
@@ -241,7 +241,8 @@ impl Findings {
         self.check_files_alone(snapshot, &paths);
         let check_file = |path: Arc<Path>| {
             let is_checked = is_checked_alone(snapshot, &path);
-            let is_broken = snapshot.broken_terragrunt_files().contains_key(&path);
+            let is_broken = snapshot.broken_terragrunt_files().contains_key(&path)
+                && !is_skipped(snapshot, &path);
             let mut findings = self.run_checks(snapshot, |scope| match scope {
                 CheckScope::File(check) if is_checked || is_broken => check(snapshot, &path),
                 _ => Vec::new(),
@@ -395,15 +396,16 @@ impl Findings {
         for finding in &mut findings {
             finding.move_to_written_text(snapshot);
         }
-        findings.retain(|it| !is_excluded(&self.settings, snapshot, it));
+        findings.retain(|it| !self.settings.excludes(it));
         // The search for a cause evaluates the stack again.
         findings
             .par_iter_mut()
             .with_min_len(16)
             .for_each(|finding| {
-                apply_severity(&self.settings, finding);
-                state_age::append_state_age(snapshot, &self.settings.states, finding);
-                state_age::append_published_age(&self.settings.states, finding);
+                let (_, settings) = self.settings.for_finding(finding);
+                apply_severity(settings, finding);
+                state_age::append_state_age(snapshot, &settings.states, finding);
+                state_age::append_published_age(&settings.states, finding);
                 append_outdated_copies(snapshot, finding);
                 if let Some(generator) = snapshot.generator(&finding.location.path) {
                     finding.add_note(generator.describe());
@@ -442,8 +444,4 @@ fn is_checked_alone(snapshot: &Snapshot, path: &Path) -> bool {
     !is_skipped(snapshot, path)
         && !snapshot.is_terragrunt_file(path)
         && !is_test_file(file_name(path))
-}
-
-fn enabled_checks(settings: &Settings) -> impl Iterator<Item = &'static Check> {
-    ALL.iter().filter(|it| !is_off(settings, it))
 }

@@ -115,7 +115,7 @@ impl Reviewer<'_> {
     /// come from the change.
     fn is_from_revision(&self, older: &OlderSnapshot, finding: &Finding) -> bool {
         let path = &*finding.location.path;
-        if *path == older.snapshot.root.join(WORKSPACE_FILE) {
+        if path.ends_with(WORKSPACE_FILE) {
             return !self.files.contains_key(path);
         }
         let conflict = finding.conflict.iter().flat_map(|it| it.parties());

@@ -1,10 +1,12 @@
 //! Applies settings to checks and their findings.
 
+use std::path::Path;
 use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::files::relative;
 use gantrycd_inputs::config::ConfigFile;
-use gantrycd_inputs::settings::{Settings, SettingsProblem, SeveritySetting};
+use gantrycd_inputs::settings::{Settings, SettingsProblem, SeveritySetting, StackName};
 
 use super::{ALL, Check, Finding, Severity};
 
@@ -19,17 +21,65 @@ pub const CHECK_CODES: &[&str] = &{
     codes
 };
 
-/// What is wrong in `gantrycd.hcl`, except for syntax errors.
-pub(super) fn settings_problems(snapshot: &Snapshot) -> Vec<SettingsProblem> {
-    let stacks: Vec<_> = snapshot
-        .stacks
-        .iter_lazy()
-        .map(|it| it.settings_name())
-        .collect();
-    let file = snapshot.workspace_file();
-    file.map_or_else(Vec::new, |file| {
-        Settings::find_problems(file, CHECK_CODES, &stacks)
-    })
+/// The mistakes in a `gantrycd.hcl`, except for syntax errors.
+pub(super) fn settings_problems(snapshot: &Snapshot, file: &ConfigFile) -> Vec<SettingsProblem> {
+    let blocks = &snapshot.settings_at(&file.path).stack;
+    let stacks = snapshot.stacks.iter_lazy();
+    let names =
+        Vec::from_iter(stacks.map(|it| [&it.name, it.base_name()].map(|it| blocks.local_name(it))));
+    let names = Vec::from_iter(
+        names
+            .iter()
+            .map(|[full, directory]| StackName { full, directory }),
+    );
+    Settings::find_problems(file, CHECK_CODES, &names)
+}
+
+/// The settings of each repository of a workspace, with those of an editor on top.
+#[derive(Clone)]
+pub(super) struct MergedSettings(Vec<(Arc<Path>, Settings)>);
+
+impl MergedSettings {
+    pub(super) fn new(snapshot: &Snapshot, editor: &Settings) -> Self {
+        let mut all = vec![(snapshot.root.clone(), snapshot.merged_settings(editor))];
+        for (root, file) in &snapshot.settings_files().nested {
+            all.push((
+                root.clone(),
+                Settings::clone(&file.settings).with_editor(editor),
+            ));
+        }
+        Self(all)
+    }
+
+    pub(super) fn has_same_checks(&self, other: &Self) -> bool {
+        let mut pairs = self.0.iter().zip(&other.0);
+        self.0.len() == other.0.len()
+            && pairs.all(|(a, b)| a.0 == b.0 && a.1.has_same_checks(&b.1, CHECK_CODES))
+    }
+
+    /// The checks that any repository leaves on.
+    pub(super) fn enabled_checks(&self) -> impl Iterator<Item = &'static Check> {
+        ALL.iter()
+            .filter(|check| !self.0.iter().all(|(_, it)| is_off(it, check.code)))
+    }
+
+    /// The root and the settings of the repository with a finding.
+    pub(super) fn for_finding(&self, finding: &Finding) -> &(Arc<Path>, Settings) {
+        let mut nested = self.0[1..].iter();
+        nested
+            .rfind(|(root, _)| finding.location.path.starts_with(root))
+            .unwrap_or(&self.0[0])
+    }
+
+    /// Whether its check is turned off for the file of a finding.
+    pub(super) fn excludes(&self, finding: &Finding) -> bool {
+        let (root, settings) = self.for_finding(finding);
+        let globs = settings
+            .check(finding.code)
+            .and_then(|it| it.exclude.as_ref());
+        is_off(settings, finding.code)
+            || globs.is_some_and(|it| it.is_match(&relative(root, &finding.location.path)))
+    }
 }
 
 /// Whether `gantrycd.hcl` cannot be read, or has a mistake. The name of a stack that this checkout
@@ -46,9 +96,8 @@ pub fn read_editor_settings(json: &serde_json::Value) -> (Settings, Vec<String>)
     Settings::read_editor(json, CHECK_CODES)
 }
 
-/// Whether a check is turned off.
-pub(super) fn is_off(settings: &Settings, check: &Check) -> bool {
-    severity_setting(settings, check.code) == Some(SeveritySetting::Off)
+fn is_off(settings: &Settings, code: &str) -> bool {
+    severity_setting(settings, code) == Some(SeveritySetting::Off)
 }
 
 fn severity_setting(settings: &Settings, code: &str) -> Option<SeveritySetting> {
@@ -68,14 +117,6 @@ pub(super) fn apply_severity(settings: &Settings, finding: &mut Finding) {
     } else {
         severity
     };
-}
-
-/// Whether a finding is in a file that is excluded for its check.
-pub(super) fn is_excluded(settings: &Settings, snapshot: &Snapshot, finding: &Finding) -> bool {
-    let exclude = settings
-        .check(finding.code)
-        .and_then(|it| it.exclude.as_ref());
-    exclude.is_some_and(|globs| globs.is_match(&snapshot.relative(&finding.location.path)))
 }
 
 impl Severity {

@@ -31,12 +31,25 @@ pub(super) fn commit_with_shared_files(
     }
     store.commit(snapshot);
     for path in files {
-        let own = store.by_file.in_file(&path).filter(|it| it.link.is_none());
+        let own = store
+            .by_file
+            .with_relocated(&path)
+            .filter(|it| it.link.is_none());
         let key = |finding: &Finding| (finding.code, finding.location.span);
         let mut seen: HashSet<_> = own.map(key).collect();
         let links = snapshot.links_to_shared_file(&path).into_iter();
         let findings = links.flat_map(|link| store.by_file.in_file(link));
+        // An edit of the file can do harm through any link, even if a stack also uses the file itself.
+        let has_text = |link: &&Arc<Path>| {
+            snapshot
+                .source(link)
+                .zip(snapshot.source(&path))
+                .is_some_and(|(a, b)| a.is_same(b))
+        };
+        let all_links = BTreeSet::from_iter(snapshot.links_to(&path).filter(has_text)).into_iter();
+        let caused = all_links.flat_map(|link| store.by_file.with_relocated(link));
         let mut copies: Vec<_> = findings
+            .chain(caused.filter(|it| it.is_relocated()))
             .filter(|finding| seen.insert(key(finding)))
             .cloned()
             .collect();

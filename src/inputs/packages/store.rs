@@ -20,6 +20,8 @@ pub struct PackageStore {
     /// The directories of these records, by name.
     packages: BTreeMap<String, Arc<StoredDirectory>>,
     unreadable_records: BTreeSet<PathBuf>,
+    /// The stores of nested repositories, by their root. They serve the packages that this one lacks.
+    nested: BTreeMap<Arc<Path>, Arc<Self>>,
 }
 
 /// The stored copy of a remote module.
@@ -35,7 +37,25 @@ impl PackageStore {
     /// Reads the records in the workspace at `root`. Returns `self` if they are unchanged. Otherwise
     /// the new store still shares the parsed files of the unchanged records with it.
     pub fn reload(self: &Arc<Self>, root: &Path) -> Arc<Self> {
+        self.reload_with_nested(root, &self.nested.keys().cloned().collect())
+    }
+
+    pub(crate) fn reload_with_nested(
+        self: &Arc<Self>,
+        root: &Path,
+        nested: &BTreeSet<Arc<Path>>,
+    ) -> Arc<Self> {
+        let nested = nested.iter().filter_map(|root| {
+            let store = self
+                .nested
+                .get(root)
+                .cloned()
+                .unwrap_or_default()
+                .reload(root);
+            (!store.records.is_empty()).then(|| (root.clone(), store))
+        });
         let mut store = Self {
+            nested: nested.collect(),
             path: root.join(PACKAGE_DIRECTORY),
             ..Self::default()
         };
@@ -56,7 +76,11 @@ impl PackageStore {
                 None => _ = store.unreadable_records.insert(path),
             }
         }
-        if store.records == self.records && store.unreadable_records == self.unreadable_records {
+        let [old, new] = [&**self, &store].map(|it| it.nested.values().map(Arc::as_ptr));
+        if old.eq(new)
+            && store.records == self.records
+            && store.unreadable_records == self.unreadable_records
+        {
             self.clone()
         } else {
             Arc::new(store)
@@ -90,13 +114,16 @@ impl PackageStore {
 
     /// Like [`Self::find`], for the arguments of a module call. An empty store costs no time.
     pub(crate) fn find_call(&self, source: &str, version: Option<&str>) -> Option<StoredCopy<'_>> {
-        let source =
-            (!self.records.is_empty()).then(|| RemoteSource::from_call(source, version))?;
+        let source = (!self.records.is_empty() || !self.nested.is_empty())
+            .then(|| RemoteSource::from_call(source, version))?;
         self.find(&source)
     }
 
     pub fn find(&self, source: &RemoteSource) -> Option<StoredCopy<'_>> {
-        let record = self.records.get(&source.package.key())?;
+        let Some(record) = self.records.get(&source.package.key()) else {
+            let copies = self.nested.values().filter_map(|it| it.find(source));
+            return copies.max_by_key(|copy| copy.fetched_at);
+        };
         let names = record.root.split('/').chain(source.subdirectory.split('/'));
         Some(StoredCopy {
             directory: self.packages.get(&record.directory)?.descend(names)?,
@@ -107,6 +134,9 @@ impl PackageStore {
 
     /// The directory at an absolute, normalized path.
     pub(crate) fn directory(&self, path: &Path) -> Option<&StoredDirectory> {
+        if let Some(found) = self.nested.values().find_map(|it| it.directory(path)) {
+            return Some(found);
+        }
         let path = Some(path).filter(|_| !self.packages.is_empty())?;
         let below = path.strip_prefix(&self.path).ok()?.iter();
         let mut names = below.map(|name| name.to_str().unwrap_or(".."));

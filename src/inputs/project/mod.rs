@@ -13,14 +13,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use gantrycd_base::cache::Cache;
-use gantrycd_base::files::{Overlay, file_name, is_companion, is_encrypted};
+use gantrycd_base::files::{Overlay, file_name, is_encrypted};
 use gantrycd_base::text::Source;
 use gantrycd_identity::IdentityRegistry;
 use gantrycd_language::eval::ValueEntry;
 
 use crate::config::ConfigFile;
 use crate::github::cache::GithubCache;
-use crate::github::paths::{find_repository_root, is_github_file, is_workflow};
+use crate::github::paths::is_workflow;
 use crate::packages::PackageStore;
 use crate::state::{Problem, State};
 use crate::terragrunt::{Units, may_be_terragrunt_file};
@@ -44,18 +44,20 @@ pub use discovery::tree::{ModuleNode, ModuleTree, NodeId, ProviderLookup, Resour
 pub use discovery::unused_directories::{LikelyRole, UnusedDirectory};
 pub(crate) use gantrycd_base::files::FileStamp;
 pub use gantrycd_base::files::{normalize, relative};
-pub use loading::disk::{list_all_files, real_path};
+pub use loading::disk::real_path;
 pub use loading::file_patterns::PatternMatcher;
 pub use loading::missing_content::MissingContent;
 pub use loading::paths::{is_editable, is_module_file};
 pub use loading::pending_changes::PendingChanges;
 pub use loading::progress::{Phase, Progress};
+pub use loading::repositories::{Repositories, WorkspaceExtent, find_root};
 pub use loading::schemas::{
     LockedProvider, ProviderSchema, ResourceTypeSchema, SCHEMA_VERSION, TagSupport,
     TagSupportEntry, locked_providers,
 };
 pub use loading::state_cache::cache_inventory;
 pub use loading::unread::{UnreadContent, UnreadPath};
+pub use loading::workspace_file::WorkspaceFile;
 pub use states::address_outputs::AddressOutputs;
 pub use states::assumptions::{AssumedState, Assumptions};
 pub use states::given_plans::GivenPlan;
@@ -63,7 +65,7 @@ pub use states::plan_fit::PlanMisfit;
 pub use states::published_states::PublishedRows;
 pub use states::readable_states::{ReadableOutputs, ReadableState, ReadableStates};
 pub use states::same_state::{
-    CheckoutPosition, OtherClaim, SameState, SameStateReason, StateIdentity,
+    OtherClaim, SameState, SameStateReason, StateIdentity, are_checkouts_of_one,
 };
 pub use states::state_address::{AddressGap, StateAddress};
 pub use states::state_files::{local_state_path, workspace_dir};
@@ -79,7 +81,6 @@ use loading::disk::Listing;
 use loading::layout::WorkspaceLayout;
 use loading::manifest::Manifest;
 use loading::schemas::SchemaCache;
-use loading::workspace_file::WorkspaceFile;
 use states::external::ExternalFiles;
 use states::published_states::PublishedState;
 
@@ -88,15 +89,6 @@ pub const WORKSPACE_FILE: &str = "gantrycd.hcl";
 
 /// The directory with the inventories, relative to the root of the workspace.
 pub const INVENTORY_DIRECTORY: &str = ".gantrycd/state";
-
-/// Finds the workspace root at or above a directory: the nearest directory with a `gantrycd.hcl`,
-/// else the nearest with a `.git`, else the directory itself.
-pub fn find_root(directory: &Path) -> PathBuf {
-    let mut above = directory.ancestors();
-    let marked = above.find(|directory| directory.join(WORKSPACE_FILE).is_file());
-    let root = marked.or_else(|| find_repository_root(directory));
-    root.unwrap_or(directory).to_path_buf()
-}
 
 /// The files of one workspace. The text of open documents replaces the text on disk. A clone
 /// shares the parsed files and the states.
@@ -200,13 +192,18 @@ impl Workspace {
         registry: Arc<IdentityRegistry>,
         progress: Arc<Progress>,
     ) -> Self {
-        let mut workspace = Self::list(root, registry, progress);
+        let mut workspace = Self::list(root, WorkspaceExtent::Tree, registry, progress);
         workspace.read_configuration_for(BTreeSet::new());
         workspace
     }
 
     /// Only lists the files. [`Self::read_configuration_for`] must follow.
-    pub fn list(root: &Path, registry: Arc<IdentityRegistry>, progress: Arc<Progress>) -> Self {
+    pub fn list(
+        root: &Path,
+        extent: WorkspaceExtent,
+        registry: Arc<IdentityRegistry>,
+        progress: Arc<Progress>,
+    ) -> Self {
         let mut workspace = Self {
             root: normalize(root).into(),
             registry,
@@ -235,6 +232,7 @@ impl Workspace {
             cache: None,
             pending_changes: PendingChanges::default(),
         };
+        workspace.layout.repositories.extent = extent;
         workspace.reload_listing();
         workspace
     }
@@ -287,7 +285,7 @@ impl Workspace {
 
     /// The directories to watch: those of the workspace, and those of files that it reads elsewhere.
     pub fn watched_directories(&self) -> impl Iterator<Item = &Path> {
-        let walked = self.listing.directories.iter().map(|it| &**it);
+        let walked = self.listing.relevant_directories();
         let state_directories = self.states.keys().filter_map(|it| it.parent());
         let elsewhere = self.external_files.directories.iter().map(|it| &**it);
         let named = self.named_files().filter_map(|it| it.parent());
@@ -328,7 +326,7 @@ impl Workspace {
             directory.starts_with(&self.root) && !self.layout.is_excluded(&self.root, directory)
         };
         self.listing.passed_files.paths.contains(path)
-            || (is_config_path(&self.root, path) || self.may_be_terragrunt_file(path))
+            || (self.layout.is_config_path(&self.root, path) || self.may_be_terragrunt_file(path))
                 && path.parent().is_some_and(is_included)
     }
 
@@ -409,6 +407,17 @@ impl Workspace {
         files.map(|file| file.block_ids().count()).sum()
     }
 
+    /// Whether it has neither configuration nor states. It need not be loaded.
+    pub fn is_empty(&self) -> bool {
+        let Listing {
+            config_files,
+            states,
+            inventories,
+            ..
+        } = &self.listing;
+        config_files.iter().all(|it| is_workflow(it)) && states.is_empty() && inventories.is_empty()
+    }
+
     pub fn state_count(&self) -> usize {
         self.states.len()
     }
@@ -434,16 +443,4 @@ pub fn is_same_arc<T: ?Sized>(a: Option<&Arc<T>>, b: Option<&Arc<T>>) -> bool {
         (None, None) => true,
         _ => false,
     }
-}
-
-/// Whether a file is read as configuration, by its name: a module file, a variables file, a
-/// test file, the workspace file at the root, or a file for GitHub.
-fn is_config_path(root: &Path, path: &Path) -> bool {
-    let name = file_name(path);
-    let has_known_name = crate::config::is_configuration(name)
-        || is_variables_file(name)
-        || crate::config::is_test_file(name)
-        || name == WORKSPACE_FILE && path.parent() == Some(root)
-        || is_github_file(root, path);
-    has_known_name && !is_companion(path)
 }

@@ -16,6 +16,7 @@ impl StackBlocks {
         directory: &str,
         environment: Option<&str>,
     ) -> PassedArguments {
+        let directory = &*self.local_name(directory);
         let full = environment.map(|name| format!("{directory}@{name}"));
         let names = Vec::from_iter([directory].into_iter().chain(full.as_deref()));
         let blocks = self.matching_blocks(&names, |block| !block.backend_config.is_empty());
@@ -31,6 +32,7 @@ impl StackBlocks {
     /// The environments that the settings give a directory: those in `backend_environments`, and
     /// the `NAME` of each block `DIRECTORY@NAME` with `backend_config`.
     pub(crate) fn backend_environments(&self, directory: &str) -> BTreeSet<&str> {
+        let directory = &*self.local_name(directory);
         let lists = self.matching_blocks(&[directory], |it| it.backend_environments.is_some());
         let listed = lists.last().and_then(|it| it.backend_environments.as_ref());
         let with_arguments = self.iter().filter(|it| !it.backend_config.is_empty());

@@ -25,6 +25,13 @@ impl Settings {
         }
     }
 
+    /// The settings of a repository in the directory `base` of a larger workspace.
+    pub(crate) fn nested_at(mut self, base: Box<str>) -> Self {
+        self.stack.base = Some(base);
+        self.states.stack_blocks = self.stack.clone();
+        self
+    }
+
     /// Finds the mistakes in `gantrycd.hcl`, except for those in [`ConfigFile::syntax_errors`]. This
     /// is a later step, because the settings decide which `stacks` exist.
     pub fn find_problems(

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use gantrycd_identity::ProviderRules;
 use serde::{Deserialize, Serialize};
 
 use super::Settings;
@@ -46,7 +47,21 @@ impl Settings {
         for (label, values) in self.stack.matching_scopes(names) {
             scopes.add(values, &ScopeSource::Block(label.into()));
         }
+        if let Some(base) = &self.stack.base {
+            // Two repositories can use one label for different accounts.
+            for setting in scopes.by_key.values_mut().filter(|it| it.is_label()) {
+                setting.value = setting
+                    .value
+                    .take()
+                    .map(|it| format!("{it} of {base}").into());
+            }
+        }
         scopes
+    }
+
+    pub(crate) fn has_scope_labels(&self) -> bool {
+        let mut all = self.stack.all_scopes().chain([&self.scopes]).flatten();
+        all.any(|(key, value)| is_label(key, value.as_deref()))
     }
 
     /// All ids and labels in the file.
@@ -67,6 +82,11 @@ impl StackScopes {
             };
             self.by_key.insert(setting.key.clone(), setting);
         }
+    }
+
+    /// Makes each scope unknown that has only a label.
+    pub(crate) fn remove_labels(&mut self) {
+        self.by_key.retain(|_, setting| !setting.is_label());
     }
 
     pub fn is_empty(&self) -> bool {
@@ -102,7 +122,16 @@ impl StackScopes {
     }
 }
 
+fn is_label(key: &str, value: Option<&str>) -> bool {
+    let provider = key.split_once('.').map_or(key, |(provider, _)| provider);
+    value.is_some_and(|it| !ProviderRules::for_type(provider).behavior.is_scope_id(it))
+}
+
 impl ScopeSetting {
+    fn is_label(&self) -> bool {
+        is_label(&self.key, self.value.as_deref())
+    }
+
     /// The argument for [`Settings::location`].
     pub fn path(&self) -> Option<String> {
         match &self.source {

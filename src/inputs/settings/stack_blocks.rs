@@ -1,6 +1,8 @@
 //! The `stack` blocks of `gantrycd.hcl`, and which of them applies to a stack.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::sync::LazyLock;
 
 use gantrycd_base::text::Source;
@@ -26,6 +28,8 @@ pub struct StackBlocks {
     blocks: Vec<StackSettings>,
     /// The blocks with `scopes`. One without other keys is only here, so that it hides no block.
     with_scopes: Vec<StackSettings>,
+    /// The directory of a nested repository. The names of its stacks start with it, but no label does.
+    pub(super) base: Option<Box<str>>,
 }
 
 /// The settings of one `stack` block. The values of its `variables` are in `FileVariables`.
@@ -70,6 +74,7 @@ impl From<hcl::Map<String, StackSettings>> for StackBlocks {
         Self {
             blocks,
             with_scopes,
+            base: None,
         }
     }
 }
@@ -95,26 +100,53 @@ impl StackSettings {
 }
 
 impl StackBlocks {
+    /// The name that a stack or a directory of the workspace has in the labels.
+    pub fn local_name<'a>(&self, name: &'a str) -> Cow<'a, str> {
+        match self
+            .base
+            .as_deref()
+            .and_then(|base| name.strip_prefix(base))
+        {
+            Some(rest) => rest
+                .strip_prefix('/')
+                .map_or_else(|| format!(".{rest}").into(), Cow::from),
+            None => name.into(),
+        }
+    }
+
+    fn local_names<'a>(&self, names: &[&'a str]) -> Vec<Cow<'a, str>> {
+        names.iter().map(|name| self.local_name(name)).collect()
+    }
+
+    /// Whether a label starts with a directory, and so can only mean the stacks in it.
+    pub(crate) fn has_label_in(&self, directory: &str) -> bool {
+        let directory = self.local_name(directory);
+        let mut blocks = self.blocks.iter().chain(&self.with_scopes);
+        blocks.any(|it| Path::new(label_directory(&it.label)).starts_with(&*directory))
+    }
+
     /// All blocks, except for those with only `scopes`.
     pub fn iter(&self) -> impl Iterator<Item = &StackSettings> {
         self.blocks.iter()
     }
 
-    /// The labels that name exactly one environment of a directory, as `DIRECTORY@NAME`.
+    /// The `NAME` of each label `DIRECTORY@NAME` that names exactly one environment of a directory.
     pub fn named_environments(&self, directory: &str) -> impl Iterator<Item = &str> {
-        let labels = self.blocks.iter().chain(&self.with_scopes);
-        labels.map(|block| &*block.label).filter(move |label| {
-            let name = label
-                .strip_prefix(directory)
-                .and_then(|it| it.strip_prefix('@'));
-            name.is_some_and(|name| !name.contains(['*', '?', '[', '{', '/']))
-        })
+        let directory = self.local_name(directory);
+        self.blocks
+            .iter()
+            .chain(&self.with_scopes)
+            .filter_map(move |block| {
+                let name = block.label.strip_prefix(&*directory)?.strip_prefix('@');
+                name.filter(|name| !name.contains(['*', '?', '[', '{', '/']))
+            })
     }
 
     /// The block for a stack. Pass the stack's most specific name first. An exact label replaces
     /// all globs. Of several globs, the last one counts.
     pub fn find(&self, names: &[&str]) -> Option<&StackSettings> {
-        let exact = |name: &&str| self.blocks.iter().find(|block| block.label == *name);
+        let names = self.local_names(names);
+        let exact = |name: &Cow<str>| self.blocks.iter().find(|block| block.label == *name);
         let matches = |block: &&StackSettings| names.iter().any(|it| block.names.is_match(it));
         names
             .iter()
@@ -125,6 +157,7 @@ impl StackBlocks {
     /// The label and the `scopes` of all blocks for a stack, from the weakest: the globs in the order
     /// of the file, then the exact labels in the order of `names`.
     pub(super) fn matching_scopes(&self, names: &[&str]) -> Vec<(&str, &ScopeValues)> {
+        let names = self.local_names(names);
         let rank = |block: &StackSettings| names.iter().position(|name| block.label == *name);
         let mut blocks = Vec::from_iter(self.with_scopes.iter().filter(|block| {
             rank(block).is_some() || names.iter().any(|name| block.names.is_match(name))
@@ -140,15 +173,17 @@ impl StackBlocks {
 
     /// Whether a block with `scopes` has exactly this label.
     pub fn has_scopes_for(&self, label: &str) -> bool {
+        let label = self.local_name(label);
         self.with_scopes.iter().any(|block| block.label == label)
     }
 
     /// The blocks for all stacks of a directory, which is relative to the workspace root.
     pub fn for_directory(&self, directory: &str) -> impl Iterator<Item = &StackSettings> {
+        let directory = self.local_name(directory);
         self.blocks.iter().filter(move |block| {
             block.label == directory
-                || block.names.is_match(directory)
-                || block.directories.is_match(directory)
+                || block.names.is_match(&directory)
+                || block.directories.is_match(&directory)
         })
     }
 }

@@ -15,7 +15,9 @@ use gantrycd_language::eval::{Budget, Location, Value};
 use rustc_hash::FxBuildHasher;
 
 use crate::config::{ConfigFile, Module};
+use crate::github::paths::find_repository_root;
 use crate::packages::PackageStore;
+use crate::project::WorkspaceFile;
 use crate::settings::Settings;
 
 use super::features::FeatureDefaults;
@@ -62,7 +64,7 @@ pub struct SharedContext<'a> {
     pub(super) boundary: &'a Path,
     /// The same for functions, which must not follow a link out of it either.
     file_boundary: FileBoundary,
-    pub(super) settings: &'a Settings,
+    pub(super) settings: &'a WorkspaceFile,
     files: &'a FileCache,
     parsed: SharedResults<EntryId, Option<Arc<TerragruntFile>>>,
     contents: SharedResults<EntryId, Option<Arc<ConfigFile>>>,
@@ -74,15 +76,17 @@ pub struct SharedContext<'a> {
 }
 
 impl<'a> SharedContext<'a> {
+    /// Units may read files above the directory `top`, but not outside of its repository.
     pub fn new(
-        [root, boundary]: [&'a Path; 2],
-        settings: &'a Settings,
+        [root, top]: [&'a Path; 2],
+        settings: &'a WorkspaceFile,
         files: &'a FileCache,
     ) -> Self {
+        let boundary = find_repository_root(top).unwrap_or(top);
         Self {
             root,
             boundary,
-            file_boundary: FileBoundary::new(root, Some(boundary)),
+            file_boundary: FileBoundary::new(top, Some(boundary)),
             settings,
             files,
             parsed: SharedResults::default(),
@@ -244,7 +248,11 @@ impl<'a> UnitContext<'a> {
     /// The environment variables that the settings give to the unit.
     pub(super) fn environment(&self) -> BTreeMap<&'a str, &'a str> {
         let stack = relative(self.shared.root, self.directory);
-        self.shared.settings.environment(&stack)
+        self.settings().environment(&stack)
+    }
+
+    pub(super) fn settings(&self) -> &'a Settings {
+        &self.shared.settings.at(self.directory).settings
     }
 
     /// The value of one such environment variable, for use in an expression.

@@ -12,8 +12,8 @@ use rayon::prelude::*;
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 
 use crate::config::ConfigFile;
-use crate::github::paths::find_repository_root;
 use crate::packages::PackageStore;
+use crate::project::{WorkspaceExtent, WorkspaceFile};
 use crate::settings::Settings;
 
 use super::context::SharedContext;
@@ -125,7 +125,8 @@ pub struct Units {
     /// `None` until a new file is evaluated.
     entry_files: FxHashMap<Arc<Path>, Option<EntryFile>>,
     /// The settings with which the units were evaluated.
-    settings: Arc<Settings>,
+    settings: WorkspaceFile,
+    extent: WorkspaceExtent,
     by_directory: FxHashMap<Arc<OsStr>, Arc<Unit>>,
     /// The directories that units or stack files copy, and those that stack files generate.
     copied_directories: HashSet<Arc<Path>>,
@@ -172,8 +173,16 @@ impl Units {
     }
 
     /// Evaluates the units whose files or environment changed.
-    pub(crate) fn update(&mut self, root: &Path, settings: &Arc<Settings>) -> UnitChanges {
-        let is_all_outdated = !self.settings.has_same_environment(settings);
+    pub(crate) fn update(
+        &mut self,
+        root: &Path,
+        settings: &WorkspaceFile,
+        extent: &WorkspaceExtent,
+    ) -> UnitChanges {
+        let is_all_outdated = !self
+            .settings
+            .agrees_with(settings, Settings::has_same_environment);
+        self.extent.clone_from(extent);
         self.settings = settings.clone();
         let entries = self.files.take_outdated();
         let outdated = self.entry_files.iter_mut().filter(|(_, file)| {
@@ -186,9 +195,15 @@ impl Units {
         }
         // Neighbours read the same files.
         outdated.sort_unstable_by_key(|(path, _)| path.as_os_str());
-        let shared = SharedContext::new([root, boundary(root)], settings, &self.files);
+        let tops = extent.tops(root).into_iter();
+        let shared = BTreeMap::from_iter(
+            tops.map(|top| (top, SharedContext::new([root, top], settings, &self.files))),
+        );
         let evaluate = |(path, file): (&Arc<Path>, &mut Option<EntryFile>)| {
-            let old = file.replace(EntryFile::read(&shared, path));
+            let old = file.replace(EntryFile::read(
+                shared.get(extent.top_of(root, path))?,
+                path,
+            ));
             file.as_ref()?.replacement_for(&old?).cloned()
         };
         let replacements: Vec<_> = outdated.into_par_iter().map(evaluate).collect();
@@ -299,6 +314,7 @@ impl Units {
         UnitFiles {
             files: self.files.fork(),
             settings: self.settings.clone(),
+            extent: self.extent.clone(),
         }
     }
 }
@@ -307,7 +323,8 @@ impl Units {
 #[derive(Default)]
 pub struct UnitFiles {
     files: FileCache,
-    settings: Arc<Settings>,
+    settings: WorkspaceFile,
+    extent: WorkspaceExtent,
 }
 
 impl UnitFiles {
@@ -327,7 +344,10 @@ impl UnitFiles {
         question: UnitQuestion,
     ) -> Vec<Option<UnitAnswer>> {
         let inspection = UnitInspection::new(question, units);
-        let mut shared = SharedContext::new([root, boundary(root)], &self.settings, &self.files);
+        let top = units
+            .first()
+            .map_or(root, |it| self.extent.top_of(root, &it.directory));
+        let mut shared = SharedContext::new([root, top], &self.settings, &self.files);
         shared.inspection = Some(&inspection);
         let paths = units.iter().flat_map(|unit| unit.read_files());
         let entries = BTreeSet::from_iter(paths.filter(|it| is_entry_file(file_name(it))));
@@ -364,12 +384,14 @@ impl UnitFiles {
         Self {
             files,
             settings: self.settings.clone(),
+            extent: self.extent.clone(),
         }
     }
 
     /// Evaluates a unit again, with these files.
     pub fn evaluate(&self, root: &Path, unit: &Unit) -> Option<Arc<Unit>> {
-        let shared = SharedContext::new([root, boundary(root)], &self.settings, &self.files);
+        let top = self.extent.top_of(root, &unit.directory);
+        let shared = SharedContext::new([root, top], &self.settings, &self.files);
         let paths = unit.read_paths().filter(|it| is_entry_file(file_name(it)));
         let mut candidates = paths.flat_map(|path| EntryFile::read(&shared, path).units);
         candidates.find(|it| it.directory == unit.directory)
@@ -381,9 +403,4 @@ fn is_scaffold_template(path: &Path) -> bool {
     let mut directories = path.ancestors().skip(1);
     directories.any(|it| it.ends_with(".boilerplate"))
         || path.with_file_name("boilerplate.yml").exists()
-}
-
-/// Units may read files above the workspace, but not outside of its repository.
-fn boundary(root: &Path) -> &Path {
-    find_repository_root(root).unwrap_or(root)
 }

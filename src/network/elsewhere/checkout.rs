@@ -6,10 +6,11 @@ use std::sync::{Arc, OnceLock};
 use std::time::{Duration, UNIX_EPOCH};
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::files::RemoteUrl;
 use gantrycd_inputs::github::paths::find_repository_root;
 use gantrycd_inputs::project::{StackDefinition, normalize, relative};
 
-use crate::git::{Git, RemoteUrl};
+use crate::git::Git;
 use crate::organization_index::Commit;
 
 /// A workspace in its repository.

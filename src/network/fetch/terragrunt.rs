@@ -180,7 +180,7 @@ async fn run(
     })?;
     let own = context
         .snapshot
-        .settings()
+        .settings_at(&target.stack.directory)
         .environment(target.stack.base_name());
     let selects_workspace = arguments == PULL && !target.is_default_workspace();
     let workspace = selects_workspace.then_some(("TF_WORKSPACE", &*target.workspace));

@@ -76,7 +76,9 @@ pub(super) fn find_own_setting(snapshot: &Snapshot, stack: &StackInput) -> Optio
         let is_overridden = name.ends_with("_REGION") && backend.text("region").is_some();
         has_prefix && !is_overridden && !HARMLESS_VARIABLES.contains(&name)
     };
-    let given = snapshot.settings().environment(stack.base_name());
+    let given = snapshot
+        .settings_at(&stack.directory)
+        .environment(stack.base_name());
     if is_s3 {
         let is_set = |name: &&str| given.contains_key(name) || std::env::var_os(name).is_some();
         let workspace = unit.may_select_workspace.then_some("TF_WORKSPACE");

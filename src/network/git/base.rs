@@ -35,6 +35,30 @@ pub struct Base {
 }
 
 impl Base {
+    /// Joins the bases of some repositories. It fails only if none of them has one.
+    pub fn read_all(
+        directories: &[PathBuf],
+        revision: Option<&str>,
+    ) -> Option<Result<Self, GitError>> {
+        let bases = directories.iter().map(|it| Self::read(it, revision));
+        bases.reduce(|first, second| match (first, second) {
+            (Ok(first), Ok(second)) => Ok(first.join(second)),
+            (first, second) => first.or(second),
+        })
+    }
+
+    fn join(mut self, mut other: Self) -> Self {
+        if self.name != other.name {
+            self.name = "the base of each repository".to_owned();
+        }
+        self.commit += &other.commit;
+        self.head += &other.head;
+        self.arrived_at = self.arrived_at.max(other.arrived_at);
+        self.files.append(&mut other.files);
+        self.stamps.append(&mut other.stamps);
+        self
+    }
+
     /// Without a revision, it takes the default branch of the remote, or else `HEAD`.
     pub fn read(directory: &Path, revision: Option<&str>) -> Result<Self, GitError> {
         let git = Git::new(directory);

@@ -24,7 +24,7 @@ pub struct GitChange {
     pub commit: String,
     /// The older version of each file that differs.
     pub files: BTreeMap<PathBuf, FileVersion>,
-    repository: GitRepository,
+    repositories: Vec<GitRepository>,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -78,20 +78,30 @@ impl GitChange {
         Ok(Self {
             commit,
             files,
-            repository,
+            repositories: vec![repository],
         })
+    }
+
+    /// Adds the change of a further repository. The commit stays that of the first one.
+    pub fn join(mut self, mut other: Self) -> Self {
+        self.files.append(&mut other.files);
+        self.repositories.append(&mut other.repositories);
+        self
     }
 
     /// Keeps the files of which git has no version: ignored ones, and those of a nested clone.
     pub fn retain_unversioned(&self, files: &mut BTreeSet<PathBuf>) -> Result<(), GitError> {
-        let git = &self.repository.git;
-        let tracked = git.read_text(&["ls-files", "-z", "--recurse-submodules"])?;
-        for name in tracked.split_terminator('\0') {
-            files.remove(&git.directory().join(name));
+        for GitRepository { git } in &self.repositories {
+            let tracked = git.read_text(&["ls-files", "-z", "--recurse-submodules"])?;
+            for name in tracked.split_terminator('\0') {
+                files.remove(&git.directory().join(name));
+            }
         }
         // Git knows a file in a linked directory only by its real path.
         files.retain(|path| {
-            path.starts_with(git.directory())
+            self.repositories
+                .iter()
+                .any(|it| path.starts_with(it.root()))
                 && !self.files.contains_key(path)
                 && path.is_file()
                 && files::resolve_directories(path) == *path

@@ -66,9 +66,7 @@ pub enum CompletionKind {
 
 /// The completions at byte `offset` of a file, the best first.
 pub fn completion(snapshot: &Snapshot, path: &Path, offset: u32) -> Vec<Completion> {
-    if let Some(file) = snapshot.workspace_file()
-        && *file.path == *path
-    {
+    if let Some(file) = snapshot.settings_file(path) {
         return settings::complete(snapshot, file, offset);
     }
     let Some(file) = snapshot

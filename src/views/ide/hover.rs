@@ -118,9 +118,7 @@ fn find_hover(
         let span = comment.span;
         return Some(Hover { markdown, span });
     }
-    if snapshot
-        .workspace_file()
-        .is_some_and(|file| *file.path == *path)
+    if snapshot.settings_file(path).is_some()
         && let Some(hover) = settings::hover(snapshot, editor, file, offset, link)
     {
         return Some(hover);

@@ -10,8 +10,7 @@ use gantrycd_base::files::Overlay;
 use gantrycd_base::text::Source;
 use gantrycd_inputs::config::{ConfigFile, Module, accepting_backends};
 use gantrycd_inputs::project::{
-    PatternMatcher, StackInput, is_module_file, is_variables_file, list_all_files,
-    locating_arguments, normalize,
+    PatternMatcher, StackInput, is_module_file, is_variables_file, locating_arguments, normalize,
 };
 use gantrycd_inputs::settings::StackSettings;
 use gantrycd_language::eval::constant;
@@ -243,7 +242,7 @@ impl StackDirectory<'_> {
 }
 
 fn read_value_files(snapshot: &Snapshot) -> Vec<ValueFile> {
-    let paths = list_all_files(&snapshot.root, snapshot.settings());
+    let paths = snapshot.list_all_files();
     let files = paths.par_iter();
     files
         .filter_map(|path| ValueFile::read(snapshot, path))

@@ -56,14 +56,23 @@ local function is_supported(path)
     or vim.iter(GITHUB_FILES):any(function(pattern) return vim.fs.normalize(path):match(pattern) ~= nil end)
 end
 
---- The workspace root for a buffer: the nearest directory with a `gantrycd.hcl`, else the repository, else
---- the file's directory. Nil if the server does not read the buffer.
-local function find_root(buffer)
+--- Calls `start` if the server reads a buffer. The root is the nearest directory with a `gantrycd.hcl`, else the
+--- repository. A loose file has none, so that the server does not search its neighbours.
+---@param buffer integer
+---@param start fun(root: string?)
+local function with_root(buffer, start)
   local path = vim.api.nvim_buf_get_name(buffer)
   local is_file = vim.bo[buffer].buftype == '' and path ~= '' and not path:match('^%a[%w+.-]+://')
   if is_file and is_supported(path) then
-    return vim.fs.root(path, 'gantrycd.hcl') or vim.fs.root(path, '.git') or vim.fs.dirname(vim.fs.normalize(path))
+    start(vim.fs.root(path, 'gantrycd.hcl') or vim.fs.root(path, '.git'))
   end
+end
+
+--- One server has all repositories, so that it can compare them.
+---@param client { name: string }
+---@return boolean
+local function is_running_server(client)
+  return client.name == M.NAME and not M.call(client, 'is_stopped')
 end
 
 --- Runs the command of a code lens: jumps to a single location, and lists several.
@@ -167,12 +176,8 @@ function M.config()
     cmd = M.command(),
     cmd_env = M.option('cmd_env'),
     filetypes = M.FILETYPES,
-    root_dir = function(buffer, start)
-      local root = find_root(buffer)
-      if root then
-        start(root)
-      end
-    end,
+    root_dir = with_root,
+    reuse_client = is_running_server,
     settings = { gantrycd = M.option('settings') or vim.empty_dict() },
     capabilities = capabilities,
     handlers = {
@@ -215,10 +220,11 @@ end
 
 --- Starts the server for a buffer, or attaches the running one.
 function M.start(buffer)
-  local root = find_root(buffer)
-  if root then
-    vim.lsp.start(vim.tbl_extend('force', M.config(), { root_dir = root }), { bufnr = buffer })
-  end
+  with_root(buffer, function(root)
+    local config = M.config()
+    config.root_dir = root
+    vim.lsp.start(config, { bufnr = buffer, reuse_client = is_running_server })
+  end)
 end
 
 --- Starts the server when a file is opened. Neovim 0.11 does this by itself.

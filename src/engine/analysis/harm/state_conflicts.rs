@@ -10,8 +10,8 @@ use gantrycd_claims::{
 };
 use gantrycd_identity::{Address, Mode};
 use gantrycd_inputs::project::{
-    CheckoutPosition, RootEvidence, RowId, SameState, SameStateReason, StackId, StateAddress,
-    WrittenStates,
+    RootEvidence, RowId, SameState, SameStateReason, StackId, StateAddress, WrittenStates,
+    are_checkouts_of_one,
 };
 use gantrycd_inputs::published::IndexUsage;
 use gantrycd_inputs::terragrunt::UnitGap;
@@ -33,7 +33,7 @@ type Losses = BTreeMap<StackId, Vec<Address>>;
 struct StateWriter<'a> {
     stack: &'a LazyStack,
     written: WrittenStates,
-    checkout: CheckoutPosition<'a>,
+
     address: Option<StateAddress>,
 }
 
@@ -154,7 +154,9 @@ fn compare_writers(
         .iter()
         .any(|it| matches!(it.written, WrittenStates::AnyWorkspace));
     let has_copied_prefix = may_meet && prefixes.is_shared_by(first.stack, second.stack);
-    if shared.is_empty() && !has_copied_prefix || first.checkout.is_version_of(&second.checkout) {
+    if shared.is_empty() && !has_copied_prefix
+        || are_checkouts_of_one([first, second].map(|it| &*it.stack.directory))
+    {
         return None;
     }
     // The known states belong to `address`, not to another selected workspace.
@@ -184,7 +186,7 @@ impl<'a> StateWriter<'a> {
         Self {
             stack,
             written: stack.written_states(),
-            checkout: CheckoutPosition::find(&stack.directory),
+
             address: stack.find_state_address(),
         }
     }

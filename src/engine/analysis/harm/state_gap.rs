@@ -109,6 +109,13 @@ fn is_replaced_by_workspaces(snapshot: &Snapshot, stack: &LazyStack) -> bool {
             it.local_state()
                 .is_some_and(|state| state.file.cached_at.is_some())
         })
-        && (snapshot.settings().stack.named_environments(&stack.name))
-            .all(|name| snapshot.stack_id(name).is_some())
+        && (snapshot
+            .settings_at(&stack.directory)
+            .stack
+            .named_environments(&stack.name))
+        .all(|name| {
+            snapshot
+                .stack_id(&format!("{}@{name}", stack.name))
+                .is_some()
+        })
 }

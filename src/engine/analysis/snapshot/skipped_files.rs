@@ -1,5 +1,5 @@
 //! Finds the files that every stack skips. OpenTofu skips `main.tf` beside `main.tofu`, and
-//! Terraform skips all `.tofu` files.
+//! Terraform skips all `.tofu` files. In a directory that git ignores, only the files of a stack count.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -9,7 +9,7 @@ use gantrycd_inputs::config::Module;
 
 use crate::Snapshot;
 
-/// Whether stacks use the module of a file, but none of them reads the file.
+/// Whether no apply reads a file, so that it gets no findings.
 pub fn is_skipped(snapshot: &Snapshot, path: &Path) -> bool {
     snapshot.skipped_files.contains(path)
 }
@@ -17,8 +17,15 @@ pub fn is_skipped(snapshot: &Snapshot, path: &Path) -> bool {
 pub(crate) fn find_skipped_files<'a>(
     snapshot: &Snapshot,
     modules: impl Iterator<Item = &'a Arc<Module>>,
+    ignored: &[Arc<Path>],
 ) -> BTreeSet<Arc<Path>> {
-    let mut skipped = BTreeSet::new();
+    let is_unused = |path: &&Arc<Path>| {
+        path.parent()
+            .is_some_and(|it| snapshot.nodes_of_directory(it).is_empty())
+            && !snapshot.sources.is_passed(path)
+            && snapshot.units_reading(path).next().is_none()
+    };
+    let mut skipped = BTreeSet::from_iter(ignored.iter().filter(is_unused).cloned());
     for module in modules {
         let Some(for_terraform) = &module.without_tofu_files else {
             continue;

@@ -145,7 +145,7 @@ impl Snapshot {
     /// Whether only Terragrunt reads a file.
     pub fn is_terragrunt_file(&self, path: &Path) -> bool {
         may_be_terragrunt_file(file_name(path))
-            && *path != *self.root.join(WORKSPACE_FILE)
+            && !path.ends_with(WORKSPACE_FILE)
             && !self.sources.is_passed(path)
             && self.github().of_file(path).is_none()
     }

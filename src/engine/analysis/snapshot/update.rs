@@ -120,7 +120,7 @@ impl Analyzer {
         }
         diff.files = changes.files;
         cache.update_data_files(&previous, &mut diff);
-        cache.update_skipped_files(&mut diff);
+        cache.update_skipped_files(workspace, &mut diff);
         cache
             .snapshot
             .update_unread_paths(workspace, has_new_listing, &mut diff);
@@ -209,6 +209,7 @@ impl AnalysisCache {
                 missing_content: Arc::default(),
                 unused_directories: Arc::default(),
                 skipped_files: Arc::default(),
+                skipped_copies: Arc::default(),
                 units: Arc::default(),
                 packages: Arc::default(),
             },
@@ -293,8 +294,12 @@ impl AnalysisCache {
 
     /// Turns providers on or off. After such a change, no stack can be reused.
     fn update_registry(&mut self, workspace: &Workspace) {
-        let settings = &workspace.settings().identity;
-        let registry = workspace.registry.without(|it| settings.is_off(it));
+        let files = workspace.workspace_file.with_nested();
+        let registry = workspace.registry.without(|provider| {
+            files
+                .clone()
+                .any(|it| it.settings.identity.is_off(provider))
+        });
         if registry != *self.snapshot.registry {
             self.snapshot.registry = Arc::new(registry);
             self.snapshot.stacks = Stacks::default();
@@ -352,17 +357,15 @@ impl AnalysisCache {
     }
 
     /// Finds the files that no stack reads. Adds those that join or leave this set to the diff.
-    fn update_skipped_files(&mut self, diff: &mut SnapshotDiff) {
+    fn update_skipped_files(&mut self, workspace: &Workspace, diff: &mut SnapshotDiff) {
         let stacks = diff
             .stacks
             .iter()
             .filter_map(|id| self.snapshot.stacks.get_lazy(*id));
         let mut trees = stacks.flat_map(|stack| &stack.tree);
-        if !self.has_tofu_files && !trees.any(|tree| tree.has_tofu_files) {
-            return;
-        }
-        self.has_tofu_files = true;
-        let skipped = find_skipped_files(&self.snapshot, self.modules.values());
+        self.has_tofu_files = self.has_tofu_files || trees.any(|tree| tree.has_tofu_files);
+        let modules = self.modules.values().take_while(|_| self.has_tofu_files);
+        let skipped = find_skipped_files(&self.snapshot, modules, &workspace.listing.ignored_files);
         diff.files.extend(
             skipped
                 .symmetric_difference(&self.snapshot.skipped_files)

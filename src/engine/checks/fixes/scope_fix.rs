@@ -21,10 +21,14 @@ use super::object_editor::ObjectEditor;
 /// The new scopes of the `stack` block with each label.
 pub type NewScopes<'a> = BTreeMap<&'a str, BTreeMap<&'a ScopeKey, &'a str>>;
 
-/// The edits that add the scopes. `None` if the file has a mistake that an edit could make worse.
+/// The edits that add the scopes. `None` if the file has a mistake that an edit could make worse, or
+/// does not count for all stacks.
 pub fn add_scopes(snapshot: &Snapshot, scopes: &NewScopes) -> Option<Vec<Edit>> {
     let file = snapshot.workspace_file();
-    if snapshot.unread_workspace_file().is_some() || file.is_some_and(|it| !it.is_complete()) {
+    if !snapshot.has_common_settings()
+        || snapshot.unread_workspace_file().is_some()
+        || file.is_some_and(|it| !it.is_complete())
+    {
         return None;
     }
     let text = file.map_or("", |file| file.source().text());

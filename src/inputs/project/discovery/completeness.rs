@@ -196,7 +196,9 @@ fn is_excluded(stack: &StackDefinition) -> bool {
 /// files does not give their values.
 fn is_confirmed_by_settings(stack: &StackDefinition, settings: &Settings) -> bool {
     let block = stack.origin.find_block(&settings.stack);
-    block.is_some_and(|block| !stack.origin.is_backend_file() || *block.label == *stack.name)
+    block.is_some_and(|block| {
+        !stack.origin.is_backend_file() || block.label == settings.stack.local_name(&stack.name)
+    })
 }
 
 fn find_overriding_inputs(

@@ -11,6 +11,7 @@ use crate::config::{BackendConfig, Module};
 use crate::github::inputs::SiblingStacks;
 use crate::state::State;
 
+use super::ignored_stacks::remove_ignored_copies;
 use super::module_sources::{local_directories, source_patterns};
 use super::root_modules::RootModules;
 use super::state_copies::{pass_copies_to_plans, remove_copies};
@@ -23,7 +24,8 @@ use crate::project::states::state_files::{
     DirectoryStates, default_state, states_by_directory, to_stack_state,
 };
 use crate::project::{
-    StackDefinition, StackId, StackOrigin, StackState, UnreadableState, UnusedDirectory, Workspace,
+    INVENTORY_DIRECTORY, StackDefinition, StackId, StackOrigin, StackState, UnreadableState,
+    UnusedDirectory, Workspace,
 };
 
 /// A possible stack. It may still get another state, or turn out to be a copy.
@@ -87,7 +89,10 @@ impl<'a> FoundStack<'a> {
                 .map(|it| it.backend_files.for_stack(&origin))
                 .unwrap_or_default(),
             backend_arguments: in_directory
-                .map(|it| it.backend_files.arguments(&workspace.layout, &origin))
+                .map(|it| {
+                    it.backend_files
+                        .arguments(workspace.layout.blocks_at(&self.directory), &origin)
+                })
                 .unwrap_or_default(),
             var_files: in_directory
                 .and_then(|_| workspace.layout.var_files(&origin, &self.directory)),
@@ -133,6 +138,8 @@ pub struct Discovery {
     pub stacks: Vec<StackDefinition>,
     /// Sorted by path.
     pub unused_directories: Vec<UnusedDirectory>,
+    /// The directories that git ignores, and that would otherwise have stacks.
+    pub skipped_directories: BTreeSet<Arc<Path>>,
 }
 
 pub fn discover(workspace: &Workspace, modules: &HashMap<Arc<Path>, Arc<Module>>) -> Discovery {
@@ -175,6 +182,8 @@ pub fn discover(workspace: &Workspace, modules: &HashMap<Arc<Path>, Arc<Module>>
     let mut stacks = define_stacks(workspace, stacks);
     attach_published_states(workspace, &mut stacks);
     attach_plans(workspace, &mut stacks);
+    let skipped_directories = remove_ignored_copies(workspace, modules, &mut stacks);
+    directories.retain(|it| !workspace.listing.ignored_directories.contains(&**it));
     for stack in &mut stacks {
         stack.unit = stack.unit.as_ref().map(|it| stack.view_unit(it).clone());
     }
@@ -186,6 +195,7 @@ pub fn discover(workspace: &Workspace, modules: &HashMap<Arc<Path>, Arc<Module>>
     Discovery {
         stacks,
         unused_directories: unused.collect(),
+        skipped_directories,
     }
 }
 
@@ -351,11 +361,7 @@ fn attach_inventories<'a>(
                 is_partly_read: false,
             });
         }
-        let name = state.as_ref().and_then(|it| it.file.name.clone());
-        let name = name.unwrap_or_else(|| {
-            let cache = workspace.root.join(crate::project::INVENTORY_DIRECTORY);
-            relative(&cache, &path.with_extension(""))
-        });
+        let name = name_inventory(workspace, path, state.as_ref());
         if let Some(stack) = positions.get(&name).map(|position| &mut stacks[*position]) {
             stack.unreadable.extend(unreadable);
             let backend = stack.backend(workspace);
@@ -389,9 +395,30 @@ fn attach_inventories<'a>(
     }
 }
 
+/// The name of the stack that an inventory belongs to. The names in a nested repository start at its root.
+fn name_inventory(workspace: &Workspace, path: &Path, state: Option<&StackState>) -> Box<str> {
+    let root = workspace
+        .repositories()
+        .store_root_of(&workspace.root, path);
+    let by_path = || relative(&root.join(INVENTORY_DIRECTORY), &path.with_extension(""));
+    let name = state
+        .and_then(|it| it.file.name.clone())
+        .unwrap_or_else(by_path);
+    match (&*relative(&workspace.root, root), name.strip_prefix('.')) {
+        (".", _) => name,
+        (base, Some(rest)) if rest.is_empty() || rest.starts_with('@') => {
+            format!("{base}{rest}").into()
+        }
+        (base, _) => format!("{base}/{name}").into(),
+    }
+}
+
 /// Whether an inventory replaces a state from the stack's own directory.
 fn replaces(cached: &State, own: &State, is_local: bool) -> bool {
-    if cached.is_absent {
+    if let (Some(new), Some(old)) = (cached.cached_at, own.cached_at) {
+        // A repository and the directory above it have both stored the state.
+        new >= old
+    } else if cached.is_absent {
         // The user may not have moved the state to a new backend yet.
         own.lineage.is_none() && own.managed_rows().next().is_none()
     } else if own.lineage == cached.lineage {

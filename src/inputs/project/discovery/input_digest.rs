@@ -13,7 +13,8 @@ use crate::project::{ModuleNode, ModuleTree, StackDefinition, StackInput, Worksp
 impl Workspace {
     /// The digest of the inputs that all stacks share.
     pub fn settings_digest(&self) -> Digest {
-        let settings = self.workspace_file.file.as_ref().map(|file| file.digest());
+        let files = self.workspace_file.with_nested().flat_map(|it| &it.file);
+        let settings = Vec::from_iter(files.map(|file| file.digest()));
         let providers = (&self.registry, UserFile::digest_all());
         Digest::new((settings, providers, Vec::from_iter(self.schemas.all())))
     }

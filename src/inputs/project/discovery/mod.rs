@@ -4,6 +4,7 @@ mod called_modules;
 pub(super) mod completeness;
 pub(super) mod computed_calls;
 pub mod discover;
+mod ignored_stacks;
 mod input_digest;
 pub(super) mod module_sources;
 mod old_copies;

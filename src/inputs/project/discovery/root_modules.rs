@@ -106,10 +106,11 @@ impl<'a> RootModules<'a> {
             return true;
         }
         let name = relative(root, &module.directory);
-        let block = layout.stack_blocks.find(&[&name]);
+        let blocks = layout.blocks_at(&module.directory);
+        let (block, label) = (blocks.find(&[&name]), blocks.local_name(&name));
         // A glob that completes the backends of others says nothing about a directory without one.
         let block = block.filter(|it| {
-            *it.label == *name || !it.completes_backend() || !self.matches_backend(&it.label)
+            it.label == label || !it.completes_backend() || !self.matches_backend(&it.label)
         });
         // The rest is a guess, because a script may copy a backend into each directory. A lock file
         // or a matching glob outweighs the signs of a module.
@@ -120,8 +121,8 @@ impl<'a> RootModules<'a> {
             || evidence.has_missing_files
             || is_locked && !(self.uses_backends && is_in_library(&name))
             || block.is_some();
-        block.is_some_and(|block| *block.label == *name)
-            || layout.stack_blocks.has_scopes_for(&name)
+        block.is_some_and(|block| block.label == label)
+            || blocks.has_scopes_for(&name)
             || may_be_applied && evidence.has_resources && !self.is_called(module)
     }
 
@@ -133,7 +134,7 @@ impl<'a> RootModules<'a> {
                 let name = relative(root, &module.directory);
                 labels.extend(
                     layout
-                        .stack_blocks
+                        .blocks_at(&module.directory)
                         .for_directory(&name)
                         .map(|it| &*it.label),
                 );

@@ -91,7 +91,8 @@ impl<'a> StackTrees<'a> {
         let known = self.trees.get(&key).cloned();
         let mut tree = known.or_else(|| self.build(stack, Tool::Tofu))?;
         if tree.has_tofu_files {
-            let setting = stack.tool_setting(self.workspace.settings());
+            let setting =
+                stack.tool_setting(&self.workspace.workspace_file.at(&stack.directory).settings);
             let tool = StackTool::find(setting, &self.workspace.root, &stack.directory);
             let tool = tool.map_or(Tool::Tofu, |it| it.tool);
             if tool != tree.tool {

@@ -3,28 +3,27 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io::ErrorKind;
-use std::path::{Path, PathBuf, is_separator};
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use gantrycd_base::files::{self, Overlay};
 use ignore::{DirEntry, WalkBuilder};
-use rayon::prelude::*;
 
 use crate::config::is_configuration;
 use crate::packages::PACKAGE_DIRECTORY;
-use crate::settings::Settings;
+use crate::project::INVENTORY_DIRECTORY;
 use crate::state::may_be_show_output;
 use crate::terragrunt::{
-    CACHE_DIRECTORY, STACK_DIRECTORY, VERSION_FILE, is_entry_file, is_in_download,
-    may_be_terragrunt_file,
+    CACHE_DIRECTORY, STACK_DIRECTORY, is_entry_file, is_in_download, may_be_terragrunt_file,
 };
 
 use super::layout::{PassedFiles, WorkspaceLayout};
 use super::missing_content::find_unread_format;
 use super::state_links::{StateLinks, is_workspace_directory};
+use super::walk::Walk;
 
 /// Directories without the user's own files.
-const SKIPPED_DIRECTORIES: &[&str] = &[
+pub(super) const SKIPPED_DIRECTORIES: &[&str] = &[
     ".git",
     "node_modules",
     ".terraform",
@@ -40,6 +39,8 @@ pub struct Listing {
     pub(crate) config_files: BTreeSet<PathBuf>,
     /// Backend files and `var_files`. They are in `config_files` too.
     pub passed_files: PassedFiles,
+    /// The configuration files in directories that git ignores.
+    pub ignored_files: Arc<[Arc<Path>]>,
     /// Targets of the configuration files that are symbolic links.
     pub symlinks: BTreeMap<PathBuf, PathBuf>,
     /// `*.tfstate`, and the output of `terraform show -json` beside configuration.
@@ -61,18 +62,21 @@ pub struct Listing {
     /// The names of the formats of other tools, which are not read.
     pub(crate) unread_formats: BTreeSet<&'static str>,
     pub(crate) directories: BTreeSet<PathBuf>,
+    /// Those of them that git ignores.
+    pub(crate) ignored_directories: BTreeSet<PathBuf>,
     /// Directories that could not be listed, and why.
     pub(crate) unreadable_directories: BTreeMap<PathBuf, String>,
 }
 
 impl Listing {
-    /// Lists the files below `root`. Does not follow links to directories: their content is listed
-    /// at its real path.
-    pub(crate) fn walk(root: &Path, layout: &WorkspaceLayout) -> Self {
-        let mut listing = Self::default();
+    pub(super) fn new(root: &Path, layout: &WorkspaceLayout, walk: Walk) -> Self {
+        let mut listing = Self {
+            ignored_directories: walk.find_ignored(root, layout),
+            ..Self::default()
+        };
         let (mut config_files, mut json, mut hcl) = (Vec::new(), Vec::new(), Vec::new());
         let mut with_backend_files = BTreeSet::new();
-        for entry in walk(root, layout) {
+        for entry in walk.into_entries(root, layout) {
             let Some(entry) = check_entry(entry, &mut listing.unreadable_directories) else {
                 continue;
             };
@@ -96,7 +100,7 @@ impl Listing {
                 continue;
             };
             (listing.unread_formats).extend(find_unread_format(name, entry.path()));
-            if crate::project::is_config_path(root, entry.path()) {
+            if layout.is_config_path(root, entry.path()) {
                 config_files.push(listing.add_config_file(root, entry));
             } else if name == ".terraform.lock.hcl" {
                 listing
@@ -116,6 +120,11 @@ impl Listing {
         if listing.uses_terragrunt {
             config_files.extend(hcl.into_iter().map(|it| listing.add_config_file(root, it)));
         }
+        let ignored = &listing.ignored_directories;
+        let ignored = config_files
+            .iter()
+            .filter(|it| it.parent().is_some_and(|it| ignored.contains(it)));
+        listing.ignored_files = ignored.map(|it| it.as_path().into()).collect();
         listing.config_files = config_files.into_iter().collect();
         let configured = listing.config_directories();
         for entry in json {
@@ -130,8 +139,6 @@ impl Listing {
         for directory in &configured {
             listing.add_data_directory(directory);
         }
-        let caches = [".gantrycd", PACKAGE_DIRECTORY].map(|it| root.join(it));
-        (listing.directories).extend(caches.into_iter().filter(|it| it.is_dir()));
         listing.passed_files = PassedFiles::find(
             (root, &Overlay::default()),
             layout,
@@ -141,9 +148,33 @@ impl Listing {
         listing
             .config_files
             .extend(listing.passed_files.paths.iter().cloned());
-        listing.inventories = listing.list_cache(&root.join(crate::project::INVENTORY_DIRECTORY));
-        listing.schemas = listing.list_cache(&root.join(".gantrycd/schemas"));
+        for root in layout.repositories.store_roots(root) {
+            listing.add_stored_files(root);
+        }
         listing
+    }
+
+    fn add_stored_files(&mut self, root: &Path) {
+        let caches = [".gantrycd", PACKAGE_DIRECTORY].map(|it| root.join(it));
+        (self.directories).extend(caches.into_iter().filter(|it| it.is_dir()));
+        let [mut inventories, mut schemas] =
+            [INVENTORY_DIRECTORY, ".gantrycd/schemas"].map(|it| self.list_cache(&root.join(it)));
+        self.inventories.append(&mut inventories);
+        self.schemas.append(&mut schemas);
+    }
+
+    /// The directories without the ignored trees that have neither configuration nor states.
+    pub(crate) fn relevant_directories(&self) -> impl Iterator<Item = &Path> {
+        let has_files = |directory: &PathBuf| {
+            [&self.config_files, &self.states].iter().any(|files| {
+                let next = files.range::<PathBuf, _>(directory..).next();
+                next.is_some_and(|it| it.starts_with(directory))
+            })
+        };
+        let directories = self.directories.iter();
+        directories
+            .filter(move |it| !self.ignored_directories.contains(*it) || has_files(it))
+            .map(PathBuf::as_path)
     }
 
     /// Records the target if the file is a link. Returns its path.
@@ -237,6 +268,7 @@ impl Listing {
     /// Whether the links, inventories, lock files or unread formats differ.
     pub(super) fn other_files_differ(&self, other: &Self) -> bool {
         self.symlinks != other.symlinks
+            || self.ignored_files != other.ignored_files
             || self.state_links != other.state_links
             || self.unreadable_directories != other.unreadable_directories
             || self.selected_workspaces != other.selected_workspaces
@@ -256,90 +288,6 @@ impl Listing {
         parents.dedup_by_key(|it| it.as_os_str());
         parents.into_iter().map(Into::into).collect()
     }
-}
-
-/// Directories differ much in size, so each thread needs many to get an equal share.
-const WALKS_PER_THREAD: usize = 64;
-
-/// The entries of the directories that are neither skipped nor excluded, sorted by path.
-pub(crate) fn walk(root: &Path, layout: &WorkspaceLayout) -> Vec<Result<DirEntry, ignore::Error>> {
-    let (walk_root, walk_layout) = (root.to_path_buf(), layout.clone());
-    let is_wanted = move |entry: &DirEntry| {
-        let is_excluded = is_directory(entry) && walk_layout.is_excluded(&walk_root, entry.path());
-        let name = entry.file_name().to_string_lossy();
-        !is_excluded && !SKIPPED_DIRECTORIES.contains(&&*name) && !files::is_companion(entry.path())
-    };
-    // The root itself may be a link.
-    let only_root = WalkBuilder::new(root)
-        .standard_filters(false)
-        .follow_links(true)
-        .max_depth(Some(0))
-        .build();
-    let mut entries = Vec::from_iter(only_root);
-    entries.extend(walk_below(
-        root,
-        &Arc::new(is_wanted),
-        WALKS_PER_THREAD * rayon::current_num_threads(),
-    ));
-    // A set is built much faster from sorted paths.
-    entries.par_sort_by_cached_key(|entry| Some(sort_key(entry.as_ref().ok()?.path())));
-    remove_downloads(root, &mut entries);
-    entries
-}
-
-/// Splits the work into about `parts` walks in the pool. The parallel walk of `ignore` starts its own
-/// threads, and hangs if the system refuses one.
-fn walk_below(
-    directory: &Path,
-    is_wanted: &Arc<impl Fn(&DirEntry) -> bool + Send + Sync + 'static>,
-    parts: usize,
-) -> Vec<Result<DirEntry, ignore::Error>> {
-    let (filter, is_split) = (is_wanted.clone(), parts > 1);
-    let walk = WalkBuilder::new(directory)
-        .standard_filters(false)
-        .max_depth(is_split.then_some(1))
-        .filter_entry(move |entry| entry.depth() == 0 || filter(entry))
-        .build();
-    let mut entries =
-        Vec::from_iter(walk.filter(|entry| !entry.as_ref().is_ok_and(|it| it.depth() == 0)));
-    if is_split {
-        let inner = Vec::from_iter(entries.iter().flatten().filter(|it| is_directory(it)));
-        let walk_inner =
-            |entry: &&DirEntry| walk_below(entry.path(), is_wanted, parts / inner.len());
-        let below: Vec<_> = inner.par_iter().flat_map_iter(walk_inner).collect();
-        entries.extend(below);
-    }
-    entries
-}
-
-fn is_directory(entry: &DirEntry) -> bool {
-    entry.file_type().is_some_and(|it| it.is_dir())
-}
-
-/// Removes the copies of modules that Terragrunt has made in a `download_dir`.
-fn remove_downloads(root: &Path, entries: &mut Vec<Result<DirEntry, ignore::Error>>) {
-    let markers = entries.iter().flatten();
-    let markers =
-        markers.filter(|it| it.file_name() == VERSION_FILE && it.path().parent() != Some(root));
-    let copies =
-        BTreeSet::from_iter(markers.filter_map(|it| it.path().parent().map(Path::to_owned)));
-    if !copies.is_empty() {
-        let is_copied = |entry: &DirEntry| entry.path().ancestors().any(|it| copies.contains(it));
-        entries.retain(|entry| !entry.as_ref().is_ok_and(is_copied));
-    }
-}
-
-/// Returns a key that sorts like the path, but is much faster to compare.
-fn sort_key(path: &Path) -> Vec<u8> {
-    let bytes = path.as_os_str().as_encoded_bytes().iter();
-    let lower = |byte: &u8| {
-        if is_separator(char::from(*byte)) {
-            0
-        } else {
-            *byte
-        }
-    };
-    bytes.map(lower).collect()
 }
 
 /// Whether a path, relative to the root, is in a directory that the listing covers.
@@ -461,22 +409,12 @@ mod tests {
             .collect();
         assert!(sockets.iter().all(Result::is_ok));
         fs::write(root.path().join("main.tf"), "").unwrap();
-        let listing = Listing::walk(root.path(), &WorkspaceLayout::default());
+        let layout = WorkspaceLayout::default();
+        let listing = Listing::new(root.path(), &layout, Walk::new(root.path(), &layout));
         assert_eq!(
             listing.config_files,
             BTreeSet::from([root.path().join("main.tf")])
         );
         assert!(listing.states.is_empty());
     }
-}
-
-/// The files in the directories that the analysis reads, sorted.
-pub fn list_all_files(root: &Path, settings: &Settings) -> Vec<PathBuf> {
-    let entries = walk(root, &WorkspaceLayout::new(settings))
-        .into_iter()
-        .flatten();
-    entries
-        .filter(may_be_file)
-        .map(|it| it.into_path())
-        .collect()
 }

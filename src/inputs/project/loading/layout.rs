@@ -6,12 +6,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use super::file_patterns::{PatternMatcher, resolve_pattern};
+use super::repositories::Repositories;
 
-use gantrycd_base::files::{Overlay, relative};
+use gantrycd_base::files::{Overlay, file_name, is_companion, relative};
 
-use crate::config::Module;
-use crate::project::Workspace;
+use crate::config::{Module, is_configuration, is_test_file};
+use crate::github::paths::is_github_file;
 use crate::project::discovery::stack_origin::StackOrigin;
+use crate::project::{WORKSPACE_FILE, Workspace, WorkspaceFile, is_variables_file};
 use crate::settings::{Globs, PassedArguments, Settings, StackBlocks};
 
 /// The backend files of a directory without the setting `backend_files`.
@@ -19,10 +21,13 @@ const DEFAULT_BACKEND_FILES: &str = "*.tfbackend";
 
 /// The part of `gantrycd.hcl` that decides which files are read, and which stacks exist.
 #[derive(Clone, PartialEq, Default, Debug)]
-pub(crate) struct WorkspaceLayout {
+pub struct WorkspaceLayout {
     exclude: Globs,
-    pub stack_blocks: StackBlocks,
+    stack_blocks: StackBlocks,
     provider_files: Vec<String>,
+    /// The layouts of the repositories with their own settings, by their root.
+    nested: BTreeMap<Arc<Path>, Self>,
+    pub repositories: Repositories,
 }
 
 /// The files that the user passes with `-backend-config` or `-var-file`, and the provider files. They
@@ -46,12 +51,67 @@ impl WorkspaceLayout {
             exclude: settings.exclude.clone(),
             stack_blocks: settings.stack.clone(),
             provider_files: settings.provider_files.clone(),
+            ..Self::default()
         }
+    }
+
+    /// The same repositories with other settings.
+    pub(super) fn with_settings(&self, file: &WorkspaceFile) -> Self {
+        let nested = file.nested.iter();
+        Self {
+            nested: nested
+                .map(|(root, it)| (root.clone(), Self::new(&it.settings)))
+                .collect(),
+            repositories: self.repositories.clone(),
+            ..Self::new(&file.settings)
+        }
+    }
+
+    pub(super) fn without_nested(&self) -> Self {
+        let mut own = self.clone();
+        own.nested.clear();
+        own.repositories.copies.clear();
+        own
+    }
+
+    /// The `stack` blocks that count in a directory.
+    pub(crate) fn blocks_at(&self, directory: &Path) -> &StackBlocks {
+        let nested = self
+            .nested
+            .iter()
+            .rfind(|(it, _)| directory.starts_with(it));
+        &nested.map_or(self, |(_, layout)| layout).stack_blocks
+    }
+
+    /// Whether a file is read as configuration, by its name: a module file, a variables file, a
+    /// test file, the settings of a repository, or a file for GitHub.
+    pub(crate) fn is_config_path(&self, root: &Path, path: &Path) -> bool {
+        let name = file_name(path);
+        let is_root = |it: &Path| it == root || self.repositories.nested_roots.contains(it);
+        let has_known_name = is_configuration(name)
+            || is_variables_file(name)
+            || is_test_file(name)
+            || name == WORKSPACE_FILE && path.parent().is_some_and(is_root)
+            || is_github_file(root, path);
+        has_known_name && !is_companion(path)
+    }
+
+    /// Whether the files of a directory are not read.
+    pub(crate) fn is_excluded(&self, root: &Path, directory: &Path) -> bool {
+        self.repositories.leaves_out(root, directory)
+            || self
+                .with_roots(root)
+                .any(|(root, it)| it.matches_exclude(root, directory))
+    }
+
+    fn with_roots<'a>(&'a self, root: &'a Path) -> impl Iterator<Item = (&'a Path, &'a Self)> {
+        let nested = self.nested.iter().map(|(root, it)| (&**root, it));
+        [(root, self)].into_iter().chain(nested)
     }
 
     /// Whether `exclude` matches a directory, or one above it. It never matches single files: a
     /// module without one of its files would seem to destroy resources.
-    pub(crate) fn is_excluded(&self, root: &Path, directory: &Path) -> bool {
+    fn matches_exclude(&self, root: &Path, directory: &Path) -> bool {
         let is_below_root = |path: &&Path| *path != root && path.starts_with(root);
         let matches = |path: &Path| {
             let name = relative(root, path);
@@ -73,10 +133,11 @@ impl WorkspaceLayout {
             .chain([DEFAULT_BACKEND_FILES]);
         let mut endings = patterns.filter_map(|pattern| pattern.rsplit(['/', '*']).next());
         endings.any(|ending| file_name.ends_with(ending))
+            || self.nested.values().any(|it| it.may_be_passed(file_name))
     }
 
-    fn backend_patterns(&self, directory: &str) -> Vec<&str> {
-        let block = self.stack_blocks.find(&[directory]);
+    fn backend_patterns(&self, directory: &Path, name: &str) -> Vec<&str> {
+        let block = self.blocks_at(directory).find(&[name]);
         match block.and_then(|it| it.backend_files.as_ref()) {
             Some(patterns) => patterns.iter().map(String::as_str).collect(),
             None => vec![DEFAULT_BACKEND_FILES],
@@ -90,7 +151,7 @@ impl WorkspaceLayout {
         directory: &Path,
     ) -> Option<Box<[Arc<Path>]>> {
         let patterns = origin
-            .find_block(&self.stack_blocks)?
+            .find_block(self.blocks_at(directory))?
             .var_files
             .as_ref()?
             .iter();
@@ -114,8 +175,10 @@ impl PassedFiles {
     ) -> Self {
         let matcher = PatternMatcher::new(root, overlay.clone());
         let mut files = Self::default();
-        for pattern in &layout.provider_files {
-            files.add_matches(&matcher, root, pattern);
+        for (root, layout) in layout.with_roots(root) {
+            for pattern in &layout.provider_files {
+                files.add_matches(&matcher, root, pattern);
+            }
         }
         files.provider_files = files.paths.clone();
         let patterns = std::mem::take(&mut files.has_match).into_iter();
@@ -123,7 +186,7 @@ impl PassedFiles {
         files.missing_provider_files = missing.collect();
         for directory in directories {
             let name = relative(root, directory);
-            for pattern in layout.backend_patterns(&name) {
+            for pattern in layout.backend_patterns(directory, &name) {
                 if pattern != DEFAULT_BACKEND_FILES || with_default_files.contains(directory) {
                     let names = files.add_matches(&matcher, directory, pattern);
                     files
@@ -133,7 +196,7 @@ impl PassedFiles {
                         .extend(names);
                 }
             }
-            let blocks = layout.stack_blocks.for_directory(&name);
+            let blocks = layout.blocks_at(directory).for_directory(&name);
             for pattern in blocks.filter_map(|it| it.var_files.as_ref()).flatten() {
                 files.add_matches(&matcher, directory, pattern);
             }
@@ -188,7 +251,7 @@ impl BackendFiles {
             return Self::default();
         };
         let (layout, base) = (&workspace.layout, relative(&workspace.root, directory));
-        let patterns = layout.backend_patterns(&base);
+        let patterns = layout.backend_patterns(directory, &base);
         let files = |name: &str| {
             let paths = patterns.iter().filter_map(|pattern| {
                 let path = resolve_pattern(directory, pattern, name);
@@ -199,7 +262,10 @@ impl BackendFiles {
         let type_suffix = format!(".{}", backend.kind);
         let no_names = BTreeSet::new();
         let names = passed.backend_names.get(directory).unwrap_or(&no_names);
-        let listed = layout.stack_blocks.backend_environments(&base).into_iter();
+        let listed = layout
+            .blocks_at(directory)
+            .backend_environments(&base)
+            .into_iter();
         let listed = listed.map(|name| (name.to_owned(), files(name)));
         let by_name = names.iter().map(|name| {
             let short = name
@@ -220,17 +286,11 @@ impl BackendFiles {
     }
 
     /// The arguments that a stack gets after its files.
-    pub(crate) fn arguments(
-        &self,
-        layout: &WorkspaceLayout,
-        origin: &StackOrigin,
-    ) -> PassedArguments {
+    pub(crate) fn arguments(&self, blocks: &StackBlocks, origin: &StackOrigin) -> PassedArguments {
         let Some(directory) = origin.directory().filter(|_| self.is_accepted) else {
             return PassedArguments::new();
         };
         let environment = origin.suffix().filter(|_| origin.is_backend_file());
-        layout
-            .stack_blocks
-            .backend_arguments(directory, environment)
+        blocks.backend_arguments(directory, environment)
     }
 }

@@ -12,7 +12,7 @@ use crate::project::{PendingChanges, TrackedConfigFile, WORKSPACE_FILE, Workspac
 use crate::terragrunt::is_entry_file;
 
 use super::disk::is_skipped;
-use super::layout::{PassedFiles, WorkspaceLayout};
+use super::layout::PassedFiles;
 use super::load::parse_config_file;
 use super::paths::{is_editable, is_module_file};
 
@@ -22,7 +22,9 @@ impl Workspace {
     pub fn build_overlay(&self, mut files: BTreeMap<PathBuf, FileVersion>) -> Overlay {
         files.retain(|path, _| {
             let below = path.strip_prefix(&self.root).unwrap_or(path);
-            is_editable(path) && !is_skipped(below)
+            let is_nested_settings =
+                path.ends_with(WORKSPACE_FILE) && below != Path::new(WORKSPACE_FILE);
+            is_editable(path) && !is_skipped(below) && !is_nested_settings
         });
         // New settings only reveal more of both versions. But they may no longer name a directory
         // that was moved.
@@ -50,9 +52,7 @@ impl Workspace {
         if let Some(settings) = paths.take(&self.root.join(WORKSPACE_FILE)) {
             self.load_from_overlay(&BTreeSet::from([settings]));
             self.update_settings();
-            let layout = WorkspaceLayout::new(self.settings());
-            self.pending_changes.layout |= layout != self.layout;
-            self.layout = layout;
+            self.update_layout();
         }
         let may_change_passed_files = paths.iter().any(|path| {
             previous.is_file(path) != self.overlay.is_file(path)

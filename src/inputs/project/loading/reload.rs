@@ -15,7 +15,6 @@ use crate::terragrunt::is_entry_file;
 
 use super::disk;
 use super::disk::Listing;
-use super::layout::WorkspaceLayout;
 use super::load::{load_config_file, load_state};
 use super::manifest::Manifest;
 use super::missing_content::may_have_unread_format;
@@ -25,8 +24,9 @@ use super::progress::Phase;
 use super::schemas::reload_changed;
 use super::state_cache::{read_cached_state, read_packed_state};
 use super::state_links::is_workspace_directory;
+use super::walk::Walk;
 use crate::project::{
-    LoadedState, StateFile, TrackedConfigFile, Workspace, is_config_path, is_same_arc,
+    LoadedState, StateFile, TrackedConfigFile, WORKSPACE_FILE, Workspace, is_same_arc,
     local_state_path,
 };
 
@@ -106,7 +106,9 @@ impl Workspace {
             return false;
         };
         let name = path.file_name().unwrap_or_default().to_string_lossy();
-        let is_read = is_config_path(&self.root, path)
+        let is_read = self.layout.is_config_path(&self.root, path)
+            || name == WORKSPACE_FILE
+            || name == ".gitignore"
             || self.layout.may_be_passed(&name)
             || name.ends_with(".tfstate")
             || name.ends_with(".json")
@@ -116,27 +118,38 @@ impl Workspace {
             || is_entry_file(&name)
             || may_have_unread_format(&name)
             || self.may_be_terragrunt_file(path);
-        let is_excluded = path
-            .parent()
-            .is_some_and(|it| self.layout.is_excluded(&self.root, it));
+        let is_excluded = !self.repositories().nested_roots.contains(path)
+            && path != &*self.root
+            && path
+                .parent()
+                .is_some_and(|it| self.layout.is_excluded(&self.root, it));
         disk::is_walked(below)
             && (!is_excluded || self.layout.may_be_passed(&name))
-            && (is_read || self.listing.directories.contains(path) || path.is_dir())
+            && (is_read
+                || self.listing.directories.contains(path)
+                || self.repositories().copies.contains(path)
+                || path.is_dir())
     }
 
     pub(crate) fn reload_listing(&mut self) {
         let start = Instant::now();
         self.preload_settings();
-        let layout = WorkspaceLayout::new(self.settings());
-        self.pending_changes.layout |= layout != self.layout;
-        self.layout = layout;
-        let mut listing = Listing::walk(&self.root, &self.layout);
+        let walk = Walk::new(&self.root, &self.layout);
+        let repositories = walk.find_repositories(&self.root, &self.layout);
+        if repositories != self.layout.repositories {
+            self.layout.repositories = repositories;
+            self.pending_changes.layout = true;
+            self.preload_settings();
+        }
+        let mut listing = Listing::new(&self.root, &self.layout, walk);
         self.pending_changes.layout |= listing.passed_files != self.listing.passed_files;
         std::mem::swap(&mut self.listing, &mut listing);
         self.pending_changes.states_or_listing |= self.listing.other_files_differ(&listing);
         self.reload_provider_files();
         self.reload_manifests();
-        let packages = self.packages.reload(&self.root);
+        let packages = self
+            .packages
+            .reload_with_nested(&self.root, &self.repositories().nested_roots);
         self.pending_changes.manifests |= !Arc::ptr_eq(&packages, &self.packages);
         self.packages = packages;
         let github_cache = GithubCache::read(&GithubCache::path(&self.root)).map(Arc::new);

@@ -173,13 +173,15 @@ impl SchemaCache {
     /// The schemas of the provider versions that a directory has locked.
     pub(crate) fn for_directory(
         &self,
-        root: &Path,
+        roots: [&Path; 2],
         directory: &Path,
     ) -> Box<[Arc<ProviderSchema>]> {
         let lock = self.lock_files.get(&directory.join(".terraform.lock.hcl"));
         let locked = lock.into_iter().flat_map(|(_, it)| it);
         let schemas = locked.filter_map(|locked| {
-            let (_, schema) = self.schemas.get(&locked.schema_path(root)?)?;
+            let (_, schema) = roots
+                .iter()
+                .find_map(|root| self.schemas.get(&locked.schema_path(root)?))?;
             let schema = schema.clone()?;
             let is_same_version =
                 schema.provider == locked.provider && schema.provider_version == locked.version;

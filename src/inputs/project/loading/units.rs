@@ -40,7 +40,11 @@ impl Workspace {
         if self.pending_changes.file_dependencies {
             units.reload();
         }
-        let changes = units.update(&self.root, &self.workspace_file.settings);
+        let changes = units.update(
+            &self.root,
+            &self.workspace_file,
+            &self.layout.repositories.extent,
+        );
         let is_layout_changed = matches!(changes, UnitChanges::Layout);
         match changes {
             UnitChanges::None => {}

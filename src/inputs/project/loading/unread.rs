@@ -93,6 +93,13 @@ impl Workspace {
             let reason = "it is damaged or from a newer gantrycd-ls, so it is not used";
             warnings.push(line(path, reason));
         }
+        for (root, file) in &self.workspace_file.nested {
+            if file.settings.has_scope_labels() {
+                let reason = "a label in `scopes` counts only in its own repository. To compare new \
+                              resources with other repositories, set the id";
+                warnings.push(line(&root.join(WORKSPACE_FILE), reason));
+            }
+        }
         for problem in &self.external_files.problems {
             warnings.push(format!("{WORKSPACE_FILE}: {problem}"));
         }

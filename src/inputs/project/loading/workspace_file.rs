@@ -1,12 +1,14 @@
 //! `gantrycd.hcl` and its settings. They are read once for each text of the file.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
+
+use gantrycd_base::files::relative;
 
 use crate::config::ConfigFile;
 use crate::settings::Settings;
 
-use super::layout::WorkspaceLayout;
 use super::load::load_config_file;
 use crate::project::{TrackedConfigFile, WORKSPACE_FILE, Workspace};
 
@@ -19,6 +21,8 @@ pub struct WorkspaceFile {
     pub problem: Option<(Arc<Path>, String)>,
     /// Whether git-crypt has locked the file.
     is_encrypted: bool,
+    /// The files of nested repositories, by their directory. Each replaces this one there.
+    pub nested: BTreeMap<Arc<Path>, Self>,
 }
 
 impl WorkspaceFile {
@@ -27,14 +31,35 @@ impl WorkspaceFile {
         self.problem.is_some() || self.is_encrypted
     }
 
-    /// The next version. It shares the settings if the text is the same.
-    fn updated(&self, path: Arc<Path>, tracked: Option<&TrackedConfigFile>) -> Self {
-        let Some(tracked) = tracked else {
-            return Self::default();
-        };
+    /// The file that counts for a path.
+    pub fn at(&self, path: &Path) -> &Self {
+        let nested = self.nested.iter().rfind(|(root, _)| path.starts_with(root));
+        nested.map_or(self, |(_, file)| file)
+    }
+
+    pub fn with_nested(&self) -> impl Iterator<Item = &Self> + Clone {
+        [self].into_iter().chain(self.nested.values())
+    }
+
+    /// Whether both have the same repositories, and each pair of their settings passes a test.
+    pub fn agrees_with(&self, other: &Self, test: impl Fn(&Settings, &Settings) -> bool) -> bool {
+        let mut pairs = self.with_nested().zip(other.with_nested());
+        self.nested.keys().eq(other.nested.keys())
+            && pairs.all(|(a, b)| a.is_unread() == b.is_unread() && test(&a.settings, &b.settings))
+    }
+
+    /// The next version, without nested files. It shares the settings if the text is the same.
+    fn updated(&self, root: &Path, path: Arc<Path>, tracked: &TrackedConfigFile) -> Self {
         let settings = match (&self.file, tracked.file()) {
-            (Some(old), Some(new)) if old.source().is_same(new.source()) => self.settings.clone(),
-            (_, Some(new)) => Arc::new(Settings::read_file(new)),
+            (Some(old), Some(new))
+                if old.path == new.path && old.source().is_same(new.source()) =>
+            {
+                self.settings.clone()
+            }
+            (_, Some(new)) => Arc::new(match path.parent().filter(|it| *it != root) {
+                Some(nested) => Settings::read_file(new).nested_at(relative(root, nested)),
+                None => Settings::read_file(new),
+            }),
             (_, None) => Arc::default(),
         };
         let has_problem = tracked.file().is_none() && !tracked.is_encrypted;
@@ -43,6 +68,7 @@ impl WorkspaceFile {
             settings,
             problem: has_problem.then(|| (path, tracked.problem.clone().unwrap_or_default())),
             is_encrypted: tracked.is_encrypted,
+            nested: BTreeMap::new(),
         }
     }
 }
@@ -54,31 +80,52 @@ impl Workspace {
 
     /// Reads the settings before all other files, because they decide which files are read.
     pub(super) fn preload_settings(&mut self) {
-        let path: Arc<Path> = self.root.join(WORKSPACE_FILE).into();
-        let tracked = self.config_files.get(&path);
-        if tracked.is_some_and(|it| it.in_editor.is_some()) {
-            return;
-        }
-        let on_disk = path
-            .is_file()
-            .then(|| load_config_file(&path, None, &TrackedConfigFile::default()));
-        self.workspace_file = self.workspace_file.updated(path, on_disk.as_ref());
+        self.workspace_file = self.read_settings(|path| {
+            let open = self
+                .config_files
+                .get(path)
+                .filter(|it| it.in_editor.is_some());
+            let read = || load_config_file(path, None, &TrackedConfigFile::default());
+            open.cloned().or_else(|| path.is_file().then(read))
+        });
+        self.update_layout();
     }
 
-    /// Takes the settings from the loaded text of the workspace file.
+    pub(super) fn update_layout(&mut self) {
+        let layout = self.layout.with_settings(&self.workspace_file);
+        self.pending_changes.layout |= layout != self.layout;
+        self.layout = layout;
+    }
+
+    /// Takes the settings from the loaded texts.
     pub(super) fn update_settings(&mut self) {
-        let path: Arc<Path> = self.root.join(WORKSPACE_FILE).into();
-        let tracked = self.config_files.get(&path);
-        self.workspace_file = self.workspace_file.updated(path, tracked);
+        self.workspace_file = self.read_settings(|path| self.config_files.get(path).cloned());
+    }
+
+    fn read_settings(
+        &self,
+        read: impl Fn(&Arc<Path>) -> Option<TrackedConfigFile>,
+    ) -> WorkspaceFile {
+        let roots = self.repositories().store_roots(&self.root);
+        let mut files = BTreeMap::from_iter(roots.filter_map(|root| {
+            let path = root.join(WORKSPACE_FILE).into();
+            let (old, tracked) = (self.workspace_file.at(root), read(&path)?);
+            Some((Arc::from(root), old.updated(&self.root, path, &tracked)))
+        }));
+        let own = files.remove(&self.root).unwrap_or_default();
+        WorkspaceFile {
+            nested: files,
+            ..own
+        }
     }
 
     /// Updates the settings after a file got a new text. Walks the workspace again if they select
     /// other files, and returns whether it did.
     pub(crate) fn reload_if_layout_changed(&mut self) -> bool {
-        let previous = self.workspace_file.settings.clone();
+        let previous = self.workspace_file.clone();
         self.update_settings();
-        let is_changed = !Arc::ptr_eq(&previous, &self.workspace_file.settings)
-            && WorkspaceLayout::new(self.settings()) != self.layout;
+        let is_changed = !previous.agrees_with(&self.workspace_file, |a, b| std::ptr::eq(a, b))
+            && self.layout.with_settings(&self.workspace_file) != self.layout;
         if is_changed {
             self.reload();
         }

@@ -7,7 +7,7 @@ use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::path::Path;
 use std::sync::Arc;
 
-use gantrycd_base::files::GitDirectory;
+use gantrycd_base::files::Checkout;
 use serde::{Deserialize, Serialize};
 
 use crate::config::BackendConfig;
@@ -42,8 +42,6 @@ pub enum SameStateReason {
     OtherEnvironment,
     /// The other stack calls it as a module, and Terraform ignores the backend of a called module.
     CalledModule,
-    /// It is the other stack's directory in a git worktree or a clone below the root.
-    Checkout,
 }
 
 /// The properties of a stack that show which state it has.
@@ -246,18 +244,8 @@ impl StateIdentity {
         } else if other.modules.iter().any(is_own) && self.unit_address.is_none() {
             Some(SameStateReason::CalledModule)
         } else {
-            self.is_checkout_of(other)
-                .then_some(SameStateReason::Checkout)
+            None
         }
-    }
-
-    /// A partial backend has no address, so only git shows that two directories are one stack.
-    fn is_checkout_of(&self, other: &Self) -> bool {
-        (self.file.is_none() && self.address.is_none())
-            && (self.backend.is_some() && self.backend == other.backend)
-            && Path::new(self.stack.name()).ends_with(other.stack.name())
-            && CheckoutPosition::find(&self.directory)
-                .is_version_of(&CheckoutPosition::find(&other.directory))
     }
 
     /// Whether a new resource of this stack may be the resource of the other stack. It is then no
@@ -279,36 +267,17 @@ impl StateIdentity {
                 other.is_applied || !other.is_unconfirmed_environment || other.stack < self.stack
             }
             _ if claim.is_declared => false,
-            SameStateReason::StateOnly | SameStateReason::Checkout => claim.has_same_address,
+            SameStateReason::StateOnly => claim.has_same_address,
             SameStateReason::BackendFile => claim.is_recorded,
             SameStateReason::DefaultWorkspace | SameStateReason::CalledModule => true,
         }
     }
 }
 
-/// The position of a directory in a checkout of a git repository.
-pub struct CheckoutPosition<'a> {
-    /// `None` outside of a repository.
-    root: Option<&'a Path>,
-    /// Relative to `root`, if there is one.
-    path: &'a Path,
-    is_linked_worktree: bool,
-}
-
-impl<'a> CheckoutPosition<'a> {
-    pub fn find(directory: &'a Path) -> Self {
-        let root = find_repository_root(directory);
-        let path = root.and_then(|root| directory.strip_prefix(root).ok());
-        Self {
-            root,
-            path: path.unwrap_or(directory),
-            is_linked_worktree: root.is_some_and(|it| GitDirectory::find(it).is_linked_worktree()),
-        }
-    }
-
-    /// Whether the directories are in two git worktrees, or at the same path in two clones.
-    pub fn is_version_of(&self, other: &Self) -> bool {
-        self.root != other.root
-            && (self.path == other.path || self.is_linked_worktree || other.is_linked_worktree)
-    }
+/// Whether two directories are in two checkouts of one repository. A workspace skips the second one,
+/// unless a project has both below its root.
+pub fn are_checkouts_of_one(directories: [&Path; 2]) -> bool {
+    let [first, second] = directories.map(find_repository_root);
+    first != second
+        && matches!(directories.map(Checkout::find), [Some(a), Some(b)] if a.is_copy_of(&b))
 }

@@ -10,6 +10,7 @@ use imbl::HashMap;
 use crate::config::{BackendConfig, ConfigFile, Module, StaticScope};
 use crate::github::inputs::WorkflowInputs;
 use crate::github::repository::GithubRepositories;
+use crate::project::loading::layout::WorkspaceLayout;
 use crate::settings::Settings;
 
 use super::layers::{InputVariables, VariableLayer};
@@ -28,6 +29,7 @@ pub struct InputSources {
     /// The root of the workspace.
     root: Option<Arc<Path>>,
     pub workspace_file: WorkspaceFile,
+    pub layout: Arc<WorkspaceLayout>,
     pub github: Arc<GithubRepositories>,
     variable_files: VariableFiles,
     /// The backend files and `var_files` that could be read.
@@ -45,6 +47,7 @@ impl InputSources {
         Self {
             root: Some(workspace.root.clone()),
             workspace_file: workspace.workspace_file.clone(),
+            layout: workspace.layout.clone().into(),
             github,
             variable_files: VariableFiles::new(workspace),
             passed_files: passed.map(|it| (it.path.clone(), it.clone())).collect(),
@@ -100,16 +103,24 @@ impl InputSources {
         stack: Arc<StackDefinition>,
         tree: Option<Arc<ModuleTree>>,
     ) -> StackInput {
-        let settings = &self.workspace_file.settings;
+        let settings = &self.workspace_file.at(&stack.directory).settings;
+        let repositories = workspace.repositories();
+        let root = repositories
+            .extent
+            .top_of(&workspace.root, &stack.directory);
         let module = tree.as_ref().map(|tree| &**tree.root_module());
         let backend = module.and_then(|it| self.backend(&stack, it));
         let stack = stack
-            .with_backend(backend.as_deref(), &workspace.root)
+            .with_backend(backend.as_deref(), root)
             .without_unfitting_plan(tree.as_deref(), backend.as_deref());
         let variables = module.map(|it| self.variables(&stack, it, backend.as_deref()));
         let variables = variables.unwrap_or_default();
         let github = self.github.applying(&stack.directory);
-        let scopes = stack.scopes(settings);
+        let mut scopes = stack.scopes(settings);
+        if repositories.extent.is_window() {
+            // A label would set the stack apart from all stacks of the other repositories.
+            scopes.remove_labels();
+        }
         StackInput {
             state_selection: StateSelection::new(workspace, github, &stack, backend.as_deref()),
             completeness: Completeness::new(
@@ -120,14 +131,15 @@ impl InputSources {
                 settings,
                 &scopes,
             ),
-            schemas: workspace
-                .schemas
-                .for_directory(&workspace.root, &stack.directory),
+            schemas: workspace.schemas.for_directory(
+                [root, repositories.store_root_of(root, &stack.directory)],
+                &stack.directory,
+            ),
             input_variables: Arc::new(variables),
             readable_states: ReadableStates::default(),
             address_outputs: None,
             read_values: None,
-            root: workspace.root.clone(),
+            root: root.into(),
             tool_setting: stack.tool_setting(settings),
             overlay: workspace.overlay.clone(),
             read_log: ReadLog::default(),
@@ -282,11 +294,12 @@ impl InputSources {
 
     /// `gantrycd.hcl` for all stacks, then the editor's settings, then the stack's own block.
     fn settings_layers(&self, stack: &StackDefinition, root: &Module) -> Vec<VariableLayer> {
-        let settings = &self.workspace_file.settings;
+        let settings = &self.workspace_file.at(&stack.directory).settings;
         let shared = settings.file_variables.for_all_stacks.iter();
         let own = stack.own_variables(settings).iter();
         let unread = self
             .workspace_file
+            .at(&stack.directory)
             .is_unread()
             .then_some(VariableLayer::Unreadable);
         unread
@@ -332,7 +345,7 @@ impl StackInput {
 
 impl StackDefinition {
     /// Adds its backend files, which `find_file` has, and then the arguments of the settings.
-    pub(super) fn add_backend_options<'a>(
+    pub(crate) fn add_backend_options<'a>(
         &self,
         backend: &mut Arc<BackendConfig>,
         find_file: impl Fn(&Path) -> Option<&'a ConfigFile>,
@@ -348,7 +361,8 @@ impl StackDefinition {
     /// The values of `variables` in the stack's own blocks of `gantrycd.hcl`.
     pub fn own_variables<'a>(&self, settings: &'a Settings) -> &'a [Value] {
         let block = self.origin.find_block(&settings.stack);
-        let label = block.map_or(&*self.name, |block| &block.label);
+        let name = settings.stack.local_name(&self.name);
+        let label = block.map_or(&*name, |block| &block.label);
         settings.file_variables.for_label(label)
     }
 }

@@ -1,12 +1,13 @@
 //! Finds the repository, the address of the API, and the token for that address.
 
+use gantrycd_base::files::RemoteUrl;
 use std::path::Path;
 
 use ureq::http::Uri;
 
 use crate::fetch::https::is_confidential;
 use crate::fetch::program_output;
-use crate::git::{Git, RemoteUrl};
+use crate::git::Git;
 
 /// The target and the credentials of all requests. It has no `Debug`, so that no code prints the
 /// token by accident.

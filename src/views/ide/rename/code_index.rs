@@ -273,7 +273,10 @@ fn list_files(snapshot: &Snapshot) -> Vec<&Arc<ConfigFile>> {
     let used = modules
         .filter(|it| seen.insert(Arc::as_ptr(it)))
         .flat_map(|it| &it.files);
-    let mut files = Vec::from_iter(snapshot.editable_files().chain(used));
+    let own = snapshot
+        .editable_files()
+        .filter(|it| !snapshot.skipped_copies.contains(parent(&it.path)));
+    let mut files = Vec::from_iter(own.chain(used));
     files.sort_by_key(|&file| file.path.as_os_str());
     files.dedup_by_key(|&mut file| file.path.as_os_str());
     files

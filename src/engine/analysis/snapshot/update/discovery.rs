@@ -145,8 +145,12 @@ impl AnalysisCache {
         let Discovery {
             stacks,
             unused_directories,
+            mut skipped_directories,
         } = discover::discover(workspace, &self.modules);
         self.snapshot.unused_directories = unused_directories.into();
+        let checkouts = workspace.repositories().copies.iter();
+        skipped_directories.extend(checkouts.map(|it| Arc::from(&**it)));
+        self.snapshot.skipped_copies = skipped_directories.into();
         trees.build_missing(&stacks);
         let updates = stacks.into_iter().map(|stack| {
             let tree = trees.get(&stack);

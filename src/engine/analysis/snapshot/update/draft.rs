@@ -66,10 +66,13 @@ impl Draft {
         };
         snapshot.update_node_index(&previous, &changed);
         analysis.update_unit_index(workspace, &mut changes, &previous, changed.iter().copied());
-        analysis.update_skipped_files(&mut SnapshotDiff {
-            stacks: changed,
-            ..SnapshotDiff::default()
-        });
+        analysis.update_skipped_files(
+            workspace,
+            &mut SnapshotDiff {
+                stacks: changed,
+                ..SnapshotDiff::default()
+            },
+        );
         analysis.is_new = false;
     }
 

@@ -3,6 +3,7 @@
 use gantrycd_inputs::project::{
     InputSources, PendingChanges, StackId, StackInput, WORKSPACE_FILE, Workspace, is_variables_file,
 };
+use gantrycd_inputs::settings::Settings;
 
 use crate::snapshot::Snapshot;
 use rustc_hash::FxHashSet;
@@ -67,8 +68,7 @@ impl AnalysisCache {
             }
             let (old, new) = (&snapshot.sources.workspace_file, &workspace.workspace_file);
             if paths.iter().all(|path| path.ends_with(WORKSPACE_FILE))
-                && old.is_unread() == new.is_unread()
-                && old.settings.gives_same_inputs(&new.settings)
+                && old.agrees_with(new, Settings::gives_same_inputs)
             {
                 Arc::make_mut(&mut snapshot.sources).workspace_file = new.clone();
                 return InputChanges::None;

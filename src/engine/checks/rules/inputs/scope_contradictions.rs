@@ -16,7 +16,8 @@ pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut by_value: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for contradiction in find_scope_contradictions(snapshot) {
         let path = contradiction.shown.setting.path();
-        if let Some(location) = path.and_then(|path| snapshot.settings().location(&path)) {
+        let settings = snapshot.settings_at(&snapshot.stacks.lazy(contradiction.stack).directory);
+        if let Some(location) = path.and_then(|path| settings.location(&path)) {
             by_value.entry(location).or_default().push(contradiction);
         }
     }

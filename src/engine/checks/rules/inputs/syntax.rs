@@ -46,11 +46,10 @@ pub(crate) const CHECK: Check = Check {
 
 fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
     // The checks workspace-file and github-settings report the errors in their files.
-    let workspace_file = snapshot.workspace_file();
     let file = snapshot
         .file(path)
         .filter(|_| !is_settings_file(path) && snapshot.provider_files().all(|it| it.path != *path))
-        .filter(|_| workspace_file.is_none_or(|file| file.path != *path));
+        .filter(|_| snapshot.settings_file(path).is_none());
     let errors = file.into_iter().flat_map(|it| it.main_syntax_errors());
     let is_old = LazyCell::new(|| file.is_some_and(|file| has_old_syntax(snapshot, file)));
     let findings = errors.map(|(error, span)| {

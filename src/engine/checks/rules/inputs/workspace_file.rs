@@ -93,7 +93,7 @@ fn check_unread_provider_files(snapshot: &Snapshot) -> Vec<Finding> {
 }
 
 fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
-    if let Some((unread_file, reason)) = snapshot.unread_workspace_file()
+    if let Some((unread_file, reason)) = &snapshot.settings_files().at(path).problem
         && unread_file == path
     {
         let finding = CHECK.finding(
@@ -106,8 +106,7 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
                 .with_note("all settings in it are ignored"),
         ];
     }
-    let file = snapshot.workspace_file();
-    let Some(file) = file.filter(|file| file.path == *path) else {
+    let Some(file) = snapshot.settings_file(path) else {
         return Vec::new();
     };
     let syntax_errors = file.main_syntax_errors().map(|(error, span)| {
@@ -120,16 +119,18 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
             .finding(Location::new(path, span), capitalize(&error.to_string()))
             .with_note(consequence)
     });
-    let problems = settings_problems(snapshot).into_iter().map(|problem| {
-        let finding = CHECK
-            .finding(Location::new(path, problem.span), problem.title)
-            .with_note(problem.consequence)
-            .with_fix(problem.fix.map(|fix| Fix::in_settings(path, fix)));
-        Finding {
-            label: problem.label,
-            help: problem.help,
-            ..finding
-        }
-    });
+    let problems = settings_problems(snapshot, file)
+        .into_iter()
+        .map(|problem| {
+            let finding = CHECK
+                .finding(Location::new(path, problem.span), problem.title)
+                .with_note(problem.consequence)
+                .with_fix(problem.fix.map(|fix| Fix::in_settings(path, fix)));
+            Finding {
+                label: problem.label,
+                help: problem.help,
+                ..finding
+            }
+        });
     syntax_errors.chain(problems).collect()
 }

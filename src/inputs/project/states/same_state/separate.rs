@@ -1,7 +1,6 @@
 //! Finds the stacks that certainly have their own state, without a comparison in pairs.
 
 use std::ffi::OsStr;
-use std::path::Path;
 
 use rustc_hash::FxHashMap;
 
@@ -14,8 +13,7 @@ use super::{BackendDigest, StateIdentity, StateKey};
 enum StateTrait<'a> {
     Key(StateKey<'a>),
     Address(&'a StateAddress),
-    /// Without a remote location, it also has the end of the stack's name.
-    Backend(BackendDigest, Option<&'a OsStr>),
+    Backend(BackendDigest),
     Directory(&'a OsStr),
     NoConfiguration,
 }
@@ -45,12 +43,12 @@ impl StateIdentity {
     }
 
     fn list_traits(&self, with_no_configuration: bool) -> impl Iterator<Item = StateTrait<'_>> {
-        let name = Path::new(self.stack.name()).file_name();
         let traits = [
             Some(StateTrait::Key(self.key())),
             self.address.as_ref().map(StateTrait::Address),
             self.backend
-                .map(|it| StateTrait::Backend(it, name.filter(|_| !it.has_remote_location))),
+                .filter(|it| it.has_remote_location)
+                .map(StateTrait::Backend),
             Some(StateTrait::Directory(self.directory.as_os_str())),
             with_no_configuration.then_some(StateTrait::NoConfiguration),
         ];

@@ -1,0 +1,115 @@
+//! Decides whether two directories are checkouts of one git repository. It starts no program.
+
+use std::path::{Path, PathBuf};
+
+use super::git_directory::config_values;
+use super::links::resolve_links;
+use super::{GitDirectory, RemoteUrl};
+
+/// A clone, a linked worktree or a submodule.
+pub struct Checkout {
+    pub root: PathBuf,
+    /// The real path of the clone. A linked worktree has that of its main checkout.
+    clone: PathBuf,
+    origin: Option<RepositoryName>,
+    remotes: Vec<RepositoryName>,
+    head: Option<String>,
+    git: GitDirectory,
+}
+
+#[derive(PartialEq)]
+enum RepositoryName {
+    /// `OWNER/NAME`. The host is left out, because users of SSH give it other names.
+    Hosted(String),
+    Local(PathBuf),
+}
+
+impl Checkout {
+    /// The checkout around a directory. A bare repository has none.
+    pub fn find(directory: &Path) -> Option<Self> {
+        let root = directory.ancestors().find(|it| it.join(".git").exists())?;
+        let git = GitDirectory::find(root);
+        let config = git.read_shared("config").unwrap_or_default();
+        if config_values(&config, "bare").any(|it| it == "true") && !git.is_linked_worktree() {
+            return None;
+        }
+        let remotes = config.split("\n[").filter(|it| it.starts_with("remote "));
+        let urls = remotes.flat_map(|section| config_values(section, "url"));
+        Some(Self {
+            root: root.to_owned(),
+            clone: locate_clone(&git.common_directory()),
+            origin: git.origin_url().map(|url| RepositoryName::new(root, &url)),
+            remotes: urls.map(|url| RepositoryName::new(root, url)).collect(),
+            head: git.head_commit(),
+            git,
+        })
+    }
+
+    pub fn is_linked_worktree(&self) -> bool {
+        self.git.is_linked_worktree()
+    }
+
+    /// Whether it is a linked worktree whose main checkout is at or below a directory.
+    pub fn has_main_checkout_in(&self, directory: &Path) -> bool {
+        self.is_linked_worktree()
+            && self.clone.starts_with(resolve_links(directory))
+            && self.clone.join(".git").is_dir()
+            && Self::find(&self.clone).is_some()
+    }
+
+    /// Whether both are different checkouts of one repository. A repository can have one submodule
+    /// in two versions, and needs both.
+    pub fn is_copy_of(&self, other: &Self) -> bool {
+        self.root != other.root
+            && !(self.git.is_submodule() && other.git.is_submodule())
+            && (self.clone == other.clone || self.comes_from(other) || other.comes_from(self))
+    }
+
+    fn comes_from(&self, other: &Self) -> bool {
+        let names_other = |remote: &RepositoryName| {
+            other.origin.as_ref() == Some(remote)
+                || matches!(remote, RepositoryName::Local(path) if *path == other.clone)
+        };
+        if self.remotes.iter().any(names_other) {
+            return true;
+        }
+        // Repositories from one template share commits too, but a fork keeps the name.
+        let origins = self.origin.as_ref().zip(other.origin.as_ref());
+        origins.is_none_or(|(own, others)| own.path().file_name() == others.path().file_name())
+            && other.head.as_ref().is_some_and(|it| self.has_seen(it))
+    }
+
+    fn has_seen(&self, commit: &str) -> bool {
+        let files = ["logs/HEAD", "packed-refs"].into_iter();
+        let mut texts = files.filter_map(|name| self.git.read_shared(name));
+        self.head.as_deref() == Some(commit) || texts.any(|text| text.contains(commit))
+    }
+}
+
+impl RepositoryName {
+    fn new(checkout: &Path, url: &str) -> Self {
+        match RemoteUrl::parse(url) {
+            // A single letter is a drive of Windows.
+            Some(remote) if remote.host().len() > 1 => Self::Hosted(remote.path.to_lowercase()),
+            _ => Self::Local(locate_clone(
+                &checkout.join(url.trim_start_matches("file://")),
+            )),
+        }
+    }
+
+    fn path(&self) -> &Path {
+        match self {
+            Self::Hosted(name) => Path::new(name),
+            Self::Local(path) => path,
+        }
+    }
+}
+
+/// The real path without `.git`.
+fn locate_clone(path: &Path) -> PathBuf {
+    let mut real = resolve_links(path);
+    if real.ends_with(".git") {
+        real.pop();
+    }
+    real
+}

@@ -1,0 +1,111 @@
+//! Tells generated stacks from copies in the directories that git ignores.
+//!
+//! CDKTF writes real stacks there. An editor's history or a backup has the backend of its original.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::path::Path;
+use std::sync::Arc;
+
+use gantrycd_base::files::relative;
+
+use crate::config::{BackendConfig, Module};
+use crate::project::{DEFAULT_WORKSPACE, StackDefinition, StateAddress, Workspace};
+
+/// A sign of the state that a stack has.
+#[derive(PartialEq, Eq, Hash)]
+enum StateSign<'a> {
+    Address(StateAddress),
+    Lineage(&'a str),
+    /// A state without a readable lineage.
+    File(&'a Path),
+    /// A backend with a part of an address, or with a path that a copy resolves in another way.
+    Backend(Arc<BackendConfig>),
+}
+
+/// Removes the stacks of each ignored directory that has no state of its own, and that nothing
+/// names. Returns these directories.
+pub(super) fn remove_ignored_copies(
+    workspace: &Workspace,
+    modules: &HashMap<Arc<Path>, Arc<Module>>,
+    stacks: &mut Vec<StackDefinition>,
+) -> BTreeSet<Arc<Path>> {
+    let is_ignored = |it: &&StackDefinition| {
+        workspace
+            .listing
+            .ignored_directories
+            .contains(&*it.directory)
+    };
+    let (ignored, others): (Vec<_>, Vec<_>) = stacks.iter().partition(is_ignored);
+    let mut skipped = BTreeSet::from_iter(ignored.iter().map(|it| it.directory.clone()));
+    if skipped.is_empty() {
+        return skipped;
+    }
+    let taken: HashSet<_> = others
+        .iter()
+        .flat_map(|it| list_signs(workspace, modules, it))
+        .collect();
+    for stack in ignored {
+        let strongest = list_signs(workspace, modules, stack).next();
+        if strongest.is_some_and(|it| !taken.contains(&it)) || is_named(workspace, stack) {
+            skipped.remove(&stack.directory);
+        }
+    }
+    for dependency in others
+        .iter()
+        .flat_map(|it| &it.unit)
+        .flat_map(|it| &it.dependencies)
+    {
+        skipped.remove(&dependency.directory);
+    }
+    stacks.retain(|stack| !skipped.contains(&stack.directory));
+    skipped
+}
+
+/// Whether the user passes a plan for a stack, or has a `stack` block for its ignored tree.
+fn is_named(workspace: &Workspace, stack: &StackDefinition) -> bool {
+    let (ignored, blocks) = (
+        &workspace.listing.ignored_directories,
+        workspace.layout.blocks_at(&stack.directory),
+    );
+    let tree = stack
+        .directory
+        .ancestors()
+        .take_while(|it| ignored.contains(*it))
+        .last();
+    let has_block = blocks.for_directory(stack.base_name()).next().is_some()
+        || blocks.has_scopes_for(&stack.name);
+    stack.given_plan().is_some()
+        || has_block && tree.is_some_and(|it| blocks.has_label_in(&relative(&workspace.root, it)))
+}
+
+/// The strongest sign comes first.
+fn list_signs<'a>(
+    workspace: &Workspace,
+    modules: &HashMap<Arc<Path>, Arc<Module>>,
+    stack: &'a StackDefinition,
+) -> impl Iterator<Item = StateSign<'a>> + use<'a> {
+    let module = stack.root_module.as_ref().and_then(|it| modules.get(it));
+    let written = match &stack.unit {
+        Some(unit) => unit.backend.clone(),
+        None => module.and_then(|it| Some(it.backend()?.config.clone())),
+    };
+    let mut backend = written.clone();
+    if let Some(backend) = &mut backend {
+        stack.add_backend_options(backend, |path| {
+            Some(workspace.config_files.get(path)?.file()?)
+        });
+    }
+    let remote = backend.as_ref().filter(|it| !it.is_local());
+    // A copy need not have the Terraform workspaces of its original.
+    let address = remote.and_then(|it| StateAddress::new(it, DEFAULT_WORKSPACE, &stack.directory));
+    let state = stack.local_state().map(|it| {
+        it.lineage()
+            .map_or(StateSign::File(&it.path), StateSign::Lineage)
+    });
+    let unreadable = stack.unreadable.first().map(|it| StateSign::File(&it.path));
+    let signs = [address.map(StateSign::Address), state, unreadable];
+    signs
+        .into_iter()
+        .flatten()
+        .chain(backend.into_iter().chain(written).map(StateSign::Backend))
+}

@@ -1,0 +1,188 @@
+//! The repositories of a workspace. Each keeps its own settings and stored states, and a second
+//! checkout of one is skipped.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use gantrycd_base::files::Checkout;
+
+use crate::github::paths::find_repository_root;
+use crate::project::{WORKSPACE_FILE, Workspace};
+
+/// These belong to a directory, although its other subdirectories are not searched.
+const OWN_SUBDIRECTORIES: [&str; 4] = ["modules", "terraform.tfstate.d", ".terraform", ".gantrycd"];
+
+/// The directories below its root that a workspace has.
+#[derive(Clone, PartialEq, Eq, Default, Debug)]
+pub enum WorkspaceExtent {
+    #[default]
+    Tree,
+    /// Only the root, for a file that belongs to no repository.
+    Directory,
+    /// Only these workspaces, which one window of an editor has open. The root is above all of them.
+    Window(BTreeSet<Arc<Path>>),
+}
+
+impl WorkspaceExtent {
+    fn contains(&self, root: &Path, directory: &Path) -> bool {
+        match self {
+            Self::Tree => true,
+            Self::Directory => {
+                directory == root
+                    || OWN_SUBDIRECTORIES
+                        .iter()
+                        .any(|it| directory.starts_with(root.join(it)))
+            }
+            Self::Window(members) => members.iter().any(|it| directory.starts_with(it)),
+        }
+    }
+
+    /// The directories at which the search for files starts.
+    pub(crate) fn tops<'a>(&'a self, root: &'a Path) -> Vec<&'a Path> {
+        match self {
+            Self::Tree | Self::Directory => vec![root],
+            Self::Window(members) => members.iter().map(Arc::as_ref).collect(),
+        }
+    }
+
+    /// The one of these that has a path. Its stacks may read no file of another one.
+    pub(crate) fn top_of<'a>(&'a self, root: &'a Path, path: &Path) -> &'a Path {
+        let mut tops = self.tops(root).into_iter();
+        tops.find(|top| path.starts_with(top)).unwrap_or(root)
+    }
+
+    pub fn is_window(&self) -> bool {
+        matches!(self, Self::Window(_))
+    }
+}
+
+#[derive(Clone, PartialEq, Default, Debug)]
+pub struct Repositories {
+    pub extent: WorkspaceExtent,
+    /// The directories below the root that are the root for a command that runs there.
+    pub(crate) nested_roots: BTreeSet<Arc<Path>>,
+    /// The second checkouts.
+    pub copies: BTreeSet<PathBuf>,
+}
+
+impl Repositories {
+    /// `markers` are the sorted paths of each `.git` and each `gantrycd.hcl`.
+    pub(super) fn find(root: &Path, extent: WorkspaceExtent, markers: &[&Path]) -> Self {
+        let tops = extent.tops(root);
+        let with_marker = |name| {
+            let paths = markers.iter().filter(move |path| path.ends_with(name));
+            BTreeSet::from_iter(paths.filter_map(|path| path.parent()))
+        };
+        let (mut repositories, with_settings) = (with_marker(".git"), with_marker(WORKSPACE_FILE));
+        repositories.retain(|it| !tops.contains(it));
+        let copies = find_copies(root, &extent, &repositories);
+        // As in the repository itself, only its outermost settings count.
+        let settings = with_settings.iter().filter(|directory| {
+            let above = directory.ancestors().skip(1);
+            above
+                .take_while(|it| !with_settings.contains(it))
+                .any(|it| repositories.contains(it))
+        });
+        let roots = tops.iter().chain(&repositories).chain(settings);
+        let roots =
+            roots.filter(|it| **it != root && !copies.iter().any(|copy| it.starts_with(copy)));
+        Self {
+            nested_roots: roots.map(|it| Arc::from(*it)).collect(),
+            extent,
+            copies,
+        }
+    }
+
+    /// Whether a directory is a part of the workspace, even if `exclude` matches it.
+    pub fn covers(&self, root: &Path, directory: &Path) -> bool {
+        directory.starts_with(root) && !self.leaves_out(root, directory)
+    }
+
+    pub(super) fn leaves_out(&self, root: &Path, directory: &Path) -> bool {
+        !self.extent.contains(root, directory)
+            || self.copies.iter().any(|it| directory.starts_with(it))
+    }
+
+    /// The directories whose `.gantrycd` counts.
+    pub(crate) fn store_roots<'a>(&'a self, root: &'a Path) -> impl Iterator<Item = &'a Path> {
+        let own = (!self.extent.is_window()).then_some(root);
+        own.into_iter()
+            .chain(self.nested_roots.iter().map(Arc::as_ref))
+    }
+
+    /// The innermost of these that has a path.
+    pub(crate) fn store_root_of<'a>(&'a self, root: &'a Path, path: &Path) -> &'a Path {
+        let nested = self.nested_roots.iter().rfind(|it| path.starts_with(it));
+        nested.map_or(root, Arc::as_ref)
+    }
+}
+
+fn find_copies(
+    root: &Path,
+    extent: &WorkspaceExtent,
+    nested: &BTreeSet<&Path>,
+) -> BTreeSet<PathBuf> {
+    let mut checkouts = Vec::from_iter(nested.iter().filter_map(|it| Checkout::find(it)));
+    checkouts.sort_by_key(Checkout::is_linked_worktree);
+    let tops = extent.tops(root).into_iter().filter(|_| !nested.is_empty());
+    let mut originals = Vec::from_iter(tops.filter_map(Checkout::find));
+    let mut copies = BTreeSet::new();
+    for checkout in checkouts {
+        let top = extent.top_of(root, &checkout.root);
+        // A project can have two clones on purpose, such as two versions of its modules.
+        let is_in_project = top.join(WORKSPACE_FILE).is_file() || Checkout::find(top).is_some();
+        if is_copy_in(top, &checkout)
+            || !is_in_project && originals.iter().any(|it| checkout.is_copy_of(it))
+        {
+            copies.insert(checkout.root);
+        } else {
+            originals.push(checkout);
+        }
+    }
+    copies
+}
+
+/// Whether a checkout below a root repeats the root's own repository, or is a worktree of one there.
+fn is_copy_in(root: &Path, checkout: &Checkout) -> bool {
+    checkout.has_main_checkout_in(root)
+        || Checkout::find(root).is_some_and(|own| checkout.is_copy_of(&own))
+}
+
+/// Finds the workspace root at or above a directory: the nearest directory with a `gantrycd.hcl`,
+/// else the nearest with a `.git`, else the directory itself.
+pub fn find_root(directory: &Path) -> PathBuf {
+    let repository = find_repository_root(directory);
+    let skips_repository = |root: &&Path| {
+        let nested = repository.filter(|it| !root.starts_with(it));
+        nested
+            .and_then(Checkout::find)
+            .is_some_and(|it| is_copy_in(root, &it))
+    };
+    let mut above = directory.ancestors();
+    let marked = above.find(|directory| directory.join(WORKSPACE_FILE).is_file());
+    let root = marked.filter(|it| !skips_repository(it)).or(repository);
+    root.unwrap_or(directory).to_path_buf()
+}
+
+impl Workspace {
+    pub fn repositories(&self) -> &Repositories {
+        &self.layout.repositories
+    }
+
+    /// The directories in which git knows the older versions of the configuration.
+    pub fn versioned_roots(&self) -> Vec<PathBuf> {
+        let mut roots: Vec<PathBuf> = Vec::new();
+        for root in self.repositories().store_roots(&self.root) {
+            let mut following = self.config_files.range(Arc::from(root)..);
+            let has_files = following.next().is_some_and(|(it, _)| it.starts_with(root));
+            if (has_files || root == &*self.root)
+                && roots.last().is_none_or(|outer| !root.starts_with(outer))
+                && find_repository_root(root).is_some()
+            {
+                roots.push(root.to_owned());
+            }
+        }
+        roots
+    }
+}

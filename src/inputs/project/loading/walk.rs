@@ -1,0 +1,180 @@
+//! Walks the directories of a workspace.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf, is_separator};
+use std::sync::Arc;
+
+use gantrycd_base::files::{self, find_ignored_directories};
+use ignore::{DirEntry, WalkBuilder};
+use rayon::prelude::*;
+use rustc_hash::FxHashSet;
+
+use crate::project::WORKSPACE_FILE;
+use crate::terragrunt::VERSION_FILE;
+
+use super::disk::{SKIPPED_DIRECTORIES, may_be_file};
+use super::layout::WorkspaceLayout;
+use super::repositories::Repositories;
+
+type Entry = Result<DirEntry, ignore::Error>;
+
+/// Directories differ much in size, so each thread needs many to get an equal share.
+const WALKS_PER_THREAD: usize = 64;
+
+/// The entries below a root, sorted by path. Links to directories are not followed: their content is
+/// listed at its real path.
+pub(super) struct Walk(Vec<Entry>);
+
+impl Walk {
+    /// Enters all nested repositories, because only the walk shows which ones exist.
+    pub(super) fn new(root: &Path, layout: &WorkspaceLayout) -> Self {
+        let (walk_root, walk_layout) = (root.to_path_buf(), layout.without_nested());
+        let is_wanted = Arc::new(move |entry: &DirEntry| {
+            let (name, path) = (entry.file_name().to_string_lossy(), entry.path());
+            let is_skipped = name != ".git" && SKIPPED_DIRECTORIES.contains(&&*name)
+                || path
+                    .parent()
+                    .and_then(Path::file_name)
+                    .is_some_and(|it| it == ".git")
+                || is_directory(entry) && walk_layout.is_excluded(&walk_root, path);
+            !is_skipped && !files::is_companion(path)
+        });
+        let mut entries = Vec::new();
+        for top in layout.repositories.extent.tops(root) {
+            // The directory itself may be a link.
+            entries.extend(
+                WalkBuilder::new(top)
+                    .standard_filters(false)
+                    .follow_links(true)
+                    .max_depth(Some(0))
+                    .build(),
+            );
+            entries.extend(walk_below(
+                top,
+                &is_wanted,
+                WALKS_PER_THREAD * rayon::current_num_threads(),
+            ));
+        }
+        // A set is built much faster from sorted paths.
+        entries.par_sort_by_cached_key(|entry| Some(sort_key(entry.as_ref().ok()?.path())));
+        remove_downloads(root, &mut entries);
+        Self(entries)
+    }
+
+    fn paths_named(&self, names: [&str; 2]) -> impl Iterator<Item = &Path> {
+        let entries = self.0.iter().flatten();
+        entries
+            .filter(move |it| {
+                it.file_name()
+                    .to_str()
+                    .is_some_and(|name| names.contains(&name))
+            })
+            .map(DirEntry::path)
+    }
+
+    pub(super) fn find_repositories(&self, root: &Path, layout: &WorkspaceLayout) -> Repositories {
+        let markers = Vec::from_iter(self.paths_named([".git", WORKSPACE_FILE]));
+        Repositories::find(root, layout.repositories.extent.clone(), &markers)
+    }
+
+    pub(super) fn find_ignored(&self, root: &Path, layout: &WorkspaceLayout) -> BTreeSet<PathBuf> {
+        let marked = FxHashSet::from_iter(
+            self.paths_named([".git", ".gitignore"])
+                .filter_map(Path::parent),
+        );
+        let tops = layout.repositories.extent.tops(root).into_iter();
+        let ignored = tops.flat_map(|top| {
+            let entries = self.0.iter().flatten().filter(|it| is_directory(it));
+            let directories = entries.map(DirEntry::path).filter(|it| it.starts_with(top));
+            find_ignored_directories(top, directories, |it| marked.contains(it))
+        });
+        ignored.collect()
+    }
+
+    /// Leaves out second checkouts, and the directories that a nested repository excludes.
+    pub(super) fn into_entries(
+        self,
+        root: &Path,
+        layout: &WorkspaceLayout,
+    ) -> impl Iterator<Item = Entry> {
+        let mut excluded: Option<PathBuf> = None;
+        self.0.into_iter().filter(move |entry| {
+            let Ok(entry) = entry else { return true };
+            if excluded
+                .as_ref()
+                .is_some_and(|it| entry.path().starts_with(it))
+            {
+                return false;
+            }
+            let is_excluded = is_directory(entry) && layout.is_excluded(root, entry.path());
+            excluded = is_excluded.then(|| entry.path().to_owned());
+            !is_excluded && entry.file_name() != ".git"
+        })
+    }
+}
+
+impl WorkspaceLayout {
+    /// The files in the directories that the analysis reads, sorted.
+    pub fn list_all_files(&self, root: &Path) -> Vec<PathBuf> {
+        let entries = Walk::new(root, self).into_entries(root, self).flatten();
+        entries
+            .filter(may_be_file)
+            .map(DirEntry::into_path)
+            .collect()
+    }
+}
+
+/// Splits the work into about `parts` walks in the pool. The parallel walk of `ignore` starts its own
+/// threads, and hangs if the system refuses one.
+fn walk_below(
+    directory: &Path,
+    is_wanted: &Arc<impl Fn(&DirEntry) -> bool + Send + Sync + 'static>,
+    parts: usize,
+) -> Vec<Entry> {
+    let (filter, is_split) = (is_wanted.clone(), parts > 1);
+    let walk = WalkBuilder::new(directory)
+        .standard_filters(false)
+        .max_depth(is_split.then_some(1))
+        .filter_entry(move |entry| entry.depth() == 0 || filter(entry))
+        .build();
+    let mut entries =
+        Vec::from_iter(walk.filter(|entry| !entry.as_ref().is_ok_and(|it| it.depth() == 0)));
+    if is_split {
+        let inner = Vec::from_iter(entries.iter().flatten().filter(|it| is_directory(it)));
+        let walk_inner =
+            |entry: &&DirEntry| walk_below(entry.path(), is_wanted, parts / inner.len());
+        let below: Vec<_> = inner.par_iter().flat_map_iter(walk_inner).collect();
+        entries.extend(below);
+    }
+    entries
+}
+
+fn is_directory(entry: &DirEntry) -> bool {
+    entry.file_type().is_some_and(|it| it.is_dir())
+}
+
+/// Removes the copies of modules that Terragrunt has made in a `download_dir`.
+fn remove_downloads(root: &Path, entries: &mut Vec<Entry>) {
+    let markers = entries.iter().flatten();
+    let markers =
+        markers.filter(|it| it.file_name() == VERSION_FILE && it.path().parent() != Some(root));
+    let copies =
+        BTreeSet::from_iter(markers.filter_map(|it| it.path().parent().map(Path::to_owned)));
+    if !copies.is_empty() {
+        let is_copied = |entry: &DirEntry| entry.path().ancestors().any(|it| copies.contains(it));
+        entries.retain(|entry| !entry.as_ref().is_ok_and(is_copied));
+    }
+}
+
+/// Returns a key that sorts like the path, but is much faster to compare.
+fn sort_key(path: &Path) -> Vec<u8> {
+    let bytes = path.as_os_str().as_encoded_bytes().iter();
+    let lower = |byte: &u8| {
+        if is_separator(char::from(*byte)) {
+            0
+        } else {
+            *byte
+        }
+    };
+    bytes.map(lower).collect()
+}
