@@ -5,6 +5,8 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 use std::{fs, io};
 
+use gantrycd_base::files::canonical_path;
+
 use super::{Answers, Shape, generate};
 
 /// A generated workspace in the directory for temporary files, with the expected results.
@@ -64,7 +66,7 @@ impl SavedWorkspace {
         };
         // the server and the editors use the real path; the temporary directory can be a symbolic link
         Ok(Self {
-            root: root.canonicalize()?,
+            root: canonical_path(root)?,
             answers,
             is_kept,
         })

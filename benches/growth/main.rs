@@ -19,6 +19,7 @@ use std::process::{Command, ExitCode};
 use std::time::Duration;
 use std::{fs, io};
 
+use gantrycd_base::files::canonical_path;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -234,7 +235,7 @@ fn run_init(program: &Path, root: &Path, size: usize) -> io::Result<Cost> {
 
 /// The cost of a whole session, because the system measures a process more exactly than a request.
 fn request_actions(program: &Path, root: &Path) -> io::Result<Cost> {
-    let root = root.canonicalize()?;
+    let root = canonical_path(root)?;
     let session = |command: &mut Command| {
         let mut client = Client::run(command, &root);
         let literals = json!({ "codeActionKind": { "valueSet": ["quickfix"] } });
@@ -258,7 +259,7 @@ fn request_actions(program: &Path, root: &Path) -> io::Result<Cost> {
 
 /// The cost of a session in which each key press changes all findings.
 fn type_prefix(program: &Path, root: &Path, code: &str) -> io::Result<Cost> {
-    let root = root.canonicalize()?;
+    let root = canonical_path(root)?;
     let column = fs::read_to_string(root.join("a/main.tf"))?.find("PREFIX");
     let column = column.expect("the shape has this value") as u32;
     let session = |command: &mut Command| {

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::files::{self, create_replacement};
+use gantrycd_base::files::{self, canonical_path, create_replacement, move_into_place};
 use gantrycd_base::text::{FileEncoding, Source};
 use gantrycd_checks::{Edit, Finding, Fix, FixKind, FixLister, align_edits};
 use gantrycd_inputs::project::is_editable;
@@ -75,8 +75,7 @@ pub(super) fn write_edits(snapshot: &Snapshot, edits: Vec<Edit>) -> Result<(), S
     let mut files = FixFiles::new();
     for path in BTreeSet::from_iter(edits.iter().map(|edit| &edit.location.path)) {
         // A symbolic link may lead out of the workspace.
-        let real = path
-            .canonicalize()
+        let real = canonical_path(path)
             .ok()
             .filter(|it| it.starts_with(&snapshot.root));
         let real = real
@@ -149,7 +148,7 @@ fn batches(
         };
         let files = fix.edits.iter().map(|edit| {
             let path = &edit.location.path;
-            let resolve = || path.canonicalize().unwrap_or_else(|_| path.to_path_buf());
+            let resolve = || canonical_path(path).unwrap_or_else(|_| path.to_path_buf());
             let real = real.entry(path.clone()).or_insert_with(resolve);
             (real.clone(), path.clone())
         });
@@ -215,8 +214,7 @@ fn write(snapshot: &Snapshot, batch: &Batch) -> Result<(), String> {
         if files::read(real).ok().as_ref() != Some(&bytes) {
             return Err(not_fixed(path, &FILE_CHANGED));
         }
-        let persisted = file.persist(real);
-        persisted.map_err(|error| not_fixed(path, &error.error))?;
+        move_into_place(file, real).map_err(|error| not_fixed(path, &error))?;
     }
     Ok(())
 }
@@ -411,7 +409,7 @@ mod tests {
     fn files_of_one_fix_are_written_together_or_not_at_all() {
         let fixture = Fixture::new("#- a.tf\nlocals {}\n#- b.tf\nlocals {}\n");
         let snapshot = fixture.snapshot();
-        let path = |name: &str| fixture.path(name).canonicalize().unwrap();
+        let path = |name: &str| canonical_path(fixture.path(name)).unwrap();
         let (a, b) = (path("a.tf"), path("b.tf"));
         let batch = Batch {
             fixes: vec![fix(vec![

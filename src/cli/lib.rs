@@ -32,6 +32,7 @@ use std::time::Duration;
 use anstream::AutoStream;
 use clap::{CommandFactory, Parser, Subcommand, ValueEnum};
 use gantrycd_analysis::{Snapshot, find_cut_links};
+use gantrycd_base::files::canonical_path;
 use gantrycd_base::pool::{run_in_pool, start_pool};
 use gantrycd_base::text::join_briefly;
 use gantrycd_inputs::project::{GivenPlan, StackDefinition, find_root};
@@ -262,11 +263,10 @@ fn run_command(arguments: CliArgs, run_server: impl FnOnce(ServerMode) -> ExitCo
 /// The absolute path of a file or directory. If a file is a symbolic link, its name stays.
 fn resolve(path: &Path) -> Result<PathBuf, String> {
     let resolved = match (path.is_dir(), path.parent(), path.file_name()) {
-        (false, Some(directory), Some(name)) if path.exists() => Path::new(".")
-            .join(directory)
-            .canonicalize()
-            .map(|it| it.join(name)),
-        _ => path.canonicalize(),
+        (false, Some(directory), Some(name)) if path.exists() => {
+            canonical_path(Path::new(".").join(directory)).map(|it| it.join(name))
+        }
+        _ => canonical_path(path),
     };
     resolved.map_err(|reason| format!("{}: {reason}", path.display()))
 }

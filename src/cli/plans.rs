@@ -13,6 +13,7 @@ pub(super) use notes::find_notes;
 pub(super) use redaction::{Redaction, remove_sensitive_fixes};
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::files::canonical_path;
 use gantrycd_base::text::nearest::nearest;
 use gantrycd_inputs::project::{GivenPlan, Workspace, normalize};
 
@@ -100,7 +101,7 @@ impl PlanOptions {
                 super::print_message(format!(
                     "warning: the plan for {} is not used, because {}. Make the plan again, or \
                      fetch the state if the known one is outdated",
-                    stack.name, plan.misfit
+                    stack.id, plan.misfit
                 ));
             }
         }
@@ -134,13 +135,12 @@ impl PlanOption {
     }
 
     fn read(&self, root: &Path, scopes: &ScopeValues) -> Result<Arc<GivenPlan>, PlanOptionError> {
-        let current = Path::new(".").canonicalize()?;
+        let current = canonical_path(".")?;
         let (path, (state, saved)) = match &*self.file {
             STANDARD_INPUT if io::stdin().is_terminal() => return Err(PlanOptionError::Terminal),
             STANDARD_INPUT => {
                 // After `< FILE`, this link leads to the file, which must not count as a state.
-                let file = Path::new("/dev/stdin")
-                    .canonicalize()
+                let file = canonical_path("/dev/stdin")
                     .ok()
                     .filter(|it| it.starts_with(root));
                 (

@@ -8,6 +8,7 @@ use std::process::ExitCode;
 
 use clap::ArgGroup;
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::files::canonical_path;
 use gantrycd_base::pool::run_in_pool;
 use gantrycd_base::text::{count_noun, escape_control_characters};
 use gantrycd_identity::IdentityRegistry;
@@ -274,7 +275,7 @@ fn mention_orphaned_copies(snapshot: &Snapshot) {
 /// current directory.
 pub(super) fn resolve_argument(snapshot: &Snapshot, current: &Path, argument: &str) -> String {
     let is_name = argument != "." && snapshot.stack_id(argument).is_some();
-    match current.join(argument).canonicalize() {
+    match canonical_path(current.join(argument)) {
         Ok(path) if !is_name && path.is_dir() => path.to_string_lossy().into_owned(),
         _ => argument.to_owned(),
     }

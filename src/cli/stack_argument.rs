@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use gantrycd_base::files::canonical_path;
 use gantrycd_inputs::project::{normalize, relative};
 
 /// The names that an argument can mean, in this order: the name of a stack, a path from the root of
@@ -14,7 +15,7 @@ pub(super) fn possible_names(argument: &str, root: &Path, current: &Path) -> Vec
     let paths: [Option<PathBuf>; _] = [
         (!is_path).then(|| normalize(&root.join(directory))),
         Some(path.clone()),
-        path.canonicalize().ok(),
+        canonical_path(path).ok(),
     ];
     let names = paths
         .into_iter()

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use gantrycd_base::files::canonical_path;
 use gantrycd_base::pool::require_threads;
 use gantrycd_inputs::project::Workspace;
 use gantrycd_inputs::project::normalize;
@@ -217,7 +218,7 @@ impl DirectoryWatcher {
         // The system has only one watch for all names of a directory.
         let directories = unlisted.filter_map(|path| {
             let directory = path.ancestors().take(2).find(|it| it.is_dir())?;
-            directory.canonicalize().ok()
+            canonical_path(directory).ok()
         });
         let read = BTreeSet::from_iter(directories);
         if read != self.read {

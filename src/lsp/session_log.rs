@@ -10,6 +10,7 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
+use gantrycd_base::files::canonical_path;
 use gantrycd_network::organization_index::hide_server_urls;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -70,7 +71,7 @@ impl SessionLog {
                 .log
                 .iter()
                 .chain(&options.record)
-                .filter_map(|path| path.canonicalize().ok())
+                .filter_map(|path| canonical_path(path).ok())
                 .collect(),
             redact: options.redact,
         };
@@ -82,11 +83,8 @@ impl SessionLog {
 
     /// Whether the client only reports that these files have changed. Logging that would never end.
     pub(super) fn is_echo(&self, message: &Value) -> bool {
-        let real_path = |change: &Value| {
-            path_of(&change["uri"].as_str()?.parse().ok()?)?
-                .canonicalize()
-                .ok()
-        };
+        let real_path =
+            |change: &Value| canonical_path(path_of(&change["uri"].as_str()?.parse().ok()?)?).ok();
         let is_own = |change| real_path(change).is_some_and(|path| self.paths.contains(&path));
         let changes = message["params"]["changes"].as_array();
         !self.paths.is_empty()

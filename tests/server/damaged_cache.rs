@@ -3,6 +3,7 @@
 use std::fs;
 use std::time::Duration;
 
+use gantrycd_base::files::canonical_path;
 use serde_json::json;
 
 use crate::support::client::server;
@@ -26,7 +27,7 @@ fn state(lineage: &str, vpc: &str) -> String {
 fn the_analysis_starts_again_if_a_cached_state_is_lost() {
     for is_edit in [true, false] {
         let (workspace, cache) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-        let root = &workspace.path().canonicalize().unwrap();
+        let root = &canonical_path(workspace.path()).unwrap();
         for (stack, vpc) in [("a", "vpc-1"), ("b", "vpc-2")] {
             fs::create_dir(root.join(stack)).unwrap();
             fs::write(root.join(stack).join("main.tf"), CODE).unwrap();

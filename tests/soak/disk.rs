@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use gantrycd_base::files::canonical_path;
 use tempfile::TempDir;
 
 use crate::soak::generate::{Shape, generate};
@@ -22,7 +23,7 @@ impl Disk {
     pub fn new(seed: u64) -> Self {
         let directory = tempfile::tempdir().unwrap();
         // the server resolves links, and the temporary directory may be one
-        let root = directory.path().canonicalize().unwrap().join("workspace");
+        let root = canonical_path(directory.path()).unwrap().join("workspace");
         for (folder, stacks) in [("one", 40), ("two", 10)] {
             let shape = Shape {
                 is_settled: false,

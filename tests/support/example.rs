@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use gantrycd_base::files::canonical_path;
 use tempfile::TempDir;
 
 /// A workspace that is deleted when it is dropped.
@@ -61,7 +62,7 @@ data "terraform_remote_state" "account" {
     pub fn empty() -> Self {
         let directory = tempfile::tempdir().unwrap();
         // the server and editors resolve links, and the temporary directory may be one
-        let root = directory.path().canonicalize().unwrap();
+        let root = canonical_path(directory.path()).unwrap();
         Self {
             root,
             _directory: directory,

@@ -3,7 +3,7 @@
 //! It has the entries, their index, the position of the index, and the checksum of the index. Only
 //! the index stays in memory. Each entry has its own checksum, so unused entries are never read.
 
-use std::fs::File;
+use std::fs::{self, File};
 use std::io::{self, BufWriter, Read as _, Seek as _, SeekFrom, Write as _};
 use std::path::Path;
 use std::sync::Arc;
@@ -200,7 +200,12 @@ impl PackWriter {
         self.file.write_all(&self.end.to_le_bytes())?;
         self.file
             .write_all(&crc32fast::hash(&index).to_le_bytes())?;
-        self.file.into_inner()?.persist(path)?;
-        Ok(())
+        let new = self.file.into_inner()?;
+        // The old pack is open. Not every file system of Windows can replace it, but each can rename it.
+        if cfg!(windows) {
+            let old = new.path().with_extension("old");
+            _ = fs::rename(path, &old).and_then(|()| fs::remove_file(&old));
+        }
+        files::move_into_place(new, path)
     }
 }

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
-use super::read_text;
+use super::{normalize, read_text};
 
 /// The directory in which git keeps the data of one checkout.
 pub struct GitDirectory {
@@ -126,7 +126,9 @@ impl GitDirectory {
 pub fn list_submodules(repository: &Path) -> Vec<PathBuf> {
     let text = read_text(&repository.join(".gitmodules")).unwrap_or_default();
     let paths = config_values(&text, "path");
-    paths.map(|path| repository.join(path)).collect()
+    paths
+        .map(|path| normalize(&repository.join(path)))
+        .collect()
 }
 
 fn parse_commit(line: &str) -> Option<String> {

@@ -30,14 +30,14 @@ pub use checkout::Checkout;
 pub use git_directory::{GitDirectory, list_submodules};
 pub use git_ignore::{find_ignored_directories, is_ignored_by_git, read_ignore_patterns};
 pub use json_document::{DocumentError, check_lines_after, parse_json, skip_lines_before};
-pub use links::{links_to, resolve_directories, resolve_links};
+pub use links::{canonical_path, links_to, resolve_directories, resolve_links};
 pub use overlay::{FileVersion, Overlay, read_directory};
-pub use paths::{clean_path, file_name, normalize, relative};
+pub use paths::{clean_path, file_name, normalize, path_text, relative};
 pub use read_files::ReadFiles;
 pub use read_log::ReadLog;
 pub use remote_url::RemoteUrl;
 pub use stamp::FileStamp;
-pub use write::{create, create_replacement, write, write_privately};
+pub use write::{create, create_replacement, move_into_place, write, write_privately};
 
 /// Opens a file that the program found by itself.
 ///

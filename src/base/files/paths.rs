@@ -1,8 +1,10 @@
 //! Path rules that do not access the disk.
 
+use std::borrow::Cow;
 use std::path::{Component, Path, PathBuf};
 
-/// Removes `.` and `..` from a path.
+/// Removes `.` and `..` from a path, and gives it the separators of the system. Only such paths may be
+/// compared as bytes.
 pub fn normalize(path: &Path) -> PathBuf {
     let mut out = PathBuf::with_capacity(path.as_os_str().len());
     for component in path.components() {
@@ -13,10 +15,24 @@ pub fn normalize(path: &Path) -> PathBuf {
                     out.push(component);
                 }
             }
+            // An expression writes a network share as `//host/share`.
+            Component::Prefix(prefix) => {
+                out.push(prefix.as_os_str().to_string_lossy().replace('/', "\\"))
+            }
             other => out.push(other),
         }
     }
     out
+}
+
+/// A path with `/` on every system, as expressions, globs and reports have it.
+pub fn path_text(path: &Path) -> Cow<'_, str> {
+    let text = path.to_string_lossy();
+    if cfg!(windows) {
+        text.replace('\\', "/").into()
+    } else {
+        text
+    }
 }
 
 /// Removes empty parts, `.` and `..` from a path with `/`, as Terraform and its backends do. See
@@ -56,7 +72,7 @@ pub fn relative(root: &Path, path: &Path) -> Box<str> {
         .collect();
     match (parts.is_empty(), relative.has_root()) {
         (true, _) => ".".into(),
-        (false, true) => relative.to_string_lossy().replace('\\', "/").into(),
+        (false, true) => path_text(relative).into(),
         (false, false) => parts.join("/").into(),
     }
 }

@@ -10,6 +10,8 @@ use std::path::Path;
 
 use tempfile::{Builder, NamedTempFile};
 
+use super::canonical_path;
+
 const UNFINISHED_PREFIX: &str = ".gantrycd-ls-";
 
 /// Creates or replaces a file that the user named. A link stays a link. A pipe or a device, such as
@@ -17,9 +19,8 @@ const UNFINISHED_PREFIX: &str = ".gantrycd-ls-";
 pub fn write(path: &Path, content: &[u8]) -> io::Result<()> {
     match fs::metadata(path) {
         Ok(metadata) if metadata.is_file() => {
-            let target = path.canonicalize()?;
-            create_replacement(&target, content)?.persist(target)?;
-            Ok(())
+            let target = canonical_path(path)?;
+            move_into_place(create_replacement(&target, content)?, &target)
         }
         Err(_) if !path.is_symlink() => create(path, content),
         Ok(_) | Err(_) => fs::write(path, content),
@@ -46,12 +47,17 @@ pub fn write_privately(
 ) -> io::Result<()> {
     let mut new = NamedTempFile::with_prefix_in(UNFINISHED_PREFIX, directory_of(path))?;
     fill(&mut new, write)?;
-    new.persist(path)?;
-    Ok(())
+    move_into_place(new, path)
+}
+
+/// Renames a finished file. Unlike `persist`, `fs::rename` can replace an open file on Windows.
+pub fn move_into_place(new: NamedTempFile, path: &Path) -> io::Result<()> {
+    let finished = new.into_temp_path().keep()?;
+    fs::rename(&finished, path).inspect_err(|_| _ = fs::remove_file(&finished))
 }
 
 /// Creates a replacement beside `file`, with the same permissions and, if possible, the same owner.
-/// The caller persists it.
+/// The caller passes it to [`move_into_place`].
 pub fn create_replacement(file: &Path, content: &[u8]) -> io::Result<NamedTempFile> {
     let metadata = fs::metadata(file)?;
     if metadata.permissions().readonly() {

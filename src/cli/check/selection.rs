@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::files::canonical_path;
 use gantrycd_checks::Finding;
 use gantrycd_claims::Harm;
 use gantrycd_inputs::project::StackId;
@@ -141,7 +142,7 @@ fn list_files(
     }
     // A directory also stands for the files that were deleted from it.
     directories.retain(|directory| !own.iter().any(|it| it.starts_with(directory)));
-    let targets = Vec::from_iter(files.iter().flat_map(|file| file.canonicalize()));
+    let targets = Vec::from_iter(files.iter().flat_map(canonical_path));
     files
         .into_iter()
         .chain(targets)

@@ -5,6 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use gantrycd_base::files;
+use gantrycd_base::files::canonical_path;
 use gantrycd_base::text::{Source, count_noun};
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::github::cache::GithubCache;
@@ -116,7 +117,7 @@ impl<'a> Checkout<'a> {
 
     /// Replaces the text of a file, completely or not at all.
     pub(super) fn replace_file(&self, file: &ConfigFile, text: &str) -> io::Result<()> {
-        let path = self.root.join(&file.path).canonicalize()?;
+        let path = canonical_path(self.root.join(&file.path))?;
         if !path.starts_with(&self.root) {
             return Err(io::Error::other("it is a link that leaves the repository"));
         }

@@ -112,9 +112,9 @@ impl Scope for StaticScope<'_> {
         let value = match (root, name) {
             ("var", _) => self.compute_once(reference(), || self.variable_value(name)),
             ("local", _) => self.compute_once(reference(), || self.local_value(name)),
-            ("path", "module") if !is_root => Value::text(self.module.directory.to_str()?),
+            ("path", "module") if !is_root => Value::path(&self.module.directory),
             ("path", "module" | "root") => Value::text("."),
-            ("path", "cwd") => Value::text(self.working_directory()?),
+            ("path", "cwd") => Value::path(self.working_directory()?),
             _ => return None,
         };
         Some(ResolvedReference::new(value, 1))
@@ -124,7 +124,7 @@ impl Scope for StaticScope<'_> {
         Some(&self.budget)
     }
 
-    fn working_directory(&self) -> Option<&str> {
-        self.working_directory.to_str()
+    fn working_directory(&self) -> Option<&Path> {
+        Some(self.working_directory)
     }
 }

@@ -4,7 +4,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
-use gantrycd_base::files::{clean_path, normalize};
+use gantrycd_base::files::{clean_path, normalize, path_text};
 use percent_encoding::percent_decode_str;
 use regex::Regex;
 
@@ -67,7 +67,7 @@ impl RemoteSource {
         } else if let Some(rest) = path.strip_prefix("git::").filter(|it| it.starts_with('.')) {
             let (repository, subdirectory) = split_subdirectory(rest);
             let repository = normalize(&directory.join(repository));
-            let path = format!("git::file://{}{subdirectory}", repository.display());
+            let path = format!("git::file://{}{subdirectory}", path_text(&repository));
             Self::new(&path, query, None)
         } else if path.starts_with("gitlab.com/") {
             Self::new(&format!("git::https://{path}"), query, None)

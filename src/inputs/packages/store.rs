@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use gantrycd_base::files::{file_name, is_companion};
+use gantrycd_base::files::{file_name, is_companion, normalize};
 
 use crate::config::{ConfigFile, Module};
 
@@ -56,7 +56,7 @@ impl PackageStore {
         });
         let mut store = Self {
             nested: nested.collect(),
-            path: root.join(PACKAGE_DIRECTORY),
+            path: normalize(&root.join(PACKAGE_DIRECTORY)),
             ..Self::default()
         };
         let entries = fs::read_dir(&store.path).into_iter().flatten().flatten();

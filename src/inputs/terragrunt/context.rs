@@ -4,11 +4,11 @@ use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::hash::Hash;
-use std::path::{MAIN_SEPARATOR, Path, PathBuf};
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use dashmap::DashMap;
-use gantrycd_base::files::{FileBoundary, ReadFiles, file_name, is_encrypted, relative};
+use gantrycd_base::files::{FileBoundary, ReadFiles, file_name, is_encrypted, path_text, relative};
 use gantrycd_base::limits::Limit;
 use gantrycd_base::text::Source;
 use gantrycd_language::eval::{Budget, Location, Value};
@@ -282,8 +282,7 @@ impl<'a> UnitContext<'a> {
     /// Records that the unit depends on the files that a normalized glob matches.
     pub(super) fn add_glob(&self, glob: PathBuf) {
         let glob = self.find_original(&glob).unwrap_or(glob);
-        let pattern = glob.to_string_lossy().replace(MAIN_SEPARATOR, "/");
-        let files = ReadFiles::new(self.directory, &pattern);
+        let files = ReadFiles::new(self.directory, &path_text(&glob));
         self.reads.borrow_mut().globs.insert(files);
     }
 

@@ -17,7 +17,6 @@ use crate::packages::split_query;
 use super::context::{UnitContext, list_on_disk};
 use super::file::CACHE_DIRECTORY;
 use super::file_cache::{PathEntry, TrackedFile};
-use super::functions::path_value;
 use super::gap::UnitGap;
 use super::generated::has_signature;
 use super::root_module::is_module_input;
@@ -68,7 +67,7 @@ fn find_unit_directories(
     let variable = variable.or_else(|| Some(Value::text(&std::env::var(DIRECTORY_VARIABLE).ok()?)));
     let mut chosen = variable.iter().chain(configured);
     if let Some(directory) = chosen.find(|it| it.as_text() != Some("")) {
-        let unit = path_value(context.directory);
+        let unit = Value::path(context.directory);
         let entry = directory
             .as_text()
             .zip(unit.as_text())

@@ -3,7 +3,7 @@
 //! A function that is missing here has an unknown result. That includes all that run a program or
 //! ask a cloud.
 
-use std::path::{Component, Path, PathBuf};
+use std::path::{Component, Path, PathBuf, is_separator};
 use std::sync::Arc;
 
 use gantrycd_language::eval::{EvalError, EvalResult, Value, ValueEntry, constant, encode_json};
@@ -34,14 +34,14 @@ pub(super) fn find(name: &str) -> Option<TerragruntFunction> {
             with_include(scope, arguments, |it| relative_value(&scope.directory, it))
         },
         "get_parent_terragrunt_dir" => {
-            |scope, arguments| with_include(scope, arguments, path_value)
+            |scope, arguments| with_include(scope, arguments, Value::path)
         }
-        "get_terragrunt_dir" => |scope, _| Ok(path_value(&scope.directory)),
+        "get_terragrunt_dir" => |scope, _| Ok(Value::path(&scope.directory)),
         "get_original_terragrunt_dir" => |scope, _| {
             scope.context.mark_unit_specific();
-            Ok(path_value(scope.context.directory))
+            Ok(Value::path(scope.context.directory))
         },
-        "get_repo_root" => |scope, _| with_repository(scope, path_value),
+        "get_repo_root" => |scope, _| with_repository(scope, Value::path),
         "get_path_from_repo_root" => {
             |scope, _| with_repository(scope, |it| relative_value(it, &scope.directory))
         }
@@ -66,15 +66,6 @@ pub(super) fn find(name: &str) -> Option<TerragruntFunction> {
     })
 }
 
-/// A path as Terragrunt prints it, with `/` on every system.
-pub(super) fn path_value(path: &Path) -> Value {
-    match path.to_str() {
-        Some(text) if cfg!(windows) => Value::text(&text.replace('\\', "/")),
-        Some(text) => Value::text(text),
-        None => Value::unknown(),
-    }
-}
-
 /// The way from one absolute directory to another.
 fn relative_value(from: &Path, to: &Path) -> Value {
     let pairs = from.components().zip(to.components());
@@ -84,7 +75,7 @@ fn relative_value(from: &Path, to: &Path) -> Value {
     if path.as_os_str().is_empty() {
         return Value::text(".");
     }
-    path_value(&path)
+    Value::path(&path)
 }
 
 /// Calls `apply` with the first argument as text, unless that is unknown.
@@ -133,11 +124,11 @@ fn find_in_parent_folders(scope: &FileScope, arguments: &[Value]) -> EvalResult 
         for directory in scope.directory.ancestors().skip(1) {
             // Terragrunt appends even an absolute name.
             let mut path = directory.join(name.trim_start_matches('/'));
-            if name.contains('/') || name.starts_with('.') {
+            if name.contains(is_separator) || name.starts_with('.') {
                 path = gantrycd_base::files::normalize(&path);
             }
             match scope.context.entry(&path) {
-                Some(entry) if entry.exists() => return Ok(path_value(&path)),
+                Some(entry) if entry.exists() => return Ok(Value::path(&path)),
                 Some(_) => {}
                 None => break,
             }

@@ -9,12 +9,11 @@ use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
 use gantrycd_base::text::Span;
-use gantrycd_language::eval::{Location, PieceText, TextPiece};
+use gantrycd_language::eval::{Location, PieceText, TextPiece, Value};
 
 use crate::config::{Backend, BackendConfig, BlockRef, ConfigFile};
 
 use super::context::SharedContext;
-use super::functions::path_value;
 use super::outputs::list_outputs;
 
 /// The end of the first line of a file that Terragrunt has generated.
@@ -57,7 +56,7 @@ impl GeneratedFile {
         let mut parsed = holes::parse(path, &pieces);
         // The backend needs the absolute path of a local state, but no message may show one.
         let backend = find_backend(&parsed.file);
-        let root = path_value(root);
+        let root = Value::path(root);
         let mut has_hidden_path = false;
         for piece in &mut pieces {
             if let (PieceText::Value(text, _), Some(root)) = (&piece.text, root.as_text())

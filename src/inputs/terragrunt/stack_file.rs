@@ -14,7 +14,6 @@ use crate::packages::UnitSource;
 
 use super::context::{Mount, Reads, SharedContext, UnitContext};
 use super::file::{STACK_AUTOINCLUDE_FILE, STACK_DIRECTORY, STACK_FILE, UNIT_FILES, label};
-use super::functions::path_value;
 use super::output_references::find_output_references;
 use super::scope::FileScope;
 use super::sections::Sections;
@@ -182,7 +181,7 @@ fn read_components(context: &UnitContext, values: Option<Value>) -> Option<Vec<C
     let by_name = |keyword: &str| {
         let entries = file.body.blocks(keyword).map(|block| {
             let directory = Component::locate(&scope, block).directory(context.directory);
-            let path = directory.map_or_else(Value::unknown, |it| path_value(&it));
+            let path = directory.map_or_else(Value::unknown, |it| Value::path(&it));
             let attributes = Value::partial(vec![ValueEntry::new("path", path)], true);
             ValueEntry::new(label(block), attributes)
         });

@@ -121,7 +121,7 @@ pub trait Scope {
     }
 
     /// The absolute path of the directory that Terraform runs in, for `abspath`.
-    fn working_directory(&self) -> Option<&str> {
+    fn working_directory(&self) -> Option<&Path> {
         None
     }
 }

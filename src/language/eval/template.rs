@@ -336,7 +336,7 @@ impl Scope for TemplateScope<'_> {
         self.keeps_locations
     }
 
-    fn working_directory(&self) -> Option<&str> {
+    fn working_directory(&self) -> Option<&Path> {
         self.files.working_directory()
     }
 }

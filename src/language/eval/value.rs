@@ -10,6 +10,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use compact_str::CompactString;
+use gantrycd_base::files::path_text;
 use gantrycd_base::text::Span;
 use serde::{Deserialize, Deserializer, Serialize};
 use unicode_normalization::{IsNormalized, UnicodeNormalization, is_nfc_quick};
@@ -322,6 +323,14 @@ impl Value {
     /// A text, normalized as Terraform does.
     pub fn text(text: &str) -> Self {
         ValueData::Text(normalize_text(text)).into()
+    }
+
+    /// A path as Terraform and Terragrunt write it, with `/` on every system. Unknown if it is not UTF-8.
+    pub fn path(path: &Path) -> Self {
+        match path.to_str() {
+            Some(_) => Self::text(&path_text(path)),
+            None => Self::unknown(),
+        }
     }
 
     /// `true` or `false`

@@ -54,7 +54,14 @@ impl ToolCommand {
             ToolCommand::Workspaces => &["workspace", "list", "-no-color"],
             ToolCommand::Schemas => &["providers", "schema", "-json", "-no-color"],
             ToolCommand::AzureToken(_) => &["account", "get-access-token", "--output=json"],
-            ToolCommand::AwsProcess(line) => &[if cfg!(windows) { "/C" } else { "-c" }, line],
+            #[cfg(unix)]
+            ToolCommand::AwsProcess(line) => &["-c", line],
+            #[cfg(windows)]
+            ToolCommand::AwsProcess(line) => {
+                // `cmd` does not know the escape `\"`. With `/S`, it removes only the outer quotes.
+                command.raw_arg(format!("/S /C \"{line}\""));
+                &[]
+            }
             ToolCommand::Terragrunt { arguments, .. } => arguments,
         };
         command.args(arguments);

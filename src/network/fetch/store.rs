@@ -154,9 +154,9 @@ pub(super) fn create_cache_directory(root: &Path, path: &Path) -> io::Result<()>
 
 /// Creates a directory that only the user can enter, or removes the permissions of others.
 fn create_private_directory(directory: &Path) -> io::Result<()> {
-    let mut builder = fs::DirBuilder::new();
+    let builder = &mut fs::DirBuilder::new();
     #[cfg(unix)]
-    std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
+    std::os::unix::fs::DirBuilderExt::mode(builder, 0o700);
     let metadata = match fs::symlink_metadata(directory) {
         Ok(metadata) => metadata,
         Err(_) => match builder.create(directory) {

@@ -208,7 +208,7 @@ impl GitRepository {
         let untracked = self.git.read_text(&listing)?;
         let untracked = untracked.split_terminator('\0');
         for name in untracked.filter(|name| !name.ends_with('/')) {
-            files.insert(self.root().join(name), FileVersion::Missing);
+            files.insert(normalize(&self.root().join(name)), FileVersion::Missing);
         }
         let Some(commit) = commit else {
             return Ok(files);
@@ -218,7 +218,9 @@ impl GitRepository {
         let (mut fields, mut blobs) = (diff.split_terminator('\0'), Vec::new());
         while let Some((entry, name)) = fields.next().zip(fields.next()) {
             let entry = Vec::from_iter(entry.trim_start_matches(':').split(' '));
-            let ([old_mode, new_mode, id, ..], path) = (&entry[..], self.root().join(name)) else {
+            let ([old_mode, new_mode, id, ..], path) =
+                (&entry[..], normalize(&self.root().join(name)))
+            else {
                 continue;
             };
             unwatched.remove(name);
@@ -270,7 +272,7 @@ impl GitRepository {
             if mode == SUBMODULE_MODE {
                 unwatched.insert(name, UnwatchedEntry::Submodule);
             } else if matches!(tag, "h" | "s" | "S") {
-                let path = self.root().join(name);
+                let path = normalize(&self.root().join(name));
                 let is_sparse = tag != "h" && path.symlink_metadata().is_err();
                 if !is_sparse {
                     let (id, is_link) = (id.to_owned(), mode == LINK_MODE);
@@ -286,7 +288,7 @@ impl GitRepository {
         name: &str,
         commit: Option<&str>,
     ) -> Result<BTreeMap<PathBuf, FileVersion>, GitError> {
-        let submodule = Self::new(&self.root().join(name));
+        let submodule = Self::new(&normalize(&self.root().join(name)));
         match commit {
             _ if !submodule.root().join(".git").exists() => Ok(BTreeMap::new()),
             Some(commit) if submodule.resolve(commit).is_none() => {

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use gantrycd_analysis::{ModuleNodeRef, Snapshot};
+use gantrycd_base::files::canonical_path;
 use gantrycd_base::text::{Encoding, Position, Span};
 use gantrycd_claims::RowRef;
 use gantrycd_identity::{Address, Identity, ModulePath, Realm, normalize_azure_id};
@@ -193,7 +194,7 @@ impl<'a> ResourceQuery<'a> {
             let cause = describe_gap_reason(stack.explain_unread_module(&address)?.gap());
             Some(format!(
                 "{text} of {} was not read, because {cause}",
-                stack.name
+                stack.id
             ))
         })
     }
@@ -302,7 +303,7 @@ impl<'a> ResourceQuery<'a> {
 
     fn find_file(&self, name: &str) -> Option<&'a ConfigFile> {
         let here = self.directory.join(name);
-        let real = here.canonicalize().unwrap_or_else(|_| PathBuf::from(name));
+        let real = canonical_path(&here).unwrap_or_else(|_| PathBuf::from(name));
         let below = self.snapshot.root.join(name);
         let mut paths = [real, here, below].into_iter();
         let found = paths.find_map(|path| self.snapshot.file(&normalize(&path)));

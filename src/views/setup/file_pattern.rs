@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::path::Path;
 
+use gantrycd_base::files::path_text;
 use gantrycd_inputs::project::relative;
 
 pub(super) const SEPARATORS: [char; 4] = ['/', '.', '-', '_'];
@@ -13,7 +14,7 @@ pub(super) fn path_from(directory: &Path, file: &Path) -> String {
     let mut ancestors = directory.ancestors().enumerate();
     match ancestors.find(|(_, it)| file.starts_with(it)) {
         Some((steps, common)) => "../".repeat(steps) + &relative(common, file),
-        None => file.to_string_lossy().into_owned(),
+        None => path_text(file).into_owned(),
     }
 }
 

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use gantrycd_base::files::{clean_path, is_encrypted};
+use gantrycd_base::files::{clean_path, is_encrypted, path_text};
 use gantrycd_base::limits::Limit;
 use gantrycd_base::text::{Source, Span};
 use gantrycd_identity::{InstanceKey, Mode};
@@ -75,7 +75,7 @@ impl Scope for EvaluationScope<'_> {
                 one(Value::text(&evaluation.module_path(node)?))
             }
             ("path", ["root", ..]) => one(Value::text(".")),
-            ("path", ["cwd", ..]) => one(Value::text(self.working_directory()?)),
+            ("path", ["cwd", ..]) => one(Value::path(self.working_directory()?)),
             ("terraform" | "tofu", ["workspace", ..]) => one(Value::text(evaluation.workspace()?)),
             ("module", [call, rest @ ..]) => evaluation.module_output(self.instance, call, rest),
             ("data", [resource_type, name, rest @ ..]) => evaluation.resource_value(
@@ -185,7 +185,7 @@ impl Scope for EvaluationScope<'_> {
             let entry = entry.ok()?;
             if !entry.file_type()?.is_dir() {
                 let path = entry.path().strip_prefix(&start).ok()?;
-                files.push(path.to_str()?.replace(std::path::MAIN_SEPARATOR, "/"));
+                files.push(path.to_str().map(|_| path_text(path).into_owned())?);
             } else if entry.depth() < depth {
                 self.evaluation.depend_on(entry.path());
                 if entry.path_is_symlink() {
@@ -212,13 +212,10 @@ impl Scope for EvaluationScope<'_> {
             .is_some_and(|it| it.tool == Tool::Tofu)
     }
 
-    fn working_directory(&self) -> Option<&str> {
+    fn working_directory(&self) -> Option<&Path> {
         // Terragrunt runs Terraform in a copy.
         let is_known = self.evaluation.stack.unit.is_none();
-        self.evaluation
-            .working_directory()
-            .to_str()
-            .filter(|_| is_known)
+        is_known.then(|| self.evaluation.working_directory())
     }
 }
 
@@ -279,7 +276,7 @@ impl Evaluation<'_> {
             None => install_path(self.tree, node).or_else(|| {
                 let root = &self.tree.root_module().directory;
                 let below = module_node.module.directory.strip_prefix(root).ok()?;
-                Some(below.to_str()?.replace('\\', "/"))
+                Some(path_text(below).into_owned())
             }),
         }
     }

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use arcstr::ArcStr;
+use gantrycd_base::files::path_text;
 use gantrycd_inputs::config::{MissingFiles, Module};
 use gantrycd_inputs::project::{NodeId, StackId, StackInput};
 use gantrycd_inputs::terragrunt::UnitGap;
@@ -93,7 +94,7 @@ impl Doubt {
 
     pub fn for_syntax_error(stack: &StackInput, file: &Path) -> Self {
         let file = file.strip_prefix(&stack.root).unwrap_or(file);
-        Self::SyntaxError(file.to_string_lossy().replace('\\', "/").into())
+        Self::SyntaxError(path_text(file).into())
     }
 
     /// The doubt about a module that has a syntax error, or may have more blocks than were read.
@@ -125,11 +126,12 @@ impl Doubt {
     /// step, or if no step helps.
     pub fn remedy(&self, stack: StackId) -> Option<String> {
         match self {
-            Self::ModuleNotInstalled(_) | Self::OutdatedModule(_) => {
-                Some(format!("run `gantrycd-ls refresh --modules {stack}`"))
-            }
+            Self::ModuleNotInstalled(_) | Self::OutdatedModule(_) => Some(format!(
+                "run `gantrycd-ls refresh --modules {}`",
+                stack.name()
+            )),
             Self::UnknownVariable(_) => Some(format!("set it for {stack} in gantrycd.hcl")),
-            Self::UnrecordedName => Some(format!("run `gantrycd-ls refresh {stack}`")),
+            Self::UnrecordedName => Some(format!("run `gantrycd-ls refresh {}`", stack.name())),
             _ => None,
         }
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use gantrycd_base::files::{Overlay, links_to, normalize};
+use gantrycd_base::files::{Overlay, canonical_path, links_to, normalize};
 use gantrycd_inputs::project::{
     WORKSPACE_FILE, is_module_file, local_directories, may_set_variables,
 };
@@ -25,7 +25,7 @@ impl LazyStack {
         for module in tree.distinct_modules() {
             directories.insert(module.directory.to_path_buf());
             let called = local_directories(module).into_values();
-            directories.extend(called.map(|path| path.canonicalize().unwrap_or(path)));
+            directories.extend(called.map(|path| canonical_path(&path).unwrap_or(path)));
         }
         let is_module =
             |path: &Path| directories.contains(path) || tree.possible_modules.contains(path);

@@ -6,6 +6,7 @@
 use std::path::Path;
 use std::sync::LazyLock;
 
+use gantrycd_base::files::path_text;
 use gantrycd_base::text::Span;
 use gantrycd_language::syntax::Expression;
 use regex::{Captures, Regex};
@@ -120,7 +121,7 @@ fn read_call(words: &[String], start: &str, call: &TerraformCall) -> BackendOpti
             join(&path, &replace_names(step))
         });
     BackendOptions {
-        directory: directory.map(|path| path.to_string_lossy().replace('\\', "/")),
+        directory: directory.map(|path| path_text(&path).into_owned()),
         ..BackendOptions::read(&Vec::from_iter(words.iter().map(|it| replace_names(it))))
     }
 }

@@ -6,7 +6,7 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use gantrycd_base::files::{self, Overlay};
+use gantrycd_base::files::{self, Overlay, canonical_path, normalize};
 use ignore::{DirEntry, WalkBuilder};
 
 use crate::config::is_configuration;
@@ -157,8 +157,8 @@ impl Listing {
     fn add_stored_files(&mut self, root: &Path) {
         let caches = [".gantrycd", PACKAGE_DIRECTORY].map(|it| root.join(it));
         (self.directories).extend(caches.into_iter().filter(|it| it.is_dir()));
-        let [mut inventories, mut schemas] =
-            [INVENTORY_DIRECTORY, ".gantrycd/schemas"].map(|it| self.list_cache(&root.join(it)));
+        let [mut inventories, mut schemas] = [INVENTORY_DIRECTORY, ".gantrycd/schemas"]
+            .map(|it| self.list_cache(&normalize(&root.join(it))));
         self.inventories.append(&mut inventories);
         self.schemas.append(&mut schemas);
     }
@@ -357,8 +357,8 @@ fn error_path(error: &ignore::Error) -> Option<&Path> {
 
 /// The target of a symbolic link. If it is below `root`, its path starts with `root`.
 pub fn real_path(root: &Path, link: &Path) -> Option<PathBuf> {
-    let real = fs::canonicalize(link).ok()?;
-    let below = real.strip_prefix(fs::canonicalize(root).ok()?);
+    let real = canonical_path(link).ok()?;
+    let below = real.strip_prefix(canonical_path(root).ok()?);
     Some(below.map_or(real.clone(), |it| root.join(it)))
 }
 

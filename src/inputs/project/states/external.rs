@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
-use gantrycd_base::files::{is_companion, normalize, relative};
+use gantrycd_base::files::{is_companion, normalize, path_text, relative};
 use gantrycd_base::limits::Limit;
 use globset::GlobMatcher;
 use ignore::WalkBuilder;
@@ -49,22 +49,24 @@ impl ExternalBlock {
     fn new(root: &Path, name: &str, path: &str) -> Option<Self> {
         let special = |component: Component| {
             let text = component.as_os_str().to_string_lossy();
-            text.contains(['*', '?', '[', ']', '{', '}', '\\'])
+            // The root of a Windows path has a backslash.
+            matches!(component, Component::Normal(_))
+                && text.contains(['*', '?', '[', ']', '{', '}', '\\'])
         };
         let whole = Path::new(path);
         let plain = whole.components().take_while(|it| !special(*it));
         let plain: PathBuf = plain.collect();
-        let rest = whole.strip_prefix(&plain).ok()?;
+        let rest = path_text(whole.strip_prefix(&plain).ok()?);
         let base = normalize(&root.join(&plain));
         // Special characters in the path to the workspace are no pattern.
-        let mut pattern = globset::escape(base.to_str()?);
-        if !rest.as_os_str().is_empty() {
-            pattern = format!("{}/{}", pattern.trim_end_matches('/'), rest.to_str()?);
+        let mut pattern = globset::escape(&path_text(&base));
+        if !rest.is_empty() {
+            pattern = format!("{}/{rest}", pattern.trim_end_matches('/'));
         }
         let matcher = |glob: &str| compile_glob(glob).ok();
         // A group such as `{a,b/c}` may contain several directories.
         let is_one_name = |part: &&str| !part.contains("**") && !part.contains(['{', '[', '\\']);
-        let names: Vec<_> = rest.to_str()?.split('/').collect();
+        let names: Vec<_> = rest.split('/').collect();
         let path_globs = names.iter().copied().take_while(is_one_name);
         let path_globs: Vec<_> = path_globs.filter_map(matcher).collect();
         Some(Self {

@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use gantrycd_base::files::canonical_path;
 use gantrycd_identity::Address;
 use gantrycd_language::eval::Location;
 
@@ -51,11 +52,11 @@ impl Workspace {
         self.plans = plans.to_vec();
         let files: Vec<_> = plans
             .iter()
-            .filter_map(|plan| plan.path.canonicalize().ok())
+            .filter_map(|plan| canonical_path(&plan.path).ok())
             .collect();
         if !files.is_empty() {
             self.unread_states
-                .retain(|(path, _)| !path.canonicalize().is_ok_and(|it| files.contains(&it)));
+                .retain(|(path, _)| !canonical_path(path).is_ok_and(|it| files.contains(&it)));
         }
     }
 }

@@ -4,6 +4,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use gantrycd_base::files::path_text;
 use gantrycd_base::text::secrets::is_secret_name;
 
 use crate::config::BackendConfig;
@@ -24,7 +25,7 @@ impl StateAddress {
             return None;
         };
         // The settings of a cluster can be a file of the repository.
-        let server = server.replace(&format!("\"{}/", root.display()), "\"");
+        let server = server.replace(&format!("\"{}/", path_text(root)), "\"");
         let names = names.iter().flat_map(|name| name.split(['?', '&']));
         let names = names.filter(|part| !is_secret_parameter(part));
         Some(StoredAddress {

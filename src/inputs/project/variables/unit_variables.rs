@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use gantrycd_base::files::path_text;
 use gantrycd_language::eval::{
     Budget, EvalResult, KeyLookup, Type, Value, ValueData, ValueEntry, ValueOrigin,
 };
@@ -202,9 +203,9 @@ impl UnitLayers<'_> {
 
     /// The path of the workspace differs between machines, and no message may show it.
     fn hide_root(&self, value: &Value) -> Value {
-        let root = self.root.to_string_lossy().replace('\\', "/");
+        let root = path_text(self.root);
         value.map_all(&mut |value| match value.as_text() {
-            Some(text) if text.contains(&root) => Value {
+            Some(text) if text.contains(&*root) => Value {
                 origin: value.origin.map(|it| ValueOrigin::computed(it.location)),
                 ..Value::unknown_of(Type::Text)
             },

@@ -1,5 +1,6 @@
 //! Files and their paths.
 
+use std::path::{Component, Path};
 use std::sync::Arc;
 
 use gantrycd_base::files::clean_path;
@@ -19,12 +20,14 @@ const MAX_ENCODED_FILE: usize = 64 * 1024;
 
 pub(super) const FUNCTIONS: &[Function] = &[
     fixed("abspath", &[TEXT], TEXT, |evaluator, args| {
-        let path = text(&args[0])?;
-        Ok(match evaluator.scope.working_directory() {
-            _ if path.starts_with('/') => Value::text(&clean_path(path)),
-            Some(directory) => Value::text(&clean_path(&format!("{directory}/{path}"))),
+        let path = Path::new(text(&args[0])?);
+        let absolute = match evaluator.scope.working_directory() {
+            _ if path.has_root() => Value::path(path),
+            Some(directory) => Value::path(&directory.join(path)),
             None => Value::unknown(),
-        })
+        };
+        let clean = absolute.as_text().map(clean_local_path);
+        Ok(clean.map_or(absolute, |path| Value::text(&path)))
     }),
     fixed("basename", &[TEXT], TEXT, |_, args| {
         let path = text(&args[0])?;
@@ -38,7 +41,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
     fixed("dirname", &[TEXT], TEXT, |_, args| {
         let path = text(&args[0])?;
         let end = path.rfind('/').map_or(0, |slash| slash + 1);
-        Ok(Value::text(&clean_path(&path[..end])))
+        Ok(Value::text(&clean_local_path(&path[..end])))
     }),
     fixed("file", &[PATH], TEXT, |evaluator, args| {
         let content = match read_file(evaluator, &args[0])? {
@@ -90,6 +93,15 @@ pub(super) const FUNCTIONS: &[Function] = &[
     ),
 ];
 
+/// Like [`clean_path`], but keeps the drive or the network share of a Windows path.
+fn clean_local_path(path: &str) -> String {
+    let Some(Component::Prefix(volume)) = Path::new(path).components().next() else {
+        return clean_path(path);
+    };
+    let (volume, rest) = path.split_at(volume.as_os_str().len());
+    format!("{volume}{}", clean_path(rest))
+}
+
 /// The set of files that match a pattern. `None` if there are none, because they may be created
 /// before Terraform runs.
 fn find_files(evaluator: &Evaluator<'_>, directory: &str, pattern: &str) -> Option<Value> {
@@ -110,7 +122,7 @@ fn find_files(evaluator: &Evaluator<'_>, directory: &str, pattern: &str) -> Opti
     } else {
         rest.split('/').count()
     };
-    let start = format!("{}/{prefix}", clean_path(directory));
+    let start = format!("{}/{prefix}", clean_local_path(directory));
     let paths = evaluator.scope.files_below(&start, depth)?;
     if !evaluator.reserve_values(paths.len()) {
         return None;

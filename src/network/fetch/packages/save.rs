@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use gantrycd_base::files;
+use gantrycd_base::files::canonical_path;
 use gantrycd_inputs::packages::{
     PACKAGE_DIRECTORY, Package, PackageKey, PackageRecord, PackageStore,
 };
@@ -43,7 +44,7 @@ pub(super) fn save(
         .prefix(".new-")
         .tempdir_in(&store)?;
     let copy = unfinished.path().join("new");
-    let source = download.files.canonicalize()?;
+    let source = canonical_path(&download.files)?;
     let copier = PackageCopier {
         package: &source,
         is_local: download.files.is_symlink(),
@@ -136,7 +137,7 @@ impl PackageCopier<'_> {
 
     /// The target of a link, if it is a part of the package that is copied too.
     fn follow(&self, link: &Path) -> Option<PathBuf> {
-        let target = link.canonicalize().ok()?;
+        let target = canonical_path(link).ok()?;
         let below = target.strip_prefix(self.package).ok()?;
         let is_copied = below.iter().all(|name| !self.is_left_out(name));
         is_copied.then_some(target)

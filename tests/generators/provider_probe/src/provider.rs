@@ -52,7 +52,7 @@ impl Package {
         Ok(Self {
             name: name.to_owned(),
             version: version.to_owned(),
-            executable: executable.canonicalize()?,
+            executable: std::path::absolute(executable)?,
         })
     }
 }

@@ -4,6 +4,7 @@
 use std::borrow::Cow;
 use std::path::{Path, PathBuf};
 
+use gantrycd_base::files::path_text;
 use serde_json::{Value as Json, json};
 
 use crate::config::BackendConfig;
@@ -255,7 +256,7 @@ impl<'a> AddressReader<'a> {
             if path.starts_with('~') {
                 return path.to_owned();
             }
-            normalize(&self.directory.join(path)).display().to_string()
+            path_text(&normalize(&self.directory.join(path))).into_owned()
         });
         let files: Vec<_> = files.collect();
         let cluster = [
