@@ -7,6 +7,7 @@ mod lists;
 pub mod nearest;
 pub mod secrets;
 mod split;
+mod stack_names;
 
 use std::borrow::Cow;
 use std::hash::{Hash, Hasher};
@@ -24,6 +25,7 @@ pub use lists::{
     with_article,
 };
 pub use split::{find_substring, split_at_byte, split_words};
+pub use stack_names::{describe_root_stack, describe_stack};
 
 /// A range of **bytes** in a text.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

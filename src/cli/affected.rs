@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use gantrycd_analysis::{Snapshot, configured_uses};
 use gantrycd_base::files::resolve_directories;
-use gantrycd_base::text::escape_control_characters;
+use gantrycd_base::text::{describe_stack, escape_control_characters};
 use gantrycd_inputs::project::{StackId, StackInput};
 use gantrycd_inputs::state::merge_objects;
 use gantrycd_views::report::ApplyOrder;
@@ -140,7 +140,8 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
     }
     for name in deleted {
         super::print_message(format!(
-            "note: {name} was deleted, so no apply destroys its resources"
+            "note: {} was deleted, so no apply destroys its resources",
+            describe_stack(name)
         ));
     }
     // These files may change a stack that is not listed.

@@ -204,7 +204,7 @@ fn warn_of_old_states(snapshot: &Snapshot, moves: &DirectoryMove) {
             print_message(format!(
                 "warning: {cause}, so the blocks may miss a resource; run `gantrycd-ls refresh {}`, \
                  and then `finish-move` again",
-                stack.id
+                stack.name
             ));
         }
     }

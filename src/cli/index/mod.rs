@@ -11,6 +11,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Subcommand;
+use gantrycd_base::text::describe_stack;
 use gantrycd_network::elsewhere::normalize_repository_name;
 use gantrycd_network::fetch::start_runtime;
 use gantrycd_network::organization_index::{
@@ -81,7 +82,9 @@ fn init(server: &IndexServer) -> Result<(), String> {
 }
 
 fn forget(server: &IndexServer, repository: &str, stack: Option<&str>) -> Result<(), String> {
-    let name = stack.map_or(repository.to_owned(), |it| format!("{it} in {repository}"));
+    let name = stack.map_or(repository.to_owned(), |it| {
+        format!("{} in {repository}", describe_stack(it))
+    });
     if !with_connection(server, async |index| index.forget(repository, stack).await)? {
         return Err(format!(
             "the index does not have {name}. `gantrycd-ls index status` lists what it has"

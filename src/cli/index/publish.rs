@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::process::ExitCode;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{count_noun, escape_control_characters};
+use gantrycd_base::text::{count_noun, describe_stack, escape_control_characters};
 use gantrycd_inputs::project::{StackId, normalize};
 use gantrycd_inputs::published::IndexKey;
 use gantrycd_inputs::settings::compile_glob;
@@ -150,7 +150,7 @@ fn warn_older_inventory(stack: &Stack) {
     print_message(format!(
         "warning: an older gantrycd-ls stored the state of {}, so {effect}. Run \
          `gantrycd-ls refresh --changed`, and publish again",
-        escape_control_characters(&stack.name)
+        escape_control_characters(&describe_stack(&stack.name))
     ));
 }
 

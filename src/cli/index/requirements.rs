@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{escape_control_characters, join_names};
+use gantrycd_base::text::{describe_stack, escape_control_characters, join_names};
 use gantrycd_network::elsewhere::{IndexedCheckout, OwnStackKeys};
 use gantrycd_network::organization_index::{IndexConnection, IndexError};
 
@@ -27,7 +27,9 @@ impl fmt::Display for OutdatedState {
         write!(
             f,
             "the state of {} has serial {}, but the index has serial {}",
-            self.stack, self.serial, self.published_serial
+            describe_stack(&self.stack),
+            self.serial,
+            self.published_serial
         )
     }
 }

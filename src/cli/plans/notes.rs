@@ -15,7 +15,7 @@ pub(crate) fn find_notes(snapshot: &Snapshot) -> Vec<String> {
             continue;
         }
         let stack = stack.force();
-        let name = &stack.name;
+        let name = stack.id;
         if stack.origin.suffix().is_some()
             && !stack.origin.is_backend_file()
             && stack.stored_state().is_none()

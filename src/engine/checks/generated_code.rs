@@ -1,6 +1,7 @@
 //! Moves findings and fixes from code that Terragrunt generates to the text that a person wrote.
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::describe_root_stack;
 use gantrycd_inputs::project::StackId;
 
 use super::{Finding, Fix, RelatedLocation};
@@ -21,7 +22,8 @@ impl Finding {
         if let Some(unit) = unit.filter(|unit| unit.location.path != self.location.path)
             && snapshot.is_terragrunt_file(&self.location.path)
         {
-            let message = format!("the unit {stack} uses this");
+            let name = describe_root_stack(stack.name());
+            let message = name.unwrap_or_else(|| format!("the unit {stack}")) + " uses this";
             self.related
                 .insert(0, RelatedLocation::new(message, unit.location.clone()));
         }

@@ -35,9 +35,9 @@ pub(super) fn append_outdated_copies(snapshot: &Snapshot, finding: &mut Finding)
     }
     let stacks = sources.into_iter().map(|id| snapshot.stacks.lazy(id));
     for stack in stacks.filter(|stack| stack.orphaned_copy().is_some()) {
-        let name = &stack.name;
+        let (id, name) = (stack.id, &stack.name);
         finding.add_note(format!(
-            "the directory of {name} is gone or has no configuration. If {name} was destroyed, \
+            "the directory of {id} is gone or has no configuration. If {id} was destroyed, \
              delete its cached state with `gantrycd-ls refresh --force {name}`"
         ));
     }
@@ -46,9 +46,9 @@ pub(super) fn append_outdated_copies(snapshot: &Snapshot, finding: &mut Finding)
     }
     if let Some(stack) = find_former_owner(snapshot, finding) {
         let advice = format!(
-            "if {0} has already given it up, run `gantrycd-ls refresh {0}`: its cached state is \
+            "if {} has already given it up, run `gantrycd-ls refresh {}`: its cached state is \
              the older one",
-            stack.name
+            stack.id, stack.name
         );
         finding.help = Some(match finding.help.take() {
             Some(help) => format!("{help}; {advice}"),
@@ -81,7 +81,8 @@ fn describe_merge(snapshot: &Snapshot, finding: &Finding) -> Option<String> {
             snapshot.revision_name().unwrap_or("HEAD")
         ),
         (Action::Import, Some(_)) => format!(
-            "drop the copy of its state with `gantrycd-ls refresh --force {name}`, and never destroy {name}"
+            "drop the copy of its state with `gantrycd-ls refresh --force {}`, and never destroy {name}",
+            old.name
         ),
         (Action::Import, None) => {
             format!("move its state file out of the repository, and never destroy {name}")

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use arcstr::ArcStr;
-use gantrycd_base::text::is_control_character;
+use gantrycd_base::text::{describe_stack, is_control_character};
 use gantrycd_identity::mention::OwnName;
 use gantrycd_identity::{Mention, MentionKind};
 use serde::{Deserialize, Serialize};
@@ -91,8 +91,13 @@ impl IndexStack {
         IndexKey::new([&*self.state_key.to_string(), &location.to_string()])
     }
 
-    /// `live/orders in github.com/acme/payments`.
+    /// The stack within a sentence.
     pub fn describe(&self) -> String {
+        describe_stack(&self.full_name())
+    }
+
+    /// `live/orders in github.com/acme/payments`.
+    pub fn full_name(&self) -> String {
         let (Some(name), Some(repository)) = (&self.name, &self.repository) else {
             return "a stack that you may not see".to_owned();
         };

@@ -6,7 +6,7 @@ use gantrycd_base::text::{capitalize, count_noun, join_names};
 use gantrycd_checks::{format_age, published_age};
 
 use crate::report::RelationElsewhere;
-use crate::report::markdown::{code, link};
+use crate::report::markdown::{code, link, stack_name};
 
 /// `read by 4 stacks, 3 of them elsewhere`. `related` is not empty and has one relation, which `here`
 /// stacks of the workspace have too.
@@ -43,7 +43,7 @@ fn hover_line(related: &RelationElsewhere) -> String {
     let stack = if row.stack.is_hidden() {
         row.stack.describe()
     } else {
-        code(row.stack.describe())
+        stack_name(&row.stack.full_name())
     };
     let target = match (row.position(), row.url()) {
         (Some(position), Some(url)) => link(&format!("{stack} · {}", code(position)), &url),

@@ -25,7 +25,7 @@ use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::BlockId;
 use gantrycd_plan::{OutputSource, ProviderConfig, Tag};
 
-use crate::report::markdown::{self, code, prose};
+use crate::report::markdown::{self, code, prose, stack_name, stack_with_noun};
 use crate::report::uses::{end_name, locate_end};
 use crate::report::{RelatedRow, block_relations_elsewhere, related_to_block, used_by_block};
 use crate::setup::{Advisor, environment_advice};
@@ -317,12 +317,12 @@ impl<'a> HoverPrinter<'a> {
             return Some(prose(&format!("No identity after the apply. {problem}.")));
         }
         let stack = &self.snapshot.stacks[at.stack];
-        let name = code(&stack.name);
+        let name = stack_with_noun("stack", &stack.name);
         Some(if stack.state.is_some() {
-            format!("No identity yet: the state of stack {name} does not have it.")
+            format!("No identity yet: the state of {name} does not have it.")
         } else {
             format!(
-                "No identity yet: stack {name} {}.",
+                "No identity yet: {name} {}.",
                 self.describe_missing_state(at.stack)
             )
         })
@@ -344,7 +344,7 @@ impl<'a> HoverPrinter<'a> {
             let (end, next) = (&related.end, rows.iter().take(MAX_NAMES).nth(position + 1));
             let mut name = code(end_name(end, self.snapshot));
             if next.is_none_or(|next| next.end.stack() != end.stack()) {
-                name += &format!(" of {}", code(end.stack().name()));
+                name += &format!(" of {}", stack_name(end.stack().name()));
             }
             let link = match end.row() {
                 Some(row) => self.markdown_link(name, self.snapshot.location(row)),
@@ -356,13 +356,13 @@ impl<'a> HoverPrinter<'a> {
     }
 
     fn row_link(&self, row: RowRef) -> String {
-        let stack = code(row.stack.name());
+        let stack = stack_name(row.stack.name());
         let name = format!("{} of {stack}", code(self.snapshot.address(row)));
         self.markdown_link(name, self.snapshot.location(row))
     }
 
     fn stack_link(&self, owner: RowOrStack) -> String {
-        let name = code(owner.stack.name());
+        let name = stack_name(owner.stack.name());
         self.markdown_link(name, self.snapshot.target_location(owner))
     }
 
@@ -430,7 +430,7 @@ impl<'a> HoverPrinter<'a> {
         let mut stacks: Vec<_> = nodes.iter().map(|it| it.stack).collect();
         stacks.dedup();
         if !stacks.is_empty() {
-            let names = stacks.iter().map(|stack| code(stack.name()));
+            let names = stacks.iter().map(|stack| stack_name(stack.name()));
             lines.push(format!("Part of {}", join_names(names, ", ")));
         }
         lines.join("  \n")

@@ -193,11 +193,7 @@ fn title(
     let other_stacks = &stacks - &own_stacks;
     let who = match related {
         [owner] if relation == RowRelation::Owner => {
-            format!(
-                "{} → {}",
-                owner.end.stack().name(),
-                end_name(&owner.end, snapshot)
-            )
+            format!("{} → {}", owner.end.stack(), end_name(&owner.end, snapshot))
         }
         _ if !other_stacks.is_empty() => name_or_count(&other_stacks),
         _ if stacks.len() > 1 => count_noun(stacks.len(), "stack"),

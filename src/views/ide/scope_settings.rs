@@ -57,7 +57,7 @@ impl<'a> ScopePosition<'a> {
                     format!(
                         "The {} of {}.",
                         scope_noun(key),
-                        markdown::code(stack.name())
+                        markdown::stack_name(stack.name())
                     )
                 };
                 values.entry(value).or_insert_with(about);
@@ -80,7 +80,7 @@ impl<'a> ScopePosition<'a> {
             let value = stack.scopes.get(key).and_then(|it| it.value.as_deref());
             value == Some(word)
         });
-        let names = Vec::from_iter(stacks.map(|stack| markdown::code(&stack.name)));
+        let names = Vec::from_iter(stacks.map(|stack| markdown::stack_name(&stack.name)));
         let meaning = if names.is_empty() && word == "null" {
             return Some(format!("Names that need this {noun} are not compared."));
         } else if provider_rules(key).behavior.is_scope_id(word) {

@@ -5,7 +5,7 @@
 use std::fmt::Display;
 use std::sync::LazyLock;
 
-use gantrycd_base::text::escape_control_characters;
+use gantrycd_base::text::{describe_root_stack, escape_control_characters};
 use regex::{Captures, Regex};
 
 /// A name as inline code.
@@ -21,6 +21,17 @@ pub fn code(name: impl Display) -> String {
     } else {
         format!("`{name}`")
     }
+}
+
+/// The name of a stack within a sentence.
+pub(crate) fn stack_name(name: &str) -> String {
+    describe_root_stack(name).map_or_else(|| code(name), |words| prose(&words))
+}
+
+/// The same after a noun such as `stack`. The words for the root stack have their own noun.
+pub(crate) fn stack_with_noun(noun: &str, name: &str) -> String {
+    describe_root_stack(name)
+        .map_or_else(|| format!("{noun} {}", code(name)), |words| prose(&words))
 }
 
 /// A sentence that may contain names, such as the title of a finding. Its inline code stays, and

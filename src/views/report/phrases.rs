@@ -4,7 +4,7 @@ use std::fmt::Display;
 use std::time::SystemTime;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{count_noun, join_names, join_with};
+use gantrycd_base::text::{count_noun, describe_stack, join_names, join_with};
 use gantrycd_checks::format_age;
 use gantrycd_claims::{RowOrStack, StackDependency, Timing};
 use gantrycd_identity::Identity;
@@ -12,7 +12,7 @@ use gantrycd_inputs::project::{AddressGap, StackDefinition};
 use gantrycd_inputs::settings::StateSettings;
 use gantrycd_plan::Action;
 
-use super::markdown::{code, prose};
+use super::markdown::{code, prose, stack_name};
 use super::{IdentityStatus, ResourceReport};
 
 /// How identities and reasons are written.
@@ -39,6 +39,13 @@ impl Markup {
         match self {
             Markup::Plain => name.to_string(),
             Markup::Markdown => code(name),
+        }
+    }
+
+    pub(super) fn stack(self, name: &str) -> String {
+        match self {
+            Markup::Plain => describe_stack(name),
+            Markup::Markdown => stack_name(name),
         }
     }
 

@@ -207,7 +207,7 @@ impl<'a> ValueReport<'a> {
         let has_one_value = texts.iter().all(|text| *text == texts[0]);
         for (value, text) in values.into_iter().zip(texts) {
             let user = if has_one_value {
-                stack.to_string()
+                stack.name().to_owned()
             } else {
                 describe_instance(stack, &value)
             };
@@ -279,7 +279,7 @@ impl<'a> ValueReport<'a> {
             lines.push(format!("and {}", count_noun(omitted, "more value")));
         }
         if !self.unused.is_empty() {
-            let stacks = self.unused.iter().map(|stack| markup.code(stack));
+            let stacks = self.unused.iter().map(|stack| markup.stack(stack.name()));
             lines.push(format!(
                 "no instance in {}",
                 join_first(1, self.unused.len(), stacks)
@@ -296,7 +296,7 @@ impl<'a> ValueReport<'a> {
         let users = join_first(
             1,
             line.users.len(),
-            line.users.iter().map(|it| markup.code(it)),
+            line.users.iter().map(|it| markup.stack(it)),
         );
         let mut text = format!("{} in {users}", markup.code(value));
         if let Some(cause) = line
@@ -410,7 +410,7 @@ fn cut_at_difference(text: &str, all: &[String]) -> String {
 fn describe_instance(stack: StackId, value: &InspectedValue) -> String {
     let key = value.key.as_ref().map(ToString::to_string);
     let parts = [
-        stack.to_string(),
+        stack.name().to_owned(),
         value.module.to_string(),
         key.unwrap_or_default(),
     ];

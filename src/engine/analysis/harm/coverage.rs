@@ -130,7 +130,7 @@ fn sum_workspace<'a>(
         .flat_map(|it| &it.deleted_without_ids)
     {
         sum.gap(GapReason::DeletedStack, None)
-            .add_cause(deleted.name());
+            .add_cause(&deleted.to_string());
     }
     sum
 }

@@ -158,7 +158,7 @@ fn hashes<'a>(
 /// The stack and the address of a party, as they stay across commits.
 fn identify(snapshot: &Snapshot, party: RowOrStack, rename: Rename) -> (String, Option<String>) {
     let Some(row) = party.row() else {
-        return (rename(party.stack).to_string(), None);
+        return (rename(party.stack).name().to_owned(), None);
     };
     match snapshot.row_elsewhere(row) {
         Some(published) => (
@@ -169,7 +169,10 @@ fn identify(snapshot: &Snapshot, party: RowOrStack, rename: Rename) -> (String, 
             // The facts have most addresses, so a cached stack needs no plan.
             let address = snapshot.claims.address(row);
             let address = address.unwrap_or_else(|| snapshot.address(row));
-            (rename(party.stack).to_string(), Some(address.to_string()))
+            (
+                rename(party.stack).name().to_owned(),
+                Some(address.to_string()),
+            )
         }
     }
 }

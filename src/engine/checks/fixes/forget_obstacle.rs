@@ -25,7 +25,7 @@ pub(super) enum ForgetObstacle {
     )]
     BlockInUse(StackId),
     #[error(
-        "a new module call of {0} is not installed, and may be the old one under another name. Run `gantrycd-ls refresh --modules {0}`"
+        "a new module call of {0} is not installed, and may be the old one under another name. Run `gantrycd-ls refresh --modules {name}`", name = .0.name()
     )]
     UnreadCall(StackId),
     /// Holds the path, and the edit that it needs.

@@ -34,7 +34,7 @@ impl UnsoundState {
     }
 
     fn remedy(&self) -> String {
-        let stack = self.stack;
+        let stack = self.stack.name();
         match self.gap {
             StateGap::Outdated => {
                 format!("run `gantrycd-ls refresh {stack}`, with `--force` if the backend is right")

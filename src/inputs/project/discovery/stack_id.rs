@@ -4,6 +4,7 @@ use std::cmp::Ordering;
 use std::fmt;
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher, Hash, Hasher};
 
+use gantrycd_base::text::describe_root_stack;
 use internment::Intern;
 use serde::{Deserialize, Serialize};
 
@@ -51,8 +52,17 @@ impl StackId {
         Self(Intern::new(NumberedName { name, number, hash }))
     }
 
+    /// The exact name, for commands, settings, JSON and hashes.
     pub fn name(self) -> &'static str {
         &self.0.as_ref().name
+    }
+
+    /// `the deleted stack live/web`, or `the deleted root stack`.
+    pub fn describe_deleted(self) -> String {
+        match describe_root_stack(self.name()) {
+            Some(words) => words.replacen("root", "deleted root", 1),
+            None => format!("the deleted stack {self}"),
+        }
     }
 }
 
@@ -79,14 +89,19 @@ impl PartialOrd for StackId {
     }
 }
 
+/// The stack within a sentence. This differs from its [name](StackId::name) for the root stack.
 impl fmt::Display for StackId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(self.name())
+        f.pad(
+            describe_root_stack(self.name())
+                .as_deref()
+                .unwrap_or(self.name()),
+        )
     }
 }
 
 impl fmt::Debug for StackId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{self}#{}", self.0.number)
+        write!(f, "{}#{}", self.name(), self.0.number)
     }
 }

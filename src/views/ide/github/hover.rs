@@ -50,7 +50,9 @@ pub(in crate::ide) fn hover(
                 && intersect(&step_symbols(repository, step), &symbols)
         })
     });
-    let stacks: Vec<_> = stacks.map(|stack| code(&stack.name)).collect();
+    let stacks: Vec<_> = stacks
+        .map(|stack| markdown::stack_name(&stack.name))
+        .collect();
     if !stacks.is_empty() {
         paragraphs.push(format!("Stacks: {}", join_names(stacks.into_iter(), ", ")));
     }

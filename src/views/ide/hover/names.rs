@@ -11,7 +11,7 @@ use gantrycd_language::syntax::{Body, SyntaxPath};
 
 use crate::ide::file_syntax::{ArgumentKind, read_body};
 use crate::ide::namespace::Namespace;
-use crate::report::markdown::code;
+use crate::report::markdown::{code, stack_name};
 use crate::report::{BlockObjects, used_by_rows};
 
 use super::units::claiming_rows;
@@ -138,7 +138,7 @@ impl HoverPrinter<'_> {
                 .map_or("; the module was not read", |_| "");
             lines.push(format!(
                 "{}: {instances}, with {}{unread}",
-                code(&stack.name),
+                stack_name(&stack.name),
                 count_noun(own.len(), "known object")
             ));
             rows.extend(own);

@@ -10,7 +10,7 @@ use gantrycd_language::syntax::{Body, SyntaxPath};
 
 use crate::ide::output_readers::find_reads;
 use crate::ide::remote_output::reads_at;
-use crate::report::markdown::{code, prose};
+use crate::report::markdown::{code, prose, stack_name};
 use crate::report::{Markup, ResourceReport};
 
 use super::names::join_paragraphs;
@@ -35,7 +35,7 @@ impl HoverPrinter<'_> {
         let readers = BTreeMap::from_iter(find_reads(self.snapshot, file, name).into_iter().rev());
         let links = readers
             .into_iter()
-            .map(|(stack, read)| self.markdown_link(code(stack), Some(read.location)));
+            .map(|(stack, read)| self.markdown_link(stack_name(stack.name()), Some(read.location)));
         let readers = (links.len() > 0).then(|| format!("Read by {}", join_names(links, ", ")));
         join_paragraphs([readers, self.elsewhere(file, block), value])
     }

@@ -11,7 +11,7 @@ use gantrycd_identity::{
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 
-use crate::report::markdown::{code, prose};
+use crate::report::markdown::{code, prose, stack_name, stack_with_noun};
 use crate::report::{
     EndpointReport, IdentityStatus, Markup, RelatedRow, ResourceReport, RowRelation,
     describe_state, group_by_phrase, related_and_used_rows, related_rows,
@@ -24,17 +24,18 @@ impl HoverPrinter<'_> {
         let stack = self.snapshot.stack(at);
         let report = ResourceReport::new(self.snapshot, at);
         let record = stack.record(at.row);
-        let name = code(&stack.name);
+        let name = stack_with_noun("stack", &stack.name);
         let mut lines = Vec::new();
         match report.recorded {
             IdentityStatus::NotInState if stack.state.is_none() => {
                 lines.push(format!(
-                    "Stack {name} {}",
+                    "{} {}",
+                    capitalize(&name),
                     self.describe_missing_state(at.stack)
                 ));
             }
             IdentityStatus::NotInState => {
-                lines.push(format!("Not in the state of stack {name} yet"));
+                lines.push(format!("Not in the state of {name} yet"));
             }
             IdentityStatus::Claims(identity) | IdentityStatus::Reads(identity) => {
                 let is_reader = matches!(report.recorded, IdentityStatus::Reads(_));
@@ -60,7 +61,7 @@ impl HoverPrinter<'_> {
         lines.extend(self.missing_owner_lines(&report));
         if record.is_some() {
             let state = describe_state(stack, Some(&self.states));
-            lines.push(format!("Recorded in the state of stack {name}{state}"));
+            lines.push(format!("Recorded in the state of {name}{state}"));
         }
         lines.join("  \n")
     }
@@ -158,7 +159,7 @@ impl HoverPrinter<'_> {
             let report = ResourceReport::new(self.snapshot, *row);
             let mut name = code(self.snapshot.address(*row));
             if !has_one_stack {
-                name += &format!(" of {}", code(row.stack.name()));
+                name += &format!(" of {}", stack_name(row.stack.name()));
             }
             let mut lines = vec![name, report.recorded.describe(Markup::Markdown)];
             lines.extend(report.describe_replacement(Markup::Markdown));

@@ -7,7 +7,7 @@ use gantrycd_claims::RowRef;
 use gantrycd_inputs::config::{BlockHeader, ConfigFile};
 use gantrycd_inputs::project::ResourceId;
 
-use crate::report::markdown::{code, prose};
+use crate::report::markdown::{prose, stack_name};
 use crate::report::{MissingOwner, ReadStates, RowRelation, relations_elsewhere};
 
 use super::HoverPrinter;
@@ -30,7 +30,7 @@ impl HoverPrinter<'_> {
         let reasons = self.missing_owners(file, block).into_iter();
         let reasons = reasons.filter(|_| !is_owned_elsewhere).take(MAX_NAMES);
         let reasons = reasons.map(|(reason, stacks)| {
-            let stacks = join_names(stacks.into_iter().map(code), ", ");
+            let stacks = join_names(stacks.into_iter().map(stack_name), ", ");
             format!("No owner in {stacks}: {}.", prose(&reason.message))
         });
         let paragraphs: Vec<_> = owners.into_iter().chain(reasons).collect();

@@ -1,12 +1,12 @@
 //! The hover text for the block that stands for some Terragrunt units: their objects and their readers.
 
-use gantrycd_base::text::{count_noun, join_names};
+use gantrycd_base::text::{capitalize, count_noun, join_names};
 use gantrycd_claims::RowRef;
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_plan::Stack;
 
 use crate::report::BlockObjects;
-use crate::report::markdown::{code, prose};
+use crate::report::markdown::{prose, stack_with_noun};
 
 use super::{Hover, HoverPrinter};
 
@@ -46,7 +46,8 @@ pub(super) fn claiming_rows(stack: &Stack) -> impl Iterator<Item = RowRef> {
 
 fn describe_unit(stack: &Stack) -> String {
     let objects = count_noun(claiming_rows(stack).count(), "known object");
-    let mut text = format!("The unit {} has {objects}.", code(&stack.name));
+    let mut text =
+        capitalize(&stack_with_noun("the unit", &stack.name)) + &format!(" has {objects}.");
     if stack.is_never_applied() {
         text += " It was never applied.";
     } else if stack.state.is_none() {

@@ -212,7 +212,7 @@ impl<'a> Renamer<'a> {
             });
             for key in old.of_stack(stack).iter().filter(|_| may_declare).map(real) {
                 if edited.contains(&key) {
-                    return Err(Obstacle::SharedText(stack.name.clone()).at(key));
+                    return Err(Obstacle::SharedText(stack.id.to_string().into()).at(key));
                 }
                 unassigned.remove(&key);
             }

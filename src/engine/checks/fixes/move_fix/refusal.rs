@@ -21,12 +21,12 @@ pub enum MoveRefusal {
         "{0} fits one of the resources equally well. Keep its block in only one stack, or write its `import` block yourself"
     )]
     Ambiguous(StackId),
-    #[error("the import ids need the state of {0}. Run `gantrycd-ls refresh {0}`")]
+    #[error("the import ids need the state of {0}. Run `gantrycd-ls refresh {name}`", name = .0.name())]
     NoState(StackId),
     #[error(transparent)]
     UnsoundState(#[from] UnsoundState),
     #[error(
-        "no workspace `{1}` of {0} is known. Create it, and run `gantrycd-ls refresh {0} --all-workspaces`"
+        "no workspace `{1}` of {0} is known. Create it, and run `gantrycd-ls refresh {name} --all-workspaces`", name = .0.name()
     )]
     NoWorkspace(StackId, String),
     #[error(
@@ -143,7 +143,7 @@ fn describe_remedy(doubt: &Doubt, stack: StackId) -> String {
         }
         Doubt::UnreadModule(_) => "correct the `source` of the call".to_owned(),
         Doubt::ModuleInDownload(_) => format!("run `init` in {stack}"),
-        _ => format!("follow the advice of `gantrycd-ls check {stack}`, or write its `import` block yourself"),
+        _ => format!("follow the advice of `gantrycd-ls check {}`, or write its `import` block yourself", stack.name()),
     })
 }
 

@@ -67,7 +67,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
         if limit.hides_values() {
             findings.report(limit_finding(
                 cut_to_first_line(snapshot, location),
-                &stack.name,
+                &stack.id.to_string(),
                 limit,
             ));
         }

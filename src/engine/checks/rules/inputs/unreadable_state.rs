@@ -66,7 +66,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
         } else {
             "The"
         };
-        let title = format!("{subject} state {path} of {} cannot be read", stack.name);
+        let title = format!("{subject} state {path} of {} cannot be read", stack.id);
         let state = Location::new(&unreadable.path, Span::empty_at(0));
         let location = stack.backend_location().unwrap_or_else(|| state.clone());
         let finding = CHECK

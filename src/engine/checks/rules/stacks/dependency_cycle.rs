@@ -224,10 +224,10 @@ fn describe_owner(dependency: &StackDependency) -> String {
 /// The stacks of a cycle in order, from the reader back to it.
 fn describe_path(reader: StackId, return_path: &[StackId]) -> String {
     let stacks = std::iter::once(&reader).chain(return_path);
-    let mut names: Vec<_> = stacks.map(|it| it.name()).collect();
+    let mut names: Vec<_> = stacks.map(StackId::to_string).collect();
     let omitted = format!("{} more", names.len().saturating_sub(MAX_NAMED));
     if names.len() > MAX_NAMED {
-        names.splice(MAX_NAMED - 1..names.len() - 1, [&*omitted]);
+        names.splice(MAX_NAMED - 1..names.len() - 1, [omitted]);
     }
     names.join(" → ")
 }

@@ -251,7 +251,7 @@ impl Claim {
 
     /// The address and the stack, because several stacks can share a file.
     fn describe(&self, snapshot: &Snapshot) -> String {
-        let stack = &snapshot.stacks.lazy(self.row.stack).name;
+        let stack = self.row.stack;
         format!("{} of {stack}", describe_address(snapshot, self.row))
     }
 

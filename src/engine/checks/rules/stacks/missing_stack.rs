@@ -235,7 +235,7 @@ fn object_findings(snapshot: &Snapshot) -> Vec<Finding> {
         };
         let doubt = used.doubt.as_ref();
         let mut finding = CHECK
-            .finding(used.location.clone(), format!("{user} {verb} {object} of the deleted stack {owner}"))
+            .finding(used.location.clone(), format!("{user} {verb} {object} of {}", owner.describe_deleted()))
             .with_label(format!("{result} once {owner} is destroyed"))
             .with_note(format!("this is true if {} was applied", revision.name))
             .with_notes(used.is_scope_assumed.then(describe_assumed_scope))

@@ -125,7 +125,7 @@ fn ignored_change(
     let finding = CHECK
         .finding(location, format!("{key} = {planned:?} is never applied"))
         .with_label(format!("ignore_changes has this {noun}"))
-        .with_note(format!("the state of {} {recorded}", stack.name))
+        .with_note(format!("the state of {} {recorded}", stack.id))
         .with_help(format!("remove the {noun} from ignore_changes"))
         .with_related("the entry in ignore_changes", entry);
     Some(finding)

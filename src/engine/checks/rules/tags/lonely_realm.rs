@@ -121,9 +121,7 @@ fn finding(
     (stack, realm): (StackId, &str),
     (similar, others): (&str, &RealmUsage),
 ) -> Finding {
-    let name = |stack: StackId| &snapshot.stacks.lazy(stack).name;
-    let names = others.iter().map(|stack| name(*stack).to_string());
-    let names = join_briefly(others.len(), names);
+    let names = join_briefly(others.len(), others.iter());
     let mut finding = CHECK
         .finding(
             location.clone(),

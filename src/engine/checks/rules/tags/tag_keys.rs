@@ -76,10 +76,7 @@ pub(super) fn related_resource(
             format!("{resource_type}.{name}")
         }
     };
-    let message = format!(
-        "{name} of {} has this {}",
-        stack.name, configured.scheme.noun
-    );
+    let message = format!("{name} of {} has this {}", stack.id, configured.scheme.noun);
     let location = snapshot.resource_location(stack, configured.resource_id)?;
     Some(RelatedLocation::new(message, location))
 }

@@ -1,6 +1,7 @@
 //! A unit reads the outputs of a unit that a stack file does not declare.
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::describe_stack;
 
 use crate::Finding;
 
@@ -11,7 +12,7 @@ pub(super) fn findings(snapshot: &Snapshot) -> Vec<Finding> {
     for stack in snapshot.stacks.iter_lazy() {
         let units = stack.unit.iter().filter(|unit| !unit.is_excluded);
         for (directory, name) in units.flat_map(|unit| &unit.absent_units) {
-            let (reader, owner) = (stack.id, snapshot.relative(directory));
+            let (reader, owner) = (stack.id, describe_stack(&snapshot.relative(directory)));
             let title = format!(
                 "{reader} reads the unit {}, which {owner} does not declare",
                 name.text

@@ -22,7 +22,10 @@ fn finding(snapshot: &Snapshot, merged: &MergedStack) -> Option<Finding> {
         .into_iter()
         .next();
     let noun = object_noun(&first.resource_type);
-    let title = format!("{to} creates this {noun} again, although the deleted stack {from} has it");
+    let title = format!(
+        "{to} creates this {noun} again, although {} has it",
+        from.describe_deleted()
+    );
     let others = (!others.is_empty())
         .then(|| format!("the move also has {}", join_briefly(others.len(), others)));
     let finding = CHECK

@@ -174,7 +174,10 @@ impl<'a> MoveProblem<'a> {
         let known = ResourceType::find(&self.object.new_address.resource_type);
         match self.outcome {
             MoveOutcome::Abandoned if self.found.is_merge => {
-                format!("{to} creates this {noun} again, although the deleted stack {from} has it")
+                format!(
+                    "{to} creates this {noun} again, although {} has it",
+                    from.describe_deleted()
+                )
             }
             MoveOutcome::Adopted => {
                 format!("{to} takes over this {noun} from {from} without an import")
