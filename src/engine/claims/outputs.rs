@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use arcstr::ArcStr;
 use gantrycd_inputs::project::{StackId, StateAddress};
-use gantrycd_plan::{Action, Doubt, PossibleRead, ShapeChange, Stack};
+use gantrycd_plan::{Action, Doubt, PossibleRead, ShapeChange, Stack, find_recorded_reads};
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -62,6 +62,9 @@ pub(super) fn output_uses(stack: &Stack) -> Box<[OutputUse]> {
 
 /// The possible reads of a stack, sorted, each once.
 pub(super) fn possible_reads(stack: &Stack) -> Box<[PossibleRead]> {
+    if stack.origin.is_external() {
+        return find_recorded_reads(stack).into_iter().collect();
+    }
     let by_read = stack.possible_reads.chunk_by(|a, b| a.0 == b.0);
     by_read.map(|locations| locations[0].0.clone()).collect()
 }

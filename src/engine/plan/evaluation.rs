@@ -98,6 +98,7 @@ pub use output_sources::OutputSource;
 pub(super) use placement::PlacedProvider;
 pub(super) use planned_object::PlannedObject;
 pub(super) use read_files::find_read_files;
+pub use recorded_locations::find_recorded_reads;
 pub(super) use recorded_references::RecordedReferences;
 pub(super) use scope::EvaluationScope;
 pub(super) use servers::find_servers;

@@ -1,5 +1,7 @@
 //! The data sources that read the outputs of another state.
 
+use std::path::Path;
+
 use gantrycd_inputs::config::{BackendConfig, MergedBlock};
 use gantrycd_inputs::project::{AddressGap, DEFAULT_WORKSPACE, StateAddress};
 use gantrycd_language::eval::{Marks, TextPattern, Type, Value, ValueEntry, value_to_json};
@@ -169,6 +171,11 @@ pub(super) struct StateLocation {
 
 impl StateLocation {
     pub(super) fn locate(&self, stack: &StackContext) -> Result<StateAddress, AddressGap> {
+        self.locate_from(&stack.directory)
+    }
+
+    /// `directory` is where Terraform runs.
+    pub(super) fn locate_from(&self, directory: &Path) -> Result<StateAddress, AddressGap> {
         let unknown = |name| AddressGap::Arguments {
             missing: Vec::new(),
             unknown: vec![name],
@@ -189,7 +196,7 @@ impl StateLocation {
                 .collect(),
             is_complete: self.config.is_known(),
         };
-        StateAddress::locate(&backend, workspace, &stack.directory)
+        StateAddress::locate(&backend, workspace, directory)
     }
 
     /// The marks of the values that cause a gap.

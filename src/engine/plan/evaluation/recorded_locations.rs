@@ -1,11 +1,17 @@
 //! Takes the unknown parts of a remote state's address from the last apply of its data source.
 
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+
 use gantrycd_identity::overlap::OverlapType;
-use gantrycd_identity::{ResourceType, RowAttributes};
-use gantrycd_inputs::project::DEFAULT_WORKSPACE;
+use gantrycd_identity::{ResourceType, RowAttributes, StateRow};
+use gantrycd_inputs::project::{DEFAULT_WORKSPACE, INVENTORY_DIRECTORY, StateAddress};
+use gantrycd_inputs::settings::label_directory;
 use gantrycd_language::eval::{TextPattern, Value, ValueEntry};
 
-use super::output_sources::{StateLocation, config_pattern};
+use crate::model::{Doubt, PossibleRead, StackContext};
+
+use super::output_sources::{OutputSource, StateLocation, config_pattern};
 use super::{BlockInstance, Evaluation};
 
 /// `None` if the address stays unknown, or if the known parts of an argument show an edit.
@@ -31,13 +37,8 @@ pub(super) fn complete_from_state(
         completed.backend = Value::text(OverlapType::recorded_reference(recorded, "backend")?);
     }
     if !location.workspace.is_known() {
-        // A sensitive text is stored as a placeholder, and an unset one not at all.
-        let name = match recorded.text("workspace") {
-            Some(_) => OverlapType::recorded_reference(recorded, "workspace")?,
-            None => DEFAULT_WORKSPACE,
-        };
         completed.workspace = confirm(
-            Value::text(name),
+            read_recorded_workspace(recorded)?,
             evaluation.argument_pattern(data, "workspace"),
         )?;
     }
@@ -57,6 +58,60 @@ pub(super) fn complete_from_state(
     completed.config = Value::object(entries);
     completed.locate(evaluation.stack).ok()?;
     Some(completed)
+}
+
+/// The reads of a stack without a configuration. Its state shows which states it reads, but not which
+/// of their outputs it needs.
+pub fn find_recorded_reads(stack: &StackContext) -> BTreeSet<PossibleRead> {
+    let records = stack
+        .records()
+        .filter(|record| !record.is_ignored_by_comment());
+    let states = records.filter_map(|record| find_recorded_state(stack, &record.row));
+    let reads = states.map(|state| PossibleRead {
+        doubt: Some(Doubt::NoConfiguration),
+        ..PossibleRead::escaping(state.into())
+    });
+    reads.collect()
+}
+
+fn find_recorded_state(stack: &StackContext, row: &StateRow) -> Option<StateAddress> {
+    let (data_type, recorded) = (&row.address.resource_type, &row.attributes);
+    let backend = match OutputSource::from_type(data_type)? {
+        OutputSource::RemoteState => OverlapType::recorded_reference(recorded, "backend")?,
+        OutputSource::TfeOutputs => "remote",
+    };
+    let location = StateLocation {
+        backend: Value::text(backend),
+        config: Value::object(read_recorded_config(recorded, data_type)),
+        workspace: read_recorded_workspace(recorded)?,
+    };
+    let directory = find_stored_directory(stack);
+    let mut state = location
+        .locate_from(directory.as_deref().unwrap_or(&stack.directory))
+        .ok()?;
+    // The endpoint of a backend is not stored, because it can have a login.
+    if let StateAddress::Remote(values) = &mut state
+        && let [_, server, ..] = &mut **values
+    {
+        *server = TextPattern::unknown().to_glob().into();
+    }
+    Some(state)
+}
+
+/// The directory that an inventory in another checkout stands for. A local path starts there.
+fn find_stored_directory(stack: &StackContext) -> Option<PathBuf> {
+    let state = stack.state.as_ref()?;
+    let mut roots = state.path.ancestors();
+    let root = roots.find(|root| state.path.starts_with(root.join(INVENTORY_DIRECTORY)))?;
+    Some(root.join(label_directory(state.file.name.as_ref()?)))
+}
+
+fn read_recorded_workspace(recorded: &RowAttributes) -> Option<Value> {
+    // A sensitive text is stored as a placeholder, and an unset one not at all.
+    Some(Value::text(match recorded.text("workspace") {
+        Some(_) => OverlapType::recorded_reference(recorded, "workspace")?,
+        None => DEFAULT_WORKSPACE,
+    }))
 }
 
 /// A recorded value, unless the known parts of its expression exclude it.
