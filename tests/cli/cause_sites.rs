@@ -1,4 +1,4 @@
-//! Annotations are at the cause of harm. Reports keep the block of the resource.
+//! Annotations are at the cause of harm. JSON keeps the block of the resource.
 
 use super::{json, run};
 use crate::support::{example::Example, terraform::write_files};
@@ -21,6 +21,20 @@ fn a_copied_module_call_gets_the_annotation() {
         "{github}"
     );
     assert_eq!(json(&check("gitlab"))[0]["location"]["path"], "b/store.tf");
+
+    let sarif = json(&check("sarif"));
+    let result = &sarif["runs"][0]["results"][0];
+    let location = &result["locations"][0]["physicalLocation"];
+    assert_eq!(location["artifactLocation"]["uri"], "b/store.tf");
+    assert!(
+        result["relatedLocations"]
+            .to_string()
+            .contains("modules/store/main.tf")
+    );
+    assert_eq!(
+        result["partialFingerprints"]["gantrycdFinding/v2"],
+        json(&check("gitlab"))[0]["fingerprint"]
+    );
 
     let report = json(&check("json"));
     let paths = report["findings"]

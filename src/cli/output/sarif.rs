@@ -128,7 +128,9 @@ fn level(severity: Severity) -> &'static str {
 }
 
 fn result(paths: &RepositoryPaths, finding: &Finding, fixes: &[Fix], fingerprint: &str) -> Value {
-    let mut location = json!({ "physicalLocation": physical_location(paths, &finding.location) });
+    // A pull request shows only the alerts on its changed lines.
+    let shown = finding.at_cause();
+    let mut location = json!({ "physicalLocation": physical_location(paths, &shown.location) });
     if let Some(stack) = finding.stack_name() {
         location["logicalLocations"] = json!([match &finding.address {
             Some(address) => json!({
@@ -139,7 +141,7 @@ fn result(paths: &RepositoryPaths, finding: &Finding, fixes: &[Fix], fingerprint
             None => json!({ "name": stack, "fullyQualifiedName": stack, "kind": "module" }),
         }]);
     }
-    let related = finding.related.iter().zip(1..).map(|(related, id)| {
+    let related = shown.related.iter().zip(1..).map(|(related, id)| {
         json!({
             "id": id,
             "message": { "text": escape_message(&related.message) },
@@ -153,7 +155,7 @@ fn result(paths: &RepositoryPaths, finding: &Finding, fixes: &[Fix], fingerprint
         "ruleId": finding.code,
         "ruleIndex": rule,
         "level": level(finding.severity),
-        "message": { "text": message(paths, finding) },
+        "message": { "text": message(paths, &shown) },
         "locations": [location],
         "relatedLocations": related.collect::<Vec<_>>(),
         "fixes": fixes.iter().map(|it| fix(paths, it)).collect::<Vec<_>>(),
