@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 
 use gantrycd_analysis::{Snapshot, TouchedObject};
 use gantrycd_base::text::{join_briefly, join_first};
-use gantrycd_checks::Severity;
+use gantrycd_claims::RowOrStack;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Action;
 use gantrycd_views::report::json::JsonLocation;
@@ -18,22 +18,32 @@ pub(super) const MAX_UNFOLDED: usize = 10;
 /// A line names at most this many users.
 const MAX_USERS: usize = 6;
 
-/// Leaves out an object if a problem names all its users as victims.
+/// Leaves out an object if a problem names it with all its users.
 pub(super) fn list_unreported<'a>(report: &'a CheckReport) -> Vec<&'a TouchedObject> {
     if report.touched.is_empty() {
         // The victims can be thousands.
         return Vec::new();
     }
     let mut victims: HashMap<(StackId, String), BTreeSet<StackId>> = HashMap::new();
-    let problems = report.problems.iter();
-    for problem in problems.filter(|it| it.shown.severity >= Severity::Warning) {
+    let identify =
+        |party: RowOrStack| Some((party.stack, report.snapshot.address_text(party.row()?)?));
+    for problem in &report.problems {
         let conflicts = problem.findings().filter_map(|it| it.conflict.as_ref());
         let stacks = BTreeSet::from_iter(conflicts.flat_map(|it| it.victim_stacks()));
         for finding in problem.findings().filter(|it| it.is_cause()) {
             let causes = finding.conflict.iter().flat_map(|it| it.causes.iter());
-            let rows = causes.filter_map(|cause| cause.row());
-            let rows = rows.map(|row| (row.stack, report.snapshot.address(row).to_string()));
+            let rows = causes.copied().filter_map(identify);
             for key in rows.chain(finding.stack().zip(finding.address.clone())) {
+                victims.entry(key).or_default().extend(&stacks);
+            }
+        }
+        // Either the owner or the user waits, so the rows of both sides count.
+        let waits = problem
+            .findings()
+            .filter(|finding| finding.is_about_order());
+        for conflict in waits.filter_map(|finding| finding.conflict.as_ref()) {
+            let stacks = BTreeSet::from_iter(conflict.parties().map(|party| party.stack));
+            for key in conflict.parties().filter_map(identify) {
                 victims.entry(key).or_default().extend(&stacks);
             }
         }

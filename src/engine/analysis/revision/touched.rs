@@ -7,13 +7,16 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_claims::{RowRef, User};
-use gantrycd_identity::overlap::{OverlapEffect, OverlapKey, OverlapRole};
+use gantrycd_identity::overlap::{
+    OverlapEffect, OverlapKey, OverlapRole, OverlapRule, OverlapType,
+};
 use gantrycd_identity::{Address, TagScheme};
 use gantrycd_inputs::project::{RowId, StackId};
 use gantrycd_language::eval::Location;
 use gantrycd_plan::causes::{
     EditInterest, OlderStack, ResourceEdit, StackEdits, find_output_resources,
 };
+use gantrycd_plan::uses::{find_search, searchable_objects};
 use gantrycd_plan::{Action, GapReason, LazyStack, Stack, overlap_uses_of_row};
 use rayon::prelude::*;
 
@@ -307,7 +310,11 @@ impl<'a> UserSearch<'a> {
         let parts = uses
             .iter()
             .filter(|it| it.role() == OverlapRole::Content && it.effect == OverlapEffect::Deletes);
-        parts.filter_map(|used| self.parents.get(&used.key))
+        parts.filter_map(|used| {
+            let parent = self.parents.get(&used.key)?;
+            let types = [used.row, *parent].map(|row| &*self.stack.address(row).resource_type);
+            is_part(used.rule(), types).then_some(parent)
+        })
     }
 
     fn find_interest(&self, edit: &ResourceEdit) -> EditInterest {
@@ -356,7 +363,7 @@ impl<'a> UserSearch<'a> {
         }
     }
 
-    /// New tags concern only a stack that searches for the object.
+    /// New tags concern only a stack that searches for one of them.
     #[deny(clippy::wildcard_enum_match_arm)]
     fn find_users(
         &self,
@@ -374,6 +381,7 @@ impl<'a> UserSearch<'a> {
             .flat_map(|owner| users_of(self.snapshot, owner))
         {
             stacks.extend(match user {
+                User::Search(reader) if is_only_tagged && self.is_still_found(row, reader) => None,
                 User::Search(row) => Some(row.stack),
                 User::IgnoredManager(_) => None,
                 _ if is_only_tagged || user.is_only_possible() => None,
@@ -395,10 +403,52 @@ impl<'a> UserSearch<'a> {
         self.others(stacks)
     }
 
+    /// Whether an object certainly meets all criteria of a search after the next apply.
+    fn is_still_found(&self, row: Option<RowId>, reader: RowRef) -> bool {
+        let mut objects = searchable_objects(self.stack).all.iter();
+        let object = objects.find(|object| object.row == row);
+        let record = row.and_then(|row| self.stack.record(row));
+        let (Some(object), Some(record), Some(stack)) =
+            (object, record, self.snapshot.stacks.get(reader.stack))
+        else {
+            return false;
+        };
+        let mut criteria = find_search(stack, reader.row)
+            .into_iter()
+            .flat_map(|search| search.criteria);
+        criteria.all(|criterion| criterion.survives_new_tags(record, &object.properties))
+    }
+
     fn others(&self, mut stacks: BTreeSet<StackId>) -> Vec<StackId> {
         stacks.remove(&self.stack.id);
         Vec::from_iter(stacks)
     }
+}
+
+/// Whether a content is a setting of its parent, such as the policy of a bucket, or an entry in one of
+/// its lists, such as the rule of a group. A zone in a resource group is an object of its own.
+fn is_part(content: &OverlapRule, [own_type, parent_type]: [&str; 2]) -> bool {
+    let rules = |name| {
+        let ids = OverlapType::find(name)
+            .into_iter()
+            .flat_map(|known| &known.rules);
+        ids.map(|id| id.rule())
+    };
+    if rules(own_type).any(|rule| rule.role == OverlapRole::Parent) {
+        // It has contents of its own, like a subnet.
+        return false;
+    }
+    let key = BTreeSet::from_iter(content.naming_attributes());
+    rules(own_type).any(|rule| match rule.role {
+        OverlapRole::Slot => {
+            !key.is_empty() && BTreeSet::from_iter(rule.naming_attributes()) == key
+        }
+        // The list of `google_storage_bucket_iam_member` has a resource type of its own.
+        OverlapRole::Child => {
+            own_type.starts_with(parent_type) || rules(parent_type).any(|list| list.may_meet(rule))
+        }
+        _ => false,
+    })
 }
 
 fn is_only_tagged(edit: &ResourceEdit) -> bool {

@@ -1,13 +1,15 @@
 //! Lists the resources and outputs that a change edits: by a real plan, or else by an older revision.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use arcstr::ArcStr;
 use gantrycd_identity::replacement::Trait;
 use gantrycd_identity::template::split_path;
 use gantrycd_identity::{Address, Mode};
-use gantrycd_inputs::project::{ResourceId, RowId};
+use gantrycd_inputs::project::{InputVariables, ResourceId, RowId};
 use gantrycd_inputs::state::saved_plan::{ResourceAction, SavedPlan};
+use gantrycd_language::eval::Value;
 
 use crate::evaluation::{BlockInstance, Evaluation, Instance, InstanceId, Repetition};
 use crate::model::{Action, GapReason, Stack, StackContext};
@@ -90,9 +92,10 @@ impl StackEdits {
         new: &Stack,
         find_interest: impl Fn(&ResourceEdit) -> EditInterest,
     ) -> Self {
+        let [old_inputs, new_inputs] = hide_lost_values(old.context, new);
         let (before, after) = (
-            Revision::new(old.context, old.plan),
-            Revision::new(new, new),
+            Revision::new(old.context, &old_inputs, old.plan),
+            Revision::new(new, &new_inputs, new),
         );
         let (mut older_resources, mut edits) = (before.list_resources(), Self::default());
         let reached = match (&before.digester, &after.digester) {
@@ -161,6 +164,44 @@ impl StackEdits {
     }
 }
 
+/// The variables of both versions. One that only becomes unknown, as after a new workflow, is unknown in
+/// both, because that is no edit. The coverage reports it.
+fn hide_lost_values<'a>(
+    old: &'a StackContext,
+    new: &'a StackContext,
+) -> [Cow<'a, InputVariables>; 2] {
+    let mut both = [old, new].map(|stack| Cow::<InputVariables>::Borrowed(&stack.input_variables));
+    if old.unit != new.unit {
+        // An edit may have replaced a value by the output of a dependency.
+        return both;
+    }
+    for name in new
+        .module()
+        .into_iter()
+        .flat_map(|root| root.variables.names())
+    {
+        if has_known_value(old, name) && !has_known_value(new, name) {
+            for inputs in &mut both {
+                inputs.to_mut().values.insert(name.into(), Value::unknown());
+            }
+        }
+    }
+    both
+}
+
+fn has_known_value(stack: &StackContext, name: &str) -> bool {
+    let (inputs, block) = (
+        &stack.input_variables,
+        stack.module().and_then(|root| root.variables.get(name)),
+    );
+    match inputs.values.get(name) {
+        Some(value) => value.is_known(),
+        None => {
+            inputs.is_complete && block.is_some_and(|block| block.attribute("default").is_some())
+        }
+    }
+}
+
 fn compare_outputs(before: &Revision, after: &Revision) -> Vec<(ArcStr, Action)> {
     let outputs = after.digest_outputs();
     let edits = before
@@ -218,7 +259,7 @@ struct Revision<'a> {
 }
 
 impl<'a> Revision<'a> {
-    fn new(stack: &'a StackContext, plan: &'a Stack) -> Self {
+    fn new(stack: &'a StackContext, inputs: &'a InputVariables, plan: &'a Stack) -> Self {
         let addresses = plan
             .rows
             .unpack_all()
@@ -228,7 +269,7 @@ impl<'a> Revision<'a> {
             plan,
             rows: index_rows(plan),
             digester: stack.tree.as_ref().map(|tree| Digester {
-                evaluation: Evaluation::new(tree, &stack.input_variables, stack),
+                evaluation: Evaluation::new(tree, inputs, stack),
                 old_addresses: addresses.filter(|(new, old)| new != old).collect(),
             }),
         }

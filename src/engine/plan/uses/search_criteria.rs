@@ -312,6 +312,21 @@ impl Criterion {
         (is_edited || self.matches(before) == Some(true)) && self.matches(after) == Some(false)
     }
 
+    /// Whether an object certainly meets it after an edit of its tags. An unknown tag has its recorded
+    /// value in `after`, which proves nothing here.
+    pub fn survives_new_tags(&self, record: &RecordedRow, after: &ObjectProperties) -> bool {
+        let mut recorded = record
+            .row
+            .attributes
+            .properties
+            .as_deref()
+            .into_iter()
+            .flatten();
+        let is_attribute =
+            recorded.any(|it| it.name == self.name && it.kind == PropertyKind::Attribute);
+        (is_attribute || after.texts.contains_key(&self.name)) && self.matches(after) == Some(true)
+    }
+
     /// Whether the object has the property, but with another value.
     pub fn is_contradicted_by(&self, object: &ObjectProperties) -> bool {
         object.values.contains_key(&self.name) && self.matches(object) == Some(false)

@@ -1,0 +1,91 @@
+//! The list of touched objects has only edited objects, and repeats no problem.
+
+use super::{NOTHING, READER, Repository, TOPIC, json};
+
+#[test]
+fn a_content_is_no_part_of_its_container() {
+    let provider =
+        "provider \"azurerm\" {\n  subscription_id = \"11111111-1111-1111-1111-111111111111\"\n}\n";
+    let block = |kind: &str, more: &str| {
+        format!("resource \"azurerm_{kind}\" \"x\" {{\n  name = \"shop\"\n{more}}}\n")
+    };
+    let in_group = "  resource_group_name = \"shop\"\n";
+    let owned = [
+        provider,
+        &block("resource_group", ""),
+        &block("network_security_group", in_group),
+    ]
+    .concat();
+    let repository = Repository::new(&[
+        ("a", &owned),
+        ("b", &owned.replace("resource \"", "data \"")),
+    ]);
+    repository.write("a/new.tf", block("dns_zone", in_group));
+    assert_eq!(repository.touched(), NOTHING);
+
+    let in_both = format!("{in_group}  network_security_group_name = \"shop\"\n");
+    repository.write("a/new.tf", block("network_security_rule", &in_both));
+    assert_eq!(
+        repository.touched(),
+        [
+            "a updates azurerm_network_security_group.x, which b uses (edited: azurerm_network_security_rule.x)"
+        ]
+    );
+}
+
+#[test]
+fn a_value_that_only_becomes_unknown_is_a_gap_and_no_edit() {
+    let topic = TOPIC.replace("= \"sales\"", "= var.name\n  display_name = \"old\"")
+        + "variable \"name\" {}\n";
+    let repository = Repository::new(&[("a", &topic), ("b", READER)]);
+    repository.write("a/terraform.tfvars", "name = \"sales\"\n");
+    let row = json!({ "arn": super::TOPIC_ARN, "name": "sales" });
+    repository.import_state("a", &[("aws_sns_topic.sales", row)]);
+    repository.commit();
+    repository.remove("a/terraform.tfvars");
+    assert_eq!(repository.touched(), NOTHING);
+    assert!(repository.report("").contains("values (var.name)"));
+
+    repository.edit("a/main.tf", "old", "new");
+    assert_eq!(
+        repository.touched(),
+        ["a updates aws_sns_topic.sales, which b uses (edited: display_name)"]
+    );
+}
+
+#[test]
+fn only_a_searched_tag_touches_its_reader() {
+    let vpc = "resource \"aws_vpc\" \"v\" {\n  tags = { Name = \"main\" }\n}\n";
+    let repository = Repository::new(&[("a", vpc), ("b", &vpc.replace("resource", "data"))]);
+    let tags = json!({ "Name": "main" });
+    let arn = "arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-0a0a0a0a";
+    let row = json!({ "arn": arn, "id": "vpc-0a0a0a0a", "tags": tags, "tags_all": tags });
+    repository.import_state("a", &[("aws_vpc.v", row.clone())]);
+    repository.import_state("b", &[("data.aws_vpc.v", row)]);
+    repository.edit("a/main.tf", "{ Name", "{ Owner = \"me\", Name");
+    assert_eq!(repository.touched(), NOTHING);
+
+    repository.edit("a/main.tf", "\"main\"", "timestamp()");
+    assert_eq!(
+        repository.touched(),
+        ["a updates aws_vpc.v, which b uses (edited: tags)"]
+    );
+}
+
+#[test]
+fn the_object_of_a_note_about_the_order_is_not_repeated() {
+    let vpc = "resource \"aws_vpc\" \"v\" {}\n";
+    let group = "resource \"aws_security_group\" \"g\" {\n  vpc_id = \"vpc-0a0a0a0a\"\n}\n";
+    let repository = Repository::new(&[("a", vpc), ("b", group)]);
+    let arn = |end: &str| format!("arn:aws:ec2:eu-west-1:111122223333:{end}");
+    let vpc = json!({ "arn": arn("vpc/vpc-0a0a0a0a"), "id": "vpc-0a0a0a0a" });
+    let group = json!({ "arn": arn("security-group/sg-0c0c0c0c"), "vpc_id": "vpc-0a0a0a0a" });
+    repository.import_state("a", &[("aws_vpc.v", vpc)]);
+    repository.import_state("b", &[("aws_security_group.g", group)]);
+    repository.write("a/main.tf", "");
+    repository.write("b/main.tf", "");
+    assert_eq!(repository.new_findings(), ["information apply-order a"]);
+    assert_eq!(repository.touched(), NOTHING);
+    let report = json(&repository.run("check --since=HEAD --format=json"));
+    assert_eq!(report["touched"][0]["address"], "aws_vpc.v");
+}
