@@ -102,7 +102,7 @@ pub(super) struct CheckArgs {
     /// Print only the number of problems, and nothing if there are none
     #[arg(short, long, help_heading = "Output")]
     quiet: bool,
-    /// Also print each finding that a summary stands for, with all its locations
+    /// Also print each finding that a summary stands for, and with --since each gap and its remedy
     #[arg(long, conflicts_with = "quiet", help_heading = "Output")]
     details: bool,
     /// When to print colours: `auto` means on a terminal, unless NO_COLOR is set
@@ -222,7 +222,12 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
     }
     read.stats.add_phase("checks", start_of_checks.elapsed());
     let start_of_output = Instant::now();
-    arguments.write_reports(&CheckReport::new(&read, &findings, selection.outside_paths))?;
+    arguments.write_reports(&CheckReport::new(
+        &read,
+        &findings,
+        selection.outside_paths,
+        arguments.details,
+    ))?;
     read.stats
         .add_phase("fixes and output", start_of_output.elapsed());
     let start_of_saving = Instant::now();
@@ -314,7 +319,6 @@ impl CheckArgs {
         OutputOptions {
             format: self.format,
             is_quiet: self.quiet,
-            has_details: self.details,
             is_coloured: self.is_coloured(),
             // with `--fail-on never`, a test report still shows failures
             failing: self.fail_on.severity().unwrap_or(Severity::Warning),

@@ -4,7 +4,8 @@ use std::process::ExitCode;
 use std::time::SystemTime;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{escape_control_characters, join_briefly};
+use gantrycd_base::text::{count_noun, escape_control_characters, join_briefly};
+use gantrycd_checks::group_by_key;
 use gantrycd_inputs::project::{LikelyRole, WORKSPACE_FILE};
 use gantrycd_inputs::settings::{Settings, StateSettings};
 use gantrycd_inputs::state::{InventoryFact, merge_objects};
@@ -40,10 +41,10 @@ pub(super) fn run(arguments: &WorkspaceArgs) -> Result<ExitCode, String> {
         )?;
         return Ok(ExitCode::SUCCESS);
     }
-    let lines = snapshot.stacks.plan_all().map(|stack| {
-        let status = describe_status(&snapshot, &advisor, stack, &settings);
-        escape_control_characters(&format!("{}: {status}", stack.name)) + "\n"
-    });
+    let lines = list_stacks(&snapshot, &advisor, &settings);
+    let lines = lines
+        .iter()
+        .map(|line| escape_control_characters(line) + "\n");
     super::print(&String::from_iter(lines))?;
     super::print_coverage(&coverage);
     if !copies.is_empty() {
@@ -83,6 +84,35 @@ pub(super) fn run(arguments: &WorkspaceArgs) -> Result<ExitCode, String> {
     Ok(ExitCode::SUCCESS)
 }
 
+/// One line for each stack. Of the stacks that lack the same, only the first has the advice.
+fn list_stacks(snapshot: &Snapshot, advisor: &Advisor, settings: &StateSettings) -> Vec<String> {
+    let stacks = snapshot.stacks.plan_all();
+    let stacks =
+        Vec::from_iter(stacks.map(|stack| (stack, StackAdvice::new(snapshot, advisor, stack))));
+    let groups = group_by_key(&stacks, |(stack, advice)| {
+        let step = advisor.next_step(snapshot.stacks.lazy(stack.id));
+        (!advice.causes.is_empty()).then(|| (step, advice.causes.clone()))
+    });
+    let mut lines = Vec::new();
+    for ((first, advice), others) in groups {
+        let state = describe(snapshot, first, settings);
+        lines.push(format!("{}: {state}{}", first.name, advice.text));
+        if !others.is_empty() {
+            lines.push(format!(
+                "  likewise {}:",
+                count_noun(others.len(), "more stack")
+            ));
+        }
+        for (stack, _) in others {
+            lines.push(match describe(snapshot, stack, settings) {
+                own if own == state => format!("    {}", stack.name),
+                own => format!("    {}: {own}", stack.name),
+            });
+        }
+    }
+    lines
+}
+
 /// The state of a stack, and the next command if one is needed.
 pub(super) fn describe_status(
     snapshot: &Snapshot,
@@ -90,20 +120,39 @@ pub(super) fn describe_status(
     stack: &Stack,
     settings: &StateSettings,
 ) -> String {
-    let mut status = describe(snapshot, stack, settings);
-    let coverage = CoverageReport::for_stack(advisor, stack.id);
-    for step in find_steps(snapshot, advisor, stack, &coverage) {
-        status += &format!("; {}: {}", step.cause, step.clause);
+    describe(snapshot, stack, settings) + &StackAdvice::new(snapshot, advisor, stack).text
+}
+
+#[derive(Default)]
+struct StackAdvice {
+    /// The clauses, each after a semicolon.
+    text: String,
+    /// Their parts that do not depend on the name of the stack.
+    causes: Vec<String>,
+}
+
+impl StackAdvice {
+    fn new(snapshot: &Snapshot, advisor: &Advisor, stack: &Stack) -> Self {
+        let mut advice = Self::default();
+        let coverage = CoverageReport::for_stack(advisor, stack.id);
+        for step in find_steps(snapshot, advisor, stack, &coverage) {
+            advice.add(step.cause, &format!(": {}", step.clause));
+        }
+        if let Some(block) = find_first_scope(stack) {
+            let remedy =
+                format!(", check a plan with `--plan`, or add `{block}` to {WORKSPACE_FILE}");
+            advice.add("before its first apply".to_owned(), &remedy);
+        }
+        if let Some(gap) = unit_gap(stack) {
+            advice.add(format!("its next apply is unknown, because {gap}"), "");
+        }
+        advice
     }
-    if let Some(block) = find_first_scope(stack) {
-        status += &format!(
-            "; before its first apply, check a plan with `--plan`, or add `{block}` to {WORKSPACE_FILE}"
-        );
+
+    fn add(&mut self, cause: String, remedy: &str) {
+        self.text += &format!("; {cause}{remedy}");
+        self.causes.push(cause);
     }
-    if let Some(gap) = unit_gap(stack) {
-        status += &format!("; its next apply is unknown, because {gap}");
-    }
-    status
 }
 
 fn describe(snapshot: &Snapshot, stack: &Stack, settings: &StateSettings) -> String {

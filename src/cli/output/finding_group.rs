@@ -4,6 +4,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::fmt;
 use std::hash::Hash;
 
+use gantrycd_base::cache::Digest;
 use gantrycd_base::text::{count_noun, join_names};
 use serde::Serialize;
 
@@ -22,12 +23,25 @@ pub(super) struct FindingGroup<'a> {
 }
 
 impl<'a> FindingGroup<'a> {
+    pub(super) fn alone(main: &'a Finding) -> Self {
+        Self {
+            main,
+            others: Vec::new(),
+        }
+    }
+
     pub(super) fn findings(&self) -> impl Iterator<Item = &'a Finding> {
         std::iter::once(self.main).chain(self.others.iter().copied())
     }
 
-    /// A note with the further stacks that have the module of a missing output.
-    pub(super) fn describe_further_owners(&self) -> Option<String> {
+    /// A note with the further stacks that have the same names, or the module of a missing output.
+    pub(super) fn describe_further_stacks(&self) -> Option<String> {
+        if self.main.equal_names.is_some() {
+            let mut stacks = BTreeSet::from_iter(self.others.iter().filter_map(|it| it.stack()));
+            stacks.remove(&self.main.stack()?);
+            let names = join_names(stacks.iter(), ", ");
+            return (!stacks.is_empty()).then(|| format!("likewise in {names}"));
+        }
         let owner = |finding: &Finding| Some(finding.conflict.as_ref()?.missing_output()?.owner);
         let first = owner(self.main)?;
         let mut owners = BTreeSet::from_iter(self.others.iter().copied().filter_map(owner));
@@ -59,6 +73,7 @@ enum ProblemKey<'a> {
     State(StackId),
     /// The old and the new stack. With the title, because each may speak of another object.
     Move(StackId, StackId, &'a str),
+    EqualNames(Digest),
 }
 
 fn rank(finding: &Finding) -> impl Ord {
@@ -87,7 +102,7 @@ pub(super) fn group_findings(findings: &[Finding]) -> Vec<FindingGroup<'_>> {
     group_by(findings, object_key)
 }
 
-/// Groups findings by object, by cycle, by shared state, by move and by missing output.
+/// Groups findings by object, by name, by cycle, by shared state, by move and by missing output.
 pub(super) fn group_for_reading<'a>(
     snapshot: &'a Snapshot,
     findings: &'a [Finding],
@@ -103,6 +118,9 @@ pub(super) fn group_for_reading<'a>(
     group_by(findings, |finding| {
         if let Some(cycle) = &finding.cycle {
             return Some(ProblemKey::Cycle(cycle[0], finding.severity.as_str()));
+        }
+        if let Some(names) = finding.equal_names {
+            return Some(ProblemKey::EqualNames(names));
         }
         if let Some(stack) = state_key(finding) {
             return Some(ProblemKey::State(stack));
@@ -144,7 +162,7 @@ fn group_by<'a, Key: Eq + Hash>(
 #[derive(Clone, Copy, Default, Serialize)]
 pub(crate) struct ProblemCounts {
     pub(super) errors: usize,
-    notes: usize,
+    pub(super) notes: usize,
     pub(super) warnings: usize,
 }
 

@@ -18,7 +18,7 @@ use super::problem::Problem;
 use super::report::CheckReport;
 use super::repository_paths::RepositoryPaths;
 use super::source_links::SourceLinks;
-use super::summary::{describe_omitted, summary_line};
+use super::summary::{describe_outside_paths, summary_line};
 use super::touched::{self, MAX_UNFOLDED};
 
 /// GitHub refuses a comment of more than 65,536 characters. The rest is for the text of a bot.
@@ -41,6 +41,8 @@ pub(super) fn render(report: &CheckReport, redaction: &Redaction) -> String {
     problems.sort_by_key(|problem| Reverse((problem.shown.severity, problem.shown.harm())));
     let touched = touched::list_unreported(report);
     let summary = summary_line(report, Problem::count(&report.problems));
+    // The name of the revision is a text of the user.
+    let summary = markdown::prose(summary.trim_end()) + "\n";
     let start = format!(
         "## gantrycd-ls: {}\n\n{summary}",
         headline(report, touched.len())
@@ -216,7 +218,7 @@ impl SummaryPage<'_> {
                 );
             }
         }
-        let owners = group.and_then(FindingGroup::describe_further_owners);
+        let owners = group.and_then(FindingGroup::describe_further_stacks);
         for note in finding.notes().chain(owners.as_deref()) {
             add_detail(&self.prose(note), None);
         }
@@ -234,7 +236,7 @@ impl SummaryPage<'_> {
             lines.push("Other repositories: the organization index did not answer.".to_owned());
         }
         lines.extend(find_notes(snapshot).iter().map(|note| self.prose(note)));
-        lines.extend(describe_omitted(self.report).map(|note| self.prose(&note)));
+        lines.extend(describe_outside_paths(self.report).map(|note| self.prose(&note)));
         let items = lines.iter().map(|line| format!("- {line}\n"));
         section("### Not compared\n\n", items, MAX_SECTION_BYTES)
     }

@@ -64,8 +64,6 @@ impl CheckFormat {
 pub(super) struct OutputOptions {
     pub(super) format: CheckFormat,
     pub(super) is_quiet: bool,
-    /// Whether the text also has each finding of a story, and each touched object.
-    pub(super) has_details: bool,
     pub(super) is_coloured: bool,
     /// Findings of this severity or worse are failures in a test report.
     pub(super) failing: Severity,

@@ -27,6 +27,8 @@ pub(crate) struct CheckReport<'a> {
     pub(super) has_gaps: bool,
     /// Whether `gap_lines` are those of a change.
     is_review: bool,
+    /// Whether nothing is summed up.
+    pub(super) has_details: bool,
     pub(super) touched: Vec<TouchedObject>,
     pub(super) summary: CheckSummary,
 }
@@ -36,6 +38,7 @@ impl<'a> CheckReport<'a> {
         workspace: &'a LoadedWorkspace,
         findings: &'a [Finding],
         outside_paths: ProblemCounts,
+        has_details: bool,
     ) -> Self {
         let (snapshot, advisor) = (
             workspace.checked_snapshot(),
@@ -46,10 +49,12 @@ impl<'a> CheckReport<'a> {
         let (gap_lines, has_gaps) = match &change {
             Some(change) if workspace.review.is_some() => {
                 let concerning = CoverageReport::for_review(&advisor, snapshot, Some(change));
-                (
-                    concerning.lines_for_change(&coverage),
-                    !concerning.gaps.is_empty(),
-                )
+                let lines = if has_details {
+                    concerning.messages().map(str::to_owned).collect()
+                } else {
+                    concerning.lines_for_change()
+                };
+                (lines, !concerning.gaps.is_empty())
             }
             _ => (coverage.summary_lines(), !coverage.gaps.is_empty()),
         };
@@ -60,6 +65,7 @@ impl<'a> CheckReport<'a> {
             problems: Problem::list(snapshot, findings),
             gap_lines,
             has_gaps,
+            has_details,
             is_review: change.is_some() && workspace.review.is_some(),
             touched: change.map_or_else(Vec::new, |change| change.touched),
             summary: CheckSummary::new(

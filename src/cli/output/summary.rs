@@ -7,16 +7,18 @@ use super::report::CheckReport;
 
 /// The summary line, and its notes below it.
 pub(super) fn render(report: &CheckReport, problems: ProblemCounts) -> String {
-    let step = report.recommend();
+    let step = report.recommend().map(|step| step.to_string());
     let lines = match step {
         Some(_) => &report.summary.coverage.lines_above_step(),
         None => &report.gap_lines,
     };
+    // A step can start with the line of its gap.
     let gaps = lines
         .iter()
+        .filter(|line| step.as_ref().is_none_or(|step| !step.contains(*line)))
         .map(|line| format!("  {}\n", escape_control_characters(line)));
-    let omitted = describe_omitted(report).map(|note| note + "\n");
-    let rest = gaps.chain(step.map(|step| step.to_string())).chain(omitted);
+    let omitted = describe_outside_paths(report).map(|note| note + "\n");
+    let rest = gaps.chain(step.clone()).chain(omitted);
     summary_line(report, problems) + &String::from_iter(rest)
 }
 
@@ -29,28 +31,36 @@ pub(super) fn summary_line(report: &CheckReport, problems: ProblemCounts) -> Str
     let counts = counts.iter().filter(|(count, _)| *count > 0);
     let counts = counts.map(|(count, words)| format!(", {count} {words}"));
     format!(
-        "{} in {}{}. Compared {}.\n",
+        "{} in {}{}. Compared {}.{}\n",
         problems,
         count_noun(summary.stacks, "stack"),
         String::from_iter(counts),
-        summary.coverage.share()
+        summary.coverage.share(),
+        describe_older(report).unwrap_or_default()
     )
 }
 
-/// One note for each reason why problems are left out.
-pub(super) fn describe_omitted(report: &CheckReport) -> impl Iterator<Item = String> {
-    let since = report.summary.since.iter();
-    let older = since.filter(|it| !it.older.is_empty()).map(|since| {
-        let revision = escape_control_characters(&since.revision);
-        format!(
-            "Already in {revision}: {}. To see them, run `gantrycd-ls check` without --since.",
-            since.older
-        )
-    });
-    older.chain(describe_outside_paths(report))
+/// The end of the summary line, which counts the problems that `--since` leaves out. Older notes need
+/// no attention.
+fn describe_older(report: &CheckReport) -> Option<String> {
+    let since = report.summary.since.as_ref()?;
+    let notes = if report.has_details {
+        since.older.notes
+    } else {
+        0
+    };
+    let counts = [
+        (since.older.errors, "error"),
+        (since.older.warnings, "warning"),
+        (notes, "note"),
+    ];
+    let counts = counts.iter().filter(|(count, _)| *count > 0);
+    let counts = Vec::from_iter(counts.map(|(count, noun)| count_noun(*count, noun)));
+    let revision = escape_control_characters(&since.revision);
+    (!counts.is_empty()).then(|| format!(" Already in {revision}: {}.", counts.join(", ")))
 }
 
-fn describe_outside_paths(report: &CheckReport) -> Option<String> {
+pub(super) fn describe_outside_paths(report: &CheckReport) -> Option<String> {
     let problems = &report.summary.outside_paths;
     (!problems.is_empty()).then(|| {
         format!(

@@ -6,6 +6,7 @@ use annotate_snippets::{AnnotationKind, Element, Group, Level, Origin, Renderer,
 use gantrycd_analysis::{Snapshot, TouchedObject};
 use gantrycd_base::text::{Encoding, count_noun, escape_control_characters, join_names};
 use gantrycd_checks::{Finding, Severity, locate_claim};
+use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 use rayon::prelude::*;
 
@@ -19,7 +20,7 @@ use super::{OutputOptions, summary};
 /// The output shows at most this many locations of one object, and counts the rest.
 const MAX_LOCATIONS: usize = 10;
 
-type StacksByLocation<'a> = BTreeMap<Location, BTreeSet<&'a str>>;
+type StacksByLocation = BTreeMap<Location, BTreeSet<StackId>>;
 
 /// Renders all problems, the touched objects, and a summary.
 pub(super) fn render(report: &CheckReport, options: &OutputOptions) -> String {
@@ -32,35 +33,37 @@ pub(super) fn render(report: &CheckReport, options: &OutputOptions) -> String {
         renderer.render(&snippet_groups(report.snapshot, finding, group)) + "\n\n"
     };
     let rendered = report.problems.par_iter().map(|problem| {
-        let alone = FindingGroup {
-            main: &problem.shown,
-            others: Vec::new(),
-        };
+        let alone = FindingGroup::alone(&problem.shown);
         let group = if problem.shown.is_story {
             &alone
         } else {
             &problem.parts[0]
         };
         let mut text = render_one(&problem.shown, group);
-        if options.has_details && problem.has_details() {
+        if report.has_details && problem.has_details() {
             let parts = problem
                 .parts
                 .iter()
                 .skip(usize::from(!problem.shown.is_story));
             text.extend(parts.map(|part| render_one(part.main, part)));
         }
+        if report.has_details {
+            let others = problem.parts.iter().flat_map(|part| &part.others);
+            let others = others.filter(|finding| finding.equal_names.is_some());
+            text.extend(others.map(|finding| render_one(finding, &FindingGroup::alone(finding))));
+        }
         text
     });
     let touched = touched::list_unreported(report);
     let has_more =
         report.problems.iter().any(|it| it.shown.is_story) || touched.len() > MAX_UNFOLDED;
-    let hint = if has_more && !options.has_details {
+    let hint = if has_more && !report.has_details {
         "To see each finding and each location, add --details.\n"
     } else {
         ""
     };
     rendered.collect::<String>()
-        + &render_touched(&touched, options.has_details)
+        + &render_touched(&touched, report.has_details)
         + &summary::render(report, Problem::count(&report.problems))
         + hint
 }
@@ -136,7 +139,7 @@ fn snippet_groups<'a>(
         last = last.element(Level::NOTE.no_name().message(omitted));
     }
     let notes = finding.notes().map(|note| footer(Level::NOTE, note));
-    let owners = problem.describe_further_owners();
+    let owners = problem.describe_further_stacks();
     let help = finding.help.iter().map(|help| footer(Level::HELP, help));
     groups.push(
         last.elements(cycle_note(problem))
@@ -153,7 +156,7 @@ fn footer<'a>(level: Level<'a>, text: &str) -> Element<'a> {
 }
 
 /// Names the stacks of a block that several stacks use.
-fn stacks_note<'a>(stacks: Option<&BTreeSet<&str>>) -> Option<Element<'a>> {
+fn stacks_note<'a>(stacks: Option<&BTreeSet<StackId>>) -> Option<Element<'a>> {
     let stacks = stacks.filter(|stacks| stacks.len() > 1)?;
     let names = join_names(stacks.iter(), ", ");
     Some(footer(Level::NOTE, &format!("in the stacks {names}")))
@@ -202,12 +205,15 @@ fn secondary_labels<'a>(
 }
 
 /// All locations of a problem. Those of claims have the names of their stacks.
-fn problem_locations<'a>(
-    snapshot: &'a Snapshot,
+fn problem_locations(
+    snapshot: &Snapshot,
     shown: &Finding,
     problem: &FindingGroup,
-) -> StacksByLocation<'a> {
-    let others = problem.others.iter().filter(|it| it.cycle.is_none());
+) -> StacksByLocation {
+    let others = problem
+        .others
+        .iter()
+        .filter(|it| it.cycle.is_none() && it.equal_names.is_none());
     let findings = others.copied().chain([shown]);
     let findings = findings.map(|finding| (finding.location.clone(), BTreeSet::new()));
     let mut locations: BTreeMap<_, _> = findings.collect();
@@ -224,10 +230,7 @@ fn problem_locations<'a>(
     });
     for row in duplicate.iter().flat_map(|it| &it.claimants().rows) {
         if let Some(location) = locate_claim(snapshot, *row) {
-            locations
-                .entry(location)
-                .or_default()
-                .insert(&*snapshot.stacks.lazy(row.stack).name);
+            locations.entry(location).or_default().insert(row.stack);
         }
     }
     if shown.location != problem.main.location && !shown.is_relocated() {

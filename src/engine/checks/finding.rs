@@ -6,6 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::cache::Digest;
 use gantrycd_base::text::{TextChange, end_sentence};
 use gantrycd_claims::{Conflict, RowOrStack, RowRef};
 use gantrycd_inputs::project::StackId;
@@ -69,6 +70,8 @@ pub struct Finding {
     pub address: Option<String>,
     /// The sorted stacks that depend on each other. Text output joins the findings of one cycle.
     pub cycle: Option<Arc<[StackId]>>,
+    /// Stands for new names without known ids that collide. Text output joins their findings.
+    pub equal_names: Option<Digest>,
     /// Other locations that explain the problem.
     pub related: Vec<RelatedLocation>,
     /// The resources of other repositories that explain the problem.
@@ -236,6 +239,7 @@ impl Check {
             address: None,
 
             cycle: None,
+            equal_names: None,
             related: Vec::new(),
             elsewhere: Box::default(),
             further_sources: Vec::new(),

@@ -47,3 +47,42 @@ pub(crate) fn describe_gap_reason(reason: GapReason) -> String {
     };
     text.to_owned()
 }
+
+/// The part of the set-up that a gap lacks. `None` if it concerns one pending change, and so needs its
+/// whole message.
+pub(crate) fn name_missing_part(reason: GapReason) -> Option<&'static str> {
+    Some(match reason {
+        GapReason::NoState => "states",
+        GapReason::OldState
+        | GapReason::UnknownUses
+        | GapReason::UnknownReplacements
+        | GapReason::LegacyProvider => "current states",
+        GapReason::ModuleNotInstalled | GapReason::ModuleInDownload | GapReason::ModuleNotFound => {
+            "modules"
+        }
+        GapReason::NoConfiguration
+        | GapReason::UnitFiles(_)
+        | GapReason::UnreadUnits
+        | GapReason::EmptySubmodule
+        | GapReason::SparseCheckout => "files",
+        GapReason::UnreadableFile
+        | GapReason::UnreadableValues
+        | GapReason::EncryptedFile
+        | GapReason::UnreadFormat => "readable files",
+        GapReason::UnnamedStack | GapReason::StackOrModule => "stacks",
+        GapReason::UnknownScope | GapReason::UnknownScopeWithoutKey => "accounts",
+        GapReason::UnknownRegion => "regions",
+        GapReason::UnknownZone => "zones",
+        GapReason::UnknownEndpoint => "servers",
+        GapReason::UnknownValue | GapReason::UnconfirmedDefault => "values",
+        GapReason::InvalidTag => "valid tags",
+        GapReason::UnsupportedProvider | GapReason::NoRule => "rules",
+        GapReason::MayReplace
+        | GapReason::UnconfirmedImport
+        | GapReason::UnknownRead
+        | GapReason::UnknownId
+        | GapReason::HiddenParent
+        | GapReason::DeletedStack
+        | GapReason::Limit => return None,
+    })
+}

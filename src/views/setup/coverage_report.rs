@@ -1,5 +1,6 @@
 //! The coverage in words, with the remedy for each gap. All outputs print this.
 
+use std::collections::BTreeSet;
 use std::time::SystemTime;
 
 use gantrycd_analysis::{
@@ -9,6 +10,8 @@ use gantrycd_base::text::{count_noun, join_briefly, join_first};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::GapReason;
 use serde::Serialize;
+
+use crate::report::name_missing_part;
 
 use super::{Advisor, Recommendation, RefreshScope};
 
@@ -45,6 +48,9 @@ pub struct GapReport {
     pub(crate) message: String,
     #[serde(skip)]
     without_remedy: String,
+    /// Its causes, or else its stacks.
+    #[serde(skip)]
+    subjects: Vec<String>,
 }
 
 fn serialize_reason<S: serde::Serializer>(reason: &GapReason, out: S) -> Result<S::Ok, S::Error> {
@@ -80,6 +86,7 @@ impl CoverageReport {
                 refresh: None,
                 message: format!("Stacks are missing: {}", proposal.remedy()),
                 without_remedy: "Stacks are missing".to_owned(),
+                subjects: Vec::new(),
             });
         }
         report
@@ -165,20 +172,29 @@ impl CoverageReport {
         lines
     }
 
-    /// The messages of all gaps that concern a change, and one line for the other gaps of `whole`.
-    pub fn lines_for_change(&self, whole: &Self) -> Vec<String> {
-        let mut lines = Vec::from_iter(self.messages().map(str::to_owned));
-        let others = whole
-            .messages()
-            .filter(|message| self.messages().all(|it| it != *message));
-        match others.count() {
-            0 => {}
-            1 => lines.push(
-                "1 thing that was not compared does not concern this change: `gantrycd-ls status` shows it".to_owned(),
-            ),
-            count => lines.push(format!(
-                "{count} things that were not compared do not concern this change: `gantrycd-ls status` lists them"
-            )),
+    /// The lines for a pull request. Its author does not set up the workspace, so all gaps of the
+    /// set-up share one line without remedies.
+    pub fn lines_for_change(&self) -> Vec<String> {
+        let (mut lines, mut missing) = (Vec::new(), Vec::<(&str, BTreeSet<&String>)>::new());
+        for gap in &self.gaps {
+            let Some(noun) = name_missing_part(gap.reason) else {
+                lines.push(gap.message.clone());
+                continue;
+            };
+            match missing.iter_mut().find(|(known, _)| *known == noun) {
+                Some((_, subjects)) => subjects.extend(&gap.subjects),
+                None => missing.push((noun, gap.subjects.iter().collect())),
+            }
+        }
+        if !missing.is_empty() {
+            let parts = missing
+                .iter()
+                .map(|(noun, subjects)| match subjects.first() {
+                    Some(only) if subjects.len() == 1 => format!("{noun} ({only})"),
+                    _ => (*noun).to_owned(),
+                });
+            let parts = Vec::from_iter(parts).join(", ");
+            lines.push(format!("Missing: {parts}. See `gantrycd-ls status`"));
         }
         lines
     }
@@ -187,12 +203,7 @@ impl CoverageReport {
 impl GapReport {
     fn new(advisor: &Advisor, gap: &Gap) -> Self {
         let stack_names = Vec::from_iter(gap.stacks.iter().map(|stack| stack.name()));
-        let (mut message, causes) = (describe_size(gap), &gap.main_causes);
-        if !causes.is_empty() {
-            message += &format!(" ({})", join_first(MAX_CAUSES, causes.len(), causes));
-        } else if !gap.stacks.is_empty() {
-            message += &format!(" ({})", join_briefly(gap.stacks.len(), &gap.main_stacks));
-        }
+        let mut message = describe_extent(gap);
         let without_remedy = message.clone();
         let advice = advisor.advise(gap);
         if let Some(advice) = &advice {
@@ -208,8 +219,23 @@ impl GapReport {
             command: remedy.and_then(|remedy| remedy.command()),
             message,
             without_remedy,
+            subjects: match &gap.main_causes[..] {
+                [] => gap.stacks.iter().map(ToString::to_string).collect(),
+                causes => causes.iter().map(ToString::to_string).collect(),
+            },
         }
     }
+}
+
+/// The size of a gap with its main causes, or else with its main stacks.
+pub(super) fn describe_extent(gap: &Gap) -> String {
+    let (mut text, causes) = (describe_size(gap), &gap.main_causes);
+    if !causes.is_empty() {
+        text += &format!(" ({})", join_first(MAX_CAUSES, causes.len(), causes));
+    } else if !gap.stacks.is_empty() {
+        text += &format!(" ({})", join_briefly(gap.stacks.len(), &gap.main_stacks));
+    }
+    text
 }
 
 /// `117 resources are in 14 modules that are not installed`.

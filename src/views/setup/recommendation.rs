@@ -8,6 +8,7 @@ use gantrycd_analysis::{Coverage, Gap};
 use gantrycd_base::text::{count_noun, escape_control_characters};
 use gantrycd_plan::GapReason;
 
+use super::coverage_report::describe_extent;
 use super::remedy::Remedy;
 use super::scope_blocks::propose_scope_blocks;
 use super::variable_block::propose_variable_block;
@@ -33,15 +34,9 @@ impl Recommendation {
     /// `None` if only a plan can close a gap.
     pub(super) fn find(advisor: &Advisor, coverage: &Coverage) -> Option<Self> {
         // `init` changes which stacks exist, so all other numbers change with it.
-        let has_unnamed_stacks = |gap: &Gap| gap.reason == GapReason::UnnamedStack;
-        let init = match &advisor.proposal {
-            Some(proposal) => Some(proposal.remedy()),
-            None if coverage.gaps.iter().any(has_unnamed_stacks) => Some(Remedy::AddStacks),
-            None => None,
-        };
-        if let Some(init) = init {
+        if let Some(proposal) = &advisor.proposal {
             return Some(Self {
-                best: SetupStep::new(init, 0),
+                best: SetupStep::new(proposal.remedy(), 0),
                 without_credentials: None,
             });
         }
@@ -74,8 +69,18 @@ fn find_step(advisor: &Advisor, coverage: &Coverage, gap: &Gap) -> Option<SetupS
     let advice = advisor.advise(gap)?;
     let resources = gap.extent.resources;
     let remedy = advice.largest();
+    // For a remedy that says "it" or "them". The summary may leave out the line of its gap.
+    let with_subject = || format!("{}: {remedy}", describe_extent(gap));
     Some(match remedy {
         Remedy::Plan => return None,
+        // A further stack without a state compares nothing, and neither does a deleted one.
+        Remedy::AddStacks | Remedy::NameOrExclude(_) | Remedy::DeleteCopy => {
+            SetupStep::new(with_subject(), 0)
+        }
+        Remedy::SetEndpoint(_)
+        | Remedy::SetEndpointInProvider
+        | Remedy::CorrectSource
+        | Remedy::UpgradeState => SetupStep::new(with_subject(), resources),
         Remedy::SetScope(_) => match propose_scope_blocks(advisor.snapshot, gap) {
             Some((blocks, gain)) => SetupStep {
                 blocks,

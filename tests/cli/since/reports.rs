@@ -86,13 +86,13 @@ fn tables() -> Repository {
 }
 
 impl Repository {
-    fn report(&self, options: &str) -> String {
+    pub(super) fn report(&self, options: &str) -> String {
         self.run(format!("check --since=HEAD {options}").trim_end())
             .out
     }
 
     /// The lines of the text about touched objects.
-    fn touched(&self) -> Vec<String> {
+    pub(super) fn touched(&self) -> Vec<String> {
         let report = self.report("");
         let lines = report
             .lines()
@@ -208,30 +208,33 @@ fn only_the_gaps_that_can_hide_an_effect_are_printed() {
             .skip_while(|line| !line.contains(" Compared "));
         Vec::from_iter(lines.skip(1)).join("\n")
     };
-    assert_eq!(
-        gap_lines(),
-        "  1 thing that was not compared does not concern this change: `gantrycd-ls status` shows it"
-    );
+    assert_eq!(gap_lines(), "");
 
     repository.write("data/topic.tf", TOPIC);
-    assert!(
-        gap_lines().contains("1 stack without a state (data)"),
-        "{}",
-        gap_lines()
+    assert_eq!(
+        gap_lines(),
+        "  Missing: states (data). See `gantrycd-ls status`"
     );
 
     repository.edit("data/main.tf", "capacity = 7", "capacity = 8");
-    assert!(
-        gap_lines().contains("4 stacks without a state"),
-        "{}",
-        gap_lines()
+    assert_eq!(gap_lines(), "  Missing: states. See `gantrycd-ls status`");
+
+    repository.edit("data/topic.tf", "= \"sales\"", "= var.name");
+    repository.write("data/variables.tf", "variable \"name\" {}\n");
+    assert_eq!(
+        gap_lines(),
+        "  Missing: values (var.name), states. See `gantrycd-ls status`"
     );
-    assert!(!gap_lines().contains("concern"), "{}", gap_lines());
+    assert_eq!(repository.report("").lines().count(), 2);
+    let details = repository.report("--details");
+    for remedy in ["`gantrycd-ls refresh --all`", "`var_files`"] {
+        assert!(details.contains(remedy), "{details}");
+    }
 
     // JSON keeps all gaps.
     repository.commit();
     let report = json(&repository.run("check --since=HEAD --format=json"));
-    assert_eq!(report["summary"]["coverage"]["gaps"][0]["stacks"], 4);
+    assert_eq!(report["summary"]["coverage"]["gaps"][1]["stacks"], 4);
 }
 
 #[test]
@@ -340,4 +343,35 @@ fn a_new_key_in_the_root_file_of_all_units_is_one_problem() {
         USERS.iter().all(|unit| annotations.contains(unit)),
         "{annotations}"
     );
+}
+
+#[test]
+fn equal_names_without_an_account_are_one_problem() {
+    let twice = TOPIC.to_owned() + &TOPIC.replacen("sales", "again", 1);
+    let other = TOPIC.replace("sales", "stock");
+    for (stacks, code, problems, findings) in [
+        (&[("a", &*twice)][..], "[duplicate-in-stack]", 1, 2),
+        (
+            &[("a", TOPIC), ("b", TOPIC), ("c", TOPIC)],
+            "[unknown-scope]",
+            1,
+            3,
+        ),
+        (
+            &[("a", TOPIC), ("b", TOPIC), ("c", &other), ("d", &other)],
+            "[unknown-scope]",
+            2,
+            4,
+        ),
+    ] {
+        let repository = Repository::new(stacks);
+        for (name, _) in stacks {
+            repository.edit(&format!("{name}/setup.tf"), "allowed_account_ids", "#");
+        }
+        let [text, details] = ["check", "check --details"].map(|it| repository.run(it).out);
+        assert_eq!(text.matches(code).count(), problems, "{text}");
+        assert_eq!(text.contains("likewise in b, c"), findings == 3, "{text}");
+        assert_eq!(details.matches(code).count(), findings, "{details}");
+        assert_eq!(repository.findings("").len(), findings);
+    }
 }

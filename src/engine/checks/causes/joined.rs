@@ -229,19 +229,19 @@ pub(super) fn join_group<'a>(
     joined
 }
 
-/// Groups findings by key as `(first, others)`, in their original order. A finding without a key
+/// Groups items by key as `(first, others)`, in their original order. An item without a key
 /// forms its own group.
-pub fn group_by_key<'a, Key: Eq + Hash>(
-    findings: impl IntoIterator<Item = &'a Finding>,
-    key: impl Fn(&'a Finding) -> Option<Key>,
-) -> Vec<(&'a Finding, Vec<&'a Finding>)> {
+pub fn group_by_key<'a, Item, Key: Eq + Hash>(
+    items: impl IntoIterator<Item = &'a Item>,
+    key: impl Fn(&'a Item) -> Option<Key>,
+) -> Vec<(&'a Item, Vec<&'a Item>)> {
     let mut groups: Vec<(_, Vec<_>)> = Vec::new();
     let mut positions = HashMap::new();
-    for finding in findings {
-        let position = key(finding).map(|key| *positions.entry(key).or_insert(groups.len()));
+    for item in items {
+        let position = key(item).map(|key| *positions.entry(key).or_insert(groups.len()));
         match position.and_then(|position| groups.get_mut(position)) {
-            Some((_, others)) => others.push(finding),
-            None => groups.push((finding, Vec::new())),
+            Some((_, others)) => others.push(item),
+            None => groups.push((item, Vec::new())),
         }
     }
     groups

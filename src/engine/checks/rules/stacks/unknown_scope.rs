@@ -40,6 +40,7 @@
 use std::collections::BTreeSet;
 
 use gantrycd_analysis::{Snapshot, list_set_scopes};
+use gantrycd_base::cache::Digest;
 use gantrycd_base::text::{count_noun, join_briefly};
 use gantrycd_claims::{OtherScope, PossibleCollision};
 use gantrycd_identity::stand_in::stand_in;
@@ -71,7 +72,23 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
         behavior: ProviderRules::for_type(collision.key.provider()).behavior,
         taken: &taken,
     });
-    wordings.filter_map(|wording| wording.finding()).collect()
+    let findings = wordings.filter_map(|wording| {
+        let mut finding = wording.finding()?;
+        finding.equal_names = Some(identify_problem(wording.collision, &collisions));
+        Some(finding)
+    });
+    findings.collect()
+}
+
+/// Equal for both ends of a collision, and for further copies of the same resources. `all` is sorted by
+/// stack.
+fn identify_problem(own: &PossibleCollision, all: &[PossibleCollision]) -> Digest {
+    let position = all.binary_search_by_key(&own.other, |collision| collision.stack);
+    let end = match position.map(|position| &all[position]) {
+        Ok(reverse) if reverse.other == own.stack && own.stack < reverse.stack => reverse,
+        _ => own,
+    };
+    Digest::new((end.other, &end.addresses))
 }
 
 /// If the other scope is known, any configuration of the other stack can have it.

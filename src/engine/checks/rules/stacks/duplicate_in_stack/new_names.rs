@@ -2,6 +2,7 @@
 //! unknown.
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::cache::Digest;
 use gantrycd_base::text::join_briefly;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::{NewName, Stack, object_noun};
@@ -71,10 +72,12 @@ fn report(
         .finding(location, format!("{names} {verb} this {noun}"))
         .with_note(format!(
             "{} of {} has the same {equal}, so the apply fails, or both manage one {noun}",
-            new.address, stack.name
+            new.address, stack.id
         ))
         .with_help(help);
     finding.address = Some(new.address.to_string());
+    // With an applied owner, a finding does not name the other new resources.
+    finding.equal_names = (new.owner.is_none()).then(|| Digest::new((stack.id, &group[0].address)));
     let blocks = others.into_iter().filter(|(_, block)| *block != new.block);
     let blocks = blocks
         .filter_map(|(address, block)| Some((address, snapshot.resource_location(stack, block)?)));
