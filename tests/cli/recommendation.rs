@@ -3,6 +3,8 @@
 use crate::cli::{json, run};
 use crate::support::example::Example;
 
+const EMPTY_STATE: &str = r#"{"version": 4, "serial": 1, "lineage": "first", "resources": []}"#;
+
 fn write_stack(workspace: &Example, name: &str, queue: &str) {
     workspace.write(
         &format!("{name}/main.tf"),
@@ -178,4 +180,75 @@ fn a_block_for_variables_keeps_the_files_of_its_environment() {
     let (_, block) = step.split_once("or like this\n").expect(&step);
     workspace.write("gantrycd.hcl", format!("{settings}{block}"));
     assert_eq!(paste(&workspace, ""), [1, 0]);
+}
+
+#[test]
+fn a_step_that_gains_nothing_comes_last_and_names_its_subject() {
+    let loose = "resource \"aws_sqs_queue\" \"q\" {}\n";
+    let workspace = two_environments();
+    workspace.write("loose/main.tf", loose);
+    let report = run(workspace.root(), &["check"]).out;
+    assert!(
+        report.contains("Next step, for about 4 resources: run `gantrycd-ls refresh --all`"),
+        "{report}"
+    );
+
+    let workspace = Example::empty();
+    workspace.write("a/main.tf", "terraform {\n  backend \"local\" {}\n}\n");
+    workspace.write("a/terraform.tfstate", EMPTY_STATE);
+    workspace.write("loose/main.tf", loose);
+    let report = run(workspace.root(), &["check"]).out;
+    let step = report.lines().find(|line| line.starts_with("Next step"));
+    assert!(step.unwrap().contains(" (loose): "), "{report}");
+}
+
+#[test]
+fn status_prints_equal_advice_once() {
+    let workspace = two_environments();
+    workspace.write("partial/main.tf", "terraform {\n  backend \"s3\" {}\n}\n");
+    let status = run(workspace.root(), &["status"]).out;
+    let start = "dev/api: no state; it was not fetched: run `gantrycd-ls refresh dev/api`\n  \
+                 likewise 3 more stacks:\n    dev/web\n    prod/api\n    prod/web\n\
+                 partial: no state; the backend lacks ";
+    assert!(status.starts_with(start), "{status}");
+    let status = json(&run(workspace.root(), &["status", "--format=json"]));
+    assert_eq!(
+        status["stacks"][1]["next_step"]["command"],
+        "gantrycd-ls refresh dev/web"
+    );
+}
+
+#[test]
+fn the_gap_of_a_key_names_its_variable() {
+    let workspace = Example::empty();
+    workspace.write(
+        "app/main.tf",
+        r#"provider "aws" {
+  region              = "eu-west-1"
+  allowed_account_ids = ["111122223333"]
+}
+variable "range" { default = "10.0.1.0/24" }
+resource "aws_subnet" "s" {
+  vpc_id     = "vpc-0a0a0a0a"
+  cidr_block = var.range
+}
+"#,
+    );
+    for name in ["green", "red"] {
+        let path = format!("app/terraform.tfstate.d/{name}/terraform.tfstate");
+        workspace.write(&path, EMPTY_STATE.replace("first", name));
+    }
+    let report = run(workspace.root(), &["check"]).out;
+    for part in [
+        "may override (var.range)",
+        "variables = { range = \"VALUE\" }",
+    ] {
+        assert!(report.contains(part), "{report}");
+    }
+    workspace.write("gantrycd.hcl", "variables = { range = \"10.0.1.0/24\" }\n");
+    let report = run(workspace.root(), &["check"]).out;
+    assert!(
+        report.contains("[same-slot]") && !report.contains("(var.range)"),
+        "{report}"
+    );
 }

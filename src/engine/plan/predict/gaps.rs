@@ -30,7 +30,7 @@ impl Planner<'_> {
             let object = self.evaluation.object(instance.clone());
             if object.predict_id().is_some() {
                 if predict_attributes(self.evaluations, address).is_none() {
-                    return self.explain_refused_defaults(address);
+                    return self.explain_refused_defaults(address, &[]);
                 }
             } else if let Some(gap) = self.explain_missing_placement(instance) {
                 return gap;
@@ -40,13 +40,36 @@ impl Planner<'_> {
                 return GapReason::UnknownValue.into();
             }
         }
-        IdentityGap::from(if lacks_state {
-            GapReason::NoState
-        } else if known.has_predictable_id() || self.needs_key(address, instance) {
-            GapReason::UnknownValue
-        } else {
-            GapReason::NoRule
-        })
+        if lacks_state {
+            return GapReason::NoState.into();
+        }
+        if !known.has_predictable_id() && !self.needs_key(address, instance) {
+            return GapReason::NoRule.into();
+        }
+        match &self.find_refused_key_arguments(address)[..] {
+            [] => GapReason::UnknownValue.into(),
+            paths => self.explain_refused_defaults(address, paths),
+        }
+    }
+
+    /// The arguments in the keys of a new resource that are unknown only because defaults do not count.
+    fn find_refused_key_arguments(&self, address: &Address) -> Vec<&'static str> {
+        if !self.evaluations.have_defaults() {
+            return Vec::new();
+        }
+        let is_known = |evaluation: &Evaluation, path| {
+            let resource = evaluation.resource_at(address);
+            resource.is_some_and(|it| evaluation.argument_at(&it, path).is_wholly_known())
+        };
+        let paths = OverlapType::find(&address.resource_type)
+            .into_iter()
+            .flat_map(OverlapType::naming_attributes);
+        let refused = paths.filter(|path| {
+            !is_known(self.without_defaults, *path)
+                && is_known(self.evaluation, *path)
+                && !self.evaluations.accepts(false)
+        });
+        refused.collect()
     }
 
     /// Whether a new resource would be compared, if only its arguments were known.
@@ -113,15 +136,18 @@ impl Planner<'_> {
         }
     }
 
-    /// Names the variables whose defaults decide the id or the existence of a new resource.
+    /// Names the variables whose defaults decide the id, the key or the existence of a new resource.
     ///
     /// An evaluation knows only which variables it has read at all, so this needs a new one.
-    fn explain_refused_defaults(&self, address: &Address) -> IdentityGap {
+    fn explain_refused_defaults(&self, address: &Address, key_arguments: &[&str]) -> IdentityGap {
         let (root, inputs) = (self.tree.root_module(), &self.stack.input_variables);
         let certain = inputs.without_defaults(root);
         let evaluation = Evaluation::new(self.tree, &certain, self.stack);
         if let Some(resource) = evaluation.resource_at(address) {
             evaluation.block_instances(resource.module_instance, resource.block);
+            for path in key_arguments {
+                evaluation.argument_at(&resource, path);
+            }
             evaluation.object(resource).predict_id();
         }
         if let Some(block) = self.evaluations.find_resource(address) {

@@ -137,7 +137,10 @@ impl StackCoverage {
             ResourceCoverage::Compared => self.compared += count,
             ResourceCoverage::NotCompared(reason) => {
                 self.add_resources(reason, stack.resource_type(instances.block), count);
-                if count > 0 && reason == instances.gap.reason {
+                // An instance with another key, such as that of its parent, has a row.
+                let mut rows = stack.rows_of_resource(instances.block);
+                let is_in_gap = |row| stack.row_coverage(row, registry).gap() == Some(reason);
+                if reason == instances.gap.reason && (count > 0 || rows.any(is_in_gap)) {
                     let gap = self.gap(reason);
                     (instances.gap.causes.iter()).for_each(|cause| gap.add_cause(cause));
                 }
