@@ -4,6 +4,7 @@ mod assumed_states;
 mod edited_reads;
 mod edited_users;
 mod editor;
+mod external_readers;
 mod git;
 mod limits;
 mod links;
@@ -14,7 +15,10 @@ mod renamed_moves;
 mod replacements;
 mod reports;
 mod retirements;
+mod root_stack;
+mod touched;
 mod used_files;
+mod workspaces;
 
 use std::fs;
 use std::ops::Deref;

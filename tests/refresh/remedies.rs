@@ -179,6 +179,12 @@ fn get_states(user: &mut User) {
     ));
     user.run_command("gantrycd-ls refresh --all --all-workspaces");
 
+    let queue = QUEUE.replace("\"jobs\"", "local.names[terraform.workspace]");
+    user.open_stack(&format!(
+        "{ACCOUNT}{queue}locals {{ names = {{ prod = \"jobs\" }} }}\n"
+    ));
+    user.run_command("gantrycd-ls init");
+
     let partial = user.bucket.backend("a").replace("bucket = \"states\"", "");
     user.open(&format!(
         "#- a/main.tf\n{partial}#- a/backend.hcl\nbucket = \"states\"\n"

@@ -115,6 +115,12 @@ impl BackendConfig {
         self.arguments.values().any(Option::is_none)
     }
 
+    /// Whether Terraform refuses to select another workspace.
+    pub fn has_one_workspace(&self) -> bool {
+        let workspaces = self.arguments.get("workspaces").and_then(Option::as_ref);
+        *self.kind == *"http" || workspaces.is_some_and(|it| !it["name"].is_null())
+    }
+
     /// Whether backend files can complete it. Terraform refuses them for a `cloud` block.
     pub fn takes_files(&self) -> bool {
         !self.is_local() && *self.kind != *"cloud"

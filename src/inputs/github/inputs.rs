@@ -101,12 +101,18 @@ impl GithubRepository {
             .iter()
             .all(|(_, step)| step.may_be_skipped || step.applies_to(stack).is_none())
         {
-            // A script or an action may apply the stack, with any input that a workflow sets.
-            let names = self.mentioned.environment.iter();
-            inputs.entries = names.map(|name| (name.clone(), None)).collect();
-            inputs.overridden.clone_from(&self.mentioned.variables);
-            inputs.may_get_unknown_variable = self.mentioned.has_unknown_variable;
-            inputs.may_get_unknown_file = self.mentioned.has_unknown_file;
+            // A script or an action may apply the stack, with any input that its job sets.
+            for mentioned in self.mentioned(stack.directory) {
+                let names = mentioned.environment.iter();
+                inputs
+                    .entries
+                    .extend(names.map(|name| (name.clone(), None)));
+                inputs
+                    .overridden
+                    .extend(mentioned.variables.iter().cloned());
+                inputs.may_get_unknown_variable |= mentioned.has_unknown_variable;
+                inputs.may_get_unknown_file |= mentioned.has_unknown_file;
+            }
         }
         let mut is_certain = true;
         for (_, step) in &steps {
@@ -148,8 +154,8 @@ impl GithubRepository {
     }
 
     /// The Terraform workspaces in which workflows may apply a directory.
-    pub(crate) fn selected_workspaces(&self, directory: &Path) -> Vec<SelectedWorkspace> {
-        if !self.mentioned.selects_workspace {
+    pub fn selected_workspaces(&self, directory: &Path) -> Vec<SelectedWorkspace> {
+        if !self.mentioned(directory).any(|it| it.selects_workspace) {
             return Vec::new();
         }
         let steps = self
@@ -163,9 +169,10 @@ impl GithubRepository {
         selected
     }
 
-    /// Whether any workflow sets this argument with `-backend-config`.
-    pub(crate) fn may_pass_to_backend(&self, argument: &str) -> bool {
-        self.mentioned.backend_arguments.contains(argument)
+    /// Whether a workflow may set this argument of a directory with `-backend-config`.
+    pub(crate) fn may_pass_to_backend(&self, directory: &Path, argument: &str) -> bool {
+        self.mentioned(directory)
+            .any(|it| it.backend_arguments.contains(argument))
     }
 
     /// Whether a step initialises a directory with this file. Both paths are absolute.

@@ -35,8 +35,10 @@ pub struct GithubRepository {
     pub variables: Vec<DeclaredVariable>,
     /// The steps that apply each absolute directory, with the path of their workflow.
     pub applies: HashMap<PathBuf, Vec<(Arc<Path>, StackApply)>>,
-    /// The inputs that any workflow mentions.
-    pub(super) mentioned: MentionedInputs,
+    /// The inputs that jobs mention, by the absolute directories in which they may run Terraform.
+    mentioned_in: HashMap<PathBuf, MentionedInputs>,
+    /// The same for jobs that may also run it anywhere below these directories.
+    mentioned_below: HashMap<PathBuf, MentionedInputs>,
 }
 
 /// A variable in the settings file.
@@ -136,8 +138,26 @@ impl GithubRepository {
             let steps = self.applies.entry(self.root.join(&apply.directory));
             steps.or_default().push((path.clone(), apply.clone()));
         }
-        self.mentioned.merge(&workflow.mentioned);
+        for (directory, inputs) in &workflow.mentioned {
+            let known = if directory.may_be_below {
+                &mut self.mentioned_below
+            } else {
+                &mut self.mentioned_in
+            };
+            known
+                .entry(self.root.join(&directory.path))
+                .or_default()
+                .merge(inputs);
+        }
         self.workflows.insert(path, workflow);
+    }
+
+    /// The inputs that the jobs mention which may run Terraform in a directory.
+    pub(super) fn mentioned(&self, directory: &Path) -> impl Iterator<Item = &MentionedInputs> {
+        let above = directory
+            .ancestors()
+            .filter_map(|it| self.mentioned_below.get(it));
+        above.chain(self.mentioned_in.get(directory))
     }
 
     fn set_settings(&mut self, file: SettingsFile) {

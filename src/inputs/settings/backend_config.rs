@@ -47,7 +47,7 @@ impl StackBlocks {
 
     /// The blocks with a setting that match a name: the globs in the order of the file, then the
     /// exact labels in the order of `names`.
-    fn matching_blocks(
+    pub(super) fn matching_blocks(
         &self,
         names: &[&str],
         has_setting: fn(&StackSettings) -> bool,

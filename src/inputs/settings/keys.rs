@@ -171,7 +171,7 @@ static TABLE: &[SettingsKey] = &[
         key("timeout_seconds", "Time limit for each stack, in seconds. The default is 120.",
             Number(1..=u64::MAX)),
         key("all_workspaces", "Whether all Terraform workspaces of a directory are fetched if the \
-            command names none. Otherwise the default workspace and those with a cached state are \
+            command names none. Otherwise the default workspace and those that are declared or have a cached state are \
             fetched.", Bool(false)),
         key("max_age_days", "If a finding depends on a cached state that is older than this many \
             days, it says how old the state is. `--require-states` refuses such a state. \
@@ -224,6 +224,10 @@ static TABLE: &[SettingsKey] = &[
                 argument by argument. `null` removes an argument.", BackendConfig),
             key("backend_environments", "The names that `{environment}` in `backend_config` stands \
                 for. Each is a stack `DIRECTORY@NAME`.", EnvironmentNames),
+            key("workspaces", "The Terraform workspaces of the directory. Each is a stack \
+                `DIRECTORY@NAME`, and uses this block unless a label with `@` matches it. The \
+                workspace `default` is then a stack only if you list it, or if its state is not \
+                empty.", EnvironmentNames),
             key("var_files", "The files that you pass with `-var-file`, relative to the directory \
                 of the stack. `*` stands for the `NAME` of `DIRECTORY@NAME`. Later files win.",
                 StackFiles),

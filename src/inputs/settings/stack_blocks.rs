@@ -11,7 +11,7 @@ use regex::Regex;
 use serde::Deserialize;
 
 use super::problem::Quotes;
-use super::{Globs, ScopeValues, SettingsProblem, Tool, compile_glob};
+use super::{Globs, ScopeValues, SettingsProblem, Tool, compile_glob, is_environment_name};
 
 /// The names by which a label can select a stack.
 #[derive(Clone, Copy)]
@@ -47,13 +47,15 @@ pub struct StackSettings {
     directories: Globs,
     scopes: Option<ScopeValues>,
     variables: Option<hcl::Value>,
-    pub(super) tool: Option<Tool>,
+    pub tool: Option<Tool>,
     pub environment: BTreeMap<String, String>,
     /// The files for `-backend-config`, relative to the stack's directory.
     pub backend_files: Option<Vec<String>>,
     /// The texts for `-backend-config=NAME=VALUE`. `None` removes that of an earlier block.
     pub(super) backend_config: BTreeMap<String, Option<String>>,
     pub(super) backend_environments: Option<Vec<String>>,
+    /// The Terraform workspaces of the directory.
+    pub workspaces: Option<Vec<String>>,
     /// The files for `-var-file`, relative to the stack's directory.
     pub var_files: Option<Vec<String>>,
 }
@@ -130,15 +132,37 @@ impl StackBlocks {
         self.blocks.iter()
     }
 
+    /// The setting `workspaces` of a directory. A block without this key does not hide it.
+    pub fn listed_workspaces(&self, directory: &str) -> Option<&[String]> {
+        let directory = self.local_name(directory);
+        let lists = self.matching_blocks(&[&directory], |it| it.workspaces.is_some());
+        lists.last()?.workspaces.as_deref()
+    }
+
+    /// All blocks, also those with only `scopes`.
+    pub fn iter_with_scopes(&self) -> impl Iterator<Item = &StackSettings> {
+        let with_only_scopes = self.with_scopes.iter().filter(|it| it.has_only_scopes());
+        self.blocks.iter().chain(with_only_scopes)
+    }
+
+    /// Whether a block has exactly this label.
+    pub(crate) fn has_label(&self, name: &str) -> bool {
+        let name = self.local_name(name);
+        self.blocks
+            .iter()
+            .chain(&self.with_scopes)
+            .any(|it| it.label == name)
+    }
+
     /// The `NAME` of each label `DIRECTORY@NAME` that names exactly one environment of a directory.
-    pub fn named_environments(&self, directory: &str) -> impl Iterator<Item = &str> {
+    pub(crate) fn named_environments(&self, directory: &str) -> impl Iterator<Item = &str> {
         let directory = self.local_name(directory);
         self.blocks
             .iter()
             .chain(&self.with_scopes)
             .filter_map(move |block| {
                 let name = block.label.strip_prefix(&*directory)?.strip_prefix('@');
-                name.filter(|name| !name.contains(['*', '?', '[', '{', '/']))
+                name.filter(|name| is_environment_name(name))
             })
     }
 

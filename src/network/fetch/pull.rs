@@ -343,6 +343,9 @@ async fn pull_state(
                            listed one: allow the list";
             return Err(FetchFailure::new(FailureKind::NoCredentials, message).into());
         }
+        if is_new_workspace(context, target, &names) {
+            return Ok(None);
+        }
         if let Some(failure) = missing_workspace(context, target, &names) {
             return Err(failure.into());
         }
@@ -360,6 +363,29 @@ async fn pull_state(
             Err(FetchFailure::new(FailureKind::Unreadable, message).into())
         }
     }
+}
+
+/// Whether a declared workspace was never created. If the backend lists a workspace that is no stack,
+/// the declared name may be a mistake for that one.
+pub(super) fn is_new_workspace(
+    context: &FetchContext,
+    target: &FetchTarget,
+    names: &[String],
+) -> bool {
+    let snapshot = &context.snapshot;
+    let is_other_stack = |name: &String| {
+        **name != *target.workspace
+            && snapshot
+                .stack_id(&target.with_workspace(name).name)
+                .is_some()
+    };
+    let stack = snapshot
+        .stack_id(&target.name)
+        .map(|id| snapshot.stacks.lazy(id));
+    stack.is_some_and(|it| it.is_declared && it.local_state().is_none())
+        && names
+            .iter()
+            .all(|name| name == DEFAULT_WORKSPACE || is_other_stack(name))
 }
 
 /// The failure for a stack whose workspace is not among the listed ones.

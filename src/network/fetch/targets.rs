@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::SystemTime;
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::describe_stack;
 use gantrycd_base::text::secrets::is_secret_name;
 use gantrycd_inputs::config::BackendConfig;
 use gantrycd_inputs::project::{
@@ -36,7 +37,7 @@ pub enum StackFilter {
 /// The Terraform workspaces that the user selects.
 #[derive(Clone, Debug, Default)]
 pub enum WorkspaceFilter {
-    /// The default workspace and those with a cached state.
+    /// The default workspace and those that are declared or have a cached state.
     #[default]
     Known,
     /// Workspaces with these names.
@@ -142,11 +143,11 @@ impl FetchTarget {
 pub enum TargetError {
     #[error(transparent)]
     InvalidGlob(#[from] InvalidGlob),
-    #[error("{0} has no configuration, so its backend is not known")]
+    #[error("{} has no configuration, so its backend is not known", describe_stack(.0))]
     NoConfiguration(String),
     #[error(
-        "{0} has no configuration, so its backend is not known: to delete its cached state, run \
-         `gantrycd-ls refresh --force {0}`"
+        "{stack} has no configuration, so its backend is not known: to delete its cached state, run \
+         `gantrycd-ls refresh --force {0}`", stack = describe_stack(.0)
     )]
     OrphanedCopy(String),
     #[error("no stack of this workspace is called {name}: {hint}")]
@@ -188,7 +189,10 @@ pub fn select_targets(
                 targets.extend(is_selected.then(|| target.into_requested()));
             }
             _ if target.stack.origin.is_backend_file() => targets.push(target),
-            WorkspaceFilter::Known => targets.push(target),
+            WorkspaceFilter::Known => {
+                targets.extend(find_hidden_default(snapshot, &target));
+                targets.push(target);
+            }
             WorkspaceFilter::Named(names) => {
                 let named = names.iter().map(|name| target.with_workspace(name));
                 targets.extend(named.map(FetchTarget::into_requested));
@@ -215,6 +219,15 @@ pub fn select_targets(
     Ok(targets)
 }
 
+/// Beside declared workspaces, `default` is no stack until a state shows that it is in use.
+fn find_hidden_default(snapshot: &Snapshot, declared: &FetchTarget) -> Option<FetchTarget> {
+    is_default_hidden(snapshot, &declared.stack).then(|| declared.with_workspace(DEFAULT_WORKSPACE))
+}
+
+fn is_default_hidden(snapshot: &Snapshot, stack: &LazyStack) -> bool {
+    stack.is_declared && snapshot.stack_id(stack.base_name()).is_none()
+}
+
 pub(super) fn find_target(snapshot: &Snapshot, name: &str) -> Result<FetchTarget, TargetError> {
     let stack = snapshot
         .stacks
@@ -223,6 +236,7 @@ pub(super) fn find_target(snapshot: &Snapshot, name: &str) -> Result<FetchTarget
     let target = stack.map(target);
     target
         .or_else(|| target_in_new_workspace(snapshot, name))
+        .or_else(|| find_declared(snapshot, name).map(|it| it.with_workspace(DEFAULT_WORKSPACE)))
         .ok_or_else(|| unknown_stack(snapshot, name))
 }
 
@@ -254,7 +268,10 @@ fn matching_targets(snapshot: &Snapshot, name: &str) -> Result<Vec<FetchTarget>,
         .stacks
         .iter_lazy()
         .filter(|stack| stack.tree.is_some());
-    let matching = stacks.filter(|stack| glob.is_match(&*stack.name));
+    let matching = stacks.filter(|stack| {
+        glob.is_match(&*stack.name)
+            || is_default_hidden(snapshot, stack) && glob.is_match(stack.base_name())
+    });
     let targets: Vec<_> = matching.map(target).collect();
     if targets.is_empty() {
         let target = find_target(snapshot, name)?;
@@ -271,6 +288,14 @@ fn target_in_new_workspace(snapshot: &Snapshot, name: &str) -> Option<FetchTarge
     let origin = parse_name(snapshot, name);
     let stack = find_in_directory(snapshot, origin.directory()?)?;
     Some(target(stack).with_workspace(origin.suffix()?))
+}
+
+/// The target of a declared workspace in a directory.
+fn find_declared(snapshot: &Snapshot, directory: &str) -> Option<FetchTarget> {
+    let mut stacks = snapshot.stacks.iter_lazy();
+    stacks
+        .find(|it| it.is_declared && it.base_name() == directory)
+        .map(target)
 }
 
 /// Reads a name from the user.

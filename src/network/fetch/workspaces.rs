@@ -13,7 +13,7 @@ use tokio::time::Instant;
 use super::command::ToolCommand;
 use super::direct::{self, DirectError};
 use super::init::{initialise, initialise_unit_copy};
-use super::inventories::{discard_inventory, mark_outdated};
+use super::inventories::{discard_inventory, mark_outdated, record_absent_state};
 use super::pull::{
     FailureKind, FetchContext, FetchFailure, FetchOutcome, StackResult, describe_workspaces,
     list_workspaces,
@@ -142,7 +142,17 @@ pub(super) fn discard_unlisted_workspaces(
     };
     for stack in context.snapshot.stacks.iter_lazy() {
         let is_named = *stack.workspace != *DEFAULT_WORKSPACE;
-        if is_named && stack.directory == default.directory && !listed.contains(&stack.name) {
+        if !is_named || stack.directory != default.directory || listed.contains(&stack.name) {
+            continue;
+        }
+        if stack.is_declared && stack.local_state().is_none() {
+            record_absent_state(context, &default.with_workspace(&stack.workspace), first);
+            let note = format!(
+                "the declared workspace {} does not exist yet",
+                stack.workspace
+            );
+            first.add_note(Some(note));
+        } else {
             discard_inventory(context, &stack.name, context.force, first);
             mark_outdated(context, &stack.name, first);
         }

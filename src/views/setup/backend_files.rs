@@ -30,6 +30,8 @@ pub(super) struct BackendChoice {
     pub(super) environments: BTreeMap<String, Vec<PathBuf>>,
     /// The arguments that pipelines pass to each environment.
     pub(super) arguments: BTreeMap<String, PassedArguments>,
+    /// The Terraform workspaces of a directory without named environments.
+    pub(super) workspaces: BTreeSet<String>,
 }
 
 /// Files of which each stack of a directory gets one.
@@ -97,6 +99,14 @@ impl FileSet {
 }
 
 impl BackendChoice {
+    /// The names of its environments or Terraform workspaces. None if the directory has no options.
+    pub(super) fn names(&self) -> impl Iterator<Item = &str> {
+        self.environments
+            .keys()
+            .chain(&self.workspaces)
+            .map(String::as_str)
+    }
+
     pub(super) fn has_named_environments(&self) -> bool {
         self.environments.keys().any(|name| !name.is_empty())
     }

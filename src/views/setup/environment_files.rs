@@ -11,10 +11,26 @@ use gantrycd_inputs::project::AddressGap;
 use gantrycd_inputs::settings::is_environment_name;
 
 use super::backend_files::BackendChoice;
-use super::file_pattern::{path_from, with_wildcard};
+use super::file_pattern::{SEPARATORS, path_from, with_wildcard};
 use super::repository::{Repository, StackDirectory};
 use super::scopes::environment_words;
 use super::var_files::{self, COMMON_NAMES};
+
+/// In the name of a variable file, these words are no part of the environment.
+const FILLER_WORDS: &[&str] = &[
+    "config",
+    "env",
+    "input",
+    "inputs",
+    "json",
+    "terraform",
+    "tf",
+    "tfvars",
+    "values",
+    "var",
+    "variables",
+    "vars",
+];
 
 /// `None` unless the names of the files show environments, and each other file has a clear role too.
 pub(super) fn choose(repository: &Repository, directory: &StackDirectory) -> Option<BackendChoice> {
@@ -29,35 +45,78 @@ pub(super) fn choose(repository: &Repository, directory: &StackDirectory) -> Opt
     if !is_open || !environment_words(&directory.name).is_empty() {
         return None;
     }
-    let mut by_pattern: BTreeMap<String, BTreeSet<&str>> = BTreeMap::new();
-    for file in var_files::list_reaching(repository, directory) {
+    let names = find_names(repository, directory, &BTreeSet::new());
+    let known_count = names.iter().filter(|it| names_environment(it)).count();
+    let choice = BackendChoice {
+        environments: names.into_iter().map(|it| (it, Vec::new())).collect(),
+        ..BackendChoice::default()
+    };
+    (known_count > 1 && var_files::choose(repository, directory, &choice).is_ok()).then_some(choice)
+}
+
+/// The names in which the paths of a directory's variable files differ. `hints` are likely names.
+pub(super) fn find_names(
+    repository: &Repository,
+    directory: &StackDirectory,
+    hints: &BTreeSet<String>,
+) -> BTreeSet<String> {
+    let mut by_pattern: BTreeMap<String, BTreeMap<&str, &Path>> = BTreeMap::new();
+    for file in var_files::list_reaching(repository, directory, hints) {
         let path = path_from(directory.path, file);
-        for name in list_possible_names(file) {
+        for name in list_possible_names(file).chain(hints.iter().map(String::as_str)) {
             if let Some(pattern) = with_wildcard(&path, name) {
-                by_pattern.entry(pattern).or_default().insert(name);
+                by_pattern.entry(pattern).or_default().insert(name, file);
             }
         }
     }
-    // `network.tfvars` and `dns.tfvars` would be passed together.
-    let count_known = |names: &BTreeSet<&str>| {
-        let known = names.iter().filter(|it| !environment_words(it).is_empty());
-        known.count()
-    };
-    let names = by_pattern.into_values().max_by_key(count_known)?;
-    let choice = BackendChoice {
-        environments: names
-            .iter()
-            .map(|it| ((*it).to_owned(), Vec::new()))
-            .collect(),
-        ..BackendChoice::default()
-    };
-    let has_files = var_files::choose(repository, directory, &choice).is_ok();
-    (count_known(&names) > 1 && has_files).then_some(choice)
+    let is_likely = |name: &str| hints.contains(name) || names_environment(name);
+    for files in by_pattern.values_mut() {
+        // Environments set the same variables. `network.tfvars` and `dns.tfvars` would be passed together.
+        let all = files.clone();
+        files.retain(|name, file| {
+            is_likely(name)
+                || all
+                    .values()
+                    .any(|other| are_alternatives(repository, file, other))
+        });
+    }
+    let best = by_pattern.into_values().max_by_key(|files| {
+        let likely = files.keys().filter(|name| is_likely(name)).count();
+        let hinted = files.keys().filter(|name| hints.contains(**name)).count();
+        (likely, hinted, files.len())
+    });
+    best.into_iter()
+        .flatten()
+        .map(|(name, _)| name.to_owned())
+        .collect()
+}
+
+/// Whether a name has a word such as `dev` or `Production`.
+pub(super) fn names_environment(name: &str) -> bool {
+    !environment_words(&name.to_lowercase()).is_empty()
+}
+
+fn are_alternatives(repository: &Repository, one: &Path, other: &Path) -> bool {
+    let files = repository.file(one).zip(repository.file(other));
+    one != other && files.is_some_and(|(one, other)| !one.names.is_disjoint(&other.names))
 }
 
 /// The name of a file or of its folder can be that of an environment.
 fn list_possible_names(file: &Path) -> impl Iterator<Item = &str> {
-    let names = [var_files::stem(file), file.parent().map(file_name)];
-    let names = names.into_iter().flatten();
-    names.filter(|name| is_environment_name(name) && !COMMON_NAMES.contains(name))
+    let names = trim_fillers(file_name(file))
+        .split('.')
+        .chain(file.parent().map(file_name));
+    names.filter(|name| {
+        is_environment_name(name) && !COMMON_NAMES.contains(name) && !FILLER_WORDS.contains(name)
+    })
+}
+
+/// `terraform-dev.tfvars` gives `dev`.
+fn trim_fillers(name: &str) -> &str {
+    match (name.split_once(SEPARATORS), name.rsplit_once(SEPARATORS)) {
+        (Some((word, rest)), _) | (_, Some((rest, word))) if FILLER_WORDS.contains(&word) => {
+            trim_fillers(rest)
+        }
+        _ => name,
+    }
 }

@@ -9,6 +9,7 @@ use gantrycd_inputs::terragrunt::{UnitGap, UnreadOutputs};
 use gantrycd_language::syntax::string_literal;
 use gantrycd_plan::{GapReason, LazyStack};
 
+use super::next_step::names_workspace;
 use super::remedy::{Advice, Remedy, ScopeExample};
 use super::{Advisor, NextStep, Proposal, environment_advice};
 
@@ -74,13 +75,24 @@ impl Advisor<'_> {
         if let Some(remedy) = environment_advice(self.stacks_in(gap)) {
             return remedy;
         }
+        let largest = gap
+            .main_stacks
+            .first()
+            .map(|id| self.snapshot.stacks.lazy(*id));
+        let Some(largest) = largest else {
+            return Remedy::Plan;
+        };
+        let has_workspace = gap.main_causes.iter().any(|it| it.ends_with(".workspace"));
+        if (has_workspace || has_variable(gap)) && lacks_workspaces(largest) {
+            return Remedy::ListWorkspaces;
+        }
         if !has_variable(gap) {
             return Remedy::Plan;
         }
         if self.stacks_in(gap).all(|it| self.has_unread_values(it)) {
             return Remedy::CorrectFiles;
         }
-        let largest = self.snapshot.stacks.lazy(gap.main_stacks[0]);
+
         if let Some(path) = find_missing_var_file(largest) {
             return Remedy::CreateVariableFile(self.snapshot.relative(path).to_string());
         }
@@ -177,6 +189,19 @@ impl Advisor<'_> {
             .iter()
             .map(|id| &**self.snapshot.stacks.lazy(*id))
     }
+}
+
+/// Whether the stack stands for Terraform workspaces that the settings can declare.
+fn lacks_workspaces(stack: &LazyStack) -> bool {
+    stack.origin.suffix().is_none()
+        && !stack.is_declared
+        && stack.state.is_none()
+        && stack.unit.is_none()
+        && stack
+            .backend
+            .as_ref()
+            .is_none_or(|it| !it.has_one_workspace())
+        && names_workspace(stack)
 }
 
 fn has_variable(gap: &Gap) -> bool {

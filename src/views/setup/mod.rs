@@ -27,6 +27,8 @@ mod scopes;
 mod settings_edit;
 mod var_files;
 mod variable_block;
+mod workspace_hints;
+mod workspaces;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -75,7 +77,10 @@ struct NewSettings {
     backend_files: Vec<String>,
     backend_config: ArgumentTexts,
     backend_environments: Vec<String>,
+    workspaces: Vec<String>,
     var_files: Vec<String>,
+    /// Whether `var_files` is written also if it is empty.
+    needs_no_file: bool,
 }
 
 /// A choice that only the user can make.
@@ -98,6 +103,15 @@ enum FileQuestion {
     )]
     GuessedEnvironments,
     #[error(
+        "The names in `workspaces` are a guess. Compare them with `terraform workspace list`, and \
+         list `default` only if you apply it"
+    )]
+    GuessedWorkspaces,
+    #[error(
+        "It seems to use Terraform workspaces, but no file names them. List them in `workspaces`"
+    )]
+    UnnamedWorkspaces,
+    #[error(
         "A pipeline combines backend files with Terraform workspaces, which no setting describes. \
          Use `import-state`"
     )]
@@ -111,7 +125,10 @@ enum FileQuestion {
          Set `backend_config` in a block `DIRECTORY@NAME` for each"
     )]
     UnnamedEnvironments,
-    #[error("It is not clear which stacks get these variable files: {0}. Set `var_files`")]
+    #[error(
+        "It is not clear which stacks get these variable files: {0}. Set `var_files`, and \
+         `workspaces` if each file is for a Terraform workspace"
+    )]
     UnassignedVariableFiles(String),
     #[error(
         "It is not clear which stacks get the variable files of each pipeline. Set `var_files`"
@@ -265,6 +282,9 @@ impl Proposal {
         mut backend: BackendChoice,
     ) -> Result<(), FileQuestion> {
         let arguments = backend_config::choose(repository, directory, &mut backend)?;
+        if !backend.has_named_environments() {
+            backend.workspaces = self.add_workspaces(repository, directory);
+        }
         self.add_files(repository, directory, backend);
         if !arguments.environments.is_empty() {
             self.entry(directory, "").backend_environments = arguments.environments;
@@ -282,7 +302,35 @@ impl Proposal {
         arguments.question.map_or(Ok(()), Err)
     }
 
+    /// Returns the Terraform workspaces of the directory, also if the settings list them already.
+    fn add_workspaces(
+        &mut self,
+        repository: &Repository,
+        directory: &StackDirectory,
+    ) -> BTreeSet<String> {
+        let choice = workspaces::choose(repository, directory);
+        let blocks = &repository.snapshot.settings().stack;
+        if !choice.names.is_empty() && blocks.listed_workspaces(&directory.name).is_none() {
+            let settings = self.entry(directory, "");
+            settings.workspaces = choice.names.iter().cloned().collect();
+            settings.needs_no_file = choice.needs_no_file;
+        }
+        if let Some(question) = choice.question {
+            self.ask(question, &directory.name);
+        }
+        choice.names
+    }
+
+    /// Adds the stacks of a directory whose backend stays incomplete.
     fn add_environments(&mut self, repository: &Repository, directory: &StackDirectory) {
+        let workspaces = self.add_workspaces(repository, directory);
+        if !workspaces.is_empty() {
+            let choice = BackendChoice {
+                workspaces,
+                ..BackendChoice::default()
+            };
+            return self.add_files(repository, directory, choice);
+        }
         let Some(choice) = environment_files::choose(repository, directory) else {
             return;
         };
@@ -300,11 +348,17 @@ impl Proposal {
     ) {
         match var_files::choose(repository, directory, &backend) {
             Ok(lists) => {
+                let has_default_files = lists.get("").is_some_and(|it| !it.is_empty());
                 for (suffix, files) in lists {
                     let name = format!("{}{suffix}", directory.name);
                     let block = repository.snapshot.settings().stack.find(&[&name]);
-                    if !files.is_empty() && block.is_none_or(|it| it.var_files.is_none()) {
-                        self.entry(directory, &suffix).var_files = files;
+                    // Without a block of its own, a workspace would get the files of `default`.
+                    if (has_default_files || !files.is_empty())
+                        && block.is_none_or(|it| it.var_files.is_none())
+                    {
+                        let settings = self.entry(directory, &suffix);
+                        settings.needs_no_file = files.is_empty();
+                        settings.var_files = files;
                     }
                 }
             }

@@ -29,7 +29,7 @@ use super::scopes::ScopeEvidence;
 const MAX_ENVIRONMENT_VARIABLES: usize = 5;
 
 /// The step that gives a stack a current state.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum NextStep {
     /// `init` finds the backend files or arguments.
     Init,
@@ -237,7 +237,7 @@ pub fn environment_advice<'a>(stacks: impl Iterator<Item = &'a LazyStack>) -> Op
 }
 
 fn has_other_workspaces(stack: &StackInput, backend: &BackendConfig) -> bool {
-    if *stack.workspace != *DEFAULT_WORKSPACE || stack.state.is_some() {
+    if *stack.workspace != *DEFAULT_WORKSPACE || stack.is_declared || stack.state.is_some() {
         false
     } else if backend.is_cloud() {
         stack.find_state_address().is_none()
@@ -253,7 +253,7 @@ fn has_other_workspaces(stack: &StackInput, backend: &BackendConfig) -> bool {
 }
 
 /// An unused local proves nothing, but it is a reason to look for other workspaces.
-fn names_workspace(stack: &StackInput) -> bool {
+pub(super) fn names_workspace(stack: &StackInput) -> bool {
     let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
     let mut files = nodes.flat_map(|node| &node.module.files);
     files.any(|file| {

@@ -126,6 +126,11 @@ pub enum Remedy {
          DIRECTORY@NAME"
     )]
     CreateVariableFile(String),
+    #[error(
+        "list the Terraform workspaces in `workspaces` in gantrycd.hcl. `gantrycd-ls init` adds those \
+         that your files name"
+    )]
+    ListWorkspaces,
 }
 
 /// The states or modules that close a gap when they are fetched. A later one fetches more states.
@@ -179,6 +184,7 @@ impl Remedy {
             Self::DisableSparseCheckout => "git sparse-checkout disable",
             Self::SetEnvironment(_)
             | Self::CreateVariableFile(_)
+            | Self::ListWorkspaces
             | Self::CorrectUnit
             | Self::UpgradeState
             | Self::NameOrExclude(_)

@@ -1,6 +1,6 @@
 //! The directories with stacks, and the files that users may pass to them.
 
-use std::cell::RefCell;
+use std::cell::{OnceCell, RefCell};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
@@ -19,6 +19,7 @@ use rayon::prelude::*;
 use super::Proposal;
 use super::file_pattern::words;
 use super::home_files::{FileUse, HomeFiles};
+use super::next_step::names_workspace;
 use super::pipelines::{PipelineRun, find_runs};
 
 /// A backend file has a few arguments, and at most a certificate. Larger files are not read.
@@ -45,6 +46,8 @@ pub(super) struct Repository<'a> {
     pub(super) directory_names: HashSet<String>,
     /// The names of the directories with stacks.
     pub(super) own_names: HashSet<String>,
+    /// The Terraform workspaces that scripts select, by their home. Read when first needed.
+    pub(super) selections: OnceCell<BTreeMap<PathBuf, BTreeSet<String>>>,
 }
 
 /// A directory with the configuration of one or more stacks.
@@ -57,6 +60,8 @@ pub(super) struct StackDirectory<'a> {
     pub(super) stack: &'a StackInput,
     pub(super) stacks: Vec<&'a StackInput>,
     pub(super) runs: Vec<PipelineRun>,
+    /// Whether its code has `terraform.workspace`.
+    pub(super) names_workspace: bool,
 }
 
 /// A file that only assigns values: a variable file, a backend file, or both.
@@ -108,6 +113,7 @@ impl<'a> Repository<'a> {
                 name: snapshot.relative(path).into(),
                 module: stacks[0].module()?,
                 stack: stacks[0],
+                names_workspace: names_workspace(stacks[0]),
                 stacks,
                 runs: runs.remove(path).unwrap_or_default(),
             })
@@ -124,6 +130,7 @@ impl<'a> Repository<'a> {
             own_names,
             matcher: PatternMatcher::new(&snapshot.root, Overlay::default()),
             matches: RefCell::default(),
+            selections: OnceCell::new(),
             directory_names: names.map(str::to_owned).collect(),
             directories,
             with_environments,

@@ -44,7 +44,10 @@ impl Proposal {
             let mut labels = blocks
                 .for_directory(&selector.directory)
                 .map(|it| &it.label);
-            selector.suffix.is_empty() && labels.any(|it| it.contains('@') && !is_literal(it))
+            // For a Terraform workspace, a label with `@` wins.
+            self.settings[*selector].workspaces.is_empty()
+                && selector.suffix.is_empty()
+                && labels.any(|it| it.contains('@') && !is_literal(it))
         };
         for selector in Vec::from_iter(self.settings.keys().filter(hides_block).cloned()) {
             let lines = self
@@ -329,7 +332,9 @@ impl BlockEditor<'_> {
 impl NewSettings {
     /// Whether it has keys that count from all blocks that match a stack.
     fn has_merged_keys(&self) -> bool {
-        !self.backend_config.is_empty() || !self.backend_environments.is_empty()
+        !self.backend_config.is_empty()
+            || !self.backend_environments.is_empty()
+            || !self.workspaces.is_empty()
     }
 
     /// A line for each key that the block does not have yet, aligned as by `fmt`.
@@ -342,7 +347,11 @@ impl NewSettings {
             ("tool", self.tool.map(string_literal)),
             ("backend_files", list(&self.backend_files)),
             ("backend_environments", list(&self.backend_environments)),
-            ("var_files", list(&self.var_files)),
+            ("workspaces", list(&self.workspaces)),
+            (
+                "var_files",
+                list(&self.var_files).or(self.needs_no_file.then(|| "[]".to_owned())),
+            ),
         ];
         let values = values
             .into_iter()

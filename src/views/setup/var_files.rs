@@ -8,13 +8,16 @@ use std::path::Path;
 
 use gantrycd_base::files::file_name;
 use gantrycd_base::text::join_names;
-use gantrycd_inputs::project::{WrittenStates, is_loaded_automatically, normalize};
+use gantrycd_inputs::project::{
+    DEFAULT_WORKSPACE, WrittenStates, is_loaded_automatically, normalize,
+};
 
 use super::FileQuestion;
 use super::backend_files::BackendChoice;
 use super::file_pattern::{is_literal, path_from, steps, with_wildcard};
 use super::home_files::FileUse;
 use super::repository::{Repository, StackDirectory, ValueFile};
+use super::scopes::environment_words;
 
 /// A variable file with one of these names is for all environments.
 pub(super) const COMMON_NAMES: &[&str] = &[
@@ -40,22 +43,26 @@ pub(super) fn choose(
         Ok(VarFileLists::new())
     } else if directory.runs.iter().any(|run| !run.var_files.is_empty()) {
         search.follow_pipelines()
-    } else if backend.environments.is_empty() && !may_get_files(directory) {
+    } else if backend.names().next().is_none() && !may_get_files(directory) {
         Ok(VarFileLists::new())
     } else {
         Ok([(String::new(), search.find_by_name()?)].into())
     }
 }
 
-/// The variable files that seem to be made for a directory, if it has no environments.
+/// The variable files that seem to be made for a directory, if it has at most these Terraform workspaces.
 pub(super) fn list_reaching<'a>(
     repository: &'a Repository,
     directory: &'a StackDirectory,
+    workspaces: &BTreeSet<String>,
 ) -> Vec<&'a Path> {
     let search = VariableSearch {
         repository,
         directory,
-        backend: &BackendChoice::default(),
+        backend: &BackendChoice {
+            workspaces: workspaces.clone(),
+            ..BackendChoice::default()
+        },
     };
     let mut paths = Vec::new();
     for home in directory.ancestors() {
@@ -76,6 +83,8 @@ fn may_get_files(directory: &StackDirectory) -> bool {
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum FileRole {
     Common,
+    /// Its path has a step of the path of the directory.
+    Directory,
     Environment,
 }
 
@@ -107,13 +116,15 @@ impl VariableSearch<'_> {
             )
         };
         let patterns: BTreeSet<_> = by_name.iter().map(generalise).collect();
-        let has_backend_files = self.backend.has_named_environments();
+        // The block of the directory serves its workspaces, unless `default` needs it.
+        let is_shared = self.backend.has_named_environments()
+            || lists.is_empty()
+                && !self.backend.workspaces.is_empty()
+                && !self.backend.workspaces.contains(DEFAULT_WORKSPACE)
+                && patterns.iter().flatten().any(|it| !is_literal(it));
         match patterns.first() {
-            Some(files) if patterns.len() == 1 && (has_backend_files || by_name.len() > 1) => {
-                lists.insert(
-                    if has_backend_files { "" } else { "@*" }.to_owned(),
-                    files.clone(),
-                );
+            Some(files) if patterns.len() == 1 && (is_shared || by_name.len() > 1) => {
+                lists.insert(if is_shared { "" } else { "@*" }.to_owned(), files.clone());
             }
             _ => lists.extend(
                 by_name
@@ -128,8 +139,11 @@ impl VariableSearch<'_> {
         let mut chosen = BTreeSet::new();
         let mut unclear = BTreeSet::new();
         let mut of_other_environments = Vec::new();
+        let mut only_matches = Vec::new();
         // `*/common.tfvars` matches files with a common name that are not for all environments.
         let mut in_environment_folders = Vec::new();
+        // `network/prod.tfvars` shows that `network/lab.tfvars` is for another environment.
+        let mut by_file_name = Vec::new();
         for home in self.directory.ancestors() {
             let depth = home.components().count();
             let files = self.repository.files_for(
@@ -146,9 +160,22 @@ impl VariableSearch<'_> {
                     let alike = self.repository.all_matches(self.directory.path, &pattern);
                     if !file_name(Path::new(&pattern)).contains('*') {
                         in_environment_folders.push(alike.clone());
+                    } else {
+                        by_file_name.push((file.path.clone(), alike.clone()));
                     }
+                    only_matches
+                        .extend((alike.len() == 1 && used == pattern).then_some(&file.path));
                     of_other_environments.push(alike);
-                    chosen.insert((depth, FileRole::Environment, used));
+                    // `network/common.tfvars` must not override `network/*.tfvars`.
+                    chosen.insert((
+                        depth,
+                        if is_literal(&used) {
+                            FileRole::Directory
+                        } else {
+                            FileRole::Environment
+                        },
+                        used,
+                    ));
                 } else if self.is_common(&file.path) {
                     chosen.insert((depth, FileRole::Common, path));
                 } else {
@@ -162,13 +189,45 @@ impl VariableSearch<'_> {
                 .iter()
                 .any(|files| files.contains(&path))
         };
-        chosen.retain(|(_, role, path)| *role == FileRole::Environment || !is_foreign(path));
+
+        let is_of_one_environment = |path: &str| {
+            let path = normalize(&self.directory.path.join(path));
+            let is_named = stem(&path).is_some_and(|it| self.directory.is_in(it));
+            let mut rivals = by_file_name
+                .iter()
+                .filter(|(used, files)| *used != path && files.contains(&path));
+            !has_common_name(&path) && !is_named && rivals.next().is_some()
+        };
+        chosen.retain(|(_, role, path)| match role {
+            FileRole::Common => !is_foreign(path),
+            FileRole::Directory => !is_of_one_environment(path),
+            FileRole::Environment => true,
+        });
         unclear.retain(|it| {
             !of_other_environments
                 .iter()
                 .any(|files| files.contains(*it))
         });
         unclear.retain(|it| !self.has_nearer_namesake(it));
+        if !self.backend.workspaces.is_empty() {
+            // Terraform loads such a file for the configuration beside it.
+            unclear.retain(|it| {
+                !is_loaded_automatically(it)
+                    || it.parent().is_some_and(|folder| {
+                        folder.starts_with(self.directory.path)
+                            || self.directory.path.starts_with(folder)
+                    })
+            });
+        }
+        // `non-prod.tfvars` is not a second file of the workspace `prod`.
+        let has_several = chosen
+            .iter()
+            .filter(|it| it.1 == FileRole::Environment)
+            .count()
+            > 1;
+        if has_several && self.backend.workspaces.len() > 1 {
+            unclear.extend(only_matches);
+        }
         if !unclear.is_empty() {
             let names = join_names(unclear.iter().map(|it| self.path_to(it)), ", ");
             return Err(FileQuestion::UnassignedVariableFiles(names));
@@ -199,7 +258,7 @@ impl VariableSearch<'_> {
     /// gets a file. Its Terraform workspaces show that, or folders such as `values/dev` and
     /// `values/prod` that its path does not name.
     fn may_be_for_one_environment(&self, file: &ValueFile, home: &Path) -> bool {
-        if !self.backend.environments.is_empty() {
+        if self.backend.names().next().is_some() {
             return false;
         }
         let stack = self.directory.stack;
@@ -225,8 +284,12 @@ impl VariableSearch<'_> {
                 .is_some_and(|it| self.repository.has_stack(it));
         let declared = self.directory.count_declared(file);
         // A file outside of the directory counts if the stack declares at least half of its names.
+        // The file of a workspace often serves several directories, so a quarter is enough.
+        let share = if self.directory.names_workspace { 4 } else { 2 };
         let may_be_shared = || {
-            2 * declared >= file.names.len() && !self.names_neighbour(&path_from(home, &file.path))
+            share * declared >= file.names.len()
+                && !self.names_neighbour(&path_from(home, &file.path))
+                && !self.is_beside_own_folder(&file.path, home)
         };
         let fits = declared > 0 && (home == self.directory.path || may_be_shared());
         let is_backend_file = !file.backends.is_empty()
@@ -234,10 +297,23 @@ impl VariableSearch<'_> {
         file.is_variables_file() && fits && !is_automatic && !is_backend_file
     }
 
+    /// Whether a file such as `values/dns/dev.tfvars` is for another directory, because this one has
+    /// `values/network/dev.tfvars`.
+    fn is_beside_own_folder(&self, file: &Path, home: &Path) -> bool {
+        let Some(folder) = file.parent().filter(|it| *it != home) else {
+            return false;
+        };
+        let name = file_name(folder);
+        let own = folder.with_file_name(self.directory.own_name());
+        own != self.directory.path
+            && !COMMON_NAMES.contains(&name)
+            && !self.own_names().any(|it| it == name)
+            && self.repository.file(&own.join(file_name(file))).is_some()
+    }
+
     /// The steps of its path, and the names of its environments.
     fn own_names(&self) -> impl Iterator<Item = &str> {
-        let environments = self.backend.environments.keys().map(String::as_str);
-        self.directory.name.split('/').chain(environments)
+        self.directory.name.split('/').chain(self.backend.names())
     }
 
     /// Whether a path has the name of another stack's directory, and not that of this one.
@@ -253,7 +329,7 @@ impl VariableSearch<'_> {
     /// The pattern of a file that names an environment, and the path for the setting. The path of
     /// the directory can name the environment of a shared file.
     fn find_environment(&self, path: &str, home: &Path) -> Option<(String, String)> {
-        let names = self.backend.environments.keys();
+        let names = self.backend.names();
         let patterns = names.filter_map(|name| with_wildcard(path, name));
         // The longest name counts: `pre-prod`, not `prod`.
         if let Some(pattern) = patterns.min_by_key(String::len) {
@@ -265,7 +341,10 @@ impl VariableSearch<'_> {
             .split('/')
             .filter(|_| home != self.directory.path);
         let pattern = own_steps.find_map(|step| with_wildcard(path, step))?;
-        Some((pattern, path.to_owned()))
+        // `network/dev.tfvars` is not for all stacks of `network`.
+        let is_for_all =
+            environment_words(&pattern).is_subset(&environment_words(&self.directory.name));
+        is_for_all.then(|| (pattern, path.to_owned()))
     }
 
     /// Whether all environments get a file: by its name, or because it belongs to the only backend
@@ -315,7 +394,7 @@ impl VariableSearch<'_> {
 }
 
 /// The name of a file up to its first dot.
-pub(super) fn stem(path: &Path) -> Option<&str> {
+fn stem(path: &Path) -> Option<&str> {
     path.file_name()?.to_str()?.split('.').next()
 }
 

@@ -15,7 +15,12 @@ pub(super) fn propose_variable_block(snapshot: &Snapshot, gap: &Gap) -> Option<S
         let is_hidden = block.label != *stack.name;
         let variables = snapshot.settings().file_variables.for_label(&block.label);
         // The block of an environment hides only values, and that of a directory all keys.
-        if !variables.is_empty() || is_hidden && !stack.origin.is_backend_file() {
+        if !variables.is_empty()
+            || is_hidden
+                && !stack
+                    .origin
+                    .uses_directory_block(&snapshot.settings().stack)
+        {
             return None;
         }
         if let Some(patterns) = block.var_files.as_ref().filter(|_| is_hidden) {

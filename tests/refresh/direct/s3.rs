@@ -171,6 +171,44 @@ fn a_missing_object_does_not_hide_other_workspaces() {
     );
 }
 
+#[test]
+fn declared_workspaces_are_fetched_with_default() {
+    let Some((gateway, _bucket)) = aws::start(&["env:/prod/a", "env:/prod/b", "b"]) else {
+        return;
+    };
+    let declare = |names: &str| {
+        let clone = FreshClone::new(&gateway);
+        for name in ["a", "b"] {
+            clone.add_stack(name, &backend(name, ""));
+        }
+        let settings = format!("stack \"*\" {{ workspaces = [{names}] }}\n");
+        clone.files.write("gantrycd.hcl", settings);
+        clone
+    };
+    for options in ["--all", "a b", "--all --all-workspaces"] {
+        let clone = declare(r#""new", "prod""#);
+        assert_eq!(clone.require_states().code, Some(2));
+        let run = clone.refresh(options, LOGGED_IN);
+        assert_eq!(run.code, Some(0), "{run:?}");
+        assert_ne!(clone.require_states().code, Some(2), "{options}");
+        assert!(
+            clone
+                .files
+                .read(".gantrycd/state/b.json")
+                .contains("lineage")
+        );
+    }
+    // The name may be a mistake for `prod`, so it does not count as never applied.
+    let clone = declare(r#""prd""#);
+    assert!(
+        clone
+            .refresh("--all", LOGGED_IN)
+            .out
+            .contains("no such workspace")
+    );
+    assert_eq!(clone.require_states().code, Some(2));
+}
+
 const MOCKS: &str = r#"dependency "new" {;config_path = "../new";mock_outputs = { id = "m" }
 mock_outputs_allowed_terraform_commands = ["init", "plan"];};inputs = { id = dependency.new.outputs.id }"#;
 

@@ -1,5 +1,7 @@
 mod backend_config;
+mod workspaces;
 
+use gantrycd_checks::Severity;
 use gantrycd_fixture::Fixture;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_views::setup::Proposal;
@@ -63,10 +65,11 @@ pub(super) fn check(files: &str, expected: &[&str]) -> String {
     let snapshot = fixture.snapshot();
     assert_eq!(Proposal::new(&snapshot).edit(&snapshot).blocks, [""; 0]);
     let findings = gantrycd_checks::run(&snapshot, &Settings::default());
-    assert_eq!(
-        Vec::from_iter(findings.iter().map(|it| it.message())),
-        [""; 0]
-    );
+    // A block of the user can still wait for its stacks.
+    let mistakes = findings
+        .iter()
+        .filter(|it| !edit.blocks.is_empty() || it.severity >= Severity::Warning);
+    assert_eq!(Vec::from_iter(mistakes.map(|it| it.message())), [""; 0]);
     edit.text
 }
 
@@ -331,9 +334,9 @@ workflows:
       steps: [init, { plan: { extra_args: [--var-file=large.tfvars] } }]
 ",
         &[
+            "web { workspaces = [blue, green] var_files = [env/*.tfvars] }",
             "net { backend_files = [../states/*.hcl] var_files = [../values/*.txt] }",
             "api { tool = tofu var_files = [large.tfvars] }",
-            "web@* { var_files = [env/*.tfvars] }",
         ],
     );
     check(
@@ -486,5 +489,32 @@ fn variable_files_show_the_environments_of_an_incomplete_backend() {
          config/dev.tfvars: v
          config/prod.tfvars: v",
         &[&format!("prod/a? {asked}")],
+    );
+}
+
+#[test]
+fn the_folder_with_the_name_of_a_directory_has_its_environments() {
+    let files = "values/net/dev.tfvars: size debug
+         values/net/prod.tfvars: size debug
+         values/net/lab.tfvars: size debug
+         values/watch/dev.tfvars: debug
+         values/watch/prod.tfvars: debug";
+    check(
+        &format!("parts/net/ var.size var.debug\nvalues/net/common.tfvars: size\n{files}"),
+        &[
+            "parts/net { backend_environments = [dev, lab, prod] var_files = \
+             [../../values/net/common.tfvars, ../../values/net/*.tfvars] }",
+            "parts/net? Only variable files show the environments",
+            &format!("parts/net? {NO_FILE}"),
+        ],
+    );
+    check(
+        &format!("parts/net/ var.size var.debug\nparts/net/prod.tfbackend: bucket key\n{files}"),
+        &["parts/net { var_files = [../../values/net/*.tfvars] }"],
+    );
+    // One stack never gets the files of all environments.
+    check(
+        &format!("prod/net/ bucket key var.size var.debug\n{files}"),
+        &["prod/net { var_files = [../../values/net/prod.tfvars] }"],
     );
 }

@@ -3,7 +3,7 @@
 
 use std::time::SystemTime;
 
-use gantrycd_base::text::count_noun;
+use gantrycd_base::text::{count_noun, describe_stack};
 use gantrycd_inputs::project::PlanMisfit;
 use gantrycd_inputs::settings::StateSettings;
 use gantrycd_plan::LazyStack;
@@ -36,6 +36,7 @@ pub enum StateGap {
 impl StateGap {
     /// A clause about the stack with this name.
     pub fn describe(&self, name: &str) -> String {
+        let name = describe_stack(name);
         match self {
             Self::Missing | Self::Unreadable => format!("{name} has no readable state"),
             Self::UnfittingPlan(misfit) => format!("the plan for {name} does not fit: {misfit}"),
@@ -108,14 +109,5 @@ fn is_replaced_by_workspaces(snapshot: &Snapshot, stack: &LazyStack) -> bool {
         && siblings.any(|it| {
             it.local_state()
                 .is_some_and(|state| state.file.cached_at.is_some())
-        })
-        && (snapshot
-            .settings_at(&stack.directory)
-            .stack
-            .named_environments(&stack.name))
-        .all(|name| {
-            snapshot
-                .stack_id(&format!("{}@{name}", stack.name))
-                .is_some()
         })
 }

@@ -5,11 +5,11 @@ use std::path::{Component, Path, PathBuf};
 use super::shell::UNKNOWN;
 
 /// A directory, relative to the root of the repository.
-#[derive(Clone, Default)]
-pub(super) struct CommandDirectory {
-    pub(super) path: PathBuf,
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Default)]
+pub(crate) struct CommandDirectory {
+    pub(crate) path: PathBuf,
     /// Whether `path` is only the known start of the directory.
-    pub(super) may_be_below: bool,
+    pub(crate) may_be_below: bool,
 }
 
 /// A directory into which a step checks out a repository.
@@ -20,7 +20,7 @@ pub(super) struct StepCheckout {
 }
 
 impl CommandDirectory {
-    fn anywhere() -> Self {
+    pub(super) fn anywhere() -> Self {
         Self {
             path: PathBuf::new(),
             may_be_below: true,

@@ -47,19 +47,27 @@ struct JobCalls {
     backend_options: BTreeMap<PathBuf, BackendOptions>,
     /// The `.tfvars` files that the job or its scripts may have created.
     generated_files: BTreeSet<UnknownSource>,
+    /// The directories in which it may run Terraform, also in calls that are not followed.
+    reached: BTreeSet<CommandDirectory>,
 }
 
-/// The steps of all jobs that apply a stack.
+/// The steps of all jobs that apply a stack, and the directories in which each job may run Terraform.
 pub(super) fn find_applies(
     workflow: &Expression,
     source: &Source,
     scripts: &mut ScriptReader,
-) -> Vec<StackApply> {
-    let mut runs = Vec::new();
+) -> (Vec<StackApply>, Vec<BTreeSet<CommandDirectory>>) {
+    let (mut runs, mut reached_by_job) = (Vec::new(), Vec::new());
     for job in list_jobs(workflow) {
+        // A reusable workflow is not followed.
+        let mut reached =
+            BTreeSet::from_iter(job.get("uses").map(|_| CommandDirectory::anywhere()));
         for matrix in matrix_runs(job, source) {
-            runs.push(JobRun::new(workflow, job, source, &matrix).follow_steps(scripts));
+            let mut run = JobRun::new(workflow, job, source, &matrix).follow_steps(scripts);
+            reached.append(&mut run.reached);
+            runs.push(run);
         }
+        reached_by_job.push(reached);
     }
     let mut applies = Vec::new();
     for run in &runs {
@@ -92,7 +100,7 @@ pub(super) fn find_applies(
             applies.extend(steps);
         }
     }
-    applies
+    (applies, reached_by_job)
 }
 
 pub(super) fn list_jobs(workflow: &Expression) -> impl Iterator<Item = &Expression> {
@@ -227,6 +235,7 @@ impl<'a> JobRun<'a> {
             }
             earlier.merge(&effects);
         }
+        calls.reached = earlier.reached;
         if self.has_long_text.get() {
             scripts.exceeded_limits.insert(Limit::WorkflowText);
         }

@@ -1,14 +1,18 @@
 //! Finds the inputs that a workflow mentions anywhere. A wrapper, a script or an action may pass
-//! them to any stack.
+//! them to any stack that the job reaches.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
 use gantrycd_base::text::{Source, without_hash_comments};
 use gantrycd_language::syntax::Expression;
 use regex::Regex;
 
+use super::directory::CommandDirectory;
 use super::job::{list_jobs, list_steps};
+use super::scripts::ScriptFiles;
+
+static YAML_ANCHOR: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"[:-]\s+&\w").unwrap());
 
 static ENVIRONMENT_NAME: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"TF_VAR_([A-Za-z0-9_-]+)").unwrap());
@@ -24,7 +28,7 @@ static ASSIGNMENT: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r#"([A-Za-z0-9_-]+)["'\\ ]*[=:]"#).unwrap());
 
 /// The inputs that workflows mention, also in calls that are not followed.
-#[derive(Default)]
+#[derive(PartialEq, Default)]
 pub(crate) struct MentionedInputs {
     /// The `NAME` of each `TF_VAR_NAME`.
     pub environment: BTreeSet<Box<str>>,
@@ -40,8 +44,52 @@ pub(crate) struct MentionedInputs {
     pub has_unknown_file: bool,
 }
 
+pub(crate) type MentionsByDirectory = BTreeMap<CommandDirectory, MentionedInputs>;
+
+/// `reached_by_job` has the directories in which each job may run Terraform.
+pub(super) fn find_by_directory(
+    workflow: &Expression,
+    source: &Source,
+    reached_by_job: Vec<BTreeSet<CommandDirectory>>,
+    scripts: &ScriptFiles,
+) -> MentionsByDirectory {
+    let mut shared = MentionedInputs::find_in_text(&find_shared_text(workflow, source));
+    for script in scripts.sources() {
+        shared.merge(&MentionedInputs::find_in_text(script.text()));
+    }
+    let mut by_directory = MentionsByDirectory::new();
+    for (job, mut reached) in list_jobs(workflow).zip(reached_by_job) {
+        let own = MentionedInputs::find_in_job(job, source);
+        // Without any known call, the inputs must be for an unknown wrapper.
+        if reached.is_empty() && own != MentionedInputs::default() {
+            reached.insert(CommandDirectory::anywhere());
+        }
+        for directory in reached {
+            let inputs = by_directory.entry(directory).or_default();
+            inputs.merge(&own);
+            inputs.merge(&shared);
+        }
+    }
+    if by_directory.is_empty() {
+        by_directory.insert(CommandDirectory::anywhere(), shared);
+    }
+    by_directory
+}
+
+/// The text that counts for all jobs. Through an anchor, a job can use the text of another.
+fn find_shared_text(workflow: &Expression, source: &Source) -> String {
+    let mut text = source.text().to_owned();
+    if let Some(jobs) = workflow
+        .get("jobs")
+        .filter(|_| !YAML_ANCHOR.is_match(&text))
+    {
+        text.replace_range(jobs.span.range(), "\n");
+    }
+    text
+}
+
 impl MentionedInputs {
-    pub(super) fn find_in_text(text: &str) -> Self {
+    fn find_in_text(text: &str) -> Self {
         let text = &*without_hash_comments(text);
         let selections = [
             "TF_WORKSPACE",
@@ -73,19 +121,17 @@ impl MentionedInputs {
         inputs
     }
 
-    pub(super) fn find(workflow: &Expression, source: &Source) -> Self {
-        let mut inputs = Self::find_in_text(source.text());
-        for job in list_jobs(workflow) {
-            let calls = list_steps(job).iter().chain([job]);
-            for entry in calls
-                .filter_map(|it| it.get("with"))
-                .flat_map(Expression::entries)
-            {
-                inputs.add_action_input(
-                    source.slice(entry.key.span()),
-                    &without_hash_comments(source.slice(entry.value.span)),
-                );
-            }
+    fn find_in_job(job: &Expression, source: &Source) -> Self {
+        let mut inputs = Self::find_in_text(source.slice(job.span));
+        let calls = list_steps(job).iter().chain([job]);
+        for entry in calls
+            .filter_map(|it| it.get("with"))
+            .flat_map(Expression::entries)
+        {
+            inputs.add_action_input(
+                source.slice(entry.key.span()),
+                &without_hash_comments(source.slice(entry.value.span)),
+            );
         }
         inputs
     }

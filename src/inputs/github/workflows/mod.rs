@@ -9,6 +9,7 @@ mod environment_variables;
 mod job;
 mod matrix;
 mod mentions;
+mod reach;
 mod references;
 mod script_calls;
 mod scripts;
@@ -28,7 +29,7 @@ use crate::config::ConfigFile;
 use super::scope::SettingScope;
 
 pub use backend_options::{BackendOption, BackendOptions, COMPUTED_STEPS};
-pub(crate) use mentions::MentionedInputs;
+pub(crate) use mentions::{MentionedInputs, MentionsByDirectory};
 pub(crate) use references::JobReferences;
 pub use shell::split_commands;
 pub use terraform_call::option_values;
@@ -43,7 +44,7 @@ pub struct Workflow {
     /// Whether other workflows can call it, also those of other repositories.
     pub is_reusable: bool,
     pub applies: Vec<StackApply>,
-    pub(crate) mentioned: MentionedInputs,
+    pub(crate) mentioned: MentionsByDirectory,
     pub jobs: Vec<JobReferences>,
     /// The limits that make some of its values unknown.
     pub exceeded_limits: BTreeSet<Limit>,
@@ -138,11 +139,8 @@ impl Workflow {
         let is_reusable =
             triggers.is_some_and(|it| without_hash_comments(it).contains("workflow_call"));
         let mut scripts = ScriptReader::new(repository);
-        let mut applies = job::find_applies(root, source, &mut scripts);
-        let mut mentioned = MentionedInputs::find(root, source);
-        for script in scripts.files.sources() {
-            mentioned.merge(&MentionedInputs::find_in_text(script.text()));
-        }
+        let (mut applies, reached) = job::find_applies(root, source, &mut scripts);
+        let mentioned = mentions::find_by_directory(root, source, reached, &scripts.files);
         for apply in &mut applies {
             // the text behind a syntax error may have another `env` entry or another job
             apply.may_have_other_inputs |= is_reusable || !file.is_complete();
@@ -179,7 +177,7 @@ mod tests {
         assert_eq!(error, None, "{workflow}");
         let repository = tempfile::tempdir().unwrap();
         let scripts = &mut ScriptReader::new(repository.path());
-        let applies = job::find_applies(&parsed, &source, scripts);
+        let (applies, _) = job::find_applies(&parsed, &source, scripts);
         let describe = |apply: &StackApply| {
             let mut line = apply.directory.to_string_lossy().replace('\\', "/");
             if apply.may_be_below {

@@ -14,6 +14,7 @@ use regex::{Captures, NoExpand, Regex};
 use super::UnknownSource;
 use super::directory::{CommandDirectory, StepCheckout};
 use super::environment_variables::EarlierSteps;
+use super::reach::{find_reached, may_action_apply};
 use super::script_calls::{ScriptCalls, is_shell_script};
 use super::shell::UNKNOWN;
 
@@ -31,6 +32,8 @@ static EXPRESSION: LazyLock<Regex> =
 pub(super) struct ScriptEffects {
     pub(super) variables: EarlierSteps,
     pub(super) generated_files: BTreeSet<UnknownSource>,
+    /// The directories in which it may run Terraform.
+    pub(super) reached: BTreeSet<CommandDirectory>,
 }
 
 impl ScriptEffects {
@@ -38,12 +41,14 @@ impl ScriptEffects {
     fn unread() -> Self {
         let mut effects = Self::default();
         effects.variables.may_set_any = true;
+        effects.reached.insert(CommandDirectory::anywhere());
         effects
     }
 
     pub(super) fn merge(&mut self, other: &Self) {
         self.variables.merge(&other.variables);
         self.generated_files.extend(&other.generated_files);
+        self.reached.extend(other.reached.iter().cloned());
     }
 }
 
@@ -125,7 +130,10 @@ impl<'a> ScriptReader<'a> {
         let calls = ScriptCalls::find(script);
         let mut effects = ScriptEffects::default();
         effects.variables.add_script(script);
-        effects.variables.may_set_any |= calls.has_task_runner;
+        effects.reached = find_reached(script, directory.as_ref(), checkouts);
+        if calls.has_task_runner {
+            effects.merge(&ScriptEffects::unread());
+        }
         let directory = directory.filter(|_| !calls.changes_directory);
         for file in &calls.files {
             let path = directory
@@ -165,6 +173,9 @@ impl<'a> ScriptReader<'a> {
             },
         };
         effects.variables.add_action(step, source);
+        if action.is_some_and(|(name, _)| !name.starts_with("./") && may_action_apply(name)) {
+            effects.reached.insert(CommandDirectory::anywhere());
+        }
         effects
     }
 

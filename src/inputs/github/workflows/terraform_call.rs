@@ -99,13 +99,8 @@ pub(super) fn find_terraform_calls(script: &str) -> Vec<TerraformCall> {
     let mut directory_changes = Vec::new();
     let mut calls = Vec::new();
     for words in split_commands(script) {
+        directory_changes.extend(read_directory_change(&words));
         match &*words[0] {
-            "cd" | "pushd" | "popd" | "Set-Location" | "Push-Location" => {
-                directory_changes.push(match &words[1..] {
-                    [target] => target.clone(),
-                    _ => UNKNOWN.to_string(),
-                });
-            }
             "." | "source" | "eval" => options.may_export_any = true,
             "unset" => options.may_change_entries = true,
             "export" | "declare" => {
@@ -116,6 +111,18 @@ pub(super) fn find_terraform_calls(script: &str) -> Vec<TerraformCall> {
         }
     }
     calls
+}
+
+/// The target of a command such as `cd`.
+pub(super) fn read_directory_change(words: &[String]) -> Option<String> {
+    let is_change = matches!(
+        &*words[0],
+        "cd" | "pushd" | "popd" | "Set-Location" | "Push-Location"
+    );
+    is_change.then(|| match &words[1..] {
+        [target] => target.clone(),
+        _ => UNKNOWN.to_string(),
+    })
 }
 
 /// `options` has the effects of the script around the call.

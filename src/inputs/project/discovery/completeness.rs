@@ -207,7 +207,9 @@ fn find_overriding_inputs(
     backend: Option<&BackendConfig>,
     variables: &InputVariables,
 ) -> Option<InputsGap> {
-    if stack.origin.suffix().is_some() && !has_own_var_file(stack) {
+    // With `var_files = []`, only `terraform.workspace` tells the workspaces apart.
+    let needs_no_file = stack.is_declared && stack.var_files.as_deref() == Some(&[]);
+    if stack.origin.suffix().is_some() && !has_own_var_file(stack) && !needs_no_file {
         Some(InputsGap::Environment)
     } else if stack.state.is_some() {
         // The recorded rows are better evidence. The planner compares them with the defaults.

@@ -11,6 +11,7 @@ use crate::config::{BackendConfig, Module};
 use crate::github::inputs::SiblingStacks;
 use crate::state::State;
 
+use super::declared_workspaces::{add_declared, remove_unused_defaults};
 use super::ignored_stacks::remove_ignored_copies;
 use super::module_sources::{local_directories, source_patterns};
 use super::root_modules::RootModules;
@@ -35,7 +36,8 @@ pub(crate) struct FoundStack<'a> {
     pub directory: Arc<Path>,
     pub module: Option<&'a Module>,
     pub state: Option<StackState>,
-    unreadable: Vec<UnreadableState>,
+    pub(super) unreadable: Vec<UnreadableState>,
+    pub(super) is_declared: bool,
 }
 
 impl<'a> FoundStack<'a> {
@@ -52,6 +54,7 @@ impl<'a> FoundStack<'a> {
             module,
             state,
             unreadable,
+            is_declared: false,
         }
     }
 
@@ -83,6 +86,7 @@ impl<'a> FoundStack<'a> {
             id,
             name: self.name,
             workspace: origin.workspace().into(),
+            is_declared: self.is_declared,
             root_module: self.module.map(|module| module.directory.clone()),
             unit: self.module.and(workspace.unit(&self.directory)).cloned(),
             backend_files: in_directory
@@ -179,6 +183,7 @@ pub fn discover(workspace: &Workspace, modules: &HashMap<Arc<Path>, Arc<Module>>
     external::use_inventory_names(&mut stacks);
     add_planned_workspaces(workspace, &mut stacks);
     pass_copies_to_plans(workspace, &mut stacks);
+    remove_unused_defaults(workspace, &mut stacks);
     let mut stacks = define_stacks(workspace, stacks);
     attach_published_states(workspace, &mut stacks);
     attach_plans(workspace, &mut stacks);
@@ -232,7 +237,12 @@ fn find_in_directory<'a>(
         }
     }
     let is_only_stack = is_root && stacks.len() == 1;
-    stacks.retain(|it| is_only_stack || it.has_state_file() || it.origin.is_backend_file());
+    if is_root || module.is_some() && stacks.iter().any(FoundStack::has_state_file) {
+        add_declared(workspace, &mut stacks);
+    }
+    stacks.retain(|it| {
+        is_only_stack || it.is_declared || it.has_state_file() || it.origin.is_backend_file()
+    });
     let named = states.named.iter().map(|(name, (path, file))| {
         let origin = StackOrigin::StateOnly(relative(&workspace.root, &name.with_extension("")));
         FoundStack::new(origin, directory, None, to_stack_state(path, file))

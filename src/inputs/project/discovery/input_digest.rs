@@ -66,6 +66,7 @@ impl StackDefinition {
             origin,
             name,
             workspace,
+            is_declared,
             directory,
             root_module,
             unit,
@@ -92,6 +93,7 @@ impl StackDefinition {
             backend_arguments,
             var_files,
             siblings,
+            is_declared,
             unreadable,
         ));
         builder.add((unit.is_some(), state.is_some(), absent_state.is_some()));

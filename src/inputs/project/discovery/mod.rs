@@ -3,6 +3,7 @@
 mod called_modules;
 pub(super) mod completeness;
 pub(super) mod computed_calls;
+mod declared_workspaces;
 pub mod discover;
 mod ignored_stacks;
 mod input_digest;

@@ -9,6 +9,7 @@ use gantrycd_base::files::{file_name, relative};
 
 use crate::config::{MissingFiles, Module};
 
+use super::declared_workspaces::find_labelled;
 use super::discover::called_directories;
 use super::module_sources::local_directories;
 use crate::project::Workspace;
@@ -123,6 +124,7 @@ impl<'a> RootModules<'a> {
             || block.is_some();
         block.is_some_and(|block| block.label == label)
             || blocks.has_scopes_for(&name)
+            || !find_labelled(self.workspace, &module.directory).is_empty()
             || may_be_applied && evidence.has_resources && !self.is_called(module)
     }
 

@@ -22,6 +22,8 @@ pub struct StackDefinition {
     pub name: Box<str>,
     /// The Terraform workspace.
     pub workspace: Box<str>,
+    /// Whether `gantrycd.hcl` declares this Terraform workspace.
+    pub is_declared: bool,
     /// The absolute directory in which the user applies the stack.
     pub directory: Arc<Path>,
     /// The absolute directory of the root module. `None` for a stack without configuration.
@@ -73,6 +75,7 @@ impl StackDefinition {
     /// Whether it was never applied, while its directory has other Terraform workspaces.
     pub fn is_unused_default_workspace(&self) -> bool {
         self.is_never_applied()
+            && !self.is_declared
             && self.origin.suffix().is_none()
             && self.siblings == SiblingStacks::OtherWorkspaces
     }

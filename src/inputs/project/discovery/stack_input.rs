@@ -160,14 +160,12 @@ impl StackInput {
     /// The Terraform workspace, if it is certain. A state of a remote backend may belong to any
     /// workspace, and HCP Terraform has no workspace called `default`.
     pub fn known_workspace(&self) -> Option<&str> {
-        let has_state = self.state.is_some() && self.assumed.is_none();
+        let is_used = self.is_declared || self.state.is_some() && self.assumed.is_none();
         let is_known = match &self.backend {
             Some(backend) if backend.is_local() => true,
-            Some(backend) if backend.is_cloud() => {
-                has_state && &*self.workspace != DEFAULT_WORKSPACE
-            }
-            Some(_) => has_state,
-            None => has_state || self.has_all_files(),
+            Some(backend) if backend.is_cloud() => is_used && &*self.workspace != DEFAULT_WORKSPACE,
+            Some(_) => is_used,
+            None => is_used || self.has_all_files(),
         };
         is_known.then_some(&*self.workspace)
     }

@@ -80,12 +80,27 @@ impl StackOrigin {
         }
     }
 
-    /// The `stack` block of the stack. The block of a directory also applies to the stacks of its
-    /// backend files, but not to its other Terraform workspaces.
+    /// Whether the block of its directory also applies to a stack `DIRECTORY@NAME`. It says nothing
+    /// about a Terraform workspace that `workspaces` does not list.
+    pub fn uses_directory_block(&self, blocks: &StackBlocks) -> bool {
+        match self {
+            Self::Workspace { directory, name } => {
+                let listed = blocks.listed_workspaces(directory).unwrap_or_default();
+                listed.iter().any(|it| **it == **name)
+            }
+            _ => self.is_backend_file(),
+        }
+    }
+
+    /// The `stack` block of the stack.
     pub fn find_block<'a>(&self, blocks: &'a StackBlocks) -> Option<&'a StackSettings> {
         let name = self.to_string();
         match self {
             Self::BackendFile { directory, .. } => blocks.find(&[&name, directory]),
+            Self::Workspace { directory, .. } if self.uses_directory_block(blocks) => {
+                let own = blocks.find(&[&name]).filter(|it| it.label.contains('@'));
+                own.or_else(|| blocks.find(&[&name, directory]))
+            }
             _ => blocks.find(&[&name]),
         }
     }

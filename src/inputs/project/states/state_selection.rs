@@ -49,7 +49,8 @@ impl StateSelection {
             .into_iter()
             .flat_map(|it| locating_arguments(&it.kind));
         selection.is_overridden = arguments.any(|name| {
-            github.may_pass_to_backend(name) && !stack.backend_arguments.contains_key(*name)
+            github.may_pass_to_backend(&stack.directory, name)
+                && !stack.backend_arguments.contains_key(*name)
         });
         let mut files = stack.backend_files.iter();
         selection.has_workflow =
@@ -85,7 +86,8 @@ impl StackInput {
 
     pub fn written_states(&self) -> WrittenStates {
         let selection = &self.state_selection;
-        if *self.workspace != *DEFAULT_WORKSPACE || !self.supports_workspaces() {
+        if *self.workspace != *DEFAULT_WORKSPACE || self.is_declared || !self.supports_workspaces()
+        {
             WrittenStates::Own
         } else if !selection.workspaces.is_empty() {
             let names = selection.workspaces.iter();

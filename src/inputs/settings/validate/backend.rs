@@ -60,7 +60,7 @@ impl<'a> SettingsValidator<'a> {
         Some(value)
     }
 
-    /// Reads an element of `backend_environments`.
+    /// Reads an element of `backend_environments` or `workspaces`.
     pub(super) fn read_environment_name(
         &mut self,
         key: &SettingsKey,

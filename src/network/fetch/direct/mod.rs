@@ -28,7 +28,8 @@ use self::download::{ListedVersions, StateBody, StateDownload, read_body};
 use self::google_storage::StorageBucket;
 use self::hcp::HcpOrganization;
 use super::pull::{
-    FailureKind, FetchContext, FetchFailure, FetchOutcome, is_workspace_name, missing_workspace,
+    FailureKind, FetchContext, FetchFailure, FetchOutcome, is_new_workspace, is_workspace_name,
+    missing_workspace,
 };
 use super::stored_copy::{ReusableCopy, digest_inputs};
 use super::targets::FetchTarget;
@@ -292,6 +293,9 @@ pub(super) async fn read_state(
         let mut denial = None;
         if !target.is_default_workspace() && !target.workspace_exists {
             match service.list_workspaces().await {
+                Ok(names) if is_new_workspace(context, target, &names) => {
+                    return Ok(DirectRead::Missing);
+                }
                 Ok(names) => {
                     if let Some(failure) = missing_workspace(context, target, &names) {
                         return Err(DirectError::Failed(failure));

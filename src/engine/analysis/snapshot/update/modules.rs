@@ -29,6 +29,7 @@ struct DiscoveryKey {
     backend_kind: Option<Box<str>>,
     /// Without an address, the stacks of backend files can replace that of the directory.
     has_address: bool,
+    has_one_workspace: bool,
     local_path: Option<Option<PathBuf>>,
     workspace_dir: Option<PathBuf>,
     calls: BTreeSet<PathBuf>,
@@ -45,6 +46,7 @@ impl DiscoveryKey {
             has_address: backend.is_some_and(|it| {
                 StateAddress::new(&it.config, DEFAULT_WORKSPACE, &module.directory).is_some()
             }),
+            has_one_workspace: backend.is_some_and(|it| it.config.has_one_workspace()),
             local_path: local.map(|it| local_state_path(&module.directory, &it.config)),
             workspace_dir: backend.and_then(|it| workspace_dir(&module.directory, &it.config)),
             calls: local_directories(module).into_values().collect(),

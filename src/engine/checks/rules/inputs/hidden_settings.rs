@@ -22,7 +22,8 @@ fn check_block(snapshot: &Snapshot, block: &StackSettings) -> Option<Finding> {
     let settings = snapshot.settings();
     let mut first_loss = None;
     for stack in snapshot.stacks.iter_lazy() {
-        let is_environment = stack.origin.is_backend_file() && block.matches(stack.base_name());
+        let is_environment =
+            block.matches(stack.base_name()) && stack.origin.uses_directory_block(&settings.stack);
         if !is_environment && !block.matches(&stack.name) {
             continue;
         }
@@ -39,7 +40,7 @@ fn check_block(snapshot: &Snapshot, block: &StackSettings) -> Option<Finding> {
     let counting = format!("`stack {}`", string_literal(&counting.label));
     let finding = CHECK
         .finding(location, format!("No stack gets this `{key}`"))
-        .with_label(format!("for {}, only {counting} counts", stack.name))
+        .with_label(format!("for {}, only {counting} counts", stack.id))
         .with_help(format!("move the values into {counting}"));
     Some(finding.with_severity(Severity::Warning))
 }
@@ -64,7 +65,7 @@ fn find_lost_key(
     }
 }
 
-fn locate_key(file: &ConfigFile, label: &str, key: &str) -> Option<Location> {
+pub(super) fn locate_key(file: &ConfigFile, label: &str, key: &str) -> Option<Location> {
     let blocks = file
         .blocks()
         .filter(|it| it.keyword == "stack" && it.label() == Some(label));

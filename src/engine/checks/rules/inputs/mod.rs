@@ -7,6 +7,7 @@ mod scope_contradictions;
 pub(crate) mod syntax;
 pub(crate) mod unreadable_file;
 pub(crate) mod unreadable_state;
+mod unused_blocks;
 pub(crate) mod workspace_file;
 
 use gantrycd_base::text::Span;

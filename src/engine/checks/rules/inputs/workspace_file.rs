@@ -5,7 +5,8 @@
 //!
 //! You get a warning for `scopes` that a provider block or a state contradicts, and for values that
 //! reach no stack, because
-//! [another `stack` block counts](../guide/repository.md#accounts-and-variables).
+//! [another `stack` block counts](../guide/repository.md#accounts-and-variables). A block that
+//! matches a directory, but none of its stacks, gets a note.
 //!
 //! # Example
 //!
@@ -49,6 +50,7 @@ pub(crate) const CHECK: Check = Check {
         CheckScope::File(check),
         CheckScope::Workspace(super::scope_contradictions::check),
         CheckScope::Workspace(super::hidden_settings::check),
+        CheckScope::Workspace(super::unused_blocks::check),
         CheckScope::Workspace(check_provider_files),
         CheckScope::Workspace(check_unread_provider_files),
     ]),

@@ -59,7 +59,10 @@ fn a_comment_sets_no_variable() {
     ] {
         assert!(has_duplicate(steps, "#- apply.sh\n# -var n=x\n"), "{steps}");
     }
-    assert!(!has_duplicate("run: ./apply.sh -var 'a=b #' -var n=x", ""));
+    assert!(!has_duplicate(
+        "run: |\n    ./apply.sh -var 'a=b #' -var n=x",
+        ""
+    ));
 }
 
 #[test]
@@ -75,4 +78,49 @@ fn computed_names_and_unknown_files_may_set_any_variable() {
         assert!(has_duplicate(&followed, "#- apply.sh\n"), "{steps}");
     }
     assert!(has_duplicate("run: deploy --env-var n=x", ""));
+}
+
+#[test]
+fn a_job_concerns_only_the_directories_in_which_it_may_run_terraform() {
+    let is_known = |step: &str| {
+        let steps = format!("run: echo \"TF_VAR_n=$STAGE\" >> $GITHUB_ENV\n- {step}");
+        has_duplicate(&steps, "#- c.sh\ntofu -chdir=c apply\n")
+    };
+    let elsewhere = "{ run: terraform apply, working-directory: c }";
+    for step in [
+        elsewhere,
+        "run: cd c && terragrunt apply",
+        "run: tofu -chdir=c/$PART $ACTION",
+        "run: ./c.sh",
+    ] {
+        assert!(is_known(step), "{step}");
+    }
+    assert!(!is_known("run: ship"));
+    for step in [
+        "run: tofu -chdir=$PART $ACTION",
+        "run: cd a && terragrunt apply",
+        "run: cd c && terragrunt run --all apply",
+        "run: timeout 5m tofu -chdir=a apply",
+        "run: ./missing.sh",
+        "run: make",
+        "uses: acme/terraform@v1",
+    ] {
+        assert!(!is_known(&format!("{elsewhere}\n- {step}")), "{step}");
+    }
+}
+
+#[test]
+fn jobs_share_only_the_inputs_of_their_workflow() {
+    let is_known = |[shared, first, second]: [&str; 3]| {
+        let workflow = format!(
+            "#- .github/workflows/two.yml\njobs:
+  c:\n    steps: [{{ run: tofu -chdir=c apply }}]\n    env: {first}
+  any:\n    steps: [{{ run: make }}]\n    env: {second}\nenv: {shared}\n"
+        );
+        has_duplicate("run: date", &workflow)
+    };
+    assert!(is_known(["{}", "{ TF_VAR_n: x }", "{}"]));
+    assert!(!is_known(["{}", "{}", "{ TF_VAR_n: x }"]));
+    assert!(!is_known(["{ TF_VAR_n: x }", "{}", "{}"]));
+    assert!(!is_known(["{}", "&all { TF_VAR_n: x }", "*all"]));
 }

@@ -170,6 +170,7 @@ stack "account" {}
 stack "elsewhere@prod" {}
        ^^^^^^^^^^^^^^ workspace-file: No stack of this workspace is called "elsewhere@prod". Note: it is ignored.
 stack "{live/account@dev,live/other@dev}" {}
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ workspace-file: This block matches no stack
 stack "live/account" { var_files = [] }
 stack "live/account" { tool = "tofu" }
 stack "live/account" { tool = "tofu" }
@@ -377,4 +378,37 @@ fn an_unreadable_file_is_reported() {
                     Note: all settings in it are ignored."
         .to_owned();
     assert_eq!(messages, [("workspace-file", expected)]);
+}
+
+#[test]
+fn blocks_without_an_effect() {
+    check(
+        r#"
+#- gantrycd.hcl
+stack "a" { workspaces = ["dev"] }
+stack "*@dev" {}
+stack "*@prod" {}
+^^^^^^^^^^^^^^ information workspace-file: list the Terraform workspaces
+stack "a@default" {}
+^^^^^^^^^^^^^^^^^ information workspace-file: remove `@default`
+stack "b@blue" {}
+stack "b@bleu" {}
+^^^^^^^^^^^^^^ information workspace-file: use a name from
+stack "c" { workspaces = ["dev"] }
+                         ^^^^^^^ warning workspace-file: This `workspaces` gives no stack
+#- a/main.tf
+#- b/main.tf
+terraform {
+  backend "gcs" {}
+}
+#- b/blue.tfbackend
+bucket = "blue"
+#- c/main.tf
+terraform {
+  cloud {
+    workspaces { name = "c" }
+  }
+}
+"#,
+    );
 }

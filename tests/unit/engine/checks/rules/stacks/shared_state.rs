@@ -138,7 +138,7 @@ fn a_partial_backend_needs_its_files() {
     check(
         &[
             &pair(S3),
-            &workflow("run: tofu init -backend-config=key=$KEY"),
+            &workflow("run: tofu -chdir=$DIR init -backend-config=key=$KEY"),
         ],
         "",
     );
@@ -298,7 +298,7 @@ fn another_checkout_of_the_repository_is_quiet() {
             &stack("a", S3, AUDIT),
             &stack("clone/a", S3, LOGS),
             main,
-            "#- clone/.git/HEAD\n",
+            "#- clone/.git/config\n[core]\n[remote \"origin\"]\nurl = ..\n",
         ],
         "",
     );

@@ -1,0 +1,84 @@
+//! The part of `workspace-file` that finds the `stack` blocks without an effect.
+
+use std::cell::LazyCell;
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::project::StackDefinition;
+use gantrycd_inputs::settings::{Settings, StackSettings};
+use gantrycd_language::eval::Location;
+
+use crate::settings::settings_problems;
+use crate::{Finding, Severity};
+
+use super::hidden_settings::locate_key;
+use super::workspace_file::CHECK;
+
+const WITHOUT_WORKSPACES: &str = "a directory gets no Terraform workspaces if it has backend \
+    environments, or if its backend has only one state";
+
+pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
+    let files = snapshot
+        .settings_files()
+        .with_nested()
+        .flat_map(|it| &it.file);
+    files.flat_map(|file| check_file(snapshot, file)).collect()
+}
+
+fn check_file(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding> {
+    let settings = snapshot.settings_at(&file.path);
+    let problems = LazyCell::new(|| settings_problems(snapshot, file));
+    let findings = settings.stack.iter_with_scopes().filter_map(|block| {
+        if block.workspaces.is_none() && snapshot.stack_id(&block.label).is_some() {
+            return None;
+        }
+        let stacks = snapshot.stacks.iter_lazy();
+        let mut reached = stacks.filter(|it| reaches(settings, block, it)).peekable();
+        if reached.peek().is_some() {
+            let has_list = block.workspaces.as_ref().is_some_and(|it| !it.is_empty());
+            let is_ignored = has_list && !reached.any(|it| it.is_declared);
+            return is_ignored.then(|| report_list(file, block))?;
+        }
+        let mut written = file.blocks().filter(|it| it.keyword == "stack");
+        let header = written.find(|it| it.label() == Some(&block.label))?.header;
+        // A label that matches no directory is an error already.
+        let has_error = problems
+            .iter()
+            .any(|it| header.range().contains(&it.span.range().start));
+        (!has_error).then(|| report_block(Location::new(&file.path, header), block))
+    });
+    findings.collect()
+}
+
+fn reaches(settings: &Settings, block: &StackSettings, stack: &StackDefinition) -> bool {
+    let blocks = &settings.stack;
+    // These keys count for all Terraform workspaces of a directory.
+    let is_for_directory = block.completes_backend() || block.tool.is_some();
+    block.matches(&blocks.local_name(&stack.name))
+        || block.matches(&blocks.local_name(stack.base_name()))
+            && (is_for_directory || stack.origin.uses_directory_block(blocks))
+}
+
+/// Only a note, because the block may be for a workspace whose state is not fetched here.
+fn report_block(header: Location, block: &StackSettings) -> Finding {
+    let is_glob = block.label.contains(['*', '?', '[', '{']);
+    let help = if block.label.ends_with("@default") {
+        "remove `@default`: that stack has the name of its directory".to_owned()
+    } else if is_glob || !block.label.contains('@') {
+        "list the Terraform workspaces in `workspaces`, in the block of their directory".to_owned()
+    } else {
+        format!("use a name from `gantrycd-ls status`: {WITHOUT_WORKSPACES}")
+    };
+    CHECK
+        .finding(header, "This block matches no stack, so it has no effect")
+        .with_help(help)
+        .with_severity(Severity::Information)
+}
+
+fn report_list(file: &ConfigFile, block: &StackSettings) -> Option<Finding> {
+    let location = locate_key(file, &block.label, "workspaces")?;
+    let finding = CHECK
+        .finding(location, "This `workspaces` gives no stack")
+        .with_note(WITHOUT_WORKSPACES);
+    Some(finding.with_severity(Severity::Warning))
+}

@@ -1,0 +1,172 @@
+//! Chooses the Terraform workspaces of a directory.
+//!
+//! The names that a pipeline selects are certain. All others are guesses: from variable files, from
+//! the maps that `terraform.workspace` indexes, and from scripts.
+
+use std::collections::BTreeSet;
+
+use gantrycd_inputs::github::workflows::SelectedWorkspace;
+use gantrycd_inputs::project::{DEFAULT_WORKSPACE, WrittenStates};
+use gantrycd_inputs::settings::is_environment_name;
+
+use super::environment_files::{find_names, names_environment};
+
+use super::repository::{Repository, StackDirectory};
+use super::scopes::environment_words;
+use super::workspace_hints::{find_keys, read_selections};
+use super::{FileQuestion, var_files};
+
+#[derive(Default)]
+pub(super) struct WorkspaceChoice {
+    /// Empty if the directory seems to use only `default`.
+    pub(super) names: BTreeSet<String>,
+    /// Whether the configuration has the values of each workspace, so that it gets no variable file.
+    pub(super) needs_no_file: bool,
+    pub(super) question: Option<FileQuestion>,
+}
+
+pub(super) fn choose(repository: &Repository, directory: &StackDirectory) -> WorkspaceChoice {
+    let mut choice = WorkspaceChoice::default();
+    let (stacks, blocks) = (&directory.stacks, &repository.snapshot.settings().stack);
+    if directory
+        .stack
+        .backend
+        .as_ref()
+        .is_some_and(|it| it.has_one_workspace())
+        || stacks.iter().any(|it| it.origin.is_backend_file())
+    {
+        return choice;
+    }
+    if let Some(listed) = blocks.listed_workspaces(&directory.name) {
+        choice.names.extend(listed.iter().cloned());
+        return choice;
+    }
+    let selected = find_selected(repository, directory);
+    choice.names.clone_from(&selected);
+    // If `default` is applied, it may be one of the environments that the files show.
+    let is_default_applied =
+        directory.stack.origin.suffix().is_none() && directory.stack.record_count() > 0;
+    if is_default_applied || stacks.iter().any(|it| it.is_declared) {
+        return choice;
+    }
+    choice.add_guesses(repository, directory);
+    if choice.names.iter().all(|name| name == DEFAULT_WORKSPACE) {
+        let is_open =
+            stacks.len() == 1 && directory.stack.state.is_none() && needs_workspaces(directory);
+        return WorkspaceChoice {
+            question: is_open.then_some(FileQuestion::UnnamedWorkspaces),
+            ..WorkspaceChoice::default()
+        };
+    }
+    choice.question = (choice.names != selected).then_some(FileQuestion::GuessedWorkspaces);
+    choice
+}
+
+impl WorkspaceChoice {
+    fn add_guesses(&mut self, repository: &Repository, directory: &StackDirectory) {
+        let is_certain = !self.names.is_empty() || needs_workspaces(directory);
+        // An incomplete backend may get another key for each environment. A path such as `prod/api`
+        // has already chosen one.
+        if !is_certain
+            && (directory.stack.address_gap().is_some()
+                || names_environment(&directory.name)
+                || !directory.runs.is_empty()
+                || find_names(repository, directory, &self.names).len() < 2)
+        {
+            return;
+        }
+        let selections = repository
+            .selections
+            .get_or_init(|| read_selections(repository));
+        let nearest = directory
+            .ancestors()
+            .find_map(|it| selections.get_key_value(it));
+        let in_scripts = nearest.map(|(_, names)| names);
+        if !is_certain
+            && nearest.is_none()
+            && matches!(directory.stack.written_states(), WrittenStates::Own)
+        {
+            return;
+        }
+        let keys = find_keys(repository, directory);
+        let stored = directory.stacks.iter().filter_map(|it| it.origin.suffix());
+        let mut hints = &self.names | &keys;
+        hints.extend(
+            stored
+                .map(str::to_owned)
+                .chain(in_scripts.into_iter().flatten().cloned()),
+        );
+        let in_files = find_in_files(repository, directory, hints);
+        self.needs_no_file = !keys.is_empty()
+            && !directory.module.variables.is_empty()
+            && var_files::list_reaching(repository, directory, &keys).is_empty();
+        // Names that differ from all better ones are other words for the same environments.
+        for names in [keys, in_files] {
+            if self.names.is_empty() || !self.names.is_disjoint(&names) {
+                self.names.extend(names);
+            }
+        }
+        if let Some((home, names)) = nearest.filter(|_| self.names.is_empty()) {
+            // One name is an example. In a shared script, `shop-dev` may be for another directory.
+            let is_shared = home != directory.path && repository.directories_in(home).len() > 1;
+            let is_general = |name: &String| environment_words(name).contains(name.as_str());
+            let is_for_all = names.iter().all(is_general) && !names_environment(&directory.name);
+            if names.len() > 1 && (!is_shared || is_for_all) {
+                self.names.clone_from(names);
+            }
+        }
+    }
+}
+
+/// The workspaces that have a variable file.
+fn find_in_files(
+    repository: &Repository,
+    directory: &StackDirectory,
+    mut hints: BTreeSet<String>,
+) -> BTreeSet<String> {
+    // `dev.tfvars` is not only for a stack in a folder `dev`.
+    hints.extend(
+        repository
+            .own_names
+            .iter()
+            .filter(|it| environment_words(it).contains(it.as_str()))
+            .cloned(),
+    );
+    let mut names = find_names(repository, directory, &hints);
+    // A path such as `prod/api` has already chosen among the files.
+    if names.iter().any(|name| directory.is_in(name)) {
+        names.retain(|name| directory.is_in(name));
+    }
+    names
+}
+
+/// Whether its configuration or its states show that the directory is applied in workspaces.
+fn needs_workspaces(directory: &StackDirectory) -> bool {
+    directory.names_workspace
+        || directory.stack.is_missing_default()
+        || directory
+            .stacks
+            .iter()
+            .any(|it| it.origin.suffix().is_some())
+}
+
+/// The workspaces in which Atlantis and the workflows apply a directory, unless that is only `default`.
+fn find_selected(repository: &Repository, directory: &StackDirectory) -> BTreeSet<String> {
+    let mut names = BTreeSet::from_iter(directory.runs.iter().map(|it| it.workspace.clone()));
+    let github = repository.snapshot.github().applying(directory.path);
+    for selected in github
+        .into_iter()
+        .flat_map(|it| it.selected_workspaces(directory.path))
+    {
+        match selected {
+            SelectedWorkspace::Named(name) => _ = names.insert(name),
+            SelectedWorkspace::Unselected => _ = names.insert(DEFAULT_WORKSPACE.to_owned()),
+            SelectedWorkspace::Unknown => {}
+        }
+    }
+    names.retain(|name| is_environment_name(name));
+    if names.iter().all(|name| name == DEFAULT_WORKSPACE) {
+        names.clear();
+    }
+    names
+}

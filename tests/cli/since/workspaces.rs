@@ -1,0 +1,70 @@
+//! Terraform workspaces that only `gantrycd.hcl` shows.
+
+use serde_json::json;
+
+use super::{NOTHING, Repository};
+
+const OWNER: &str = r#"variable "name" {}
+resource "aws_sns_topic" "t" { name = "${terraform.workspace}-${var.name}" }
+"#;
+const LIST: &str =
+    "stack \"a\" {\nworkspaces = [\"dev\", \"prod\"]\nvar_files = [\"*.tfvars\"]\n}\n";
+const LABEL: &str = "stack \"a@prod\" { var_files = [\"*.tfvars\"] }\n";
+
+/// `b` manages or reads the topic of `a@prod`.
+fn repository(keyword: &str, settings: &str) -> Repository {
+    let other = format!("{keyword} \"aws_sns_topic\" \"t\" {{ name = \"prod-sales\" }}\n");
+    let repository = Repository::new(&[("a", OWNER), ("b", &other)]);
+    repository.write("a/dev.tfvars", "name = \"trial\"\n");
+    repository.write("a/prod.tfvars", "name = \"sales\"\n");
+    repository.write("gantrycd.hcl", settings);
+    repository.commit();
+    repository
+}
+
+fn list_stacks(repository: &Repository) -> String {
+    let status = super::json(&repository.run("status --format=json"));
+    let stacks = status["stacks"].as_array().unwrap().iter();
+    Vec::from_iter(stacks.map(|it| it["name"].as_str().unwrap())).join(" ")
+}
+
+#[test]
+fn a_declared_workspace_has_its_name_and_its_variables() {
+    for settings in [LIST, LABEL] {
+        assert_eq!(
+            repository("resource", settings).findings("--only=duplicate-identity"),
+            [
+                "error duplicate-identity a@prod",
+                "error duplicate-identity b"
+            ]
+        );
+    }
+    let with_glob = repository("resource", &LABEL.replace("a@", "**@"));
+    assert_eq!(list_stacks(&with_glob), "a b");
+    assert_eq!(with_glob.run("check").code, Some(0));
+}
+
+#[test]
+fn a_change_harms_only_the_readers_of_its_workspace() {
+    let repository = repository("data", LIST);
+    repository.edit("a/dev.tfvars", "trial", "other");
+    assert_eq!(repository.new_findings(), NOTHING);
+    repository.write("a/main.tf", "variable \"name\" {}\n");
+    assert_eq!(repository.new_findings(), ["warning breaks-reader a@prod"]);
+}
+
+#[test]
+fn default_is_a_stack_only_if_it_is_listed_or_has_resources() {
+    for (settings, stacks) in [
+        (LABEL, "a@prod b"),
+        (&format!("{LABEL}stack \"a\" {{}}\n"), "a a@prod b"),
+        (&LIST.replace("dev", "default"), "a a@prod b"),
+    ] {
+        assert_eq!(list_stacks(&repository("data", settings)), stacks);
+    }
+    let repository = repository("data", LIST);
+    repository.import_state("a", &[]);
+    assert_eq!(list_stacks(&repository), "a@dev a@prod b");
+    repository.import_state("a", &[("aws_sns_topic.t", json!({ "name": "old" }))]);
+    assert_eq!(list_stacks(&repository), "a a@dev a@prod b");
+}

@@ -1,0 +1,139 @@
+use super::check;
+
+const GUESS: &str = "a? The names in `workspaces` are a guess";
+const UNNAMED: &str = "a? It seems to use Terraform workspaces, but no file names them";
+const USE: &str = "#- a/name.tf\noutput \"name\" { value = terraform.workspace }\n";
+
+#[test]
+fn variable_files_name_the_workspaces() {
+    for pattern in [
+        "etc/*.tfvars",
+        "terraform-*.tfvars",
+        "env/*/terraform.tfvars",
+        "../*.vars.tfvars",
+    ] {
+        let files = ["blue", "prod-eu"].map(|it| format!("a/{}: v\n", pattern.replace('*', it)));
+        let files = files.concat().replace("a/../", "");
+        check(
+            &format!("a/ bucket key var.v\n{files}{USE}"),
+            &[
+                &format!("a {{ workspaces = [blue, prod-eu] var_files = [{pattern}] }}"),
+                GUESS,
+            ],
+        );
+    }
+    check(
+        &format!("a/ bucket key var.v var.w\na/dns.tfvars: v\na/net.tfvars: w\n{USE}"),
+        &[
+            "a? It is not clear which stacks get these variable files: dns.tfvars, net.tfvars",
+            UNNAMED,
+        ],
+    );
+}
+
+#[test]
+fn variable_files_need_a_sign_of_workspaces() {
+    let files = "a/ bucket key var.v\nb/ bucket key\na/dev.tfvars: v\na/prod.tfvars: v\n";
+    let script = "Makefile\napply:\n\tterraform workspace select $(ENV)\n";
+    check(
+        &format!("{files}#- {script}"),
+        &[
+            "a { workspaces = [dev, prod] var_files = [*.tfvars] }",
+            GUESS,
+        ],
+    );
+    let unclear =
+        "a? It is not clear which stacks get these variable files: dev.tfvars, prod.tfvars";
+    check(&format!("{files}#- b/{script}"), &[unclear]);
+    // `default` may be one of the two.
+    let state = "#- a/terraform.tfstate\ndata.aws_s3_bucket.b arn=arn:aws:s3:::b\n";
+    check(&format!("{files}{USE}{state}"), &[unclear]);
+}
+
+#[test]
+fn maps_and_files_that_the_workspace_selects_name_the_workspaces() {
+    let files = |value: &str| {
+        format!(
+            r#"a/ bucket key
+#- a/config/qa.yaml
+#- a/size.tf
+variable "sizes" {{ default = {{ dev = 1, prod = 2 }} }}
+locals {{
+  env   = terraform.workspace
+  tier  = terraform.workspace == "prod" ? "live" : "other"
+  sizes = {{ default = 1, live = 2 }}
+}}
+output "size" {{ value = {value} }}
+"#
+        )
+    };
+    for (value, names) in [
+        ("var.sizes[terraform.workspace]", "dev, prod"),
+        ("local.sizes[local.env]", "default, live"),
+        (
+            "lookup(local.sizes, local.env, local.sizes.default)",
+            "live",
+        ),
+        ("file(\"${path.module}/config/${local.env}.yaml\")", "qa"),
+    ] {
+        let block = format!("a {{ workspaces = [{names}] var_files = [] }}");
+        check(&files(value), &[&block, GUESS]);
+    }
+    check(&files("local.sizes[local.tier]"), &[UNNAMED]);
+}
+
+#[test]
+fn pipelines_name_the_workspaces_of_their_directories() {
+    check(
+        "a/ bucket key\nb/ bucket key
+#- .github/workflows/apply.yml
+jobs:
+  apply:
+    defaults: { run: { working-directory: a } }
+    steps:
+    - { run: tofu apply, env: { TF_WORKSPACE: blue } }
+    - run: tofu workspace select green && tofu apply
+",
+        &["a { workspaces = [blue, green] }"],
+    );
+    check(
+        "a/ bucket key var.v\na/env/default.tfvars: v
+#- atlantis.yaml
+projects: [{ dir: a }, { dir: a, workspace: blue }]
+",
+        &[
+            "a { workspaces = [blue, default] var_files = [env/default.tfvars] }",
+            "a@blue { var_files = [] }",
+        ],
+    );
+}
+
+#[test]
+fn a_script_for_another_directory_names_no_workspace() {
+    let files = |names: [&str; 2]| {
+        let lines = names
+            .map(|it| format!("tofu workspace new {it}\n"))
+            .concat();
+        format!("a/ bucket key\nb/ bucket key\n{USE}#- create.sh\n{lines}")
+    };
+    check(
+        &files(["dev", "prod"]),
+        &["a { workspaces = [dev, prod] }", GUESS],
+    );
+    check(&files(["b-dev", "b-prod"]), &[UNNAMED]);
+    check(&files(["dev", "$NAME"]), &[UNNAMED]);
+}
+
+#[test]
+fn a_file_that_only_contains_the_name_of_a_workspace_is_unclear() {
+    check(
+        &format!(
+            "a/ bucket key var.v\na/etc/dev.tfvars: v\na/etc/prod.tfvars: v\na/non-prod.tfvars: v\n{USE}"
+        ),
+        &[
+            "a { workspaces = [dev, prod] }",
+            "a? It is not clear which stacks get these variable files: non-prod.tfvars",
+            GUESS,
+        ],
+    );
+}
