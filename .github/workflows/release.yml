@@ -50,7 +50,8 @@ jobs:
       - if: matrix.container
         run: apt-get update -qq && apt-get install -qq -y musl-tools python3-venv
       - run: rustup toolchain install stable --profile minimal --target "$TARGET"
-      - run: .ci/package --target "$TARGET" --out out archive wheel vscode
+      - name: Build, check the example, and pack
+        run: .ci/package --target "$TARGET" --out out archive wheel vscode
       - uses: actions/upload-artifact@v4
         with:
           name: ${{ matrix.target }}

@@ -76,12 +76,20 @@ fn answer(mut stream: &TcpStream, directory: &Path) -> std::io::Result<()> {
 
 #[test]
 fn the_script_refuses_a_wrong_tag_and_a_wrong_binary() {
-    let out = Example::empty();
+    let (out, programs) = (Example::empty(), Example::empty());
+    let script = format!("#!/bin/sh\necho gantrycd-ls {VERSION}\n");
+    programs.write("version-only", script);
+    let version_only = programs.path("version-only");
+    tools::run(Command::new("chmod").arg("+x").arg(&version_only));
     for (arguments, message) in [
         (&["--tag", "v0.0.1", "checksums"][..], "the tag is v0.0.1"),
         (
             &["--binary", "/bin/true", "archive"],
             "does not have the version",
+        ),
+        (
+            &["--binary", version_only.to_str().unwrap(), "archive"],
+            "gives another report for the example",
         ),
         (&["--binary", "/bin/true"], "maturin builds the binary"),
         (&["archives"], "unknown argument archives"),
