@@ -227,7 +227,7 @@ fn the_text_explains_resources_of_the_example() {
         output += "\n";
     }
     // the time of the state depends on when the repository was cloned
-    let lines = output.lines().map(|it| match it.split_once(", cached ") {
+    let lines = output.lines().map(|it| match it.split_once(", stored ") {
         Some((before, _)) => before,
         None => it,
     });
@@ -1041,7 +1041,7 @@ fn values_cannot_send_escape_codes_to_the_terminal() {
         "{output}"
     );
     let output = text(example.root(), &[id]);
-    assert!(output.contains("aws_vpc.v of ."), "{output}");
+    assert!(output.contains("aws_vpc.v of the root stack"), "{output}");
 }
 
 #[cfg(unix)]

@@ -51,8 +51,10 @@ terraform {{
         backend("k")
     ));
     let status = run(workspace.root(), &["status"]).out;
+    assert!(status.contains("--all-workspaces`\n  likewise 1 more stack:\n    tagged\n"));
     let steps = status
         .lines()
+        .filter(|line| !line.starts_with(' '))
         .map(|line| line.split_once("; ").map(|it| it.1));
     assert_eq!(
         Vec::from_iter(steps),
@@ -67,9 +69,6 @@ terraform {{
             ),
             Some(
                 r#"the backend lacks `bucket`, and has an unknown `key`: in gantrycd.hcl, add `stack "partial" { backend_config = { bucket = "BUCKET", key = "KEY" } }`"#
-            ),
-            Some(
-                "it may be in other Terraform workspaces: run `gantrycd-ls refresh tagged --all-workspaces`"
             ),
         ]
     );

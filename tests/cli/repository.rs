@@ -38,7 +38,7 @@ fn without_states_check_says_that_it_compared_planned_identities() {
     assert_eq!(
         run(workspace.root(), &["check"]).out,
         "0 errors, 0 warnings, 0 notes in 1 stack, 1 without a state. Compared 1 of 1 resource.\n  \
-         More resources may be in 1 stack without a state (.)\nNext step: run `gantrycd-ls refresh --all`\n"
+         More resources may be in 1 stack without a state (the root stack)\nNext step: run `gantrycd-ls refresh --all`\n"
     );
 }
 

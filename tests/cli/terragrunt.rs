@@ -92,7 +92,7 @@ fn check_and_status_say_what_is_unknown() {
     let is_explained = |line: &str| line.contains("`gantrycd-ls refresh --modules`");
     assert_eq!(
         Vec::from_iter(status.lines().map(is_explained)),
-        [false, false, true],
+        [false, false, false, true],
         "{status}"
     );
 }

@@ -92,7 +92,7 @@ fn edits_that_ignore_changes_discards() {
 #- main.tf
 resource "aws_sqs_queue" "new" {{
   tags = {{ "gantrycd:resource-identity" = "x" }}
-           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: gantrycd:resource-identity = "x" is never applied: ignore_changes has this tag. Note: the state of . does not have the tag. Help: remove the tag from ignore_changes.
+           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: gantrycd:resource-identity = "x" is never applied: ignore_changes has this tag. Note: the state of the root stack does not have the tag. Help: remove the tag from ignore_changes.
   lifecycle {{
     ignore_changes = {ignored}
   }}

@@ -93,7 +93,10 @@ resource "aws_vpc" "v" {
     let related: Vec<_> = findings[0].related.iter().map(|it| &*it.message).collect();
     assert_eq!(
         related,
-        ["the variable is sensitive", "aws_vpc.v of . has this tag"]
+        [
+            "the variable is sensitive",
+            "aws_vpc.v of the root stack has this tag"
+        ]
     );
 }
 
