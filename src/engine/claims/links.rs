@@ -156,8 +156,48 @@ impl ClaimIndex {
 
     /// The links from some stacks to others, sorted by user. It visits all owned ids.
     pub fn links_from(&self, stacks: &[StackId], configured: &ConfiguredUses) -> Vec<Link> {
+        self.find_links(stacks, configured, |_| true)
+    }
+
+    /// The links from some stacks to the wanted objects of others. It ranks the namesakes of no
+    /// further name.
+    pub fn links_between(
+        &self,
+        [users, owners]: [&[StackId]; 2],
+        configured: &ConfiguredUses,
+        is_wanted: impl Fn(&LinkEnd) -> bool,
+    ) -> Vec<Link> {
+        let mut wanted = FxHashSet::default();
+        for facts in owners.iter().map(|stack| self.facts(*stack)) {
+            let names = facts
+                .ids
+                .owned
+                .names
+                .iter()
+                .map(|(row, name)| (*row, name.id));
+            let recorded = names.chain(facts.ids.owned.ids.iter().copied());
+            let recorded = recorded.map(|(row, id)| (LinkEnd::from(facts.row(row)), id));
+            let declared = configured.names_of(facts.id).iter();
+            let declared = declared.map(|it| (to_end(&NameOwner::declared(facts, it)), it.name.id));
+            wanted.extend(
+                recorded
+                    .chain(declared)
+                    .filter_map(|(owner, id)| is_wanted(&owner).then_some(id)),
+            );
+        }
+        let mut links = self.find_links(users, configured, |id| wanted.contains(&id));
+        links.retain(|link| owners.contains(&link.owner.stack()) && is_wanted(&link.owner));
+        links
+    }
+
+    fn find_links(
+        &self,
+        stacks: &[StackId],
+        configured: &ConfiguredUses,
+        is_wanted: impl Fn(IdHash) -> bool,
+    ) -> Vec<Link> {
         let (mut links, users) = (
-            self.links_by_ids(stacks, configured, |_| true),
+            self.links_by_ids(stacks, configured, is_wanted),
             FxHashSet::from_iter(stacks),
         );
         for used in configured

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use gantrycd_claims::{RowOrStack, RowRef, Victim};
+use gantrycd_claims::{LinkEnd, RowOrStack, RowRef, Victim};
 use gantrycd_identity::MentionKind;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Action;
@@ -49,10 +49,9 @@ pub(super) fn find_retirements(
             .iter()
             .map(|id| (*id, list_deleted_blocks(*id, [older, current]))),
     );
-    if deleted
-        .iter()
-        .all(|(id, blocks)| blocks.is_empty() && !assumed.stacks.lazy(*id).outline.removes_objects)
-    {
+    let mut owners = edited.clone();
+    owners.retain(|id| !deleted[id].is_empty() || assumed.stacks.lazy(*id).outline.removes_objects);
+    if owners.is_empty() {
         return found;
     }
     let is_recorded =
@@ -72,15 +71,18 @@ pub(super) fn find_retirements(
                     .is_some_and(|row| next.row(row).change.action == Action::Destroy)
         })
     };
-    for link in older.claims.links_from(&edited, configured_uses(older)) {
-        let (owner, user) = (link.owner.party, link.user.party);
-        let address = match &link.owner.block {
+    let is_wanted = |owner: &LinkEnd| {
+        let address = match &owner.block {
             Some(block) => Some(block.address.to_string()),
             None => owner.row().and_then(|row| older.address_text(row)),
         };
-        if !is_destroyed(owner, &address.unwrap_or_default()) {
-            continue;
-        }
+        is_destroyed(owner.party, &address.unwrap_or_default())
+    };
+    for link in older
+        .claims
+        .links_between([&edited, &owners], configured_uses(older), is_wanted)
+    {
+        let (owner, user) = (link.owner.party, link.user.party);
         // A reader of an output that now has another object needs the owner's apply first.
         let mut carried = configured_uses(current).carried_from(owner).iter();
         if !carried.any(|it| it.user == user && it.is_certain()) {
