@@ -22,9 +22,9 @@ pub(super) struct VariableFiles {
     unreadable_directories: HashSet<Arc<Path>>,
     /// Files that count only if the user passes them with `-var-file`.
     manual: OrdMap<Arc<Path>, Arc<ConfigFile>>,
-    /// The directories with such a file, and whether each has its own configuration.
+    /// The directories from each such file up to the nearest configuration, and whether each has one.
     manual_directories: HashMap<Arc<Path>, bool>,
-    /// The variables that these files set, and how often, by the configuration beside them.
+    /// The variables that these files set, and how often, by the nearest configuration at or above them.
     manual_names: HashMap<Option<Arc<Path>>, HashMap<Box<str>, usize>>,
     /// Such files that cannot be read, or that git-crypt has locked.
     unread: Vec<Arc<Path>>,
@@ -45,8 +45,15 @@ impl VariableFiles {
                 }
                 (Some(_), None) => _ = files.unreadable_directories.insert(directory.into()),
                 (None, Some(file)) => {
-                    let known = files.manual_directories.entry(directory.into());
-                    known.or_insert_with(|| workspace.has_module_in(directory));
+                    for above in directory
+                        .ancestors()
+                        .take_while(|it| it.starts_with(&workspace.root))
+                    {
+                        let known = files.manual_directories.entry(above.into());
+                        if *known.or_insert_with(|| workspace.has_module_in(above)) {
+                            break;
+                        }
+                    }
                     files.insert_manual(file);
                 }
                 (None, None) if tracked.is_encrypted || tracked.problem.is_some() => {
@@ -76,8 +83,8 @@ impl VariableFiles {
     }
 
     fn insert_manual(&mut self, file: &Arc<ConfigFile>) -> Vec<Box<str>> {
-        let directory = file.path.parent();
-        let owner = directory.filter(|it| self.manual_directories.get(*it) == Some(&true));
+        let mut above = file.path.ancestors().skip(1);
+        let owner = above.find(|it| self.manual_directories.get(*it) == Some(&true));
         let counts = self.manual_names.entry(owner.map(Arc::from)).or_default();
         let mut changed = Vec::new();
         for name in variable_names(file) {
@@ -143,7 +150,7 @@ impl VariableFiles {
     }
 
     /// The layers for a stack without `var_files`. The user probably passes files below its
-    /// directory, and may pass any other, except those beside the configuration of another stack.
+    /// directory, and may pass any other, except those in the directory of another stack.
     pub(super) fn manual_layers(&self, directory: &Path, root: &Module) -> Vec<VariableLayer> {
         let below = self.manual_below(directory);
         let names = root.variables.names();
