@@ -145,15 +145,6 @@ impl StackBlocks {
         self.blocks.iter().chain(with_only_scopes)
     }
 
-    /// Whether a block has exactly this label.
-    pub(crate) fn has_label(&self, name: &str) -> bool {
-        let name = self.local_name(name);
-        self.blocks
-            .iter()
-            .chain(&self.with_scopes)
-            .any(|it| it.label == name)
-    }
-
     /// The `NAME` of each label `DIRECTORY@NAME` that names exactly one environment of a directory.
     pub(crate) fn named_environments(&self, directory: &str) -> impl Iterator<Item = &str> {
         let directory = self.local_name(directory);
@@ -221,7 +212,7 @@ pub fn label_directory(name: &str) -> &str {
 }
 
 /// Reports a label that selects no stack. Any Terraform workspace of a known directory is valid,
-/// because not all of them have a cached state.
+/// because not all of them have a stored state.
 pub(super) fn check_stack_label(
     source: &Source,
     label: &Name,

@@ -54,10 +54,9 @@ fn a_change_harms_only_the_readers_of_its_workspace() {
 }
 
 #[test]
-fn default_is_a_stack_only_if_it_is_listed_or_has_resources() {
+fn only_a_list_hides_a_default_workspace_without_resources() {
     for (settings, stacks) in [
-        (LABEL, "a@prod b"),
-        (&format!("{LABEL}stack \"a\" {{}}\n"), "a a@prod b"),
+        (LABEL, "a a@prod b"),
         (&LIST.replace("dev", "default"), "a a@prod b"),
     ] {
         assert_eq!(list_stacks(&repository("data", settings)), stacks);

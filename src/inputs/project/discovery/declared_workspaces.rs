@@ -58,7 +58,7 @@ pub(super) fn add_declared(workspace: &Workspace, stacks: &mut Vec<FoundStack>) 
     }
 }
 
-/// Removes `default` beside declared workspaces, unless it is in use. It would seem to create all
+/// Removes `default` beside listed workspaces, unless it is in use. It would seem to create all
 /// their objects again.
 pub(super) fn remove_unused_defaults(workspace: &Workspace, stacks: &mut Vec<FoundStack>) {
     let declared = stacks.iter().filter(|it| it.is_declared);
@@ -76,12 +76,8 @@ fn is_default_used(workspace: &Workspace, stack: &FoundStack) -> bool {
         return true;
     }
     let blocks = workspace.layout.blocks_at(&stack.directory);
-    let has_plan = workspace
-        .plans
-        .iter()
-        .any(|it| it.stack_names.contains(&stack.name));
-    // With a list, the name of the directory stands for the listed workspaces.
-    blocks.listed_workspaces(&stack.name).is_none() && (has_plan || blocks.has_label(&stack.name))
+    // A label names one workspace. Only a list says that there is no other.
+    blocks.listed_workspaces(&stack.name).is_none()
 }
 
 /// Some backends create an empty state in `default` during `init`.
