@@ -10,8 +10,9 @@ use std::time::Instant;
 use clap::builder::PossibleValuesParser;
 use clap::{ColorChoice, ValueEnum};
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::count_noun;
+use gantrycd_base::text::{count_noun, join_briefly};
 use gantrycd_checks::{self as checks, Baseline, Finding, Severity};
+use gantrycd_inputs::github::paths::find_repository_root;
 
 use super::index::lookup::{IndexLookup, is_checked};
 use super::index::requirements::{require_known_stack, require_published_serials};
@@ -173,14 +174,7 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
     let index = IndexLookup::start(arguments.require_index)?;
     let mut read = arguments.plans.load_workspace(&arguments.paths[0])?;
     require_inventories(&read.snapshot).map_err(|error| error.to_string())?;
-    for copy in read.snapshot.skipped_copies.iter() {
-        if parts.iter().any(|path| path.starts_with(copy)) {
-            let name = read.snapshot.relative(copy);
-            super::print_message(format!(
-                "warning: {name} is not checked, because it counts as a copy"
-            ));
-        }
-    }
+    warn_of_skipped_copies(&read, &parts);
     // The findings of other stacks are not printed, but the check needs their states.
     super::warn_unreadable_states_if(&read.snapshot, |stack| {
         !is_in_paths(&parts, &stack.directory)
@@ -251,6 +245,22 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
     } else {
         ExitCode::SUCCESS
     })
+}
+
+/// Warns if the user may have meant a copy. Of two clones side by side, either can have the change.
+fn warn_of_skipped_copies(read: &LoadedWorkspace, paths: &[PathBuf]) {
+    let snapshot = &read.snapshot;
+    let meant = snapshot.skipped_copies.iter().filter(|copy| {
+        paths.iter().any(|path| path.starts_with(copy))
+            || copy.parent().and_then(find_repository_root).is_none()
+    });
+    let names = Vec::from_iter(meant.map(|copy| snapshot.relative(copy)));
+    if !names.is_empty() {
+        super::print_message(format!(
+            "warning: skipped as a copy: {}",
+            join_briefly(names.len(), &names)
+        ));
+    }
 }
 
 fn write_baseline(arguments: &CheckArgs, file: &Path) -> Result<ExitCode, String> {

@@ -7,6 +7,7 @@ use gantrycd_analysis::{OlderSnapshot, Snapshot};
 use gantrycd_base::pool::RefusedThread;
 use gantrycd_base::text::count_noun;
 use gantrycd_checks::{Finding, Findings, Reviewer};
+use gantrycd_inputs::github::paths::find_repository_root;
 use gantrycd_inputs::project::{Workspace, relative};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_network::git::{GitChange, GitError};
@@ -56,32 +57,44 @@ impl RevisionLookup {
         }
     }
 
+    /// Adds the changes of nested repositories, which only the workspace knows.
     pub(super) fn finish(self, workspace: &Workspace) -> Result<ChangeSince, String> {
-        // Only the workspace shows the repositories below a plain directory.
-        let nested = workspace
-            .versioned_roots()
-            .into_iter()
-            .filter(|it| **it != *workspace.root);
-        let changes = nested.map(|root| {
-            GitChange::read(&root, &self.name)
-                .map_err(|error| format!("{}: {error}", relative(&workspace.root, &root)))
-        });
-        if let Some(git) = changes.reduce(|first, second| Ok(first?.join(second?))) {
-            return Ok(ChangeSince {
-                git: git?,
-                name: self.name,
-            });
-        }
-        let change = self
+        let own = self
             .change
             .map_err(|it| RefusedThread(it).to_string())?
             .join();
-        let change = change.unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+        let own = own.unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+        let roots = workspace.versioned_roots().into_iter();
+        let nested = roots.filter(|it| **it != *workspace.root).map(|root| {
+            let change = GitChange::read(&root, &self.name);
+            change.map_err(|error| format!("{}: {error}", relative(&workspace.root, &root)))
+        });
+        let git = match own {
+            Ok(own) => nested.fold(own, add_nested_clone),
+            Err(error) if find_repository_root(&workspace.root).is_some() => {
+                return Err(error.to_string());
+            }
+            Err(error) => nested
+                .reduce(|first, second| Ok(first?.join(second?)))
+                .ok_or(error.to_string())??,
+        };
         Ok(ChangeSince {
             name: self.name,
-            git: change.map_err(|error| error.to_string())?,
+            git,
         })
     }
+}
+
+/// The change may have chosen another version of a clone, such as one with modules. So its files stay
+/// unversioned, and it need not have the revision.
+fn add_nested_clone(mut change: GitChange, clone: Result<GitChange, String>) -> GitChange {
+    match clone {
+        Ok(mut clone) => change.files.append(&mut clone.files),
+        Err(reason) => super::print_message(format!(
+            "warning: the edits of a nested repository are not compared: {reason}"
+        )),
+    }
+    change
 }
 
 impl ChangeSince {

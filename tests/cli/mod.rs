@@ -41,6 +41,7 @@ mod refused_threads;
 mod released;
 mod released_stores;
 mod remote_state;
+mod repositories;
 mod repository;
 mod repository_kinds;
 mod scopes;
@@ -156,7 +157,7 @@ fn check_prints_findings_as_json() {
     let title = "Read it here, manage it in live/legacy";
     assert_eq!(uploads["fixes"][0]["title"], title);
     let fix = &uploads["fixes"][1];
-    assert_eq!(fix["title"], "Ignore aws_s3_bucket.uploads in gantrycd");
+    assert_eq!(fix["title"], "Ignore aws_s3_bucket.uploads with a comment");
     let edit = &fix["edits"][0];
     assert_eq!(edit["path"], "live/account/storage.tf");
     // the new comment goes above the existing one

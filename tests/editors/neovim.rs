@@ -11,6 +11,7 @@ use crate::editors::{TIMEOUT, configuration, run_editor, script};
 use crate::support::example::Example;
 use crate::support::organization::Index;
 use crate::support::programs::{self, Tool};
+use crate::support::repositories::with_second_checkouts;
 use crate::support::states::{StateServer, bucket};
 use crate::support::terragrunt::AppliedUnits;
 use crate::support::tools;
@@ -158,6 +159,15 @@ fn values_are_shown_and_a_rename_adds_a_moved_block() {
 fn a_random_session_shows_the_diagnostics_of_a_new_server() {
     for neovim in neovims() {
         run_with_plugin_in(&super::session::generate(4), "session", &neovim, &[]);
+    }
+}
+
+#[test]
+fn one_server_compares_the_open_repositories() {
+    let parent = with_second_checkouts();
+    for neovim in neovims() {
+        run_with_plugin_in(&parent, "repositories", &neovim, &[]);
+        run("repositories", &parent, &neovim, &[], &configuration("lua"));
     }
 }
 

@@ -19,6 +19,7 @@ use crate::editors::working_day::{FIRST_FILE, Screen, WorkingDay};
 use crate::support::client::PATIENCE;
 use crate::support::example::Example;
 use crate::support::organization::{Index, Repository};
+use crate::support::repositories::with_second_checkouts;
 use crate::support::terragrunt::AppliedUnits;
 use crate::support::tools;
 
@@ -415,6 +416,17 @@ fn a_window_with_several_folders_has_one_server() {
     let folders = r#"{ "folders": [{ "path": "emulators" }, { "path": "live" }] }"#;
     example.write("both.code-workspace", folders);
     run_suite("folders", &example, "both.code-workspace");
+}
+
+#[test]
+fn the_repositories_of_a_window_are_compared() {
+    let parent = with_second_checkouts();
+    let folders = ["fix", "platform", "platform-clone", "shop"].map(|it| json!({ "path": it }));
+    parent.write(
+        "all.code-workspace",
+        json!({ "folders": folders }).to_string(),
+    );
+    run_suite("repositories", &parent, "all.code-workspace");
 }
 
 #[test]

@@ -13,6 +13,8 @@ mod overview;
 mod protocol;
 mod provider_files;
 mod released;
+#[cfg(unix)]
+mod repositories;
 mod scopes;
 mod secrets;
 mod shared_module;

@@ -19,6 +19,7 @@ pub mod programs;
 pub mod random;
 pub mod released;
 pub mod rename;
+pub mod repositories;
 pub mod server;
 pub mod simulated_aws;
 pub mod states;

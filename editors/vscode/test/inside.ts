@@ -13,6 +13,7 @@ import { folders } from './suite/folders';
 import { github } from './suite/github';
 import { moves } from './suite/moves';
 import { names } from './suite/names';
+import { repositories } from './suite/repositories';
 import { server } from './suite/server';
 import { session } from './suite/session';
 import { terragrunt } from './suite/terragrunt';
@@ -29,6 +30,7 @@ const SUITES: Record<string, Test[]> = {
   backendAndApplied: [...backend, ...applied],
   beside,
   github,
+  repositories,
   session,
   terragrunt,
 };

@@ -49,12 +49,14 @@ impl Checkout {
         self.git.is_linked_worktree()
     }
 
-    /// Whether it is a linked worktree whose main checkout is at or below a directory.
-    pub fn has_main_checkout_in(&self, directory: &Path) -> bool {
-        self.is_linked_worktree()
-            && self.clone.starts_with(resolve_links(directory))
-            && self.clone.join(".git").is_dir()
-            && Self::find(&self.clone).is_some()
+    /// Whether it is a linked worktree whose main checkout may be at or below a directory. In a
+    /// container, the absolute path to that checkout often leads nowhere.
+    pub fn is_worktree_from(&self, directory: &Path) -> bool {
+        let is_below = || {
+            self.clone.starts_with(resolve_links(directory))
+                && Self::find(&self.clone).is_some_and(|main| main.root == self.clone)
+        };
+        self.is_linked_worktree() && (!self.git.exists() || is_below())
     }
 
     /// Whether both are different checkouts of one repository. A repository can have one submodule

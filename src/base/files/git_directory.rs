@@ -35,7 +35,7 @@ impl GitDirectory {
         self.is_linked && parent.is_some_and(|it| it.ends_with("worktrees"))
     }
 
-    pub(super) fn is_submodule(&self) -> bool {
+    pub fn is_submodule(&self) -> bool {
         self.is_linked && !self.is_linked_worktree()
     }
 

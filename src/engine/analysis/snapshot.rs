@@ -33,9 +33,9 @@ use gantrycd_inputs::github::repository::GithubRepositories;
 use gantrycd_inputs::packages::PackageStore;
 use gantrycd_inputs::project::{
     InputSources, MissingContent, ModuleNode, NodeId, ResourceId, StackId, StateAddress,
-    UnreadPath, UnusedDirectory, WorkspaceFile, is_editable, relative,
+    UnreadPath, UnusedDirectory, is_editable, relative,
 };
-use gantrycd_inputs::settings::Settings;
+use gantrycd_inputs::settings::{Settings, WorkspaceFile};
 use gantrycd_inputs::terragrunt::DeclaredDependency;
 use gantrycd_language::eval::{Location, Value};
 use gantrycd_language::syntax::BlockId;

@@ -22,6 +22,7 @@ use crate::config::ConfigFile;
 use crate::github::cache::GithubCache;
 use crate::github::paths::is_workflow;
 use crate::packages::PackageStore;
+use crate::settings::{WorkspaceExtent, WorkspaceFile};
 use crate::state::{Problem, State};
 use crate::terragrunt::{Units, may_be_terragrunt_file};
 
@@ -50,14 +51,13 @@ pub use loading::missing_content::MissingContent;
 pub use loading::paths::{is_editable, is_module_file};
 pub use loading::pending_changes::PendingChanges;
 pub use loading::progress::{Phase, Progress};
-pub use loading::repositories::{Repositories, WorkspaceExtent, find_root};
+pub use loading::repositories::{Repositories, find_root};
 pub use loading::schemas::{
     LockedProvider, ProviderSchema, ResourceTypeSchema, SCHEMA_VERSION, TagSupport,
     TagSupportEntry, locked_providers,
 };
 pub use loading::state_cache::cache_inventory;
 pub use loading::unread::{UnreadContent, UnreadPath};
-pub use loading::workspace_file::WorkspaceFile;
 pub use states::address_outputs::AddressOutputs;
 pub use states::assumptions::{AssumedState, Assumptions};
 pub use states::given_plans::GivenPlan;

@@ -6,6 +6,7 @@
 
 mod backend_config;
 mod constants;
+mod extent;
 mod globs;
 pub mod keys;
 mod placeholders;
@@ -16,6 +17,7 @@ mod stack_blocks;
 mod tree;
 mod validate;
 mod variables;
+mod workspace_file;
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -26,6 +28,7 @@ use serde::Deserialize;
 
 pub use backend_config::{PassedArguments, is_environment_name};
 pub(crate) use constants::constant_text;
+pub use extent::WorkspaceExtent;
 pub(crate) use globs::Globs;
 pub use globs::{InvalidGlob, compile_glob};
 pub use placeholders::{ENVIRONMENT_PLACEHOLDER, fill_placeholders};
@@ -36,6 +39,7 @@ pub(crate) use stack_blocks::StackBlocks;
 pub use stack_blocks::{StackName, StackSettings, label_directory};
 pub use tree::read_tree;
 pub(crate) use validate::{SettingsMap, SettingsValidator};
+pub use workspace_file::WorkspaceFile;
 
 /// Settings of one source, or of both merged.
 #[derive(Clone, Default, Debug, Deserialize)]
@@ -147,6 +151,10 @@ impl Settings {
 pub struct IdentitySettings(BTreeMap<String, String>);
 
 impl IdentitySettings {
+    pub(crate) fn has_any_off(&self) -> bool {
+        self.0.keys().any(|provider| self.is_off(provider))
+    }
+
     /// Whether the identity rules of a provider are turned off.
     pub fn is_off(&self, provider: &str) -> bool {
         self.0.get(provider).is_some_and(|value| value == "off")
@@ -213,7 +221,7 @@ impl Tool {
     }
 }
 
-/// Settings for cached states.
+/// Settings for stored states.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(default)]
 pub struct StateSettings {

@@ -17,8 +17,7 @@ use rustc_hash::FxBuildHasher;
 use crate::config::{ConfigFile, Module};
 use crate::github::paths::find_repository_root;
 use crate::packages::PackageStore;
-use crate::project::WorkspaceFile;
-use crate::settings::Settings;
+use crate::settings::{Settings, WorkspaceFile};
 
 use super::features::FeatureDefaults;
 use super::file::TerragruntFile;

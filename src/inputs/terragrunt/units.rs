@@ -13,8 +13,7 @@ use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 
 use crate::config::ConfigFile;
 use crate::packages::PackageStore;
-use crate::project::{WorkspaceExtent, WorkspaceFile};
-use crate::settings::Settings;
+use crate::settings::{Settings, WorkspaceExtent, WorkspaceFile};
 
 use super::context::SharedContext;
 use super::file::{STACK_FILE, UNIT_FILES, is_entry_file};

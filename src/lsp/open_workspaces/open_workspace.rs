@@ -11,8 +11,8 @@ use gantrycd_analysis::{Analyzer, Draft, Snapshot, SnapshotDiff};
 use gantrycd_base::durations::adjustable;
 use gantrycd_checks::Findings;
 use gantrycd_identity::IdentityRegistry;
-use gantrycd_inputs::project::{Workspace, WorkspaceExtent, is_editable, is_same_arc};
-use gantrycd_inputs::settings::Settings;
+use gantrycd_inputs::project::{Workspace, is_editable, is_same_arc};
+use gantrycd_inputs::settings::{Settings, WorkspaceExtent};
 use gantrycd_network::elsewhere::IndexFacts;
 use tokio::time::Instant;
 

@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 use gantrycd_base::files::{file_name, resolve_links};
 use gantrycd_inputs::github::paths::owning_directory;
 use gantrycd_inputs::project::{
-    WORKSPACE_FILE, WorkspaceExtent, are_checkouts_of_one, find_root, is_module_file,
-    is_variables_file,
+    WORKSPACE_FILE, are_checkouts_of_one, find_root, is_module_file, is_variables_file,
 };
+use gantrycd_inputs::settings::WorkspaceExtent;
 
 use super::open_workspace::OpenWorkspace;
 use crate::session::Session;
@@ -29,7 +29,7 @@ pub(super) fn update(
     let documents = session.open_paths();
     let documents = documents
         .iter()
-        .filter(|it| folders.is_empty() || is_infrastructure(it));
+        .filter(|it| folders.is_empty() || is_infrastructure(it) && it.is_file());
     choice.add(documents.filter_map(|path| path.parent()), false);
     choice.has_new || !choice.unused.is_empty()
 }

@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
-use gantrycd_inputs::project::{WorkspaceExtent, are_checkouts_of_one};
-use gantrycd_inputs::settings::Settings;
+use gantrycd_inputs::project::are_checkouts_of_one;
+use gantrycd_inputs::settings::{Settings, WorkspaceExtent};
 
 use super::AnalysisResult;
 use super::open_workspace::OpenWorkspace;

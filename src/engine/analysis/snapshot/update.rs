@@ -294,7 +294,13 @@ impl AnalysisCache {
 
     /// Turns providers on or off. After such a change, no stack can be reused.
     fn update_registry(&mut self, workspace: &Workspace) {
-        let files = workspace.workspace_file.with_nested();
+        // One repository must not hide the findings of another. A window has only those between them.
+        let is_window = workspace.repositories().extent.is_window();
+        let files =
+            workspace
+                .workspace_file
+                .with_nested()
+                .take(if is_window { usize::MAX } else { 1 });
         let registry = workspace.registry.without(|provider| {
             files
                 .clone()

@@ -13,8 +13,8 @@ use gantrycd_base::files::{Overlay, file_name, is_companion, relative};
 use crate::config::{Module, is_configuration, is_test_file};
 use crate::github::paths::is_github_file;
 use crate::project::discovery::stack_origin::StackOrigin;
-use crate::project::{WORKSPACE_FILE, Workspace, WorkspaceFile, is_variables_file};
-use crate::settings::{Globs, PassedArguments, Settings, StackBlocks};
+use crate::project::{WORKSPACE_FILE, Workspace, is_variables_file};
+use crate::settings::{Globs, PassedArguments, Settings, StackBlocks, WorkspaceFile};
 
 /// The backend files of a directory without the setting `backend_files`.
 const DEFAULT_BACKEND_FILES: &str = "*.tfbackend";

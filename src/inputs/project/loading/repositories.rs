@@ -5,57 +5,11 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use gantrycd_base::files::Checkout;
+use gantrycd_base::files::{Checkout, GitDirectory};
 
 use crate::github::paths::find_repository_root;
 use crate::project::{WORKSPACE_FILE, Workspace};
-
-/// These belong to a directory, although its other subdirectories are not searched.
-const OWN_SUBDIRECTORIES: [&str; 4] = ["modules", "terraform.tfstate.d", ".terraform", ".gantrycd"];
-
-/// The directories below its root that a workspace has.
-#[derive(Clone, PartialEq, Eq, Default, Debug)]
-pub enum WorkspaceExtent {
-    #[default]
-    Tree,
-    /// Only the root, for a file that belongs to no repository.
-    Directory,
-    /// Only these workspaces, which one window of an editor has open. The root is above all of them.
-    Window(BTreeSet<Arc<Path>>),
-}
-
-impl WorkspaceExtent {
-    fn contains(&self, root: &Path, directory: &Path) -> bool {
-        match self {
-            Self::Tree => true,
-            Self::Directory => {
-                directory == root
-                    || OWN_SUBDIRECTORIES
-                        .iter()
-                        .any(|it| directory.starts_with(root.join(it)))
-            }
-            Self::Window(members) => members.iter().any(|it| directory.starts_with(it)),
-        }
-    }
-
-    /// The directories at which the search for files starts.
-    pub(crate) fn tops<'a>(&'a self, root: &'a Path) -> Vec<&'a Path> {
-        match self {
-            Self::Tree | Self::Directory => vec![root],
-            Self::Window(members) => members.iter().map(Arc::as_ref).collect(),
-        }
-    }
-
-    /// The one of these that has a path. Its stacks may read no file of another one.
-    pub(crate) fn top_of<'a>(&'a self, root: &'a Path, path: &Path) -> &'a Path {
-        let mut tops = self.tops(root).into_iter();
-        tops.find(|top| path.starts_with(top)).unwrap_or(root)
-    }
-
-    pub fn is_window(&self) -> bool {
-        matches!(self, Self::Window(_))
-    }
-}
+use crate::settings::WorkspaceExtent;
 
 #[derive(Clone, PartialEq, Default, Debug)]
 pub struct Repositories {
@@ -145,7 +99,7 @@ fn find_copies(
 
 /// Whether a checkout below a root repeats the root's own repository, or is a worktree of one there.
 fn is_copy_in(root: &Path, checkout: &Checkout) -> bool {
-    checkout.has_main_checkout_in(root)
+    checkout.is_worktree_from(root)
         || Checkout::find(root).is_some_and(|own| checkout.is_copy_of(&own))
 }
 
@@ -170,16 +124,22 @@ impl Workspace {
         &self.layout.repositories
     }
 
-    /// The directories in which git knows the older versions of the configuration.
+    /// A directory of each repository with configuration, the outer ones first. A submodule has its
+    /// versions from the repository around it.
     pub fn versioned_roots(&self) -> Vec<PathBuf> {
-        let mut roots: Vec<PathBuf> = Vec::new();
+        let (mut roots, mut repositories) = (Vec::new(), Vec::new());
         for root in self.repositories().store_roots(&self.root) {
             let mut following = self.config_files.range(Arc::from(root)..);
             let has_files = following.next().is_some_and(|(it, _)| it.starts_with(root));
-            if (has_files || root == &*self.root)
-                && roots.last().is_none_or(|outer| !root.starts_with(outer))
-                && find_repository_root(root).is_some()
-            {
+            let Some(own) = find_repository_root(root).filter(|_| has_files || root == &*self.root)
+            else {
+                continue;
+            };
+            let is_part_of = |outer: &&Path| {
+                *outer == own || own.starts_with(outer) && GitDirectory::find(own).is_submodule()
+            };
+            if !repositories.iter().any(is_part_of) {
+                repositories.push(own);
                 roots.push(root.to_owned());
             }
         }

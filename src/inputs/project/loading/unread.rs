@@ -94,6 +94,12 @@ impl Workspace {
             warnings.push(line(path, reason));
         }
         for (root, file) in &self.workspace_file.nested {
+            if file.settings.identity.has_any_off() {
+                warnings.push(line(
+                    &root.join(WORKSPACE_FILE),
+                    "`identity` counts only at the root of the workspace",
+                ));
+            }
             if file.settings.has_scope_labels() {
                 let reason = "a label in `scopes` counts only in its own repository. To compare new \
                               resources with other repositories, set the id";

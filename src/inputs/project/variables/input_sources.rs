@@ -11,13 +11,12 @@ use crate::config::{BackendConfig, ConfigFile, Module, StaticScope};
 use crate::github::inputs::WorkflowInputs;
 use crate::github::repository::GithubRepositories;
 use crate::project::loading::layout::WorkspaceLayout;
-use crate::settings::Settings;
+use crate::settings::{Settings, WorkspaceFile};
 
 use super::layers::{InputVariables, VariableLayer};
 use super::unit_variables::UnitLayers;
 use super::variable_files::VariableFiles;
 use super::workflow_inputs::entry_values;
-use crate::project::loading::workspace_file::WorkspaceFile;
 use crate::project::states::state_selection::StateSelection;
 use crate::project::{
     Completeness, ModuleTree, ReadableStates, StackDefinition, StackInput, Workspace, is_same_arc,

@@ -57,7 +57,12 @@ fn large_fixture() -> Fixture {
 fn open(fixture: &Fixture, directories: &[&str]) -> Workspace {
     let directories = BTreeSet::from_iter(directories.iter().map(|it| fixture.path(it)));
     let registry = Arc::new(IdentityRegistry::built_in());
-    let mut workspace = Workspace::list(&fixture.path(""), registry, Arc::default());
+    let mut workspace = Workspace::list(
+        &fixture.path(""),
+        Default::default(),
+        registry,
+        Arc::default(),
+    );
     workspace.read_configuration_for(directories.clone());
     workspace.load_first(directories);
     workspace

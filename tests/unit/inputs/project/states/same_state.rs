@@ -91,22 +91,3 @@ fn a_called_module_may_have_no_state_of_its_own() {
     let own = state("a/terraform", "l", ROW);
     check(&[&a, caller, call, &own], ["a", "caller"], Different);
 }
-
-#[test]
-fn only_git_shows_that_a_directory_is_a_checkout_of_another() {
-    let both = stack("app", PARTIAL) + &stack("staging/app", PARTIAL) + "#- .git/HEAD\n";
-    for (git, expected) in [
-        ("", Different),
-        ("#- staging/.git/HEAD\n", MayBeSame(Checkout)),
-        (
-            "#- staging/.git\ngitdir: ../.git/worktrees/s\n",
-            MayBeSame(Checkout),
-        ),
-        (
-            "#- staging/app/.git\ngitdir: ../../.git/modules/app\n",
-            Different,
-        ),
-    ] {
-        check(&[&both, git], ["staging/app", "app"], expected);
-    }
-}

@@ -1,0 +1,18 @@
+-- An unsaved edit warns of harm to another open repository, but not to a second checkout.
+local editor = dofile(vim.env.GANTRYCD_SCENARIOS .. '/editor.lua')
+
+local function list_warnings()
+  local all = vim.diagnostic.get(nil, { severity = { min = vim.diagnostic.severity.WARN } })
+  return vim.tbl_map(function(it) return { it.bufnr, it.lnum, it.message:match('[^\n]*') } end, all)
+end
+
+editor.run(function()
+  for _, stack in ipairs({ 'shop/orders', 'fix/events', 'platform-clone/events', 'platform/events' }) do
+    editor.open(stack .. '/main.tf')
+  end
+  vim.fn.setline(2, '  name = "sales"')
+  local harm = { vim.fn.bufnr(), 1, 'The next apply destroys a topic that shop/orders reads' }
+  editor.becomes(list_warnings, { harm }, 'the harm')
+  vim.fn.setline(2, '  name = "events"')
+  editor.becomes(list_warnings, {}, 'the warnings with the old name')
+end)
