@@ -179,9 +179,9 @@ fn get_states(user: &mut User) {
     ));
     user.run_command("gantrycd-ls refresh --all --all-workspaces");
 
-    let queue = QUEUE.replace("\"jobs\"", "local.names[terraform.workspace]");
+    let queue = QUEUE.replace("\"jobs\"", "var.names[terraform.workspace]");
     user.open_stack(&format!(
-        "{ACCOUNT}{queue}locals {{ names = {{ prod = \"jobs\" }} }}\n"
+        "{ACCOUNT}{queue}variable \"names\" {{}}\n#- a/prod.tfvars\nnames = {{ prod = \"jobs\" }}\n"
     ));
     user.run_command("gantrycd-ls init");
 

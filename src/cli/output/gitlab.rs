@@ -15,7 +15,7 @@ pub(super) fn issues(report: &CheckReport) -> Value {
     let paths = RepositoryPaths::new(report.snapshot);
     let fingerprints = fingerprints(report.snapshot, report.findings);
     let findings = report.findings.par_iter();
-    let shown: Vec<_> = findings.map(|it| it.at_cause()).collect();
+    let shown: Vec<_> = findings.map(|it| it.at_edit()).collect();
     let findings = report.findings.iter().zip(shown).zip(fingerprints);
     let issues = findings.map(|((finding, shown), fingerprint)| {
         let region = paths.region(&shown.location);

@@ -129,7 +129,7 @@ fn level(severity: Severity) -> &'static str {
 
 fn result(paths: &RepositoryPaths, finding: &Finding, fixes: &[Fix], fingerprint: &str) -> Value {
     // A pull request shows only the alerts on its changed lines.
-    let shown = finding.at_cause();
+    let shown = finding.at_edit();
     let mut location = json!({ "physicalLocation": physical_location(paths, &shown.location) });
     if let Some(stack) = finding.stack_name() {
         location["logicalLocations"] = json!([match &finding.address {

@@ -375,3 +375,20 @@ fn equal_names_without_an_account_are_one_problem() {
         assert_eq!(repository.findings("").len(), findings);
     }
 }
+
+#[test]
+fn sarif_and_gitlab_have_harm_at_the_edited_line() {
+    for (edited, line) in [
+        (TOPIC.replace("= \"sales\"", "= \"orders\""), 2),
+        ("\n".to_owned(), 1),
+    ] {
+        let repository = Repository::new(&[("a", TOPIC), ("b", READER)]);
+        repository.write("a/main.tf", edited);
+        let [sarif, gitlab] = ["sarif", "gitlab"]
+            .map(|it| json(&repository.run(&format!("check --since=HEAD --format={it}"))));
+        let location = &sarif["runs"][0]["results"][0]["locations"][0]["physicalLocation"];
+        assert_eq!(location["artifactLocation"]["uri"], "a/main.tf");
+        assert_eq!(location["region"]["startLine"], line);
+        assert_eq!(gitlab[0]["location"]["path"], "a/main.tf");
+    }
+}

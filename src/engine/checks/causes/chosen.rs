@@ -50,8 +50,17 @@ impl Finding {
         Some(self.cause.as_ref()?.id)
     }
 
+    /// The finding at the line that the change has edited, or else at the site of its cause.
+    pub fn at_edit(&self) -> Self {
+        let mut shown = self.at_cause();
+        if let Some(cause) = self.cause.as_ref().filter(|it| it.candidate.is_edited) {
+            shown.location = cause.candidate.location.clone();
+        }
+        shown
+    }
+
     /// The copy at the site of its cause, or else the finding itself.
-    pub fn at_cause(&self) -> Self {
+    fn at_cause(&self) -> Self {
         match self.cause.as_ref().and_then(|cause| cause.candidate.site) {
             Some(position) => self.copy_at(&self.cause_sites[position]),
             None => self.clone(),
