@@ -41,7 +41,7 @@ pub(super) struct RefreshArgs {
     /// All stacks with a backend other than `local`, or a `cloud` block
     #[arg(long)]
     all: bool,
-    /// Like --all, but only stacks without a cached state, or with configuration that is newer
+    /// Like --all, but only stacks without a stored state, or with configuration that is newer
     /// than it. This is the default
     #[arg(long)]
     changed: bool,
@@ -52,14 +52,14 @@ pub(super) struct RefreshArgs {
     /// Also download the older modules that `check --since REV` needs
     #[arg(long, value_name = "REV", requires = "modules")]
     since: Option<String>,
-    /// The Terraform workspace of each stack. Default: the workspaces that have a cached state
+    /// The Terraform workspace of each stack. Default: the workspaces that have a stored state
     #[arg(long = "workspace", value_name = "NAME")]
     workspaces: Vec<String>,
     /// All Terraform workspaces of each stack
     #[arg(long, conflicts_with = "workspaces")]
     all_workspaces: bool,
-    /// Replace a cached state even if it is newer or has another lineage, or if the backend has no
-    /// state. For a named stack whose directory is gone, delete the cached state. With --modules,
+    /// Replace a stored state even if it is newer or has another lineage, or if the backend has no
+    /// state. For a named stack whose directory is gone, delete the stored state. With --modules,
     /// also download the pinned versions that are stored
     #[arg(long, requires = "what")]
     force: bool,
@@ -86,7 +86,7 @@ pub(super) struct ImportStateArgs {
     stack: String,
     /// A state file, or the output of `show -json`; `-` is standard input
     file: PathBuf,
-    /// Replace a cached state even if it is newer, has another lineage, or has mostly other objects
+    /// Replace a stored state even if it is newer, has another lineage, or has mostly other objects
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -208,7 +208,7 @@ fn refresh_states(arguments: &RefreshArgs, snapshot: Snapshot) -> Result<Refresh
     .map_err(|it| it.to_string())?;
     if targets.is_empty() {
         super::print(if is_only_changed {
-            "nothing to refresh: the cached states of all remote stacks are newer than their \
+            "nothing to refresh: the stored states of all remote stacks are newer than their \
              configuration\n"
         } else {
             "nothing to refresh: no stack has a remote backend or a `cloud` block\n"
@@ -245,7 +245,7 @@ fn refresh_states(arguments: &RefreshArgs, snapshot: Snapshot) -> Result<Refresh
     Ok(RefreshEnd::new(summary.is_cancelled(), has_failure))
 }
 
-/// Deletes the cached states of the named stacks whose directories are gone. Returns the other
+/// Deletes the stored states of the named stacks whose directories are gone. Returns the other
 /// names.
 fn delete_orphaned_copies(snapshot: &Snapshot, names: Vec<String>) -> Result<Vec<String>, String> {
     let mut others = Vec::new();

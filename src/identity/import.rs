@@ -56,7 +56,7 @@ pub enum ImportRefusal {
     Sensitive,
     #[error("the import id needs `{0}`, which can name a person and is only stored as a hash")]
     Personal(&'static str),
-    #[error("the stored copy of the state lacks a value that the import needs")]
+    #[error("the stored state lacks a value that the import needs")]
     NotStored,
     #[error("the state lacks a value that the import id needs")]
     NotRecorded,

@@ -12,7 +12,7 @@ pub struct Realm(ArcStr);
 pub enum RealmError {
     #[error("it is empty")]
     Empty,
-    #[error("it has {0} of at most {max} characters", max = Realm::MAX_LENGTH)]
+    #[error("it is longer than {max} characters", max = Realm::MAX_LENGTH)]
     TooLong(usize),
     #[error("it has a space")]
     Space,
@@ -72,7 +72,7 @@ mod tests {
             ("a\n", "it has the control character U+000A"),
             ("(sensitive value)", "it has the character `(`"),
             ("${var.realm}", "it has the character `$`"),
-            (&"é".repeat(65), "it has 65 of at most 64 characters"),
+            (&"é".repeat(65), "it is longer than 64 characters"),
         ] {
             assert_eq!(
                 Realm::parse(invalid).unwrap_err().to_string(),

@@ -216,7 +216,7 @@ const COMMENT_RULE: IdentityRule = IdentityRule {
 
 const INVENTORY_RULE: IdentityRule = IdentityRule {
     name: "inventory",
-    question: |_| "Which identity does the inventory have?".into(),
+    question: |_| "Which identity does the stored state have?".into(),
     answer_if_passed: "none",
     consulted_sections: |input| {
         let id = input

@@ -1,5 +1,7 @@
 //! Code lenses above blocks, and inlay hints with the identity of each resource.
 
+use std::collections::{BTreeMap, HashSet};
+
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{Span, escape_control_characters};
 use gantrycd_views::ide;
@@ -24,7 +26,7 @@ struct CodeLensData {
     text_hash: String,
     /// The offset of the block.
     start: u32,
-    relation: RowRelation,
+    relations: Vec<RowRelation>,
 }
 
 pub(super) fn lenses(file: &OpenFile) -> Option<Vec<lsp::CodeLens>> {
@@ -32,27 +34,42 @@ pub(super) fn lenses(file: &OpenFile) -> Option<Vec<lsp::CodeLens>> {
         return None;
     }
     let text_hash = text_hash(file.source);
-    let to_lens = |(span, relation): (Span, RowRelation)| lsp::CodeLens {
+    let to_lens = |(span, relations): (Span, Vec<RowRelation>)| lsp::CodeLens {
         range: file.range(span),
         command: None,
         data: Some(json!(CodeLensData {
             uri: file.uri.clone(),
             text_hash: text_hash.clone(),
             start: span.start,
-            relation,
+            relations,
         })),
     };
-    let spans = list_spans(file).into_iter();
+    let mut blocks: BTreeMap<Span, Vec<RowRelation>> = BTreeMap::new();
+    for (span, relation) in list_spans(file) {
+        blocks.entry(span).or_default().push(relation);
+    }
     let (capabilities, mut lenses) = (file.session.capabilities(), Vec::new());
     if !capabilities.shows_headlines {
         let findings = file.workspace.shown_findings(&file.path);
-        lenses.extend(findings.iter().filter_map(|it| harm_lens(file, it)));
+        for shown in findings.iter() {
+            if let Some(lens) = harm_lens(file, shown) {
+                // The harm replaces the lens of its block. An empty span stands for a deleted block.
+                if !shown.span.is_empty()
+                    && let Some(config) = file.snapshot.file(&file.path)
+                    && let Some(block) = config.block_at(shown.span.start)
+                {
+                    blocks.remove(&block.header);
+                }
+                lenses.push(lens);
+            }
+        }
     }
+    let spans = blocks.into_iter();
     if capabilities.needs_resolved_lenses {
-        lenses.extend(spans.filter_map(|(span, relation)| {
+        lenses.extend(spans.filter_map(|(span, relations)| {
             Some(lsp::CodeLens {
-                command: Some(find_command(file, span.start, relation)?),
-                ..to_lens((span, relation))
+                command: Some(find_command(file, span.start, &relations)?),
+                ..to_lens((span, relations))
             })
         }));
     } else {
@@ -130,24 +147,25 @@ pub(super) fn resolve_lens(
     if text_hash(file.source) != data.text_hash {
         return None;
     }
-    lens.command = Some(find_command(&file, data.start, data.relation)?);
+    lens.command = Some(find_command(&file, data.start, &data.relations)?);
     Some(lens)
 }
 
-fn find_command(file: &OpenFile, start: u32, relation: RowRelation) -> Option<lsp::Command> {
-    let snapshot = find_window_of_lens(file, start, relation).unwrap_or(file.snapshot);
-    let content = ide::lens(snapshot, &file.path, start, relation)?;
-    let targets = content.targets.iter();
+/// One command for all relations of a block.
+fn find_command(file: &OpenFile, start: u32, relations: &[RowRelation]) -> Option<lsp::Command> {
+    let parts = Vec::from_iter(relations.iter().filter_map(|&relation| {
+        let snapshot = find_window_of_lens(file, start, relation).unwrap_or(file.snapshot);
+        ide::lens(snapshot, &file.path, start, relation)
+    }));
+    let position = file.range(parts.first()?.span).start;
+    let mut seen = HashSet::new();
+    let targets = parts.iter().flat_map(|part| &part.targets);
+    let targets = targets.filter(|target| seen.insert(&target.location));
     let locations = Vec::from_iter(targets.filter_map(|it| file.location(&it.location)));
-    let position = file.range(content.span).start;
-    let link = content.link.filter(|_| locations.is_empty());
-    Some(lens_command(
-        file,
-        &content.title,
-        link,
-        position,
-        &locations,
-    ))
+    let link = parts.iter().find_map(|part| part.link.clone());
+    let link = link.filter(|_| locations.is_empty());
+    let title = ide::join_lens_titles(&parts);
+    Some(lens_command(file, &title, link, position, &locations))
 }
 
 pub(super) fn inlay_hints(file: &OpenFile, range: lsp::Range) -> Option<Vec<lsp::InlayHint>> {

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{self, Encoding, Source, Span, escape_control_characters};
-use gantrycd_checks::Severity;
+use gantrycd_checks::{DiagnosticText, Severity};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_language::eval::Location;
 use gantrycd_views::ide::{self, Completion, CompletionKind};
@@ -63,10 +63,26 @@ pub(super) fn diagnostic(
         .then(|| help_pages::uri(finding.code))
         .flatten();
     let is_unnecessary = finding.is_unnecessary && capabilities.unnecessary_tag;
-    let lines = finding
-        .editor_lines()
-        .map(|line| name_fetch_action(&snapshot.stacks.hide_sensitive_ids(line)))
-        .map(|line| escape_control_characters(&line));
+    let DiagnosticText {
+        mut lines,
+        mut details,
+    } = finding.diagnostic_text();
+    if !capabilities.related_information {
+        lines.append(&mut details);
+    }
+    let prepare = |line: String| {
+        escape_control_characters(&name_fetch_action(
+            &snapshot.stacks.hide_sensitive_ids(line),
+        ))
+    };
+    let details = details.into_iter().filter_map(|detail| {
+        let uri = session.uri_of(&finding.location.path)?;
+        Some(lsp::DiagnosticRelatedInformation {
+            location: lsp::Location::new(uri, range.unwrap_or_default()),
+            message: prepare(detail),
+        })
+    });
+    let (lines, related) = (lines.into_iter().map(prepare), details.chain(related));
     lsp::Diagnostic {
         range: range.unwrap_or_default(),
         severity: Some(match finding.severity_in_editor() {

@@ -49,10 +49,13 @@ pub(super) fn may_change_with_fetch(file: &OpenFile, finding: &Finding) -> bool 
     let stacks = list_state_sources(finding).chain(parties.map(|party| party.stack));
     let mut stacks = stacks.filter_map(|id| file.workspace.find_stack(id));
     file.session.state_fetcher.is_trusted()
-        && (stacks.any(|(_, stack)| is_remote(stack))
-            || finding
-                .editor_lines()
-                .any(|it| name_fetch_action(&it) != it))
+        && (stacks.any(|(_, stack)| is_remote(stack)) || asks_for_fetch(finding))
+}
+
+fn asks_for_fetch(finding: &Finding) -> bool {
+    let text = finding.diagnostic_text();
+    let mut lines = text.lines.iter().chain(&text.details);
+    lines.any(|line| name_fetch_action(line) != *line)
 }
 
 /// Markdown about the states on which the hover of a resource's header rests. `None` if all are there,

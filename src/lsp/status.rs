@@ -37,7 +37,7 @@ struct WorkspaceStatus {
     stacks: usize,
     coverage: CoverageStatus,
     duplicates: usize,
-    /// When the oldest cached state was written, in seconds since 1970.
+    /// When the oldest stored state was written, in seconds since 1970.
     oldest_state: Option<u64>,
     /// How many states could not be read.
     unreadable: usize,

@@ -929,7 +929,7 @@ fn unsupported_formats_have_a_clear_error() {
         ),
         (
             json!({"version": 2, "resources": []}),
-            "inventory format 2 is newer than this gantrycd-ls: update it",
+            "format 2 of this stored state is newer than this gantrycd-ls: update it",
         ),
         (
             json!({"version": 5, "resources": []}),

@@ -99,7 +99,7 @@ fn an_unsound_state_that_hides_the_move_is_no_success() {
         assert_eq!(done.code, Some(code), "{done:?}");
         assert!(
             done.err
-                .contains("a move may be missed, because the copy of shop is outdated")
+                .contains("a move may be missed, because the stored state of shop is outdated")
         );
     }
 }

@@ -157,7 +157,7 @@ fn fixes_keep_permissions_and_links() {
     let done = fix(&example, &[]);
     assert_eq!(done.code, Some(0), "{done:?}");
     // a linked file is reported once
-    let everywhere = " in all 2 stacks that use it\n";
+    let everywhere = " in both stacks that use it\n";
     let message = message("shared/common.tf").replace('\n', everywhere);
     assert_eq!(done.err, message);
     assert_eq!(

@@ -120,7 +120,7 @@ fn stacks_without_a_state_are_counted() {
         ("--all", "no stack has a remote backend"),
         (
             "--changed",
-            "the cached states of all remote stacks are newer",
+            "the stored states of all remote stacks are newer",
         ),
     ] {
         let done = run(example.root(), &["refresh", which]);

@@ -104,7 +104,7 @@ fn explain_shows_both_ends_of_a_link_with_its_grade() {
     let workspace = with_parameter("\"111122223333\"", "/shop/db");
     let text = run(workspace.root(), &["explain", "b"]).out;
     assert!(
-        text.contains("data.aws_ssm_parameter.db uses aws_ssm_parameter.db by name in name"),
+        text.contains("data.aws_ssm_parameter.db uses aws_ssm_parameter.db by name"),
         "{text}"
     );
     let report = json(&run(

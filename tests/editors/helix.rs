@@ -46,7 +46,7 @@ fn diagnostics_hover_fixes_and_definitions_work() {
     let header = "resource \"aws_s3_bucket\" \"customer_uploads\" {";
     let comment = "# gantrycd:resource-identity: ignore=true";
     editor.press(&["Space", "a"]);
-    editor.wait_for("Ignore aws_s3_bucket.customer_uploads in gantrycd");
+    editor.wait_for("Ignore aws_s3_bucket.customer_uploads with a comment");
     editor.press(&["Down", "Enter"]);
     editor.wait_for(&format!("4  {comment}"));
     editor.wait_until("the diagnostic disappears", |screen| {

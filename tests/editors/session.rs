@@ -148,6 +148,8 @@ fn list_fresh_diagnostics(workspace: &Example) -> Vec<String> {
         let path = &file["uri"].as_str().unwrap()[uri(workspace.root()).len() + 1..];
         for diagnostic in file["items"].as_array().unwrap() {
             let message = diagnostic["message"].as_str().unwrap();
+            // The notes are in the message only for a client without related information.
+            let message = message.split("\nnote: ").next().unwrap();
             lines.push(format!(
                 "{path}:{} {message}",
                 diagnostic["range"]["start"]["line"]

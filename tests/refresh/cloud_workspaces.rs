@@ -109,7 +109,7 @@ fn tags_and_prefixes_stand_for_the_listed_workspaces() {
             ))
         };
         assert_eq!(check().code, Some(2));
-        // the later runs find cached states
+        // the later runs find stored states
         for (arguments, needs_tool) in [
             ("--all", false),
             ("--all", true),
@@ -144,7 +144,7 @@ fn tags_and_prefixes_stand_for_the_listed_workspaces() {
             let path = world.path(".gantrycd/state/one.json");
             assert!(path.exists());
             let run = service.refresh("one", None);
-            let has_note = run.err.contains("the cached state of one still counts");
+            let has_note = run.err.contains("the stored state of one still counts");
             assert_eq!((path.exists(), has_note), (stays, stays), "{run:?}");
         }
     });

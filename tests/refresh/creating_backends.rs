@@ -79,7 +79,7 @@ fn refresh_initialised(tool: Tool) {
 
     let requested = refresh("refresh both --workspace default");
     assert_eq!(requested.stack_messages(), [fetched("both")]);
-    // the cached state shows that `default` exists
+    // the stored state shows that `default` exists
     let all = refresh("refresh both net --all-workspaces");
     assert_eq!(
         all.stack_messages(),

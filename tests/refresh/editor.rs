@@ -134,7 +134,7 @@ fn refreshed_states_are_used_immediately() {
         hover.contains("Also managed by [`aws_s3_bucket.b` of `b`]"),
         "{hover}"
     );
-    let recorded = "Recorded in the state of stack `a`, serial 5, cached less than a minute ago";
+    let recorded = "Recorded in the state of stack `a`, serial 5, stored less than a minute ago";
     assert!(hover.contains(recorded), "{hover}");
     for file in ["a/main.tf", "b/main.tf"] {
         let found = client.receive_diagnostics(file).to_string();

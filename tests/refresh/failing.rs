@@ -1,4 +1,4 @@
-//! Errors of `tofu`: each has a clear message, keeps the cached state, leaves no process behind,
+//! Errors of `tofu`: each has a clear message, keeps the stored state, leaves no process behind,
 //! and does not affect other stacks.
 
 use std::ffi::OsStr;
@@ -87,7 +87,7 @@ fn each_error_has_its_message_and_affects_one_stack() {
     );
     assert_eq!(third.out, "0 of 3 stacks refreshed, 3 failed (3 timeout)\n");
     let after: Vec<_> = failing.iter().map(|it| world.cached(it.0)).collect();
-    assert!(before == after, "an error changed a cached state");
+    assert!(before == after, "an error changed a stored state");
     assert!(world.cached("nothing").is_some());
     world.expect_no_processes();
     world.expect_no_secrets();
@@ -221,11 +221,11 @@ fn an_older_state_replaces_a_newer_one_only_with_force() {
     assert_eq!(
         older.stack_messages(),
         [
-            "a: the state has serial 6, but the cached state has serial 7: to replace it, use `--force`"
+            "a: the state has serial 6, but the stored state has serial 7: to replace it, use `--force`"
         ]
     );
     assert!(
-        older.out.contains("1 older than the cached state"),
+        older.out.contains("1 older than the stored state"),
         "{older:?}"
     );
     assert_eq!(
@@ -308,7 +308,7 @@ fn only_force_deletes_the_cache_of_a_state_that_is_gone() {
     let run = world.run(&["refresh", "a"]);
     assert!(
         run.err
-            .ends_with("the cached state of a still counts: to delete it, use `--force`\n"),
+            .ends_with("the stored state of a still counts: to delete it, use `--force`\n"),
         "{run:?}"
     );
     assert!(world.cached("a").is_some());

@@ -199,7 +199,7 @@ fn another_lineage_replaces_a_cached_state_only_by_force() {
     world.state("a", &other);
     let file = world.outside.path("states/a.json");
     let import = |name| world.run(&["import-state", name, file.to_str().unwrap()]);
-    let reason = "the state has another lineage than the cached state, so it may belong to another \
+    let reason = "the state has another lineage than the stored state, so it may belong to another \
                   environment: to keep both, import it as a@NAME; to replace it, use `--force`";
     assert_eq!(
         world.run(&["refresh", "a"]).stack_messages(),

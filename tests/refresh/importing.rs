@@ -125,7 +125,7 @@ fn an_invalid_state_is_refused_and_the_cached_one_stays() {
         (&inventory, "not a state"),
         (
             &bucket(&arn("a"), 2).to_string(),
-            "the state has serial 2, but the cached state has serial 3: to replace it, use `--force`",
+            "the state has serial 2, but the stored state has serial 3: to replace it, use `--force`",
         ),
     ] {
         let refused = import_from_a_pipe(&world, "a", text);
@@ -136,7 +136,7 @@ fn an_invalid_state_is_refused_and_the_cached_one_stays() {
     }
     let file = world.inventory("a");
     let refused = world.run(&["import-state", "a", file.to_str().unwrap()]);
-    let copy = "this is an inventory of gantrycd-ls: copy it to .gantrycd/state";
+    let copy = "this is a stored state of gantrycd-ls: copy it to .gantrycd/state";
     assert!(refused.err.contains(copy), "{refused:?}");
     let unknown = world.run(&["import-state", "elsewhere", "nowhere"]);
     assert_eq!(unknown.code, Some(2));

@@ -174,12 +174,12 @@ impl World {
         run_binary(&mut self.command(arguments))
     }
 
-    /// The cached state of a stack.
+    /// The stored state of a stack.
     fn cached(&self, stack: &str) -> Option<Vec<u8>> {
         fs::read(self.inventory(stack)).ok()
     }
 
-    /// The path of the cached state of a stack.
+    /// The path of the stored state of a stack.
     fn inventory(&self, stack: &str) -> PathBuf {
         self.workspace
             .path(&format!(".gantrycd/state/{stack}.json"))

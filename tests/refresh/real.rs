@@ -157,7 +157,7 @@ fn refresh_http_backend(tool: Tool) {
     let duplicate = "b also manages this bucket";
     assert!(checked.out.contains(duplicate), "{}", checked.out);
     let status = run(tool, &world, &["status"]);
-    let line = "a: .gantrycd/state/a.json, serial 1, cached less than a minute ago";
+    let line = "a: .gantrycd/state/a.json, serial 1, stored less than a minute ago";
     assert!(status.out.lines().any(|it| it == line), "{}", status.out);
     assert!(search_secrets(world.root()) > 8);
 

@@ -71,10 +71,7 @@ fn the_schema_of_an_installed_provider_overrides_the_bundled_table() {
         messages_about_tags.sort();
         messages_about_tags
     };
-    assert_eq!(
-        untaggable(),
-        ["aws_kms_alias takes no tags (according to hashicorp/aws 6.61.0 of 2026-11-29)"]
-    );
+    assert_eq!(untaggable(), ["aws_kms_alias takes no tags"]);
     let refreshed = world.run(&["refresh", "--all"]);
     assert_eq!(
         (

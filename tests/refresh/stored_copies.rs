@@ -23,7 +23,7 @@ fn refreshed() -> World {
 #[track_caller]
 fn expect_outdated(world: &World, stack: &str) {
     let checked = world.run(&REQUIRE);
-    let reason = format!("the copy of {stack} is outdated");
+    let reason = format!("the stored state of {stack} is outdated");
     assert!(
         checked.code == Some(2) && checked.err.contains(&reason),
         "{checked:?}"
@@ -68,7 +68,7 @@ fn the_copy_of_an_older_release_is_marked_too() {
     expect_outdated(&world, "a");
     let status = world.run(&["status"]).out;
     assert!(
-        status.contains("serial 7, cached ") && status.contains(", outdated;"),
+        status.contains("serial 7, stored ") && status.contains(", outdated;"),
         "{status}"
     );
     let status: Value = world.run(&["status", "--format=json"]).out.parse().unwrap();

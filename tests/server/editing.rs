@@ -571,7 +571,7 @@ fn hover(client: &mut Client, file: &str, line: u32, character: u32) -> (String,
     let (text, at) = client
         .hover(file, line, character)
         .unwrap_or_else(|| panic!("{file}:{line}:{character} has no hover"));
-    let text = match text.split_once(", cached ") {
+    let text = match text.split_once(", stored ") {
         Some((before, age)) => [before, age.split_once(" ago").unwrap().1].concat(),
         None => text,
     };
@@ -707,7 +707,7 @@ fn a_fix_is_offered_on_its_finding_and_nowhere_else() {
 
 fn check_where_a_fix_is_offered(capabilities: Value) {
     let (_example, mut client) = start(capabilities);
-    let ignore = ["Ignore aws_kms_alias.app in gantrycd"];
+    let ignore = ["Ignore aws_kms_alias.app with a comment"];
     for at in [
         [5, 0, 5, 0],
         [5, 15, 5, 15],
@@ -737,7 +737,7 @@ fn check_where_a_fix_is_offered(capabilities: Value) {
 fn code_actions_are_filtered_by_kind() {
     let (_example, mut client) = start(modern_capabilities());
     let kms_alias = [5, 3, 5, 3];
-    let fix: &[&str] = &["Ignore aws_kms_alias.app in gantrycd"];
+    let fix: &[&str] = &["Ignore aws_kms_alias.app with a comment"];
     for (only, offered) in [
         (&["quickfix"][..], fix),
         (&["refactor", "quickfix"], fix),
@@ -753,7 +753,7 @@ fn code_actions_are_filtered_by_kind() {
     }
     // the queue has no finding: to opt it out is a refactoring
     let queue = [10, 3, 10, 3];
-    let refactoring: &[&str] = &["Ignore aws_sqs_queue.orders in gantrycd"];
+    let refactoring: &[&str] = &["Ignore aws_sqs_queue.orders with a comment"];
     for (only, offered) in [
         (&["refactor.rewrite"][..], refactoring),
         (&["refactor"], refactoring),
@@ -806,7 +806,10 @@ fn an_applied_fix_removes_the_finding() {
     client.receive_diagnostics("emulators/bob/main.tf");
 
     let actions = client.code_actions(MAIN, [6, 3, 6, 3], None);
-    assert_eq!(titles(&actions), ["Ignore aws_kms_alias.app in gantrycd"]);
+    assert_eq!(
+        titles(&actions),
+        ["Ignore aws_kms_alias.app with a comment"]
+    );
     let document = json!({ "uri": uri(&example.path(MAIN)), "version": 2 });
     let edit = json!({ "range": range([6, 0, 6, 0]), "newText": COMMENT });
     let change = json!({ "textDocument": document, "edits": [edit] });
@@ -1017,7 +1020,7 @@ fn a_safe_fix_is_preferred() {
     client.receive_all_diagnostics(FILES);
     let end = [0, 0, 9999, 0];
     let actions = client.code_actions(FILE, end, Some(&["quickfix"]));
-    assert!(titles(&actions).contains(&"Ignore aws_s3_bucket.customer_uploads in gantrycd"));
+    assert!(titles(&actions).contains(&"Ignore aws_s3_bucket.customer_uploads with a comment"));
     let (preferred, others): (Vec<_>, Vec<_>) = actions
         .into_iter()
         .partition(|it| it.get("isPreferred") == Some(&json!(true)));
@@ -1425,7 +1428,7 @@ fn a_truncated_state_is_reported_and_its_old_resources_are_used() {
         assert_eq!(
             pushed.diagnostics[0]["message"],
             "The state live/legacy/terraform.tfstate of live/legacy cannot be read\ntruncated: the \
-             file ends before its JSON does\nthe last state that could be read is used instead"
+             file ends before its JSON does; the last state that could be read is used instead"
         );
         let (text, _) = hover(&mut client, "live/legacy/main.tf", 3, 0);
         assert!(text.starts_with(&format!("Identity `{UPLOADS}`")), "{text}");

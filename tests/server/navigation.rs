@@ -275,10 +275,8 @@ fn lenses_show_readers_duplicates_and_owners() {
     assert_eq!(
         lenses(&mut client, &example, OWNER),
         [
-            "0:0-0:36: read by live/web -> live/web/data.tf 7:0-7:32",
-            "0:0-0:36: used by live/web -> live/web/loadbalancer.tf 36:0-36:35",
-            "6:0-6:41: read by live/web -> live/web/data.tf 1:0-1:37",
-            "6:0-6:41: used by live/web -> live/web/loadbalancer.tf 23:0-23:34",
+            "0:0-0:36: read and used by live/web -> live/web/data.tf 7:0-7:32, live/web/loadbalancer.tf 36:0-36:35",
+            "6:0-6:41: read and used by live/web -> live/web/data.tf 1:0-1:37, live/web/loadbalancer.tf 23:0-23:34",
         ]
     );
     assert_eq!(
@@ -350,6 +348,25 @@ fn inlay_hints_are_off_by_default() {
 }
 
 #[test]
+fn harm_replaces_the_lens_of_its_block() {
+    let (example, file) = (Example::copy(), "live/web/security.tf");
+    let text = example.read(file);
+    example.write(
+        file,
+        text.replacen("description = \"", "description = \"New ", 1),
+    );
+    let mut client = Client::start(example.root(), json!({}));
+    client.receive("the harm", |it| it.to_string().contains("breaks-reader"));
+    let all = client.request("textDocument/codeLens", text_document(&example, file));
+    let lines = all
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|it| it["range"]["start"]["line"].as_u64().unwrap());
+    assert_eq!(Vec::from_iter(lines.filter(|line| *line < 9)), [2]);
+}
+
+#[test]
 fn lenses_can_be_turned_off() {
     let (example, mut client) = start(
         modern_capabilities(),
@@ -359,7 +376,7 @@ fn lenses_can_be_turned_off() {
     client.configure(json!({ "gantrycd": {} }));
     client.answer_request(LENSES);
     client.answer_request(HINTS);
-    assert_eq!(lenses(&mut client, &example, OWNER).len(), 4);
+    assert_eq!(lenses(&mut client, &example, OWNER).len(), 2);
     client.finish();
 }
 
@@ -387,7 +404,7 @@ fn the_client_reloads_lenses_after_a_change_between_stacks() {
     );
     client.answer_request(LENSES);
     client.answer_request(HINTS);
-    assert_eq!(lenses(&mut client, &example, OWNER).len(), 3);
+    assert!(lenses(&mut client, &example, OWNER)[1].contains(": used by live/web"));
     client.finish();
 }
 

@@ -183,7 +183,7 @@ fn a_renamed_output_of_a_shared_module_has_one_diagnostic_and_one_fix() {
     let found = &wait_for_diagnostics(&mut client, OUTPUTS, 1)[0];
     let lines = Vec::from_iter(found["message"].as_str().unwrap().lines());
     let title = "The applies of 2 stacks remove the output vpc that dev/app and prod/app need";
-    assert_eq!((lines[0], lines.len()), (title, 4));
+    assert_eq!((lines[0], lines.len()), (title, 3));
 
     let mut fixes = client.code_actions(OUTPUTS, [0, 9, 0, 9], None);
     assert_eq!(fixes.pop().unwrap()["title"], "Fetch the states");
@@ -244,6 +244,22 @@ fn the_cause_of_a_diagnostic_has_the_reason_for_doubt() {
     let mut client = Client::start(example.root(), json!({}));
     let found = &wait_for_diagnostics(&mut client, "net/main.tf", 1)[0];
     let lines = Vec::from_iter(found["message"].as_str().unwrap().lines());
-    let cause = "it is unknown whether app still needs it: ";
-    assert!(lines.len() == 4 && lines[2].starts_with(cause), "{lines:?}");
+    let doubt = "it is unknown whether app still needs it";
+    assert!(lines.len() == 4 && lines[1].ends_with(doubt), "{lines:?}");
+    assert!(
+        lines[3].starts_with(&format!("note: {doubt}: ")),
+        "{lines:?}"
+    );
+
+    let diagnostics = json!({ "publishDiagnostics": { "relatedInformation": true } });
+    let mut client = Client::start(example.root(), json!({ "textDocument": diagnostics }));
+    let short = &wait_for_diagnostics(&mut client, "net/main.tf", 1)[0];
+    assert_eq!(
+        short["message"],
+        lines[..3].join(
+            "
+"
+        )
+    );
+    assert_eq!(short["relatedInformation"][0]["message"], lines[3]);
 }

@@ -66,6 +66,13 @@ impl Finding {
         has_all.then(|| locations.flatten())
     }
 
+    /// Adds the comment that accepts all harm of a story. It is no repair, so `fix` never offers it.
+    pub fn acceptance_fix(&self, snapshot: &Snapshot) -> Option<Fix> {
+        let edit = insert_comment(snapshot, &self.location, self.acceptable_codes.as_ref()?)?;
+        let fix = Fix::new("Accept this harm with a comment", vec![edit]);
+        Some(fix.with_kind(FixKind::Comment).with_stack_count(snapshot))
+    }
+
     /// Whether the location only stands in for a block that was deleted.
     pub fn lacks_block(&self, snapshot: &Snapshot) -> bool {
         let stack = self

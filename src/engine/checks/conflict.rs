@@ -72,6 +72,8 @@ impl Finding {
         let (mut caveats, mut needless) = (BTreeSet::new(), BTreeSet::new());
         for victim in victims {
             let is_needless = match &snapshot.revision {
+                // The finding rests on the harm of another stack.
+                _ if !victim.is_harmed() && !harmed.is_empty() => true,
                 _ if !has_recorded_use(snapshot, victim) => false,
                 Some(revision) => !revision.edits(victim.party.stack),
                 // The stack may have changed, which only matters if it decides the severity.
@@ -392,7 +394,7 @@ fn describe_weak_use(weak: WeakUse, stack: StackId) -> Option<String> {
             format!("{stack} builds the name in the same way, but from values that are unknown")
         }
         WeakUse::Possible(Uncertainty::OnlyText) => {
-            format!("nothing but the equal text shows that {stack} means this object")
+            format!("{stack} has the same text, but may mean something else")
         }
         WeakUse::NoDirectory => return None,
     })

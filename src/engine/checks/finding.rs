@@ -93,6 +93,8 @@ pub struct Finding {
     pub(super) impact: Option<Arc<Impact>>,
     /// Whether it sums up the findings of one cause. Its notes then name the victims.
     pub is_story: bool,
+    /// For a story whose harm one comment can accept: the codes in that comment.
+    pub(super) acceptable_codes: Option<Box<str>>,
     /// The texts outside of its block that may cause the harm.
     pub(super) cause_sites: Vec<CauseSite>,
     /// The calls that lead to its parties, if no change causes it.
@@ -168,7 +170,7 @@ impl FindingNote {
 
     pub(super) fn is_shown_in(&self, output: Audience) -> bool {
         match self.audience {
-            Audience::All | Audience::Caveat => true,
+            Audience::All | Audience::Essential | Audience::Caveat => true,
             Audience::Reports => output != Audience::Editors,
             Audience::OnlyReports => output == Audience::Reports,
             Audience::Editors | Audience::Messages | Audience::Stories => output == self.audience,
@@ -179,8 +181,10 @@ impl FindingNote {
 /// Selects where a note appears.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub(super) enum Audience {
-    /// For a consequence.
+    /// For a consequence. An editor has the first in its message, and more if they fit.
     All,
+    /// For a consequence that the message in an editor needs more than the first.
+    Essential,
     /// For a reason to doubt the finding. A story keeps these notes too.
     Caveat,
     /// For a detail. An editor has it in a related location, the hover or the help page.
@@ -251,6 +255,7 @@ impl Check {
             changing_parties: Vec::new(),
             impact: None,
             is_story: false,
+            acceptable_codes: None,
             cause_sites: Vec::new(),
             call_sites: Vec::new(),
             cause: None,
@@ -281,16 +286,6 @@ impl Finding {
         let help = self.help.iter().map(|help| format!("help: {help}"));
         let lines: Vec<_> = start.chain(notes).chain(help).collect();
         lines.join("\n")
-    }
-
-    /// The title, the label, the notes that an editor needs, and the help.
-    pub fn editor_lines(&self) -> impl Iterator<Item = String> {
-        let label = self.label.as_deref().into_iter();
-        let cause = label
-            .chain(self.notes_for(Audience::Editors))
-            .map(str::to_owned);
-        let help = self.help.as_ref().map(|help| format!("help: {help}"));
-        once(self.title.clone()).chain(cause).chain(help)
     }
 
     /// The notes of a full report. It also shows the first related location, so none repeats that.
@@ -405,6 +400,10 @@ impl Finding {
 
     pub(super) fn with_notes(self, notes: impl IntoIterator<Item: Into<FindingNote>>) -> Self {
         self.with_notes_for(Audience::All, notes)
+    }
+
+    pub(super) fn with_essentials(self, notes: impl IntoIterator<Item: Into<String>>) -> Self {
+        self.with_notes_for(Audience::Essential, notes)
     }
 
     /// Adds a note that editors leave out.

@@ -7,6 +7,7 @@ mod allow;
 mod baseline;
 mod causes;
 mod conflict;
+mod diagnostic_text;
 mod finding;
 mod finding_cache;
 mod finding_store;
@@ -33,6 +34,7 @@ pub use causes::{
     tell_at_cause,
 };
 pub use conflict::published_age;
+pub use diagnostic_text::DiagnosticText;
 pub(crate) use finding::RelatedLocation;
 pub use finding::{Finding, Severity};
 

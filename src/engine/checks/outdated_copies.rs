@@ -1,4 +1,4 @@
-//! Extends a finding that depends on a cached state which may be outdated. The added text names the
+//! Extends a finding that depends on a stored state which may be outdated. The added text names the
 //! command to run.
 
 use std::collections::BTreeSet;
@@ -38,7 +38,7 @@ pub(super) fn append_outdated_copies(snapshot: &Snapshot, finding: &mut Finding)
         let (id, name) = (stack.id, &stack.name);
         finding.add_note(format!(
             "the directory of {id} is gone or has no configuration. If {id} was destroyed, \
-             delete its cached state with `gantrycd-ls refresh --force {name}`"
+             delete its stored state with `gantrycd-ls refresh --force {name}`"
         ));
     }
     if let Some(help) = describe_merge(snapshot, finding) {
@@ -46,7 +46,7 @@ pub(super) fn append_outdated_copies(snapshot: &Snapshot, finding: &mut Finding)
     }
     if let Some(stack) = find_former_owner(snapshot, finding) {
         let advice = format!(
-            "if {} has already given it up, run `gantrycd-ls refresh {}`: its cached state is \
+            "if {} has already given it up, run `gantrycd-ls refresh {}`: its stored state is \
              the older one",
             stack.id, stack.name
         );
@@ -81,7 +81,7 @@ fn describe_merge(snapshot: &Snapshot, finding: &Finding) -> Option<String> {
             snapshot.revision_name().unwrap_or("HEAD")
         ),
         (Action::Import, Some(_)) => format!(
-            "drop the copy of its state with `gantrycd-ls refresh --force {}`, and never destroy {name}",
+            "delete its stored state with `gantrycd-ls refresh --force {}`, and never destroy {name}",
             old.name
         ),
         (Action::Import, None) => {

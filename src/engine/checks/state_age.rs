@@ -1,4 +1,4 @@
-//! Adds the age of old cached states to the findings that depend on them.
+//! Adds the age of old stored states to the findings that depend on them.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, SystemTime};
@@ -54,9 +54,9 @@ pub(super) fn append_state_age(
     let age = format_age(age);
     let names = join_briefly(old.len(), old.iter().map(|it| it.name.to_string()));
     finding.add_note(if old.len() == 1 {
-        format!("the cached state of {names} is {age} old")
+        format!("the stored state of {names} is {age} old")
     } else {
-        format!("the cached states of {names} are up to {age} old")
+        format!("the stored states of {names} are up to {age} old")
     });
 }
 

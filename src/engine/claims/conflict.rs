@@ -114,7 +114,7 @@ pub enum WeakUse {
     Survives,
     /// `ignore_changes` covers the argument.
     IgnoredChanges,
-    /// Only a cached state is left of the stack.
+    /// Only a stored state is left of the stack.
     NoDirectory,
     /// The argument is unknown, and the change under review gives it another source.
     Edited,

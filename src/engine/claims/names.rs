@@ -77,11 +77,12 @@ impl Grade {
         }
     }
 
-    /// The words before an attribute.
-    pub fn preposition(self) -> &'static str {
+    /// The end of a sentence about a use, such as `in vpc_id`.
+    pub fn describe_place(self, attribute: &str) -> String {
         match self {
-            Self::Named => "by name in",
-            Self::Proven | Self::Possible(_) => "in",
+            Self::Named if attribute.trim_matches('`') == "name" => "by name".to_owned(),
+            Self::Named => format!("by name in {attribute}"),
+            Self::Proven | Self::Possible(_) => format!("in {attribute}"),
         }
     }
 }

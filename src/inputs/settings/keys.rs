@@ -160,7 +160,7 @@ static TABLE: &[SettingsKey] = &[
     ])),
     key("exclude", "Globs of folders that are not read, relative to the workspace root. Their \
         stacks, modules and states do not count.", Globs).only_in(File),
-    key("states", "Cached states: how `gantrycd-ls refresh` fetches them, how old they may be, \
+    key("states", "Stored states: how `gantrycd-ls refresh` fetches them, how old they may be, \
         and where states of other workspaces are.", Block(None, &[
         key("tool", "The tool that fetches states. Without it, the nearest `.opentofu-version` or \
             `.terraform-version` file decides, then the registry in the lock file, then the first \
@@ -171,9 +171,9 @@ static TABLE: &[SettingsKey] = &[
         key("timeout_seconds", "Time limit for each stack, in seconds. The default is 120.",
             Number(1..=u64::MAX)),
         key("all_workspaces", "Whether all Terraform workspaces of a directory are fetched if the \
-            command names none. Otherwise the default workspace and those that are declared or have a cached state are \
+            command names none. Otherwise the default workspace and those that are declared or have a stored state are \
             fetched.", Bool(false)),
-        key("max_age_days", "If a finding depends on a cached state that is older than this many \
+        key("max_age_days", "If a finding depends on a stored state that is older than this many \
             days, it says how old the state is. `--require-states` refuses such a state. \
             The default is no limit.",
             Number(0..=u64::MAX)),
@@ -184,7 +184,7 @@ static TABLE: &[SettingsKey] = &[
         key("refresh_interval_minutes", "Interval in minutes at which the states of all stacks \
             with a remote backend are fetched. 0 turns this off, and is the default.",
             Number(0..=u64::MAX)).only_in(Editor),
-        key("external", "Cached states of another workspace, under a name that you choose. They \
+        key("external", "Stored states of another workspace, under a name that you choose. They \
             take part in duplicates and dependencies as stacks `NAME:STACK`.",
             Block(Some(SettingsLabel::Name), &[
                 key("path", "A glob of the state files, relative to the workspace root.",

@@ -39,7 +39,7 @@ pub enum Problem {
     #[error("state format {0} is newer than this gantrycd-ls: update it")]
     NewFormat(u64),
     /// An inventory with a version after 1.
-    #[error("inventory format {0} is newer than this gantrycd-ls: update it")]
+    #[error("format {0} of this stored state is newer than this gantrycd-ls: update it")]
     NewInventory(u64),
     /// The output of `show -json` with a major version after 1.
     #[error("format {0} of `show -json` is newer than this gantrycd-ls: update it")]
@@ -48,7 +48,7 @@ pub enum Problem {
     #[error("the state is encrypted: `tofu show -json > …` writes a readable copy")]
     Encrypted,
     /// JSON in none of the formats.
-    #[error("not a state: neither state format 4, nor `show -json`, nor an inventory")]
+    #[error("not a state: neither state format 4, nor `show -json`, nor a stored state")]
     NotAState,
     /// The format is known, but its list of resources has the wrong type.
     #[error("its resources are malformed: get the state again")]

@@ -44,13 +44,13 @@ pub fn import_state(
         ReadError::Problem(problem) => unreadable(&problem),
     })?;
     if state.format == StateFormat::Inventory {
-        let problem = "this is an inventory of gantrycd-ls: copy it to .gantrycd/state";
+        let problem = "this is a stored state of gantrycd-ls: copy it to .gantrycd/state";
         return Err(unreadable(&problem));
     }
     if !force && let Some(loss) = describe_loss(&target, &state) {
         let message = format!(
             "{name} {loss}, so it may come from another environment or from a directory without a \
-             state: to replace the cached state, use `--force`"
+             state: to replace the stored state, use `--force`"
         );
         return Err(FetchFailure::new(FailureKind::OtherLineage, message));
     }
@@ -58,7 +58,7 @@ pub fn import_state(
     Ok((target.name, outcome))
 }
 
-/// Describes the loss if an import would drop most of the cached state. If both states have a
+/// Describes the loss if an import would drop most of the stored state. If both states have a
 /// lineage, the lineages decide instead.
 fn describe_loss(target: &FetchTarget, state: &State) -> Option<String> {
     let cached = target.stack.local_state()?;

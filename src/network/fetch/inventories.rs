@@ -81,14 +81,14 @@ fn explain_refusal(refusal: ReplacementRefusal, directory: &str) -> FetchFailure
             new_serial,
         } => {
             let message = format!(
-                "the state has serial {new_serial}, but the cached state has serial \
+                "the state has serial {new_serial}, but the stored state has serial \
                  {cached_serial}: to replace it, use `--force`"
             );
             FetchFailure::new(FailureKind::OlderState, message)
         }
         ReplacementRefusal::OtherLineage => {
             let message = format!(
-                "the state has another lineage than the cached state, so it may belong to another \
+                "the state has another lineage than the stored state, so it may belong to another \
                  environment: to keep both, import it as {directory}@NAME; to replace it, use `--force`"
             );
             FetchFailure::new(FailureKind::OtherLineage, message)
@@ -130,7 +130,7 @@ fn row_verdicts(snapshot: &Snapshot, target: &FetchTarget, state: &State) -> Vec
     .collect()
 }
 
-/// Records that the backend has no state for a stack, unless a cached state stays.
+/// Records that the backend has no state for a stack, unless a stored state stays.
 pub(super) fn record_absent_state(
     context: &FetchContext,
     target: &FetchTarget,
@@ -161,7 +161,7 @@ pub(super) fn discard_inventory(
         result.add_note(Some(describe_kept_state(context, name)));
     } else if path.exists() {
         let error = std::fs::remove_file(&path).err();
-        let note = error.map(|it| format!("the cached state of {name} could not be deleted: {it}"));
+        let note = error.map(|it| format!("the stored state of {name} could not be deleted: {it}"));
         result.add_note(note);
         result.changed_files.push(path);
     }
@@ -186,7 +186,7 @@ pub(super) fn mark_outdated(context: &FetchContext, name: &str, result: &mut Sta
         Ok(true) => result.changed_files.push(path),
         Ok(false) => {}
         Err(error) => result.add_note(Some(format!(
-            "the cached state of {name} is outdated, but `check` takes it for a current one, \
+            "the stored state of {name} is outdated, but `check` takes it for a current one, \
              because it could not be marked: {error}"
         ))),
     }
@@ -200,9 +200,9 @@ fn find_former_address<'a>(context: &'a FetchContext, name: &str) -> Option<&'a 
 fn describe_kept_state(context: &FetchContext, name: &str) -> String {
     match find_former_address(context, name) {
         Some(address) => format!(
-            "the cached state of {name} is from {address}: copy that state with `state pull` and \
+            "the stored state of {name} is from {address}: copy that state with `state pull` and \
              `state push`, or use `--force` to start without it"
         ),
-        None => format!("the cached state of {name} still counts: to delete it, use `--force`"),
+        None => format!("the stored state of {name} still counts: to delete it, use `--force`"),
     }
 }

@@ -1,4 +1,4 @@
-//! Fetches the state of one stack and caches it. After a failure, the old cached state stays.
+//! Fetches the state of one stack and caches it. After a failure, the old stored state stays.
 
 use std::io::{self, BufRead as _, BufReader, Read};
 use std::path::{Path, PathBuf};
@@ -63,7 +63,7 @@ pub struct StackResult {
     pub outcome: FetchOutcome,
     /// The absolute paths of further files that were written or deleted, such as provider schemas.
     pub changed_files: Vec<PathBuf>,
-    /// A problem with provider schemas, an old cached state or Terraform workspaces.
+    /// A problem with provider schemas, an old stored state or Terraform workspaces.
     pub note: Option<String>,
     /// Whether the state may be in a workspace that the login cannot list.
     pub(super) is_unlisted: bool,
@@ -82,7 +82,7 @@ pub enum FetchOutcome {
         lineage: Option<String>,
         /// How many rows the state has.
         rows: usize,
-        /// Whether the cached state was still current, so that only its date is new.
+        /// Whether the stored state was still current, so that only its date is new.
         is_unchanged: bool,
     },
     /// The stack has no state yet.
@@ -92,7 +92,7 @@ pub enum FetchOutcome {
     Skipped,
     /// The user cancelled the run.
     Cancelled,
-    /// The old cached state stays.
+    /// The old stored state stays.
     Failed(FetchFailure),
 }
 
@@ -145,7 +145,7 @@ impl FailureKind {
             FailureKind::ToolMissing => "tool missing",
             FailureKind::NoWorkspace => "no such workspace",
             FailureKind::Unreadable => "unreadable",
-            FailureKind::OlderState => "older than the cached state",
+            FailureKind::OlderState => "older than the stored state",
             FailureKind::OtherLineage => "of another lineage",
             FailureKind::NotWritten => "not written",
             FailureKind::Failed => "other",

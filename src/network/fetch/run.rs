@@ -37,7 +37,7 @@ pub struct FetchRun {
     pub targets: Vec<FetchTarget>,
     /// The time limit, and how many stacks are fetched at the same time.
     pub settings: StateSettings,
-    /// Whether a state can replace a cached state that is newer or has another lineage.
+    /// Whether a state can replace a stored state that is newer or has another lineage.
     pub force: bool,
     /// Whether `init` also runs for backends that create a missing state, if they need the tool.
     pub always_init: bool,

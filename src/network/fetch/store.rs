@@ -187,7 +187,7 @@ fn write_gitignore(root: &Path) -> io::Result<()> {
         return Ok(());
     }
     files::write_privately(&path, |file| {
-        file.write_all(b"# cached states of gantrycd-ls\n*\n")
+        file.write_all(b"# stored states of gantrycd-ls\n*\n")
     })
 }
 

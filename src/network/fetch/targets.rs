@@ -30,14 +30,14 @@ pub enum StackFilter {
     /// All stacks with a `cloud` block or a backend other than `local`.
     All,
     /// Like `All`, but only stacks whose configuration changed after their state was cached, and
-    /// stacks without a cached state.
+    /// stacks without a stored state.
     Changed,
 }
 
 /// The Terraform workspaces that the user selects.
 #[derive(Clone, Debug, Default)]
 pub enum WorkspaceFilter {
-    /// The default workspace and those that are declared or have a cached state.
+    /// The default workspace and those that are declared or have a stored state.
     #[default]
     Known,
     /// Workspaces with these names.
@@ -146,7 +146,7 @@ pub enum TargetError {
     #[error("{} has no configuration, so its backend is not known", describe_stack(.0))]
     NoConfiguration(String),
     #[error(
-        "{stack} has no configuration, so its backend is not known: to delete its cached state, run \
+        "{stack} has no configuration, so its backend is not known: to delete its stored state, run \
          `gantrycd-ls refresh --force {0}`", stack = describe_stack(.0)
     )]
     OrphanedCopy(String),

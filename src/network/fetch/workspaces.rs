@@ -97,7 +97,7 @@ pub(super) async fn resolve_workspaces(
     all
 }
 
-/// Handles the cached state of a default workspace that does not exist. No run updates that state.
+/// Handles the stored state of a default workspace that does not exist. No run updates that state.
 /// Deletes it if it is a copy of a state that was just fetched, because their resources would count
 /// as duplicates.
 pub(super) fn discard_missing_default(
@@ -120,7 +120,7 @@ pub(super) fn discard_missing_default(
     discard_inventory(context, &default.name, is_copy || context.force, first);
 }
 
-/// Handles the cached states of the workspaces that the backend no longer lists, after a run has
+/// Handles the stored states of the workspaces that the backend no longer lists, after a run has
 /// fetched all workspaces of a directory.
 pub(super) fn discard_unlisted_workspaces(
     context: &FetchContext,
@@ -500,7 +500,7 @@ fn needs_list(target: &FetchTarget) -> bool {
     target.has_all_workspaces || !target.is_requested && (is_empty || !may_read_default(target))
 }
 
-/// Whether the user asked for the default workspace, or a cached state shows that it exists. The
+/// Whether the user asked for the default workspace, or a stored state shows that it exists. The
 /// output of `show -json` has no lineage, and can come from any workspace.
 pub(super) fn may_read_default(target: &FetchTarget) -> bool {
     let state = target.stack.local_state().map(|state| &state.file);

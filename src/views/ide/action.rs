@@ -5,7 +5,9 @@ use std::path::Path;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{Encoding, Span};
-use gantrycd_checks::{Edit, Finding, Fix, FixKind, FixLister, Trial, ignore_comment_fix};
+use gantrycd_checks::{
+    Edit, Finding, Fix, FixKind, FixLister, Trial, ignore_comment_fix, join_findings,
+};
 use gantrycd_inputs::config::BlockRef;
 use gantrycd_inputs::project::is_editable;
 
@@ -43,7 +45,7 @@ pub fn actions<'a>(
         .copied()
         .filter(|finding| touches(finding.location.span) || named.contains(&finding.location.span));
     let mut lister = FixLister::new(snapshot);
-    for finding in touching {
+    for finding in touching.clone() {
         if finding.is_copy_at_call() {
             let mut fixes = lister.fixes(finding);
             // A local module takes the ignore comment only at its resource.
@@ -58,6 +60,16 @@ pub fn actions<'a>(
             let edits_file = fix.edits.iter().any(|edit| *edit.location.path == *path);
             if edits_file || !finding.is_relocated() || finding.original().lacks_block(snapshot) {
                 offer(fix, Some(finding));
+            }
+        }
+    }
+    if touching.clone().any(|finding| finding.headline().is_some()) {
+        for story in join_findings(snapshot, in_file.iter().copied()) {
+            let is_main = |it: &&Finding| it.location == story.location && it.code == story.code;
+            if let Some(main) = touching.clone().find(is_main)
+                && let Some(fix) = story.acceptance_fix(snapshot)
+            {
+                offer(fix, Some(main));
             }
         }
     }

@@ -18,7 +18,7 @@ use crate::report::{
 use super::target::{NavigationTarget, related_targets, targets};
 use super::{elsewhere, output_readers};
 
-/// One lens above a block.
+/// The part of a block's lens that is about one relation.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Lens {
     /// The header of the block, in bytes of the file.
@@ -85,6 +85,20 @@ pub fn lens(snapshot: &Snapshot, path: &Path, start: u32, relation: RowRelation)
         targets: here.map(|lens| lens.targets).unwrap_or_default(),
         link: related.iter().find_map(|it| it.row.url()),
     })
+}
+
+/// The text of the one lens of a block, such as `read and used by web; also managed by legacy`.
+pub fn join_lens_titles(parts: &[Lens]) -> String {
+    let mut titles = Vec::from_iter(parts.iter().map(|part| part.title.clone()));
+    if let [first, second, ..] = parts
+        && let Some(readers) = first.title.strip_prefix(RowRelation::Reader.phrase())
+        && second.title.strip_prefix(RowRelation::User.phrase()) == Some(readers)
+        // Two equal counts can stand for different stacks.
+        && !readers.contains(" stacks")
+    {
+        titles.splice(..2, [format!("read and {}", second.title)]);
+    }
+    titles.join("; ")
 }
 
 /// The number of stacks of the workspace that have a relation to a block.

@@ -33,7 +33,7 @@ pub use definition::definition;
 pub use hierarchy::{RelatedStack, owner_stacks, reader_stacks, stacks_at};
 pub use hints::{Hint, hints};
 pub use hover::{Hover, LinkBuilder, hover, value_hover};
-pub use lens::{lens, lens_spans};
+pub use lens::{join_lens_titles, lens, lens_spans};
 pub use links::links;
 pub use references::{references, victims_at};
 pub use rename::{Rename, RenameRefusal, prepare_rename, rename};

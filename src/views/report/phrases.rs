@@ -141,14 +141,14 @@ pub fn describe_state(stack: &StackDefinition, settings: Option<&StateSettings>)
         return String::new();
     };
     let now = SystemTime::now();
-    // Only a cached state has an age. The time of any other file may be the time of the clone.
+    // Only a stored state has an age. The time of any other file may be the time of the clone.
     let cached_at = state.file.cached_at;
     let age = cached_at.and_then(|time| now.duration_since(time).ok());
     let serial = state.file.serial.map(|it| format!(", serial {it}"));
     let verb = match stack.published {
         Some(_) => "published",
         None if state.file.is_absent => "checked",
-        None => "cached",
+        None => "stored",
     };
     let cached = age.map(|age| format!(", {verb} {} ago", format_age(age)));
     let max_days = settings.and_then(|it| it.is_old(stack, now));

@@ -64,7 +64,7 @@ impl RelatedRow {
             return String::new();
         }
         let names = self.attributes.iter().map(|attribute| name(attribute));
-        format!(" {} {}", self.grade.preposition(), join_with("and", names))
+        format!(" {}", self.grade.describe_place(&join_with("and", names)))
     }
 }
 

@@ -49,9 +49,8 @@ pub(crate) fn describe_link(link: &Link, snapshot: &Snapshot) -> String {
 pub(crate) fn describe_use(link: &Link, snapshot: &Snapshot) -> String {
     let (verb, owner) = (link.grade.verb(), end_name(&link.owner, snapshot));
     format!(
-        "{verb} {owner} {} {}",
-        link.grade.preposition(),
-        link.attribute
+        "{verb} {owner} {}",
+        link.grade.describe_place(&link.attribute)
     )
 }
 

@@ -40,7 +40,7 @@ pub enum NextStep {
     Import,
     /// The same, because this tool generates the backend.
     ImportGenerated(&'static str),
-    /// The directory of the stack is gone, but its cached state is still there.
+    /// The directory of the stack is gone, but its stored state is still there.
     DeleteCopy,
 }
 
@@ -281,7 +281,7 @@ impl NextStep {
         }
         match (self, gap) {
             (Self::DeleteCopy, _) => "its directory is gone or has no configuration. To delete \
-                                      the copy"
+                                      the stored state"
                 .to_owned(),
             (Self::Refresh, _) if stack.has_left_over_state() => {
                 "this file does not come from its backend".to_owned()
@@ -295,7 +295,7 @@ impl NextStep {
             (Self::ImportGenerated(name), _) => format!("the files of {name} are not read"),
             (Self::RefreshWorkspaces, _) => "it may be in other Terraform workspaces".to_owned(),
             (Self::Refresh, _) | (Self::Import, None) if stack.state.is_some() => {
-                "the copy is outdated".to_owned()
+                "the stored state is outdated".to_owned()
             }
             (Self::Refresh, _) => "it was not fetched".to_owned(),
             (Self::Init | Self::Import, Some(gap)) => gap,

@@ -15,7 +15,7 @@ editor.run(function()
   local before = editor.read(FILE)
 
   editor.go(5, 3)
-  editor.equal(editor.action_titles(client), { 'Ignore aws_kms_alias.app in gantrycd' }, 'the fixes')
+  editor.equal(editor.action_titles(client), { 'Ignore aws_kms_alias.app with a comment' }, 'the fixes')
   vim.lsp.buf.code_action({ apply = true })
   editor.becomes(function() return lines(5, 7) end, { COMMENT, HEADER }, 'the text')
   local without_alias = editor.example_but('main.tf 5:0%-5:30')

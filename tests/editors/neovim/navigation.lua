@@ -42,18 +42,16 @@ editor.run(function()
   end)
   editor.equal(references, { DATA .. ' 1:0', 'live/web/loadbalancer.tf 23:0' }, 'the references')
 
-  -- a code lens opens the reader
+  -- a code lens lists the reader first
   editor.becomes(lenses, {
-    '0 read by live/web',
-    '0 used by live/web',
-    '6 read by live/web',
-    '6 used by live/web',
+    '0 read and used by live/web',
+    '6 read and used by live/web',
   }, 'the lenses of the owner')
   editor.go(0, 0)
-  vim.ui.select = function(items, _, on_choice)
-    on_choice(vim.iter(items):find(function(it) return it.lens.command.title == 'read by live/web' end))
-  end
   vim.lsp.codelens.run()
+  editor.becomes(function() return #vim.fn.getqflist() > 1 end, true, 'the list of the reader and the users')
+  vim.cmd.cfirst()
+  vim.cmd.cclose()
   editor.becomes(here, DATA .. ' 7:0', 'the location of the reader')
   editor.becomes(lenses, {
     '1 owned by live/account → aws_acm_certificate.wildcard',

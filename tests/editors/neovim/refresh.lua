@@ -31,7 +31,7 @@ editor.run(function()
   for _, part in ipairs({
     'Identity `arn:aws:s3:::shared`',
     'Also managed by [`aws_s3_bucket.b` of `remote/b`]',
-    'Recorded in the state of stack `remote/a`, serial 1, cached less than a minute ago',
+    'Recorded in the state of stack `remote/a`, serial 1, stored less than a minute ago',
   }) do
     if not hover:find(part, 1, true) then
       error(('missing: %s\nin: %s'):format(part, hover))

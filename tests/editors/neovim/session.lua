@@ -24,7 +24,7 @@ local function list_diagnostics()
   local lines = {}
   for _, diagnostic in ipairs(vim.diagnostic.get()) do
     local file = vim.api.nvim_buf_get_name(diagnostic.bufnr):sub(#editor.root + 2)
-    table.insert(lines, ('%s:%d %s'):format(file, diagnostic.lnum, diagnostic.message))
+    table.insert(lines, ('%s:%d %s'):format(file, diagnostic.lnum, (diagnostic.message:gsub('\nnote: .*', ''))))
   end
   table.sort(lines)
   return lines

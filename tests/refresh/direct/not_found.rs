@@ -98,7 +98,12 @@ fn a_blank_body_is_a_damaged_state() {
         bucket.lock().faults = vec![blank; 3];
         let message = clone.message(LOGGED_IN);
         assert!(message.contains("sent a blank state"), "{message}");
-        assert!(clone.require_states().err.contains("copy of a is outdated"));
+        assert!(
+            clone
+                .require_states()
+                .err
+                .contains("stored state of a is outdated")
+        );
     }
     // The state is unchanged, so only the header of its copy is written.
     assert!(clone.refresh("a", LOGGED_IN).out.contains("1 unchanged"));

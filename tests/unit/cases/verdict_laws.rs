@@ -53,6 +53,33 @@ fn the_editor_shows_each_finding_of_check_in_a_source_file() {
     });
 }
 
+#[test]
+fn a_diagnostic_has_three_lines_and_keeps_its_caveat() {
+    /// The hover of VS Code on a laptop shows 13 rows of 85 characters.
+    const MAX_CHARACTERS: usize = 600;
+    const CAVEAT: &str = "this is true if main was applied";
+    assert_law("three-lines", 200, |case| {
+        let fixture = case.write_without_plans();
+        let snapshot = fixture.snapshot();
+        let findings = Findings::new(&snapshot, &Settings::default());
+        let (mut count, mut wrong) = (0, Vec::new());
+        for (path, _) in findings.by_file().files() {
+            for mut finding in join_findings(&snapshot, findings.by_file().with_relocated(path)) {
+                finding.to_mut().add_note(format!("{CAVEAT}: the reason"));
+                let text = finding.diagnostic_text();
+                let message = text.lines.join("\n");
+                let is_right = message.lines().count() == 2 + usize::from(finding.help.is_some())
+                    && message.len() <= MAX_CHARACTERS
+                    && text.lines[1].ends_with(CAVEAT)
+                    && text.details.last().unwrap().ends_with("the reason");
+                count += 1;
+                wrong.extend((!is_right).then_some(message));
+            }
+        }
+        (count > 0).then_some(wrong)
+    });
+}
+
 /// The findings with their copies, and the gaps.
 fn describe_verdict(snapshot: &Snapshot) -> Vec<String> {
     let mut lines = Vec::from_iter(list_gaps(snapshot).into_iter().map(|(gap, _)| gap));

@@ -59,8 +59,7 @@ export const across: Test[] = [
         uri('live/account/dns.tf'),
         20,
       );
-      // The line has two lenses, and VS Code lists them in the order in which their texts arrive.
-      const lens = lenses.find(it => it.range.start.line === 6 && it.command?.title.startsWith('read by'));
+      const lens = lenses.find(it => it.range.start.line === 6 && it.command?.title.startsWith('read and used by'));
       assert.equal(lens?.command?.command, 'gantrycd.showReferences');
       await vscode.commands.executeCommand(lens.command.command, ...(lens.command.arguments ?? []));
     },

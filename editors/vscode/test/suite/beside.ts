@@ -50,7 +50,7 @@ export const beside: Test[] = [
       const titles = lenses.map(it => `${it.range.start.line} ${it.command?.title}`);
       assert.equal(new Set(titles).size, titles.length, String(titles));
       assert.ok(titles.includes('0 lens of the other'), String(titles));
-      assert.ok(titles.some(it => /^6 read by/i.test(it)), String(titles));
+      assert.ok(titles.some(it => /^6 read and used by/i.test(it)), String(titles));
     },
   ],
   [
@@ -60,7 +60,7 @@ export const beside: Test[] = [
       await expectBoth();
       const fixes = await codeActions(document.uri, new vscode.Range(3, 0, 3, 44), 'quickfix');
       const titles = fixes.map(it => it.title);
-      const ours = titles.filter(it => it === 'Ignore aws_s3_bucket.customer_uploads in gantrycd');
+      const ours = titles.filter(it => it === 'Ignore aws_s3_bucket.customer_uploads with a comment');
       assert.equal(ours.length, 1, String(titles));
       assert.equal(titles.filter(it => it === 'fix of the other').length, 1, String(titles));
       const edits = await vscode.commands.executeCommand<vscode.TextEdit[]>('vscode.executeFormatDocumentProvider', document.uri, {});

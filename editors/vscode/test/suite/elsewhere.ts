@@ -30,7 +30,7 @@ async function deleteTopic(stack: string): Promise<void> {
   const [found] = vscode.languages.getDiagnostics(document.uri);
   assert.ok(found);
   assert.match(found.message, /^The next apply destroys a topic that live\/orders in github.com\/acme\/orders reads\n/);
-  assert.ok(found.message.includes(link));
+  assert.ok(found.relatedInformation?.some(it => it.message.includes(link)));
   const actions = await codeActions(document.uri, found.range, 'quickfix');
   const command = actions.find(it => it.title === 'Open the other stack in the browser')?.command;
   assert.deepEqual([command?.command, command?.arguments], ['gantrycd.openLink', [{ url: link }]]);

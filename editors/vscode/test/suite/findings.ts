@@ -61,7 +61,7 @@ export const findings: Test[] = [
       const [found] = vscode.languages.getDiagnostics(document.uri);
       assert.ok(found);
       const before = document.getText();
-      await applyAction(document.uri, found.range, 'quickfix', 'Ignore aws_autoscaling_group.workers in gantrycd');
+      await applyAction(document.uri, found.range, 'quickfix', 'Ignore aws_autoscaling_group.workers with a comment');
       assert.ok(await document.save());
       const after = before.replace('resource "aws_autoscaling_group"', `${COMMENT}resource "aws_autoscaling_group"`);
       assert.equal(read(WORKERS), after);

@@ -47,7 +47,9 @@ impl StateGap {
                 format!("{name} has only {path}, which does not come from its backend")
             }
             Self::Outdated => {
-                format!("the copy of {name} is outdated: `refresh` found another state, or none")
+                format!(
+                    "the stored state of {name} is outdated: `refresh` found another state, or none"
+                )
             }
             Self::PartlyUnreadable => format!("a part of the state of {name} cannot be read"),
             Self::OlderRelease => format!("an older gantrycd-ls stored the state of {name}"),

@@ -246,7 +246,12 @@ impl<'a> StackEffects<'a> {
     pub(super) fn describe(&self, changed: &ObjectList) -> Vec<String> {
         let mut by_words: BTreeMap<Vec<(Effect, String)>, Vec<StackId>> = BTreeMap::new();
         for (stack, effects) in &self.0 {
-            let words = effects.iter().map(|((effect, parent), objects)| {
+            // A possible use adds nothing to the proven harm of the same stack.
+            let is_harmed = effects.keys().any(|(effect, _)| *effect < Effect::MayUse);
+            let effects = effects
+                .iter()
+                .filter(|((effect, _), _)| !is_harmed || *effect != Effect::MayUse);
+            let words = effects.map(|((effect, parent), objects)| {
                 let words = match (effect, parent) {
                     (_, Some(noun)) => {
                         format!("{} in {}", objects.describe(), changed.name_one(noun))

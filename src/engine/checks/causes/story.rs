@@ -64,9 +64,19 @@ pub(super) fn tell(findings: &[&Finding], comment_place: &str) -> Option<Finding
     let of_object = harms.iter().min_by_key(|(_, harm)| harm.own.is_output());
     let loss_note = of_object.and_then(|(_, harm)| describe_losses(&losses, harm));
     if is_single {
-        return loss_note.map(|note| main.clone().with_note(note));
+        return loss_note.map(|note| main.clone().with_further_essential(note));
     }
     let story = Story::new(parts);
+    let (mut effects, failures) = (
+        story.effects.describe(&story.changed_objects()),
+        story.describe_failures(),
+    );
+    let has_result = !failures.is_empty() || loss_note.is_some();
+    let worst_effect = (!has_result && !effects.is_empty()).then(|| effects.remove(0));
+    let acceptable_codes = story.list_acceptable_codes();
+    let acceptance = acceptable_codes.as_ref().map(|codes| {
+        format!("if you accept this harm, write `# {ALLOW} {codes}` above {comment_place}")
+    });
     let mut told = Finding {
         title: story.title(),
         label: Some(story.label()),
@@ -74,14 +84,21 @@ pub(super) fn tell(findings: &[&Finding], comment_place: &str) -> Option<Finding
         help: Some(story.help()),
         related: story.related(),
         is_story: true,
+        acceptable_codes,
         ..main.clone()
     }
     .with_notes(story.describe_followers())
-    .with_notes(story.effects.describe(&story.changed_objects()))
-    .with_notes(story.describe_failures())
-    .with_notes(loss_note);
+    .with_essentials(worst_effect)
+    .with_notes(effects)
+    .with_essentials(failures)
+    .with_essentials(loss_note);
     told.notes.extend(story.caveats());
-    Some(told.with_notes(story.describe_acceptance(comment_place)))
+    Some(told.with_details(acceptance))
+}
+
+fn has_only_weak_uses(finding: &Finding) -> bool {
+    let conflict = finding.conflict.as_ref();
+    conflict.is_some_and(|it| !it.victims.iter().any(|victim| victim.is_harmed()))
 }
 
 fn has_many_victims(finding: &Finding) -> bool {
@@ -287,10 +304,19 @@ impl<'a> Story<'a> {
 
     /// The doubts and the conditions of the worst findings.
     fn caveats(&self) -> Vec<FindingNote> {
-        let notes = self.parts.iter().flat_map(|(finding, _)| &finding.notes);
+        // Proven harm does not rest on the doubts about a weak use of another object.
+        let is_proven = self.effects.worst() < Some(Effect::MayUse);
+        let findings = self.parts.iter().map(|(finding, _)| finding);
+        let findings = findings.filter(|it| !is_proven || !has_only_weak_uses(it));
+        let notes = findings.flat_map(|finding| &finding.notes);
         let mut seen = HashSet::new();
         let caveats = notes.filter(|note| note.is_caveat() && seen.insert(&note.text));
-        caveats.take(MAX_NOTES).cloned().collect()
+        // The worst finding keeps all, because those about its states come last.
+        let of_worst = self.parts[0].0.notes.iter().filter(|it| it.is_caveat());
+        caveats
+            .take(MAX_NOTES.max(of_worst.count()))
+            .cloned()
+            .collect()
     }
 
     fn help(&self) -> String {
@@ -365,7 +391,7 @@ impl<'a> Story<'a> {
             .any(|(finding, _)| finding.is_loss_of_shared_object())
     }
 
-    fn describe_acceptance(&self, comment_place: &str) -> Option<String> {
+    fn list_acceptable_codes(&self) -> Option<Box<str>> {
         let is_acceptable = !self.has_shared_object()
             && self.first().deleted.is_none()
             && self.first().verb != ChangeVerb::Create
@@ -375,9 +401,7 @@ impl<'a> Story<'a> {
         }
         let findings = self.parts.iter().filter(|(it, _)| !it.is_about_order());
         let codes = Vec::from_iter(BTreeSet::from_iter(findings.map(|(it, _)| it.code))).join(", ");
-        Some(format!(
-            "if you accept this harm, write `# {ALLOW} {codes}` above {comment_place}"
-        ))
+        Some(codes.into())
     }
 
     /// The victims. Each finding gives its first one before any gives its second.

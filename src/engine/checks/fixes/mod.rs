@@ -117,8 +117,10 @@ impl Fix {
         let edit = self.edits.first();
         let file = edit.and_then(|it| snapshot.file(&it.location.path));
         let stacks = file.map_or(0, |file| snapshot.stacks_of(file).len());
-        if stacks > 1 {
-            self.title += &format!(" in all {stacks} stacks that use it");
+        match stacks {
+            0 | 1 => {}
+            2 => self.title += " in both stacks that use it",
+            _ => self.title += &format!(" in all {stacks} stacks that use it"),
         }
         self
     }
@@ -226,7 +228,9 @@ pub fn ignore_comment_fix(snapshot: &Snapshot, block: &BlockRef) -> Option<Fix> 
 fn describe_ignore_fix(snapshot: &Snapshot, block: &BlockRef) -> Option<String> {
     if let Some((mode, resource_type, name)) = block.resource() {
         let data = if mode == Mode::Data { "data." } else { "" };
-        return Some(format!("Ignore {data}{resource_type}.{name} in gantrycd"));
+        return Some(format!(
+            "Ignore {data}{resource_type}.{name} with a comment"
+        ));
     }
     calls_download(snapshot, block).then(|| {
         format!(

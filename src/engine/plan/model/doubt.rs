@@ -53,7 +53,7 @@ pub enum Doubt {
     UnknownEnabled(ArcStr),
     #[error("its state is empty")]
     EmptyState,
-    #[error("the copy of its state lacks the name that it has found")]
+    #[error("its stored state lacks the name that it has found")]
     UnrecordedName,
     /// Holds an argument of the resource that has the doubt.
     #[error("`{0}` may differ from its recorded value")]

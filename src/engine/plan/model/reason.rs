@@ -137,7 +137,7 @@ impl PlanReason {
             PlanReason::IgnoresChanges => &format!("ignore_changes keeps recorded {noun}s"),
             PlanReason::IgnoresTags => &format!("ignore_tags of its provider may hide its {noun}s"),
             PlanReason::Inventory => {
-                &format!("an inventory has the identity, but not the {noun}s behind it")
+                &format!("the stored state has the identity, but not the {noun}s behind it")
             }
             PlanReason::DataSource => "every plan reads the data source again",
             PlanReason::IdArgument => "an argument has the id of its object",

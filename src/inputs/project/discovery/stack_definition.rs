@@ -86,7 +86,7 @@ impl StackDefinition {
         copy.is_some_and(|copy| copy.file.is_outdated)
     }
 
-    /// The cached state, if the directory of the stack is gone or has no configuration. `refresh`
+    /// The stored state, if the directory of the stack is gone or has no configuration. `refresh`
     /// can never update it.
     pub fn orphaned_copy(&self) -> Option<&StackState> {
         let state = self.local_state().filter(|_| self.has_only_state())?;

@@ -25,7 +25,7 @@ impl StackDefinition {
 }
 
 impl StateSettings {
-    /// The maximum age in days, if the cached state of a stack is older.
+    /// The maximum age in days, if the stored state of a stack is older.
     pub fn is_old(&self, stack: &StackDefinition, now: SystemTime) -> Option<u64> {
         self.exceeded_days(now.duration_since(stack.copied_at()?).ok()?)
     }

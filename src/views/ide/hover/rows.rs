@@ -83,7 +83,7 @@ impl HoverPrinter<'_> {
         let id = match identity.origin {
             IdOrigin::Declared => format!("declared by its {}", scheme.noun),
             IdOrigin::Discovered => format!("discovered from its `{}`", source.name()),
-            IdOrigin::Inventory => "from the inventory".to_owned(),
+            IdOrigin::Inventory => "from the stored state".to_owned(),
         };
         let Some(realm) = &identity.realm else {
             return format!("{id}, no realm");

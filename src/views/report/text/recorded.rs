@@ -107,7 +107,7 @@ impl ReportPrinter<'_> {
                 let id = match identity.origin {
                     IdOrigin::Declared => format!("the id in its {}", explanation.scheme().noun),
                     IdOrigin::Discovered => format!("this {}", source.name()),
-                    IdOrigin::Inventory => "the id in the inventory".to_owned(),
+                    IdOrigin::Inventory => "the id in the stored state".to_owned(),
                 };
                 let verb = match explanation.address.mode {
                     Mode::Data => "it reads",

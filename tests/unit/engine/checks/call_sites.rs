@@ -83,7 +83,7 @@ fn each_call_names_the_other_stack() {
 #[test]
 fn no_action_opts_out_a_correct_caller() {
     let (_, actions) = show(&two_callers(LOCAL));
-    let ignore = "b/main.tf: Ignore aws_sns_topic.t in gantrycd in all";
+    let ignore = "b/main.tf: Ignore aws_sns_topic.t with a comment in all";
     assert!(
         actions.iter().any(|title| title.starts_with(ignore)),
         "{actions:#?}"

@@ -43,7 +43,7 @@ resource "google_container_cluster" "b" {
 }
 resource "google_monitoring_notification_channel" "c" {
   labels = { gantrycd_resource-identity = "null" }
-             ^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: has no labels that gantrycd reads (according to hashicorp/google 8.7.0
+             ^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: has no labels that gantrycd reads
 }
 resource "google_pubsub_topic" "d" {
   labels = { gantrycd_resource-identity = "d" }
@@ -151,7 +151,7 @@ resource "azurerm_resource_group" "a" {
 }
 resource "azurerm_subnet" "b" {
   tags = { "gantrycd:resource-identity" = "null" }
-           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: takes no tags (according to hashicorp/azurerm 5.10.0
+           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: takes no tags
 }
 resource "azurerm_resource_group" "c" {
   tags = { "gantrycd:resource-identity-realm" = "Blue.1" }

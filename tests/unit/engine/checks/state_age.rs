@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 const DAY: u64 = 24 * 60 * 60;
 
-/// A stack with a bucket and a cached state of this age.
+/// A stack with a bucket and a stored state of this age.
 fn stack(name: &str, age_seconds: u64) -> String {
     let now = std::time::SystemTime::UNIX_EPOCH.elapsed().unwrap();
     let inventory = json!({
@@ -47,11 +47,11 @@ fn finding_names_old_states() {
     assert_eq!(age_note([0, 7 * DAY - 60], WEEK, &none), "");
     assert_eq!(
         age_note([0, 8 * DAY + 60], WEEK, &none),
-        "the cached state of b is 8 days old"
+        "the stored state of b is 8 days old"
     );
     assert_eq!(
         age_note([9 * DAY + 60, 8 * DAY], WEEK, &none),
-        "the cached states of a and b are up to 9 days old"
+        "the stored states of a and b are up to 9 days old"
     );
     assert_eq!(age_note([9 * DAY, 8 * DAY], "", &none), "");
     let month = "states {\n  max_age_days = 30\n}";
@@ -63,7 +63,7 @@ fn editor_limit_overrides_workspace_file() {
     let editor = |days: u64| json!({ "states": { "max_age_days": days } });
     assert_eq!(
         age_note([0, 2 * DAY + 60], WEEK, &editor(1)),
-        "the cached state of b is 2 days old"
+        "the stored state of b is 2 days old"
     );
     assert_eq!(age_note([0, 20 * DAY], WEEK, &editor(30)), "");
 }
@@ -94,7 +94,7 @@ fn hover_shows_the_age_of_the_state() {
         let hover = hover(&text).unwrap();
         hover.lines().last().unwrap().to_owned()
     };
-    let recorded = "Recorded in the state of stack `a`, cached";
+    let recorded = "Recorded in the state of stack `a`, stored";
     assert_eq!(hover(3 * DAY + 60), format!("{recorded} 3 days ago"));
     assert_eq!(
         hover(8 * DAY + 60),

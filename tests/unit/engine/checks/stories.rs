@@ -63,7 +63,7 @@ fn called_network(range: &str, call: &str, directory: &str) -> String {
     )
 }
 
-/// Each diagnostic as `SEVERITY FILE <UNDERLINED>`, followed by the lines of its message.
+/// Each diagnostic as `SEVERITY FILE <UNDERLINED>`, followed by the lines of its message and its details.
 fn diagnostics(text: &str) -> Vec<Vec<String>> {
     let snapshot = Fixture::new(text).snapshot();
     let findings = Findings::new(&snapshot, &Settings::default());
@@ -73,9 +73,8 @@ fn diagnostics(text: &str) -> Vec<Vec<String>> {
             let code = snapshot.source(path).unwrap().slice(finding.location.span);
             let severity = finding.severity_in_editor().as_str();
             let place = format!("{severity} {} <{code}>", snapshot.relative(path));
-            all.push(Vec::from_iter(
-                [place].into_iter().chain(finding.editor_lines()),
-            ));
+            let text = finding.diagnostic_text();
+            all.push([vec![place], text.lines, text.details].concat());
         }
     }
     all
@@ -94,16 +93,30 @@ fn the_new_range_of_a_vpc_is_one_diagnostic_that_names_all_stacks() {
     let expected = [
         r#"warning net/main.tf <cidr_block = "10.9.0.0/16">"#,
         "The next apply replaces a VPC that 4 stacks need",
-        "net replaces aws_vpc.main, because `cidr_block` changes",
-        "this also replaces 2 subnets",
-        "a and b each have a security group in the VPC",
-        "c has an instance in a subnet",
-        "d uses 1 of the 2 subnets",
-        "the apply fails halfway, because the VPC cannot be deleted while it is in use",
-        "if you accept this harm, write `# gantrycd-ls: allow breaks-reader, destroys-parent` above this line",
+        "net replaces aws_vpc.main, because `cidr_block` changes; the apply fails halfway, because the VPC cannot be deleted while it is in use",
         "help: undo the edit, or add a second VPC and move these 4 stacks to it first",
+        "note: this also replaces 2 subnets",
+        "note: a and b each have a security group in the VPC",
+        "note: c has an instance in a subnet",
+        "note: d uses 1 of the 2 subnets",
     ];
     assert_eq!(diagnostics(&root_network(r#""10.9.0.0/16""#)), [expected]);
+}
+
+#[test]
+fn an_action_accepts_the_harm_of_a_story() {
+    let fixture = Fixture::new(&root_network(r#""10.9.0.0/16""#));
+    let (snapshot, path) = (fixture.snapshot(), fixture.path("net/main.tf"));
+    let findings = Findings::new(&snapshot, &Settings::default());
+    let in_file = findings.by_file().with_relocated(&path);
+    let actions = gantrycd_views::ide::actions(&snapshot, in_file, &path, (35u32..35).into(), &[]);
+    let fix = &actions.last().unwrap().fix;
+    assert_eq!(
+        (&*fix.title, fix.is_safe),
+        ("Accept this harm with a comment", false)
+    );
+    std::fs::write(&path, gantrycd_fixture::apply_edits(&path, &fix.edits)).unwrap();
+    assert_eq!(checks::run(&fixture.snapshot(), &Settings::default()), []);
 }
 
 #[test]
@@ -262,7 +275,7 @@ fn an_output_that_loses_a_key_is_reported_at_the_edited_value() {
     assert_eq!(loud.len(), 1, "{found:#?}");
     assert_eq!(loud[0][0], "error a/terraform.tfvars <buckets>");
     assert!(
-        loud[0].contains(&r#"arns of a loses the key "tickets""#.to_owned()),
+        loud[0][2].contains(r#"arns of a loses the key "tickets""#),
         "{found:#?}"
     );
 

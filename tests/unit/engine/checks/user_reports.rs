@@ -301,7 +301,7 @@ fn quick_fixes_of_a_duplicate() {
         )),
         [
             "Read it here, manage it in b",
-            "Ignore aws_s3_bucket.x in gantrycd",
+            "Ignore aws_s3_bucket.x with a comment",
             "Opt out aws_s3_bucket.x with a tag"
         ]
     );

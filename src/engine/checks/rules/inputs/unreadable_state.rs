@@ -9,7 +9,7 @@
 //! - If OpenTofu encrypted the state, run `tofu show -json | gantrycd-ls import-state STACK -` in
 //!   the directory of the stack. This leaves no unencrypted copy on the disk.
 //! - If git-crypt encrypted the file, run `git-crypt unlock` before the check.
-//! - If resources are malformed in an inventory that you wrote, compare them with
+//! - If resources are malformed in a stored state that you wrote, compare them with
 //!   [the format](../reference/json.md#inventories).
 //! - If the state is in a remote backend, run `gantrycd-ls refresh STACK`.
 //!

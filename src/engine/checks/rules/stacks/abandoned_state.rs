@@ -12,8 +12,7 @@
 //! stack, destroy or move its objects before you remove its backend. These two changes are only
 //! information, unless a stored state shows that resources stay behind.
 //!
-//! The check knows the old address only from [`--since`](../reference/since.md), or from a copy
-//! that `refresh` has stored. It misses these changes:
+//! The check knows the old address only from [`--since`](../reference/since.md), or from a stored state. It misses these changes:
 //!
 //! - One of the addresses is unknown.
 //! - The new state has some resources. After a split, one such state is enough.
@@ -22,7 +21,7 @@
 //! - A directory is moved, and all its objects get other names. Without `--since`, the same holds
 //!   if their names are unknown.
 //! - A directory gets one backend file, and its `backend` block still has the old address.
-//! - Only `backend_config` in `gantrycd.hcl` changes, and there is no stored copy.
+//! - Only `backend_config` in `gantrycd.hcl` changes, and there is no stored state.
 //!
 //! # Example
 //!
@@ -210,7 +209,8 @@ fn describe(
         let resources = count_noun(count, "resource");
         finding = finding.with_detail(format!("the old state has {resources}"));
     } else if let Some(revision) = &snapshot.revision {
-        finding = finding.with_detail(format!("this assumes that {} was applied", revision.name));
+        finding =
+            finding.with_caveats([format!("this assumes that {} was applied", revision.name)]);
     }
     finding = finding.with_details(change.details().iter().copied());
     if state.is_for_workspaces {

@@ -169,15 +169,8 @@ impl StackCycles {
     fn advise(&self, finding: Finding, conflict: &Conflict) -> Finding {
         let Some(cycle) = self.find(conflict) else {
             let first = conflict.victim_stacks();
-            let states = if first.len() == 1 {
-                "its state"
-            } else {
-                "their states"
-            };
             let first = join_briefly(first.len(), first);
-            return finding.with_help(format!(
-                "apply {first}, and fetch {states} with `gantrycd-ls refresh`"
-            ));
+            return finding.with_help(format!("apply {first}, and then run `gantrycd-ls refresh`"));
         };
         let stacks = join_briefly(cycle.len(), cycle);
         finding

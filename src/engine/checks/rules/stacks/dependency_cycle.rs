@@ -255,9 +255,7 @@ fn finding(
         let deletion = path.find_map(|step| cycles.advise_deletion(snapshot, stack_pair(step)));
         CHECK
             .finding(location, title)
-            .with_detail(
-                "you cannot create these stacks again, because each needs another one first",
-            )
+            .with_note("you cannot create these stacks again, because each needs another one first")
             .with_help(
                 deletion
                     .as_deref()

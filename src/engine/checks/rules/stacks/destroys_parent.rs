@@ -118,7 +118,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
     let finding = wording
         .finding(&CHECK, title, &format!("belongs to the {noun}"))
         .with_summary(format!("the {noun}{key} contains {}", wording.row_names()))
-        .with_note(result)
+        .with_essentials([result])
         .with_help(wording.describe_removal_remedy());
     Some(wording.with_removal(finding))
 }

@@ -156,7 +156,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
     Some(
         finding
             .with_label(format!("`{list}` owns each {noun}{object}"))
-            .with_detail(format!("the list lacks {}", wording.row_names()))
+            .with_note(format!("the list lacks {}", wording.row_names()))
             .with_help(help),
     )
 }

@@ -144,7 +144,7 @@ fn reader_findings(
                 Severity::Information
             })
             .with_label(format!("each {command} of {names} fails here{timing}"))
-            .with_notes(unread.map(|unread| describe_unread(owner, unread)))
+            .with_caveats(unread.map(|unread| describe_unread(owner, unread)))
             .with_help(&help)
             .with_conflict(snapshot, conflict, readers)
     });

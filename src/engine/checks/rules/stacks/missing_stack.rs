@@ -9,7 +9,7 @@
 //!   It gets outdated outputs, or fails once the old state is deleted.
 //! - With [`--since`](../reference/since.md), a block needs an object of a deleted stack.
 //!
-//! The second case needs proof that a stack had the address: a copy that `refresh` has stored, or
+//! The second case needs proof that a stack had the address: a stored state, or
 //! `--since`. So a state of another repository is never reported. The finding is only information
 //! if the reader's state is empty, as after `destroy`.
 //!
@@ -206,7 +206,7 @@ fn state_findings(
                 "{} keeps reading the old outputs, and its plan fails once that state is deleted",
                 row.stack
             ))
-            .with_notes(
+            .with_caveats(
                 former
                     .revision
                     .map(|it| format!("this is true if {it} was applied")),
@@ -237,9 +237,9 @@ fn object_findings(snapshot: &Snapshot) -> Vec<Finding> {
         let mut finding = CHECK
             .finding(used.location.clone(), format!("{user} {verb} {object} of {}", owner.describe_deleted()))
             .with_label(format!("{result} once {owner} is destroyed"))
-            .with_note(format!("this is true if {} was applied", revision.name))
-            .with_notes(used.is_scope_assumed.then(describe_assumed_scope))
-            .with_notes(doubt.map(|it| format!("it is unknown whether {user} still needs it: {it}")))
+            .with_caveats([format!("this is true if {} was applied", revision.name)])
+            .with_caveats(used.is_scope_assumed.then(describe_assumed_scope))
+            .with_caveats(doubt.map(|it| format!("it is unknown whether {user} still needs it: {it}")))
             .with_help(format!("stop {action} the object, or import it into another stack and remove it from the state of {owner} before any `destroy`"));
         finding.parties.push(user.into());
         finding.address = Some(used.address.clone());

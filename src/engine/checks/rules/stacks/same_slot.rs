@@ -106,7 +106,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
                 describe_separation(wording).unwrap_or_else(|| describe_slot_remedy(wording)),
             ),
         _ => finding
-            .with_detail("each apply in one stack overwrites the changes of the other")
+            .with_essentials(["each apply in one stack overwrites the changes of the other"])
             .with_help(describe_ending(wording)),
     })
 }
@@ -152,7 +152,7 @@ fn range_finding(wording: &OverlapWording) -> Finding {
 fn with_lookup_doubt(finding: Finding) -> Finding {
     finding
         .with_severity(Severity::Warning)
-        .with_note("a data source gives both stacks the same value, unless its result has changed since the last apply")
+        .with_caveats(["a data source gives both stacks the same value, unless its result has changed since the last apply"])
 }
 
 /// A slot can be a name or a setting, and a setting has no name to change.
@@ -192,7 +192,7 @@ fn title(wording: &OverlapWording, harm: Harm) -> String {
     }
 }
 
-/// `only one policy exists for bucket "logs", and aws_s3_bucket_policy.logs of live/a is for the same one`
+/// `only one policy exists for bucket "logs", and aws_s3_bucket_policy.logs of live/a manages it too`
 fn describe_slot(wording: &OverlapWording) -> String {
     let scope = match wording.used.rule().scope {
         Some("region") => " in an account and region",
@@ -204,13 +204,13 @@ fn describe_slot(wording: &OverlapWording) -> String {
         _ => "",
     };
     let verb = if wording.conflict.victims.len() == 1 {
-        "is"
+        "manages"
     } else {
-        "are"
+        "manage"
     };
 
     format!(
-        "only one {} exists{}{scope}, and {} {verb} for the same one",
+        "only one {} exists{}{scope}, and {} {verb} it too",
         wording.noun(),
         wording.key_after("for"),
         wording.row_names()

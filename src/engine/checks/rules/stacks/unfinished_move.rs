@@ -196,8 +196,8 @@ impl MoveReport<'_> {
         });
         let finding = finding
             .with_severity(main.severity_in(stack))
-            .with_notes(main.describe_harm(snapshot))
-            .with_notes(main.describe_doubts())
+            .with_essentials(main.describe_harm(snapshot))
+            .with_caveats(main.describe_doubts())
             .with_notes(others);
         let mut finding =
             self.advise(finding, main)

@@ -293,7 +293,6 @@ fn finding(
         tag.declaration,
         tag.section()
     );
-    let tagging = tag.tagging.describe(resource_type);
     let consequence = match find_identity(stack, configured) {
         Some(Identity { id, .. }) => format!("its identity is {id} without a realm"),
         None => "it gets an identity without a realm".to_owned(),
@@ -303,8 +302,12 @@ fn finding(
             snapshot.resource_location(stack, configured.resource_id)?,
             title,
         )
-        .with_label(format!("{resource_type} {tagging} ({})", tag.evidence))
-        .with_detail(consequence)
+        .with_label(super::tag_keys::describe_support(
+            resource_type,
+            tag.tagging,
+            &tag.evidence,
+        ))
+        .with_note(consequence)
         .with_help(if is_editable(&block.file.path) {
             "to exclude it, add an ignore comment"
         } else {

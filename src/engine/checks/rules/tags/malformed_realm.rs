@@ -292,7 +292,7 @@ fn finding(
             .with_help("use only `a-z`, `0-9`, `_` and `-`"),
         None => finding
             .with_label(error.to_string())
-            .with_detail(consequence)
+            .with_note(consequence)
             .with_help(if scheme.has_strict_values {
                 "use 1 to 63 characters of `a-z 0-9 _ -`"
             } else {

@@ -186,6 +186,19 @@ pub(super) enum UnreadTags {
     Untaggable(TagSupport, Evidence),
 }
 
+/// `aws_kms_alias takes no tags`, with the evidence if it comes from the user's workspace.
+pub(super) fn describe_support(
+    resource_type: &str,
+    support: TagSupport,
+    evidence: &Evidence,
+) -> String {
+    let support = support.describe(resource_type);
+    match evidence {
+        Evidence::Bundled(..) => format!("{resource_type} {support}"),
+        Evidence::Row(_) | Evidence::Schema(_) => format!("{resource_type} {support} ({evidence})"),
+    }
+}
+
 /// Checks whether gantrycd reads the tags of a resource. Assumes that it does if nothing is known
 /// about the resource type.
 pub(super) fn check_tags_read(

@@ -4,7 +4,7 @@
 //! resource, use an ignore comment. If the type has no argument `tags` at all, the plan fails too,
 //! and the quick fixes delete that argument.
 //!
-//! A tag in a shared map that also reaches other resources gives `declaration-does-not-reach`
+//! The state or the schema of the installed provider shows whether a type takes tags. Otherwise a built-in table decides, and `explain` names its provider version. A tag in a shared map that also reaches other resources gives `declaration-does-not-reach`
 //! instead.
 //!
 //! # Example
@@ -88,11 +88,14 @@ fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
         });
         let argument = configured.scheme.own;
         let fails = tagging == TagSupport::None && stack.resource(id).attribute(argument).is_some();
-        let tagging = tagging.describe(resource_type);
         for (key, location) in keys {
             let mut finding = CHECK
                 .finding(location.clone(), format!("{key} has no effect"))
-                .with_label(format!("{resource_type} {tagging} ({evidence})"));
+                .with_label(tag_keys::describe_support(
+                    resource_type,
+                    tagging,
+                    &evidence,
+                ));
             if fails {
                 finding = finding
                     .with_note(format!(

@@ -178,8 +178,8 @@ fn shared_module_is_opted_out_but_gets_no_realm() {
     assert_eq!(
         actions(&[stack("a"), stack("b"), module.to_owned()].concat()),
         [
-            "Ignore aws_s3_bucket.x in gantrycd in all 2 stacks that use it",
-            "Opt out aws_s3_bucket.x with a tag in all 2 stacks that use it"
+            "Ignore aws_s3_bucket.x with a comment in both stacks that use it",
+            "Opt out aws_s3_bucket.x with a tag in both stacks that use it"
         ]
     );
 }

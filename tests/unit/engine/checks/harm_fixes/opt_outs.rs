@@ -36,7 +36,7 @@ fn no_opt_out_is_offered_in_either_stack_while_an_apply_destroys_the_object() {
     assert_eq!(actions(&workspace(&renamed, BUCKET, &in_victim)), restore);
 
     let unchanged = actions(&workspace(&bucket(""), BUCKET, &in_victim));
-    assert!(unchanged.contains(&"Ignore aws_s3_bucket.b in gantrycd".to_owned()));
+    assert!(unchanged.contains(&"Ignore aws_s3_bucket.b with a comment".to_owned()));
 }
 
 #[test]

@@ -86,7 +86,7 @@ pub(super) fn finding(
         .finding(block.or_else(|| snapshot.state_location(cause))?, title)
         .with_summary(format!("the change of {users} is not applied yet"))
         .with_notes(describe_destroyed_users(snapshot, &conflict))
-        .with_note(format!("in the other order, {risk}"))
+        .with_note(format!("if this stack is applied first, {risk}"))
         .with_victims(&conflict, |it| format!("{} changes first", describe(it)));
     if !matches!(
         snapshot.row(cause).change.action,
@@ -111,7 +111,7 @@ fn describe_destroyed_users(snapshot: &Snapshot, conflict: &Conflict) -> Option<
     }
     let names = destroyed.iter().map(|row| snapshot.describe_party(*row));
     Some(format!(
-        "that destroys {}",
+        "the other apply destroys {}",
         join_briefly(destroyed.len(), names)
     ))
 }
@@ -134,7 +134,7 @@ fn import_finding(
         .finding(snapshot.change_location(cause)?, title)
         .with_label(describe_change(snapshot, cause))
         .with_note(format!(
-            "in the other order, no state has the {noun} until the import succeeds"
+            "if this stack is applied first, no state has the {noun} until the import succeeds"
         ));
     Some(
         cycles

@@ -79,7 +79,7 @@ pub(crate) fn owner_finding(
     check
         .finding(location, title)
         .with_label(label)
-        .with_detail(format!(
+        .with_note(format!(
             "after the apply, each {} of {names} {fails}",
             output.failing_command(),
         ))

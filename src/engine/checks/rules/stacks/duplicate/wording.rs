@@ -165,7 +165,7 @@ impl DuplicateWording<'_> {
         match self.realm_advice {
             Some(advice) => advice.add_to(finding),
             None => finding
-                .with_detail(self.texts.consequence)
+                .with_note(self.texts.consequence)
                 .with_help(self.describe_remedy()),
         }
     }

@@ -87,9 +87,9 @@ fn finding(
         } else {
             Severity::Information
         };
-        finding = finding.with_severity(limit).with_note(format!(
+        finding = finding.with_severity(limit).with_caveats([format!(
             "no state of {stack} is known, so the import may be applied already"
-        ));
+        )]);
     }
     let victim = Victim {
         part: Some(address.to_string().into()),

@@ -76,7 +76,7 @@ resource "aws_sqs_queue" "empty" {
 }
 resource "aws_sqs_queue" "long" {
   tags = { "gantrycd:resource-identity-realm" = "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa" }
-                                                 ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ malformed-realm: it has 65 of at most 64 characters
+                                                 ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ malformed-realm: it is longer than 64 characters
 }
 resource "aws_sqs_queue" "accent" {
   tags = { "é" = "é", "gantrycd:resource-identity-realm" = "émile" }

@@ -8,7 +8,7 @@ fn tag_without_effect() {
 resource "aws_kms_alias" "a" {
   tags = {
     "gantrycd:resource-identity"       = "null"
-    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: gantrycd:resource-identity has no effect: aws_kms_alias takes no tags (according to hashicorp/aws 6.61.0 of 2026-11-29). Note: the plan fails, because `tags` is an unsupported argument. Help: delete `tags`.
+    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: gantrycd:resource-identity has no effect: aws_kms_alias takes no tags. Note: the plan fails, because `tags` is an unsupported argument. Help: delete `tags`.
     "gantrycd:resource-identity-realm" = var.realm
     ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: gantrycd:resource-identity-realm has no effect
   }

@@ -1,0 +1,82 @@
+//! Shortens a finding to three lines for an editor: what is wrong, what follows, what to do.
+
+use std::collections::HashSet;
+
+use crate::Finding;
+use crate::finding::Audience;
+
+/// The second line takes further notes while it has at most this many characters.
+const LINE_WIDTH: usize = 125;
+
+/// The second line has at most this many caveats.
+const MAX_CAVEATS: usize = 3;
+
+const SEPARATOR: &str = "; ";
+
+/// The texts of a finding in an editor.
+pub struct DiagnosticText {
+    /// The title; the cause, its consequence and the caveats; the help. Only the title always exists.
+    pub lines: Vec<String>,
+    /// The notes that the lines lack or shorten.
+    pub details: Vec<String>,
+}
+
+impl Finding {
+    /// Adds a consequence to the second line, which keeps the one that it has.
+    pub(super) fn with_further_essential(mut self, note: String) -> Self {
+        let find = |audience| self.notes.iter().position(|it| it.audience == audience);
+        if let Some(shown) = find(Audience::Essential).or(find(Audience::All)) {
+            self.notes[shown].audience = Audience::Essential;
+        }
+        self.with_essentials([note])
+    }
+
+    pub fn diagnostic_text(&self) -> DiagnosticText {
+        let notes = |audience: Audience| {
+            let notes = self.notes.iter().filter(move |it| it.audience == audience);
+            notes.map(|note| note.text.as_str())
+        };
+        let mut seen = HashSet::new();
+        let distinct = notes(Audience::Caveat).filter(|note| seen.insert(shorten_caveat(note)));
+        let full_caveats = Vec::from_iter(distinct);
+        let mut caveats = Vec::from_iter(full_caveats.iter().copied().map(shorten_caveat));
+        // The first ones have a doubt for each victim. Those about assumed and old states come last.
+        while caveats.len() > MAX_CAVEATS {
+            caveats.remove(1);
+        }
+
+        let mut others = notes(Audience::All)
+            .chain(notes(Audience::Editors))
+            .peekable();
+        let mut parts = Vec::from_iter(notes(Audience::Essential));
+        if parts.is_empty() {
+            // A note with several ids of Azure would push the help out of sight.
+            parts.extend(others.next_if(|note| note.len() <= 2 * LINE_WIDTH));
+        }
+        parts.splice(..0, self.label.as_deref());
+        while let Some(note) = others.next_if(|note| fits_line(&[&parts, &caveats, &[note]])) {
+            parts.push(note);
+        }
+        let shortened = full_caveats
+            .into_iter()
+            .filter(|note| !caveats.contains(note));
+        let details = others.chain(shortened).map(|note| format!("note: {note}"));
+        let details = details.collect();
+
+        parts.extend(caveats);
+        let mut lines = vec![self.title.clone()];
+        lines.extend((!parts.is_empty()).then(|| parts.join(SEPARATOR)));
+        lines.extend(self.help.iter().map(|help| format!("help: {help}")));
+        DiagnosticText { lines, details }
+    }
+}
+
+fn fits_line(lists: &[&[&str]]) -> bool {
+    lists.concat().join(SEPARATOR).chars().count() <= LINE_WIDTH
+}
+
+/// A caveat starts with the doubt. Its reason follows a colon, and its remedy a full stop.
+fn shorten_caveat(caveat: &str) -> &str {
+    let ends = [": ", ". "].into_iter().filter_map(|it| caveat.find(it));
+    &caveat[..ends.min().unwrap_or(caveat.len())]
+}
