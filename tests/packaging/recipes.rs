@@ -247,7 +247,8 @@ fn the_action_downloads_modules_and_fails_only_if_they_are_required() {
     ] {
         assert!(job.log.contains(part), "{}", job.log);
     }
-    assert!(job.summary().contains("1 module that is not installed"));
+    let summary = job.summary();
+    assert!(summary.contains("Missing: modules"), "{summary}");
 
     for (heading, job) in [
         (FIRST_WORKFLOW, "check"),

@@ -45,6 +45,7 @@ resource "aws_vpc" "v" {}
         Vec::from_iter(stacks),
         [
             ("app", "default", Some(Tool::Terraform)),
+            ("app@eu", "default", None),
             ("app@eu", "dev", None),
             ("app@eu", "new", Some(Tool::Tofu)),
         ]
