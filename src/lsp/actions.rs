@@ -184,6 +184,8 @@ fn offered_actions<'a>(
         });
         actions.append(&mut found);
     }
+    // At a deleted block, the opt-out belongs to its neighbour. So all fixes come first.
+    actions.sort_by_key(|action| action.finding.is_none());
     let actions = actions.into_iter().map(|action| match action.finding {
         Some(_) => (CodeActionKind::QUICKFIX, with_state_warning(file, action)),
         None => (CodeActionKind::REFACTOR_REWRITE, action),

@@ -1,5 +1,6 @@
 //! Code lenses above blocks, and inlay hints with the identity of each resource.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashSet};
 
 use gantrycd_analysis::Snapshot;
@@ -49,19 +50,23 @@ pub(super) fn lenses(file: &OpenFile) -> Option<Vec<lsp::CodeLens>> {
         blocks.entry(span).or_default().push(relation);
     }
     let (capabilities, mut lenses) = (file.session.capabilities(), Vec::new());
-    if !capabilities.shows_headlines {
-        let findings = file.workspace.shown_findings(&file.path);
-        for shown in findings.iter() {
-            if let Some(lens) = harm_lens(file, shown) {
-                // The harm replaces the lens of its block. An empty span stands for a deleted block.
-                if !shown.span.is_empty()
-                    && let Some(config) = file.snapshot.file(&file.path)
-                    && let Some(block) = config.block_at(shown.span.start)
-                {
-                    blocks.remove(&block.header);
-                }
-                lenses.push(lens);
-            }
+    let findings = file.workspace.shown_findings(&file.path);
+    let mut worst_first = Vec::from_iter(findings.iter());
+    worst_first.sort_by_key(|shown| Reverse(shown.finding.severity));
+    let mut lines = HashSet::new();
+    for shown in worst_first {
+        let Some(lens) = harm_lens(file, shown) else {
+            continue;
+        };
+        // The harm replaces the lens of its block. An empty span stands for a deleted block.
+        if !shown.span.is_empty()
+            && let Some(config) = file.snapshot.file(&file.path)
+            && let Some(block) = config.block_at(shown.span.start)
+        {
+            blocks.remove(&block.header);
+        }
+        if !capabilities.shows_headlines && lines.insert(lens.range.start.line) {
+            lenses.push(lens);
         }
     }
     let spans = blocks.into_iter();

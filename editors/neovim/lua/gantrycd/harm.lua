@@ -28,11 +28,16 @@ local function draw(buffer)
     return
   end
   local last_line = vim.api.nvim_buf_line_count(buffer) - 1
-  for _, diagnostic in ipairs(vim.diagnostic.get(buffer)) do
+  local worst_first = vim.diagnostic.get(buffer)
+  table.sort(worst_first, function(a, b) return a.severity < b.severity end)
+  ---@type table<integer, boolean>
+  local has_headline = {}
+  for _, diagnostic in ipairs(worst_first) do
     ---@type string|false|nil
     local headline = diagnostic.source == 'gantrycd' and vim.tbl_get(diagnostic, 'user_data', 'lsp', 'data', 'headline')
-    if headline then
-      local line = math.min(diagnostic.lnum, last_line)
+    local line = math.min(diagnostic.lnum, last_line)
+    if headline and not has_headline[line] then
+      has_headline[line] = true
       vim.api.nvim_buf_set_extmark(buffer, NAMESPACE, line, 0, {
         virt_lines = { { { '■ ' .. headline, HIGHLIGHTS[diagnostic.severity] } } },
         -- Neovim does not scroll to a line above the first one
