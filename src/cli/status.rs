@@ -46,7 +46,9 @@ pub(super) fn run(arguments: &WorkspaceArgs) -> Result<ExitCode, String> {
         .iter()
         .map(|line| escape_control_characters(line) + "\n");
     super::print(&String::from_iter(lines))?;
-    super::print_coverage(&coverage);
+    let step = coverage.recommend(&advisor);
+    let step = step.map(|step| step.to_string()).unwrap_or_default();
+    super::print_gaps(&coverage, coverage.messages_above(&step));
     if !copies.is_empty() {
         let names = join_briefly(copies.len(), &copies);
         super::print_message(format!(
@@ -78,9 +80,7 @@ pub(super) fn run(arguments: &WorkspaceArgs) -> Result<ExitCode, String> {
             .flat_map(|it| it.lines())
             .for_each(super::print_message);
     }
-    if let Some(step) = coverage.recommend(&advisor) {
-        step.to_string().lines().for_each(super::print_message);
-    }
+    step.lines().for_each(super::print_message);
     Ok(ExitCode::SUCCESS)
 }
 

@@ -89,7 +89,11 @@ fn all_outputs_print_one_value() {
         assert!(text.contains("Compared 1 of 3 resources"), "{text}");
         assert!(text.contains("2 modules that are not installed"), "{text}");
     }
-    assert!(output(&["status"]).err.contains(modules));
+    let status = output(&["status"]).err;
+    assert!(
+        modules.split(": ").all(|it| status.contains(it)),
+        "{status}"
+    );
     assert!(
         output(&["explain", "b"])
             .out

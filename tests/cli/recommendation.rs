@@ -205,6 +205,8 @@ fn a_step_that_gains_nothing_comes_last_and_names_its_subject() {
 #[test]
 fn status_prints_equal_advice_once() {
     let workspace = two_environments();
+    let summary = run(workspace.root(), &["status"]).err;
+    assert_eq!(summary.matches("refresh --all").count(), 1, "{summary}");
     workspace.write("partial/main.tf", "terraform {\n  backend \"s3\" {}\n}\n");
     let status = run(workspace.root(), &["status"]).out;
     let start = "dev/api: no state; it was not fetched: run `gantrycd-ls refresh dev/api`\n  \

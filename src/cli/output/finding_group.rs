@@ -6,6 +6,7 @@ use std::hash::Hash;
 
 use gantrycd_base::cache::Digest;
 use gantrycd_base::text::{count_noun, join_names};
+use gantrycd_language::eval::Location;
 use serde::Serialize;
 
 use gantrycd_analysis::Snapshot;
@@ -34,8 +35,19 @@ impl<'a> FindingGroup<'a> {
         std::iter::once(self.main).chain(self.others.iter().copied())
     }
 
-    /// A note with the further stacks that have the same names, or the module of a missing output.
-    pub(super) fn describe_further_stacks(&self) -> Option<String> {
+    /// The findings that say the same as the main one about another resource.
+    pub(super) fn repetitions(&self) -> impl Iterator<Item = &'a Finding> {
+        let others = self.others.iter().copied();
+        others.filter(|it| it.equal_names.is_some() || import_key(it).is_some())
+    }
+
+    /// A note with the further resources or stacks that have the problem.
+    pub(super) fn describe_others(&self) -> Option<String> {
+        if import_key(self.main).is_some() {
+            let addresses = Vec::from_iter(self.others.iter().filter_map(|it| it.address.as_ref()));
+            let names = join_names(addresses.iter(), ", ");
+            return (!addresses.is_empty()).then(|| format!("likewise for {names}"));
+        }
         if self.main.equal_names.is_some() {
             let mut stacks = BTreeSet::from_iter(self.others.iter().filter_map(|it| it.stack()));
             stacks.remove(&self.main.stack()?);
@@ -74,6 +86,8 @@ enum ProblemKey<'a> {
     /// The old and the new stack. With the title, because each may speak of another object.
     Move(StackId, StackId, &'a str),
     EqualNames(Digest),
+    /// The location, the title and the help.
+    Import(&'a Location, &'a str, &'a str),
 }
 
 fn rank(finding: &Finding) -> impl Ord {
@@ -97,12 +111,19 @@ fn state_key(finding: &Finding) -> Option<StackId> {
     is_state.then(|| conflict.parties().map(|party| party.stack).min())?
 }
 
+/// The harmful imports into one block or module call, if they have one remedy.
+fn import_key(finding: &Finding) -> Option<ProblemKey<'_>> {
+    let is_import = finding.conflict.as_ref()?.subject == ConflictSubject::ReplacedImport;
+    let help = finding.help.as_deref()?;
+    is_import.then_some(ProblemKey::Import(&finding.location, &finding.title, help))
+}
+
 /// Groups findings by object.
 pub(super) fn group_findings(findings: &[Finding]) -> Vec<FindingGroup<'_>> {
     group_by(findings, object_key)
 }
 
-/// Groups findings by object, by name, by cycle, by shared state, by move and by missing output.
+/// Groups findings by object, by name, by cycle, by shared state, by move, by import and by missing output.
 pub(super) fn group_for_reading<'a>(
     snapshot: &'a Snapshot,
     findings: &'a [Finding],
@@ -135,7 +156,7 @@ pub(super) fn group_for_reading<'a>(
                 block,
                 causes.get(&output(finding)?).copied(),
             )),
-            None => object_key(finding).map(ProblemKey::Object),
+            None => import_key(finding).or_else(|| object_key(finding).map(ProblemKey::Object)),
         }
     })
 }

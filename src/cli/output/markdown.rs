@@ -218,7 +218,7 @@ impl SummaryPage<'_> {
                 );
             }
         }
-        let owners = group.and_then(FindingGroup::describe_further_stacks);
+        let owners = group.and_then(FindingGroup::describe_others);
         for note in finding.notes().chain(owners.as_deref()) {
             add_detail(&self.prose(note), None);
         }

@@ -48,8 +48,7 @@ pub(super) fn render(report: &CheckReport, options: &OutputOptions) -> String {
             text.extend(parts.map(|part| render_one(part.main, part)));
         }
         if report.has_details {
-            let others = problem.parts.iter().flat_map(|part| &part.others);
-            let others = others.filter(|finding| finding.equal_names.is_some());
+            let others = problem.parts.iter().flat_map(FindingGroup::repetitions);
             text.extend(others.map(|finding| render_one(finding, &FindingGroup::alone(finding))));
         }
         text
@@ -139,7 +138,7 @@ fn snippet_groups<'a>(
         last = last.element(Level::NOTE.no_name().message(omitted));
     }
     let notes = finding.notes().map(|note| footer(Level::NOTE, note));
-    let owners = problem.describe_further_stacks();
+    let owners = problem.describe_others();
     let help = finding.help.iter().map(|help| footer(Level::HELP, help));
     groups.push(
         last.elements(cycle_note(problem))

@@ -76,7 +76,7 @@ fn fits_line(lists: &[&[&str]]) -> bool {
 }
 
 /// A caveat starts with the doubt. Its reason follows a colon, and its remedy a full stop.
-fn shorten_caveat(caveat: &str) -> &str {
+pub(super) fn shorten_caveat(caveat: &str) -> &str {
     let ends = [": ", ". "].into_iter().filter_map(|it| caveat.find(it));
     &caveat[..ends.min().unwrap_or(caveat.len())]
 }

@@ -60,29 +60,28 @@ pub(crate) fn name_missing_part(reason: GapReason) -> Option<&'static str> {
         GapReason::ModuleNotInstalled | GapReason::ModuleInDownload | GapReason::ModuleNotFound => {
             "modules"
         }
-        GapReason::NoConfiguration
-        | GapReason::UnitFiles(_)
-        | GapReason::UnreadUnits
-        | GapReason::EmptySubmodule
-        | GapReason::SparseCheckout => "files",
+        GapReason::UnitFiles(_) | GapReason::UnreadUnits => "sources of units",
+        GapReason::NoConfiguration | GapReason::EmptySubmodule | GapReason::SparseCheckout => {
+            "code of stacks"
+        }
         GapReason::UnreadableFile
         | GapReason::UnreadableValues
         | GapReason::EncryptedFile
         | GapReason::UnreadFormat => "readable files",
         GapReason::UnnamedStack | GapReason::StackOrModule => "stacks",
-        GapReason::UnknownScope | GapReason::UnknownScopeWithoutKey => "accounts",
+        GapReason::UnknownScope | GapReason::UnknownScopeWithoutKey => "account ids",
         GapReason::UnknownRegion => "regions",
         GapReason::UnknownZone => "zones",
-        GapReason::UnknownEndpoint => "servers",
+        GapReason::UnknownEndpoint => "server addresses",
         GapReason::UnknownValue | GapReason::UnconfirmedDefault => "values",
         GapReason::InvalidTag => "valid tags",
-        GapReason::UnsupportedProvider | GapReason::NoRule => "rules",
+        GapReason::UnsupportedProvider | GapReason::NoRule => "support for types",
+        GapReason::Limit => "a complete analysis",
         GapReason::MayReplace
         | GapReason::UnconfirmedImport
         | GapReason::UnknownRead
         | GapReason::UnknownId
         | GapReason::HiddenParent
-        | GapReason::DeletedStack
-        | GapReason::Limit => return None,
+        | GapReason::DeletedStack => return None,
     })
 }

@@ -137,6 +137,18 @@ impl CoverageReport {
         self.gaps.iter().map(|gap| &*gap.message)
     }
 
+    /// The same without the remedies that the text of a following `step` has.
+    pub fn messages_above(&self, step: &str) -> impl Iterator<Item = &str> {
+        self.gaps.iter().map(move |gap| {
+            let remedy = &gap.message[gap.without_remedy.len()..];
+            if step.contains(remedy) {
+                &*gap.without_remedy
+            } else {
+                &*gap.message
+            }
+        })
+    }
+
     /// The messages of the largest gaps. Missing states and limits are always among them, because
     /// they can hide any number of further resources.
     pub fn summary_lines(&self) -> Vec<String> {
@@ -219,9 +231,11 @@ impl GapReport {
             command: remedy.and_then(|remedy| remedy.command()),
             message,
             without_remedy,
-            subjects: match &gap.main_causes[..] {
-                [] => gap.stacks.iter().map(ToString::to_string).collect(),
-                causes => causes.iter().map(ToString::to_string).collect(),
+            // The name of a limit tells less than its stack.
+            subjects: if gap.main_causes.is_empty() || gap.reason == GapReason::Limit {
+                gap.stacks.iter().map(ToString::to_string).collect()
+            } else {
+                gap.main_causes.iter().map(ToString::to_string).collect()
             },
         }
     }

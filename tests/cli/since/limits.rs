@@ -44,9 +44,11 @@ fn a_cut_search_for_users_counts_while_an_object_is_removed() {
     repository.write("b/main.tf", "");
     let cached = run(FEW_STEPS, "check --since=HEAD");
     assert!(cached.contains("information[analysis-limit]"), "{cached}");
+    assert!(cached.contains("a complete analysis (a)"), "{cached}");
+    let details = run(FEW_STEPS, "check --since=HEAD --details");
     assert!(
-        cached.contains("a ends at 1 limit (500 steps in one stack)"),
-        "{cached}"
+        details.contains("a ends at 1 limit (500 steps in one stack)"),
+        "{details}"
     );
 
     // The cache must not keep the results of other limits.

@@ -10,6 +10,7 @@ use gantrycd_inputs::config::ALLOW;
 use gantrycd_inputs::project::StackId;
 
 use crate::conflict::MAX_NOTES;
+use crate::diagnostic_text::shorten_caveat;
 use crate::finding::FindingNote;
 use crate::fixes::keep_fix::MOVE_REMEDY;
 use crate::{Finding, RelatedLocation, limit_related};
@@ -126,17 +127,15 @@ fn describe_losses(losses: &[&(&Finding, &Impact)], harm: &Impact) -> Option<Str
         }
         _ => {}
     }
-    let names = losses.iter().map(|(_, it)| {
-        if it.stack == harm.stack {
-            it.own.name.to_string()
-        } else {
-            format!("{} of {}", it.own.name, it.stack)
-        }
-    });
-    Some(format!(
-        "the contents of {} are lost",
-        join_briefly(losses.len(), names)
-    ))
+    let stacks = BTreeSet::from_iter(losses.iter().map(|(_, it)| it.stack));
+    let mut names = Vec::from_iter(losses.iter().map(|(_, it)| &it.own.name));
+    let mut seen = HashSet::new();
+    names.retain(|name| seen.insert(*name));
+    let mut objects = join_briefly(names.len(), names);
+    if stacks.iter().any(|stack| *stack != harm.stack) {
+        objects += &format!(" in {}", join_briefly(stacks.len(), &stacks));
+    }
+    Some(format!("the contents of {objects} are lost"))
 }
 
 impl<'a> Story<'a> {
@@ -310,7 +309,8 @@ impl<'a> Story<'a> {
         let findings = findings.filter(|it| !is_proven || !has_only_weak_uses(it));
         let notes = findings.flat_map(|finding| &finding.notes);
         let mut seen = HashSet::new();
-        let caveats = notes.filter(|note| note.is_caveat() && seen.insert(&note.text));
+        let caveats =
+            notes.filter(|note| note.is_caveat() && seen.insert(shorten_caveat(&note.text)));
         // The worst finding keeps all, because those about its states come last.
         let of_worst = self.parts[0].0.notes.iter().filter(|it| it.is_caveat());
         caveats
