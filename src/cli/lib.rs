@@ -60,7 +60,7 @@ Inspect:
   export        Print all identities, duplicates and dependencies
 
 Other repositories:
-  publish       Publish the stacks with a known state to the organization index
+  publish       Publish the stacks with a state to the organization index
   index         Set up and inspect the organization index, which compares all repositories
 
 GitHub:
@@ -120,7 +120,7 @@ enum Command {
     Affected(affected::AffectedArgs),
     /// Print all identities, duplicates and dependencies
     Export(WorkspaceArgs),
-    /// Publish the stacks with a known state to the organization index
+    /// Publish the stacks with a state to the organization index
     #[command(
         after_help = "Exit code: 0 done, 1 a stack was refused or has no state, 2 could not run"
     )]

@@ -981,7 +981,7 @@ resource "oracle_x" "x" {}
             "aws_sqs_queue.of_nobody",
             &[
                 "  identity   unknown without the state of the stack",
-                "  state      this stack has no known state",
+                "  state      this stack has no state",
                 not_known,
                 "                   of an unknown provider block",
                 "    after apply    unknown: its arguments do not decide its id",

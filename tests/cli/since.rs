@@ -1,6 +1,7 @@
 //! The option `--since`, in real git repositories.
 
 mod assumed_states;
+mod brevity;
 mod edited_reads;
 mod edited_users;
 mod editor;

@@ -153,7 +153,7 @@ fn an_old_plan_is_refused_and_a_newer_one_passes() {
         &[&own_queue],
         plan(&both[..1], &objects[..1], 2000),
         2,
-        "older than the known state",
+        "older than this stack's state",
     );
     // An apply has destroyed the queue since then.
     check(&[TOPIC], plan(&both[1..], &objects[1..], 2999), 0, "");

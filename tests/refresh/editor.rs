@@ -88,7 +88,7 @@ fn refreshed_states_are_used_immediately() {
     let (before, _) = client.hover("a/main.tf", 3, 12).unwrap();
     assert_eq!(
         before,
-        "No identity yet: stack `a` has no known state: run `gantrycd-ls import-state a FILE`.\n\n\
+        "No identity yet: stack `a` has no state: run `gantrycd-ls import-state a FILE`.\n\n\
          Not compared with 3 stacks without a state  \nQuick fix: \"Fetch the states\""
     );
 

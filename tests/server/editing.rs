@@ -669,7 +669,7 @@ fn hover_on_an_ignore_comment_shows_what_it_does() {
     assert_eq!(
         text,
         "gantrycd gives `aws_cloudwatch_log_group.audit` no identity, for duplicates and for \
-         dependencies. It covers 1 instance in the known states."
+         dependencies. It covers 1 instance in the states."
     );
     assert_eq!(at, "20:2-20:41");
     let (text, _) = hover(&mut client, "live/legacy/main.tf", 21, 20);

@@ -254,12 +254,6 @@ fn the_cause_of_a_diagnostic_has_the_reason_for_doubt() {
     let diagnostics = json!({ "publishDiagnostics": { "relatedInformation": true } });
     let mut client = Client::start(example.root(), json!({ "textDocument": diagnostics }));
     let short = &wait_for_diagnostics(&mut client, "net/main.tf", 1)[0];
-    assert_eq!(
-        short["message"],
-        lines[..3].join(
-            "
-"
-        )
-    );
+    assert_eq!(short["message"], lines[..3].join("\n"));
     assert_eq!(short["relatedInformation"][0]["message"], lines[3]);
 }

@@ -21,7 +21,7 @@ pub(crate) fn find_notes(snapshot: &Snapshot) -> Vec<String> {
             && stack.stored_state().is_none()
         {
             notes.push(format!(
-                "{name} has no known state, so it counts as a new Terraform workspace"
+                "{name} has no state, so it counts as a new Terraform workspace"
             ));
         }
         let gaps = [

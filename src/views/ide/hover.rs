@@ -242,11 +242,8 @@ impl<'a> HoverPrinter<'a> {
         }
         let rows = self.snapshot.rows_of(file, block.id).len();
         let instances = match rows {
-            0 => "No known state has an instance of it.".to_owned(),
-            n => format!(
-                "It covers {} in the known states.",
-                count_noun(n, "instance")
-            ),
+            0 => "No state has an instance of it.".to_owned(),
+            n => format!("It covers {} in the states.", count_noun(n, "instance")),
         };
         format!(
             "gantrycd gives {} no identity, for duplicates and for dependencies. {instances}",
@@ -332,9 +329,9 @@ impl<'a> HoverPrinter<'a> {
     fn describe_missing_state(&self, stack: StackId) -> String {
         let stack = self.snapshot.stacks.lazy(stack);
         match Advisor::quick(self.snapshot, self.states.clone()).next_step(stack) {
-            Some(step) => format!("has no known state: run {}", code(step.command(stack))),
+            Some(step) => format!("has no state: run {}", code(step.command(stack))),
             None if stack.is_never_applied() => "was never applied".to_owned(),
-            None => "has no known state".to_owned(),
+            None => "has no state".to_owned(),
         }
     }
 

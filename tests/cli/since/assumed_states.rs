@@ -19,7 +19,7 @@ fn a_deleted_or_renamed_topic_breaks_its_reader() {
         assert_eq!(repository.new_findings(), BREAKS, "{content}");
         let text = repository.run("check --since=main").out;
         assert!(text.contains("a topic that orders reads"), "{text}");
-        assert!(text.contains("if main was applied"), "{text}");
+        assert!(text.contains("assumes that main is deployed"), "{text}");
     }
 }
 
@@ -312,7 +312,7 @@ fn a_deleted_stack_or_a_new_key_leaves_its_reader_without_a_state() {
     assert_eq!(repository.findings(""), NOTHING);
     assert_eq!(repository.new_findings(), ["warning missing-stack web"]);
     let text = repository.run("check --since=main").out;
-    assert!(text.contains("if main was applied"), "{text}");
+    assert!(text.contains("assumes that main is deployed"), "{text}");
 }
 
 #[test]

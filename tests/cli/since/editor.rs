@@ -134,7 +134,7 @@ fn a_warning_outlasts_a_commit_and_ends_with_its_merge() {
     );
     client.open_with("events/main.tf", &text);
     assert_eq!(list_problems(&mut client), harm);
-    let reservation = "this is true if origin/main was applied: no state of";
+    let reservation = "this assumes that origin/main is deployed: no state of";
     assert!(client.all_diagnostics()[0].contains(reservation));
     let actions = client.code_actions("events/main.tf", [4, 0, 4, 0], None);
     assert_eq!(actions.last().unwrap()["title"], "Fetch the states");
@@ -248,7 +248,7 @@ fn a_block_that_is_newer_than_the_stored_state_may_be_applied() {
         "{shown}"
     );
     assert!(
-        shown.contains("this is true if HEAD was applied: the stored state of events is older")
+        shown.contains("this assumes that HEAD is deployed: the stored state of events is older")
     );
     let (hover, _) = client.hover("events/main.tf", 0, 0).unwrap();
     assert!(
@@ -263,7 +263,7 @@ fn a_block_that_is_newer_than_the_stored_state_may_be_applied() {
         shown.contains("the stored state of events is older than HEAD"),
         "{shown}"
     );
-    assert!(!shown.contains("this is true if"), "{shown}");
+    assert!(!shown.contains("this assumes that"), "{shown}");
 }
 
 #[test]

@@ -57,7 +57,7 @@ fn the_editor_shows_each_finding_of_check_in_a_source_file() {
 fn a_diagnostic_has_three_lines_and_keeps_its_caveat() {
     /// The hover of VS Code on a laptop shows 13 rows of 85 characters.
     const MAX_CHARACTERS: usize = 600;
-    const CAVEAT: &str = "this is true if main was applied";
+    const CAVEAT: &str = "this assumes that main is deployed";
     assert_law("three-lines", 200, |case| {
         let fixture = case.write_without_plans();
         let snapshot = fixture.snapshot();

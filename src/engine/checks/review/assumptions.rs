@@ -11,6 +11,10 @@ use crate::rules::inputs::analysis_limit;
 use crate::rules::stacks::missing_stack;
 use crate::{Finding, Severity};
 
+pub(crate) fn describe_assumed_apply(revision: &str) -> String {
+    format!("this assumes that {revision} is deployed")
+}
+
 pub(crate) fn describe_assumed_scope() -> FindingNote {
     FindingNote::for_unknown_scope(
         "no other stack has an object with this name, but a scope is unknown",
@@ -67,8 +71,8 @@ impl Finding {
             format!("no state of {stacks} is known")
         };
         self.add_note(format!(
-            "this is true if {} was applied: {reason}",
-            revision.name
+            "{}: {reason}",
+            describe_assumed_apply(&revision.name)
         ));
         if has_assumed_scope {
             self.add_note(describe_assumed_scope());

@@ -18,11 +18,11 @@ use crate::state::{ObjectSet, State};
 pub enum PlanMisfit {
     #[error("it was made without a state, but the stack has one")]
     NoState,
-    #[error("it seems to belong to another stack: it lacks most objects of the known state")]
+    #[error("it seems to belong to another stack: it lacks most objects of this stack's state")]
     OtherObjects,
     #[error("it seems to belong to another stack: most of its blocks are not in this directory")]
     OtherBlocks,
-    #[error("it is older than the known state, and lacks its {0}")]
+    #[error("it is older than this stack's state, and lacks its {0}")]
     OlderState(String),
     #[error("it was made from other configuration: it still has {0}")]
     DeletedBlock(String),

@@ -51,7 +51,7 @@ fn describe_unit(stack: &Stack) -> String {
     if stack.is_never_applied() {
         text += " It was never applied.";
     } else if stack.state.is_none() {
-        text += " It has no known state.";
+        text += " It has no state.";
     }
     if let Some(gap) = stack.unit.as_ref().and_then(|unit| unit.gap) {
         text += &format!(

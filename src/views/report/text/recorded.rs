@@ -20,7 +20,7 @@ impl ReportPrinter<'_> {
             if stack.is_never_applied() {
                 self.write_field("state", "this stack was never applied");
             } else if stack.unreadable.is_empty() {
-                self.write_field("state", "this stack has no known state");
+                self.write_field("state", "this stack has no state");
             }
             return;
         };

@@ -119,7 +119,7 @@ fn tags_comments_and_providers() {
     assert_eq!(
         hover_at("gantrycd:resource-identity: ignore=true"),
         "gantrycd gives `aws_sqs_queue.new` no identity, for duplicates and for dependencies. \
-         No known state has an instance of it."
+         No state has an instance of it."
     );
     let realm = "Realm `live` of every resource of this provider that has tags  \n\
                  Part of `account`";
@@ -162,13 +162,13 @@ fn what_a_data_source_will_read() {
     let data = "$0data \"aws_lb\" \"web\" {\n  arn = \"LB\"\n}";
     assert_eq!(
         hover_of_reader("", [OWNERS, data, ""]),
-        "Stack `web` has no known state: run `gantrycd-ls import-state web FILE`  \n\
+        "Stack `web` has no state: run `gantrycd-ls import-state web FILE`  \n\
          After the next apply: reads `LB`  \n\
          After the next apply: owned by [`aws_lb.web` of `net`](net/main.tf:1)"
     );
     assert_eq!(
         hover_of_reader("realm=live", ["", data, ""]),
-        "Stack `web` has no known state: run `gantrycd-ls import-state web FILE`  \n\
+        "Stack `web` has no state: run `gantrycd-ls import-state web FILE`  \n\
          After the next apply: reads `LB`  \n\
          No stack of this workspace owns it  \n\
          Another realm: `aws_lb.web` of `net` manages it in realm live"

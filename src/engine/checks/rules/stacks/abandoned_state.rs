@@ -65,6 +65,7 @@ use gantrycd_base::text::{count_noun, join_briefly};
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 
+use crate::review::assumptions::describe_assumed_apply;
 use crate::{Check, CheckScope, Finding, Severity, no_fixes};
 
 pub(crate) const CHECK: Check = Check {
@@ -209,8 +210,7 @@ fn describe(
         let resources = count_noun(count, "resource");
         finding = finding.with_detail(format!("the old state has {resources}"));
     } else if let Some(revision) = &snapshot.revision {
-        finding =
-            finding.with_caveats([format!("this assumes that {} was applied", revision.name)]);
+        finding = finding.with_caveats([describe_assumed_apply(&revision.name)]);
     }
     finding = finding.with_details(change.details().iter().copied());
     if state.is_for_workspaces {

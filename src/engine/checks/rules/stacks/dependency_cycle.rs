@@ -255,7 +255,9 @@ fn finding(
         let deletion = path.find_map(|step| cycles.advise_deletion(snapshot, stack_pair(step)));
         CHECK
             .finding(location, title)
-            .with_note("you cannot create these stacks again, because each needs another one first")
+            .with_note(
+                "you cannot create these stacks from scratch, because each needs another one first",
+            )
             .with_help(
                 deletion
                     .as_deref()

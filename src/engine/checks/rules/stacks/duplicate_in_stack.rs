@@ -68,7 +68,7 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
     let texts = duplicate::DuplicateTexts {
         relation: "is the same object as",
         consequence: "gantrycd cannot tell which of them manages it",
-        alternative: "if they are two objects, give each its own identity tag. If they are one: ",
+        alternative: "if they are two objects, give each its own identity tag. Otherwise ",
     };
     duplicate::findings(snapshot, &snapshot.claims, group, &CHECK, &texts)
 }

@@ -145,7 +145,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
         Some(additive) => (
             list,
             format!(
-                "add `{list}` to `ignore_changes`, and use {additive} for new entries. Deleting this block or emptying the list removes each {noun}"
+                "add `{list}` to `ignore_changes`, and use {additive} for new entries. Do not delete this block or empty the list: that removes every {noun}"
             ),
         ),
         None => (
@@ -155,8 +155,8 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
     };
     Some(
         finding
-            .with_label(format!("`{list}` owns each {noun}{object}"))
-            .with_note(format!("the list lacks {}", wording.row_names()))
+            .with_label(format!("`{list}` replaces every {noun}{object}"))
+            .with_note(format!("that includes {}", wording.row_names()))
             .with_help(help),
     )
 }

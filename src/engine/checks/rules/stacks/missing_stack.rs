@@ -52,7 +52,7 @@ use gantrycd_language::eval::Location;
 use gantrycd_plan::{IdentityAfter, LazyStack, object_noun};
 use rustc_hash::FxHashMap;
 
-use crate::review::assumptions::describe_assumed_scope;
+use crate::review::assumptions::{describe_assumed_apply, describe_assumed_scope};
 use crate::{Check, CheckScope, Finding, Severity, no_fixes};
 
 pub(crate) const CHECK: Check = Check {
@@ -206,11 +206,7 @@ fn state_findings(
                 "{} keeps reading the old outputs, and its plan fails once that state is deleted",
                 row.stack
             ))
-            .with_caveats(
-                former
-                    .revision
-                    .map(|it| format!("this is true if {it} was applied")),
-            )
+            .with_caveats(former.revision.map(describe_assumed_apply))
             .with_help(&help);
         let stored = former.revision.is_none().then_some(owner);
         finding.further_sources.extend(stored);
@@ -237,7 +233,7 @@ fn object_findings(snapshot: &Snapshot) -> Vec<Finding> {
         let mut finding = CHECK
             .finding(used.location.clone(), format!("{user} {verb} {object} of {}", owner.describe_deleted()))
             .with_label(format!("{result} once {owner} is destroyed"))
-            .with_caveats([format!("this is true if {} was applied", revision.name)])
+            .with_caveats([describe_assumed_apply(&revision.name)])
             .with_caveats(used.is_scope_assumed.then(describe_assumed_scope))
             .with_caveats(doubt.map(|it| format!("it is unknown whether {user} still needs it: {it}")))
             .with_help(format!("stop {action} the object, or import it into another stack and remove it from the state of {owner} before any `destroy`"));

@@ -210,7 +210,7 @@ fn describe_slot(wording: &OverlapWording) -> String {
     };
 
     format!(
-        "only one {} exists{}{scope}, and {} {verb} it too",
+        "only one {} can exist{}{scope}, and {} {verb} it too",
         wording.noun(),
         wording.key_after("for"),
         wording.row_names()

@@ -166,14 +166,14 @@ pub(super) fn describe_ending(
         let mut keys = module_keys.chain([&address.key]).flatten();
         let is_counted = keys.any(|key| matches!(key, InstanceKey::Index(_)));
         let indexes = if is_counted {
-            ". If that shifts the indexes of other instances, add a `moved` block for each"
+            ", with `moved` blocks if indexes shift"
         } else {
             ""
         };
         return format!(
-            "to give it up in {}, run `{}` there, and then turn off only that resource, because a plain deletion would destroy the object{indexes}",
-            row.stack,
-            forget_command(snapshot, row)
+            "first run `{}` in {}, so that the object stays. Then remove only that instance from the code{indexes}",
+            forget_command(snapshot, row),
+            row.stack
         );
     }
     let fits_all = all.enumerate().all(|(position, other)| {

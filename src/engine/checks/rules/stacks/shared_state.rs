@@ -2,14 +2,14 @@
 //!
 //! This happens if you copy a directory and keep its backend `key`. The first apply of the copy
 //! loads the state of the original, and destroys each resource that the copy does not declare. It
-//! is an error if a known state has such a resource, and otherwise a warning. The
+//! is an error if a state has such a resource, and otherwise a warning. The
 //! [organization index](../guide/organization-index.md#a-state-that-two-repositories-write) also
 //! finds a copy in another repository.
 //!
 //! These cases have no finding:
 //!
 //! - Both directories have the same resources and values, or are two checkouts of one directory.
-//! - Their known states have different lineages.
+//! - Their states have different lineages.
 //! - The backend is partial, has a placeholder, or gets arguments from a workflow. Set
 //!   `backend_files` or `backend_config` to have such stacks compared.
 //! - They select different Terraform workspaces. The same holds if a directory seems to be made for
@@ -138,8 +138,9 @@ fn describe(snapshot: &Snapshot, id: StackId, conflict: &Conflict) -> Option<Fin
         } else {
             format!("The next apply of {other} destroys {resources} of this stack")
         };
+        let pronoun = if destroyed.len() == 1 { "it" } else { "them" };
         let destroyed = join_first(1, destroyed.len(), destroyed);
-        let note = format!("{cause} destroys {destroyed}");
+        let note = format!("{cause} destroys {destroyed}, because it does not declare {pronoun}");
         CHECK.finding(location, title).with_note(note)
     };
     let other_location = locate_address(snapshot.stacks.lazy(other))?;
@@ -149,7 +150,7 @@ fn describe(snapshot: &Snapshot, id: StackId, conflict: &Conflict) -> Option<Fin
         "both have one `workspace_key_prefix`, so each workspace name has one state for both";
     let finding = finding
         .with_notes(is_prefix.then_some(prefix_note))
-        .with_label(format!("{id} and {other} write this state"))
+        .with_label(format!("the stacks {id} and {other} write the same state"))
         .with_related(format!("{other} has the same state"), other_location)
         .with_details(describe_backend_files(snapshot, stack))
         .with_help(describe_remedy(stack, is_prefix));
@@ -203,6 +204,6 @@ fn describe_remedy(stack: &StackInput, is_prefix: bool) -> String {
         None => format!("change `{argument}` in the newer directory"),
     };
     format!(
-        "{change}, and initialise it again without migrating the state. If it was applied already, also move its resources out of this state, or the other apply destroys them"
+        "{change}, and run `init` there without migrating the state. If that stack has created resources, move them to its new state before any apply"
     )
 }

@@ -16,12 +16,12 @@
 //! ```hcl
 //! #- live/shop/main.tf
 //! provider "aws" {}
-//! ^^^^^^^^^^^^^^^^^ error unfinished-move: live/shop destroys this bucket, and live/files creates an empty one
+//! ^^^^^^^^^^^^^^^^^ error unfinished-move: live/shop destroys a bucket, and live/files creates an empty one
 //! #- live/shop/terraform.tfstate
 //! aws_s3_bucket.invoices arn=arn:aws:s3:::invoices .id=invoices .bucket=invoices
 //! #- live/files/main.tf
 //! resource "aws_s3_bucket" "invoices" {
-//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ warning unfinished-move: live/shop destroys this bucket, and live/files creates an empty one
+//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ warning unfinished-move: live/shop destroys a bucket, and live/files creates an empty one
 //!   bucket = "invoices"
 //! }
 //! #- live/files/terraform.tfstate

@@ -123,12 +123,13 @@ impl ScopeWording<'_> {
         } = self.collision;
         let (noun, count) = (self.behavior.scope_noun(), addresses.len());
         let resources = count_noun(count, "new resource");
+        let names = if count == 1 { "name" } else { "names" };
         let location = self.snapshot.stacks.lazy(*stack).backend_location()?;
         let mut finding = CHECK
             .finding(location, format!("{resources} may collide with {other}"))
             .with_label(format!("the {noun} of {stack} is unknown"))
             .with_note(format!(
-                "if both stacks use one {noun}, {other} has the same names as {}",
+                "{other} also uses the {names} of {}, so the stacks collide if they share one {noun}",
                 join_briefly(count, addresses)
             ))
             .with_help(self.help())
@@ -154,8 +155,9 @@ impl ScopeWording<'_> {
                 .to_owned();
         }
         format!(
-            "set `scopes = {{ {} = \"…\" }}` in {WORKSPACE_FILE}",
-            format_key(key)
+            "set `scopes = {{ {} = \"{}\" }}` for {stack} in {WORKSPACE_FILE}",
+            format_key(key),
+            self.behavior.scope_noun().to_uppercase()
         )
     }
 

@@ -293,7 +293,7 @@ fn finding(
         tag.declaration,
         tag.section()
     );
-    let consequence = match find_identity(stack, configured) {
+    let identity = match find_identity(stack, configured) {
         Some(Identity { id, .. }) => format!("its identity is {id} without a realm"),
         None => "it gets an identity without a realm".to_owned(),
     };
@@ -302,16 +302,17 @@ fn finding(
             snapshot.resource_location(stack, configured.resource_id)?,
             title,
         )
-        .with_label(super::tag_keys::describe_support(
+        .with_label(tag_keys::describe_support(
             resource_type,
             tag.tagging,
             &tag.evidence,
         ))
-        .with_note(consequence)
+        .with_note("another object with the same id counts as its duplicate")
+        .with_detail(identity)
         .with_help(if is_editable(&block.file.path) {
-            "to exclude it, add an ignore comment"
+            tag_keys::advise_ignore_comment()
         } else {
-            "to hide the duplicates of this module, add an ignore comment above its call"
+            "to hide the duplicates of this module, add an ignore comment above its call".to_owned()
         });
     finding.further_sources = vec![stack.id];
     finding.address = Some(address);

@@ -41,7 +41,7 @@
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::RowRef;
-use gantrycd_identity::{Arn, EMULATOR_ACCOUNT, IdOrigin, Identity};
+use gantrycd_identity::{Arn, EMULATOR_ACCOUNT, IdOrigin, Identity, TagScheme};
 use gantrycd_inputs::project::{ProviderLookup, StackId, is_editable};
 use gantrycd_language::eval::Location;
 use gantrycd_plan::{ProviderConfig, SectionTags, Stack};
@@ -95,16 +95,21 @@ fn endpoint_finding(stack: &Stack, provider: &ProviderConfig) -> Option<Finding>
     let mut finding = CHECK
         .finding(
             location,
-            format!("Provider {name:?} has a local endpoint, but no realm"),
+            format!("Provider {name:?} seems to use an emulator, but has no realm tag"),
         )
         .with_label(format!("{endpoint:?} is a local or private address"))
         .with_note("its objects look like duplicates of real objects with the same ids")
-        .with_help(format!(
-            "set a realm in {}",
-            provider.scheme.defaults_name()
-        ));
+        .with_help(advise_realm(provider.scheme));
     finding.related.push(tag_keys::related_provider(provider));
     Some(finding)
+}
+
+fn advise_realm(scheme: &TagScheme) -> String {
+    format!(
+        "to keep them apart, add `{:?} = \"NAME\"` to {}",
+        scheme.realm_key,
+        scheme.defaults_name()
+    )
 }
 
 /// Whether default tags certainly have neither a realm nor an opt-out.
@@ -133,7 +138,7 @@ fn account_finding(snapshot: &Snapshot, stack: StackId) -> Option<Finding> {
             "{address} is in account {EMULATOR_ACCOUNT}, which every emulator uses"
         ))
         .with_note("it looks the same as objects with an equal ARN elsewhere")
-        .with_help("set a realm in default_tags");
+        .with_help(advise_realm(TagScheme::for_type(&address.resource_type)));
     Some(finding.with_row(snapshot, row))
 }
 

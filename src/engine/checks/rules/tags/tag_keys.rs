@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_identity::TagScheme;
+use gantrycd_identity::comment::IGNORE_TRUE;
 use gantrycd_inputs::config::BlockRef;
 use gantrycd_inputs::project::{TagSupport, is_editable};
 use gantrycd_language::eval::Location;
@@ -195,7 +196,8 @@ pub(super) fn describe_support(
     let support = support.describe(resource_type);
     match evidence {
         Evidence::Bundled(..) => format!("{resource_type} {support}"),
-        Evidence::Row(_) | Evidence::Schema(_) => format!("{resource_type} {support} ({evidence})"),
+        Evidence::Row(_) => format!("{resource_type} {support} (as the state shows)"),
+        Evidence::Schema(_) => format!("{resource_type} {support} ({evidence})"),
     }
 }
 
@@ -242,4 +244,9 @@ pub(super) fn editable_location(
     let block = provider.block.header_location();
     let candidates = [location.clone(), block];
     candidates.into_iter().find(|it| is_editable(&it.path))
+}
+
+/// The help for a resource that no tag can opt out.
+pub(super) fn advise_ignore_comment() -> String {
+    format!("to leave it out of the comparison, write `# {IGNORE_TRUE}` above its block")
 }

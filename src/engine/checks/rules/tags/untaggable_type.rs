@@ -105,7 +105,7 @@ fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
             }
             let mut finding = match refusal {
                 None if fails => finding,
-                None => finding.with_help("to exclude this resource, use an ignore comment"),
+                None => finding.with_help(tag_keys::advise_ignore_comment()),
                 Some(reason) => {
                     finding.with_note(format!("this resource has no identity anyway: {reason}"))
                 }

@@ -1,4 +1,4 @@
-//! Pairs the resources of a deleted stack that has no known state with those of another stack.
+//! Pairs the resources of a deleted stack that has no state with those of another stack.
 
 use gantrycd_identity::mention::OwnName;
 use gantrycd_identity::{Address, ProviderRules};

@@ -62,7 +62,8 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
             Some(format!("the provider of {user} then cannot log in"))
         }
         // The title says it all.
-        Some(_) if !is_read || first.grade.is_possible() => None,
+        Some(_) if first.grade.is_possible() => None,
+        Some(_) if !is_read => Some(format!("{user} then still refers to the old one")),
         _ if first.doubt == Some(HarmDoubt::Weak(WeakUse::InList)) => Some(format!(
             "the next plan of {failing} then gets a shorter list"
         )),

@@ -243,6 +243,10 @@ impl DuplicateWording<'_> {
 
     fn also_managed(&self) -> String {
         let (count, others) = self.names(self.claimants);
+        if !self.group.claimants().across_stacks {
+            let (own, noun) = (self.snapshot.address(self.row), self.noun());
+            return format!("{own} counts as the same {noun} as {others}");
+        }
         let verb = if count == 1 { "manages" } else { "manage" };
         format!("{others} also {verb} {}", self.object())
     }

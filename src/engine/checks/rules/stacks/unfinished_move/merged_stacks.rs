@@ -5,6 +5,7 @@ use gantrycd_base::text::join_briefly;
 use gantrycd_claims::{Conflict, ConflictSubject, Harm, Timing, Victim};
 use gantrycd_plan::object_noun;
 
+use crate::review::assumptions::describe_assumed_apply;
 use crate::{Finding, Severity};
 
 use super::CHECK;
@@ -35,7 +36,8 @@ fn finding(snapshot: &Snapshot, merged: &MergedStack) -> Option<Finding> {
         .with_note("the apply fails, or creates an empty object beside the old one")
         .with_notes(others)
         .with_caveats([format!(
-            "this is true if {revision} was applied: no state of {from} is known"
+            "{}: no state of {from} is known",
+            describe_assumed_apply(revision)
         )])
         .with_help(merged.describe_remedy(revision));
     let victims = created.iter().map(|address| Victim {

@@ -1,6 +1,7 @@
 //! The result of the next applies for one moved object, with its severity and its words.
 
 use gantrycd_analysis::{Snapshot, StackMove, find_holder, is_needed_by_others};
+use gantrycd_base::text::with_article;
 use gantrycd_claims::{Harm, RowRef};
 use gantrycd_identity::{ProviderRules, ResourceType};
 use gantrycd_inputs::project::StackId;
@@ -171,6 +172,8 @@ impl<'a> MoveProblem<'a> {
     pub(super) fn title(&self) -> String {
         let StackMove { from, to, .. } = self.found;
         let noun = object_noun(&self.object.new_address.resource_type);
+        // The block in the old stack is gone, so "this" would point to another block.
+        let object = with_article(noun);
         let known = ResourceType::find(&self.object.new_address.resource_type);
         match self.outcome {
             MoveOutcome::Abandoned if self.found.is_merge => {
@@ -183,19 +186,19 @@ impl<'a> MoveProblem<'a> {
                 format!("{to} takes over this {noun} from {from} without an import")
             }
             MoveOutcome::Abandoned => {
-                format!("{from} forgets this {noun}, but {to} does not import it")
+                format!("{from} forgets {object}, but {to} does not import it")
             }
             MoveOutcome::Blocked => {
                 format!("The next apply of {to} fails: this {noun} of {from} still exists")
             }
             MoveOutcome::Recreated if known.holds_data => {
-                format!("{from} destroys this {noun}, and {to} creates an empty one")
+                format!("{from} destroys {object}, and {to} creates an empty one")
             }
             MoveOutcome::Recreated => {
-                format!("{from} destroys this {noun}, and {to} creates a new one")
+                format!("{from} destroys {object}, and {to} creates a new one")
             }
             MoveOutcome::Destroyed => {
-                format!("{from} destroys this {noun}, although {to} imports it")
+                format!("{from} destroys {object}, although {to} imports it")
             }
             MoveOutcome::Replaced => {
                 let harm = self.import_harm();

@@ -33,7 +33,7 @@ fn two_stacks_that_read_from_each_other() {
         stack(
             "a",
             &["b"],
-            "dependency-cycle: data.aws_sqs_queue.b reads an object of b, which depends on a: a → b → a. Note: you cannot create these stacks again, because each needs another one first. Help: remove one of these dependencies.",
+            "dependency-cycle: data.aws_sqs_queue.b reads an object of b, which depends on a: a → b → a. Note: you cannot create these stacks from scratch, because each needs another one first. Help: remove one of these dependencies.",
         ),
         stack("b", &["a"], "dependency-cycle: b → a → b"),
     ]
@@ -150,7 +150,7 @@ fn edits_close_and_open_a_cycle() {
             )
         })
     };
-    let advice = " Note: you cannot create these stacks again, because each needs another one first. Help: remove one of these dependencies.";
+    let advice = " Note: you cannot create these stacks from scratch, because each needs another one first. Help: remove one of these dependencies.";
     let stays = cycle("This stack and OWNER depend on each other", advice);
     let closes = cycle("The next apply causes a cycle with OWNER", advice);
     let opens = cycle("The next apply resolves the cycle with OWNER", "");

@@ -119,7 +119,7 @@ fn a_deleted_block_is_reported_if_another_stack_imports_the_object() {
     let titles = Vec::from_iter(found.iter().map(|finding| &finding.title));
     assert_eq!(
         titles,
-        ["a destroys this bucket, and b creates an empty one"; 2]
+        ["a destroys a bucket, and b creates an empty one"; 2]
     );
 }
 

@@ -81,7 +81,7 @@ fn the_message_counts_the_resources_that_the_other_stack_keeps() {
     assert_eq!(found[1].title, "The next apply destroys 3 resources of a");
     assert_eq!(
         Vec::from_iter(found[1].notes()),
-        ["b destroys aws_s3_bucket.audit and 2 more"]
+        ["b destroys aws_s3_bucket.audit and 2 more, because it does not declare them"]
     );
 }
 

@@ -19,7 +19,7 @@ fn realm_does_not_reach_an_untaggable_resource() {
 #- main.tf
 {EMULATOR}
 resource "aws_kms_alias" "a" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The realm emu in default_tags does not reach aws_kms_alias.a[0]: aws_kms_alias takes no tags (as aws_kms_alias.a[0] in this stack's state shows). Note: its identity is arn:aws:kms:us-east-1:000000000000:alias/a0 without a realm. Help: to exclude it, add an ignore comment.
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The realm emu in default_tags does not reach aws_kms_alias.a[0]: aws_kms_alias takes no tags (as the state shows). Note: another object with the same id counts as its duplicate. Note: its identity is arn:aws:kms:us-east-1:000000000000:alias/a0 without a realm. Help: to leave it out of the comparison
   count = 2
 }}
 resource "aws_sqs_queue" "q" {{}}

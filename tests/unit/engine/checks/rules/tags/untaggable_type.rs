@@ -44,7 +44,7 @@ resource "aws_kms_alias" "a" {
 }
 resource "aws_future_thing" "t" {
   tags = { "gantrycd:resource-identity" = "null" }
-           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: takes no tags (as aws_future_thing.other in this stack's state shows)
+           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: takes no tags (as the state shows)
 }
 #- terraform.tfstate
 aws_kms_alias.other arn=arn:aws:kms:eu-west-1:111122223333:alias/b

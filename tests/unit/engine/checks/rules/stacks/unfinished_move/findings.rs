@@ -31,8 +31,8 @@ fn a_whole_move_has_one_finding_in_each_stack() {
     let messages = assert_findings(
         &text,
         &[
-            "error in a: a destroys this table, and b creates an empty one",
-            "warning in b: a destroys this table",
+            "error in a: a destroys a table, and b creates an empty one",
+            "warning in b: a destroys a table",
         ],
     );
     assert!(
@@ -143,7 +143,7 @@ fn a_real_plan_shows_each_replaced_import() {
 fn a_generated_id_makes_a_move_only_likely() {
     let messages = assert_findings(
         &pasted(&[KEY], &[KEY_ROW]),
-        &["warning in a: a destroys this key", "warning in b"],
+        &["warning in a: a destroys a key", "warning in b"],
     );
     assert!(messages.contains("only likely"));
     assert_findings(
@@ -224,7 +224,7 @@ fn a_comment_accepts_the_loss_of_its_own_object() {
     let text = pasted(&[comment, TABLE, KEY], &[TABLE_ROW, KEY_ROW]);
     assert_findings(
         &text,
-        &["warning in a: a destroys this key", wait, "warning in b"],
+        &["warning in a: a destroys a key", wait, "warning in b"],
     );
 }
 
@@ -249,7 +249,7 @@ fn a_typo_in_the_import_hides_no_destruction() {
         &Default::default(),
     ));
     assert!(
-        found[0].starts_with("warning in a: a destroys this table"),
+        found[0].starts_with("warning in a: a destroys a table"),
         "{found:?}"
     );
 }

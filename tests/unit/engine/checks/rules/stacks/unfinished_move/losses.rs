@@ -89,7 +89,7 @@ fn a_forgotten_object_that_others_use_still_needs_its_import() {
     assert_findings(&text, &["information in a", "information in b"]);
     assert_findings(
         &(text + &stack("c", &[group], &[user])),
-        &["information in a", "warning in b: a forgets this VPC"],
+        &["information in a", "warning in b: a forgets a VPC"],
     );
 }
 
