@@ -56,7 +56,11 @@ editor.run(function()
   local recorded = vim.fn.readfile(state)
   editor.becomes(first_lens, 'also managed by live/account', 'the lens')
   vim.fn.writefile({ '{"version": 4, "lineage": "new", "resources": []}' }, state)
-  editor.becomes(first_lens, 'after the next apply: also managed by live/account', 'the lens for an empty state')
+  local function count_lenses_and_headlines()
+    local headlines = vim.api.nvim_buf_get_extmarks(0, vim.api.nvim_create_namespace('gantrycd.harm'), 0, -1, {})
+    return { #lenses(), #headlines }
+  end
+  editor.becomes(count_lenses_and_headlines, { 0, 1 }, 'the harm in place of the lens')
   vim.fn.writefile(recorded, state)
   editor.becomes(first_lens, 'also managed by live/account', 'the lens for the old state')
   editor.open(DATA)

@@ -361,11 +361,11 @@ impl<'a> Story<'a> {
                 "undo the edit, or first apply `removed` blocks with `lifecycle { destroy = false }`".to_owned()
             }
             (_, ChangeVerb::Replace | ChangeVerb::Rename) if is_one => {
-                format!("undo the edit, or add a second {noun} and move {who} to it first")
+                format!("undo the edit. Instead, add a second {noun} and move {who} to it")
             }
             (_, ChangeVerb::Replace | ChangeVerb::Rename) => {
                 format!(
-                    "undo the edit, or add new ones beside the old ones and move {who} to them first"
+                    "undo the edit. Instead, add new resources, copy any data, and move {who} to them"
                 )
             }
             // Keeping the destroyed objects would leave the others replaced.

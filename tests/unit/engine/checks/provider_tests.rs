@@ -72,7 +72,7 @@ fn default_labels() {
 {provider}
 resource "google_pubsub_topic" $0"t" {{}}
 resource "google_compute_network" "n" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The realm blue in default_labels does not reach google_compute_network.n: google_compute_network takes no labels
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The realm blue in default_labels does not apply to google_compute_network.n: google_compute_network takes no labels
 #- a/terraform.tfstate
 {TOPIC} all-realm=blue
 google_compute_network.n .id=projects/acme-prod/global/networks/n untaggable

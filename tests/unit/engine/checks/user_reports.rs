@@ -261,7 +261,7 @@ module.inherits.aws_kms_alias.a arn=arn:aws:kms:eu-west-1:111122223333:alias/a u
 module.is_given.aws_kms_alias.a arn=arn:aws:kms:eu-west-1:111122223333:alias/b untaggable
 #- m/main.tf
 resource "aws_kms_alias" "a" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The realm one in default_tags does not reach module.inherits.aws_kms_alias.a
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The realm one in default_tags does not apply to module.inherits.aws_kms_alias.a
 "#,
     );
 }

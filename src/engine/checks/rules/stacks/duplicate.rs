@@ -28,8 +28,6 @@ pub struct DuplicateTexts {
     /// Stands between the addresses of the claims.
     pub(super) relation: &'static str,
     pub consequence: &'static str,
-    /// Stands before the advice to give the object up.
-    pub(crate) alternative: &'static str,
 }
 
 /// The duplicate that some conflicts are about.

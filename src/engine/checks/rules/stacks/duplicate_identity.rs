@@ -78,7 +78,6 @@ pub(crate) const CHECK: Check = Check {
 pub(super) const TEXTS: duplicate::DuplicateTexts = duplicate::DuplicateTexts {
     relation: "manages the same object as",
     consequence: "each apply in one stack overwrites the changes of the other",
-    alternative: "",
 };
 
 fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {

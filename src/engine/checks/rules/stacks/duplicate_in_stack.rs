@@ -67,8 +67,7 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
     };
     let texts = duplicate::DuplicateTexts {
         relation: "is the same object as",
-        consequence: "gantrycd cannot tell which of them manages it",
-        alternative: "if they are two objects, give each its own identity tag. Otherwise ",
+        consequence: "gantrycd treats them as one object",
     };
     duplicate::findings(snapshot, &snapshot.claims, group, &CHECK, &texts)
 }

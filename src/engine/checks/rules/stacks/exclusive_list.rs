@@ -4,7 +4,7 @@
 //! members of a Google IAM binding. Each apply deletes the children that the list lacks, even
 //! without an edit.
 //!
-//! Add the child to the list, put the argument into `ignore_changes`, or switch to resources that
+//! Add the child to the list, put the argument of an applied resource into `ignore_changes`, or switch to resources that
 //! add one child each. If the resource with the list then goes away, replace it by a `removed`
 //! block with `lifecycle { destroy = false }`: destroying it removes the children of all stacks.
 //!
@@ -137,21 +137,34 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
     }
     let scheme = TagScheme::for_type(&wording.snapshot.address(wording.cause).resource_type);
     let list = used.rule().list?;
+    // Terraform does not apply `ignore_changes` when it creates a resource.
+    let is_applied = wording
+        .snapshot
+        .stack(wording.cause)
+        .record(wording.cause.row)
+        .is_some();
     let (list, help) = match used.rule.child_types().next() {
         _ if scheme.all == Some(list) => (
             scheme.own,
             "add the key to `ignore_tags` of the provider".to_owned(),
         ),
-        Some(additive) => (
+        Some(additive) if is_applied => (
             list,
             format!(
                 "add `{list}` to `ignore_changes`, and use {additive} for new entries. Do not delete this block or empty the list: that removes every {noun}"
             ),
         ),
-        None => (
+        Some(additive) => (
+            list,
+            format!(
+                "if this block is new, use {additive} instead. If it is applied, keep it, and add `{list}` to `ignore_changes`"
+            ),
+        ),
+        None if is_applied => (
             list,
             format!("add the {noun} to `{list}`, or add `{list}` to `ignore_changes`"),
         ),
+        None => (list, format!("add the {noun} to `{list}`")),
     };
     Some(
         finding

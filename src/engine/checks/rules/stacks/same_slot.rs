@@ -158,13 +158,14 @@ fn with_lookup_doubt(finding: Finding) -> Finding {
 /// A slot can be a name or a setting, and a setting has no name to change.
 fn describe_slot_remedy(wording: &OverlapWording) -> String {
     let (noun, (_, stacks)) = (wording.noun(), wording.stack_names());
-    if wording.has_recorded_victim() && wording.snapshot.knows_all_rows(wording.cause.stack) {
+    if wording.snapshot.knows_all_rows(wording.cause.stack) {
         format!(
             "remove this new block and edit the {noun} in {stacks}, or use another name or target"
         )
     } else {
         format!(
-            "manage the {noun} in one stack, and remove or change the block that is not applied yet"
+            "if this block was never applied, remove it and edit the {noun} in {stacks}. Otherwise {}",
+            describe_ending(wording)
         )
     }
 }

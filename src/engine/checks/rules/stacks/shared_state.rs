@@ -22,7 +22,7 @@
 //! #- orders/main.tf
 //! terraform {
 //!   backend "s3" {
-//!   ^^^^^^^^^^^^ shared-state: The next apply of search destroys 1 resource of this stack
+//!   ^^^^^^^^^^^^ shared-state: The next apply of `search` destroys 1 resource of this stack
 //!     bucket = "shop-states"
 //!     key    = "orders.tfstate"
 //!   }
@@ -136,11 +136,11 @@ fn describe(snapshot: &Snapshot, id: StackId, conflict: &Conflict) -> Option<Fin
         let title = if cause == id {
             format!("The next apply destroys {resources} of {other}")
         } else {
-            format!("The next apply of {other} destroys {resources} of this stack")
+            format!("The next apply of `{other}` destroys {resources} of this stack")
         };
         let pronoun = if destroyed.len() == 1 { "it" } else { "them" };
         let destroyed = join_first(1, destroyed.len(), destroyed);
-        let note = format!("{cause} destroys {destroyed}, because it does not declare {pronoun}");
+        let note = format!("`{cause}` does not declare {destroyed}, so it destroys {pronoun}");
         CHECK.finding(location, title).with_note(note)
     };
     let other_location = locate_address(snapshot.stacks.lazy(other))?;
@@ -150,7 +150,7 @@ fn describe(snapshot: &Snapshot, id: StackId, conflict: &Conflict) -> Option<Fin
         "both have one `workspace_key_prefix`, so each workspace name has one state for both";
     let finding = finding
         .with_notes(is_prefix.then_some(prefix_note))
-        .with_label(format!("the stacks {id} and {other} write the same state"))
+        .with_label(format!("`{id}` and `{other}` write the same state"))
         .with_related(format!("{other} has the same state"), other_location)
         .with_details(describe_backend_files(snapshot, stack))
         .with_help(describe_remedy(stack, is_prefix));
@@ -198,12 +198,12 @@ fn describe_remedy(stack: &StackInput, is_prefix: bool) -> String {
         Some(_) => format!("give the newer unit its own `{argument}`"),
         None if stack.backend_arguments.contains_key(argument) => {
             format!(
-                "give the newer directory its own `{argument}` in the pipeline and in `backend_config`"
+                "give the newer stack its own `{argument}` in the pipeline and in `backend_config`"
             )
         }
-        None => format!("change `{argument}` in the newer directory"),
+        None => format!("give the newer of the two stacks its own `{argument}`"),
     };
     format!(
-        "{change}, and run `init` there without migrating the state. If that stack has created resources, move them to its new state before any apply"
+        "{change}, and run `init -reconfigure` there. If that stack has created resources, move them to its new state before any apply"
     )
 }

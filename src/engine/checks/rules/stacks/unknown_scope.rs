@@ -46,6 +46,7 @@ use gantrycd_claims::{OtherScope, PossibleCollision};
 use gantrycd_identity::stand_in::stand_in;
 use gantrycd_identity::{ProviderBehavior, ProviderRules};
 use gantrycd_inputs::project::{StackId, WORKSPACE_FILE};
+use gantrycd_language::syntax::string_literal;
 use gantrycd_plan::ScopeKey;
 
 use crate::fixes::scope_fix::{NewScopes, add_scopes, format_key};
@@ -123,13 +124,17 @@ impl ScopeWording<'_> {
         } = self.collision;
         let (noun, count) = (self.behavior.scope_noun(), addresses.len());
         let resources = count_noun(count, "new resource");
-        let names = if count == 1 { "name" } else { "names" };
+        let names = if count == 1 {
+            "has the same name as a resource"
+        } else {
+            "have the same names as resources"
+        };
         let location = self.snapshot.stacks.lazy(*stack).backend_location()?;
         let mut finding = CHECK
             .finding(location, format!("{resources} may collide with {other}"))
             .with_label(format!("the {noun} of {stack} is unknown"))
             .with_note(format!(
-                "{other} also uses the {names} of {}, so the stacks collide if they share one {noun}",
+                "{} {names} in {other}, so they collide if both stacks use one {noun}",
                 join_briefly(count, addresses)
             ))
             .with_help(self.help())
@@ -154,10 +159,16 @@ impl ScopeWording<'_> {
             return "run `gantrycd-ls refresh --all`, because these resources may exist already"
                 .to_owned();
         }
+        let noun = self.behavior.scope_noun();
+        let example = if self.behavior.endpoint_source().is_some() {
+            "NAME"
+        } else {
+            "ID"
+        };
         format!(
-            "set `scopes = {{ {} = \"{}\" }}` for {stack} in {WORKSPACE_FILE}",
-            format_key(key),
-            self.behavior.scope_noun().to_uppercase()
+            "declare the {noun} with a quick fix, or add `stack {} {{ scopes = {{ {} = \"{example}\" }} }}` to {WORKSPACE_FILE}",
+            string_literal(stack.name()),
+            format_key(key)
         )
     }
 

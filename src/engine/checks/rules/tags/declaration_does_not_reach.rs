@@ -289,7 +289,7 @@ fn finding(
         }
     };
     let title = format!(
-        "The {} in {} does not reach {address}",
+        "The {} in {} does not apply to {address}",
         tag.declaration,
         tag.section()
     );
@@ -307,7 +307,7 @@ fn finding(
             tag.tagging,
             &tag.evidence,
         ))
-        .with_note("another object with the same id counts as its duplicate")
+        .with_note("an object with the same id in another stack would be reported as a duplicate")
         .with_detail(identity)
         .with_help(if is_editable(&block.file.path) {
             tag_keys::advise_ignore_comment()

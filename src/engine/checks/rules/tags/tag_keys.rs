@@ -248,5 +248,7 @@ pub(super) fn editable_location(
 
 /// The help for a resource that no tag can opt out.
 pub(super) fn advise_ignore_comment() -> String {
-    format!("to leave it out of the comparison, write `# {IGNORE_TRUE}` above its block")
+    format!(
+        "to skip this resource in the search for duplicates, write `# {IGNORE_TRUE}` above its `resource` line"
+    )
 }

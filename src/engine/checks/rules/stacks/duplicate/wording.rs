@@ -164,6 +164,16 @@ impl DuplicateWording<'_> {
         let finding = self.titled(self.also_managed()).with_notes(next_apply);
         match self.realm_advice {
             Some(advice) => advice.add_to(finding),
+            None if self.repeats_tag_in_stack() => finding
+                .with_note(self.texts.consequence)
+                .with_detail(format!(
+                    "if they are one object, {}",
+                    self.describe_remedy()
+                ))
+                .with_help(format!(
+                    "give each its own value of `{}`",
+                    TagScheme::for_type(&self.group.key.resource_type).identity_key
+                )),
             None => finding
                 .with_note(self.texts.consequence)
                 .with_help(self.describe_remedy()),
@@ -179,16 +189,23 @@ impl DuplicateWording<'_> {
             Some(block) => block.describe_ending(),
             None => None,
         };
-        for_shared_block.unwrap_or_else(|| {
-            self.texts.alternative.to_owned()
-                + &describe_ending(self.snapshot, self.row, rows.iter().copied())
-        })
+        for_shared_block
+            .unwrap_or_else(|| describe_ending(self.snapshot, self.row, rows.iter().copied()))
+    }
+
+    fn has_identity_tag(&self) -> bool {
+        let claim = self.snapshot.row(self.row).planned_claim();
+        claim.is_some_and(|claim| claim.origin == IdOrigin::Declared)
+    }
+
+    /// In one stack, an equal tag usually comes from a copy or from `count`, and the objects differ.
+    fn repeats_tag_in_stack(&self) -> bool {
+        !self.group.claimants().across_stacks && self.has_identity_tag()
     }
 
     fn describe_separation(&self, block: &SharedBlock) -> String {
         let resource_type = &self.group.key.resource_type;
-        let claim = self.snapshot.row(self.row).planned_claim();
-        if claim.is_some_and(|claim| claim.origin == IdOrigin::Declared) {
+        if self.has_identity_tag() {
             let key = TagScheme::for_type(resource_type).identity_key;
             return format!(
                 "these stacks share one block. Give `{key}` a value that differs between them"
@@ -245,7 +262,11 @@ impl DuplicateWording<'_> {
         let (count, others) = self.names(self.claimants);
         if !self.group.claimants().across_stacks {
             let (own, noun) = (self.snapshot.address(self.row), self.noun());
-            return format!("{own} counts as the same {noun} as {others}");
+            return if self.has_identity_tag() {
+                format!("{own} has the same identity tag as {others}")
+            } else {
+                format!("{own} manages the same {noun} as {others}")
+            };
         }
         let verb = if count == 1 { "manages" } else { "manage" };
         format!("{others} also {verb} {}", self.object())

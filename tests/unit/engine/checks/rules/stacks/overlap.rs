@@ -571,3 +571,36 @@ fn an_azure_setting_with_the_id_of_its_object_is_no_parent() {
         );
     }
 }
+
+#[test]
+fn ignore_changes_is_advised_only_for_an_applied_list() {
+    let text = r#"
+#- a/main.tf
+terraform {
+  backend "gcs" {}
+}
+resource "google_project_iam_binding" "it" {
+  project = "shop"
+  role    = "roles/viewer"
+  members = ["group:a@shop.example"]
+}
+#- b/main.tf
+resource "google_project_iam_member" "it" {
+  project = "shop"
+  role    = "roles/viewer"
+  member  = "group:b@shop.example"
+}
+#- b/terraform.tfstate
+google_project_iam_member.it .project=shop .role=roles/viewer .member=group:b@shop.example
+"#;
+    let applied = text.replace("gcs", "local")
+        + "#- a/terraform.tfstate\ngoogle_project_iam_binding.it .project=shop .role=roles/viewer\n";
+    for (text, start) in [
+        (text, "if this block is new"),
+        (&applied, "add `members` to `ignore_changes`"),
+    ] {
+        let found = gantrycd_checks::run(&Fixture::new(text).snapshot(), &Default::default());
+        let help = found[0].help.as_deref().unwrap();
+        assert!(help.starts_with(start), "{help}");
+    }
+}

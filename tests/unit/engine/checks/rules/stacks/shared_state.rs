@@ -81,7 +81,7 @@ fn the_message_counts_the_resources_that_the_other_stack_keeps() {
     assert_eq!(found[1].title, "The next apply destroys 3 resources of a");
     assert_eq!(
         Vec::from_iter(found[1].notes()),
-        ["b destroys aws_s3_bucket.audit and 2 more, because it does not declare them"]
+        ["`b` does not declare aws_s3_bucket.audit and 2 more, so it destroys them"]
     );
 }
 
@@ -455,7 +455,7 @@ fn a_copied_workspace_key_prefix_is_a_shared_state() {
     check(&[&copied, &other], WARNINGS);
     check(&[&pair(&backend("teams/a"))], WARNINGS);
     let help = findings(&[&*copied, &other].concat())[0].message();
-    assert!(help.contains("change `workspace_key_prefix`"), "{help}");
+    assert!(help.contains("its own `workspace_key_prefix`"), "{help}");
 
     check(&[&stack("a", &backend("teams/orders"), AUDIT), &other], "");
     // Most directories share the prefix, so the names of their workspaces keep them apart.

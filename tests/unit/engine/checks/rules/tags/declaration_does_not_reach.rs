@@ -19,7 +19,7 @@ fn realm_does_not_reach_an_untaggable_resource() {
 #- main.tf
 {EMULATOR}
 resource "aws_kms_alias" "a" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The realm emu in default_tags does not reach aws_kms_alias.a[0]: aws_kms_alias takes no tags (as the state shows). Note: another object with the same id counts as its duplicate. Note: its identity is arn:aws:kms:us-east-1:000000000000:alias/a0 without a realm. Help: to leave it out of the comparison
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The realm emu in default_tags does not apply to aws_kms_alias.a[0]: aws_kms_alias takes no tags (as the state shows). Note: an object with the same id in another stack would be reported as a duplicate. Note: its identity is arn:aws:kms:us-east-1:000000000000:alias/a0 without a realm. Help: to skip this resource in the search for duplicates
   count = 2
 }}
 resource "aws_sqs_queue" "q" {{}}
@@ -52,7 +52,7 @@ provider "aws" {
   }
 }
 resource "aws_kms_alias" "a" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The opt-out in default_tags does not reach aws_kms_alias.a
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The opt-out in default_tags does not apply to aws_kms_alias.a
 #- terraform.tfstate
 aws_kms_alias.a arn=arn:aws:kms:us-east-1:000000000000:alias/a untaggable
 "#,
@@ -86,7 +86,7 @@ fn by_alias_and_through_the_providers_of_a_module_call() {
 #- a/main.tf
 {emu}
 resource "aws_kms_alias" "direct" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: reach aws_kms_alias.direct
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: apply to aws_kms_alias.direct
   provider = aws.emu
 }}
 resource "aws_kms_alias" "default" {{}}
@@ -100,7 +100,7 @@ aws_kms_alias.default arn=arn:aws:kms:us-east-1:111122223333:alias/default untag
 module.passed.aws_kms_alias.a arn=arn:aws:kms:us-east-1:111122223333:alias/passed untaggable
 #- m/main.tf
 resource "aws_kms_alias" "a" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: reach module.passed.aws_kms_alias.a
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: apply to module.passed.aws_kms_alias.a
 #- c/main.tf
 {emu}
 module "inherits_the_default_only" {{
@@ -355,7 +355,7 @@ aws_autoscaling_group.g arn=arn:aws:autoscaling:eu-west-1:111122223333:autoScali
 "#
         )
     };
-    let unreached = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ information declaration-does-not-reach: The realm alice in a shared map does not reach aws_autoscaling_group.g";
+    let unreached = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ information declaration-does-not-reach: The realm alice in a shared map does not apply to aws_autoscaling_group.g";
     check(&text("", unreached, "local.tags"));
     check(&text(
         "^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type",
