@@ -64,6 +64,14 @@ pub(super) fn tell(findings: &[&Finding], comment_place: &str) -> Option<Finding
     };
     let of_object = harms.iter().min_by_key(|(_, harm)| harm.own.is_output());
     let loss_note = of_object.and_then(|(_, harm)| describe_losses(&losses, harm));
+    // Beside the risk of the wrong order, the loss would seem avoidable.
+    let loss_note = loss_note.map(|note| {
+        if main.is_about_order() {
+            format!("even in the right order, {note}")
+        } else {
+            note
+        }
+    });
     if is_single {
         return loss_note.map(|note| main.clone().with_further_essential(note));
     }
@@ -361,11 +369,11 @@ impl<'a> Story<'a> {
                 "undo the edit, or first apply `removed` blocks with `lifecycle { destroy = false }`".to_owned()
             }
             (_, ChangeVerb::Replace | ChangeVerb::Rename) if is_one => {
-                format!("undo the edit. Instead, add a second {noun} and move {who} to it")
+                format!("undo the edit. Then you can add a second {noun} and move {who} to it")
             }
             (_, ChangeVerb::Replace | ChangeVerb::Rename) => {
                 format!(
-                    "undo the edit. Instead, add new resources, copy any data, and move {who} to them"
+                    "undo the edit. Then you can add new resources, copy any data, and move {who} to them"
                 )
             }
             // Keeping the destroyed objects would leave the others replaced.

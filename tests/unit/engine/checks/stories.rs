@@ -94,7 +94,7 @@ fn the_new_range_of_a_vpc_is_one_diagnostic_that_names_all_stacks() {
         r#"warning net/main.tf <cidr_block = "10.9.0.0/16">"#,
         "The next apply replaces a VPC that 4 stacks need",
         "net replaces aws_vpc.main, because `cidr_block` changes; the apply fails halfway, because the VPC cannot be deleted while it is in use",
-        "help: undo the edit. Instead, add a second VPC and move these 4 stacks to it",
+        "help: undo the edit. Then you can add a second VPC and move these 4 stacks to it",
         "note: this also replaces 2 subnets",
         "note: a and b each have a security group in the VPC",
         "note: c has an instance in a subnet",

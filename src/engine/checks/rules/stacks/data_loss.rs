@@ -128,9 +128,9 @@ fn finding(snapshot: &Snapshot, row: RowRef) -> Option<Finding> {
         )
     };
     let help = if is_replaced && known.holds_data {
-        format!("undo the edit. Instead, add a second {noun} and copy the data to it")
+        format!("undo the edit. Then you can add a second {noun} and copy the data to it")
     } else if is_replaced {
-        format!("undo the edit. Instead, add a second {noun} beside this one")
+        format!("undo the edit. Then you can add a second {noun} beside this one")
     } else {
         format!(
             "if you still need the {noun}, {}",

@@ -8,6 +8,8 @@
 //! add one child each. If the resource with the list then goes away, replace it by a `removed`
 //! block with `lifecycle { destroy = false }`: destroying it removes the children of all stacks.
 //!
+//! With `ignore_changes`, an entry that you delete from the list stays in effect.
+//!
 //! There is no finding if an unknown entry may be the child.
 //!
 //! # Example
@@ -157,7 +159,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
         Some(additive) => (
             list,
             format!(
-                "if this block is new, use {additive} instead. If it is applied, keep it, and add `{list}` to `ignore_changes`"
+                "if this block was never applied, use {additive} instead. Otherwise keep the block and add `ignore_changes = [{list}]`; edits of that list then have no effect"
             ),
         ),
         None if is_applied => (

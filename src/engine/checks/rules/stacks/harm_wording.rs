@@ -60,7 +60,7 @@ pub(super) fn describe_removal_remedy(action: Action, noun: &str, users: &[Stack
         Action::Destroy => format!("keep the {noun}, or change {users} first"),
         // Only a part of the object goes away.
         Action::Keep | Action::Unknown => format!("undo the edit, or change {users} first"),
-        _ => format!("undo the edit. Instead, add a second {noun} and move {users} to it"),
+        _ => format!("undo the edit. Then you can add a second {noun} and move {users} to it"),
     }
 }
 

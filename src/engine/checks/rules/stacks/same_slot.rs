@@ -55,12 +55,12 @@ use gantrycd_identity::overlap::{OverlapEffect, OverlapRelation};
 use gantrycd_plan::Action;
 
 use crate::fixes::conflict_fixes;
-use crate::fixes::keep_fix::describe_loss_remedy;
+use crate::fixes::keep_fix::{FORGET, describe_loss_remedy};
 use crate::{Check, CheckScope, Finding, Severity};
 
 use super::harm_wording::name_object;
 use super::overlap::{self, OverlapWording};
-use super::shared_object_help::{self, SharedBlock, describe_move};
+use super::shared_object_help::{self, SharedBlock, describe_move, takes_removed_block};
 
 pub(crate) const CHECK: Check = Check {
     code: "same-slot",
@@ -119,7 +119,13 @@ fn describe_ending(wording: &OverlapWording) -> String {
     SharedBlock::find(wording.snapshot, list_rows(wording))
         .and_then(|block| block.describe_ending())
         .unwrap_or_else(|| {
-            shared_object_help::describe_ending(wording.snapshot, wording.cause, list_rows(wording))
+            // The block that stays overwrites the settings of the other.
+            let ending = shared_object_help::describe_ending(
+                wording.snapshot,
+                wording.cause,
+                list_rows(wording),
+            );
+            format!("{ending}. Before the next apply, merge its settings into the block that stays")
         })
 }
 
@@ -162,10 +168,13 @@ fn describe_slot_remedy(wording: &OverlapWording) -> String {
         format!(
             "remove this new block and edit the {noun} in {stacks}, or use another name or target"
         )
+    } else if takes_removed_block(wording.snapshot, wording.cause) {
+        format!(
+            "merge these settings into the block of {stacks}. Delete this block only if it was never applied; otherwise replace it by {FORGET}"
+        )
     } else {
         format!(
-            "if this block was never applied, remove it and edit the {noun} in {stacks}. Otherwise {}",
-            describe_ending(wording)
+            "manage the {noun} in one stack, and turn off or change the resource that is not applied yet"
         )
     }
 }

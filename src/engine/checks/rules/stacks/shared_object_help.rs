@@ -193,7 +193,7 @@ pub(super) fn describe_move() -> String {
 }
 
 /// Whether a `removed` block can replace the block of a row, and forgets no other object.
-fn takes_removed_block(snapshot: &Snapshot, row: RowRef) -> bool {
+pub(super) fn takes_removed_block(snapshot: &Snapshot, row: RowRef) -> bool {
     find_block(snapshot, row).is_none_or(|block| {
         let file = &block.base().file;
         is_editable(&file.path)

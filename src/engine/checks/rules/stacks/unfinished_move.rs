@@ -227,22 +227,15 @@ impl MoveReport<'_> {
         }
     }
 
+    /// Names no blocks, because a `removed` block without its `lifecycle` would destroy the object.
     fn describe_fix(&self) -> String {
-        let blocks = if self.found.is_merge {
-            "`import` blocks"
-        } else {
-            "`removed` and `import` blocks"
-        };
         match self.snapshot.revision_name() {
             // The plain command lacks the older text, and may not see this move.
             Some(revision) if !self.snapshot.has_base() => format!(
-                "keep the object with {blocks}: run `gantrycd-ls finish-move --since {revision}`"
+                "to keep the object, run `gantrycd-ls finish-move --since {revision}`"
             ),
-            _ => format!(
-                "keep the object with {blocks}: take the quick fix \"Finish the move\", or run \
-                 `gantrycd-ls finish-move`"
-            ),
-        }
+            _ => "to keep the object, take the quick fix \"Finish the move\", or run `gantrycd-ls finish-move`".to_owned(),
+}
     }
 
     /// Has each object with the harm of `main`, so that a baseline accepts no further one.

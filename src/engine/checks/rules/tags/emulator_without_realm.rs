@@ -95,10 +95,10 @@ fn endpoint_finding(stack: &Stack, provider: &ProviderConfig) -> Option<Finding>
     let mut finding = CHECK
         .finding(
             location,
-            format!("Provider {name:?} seems to use an emulator, but has no realm tag"),
+            format!("Provider {name:?} seems to use an emulator"),
         )
         .with_label(format!("{endpoint:?} is a local or private address"))
-        .with_note("its objects look like duplicates of real objects with the same ids")
+        .with_note("emulated objects can look like duplicates of real ones")
         .with_help(advise_realm(provider.scheme));
     finding.related.push(tag_keys::related_provider(provider));
     Some(finding)
@@ -106,7 +106,7 @@ fn endpoint_finding(stack: &Stack, provider: &ProviderConfig) -> Option<Finding>
 
 fn advise_realm(scheme: &TagScheme) -> String {
     format!(
-        "to keep them apart, add `{:?} = \"NAME\"` to {}",
+        "choose a name for this emulator, and add `{:?} = \"my-emulator\"` to {}",
         scheme.realm_key,
         scheme.defaults_name()
     )

@@ -248,7 +248,5 @@ pub(super) fn editable_location(
 
 /// The help for a resource that no tag can opt out.
 pub(super) fn advise_ignore_comment() -> String {
-    format!(
-        "to skip this resource in the search for duplicates, write `# {IGNORE_TRUE}` above its `resource` line"
-    )
+    format!("if this causes a false duplicate, write `# {IGNORE_TRUE}` above the `resource` line")
 }

@@ -105,7 +105,9 @@ fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
             }
             let mut finding = match refusal {
                 None if fails => finding,
-                None => finding.with_help(tag_keys::advise_ignore_comment()),
+                None => finding
+                    .with_note("the resource is compared without this tag")
+                    .with_help(tag_keys::advise_ignore_comment()),
                 Some(reason) => {
                     finding.with_note(format!("this resource has no identity anyway: {reason}"))
                 }

@@ -33,7 +33,7 @@ pub(super) fn finding(
         Some(OverlapRole::Slot) => (
             "destroy",
             format!("the old {noun}"),
-            format!("its apply fails, or the other stack then destroys the new {noun}"),
+            format!("the apply fails, or the other stack then destroys the new {noun}"),
         ),
         Some(OverlapRole::Reader) => (
             "create",
@@ -57,12 +57,12 @@ pub(super) fn finding(
         Some(_) => (
             "use",
             format!("this {noun}"),
-            format!("its apply fails halfway, or destroys the contents of the {noun}"),
+            format!("the apply fails halfway, or destroys the contents of the {noun}"),
         ),
         None => (
             "use",
             format!("this {noun}"),
-            format!("its apply fails, or removes the {noun} while it is in use"),
+            format!("the apply fails, or removes the {noun} while it is in use"),
         ),
     };
     let still = if verb == "use" { "still " } else { "" };
@@ -85,7 +85,7 @@ pub(super) fn finding(
     let mut finding = CHECK
         .finding(block.or_else(|| snapshot.state_location(cause))?, title)
         .with_summary(format!("the change of {users} is not applied yet"))
-        .with_essentials([format!("if this stack goes first, {risk}")])
+        .with_essentials([format!("in the wrong order, {risk}")])
         .with_notes(describe_destroyed_users(snapshot, &conflict))
         .with_victims(&conflict, |it| format!("{} changes first", describe(it)));
     if !matches!(
@@ -111,7 +111,7 @@ fn describe_destroyed_users(snapshot: &Snapshot, conflict: &Conflict) -> Option<
     }
     let names = destroyed.iter().map(|row| snapshot.describe_party(*row));
     Some(format!(
-        "the earlier apply destroys {}",
+        "a pending change destroys {}",
         join_briefly(destroyed.len(), names)
     ))
 }
@@ -134,7 +134,7 @@ fn import_finding(
         .finding(snapshot.change_location(cause)?, title)
         .with_label(describe_change(snapshot, cause))
         .with_note(format!(
-            "if this stack goes first, no state has the {noun} until the import succeeds"
+            "in the wrong order, no state has the {noun} until the import succeeds"
         ));
     Some(
         cycles

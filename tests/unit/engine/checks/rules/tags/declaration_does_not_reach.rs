@@ -19,7 +19,7 @@ fn realm_does_not_reach_an_untaggable_resource() {
 #- main.tf
 {EMULATOR}
 resource "aws_kms_alias" "a" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The realm emu in default_tags does not apply to aws_kms_alias.a[0]: aws_kms_alias takes no tags (as the state shows). Note: an object with the same id in another stack would be reported as a duplicate. Note: its identity is arn:aws:kms:us-east-1:000000000000:alias/a0 without a realm. Help: to skip this resource in the search for duplicates
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The realm emu in default_tags does not apply to aws_kms_alias.a[0]: aws_kms_alias takes no tags (as the state shows). Note: an object with the same id in another stack would be reported as a duplicate. Note: its identity is arn:aws:kms:us-east-1:000000000000:alias/a0 without a realm. Help: if this causes a false duplicate
   count = 2
 }}
 resource "aws_sqs_queue" "q" {{}}
