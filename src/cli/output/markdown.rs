@@ -218,8 +218,8 @@ impl SummaryPage<'_> {
                 );
             }
         }
-        let owners = group.and_then(FindingGroup::describe_others);
-        for note in finding.notes().chain(owners.as_deref()) {
+        let others = group.and_then(FindingGroup::describe_others);
+        for note in finding.notes().chain(others.as_deref()) {
             add_detail(&self.prose(note), None);
         }
         if let Some(help) = &finding.help {

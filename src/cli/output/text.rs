@@ -138,12 +138,12 @@ fn snippet_groups<'a>(
         last = last.element(Level::NOTE.no_name().message(omitted));
     }
     let notes = finding.notes().map(|note| footer(Level::NOTE, note));
-    let owners = problem.describe_others();
+    let others = problem.describe_others();
     let help = finding.help.iter().map(|help| footer(Level::HELP, help));
     groups.push(
         last.elements(cycle_note(problem))
             .elements(notes)
-            .elements(owners.map(|note| footer(Level::NOTE, &note)))
+            .elements(others.map(|note| footer(Level::NOTE, &note)))
             .elements(help),
     );
     groups

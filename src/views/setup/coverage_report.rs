@@ -140,7 +140,7 @@ impl CoverageReport {
     /// The same without the remedies that the text of a following `step` has.
     pub fn messages_above(&self, step: &str) -> impl Iterator<Item = &str> {
         self.gaps.iter().map(move |gap| {
-            let remedy = &gap.message[gap.without_remedy.len()..];
+            let remedy = gap.message.trim_start_matches(&gap.without_remedy);
             if step.contains(remedy) {
                 &*gap.without_remedy
             } else {

@@ -86,7 +86,7 @@ pub(super) fn tell(findings: &[&Finding], comment_place: &str) -> Option<Finding
     let acceptance = acceptable_codes.as_ref().map(|codes| {
         format!("if you accept this harm, write `# {ALLOW} {codes}` above {comment_place}")
     });
-    let mut told = Finding {
+    let mut joined = Finding {
         title: story.title(),
         label: Some(story.label()),
         notes: Vec::new(),
@@ -101,8 +101,8 @@ pub(super) fn tell(findings: &[&Finding], comment_place: &str) -> Option<Finding
     .with_notes(effects)
     .with_essentials(failures)
     .with_essentials(loss_note);
-    told.notes.extend(story.caveats());
-    Some(told.with_details(acceptance))
+    joined.notes.extend(story.caveats());
+    Some(joined.with_details(acceptance))
 }
 
 fn has_only_weak_uses(finding: &Finding) -> bool {

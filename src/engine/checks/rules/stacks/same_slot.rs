@@ -202,7 +202,7 @@ fn title(wording: &OverlapWording, harm: Harm) -> String {
     }
 }
 
-/// `only one policy exists for bucket "logs", and aws_s3_bucket_policy.logs of live/a manages it too`
+/// `only one policy can exist for bucket "logs", and aws_s3_bucket_policy.logs of live/a manages it too`
 fn describe_slot(wording: &OverlapWording) -> String {
     let scope = match wording.used.rule().scope {
         Some("region") => " in an account and region",

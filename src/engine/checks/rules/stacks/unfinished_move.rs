@@ -231,11 +231,13 @@ impl MoveReport<'_> {
     fn describe_fix(&self) -> String {
         match self.snapshot.revision_name() {
             // The plain command lacks the older text, and may not see this move.
-            Some(revision) if !self.snapshot.has_base() => format!(
-                "to keep the object, run `gantrycd-ls finish-move --since {revision}`"
-            ),
-            _ => "to keep the object, take the quick fix \"Finish the move\", or run `gantrycd-ls finish-move`".to_owned(),
-}
+            Some(revision) if !self.snapshot.has_base() => {
+                format!("to keep the object, run `gantrycd-ls finish-move --since {revision}`")
+            }
+            _ => "to keep the object, take the quick fix \"Finish the move\", or run \
+                  `gantrycd-ls finish-move`"
+                .to_owned(),
+        }
     }
 
     /// Has each object with the harm of `main`, so that a baseline accepts no further one.

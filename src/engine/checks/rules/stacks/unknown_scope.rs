@@ -124,7 +124,7 @@ impl ScopeWording<'_> {
         } = self.collision;
         let (noun, count) = (self.behavior.scope_noun(), addresses.len());
         let resources = count_noun(count, "new resource");
-        let names = if count == 1 {
+        let comparison = if count == 1 {
             "has the same name as a resource"
         } else {
             "have the same names as resources"
@@ -134,7 +134,7 @@ impl ScopeWording<'_> {
             .finding(location, format!("{resources} may collide with {other}"))
             .with_label(format!("the {noun} of {stack} is unknown"))
             .with_note(format!(
-                "{} {names} in {other}, so they collide if both stacks use one {noun}",
+                "{} {comparison} in {other}, so they collide if both stacks use one {noun}",
                 join_briefly(count, addresses)
             ))
             .with_help(self.help())
