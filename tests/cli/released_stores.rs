@@ -13,11 +13,11 @@ use crate::support::released::{
 };
 use crate::support::terraform::write_files;
 
-const RELEASES: [&str; 6] = [
-    "e04a8bb", "344ec98", "1aa028a", "8bb9138", "5e8e99f", "8ba7de5",
+const RELEASES: [&str; 7] = [
+    "e04a8bb", "344ec98", "1aa028a", "8bb9138", "5e8e99f", "8ba7de5", "16be018",
 ];
 
-const RELEASES_WITH_MOVES: [&str; 2] = ["5e8e99f", "8ba7de5"];
+const RELEASES_WITH_MOVES: [&str; 3] = ["5e8e99f", "8ba7de5", "16be018"];
 
 /// `SEVERITY CODE ADDRESS` of the findings of all stacks except `b`.
 fn findings(workspace: &Example) -> Vec<String> {

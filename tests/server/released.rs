@@ -1,6 +1,7 @@
-//! The capabilities, commands and requests that releases offered to editors.
+//! The capabilities, commands and requests that releases offered to editors, and the commands and
+//! settings of their plugins.
 
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::support::client::Client;
 use crate::support::released::{RELEASES_WITH_SERVER, assert_has_fields, read_json, stored_by};
@@ -52,7 +53,9 @@ fn assert_answers(release: &str) {
 #[test]
 fn the_stored_variables_of_github_are_shown() {
     const WORKFLOW: &str = ".github/workflows/apply.yml";
-    for release in ["344ec98", "1aa028a", "8bb9138", "5e8e99f", "8ba7de5"] {
+    for release in [
+        "344ec98", "1aa028a", "8bb9138", "5e8e99f", "8ba7de5", "16be018",
+    ] {
         let workspace = stored_by(release);
         workspace.write(
             ".git/config",
@@ -63,5 +66,28 @@ fn the_stored_variables_of_github_are_shown() {
         client.open(WORKFLOW);
         let (text, _) = client.hover(WORKFLOW, 2, 21).expect(release);
         assert!(text.contains("a/b"), "{release}: {text}");
+    }
+}
+
+#[test]
+fn all_commands_and_settings_of_vscode_remain() {
+    let manifest = include_str!("../../editors/vscode/package.json");
+    let manifest: Value = manifest.parse().unwrap();
+    let commands = manifest["contributes"]["commands"].as_array().unwrap();
+    for id in include_str!("../released/16be018/editors/vscode-commands.txt").lines() {
+        let exists = commands.iter().any(|command| command["command"] == id);
+        assert!(exists, "{id}");
+    }
+    let settings = &manifest["contributes"]["configuration"]["properties"];
+    for key in include_str!("../released/16be018/editors/vscode-settings.txt").lines() {
+        assert!(settings.get(key).is_some(), "{key}");
+    }
+}
+
+#[test]
+fn all_commands_of_neovim_remain() {
+    let source = include_str!("../../editors/neovim/lua/gantrycd/commands.lua");
+    for name in include_str!("../released/16be018/editors/neovim-commands.txt").lines() {
+        assert!(source.contains(&format!("command('{name}',")), "{name}");
     }
 }

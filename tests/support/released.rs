@@ -10,10 +10,10 @@ use super::example::Example;
 use super::terraform::write_files;
 
 /// The releases that have results for the repositories in `organization`.
-pub const RELEASES_WITH_INDEX: [&str; 4] = ["1aa028a", "8bb9138", "5e8e99f", "8ba7de5"];
+pub const RELEASES_WITH_INDEX: [&str; 5] = ["1aa028a", "8bb9138", "5e8e99f", "8ba7de5", "16be018"];
 
 /// The releases that also have their codes, fingerprints, modules and the answers of their server.
-pub const RELEASES_WITH_SERVER: [&str; 3] = ["8bb9138", "5e8e99f", "8ba7de5"];
+pub const RELEASES_WITH_SERVER: [&str; 4] = ["8bb9138", "5e8e99f", "8ba7de5", "16be018"];
 
 pub fn released(path: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR"))
