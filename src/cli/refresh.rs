@@ -8,6 +8,7 @@ use std::process::ExitCode;
 
 use clap::ArgGroup;
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::cache::Cache;
 use gantrycd_base::files::canonical_path;
 use gantrycd_base::pool::run_in_pool;
 use gantrycd_base::text::{count_noun, escape_control_characters};
@@ -15,7 +16,7 @@ use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::project::Workspace;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_network::fetch::{
-    self, CancelToken, FetchOutcome, FetchProgress, FetchRun, StackFilter, TargetSelection,
+    self, CancelToken, FetchOutcome, FetchProgress, FetchRun, Logins, StackFilter, TargetSelection,
     WorkspaceFilter, start_runtime,
 };
 use gantrycd_views::setup::{Advisor, NextStep, Proposal};
@@ -222,7 +223,8 @@ fn refresh_states(arguments: &RefreshArgs, snapshot: Snapshot) -> Result<Refresh
         super::print_message(format!("note: {}", proposal.recommendation()));
     }
     let refresh = FetchRun {
-        is_unattended: false,
+        cache: Cache::open_default(&snapshot.root),
+        logins: Logins::default(),
         snapshot,
         targets,
         settings,

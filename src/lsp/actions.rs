@@ -11,8 +11,7 @@ use serde_json::json;
 use tower_lsp::ls_types::{self as lsp, CodeActionKind, Uri};
 
 use super::session::Session;
-use super::state_fetch::fetch_command;
-use super::state_hints::{FETCH_TITLE, describe_states, may_change_with_fetch};
+use super::state_hints::{describe_states, fetch_commands, may_change_with_fetch};
 use super::view::{AnalysisView, OpenFile};
 use super::web_links::open_command;
 use super::workspace_edit::{can_apply, workspace_edit};
@@ -122,7 +121,11 @@ fn command_actions(
     }
     let finding = findings.iter().find(|it| may_change_with_fetch(file, it));
     if finding.is_some() || describe_states(file, span).is_some() {
-        commands.push((fetch_command(FETCH_TITLE), finding));
+        commands.extend(
+            fetch_commands(file)
+                .into_iter()
+                .map(|command| (command, finding)),
+        );
     }
     let actions = commands
         .into_iter()

@@ -15,12 +15,16 @@ pub(super) enum CommandError {
     ForeignUri(String),
     #[error("this workspace is not trusted, so gantrycd-ls does not run programs in it")]
     NotTrusted,
-    #[error("`stacks` must be \"all\", \"changed\" or a list of names")]
+    #[error("`stacks` must be \"all\", \"changed\", \"failed\", \"outdated\" or a list of names")]
     InvalidStacks,
     #[error("`workspaces` must be \"all\" or a list of names")]
     InvalidWorkspaces,
     #[error("`answer` must be \"keep\", \"once\" or \"never\"")]
     InvalidAnswer,
+    #[error(
+        "several repositories are open, and an answer is for one: give it in a file of that repository"
+    )]
+    UnclearRepository,
     #[error("there is no cache directory")]
     NoCacheDirectory,
     #[error("{0} could not be written: {1}")]

@@ -90,12 +90,8 @@ fn select_snapshot<'a>(
         let snapshot = with_stacks.or_else(|| view.snapshots().next());
         return snapshot.ok_or(CommandError::NoWorkspace);
     };
-
-    let containing = view
-        .snapshots()
-        .filter(|snapshot| path.starts_with(&snapshot.root));
-    let innermost = containing.max_by_key(|snapshot| snapshot.root.components().count());
-    innermost.ok_or_else(|| CommandError::ForeignUri(uri.as_str().into()))
+    view.find_snapshot(path)
+        .ok_or_else(|| CommandError::ForeignUri(uri.as_str().into()))
 }
 
 fn render_graph(
@@ -107,7 +103,7 @@ fn render_graph(
     let graph = Graph::new(snapshot, selection)?;
     let text = graph.render(format, DEFAULT_LINKS);
     if !open {
-        return Ok(json!({ "format": format, "text": text }));
+        return Ok(json!({ "format": format, "text": text, "root": uri_of(&snapshot.root) }));
     }
     let directory = help_pages::cache_directory().ok_or(CommandError::NoCacheDirectory)?;
     let name = format!("graph-{}.{}", hash_text(&snapshot.root), format.extension());

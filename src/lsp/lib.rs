@@ -160,7 +160,9 @@ impl LspHandler {
         answer: impl FnOnce(&OpenFile, u32) -> Option<T> + Send + 'static,
     ) -> Result<Option<T>> {
         let session = self.session.clone();
-        session.state_fetcher.note_activity();
+        session
+            .state_fetcher
+            .note_activity(session.path_of(&at.text_document.uri));
         let view = match session.view_or(early).await {
             Either::Left(view) => view,
             Either::Right(answer) => return Ok(answer),
@@ -395,12 +397,12 @@ impl LanguageServer for LspHandler {
         &self,
         params: lsp::CodeActionParams,
     ) -> Result<Option<lsp::CodeActionResponse>> {
-        self.session.state_fetcher.note_activity();
-        // A fix needs a finding with today's offsets.
         let path = self
             .session
             .path_of(&params.text_document.uri)
             .unwrap_or_default();
+        self.session.state_fetcher.note_activity(Some(path.clone()));
+        // A fix needs a finding with today's offsets.
         let view = self.session.view().await;
         if view.workspaces.iter().any(|it| it.awaits_comparison(&path)) {
             self.session.compared_view().await;

@@ -171,7 +171,7 @@ impl Session {
     }
 
     fn set_document(&self, path: Arc<Path>, document: Document) {
-        self.state_fetcher.note_activity();
+        self.state_fetcher.note_activity(Some(path.to_path_buf()));
         self.desynced_documents.remove(&path);
         // The entry stays locked, so that this comparison cannot replace a newer one.
         self.documents

@@ -5,62 +5,47 @@
 //! it. All programs end with the server.
 
 mod consent;
-mod failures;
+mod history;
 mod keep_current;
+mod messages;
 mod request;
 mod settings;
 mod summary;
 
-use std::collections::BTreeSet;
-use std::path::Path;
+use std::collections::{BTreeSet, HashMap};
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI32, Ordering};
 use std::time::{Duration, SystemTime};
 
-use gantrycd_inputs::project::StackId;
+use gantrycd_base::files::file_name;
 use gantrycd_network::fetch::{
-    CancelToken, FetchOutcome, FetchProgress, FetchRun, FetchSummary, PackageRun, PackageSummary,
-    stack_states_json,
+    CancelToken, FetchProgress, FetchRun, FetchTarget, Logins, PackageRun, stack_states_json,
 };
-use parking_lot::Mutex;
+use parking_lot::{MappedMutexGuard, Mutex, MutexGuard};
 use serde_json::{Value, json};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
-use tower_lsp::ls_types::{Command, MessageType, ProgressToken, ShowDocumentParams};
+use tower_lsp::ls_types::{MessageType, ProgressToken};
 
 use super::command_error::CommandError;
 use super::file_watcher::FileChanges;
-use super::help_pages::{cache_directory, write_file};
-use super::notice::{ask, show_notice};
+use super::notice::show_notice;
 use super::session::Session;
-use super::uri::uri_of;
-use consent::{Answer, Consent};
-use failures::Failures;
+use consent::{Answer, Consents};
+use history::FetchHistory;
 pub(super) use keep_current::keep_current;
 use request::{FetchRequest, WorkspaceTargets};
 pub(super) use settings::run_periodic_fetch;
 use summary::RefreshSummary;
 
-/// Fetches states and modules. Its argument is `{ "stacks": [NAME…] | "all" | "changed", "workspaces": [NAME…]
-/// | "all", "force": true, "answer": "keep" | "once" | "never" }`. All members are optional.
+/// Fetches states and modules. [`FetchRequest`] is its argument.
 pub(super) const REFRESH_COMMAND: &str = "gantrycd.refresh";
 
 /// Returns the state file of each stack, and its age.
 pub(super) const STATUS_COMMAND: &str = "gantrycd.status";
 
 const REPORT_INTERVAL: Duration = Duration::from_millis(100);
-
-const RETRY: &str = "Retry";
-const SHOW_LOG: &str = "Show Log";
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum FetchMode {
-    Usual,
-    /// It may replace a stored state that is newer, or has another lineage.
-    Forced,
-    /// It starts no tool, and shows no progress.
-    Unattended,
-}
 
 type RunningFetches = Vec<(ProgressToken, CancelToken)>;
 
@@ -75,7 +60,12 @@ pub(super) struct StateFetcher {
     is_untrusted: AtomicBool,
     /// Cancels all fetches when the server ends.
     shutdown: CancelToken,
-    pub(super) failures: Failures,
+    consents: Consents,
+    logins: Logins,
+    /// By the root of the workspace.
+    histories: Mutex<HashMap<Arc<Path>, FetchHistory>>,
+    /// The file of the last edit or request.
+    active_path: Mutex<Option<PathBuf>>,
     /// The time of the last edit or request, or else of the first question for it.
     last_activity: Mutex<Option<Instant>>,
 }
@@ -91,8 +81,26 @@ impl StateFetcher {
         }
     }
 
-    pub(super) fn note_activity(&self) {
+    pub(super) fn note_activity(&self, path: Option<PathBuf>) {
         *self.last_activity.lock() = Some(Instant::now());
+        *self.active_path.lock() = path;
+    }
+
+    fn active_path(&self) -> Option<PathBuf> {
+        self.active_path.lock().clone()
+    }
+
+    pub(super) fn history(&self, root: &Arc<Path>) -> MappedMutexGuard<'_, FetchHistory> {
+        MutexGuard::map(self.histories.lock(), |all| {
+            all.entry(root.clone()).or_default()
+        })
+    }
+
+    /// Reads the stored answer for a workspace. Returns whether its states are to stay current.
+    fn follow_answer(&self, root: &Arc<Path>) -> bool {
+        let is_kept_current = self.consents.read(root).answer == Some(Answer::Keep);
+        self.history(root).is_kept_current = is_kept_current;
+        is_kept_current
     }
 
     fn idle_time(&self) -> Duration {
@@ -153,120 +161,108 @@ pub(super) async fn execute_refresh(
     argument: Value,
     token: Option<ProgressToken>,
 ) -> Result<Value, CommandError> {
-    fetch_for_user(session, FetchRequest::from_argument(&argument)?, token).await
-}
-
-/// The command that fetches everything.
-pub(super) fn fetch_command(title: &str) -> Command {
-    let arguments = vec![json!({ "workspaces": "all" })];
-    Command::new(
-        title.to_owned(),
-        REFRESH_COMMAND.to_owned(),
-        Some(arguments),
-    )
-}
-
-/// A button has no caller that could show an error.
-async fn fetch_for_button(session: Arc<Session>, request: FetchRequest) {
-    if let Err(error) = fetch_for_user(session.clone(), request, None).await {
-        show_notice(
-            &session.client,
-            MessageType::WARNING,
-            &format!("gantrycd: {error}"),
-        )
-        .await;
-    }
+    let request = FetchRequest::from_argument(&argument, |uri| session.path_of(uri))?;
+    fetch_for_user(session, request, token).await
 }
 
 async fn fetch_for_user(
     session: Arc<Session>,
-    request: FetchRequest,
+    mut request: FetchRequest,
     token: Option<ProgressToken>,
 ) -> Result<Value, CommandError> {
     if !session.state_fetcher.is_trusted() {
         return Err(CommandError::NotTrusted);
     }
+    // A refusal must not wait for a running fetch.
+    if let Some(answer) = request.answer {
+        request.path = Some(store_answer(&session, &request, answer).await?);
+        if answer == Answer::Never {
+            return Ok(Value::Null);
+        }
+    }
     let cancel = session.state_fetcher.shutdown.child_token();
     // ends the fetch if the client cancels the command
     let _guard = cancel.clone().drop_guard();
-    let task = tokio::spawn(async move {
-        let _lock = session.state_fetcher.fetch_lock.lock().await;
-        let targets = request.targets(&*session.complete_view().await)?;
-        let is_refused = request.answer == Some(Answer::Never);
-        for workspace in &targets {
-            let accepted = if is_refused {
-                &[]
-            } else {
-                &workspace.states[..]
-            };
-            // Without an answer, the record only spares the user a later offer.
-            if let Err(error) = Consent::record(&workspace.snapshot.root, request.answer, accepted)
-                && request.answer.is_some()
-            {
-                let message =
-                    format!("gantrycd cannot store your answer, so it will ask again: {error}");
-                show_notice(&session.client, MessageType::WARNING, &message).await;
-            }
-        }
-        if is_refused {
-            return Ok(Value::Null);
-        }
-        let mode = if request.force {
-            FetchMode::Forced
-        } else {
-            FetchMode::Usual
-        };
-        let summary = fetch(&session, targets, mode, &cancel, token).await;
-        session.log_failures(&summary);
-        if summary.failures().next().is_some() {
-            report_failure(&session, request, &summary);
-        } else {
-            show_notice(
-                &session.client,
-                MessageType::INFO,
-                &format!("gantrycd: {summary}"),
-            )
-            .await;
-        }
-        Ok(summary.to_json())
-    });
-    task.await?
+    tokio::spawn(fetch_and_report(session, request, cancel, token)).await?
 }
 
-/// Says what to do about the failures of a fetch, without waiting for the user.
-fn report_failure(session: &Arc<Session>, request: FetchRequest, summary: &RefreshSummary) {
-    let (message, log) = (summary.describe_failure(), summary.log());
-    let session = session.clone();
-    tokio::spawn(async move {
-        let count = 1 + usize::from(session.capabilities().shows_documents);
-        match ask(
-            &session,
-            MessageType::WARNING,
-            &message,
-            &[RETRY, SHOW_LOG][..count],
-        )
-        .await
-        {
-            Some(RETRY) => fetch_for_button(session, request).await,
-            Some(_) => show_log(&session, &log.unwrap_or_default()).await,
-            None => {}
-        }
-    });
+/// Returns the root of the workspace that the answer is for.
+async fn store_answer(
+    session: &Session,
+    request: &FetchRequest,
+    answer: Answer,
+) -> Result<PathBuf, CommandError> {
+    let fetcher = &session.state_fetcher;
+    let view = session.complete_view().await;
+    let snapshots = request.select_workspaces(fetcher, &view)?;
+    let root = &snapshots.first().ok_or(CommandError::NoWorkspace)?.root;
+    let stored = fetcher
+        .consents
+        .update(root, |consent| consent.answer = Some(answer));
+    // The problems of an earlier answer end with it, also in the status.
+    *fetcher.history(root) = FetchHistory::default();
+    fetcher.follow_answer(root);
+    session.record_change(|_| {});
+    if let Err(error) = stored {
+        let message = format!(
+            "gantrycd cannot store your answer, so it holds only until the server ends: {error}"
+        );
+        show_notice(&session.client, MessageType::WARNING, &message).await;
+    } else if answer == Answer::Never && view.workspaces.len() > 1 {
+        let message = format!("gantrycd: {} will not be fetched", file_name(root));
+        show_notice(&session.client, MessageType::INFO, &message).await;
+    }
+    Ok(root.to_path_buf())
 }
 
-/// The protocol cannot open the client's own log.
-async fn show_log(session: &Session, text: &str) {
-    let path = cache_directory().and_then(|it| write_file(&it, "fetch.log", text).ok());
-    let Some(uri) = path.as_deref().and_then(uri_of) else {
-        return show_notice(&session.client, MessageType::WARNING, text).await;
+async fn fetch_and_report(
+    session: Arc<Session>,
+    request: FetchRequest,
+    cancel: CancelToken,
+    token: Option<ProgressToken>,
+) -> Result<Value, CommandError> {
+    let fetcher = &session.state_fetcher;
+    let _lock = fetcher.fetch_lock.lock().await;
+    let view = session.complete_view().await;
+    let mut targets = request.targets(fetcher, &view)?;
+    // With one open workspace, a command of the user can only mean that one.
+    let is_overruled = view.workspaces.len() == 1;
+    let mut refused = BTreeSet::new();
+    for workspace in &mut targets {
+        refused.append(&mut workspace.remove_refused(fetcher, is_overruled));
+    }
+    if let [only] = &targets[..]
+        && only.is_empty()
+        && refused
+            .iter()
+            .any(|repository| only.snapshot.root.starts_with(repository))
+    {
+        messages::ask_again(&session, &only.snapshot.root);
+        return Ok(RefreshSummary {
+            refused,
+            ..RefreshSummary::default()
+        }
+        .to_json());
+    }
+    targets.retain(|workspace| !workspace.is_empty());
+    for workspace in &targets {
+        let backends = workspace
+            .states
+            .iter()
+            .filter_map(FetchTarget::digest_backend);
+        // If they cannot be stored, the status of the next server names these backends as new.
+        _ = fetcher
+            .consents
+            .update(&workspace.snapshot.root, |consent| {
+                consent.backends.extend(backends)
+            });
+    }
+    let summary = RefreshSummary {
+        refused,
+        ..fetch(&session, targets, request.force, &cancel, token).await
     };
-    let params = ShowDocumentParams {
-        uri,
-        external: Some(false),
-        take_focus: Some(true),
-        selection: None,
-    };
-    _ = session.client.show_document(params).await;
+    messages::report(&session, &request, &summary).await;
+    Ok(summary.to_json())
 }
 
 /// Executes `gantrycd.status`.
@@ -280,11 +276,12 @@ pub(super) async fn execute_status(session: Arc<Session>) -> Value {
     json!({ "version": 1, "stacks": stacks.collect::<Vec<_>>() })
 }
 
-/// Fetches states and then modules, shows the progress, and reloads the files that were written.
+/// Fetches states and then modules, shows the progress, and reloads the files that were written. With
+/// `force`, it may replace a stored state that its backend contradicts.
 async fn fetch(
     session: &Arc<Session>,
     workspace_targets: Vec<WorkspaceTargets>,
-    mode: FetchMode,
+    force: bool,
     cancel: &CancelToken,
     client_token: Option<ProgressToken>,
 ) -> RefreshSummary {
@@ -292,10 +289,9 @@ async fn fetch(
     let token = client_token.unwrap_or_else(next_token);
     let _running = RunningFetch::new(&session.state_fetcher, token.clone(), cancel);
     let counts = watch::Sender::new((0, 0));
-    let (force, is_unattended) = (mode == FetchMode::Forced, mode == FetchMode::Unattended);
     let progress = show_progress(session.clone(), token, is_own_token, counts.subscribe());
-    let progress_task = (!is_unattended).then(|| tokio::spawn(progress));
-    let (mut results, mut modules, mut advice) = (Vec::new(), PackageSummary::default(), None);
+    let progress_task = tokio::spawn(progress);
+    let mut summary = RefreshSummary::default();
     for workspace in workspace_targets {
         let (done, total) = *counts.borrow();
         let run = FetchRun {
@@ -304,7 +300,9 @@ async fn fetch(
             settings: workspace.settings.clone(),
             force,
             always_init: false,
-            is_unattended,
+            // The analysis writes the cache meanwhile, and the later writer would win.
+            cache: None,
+            logins: session.state_fetcher.logins.clone(),
             cancel: cancel.clone(),
         };
         let report = |progress: FetchProgress| {
@@ -312,37 +310,30 @@ async fn fetch(
                 counts.send_replace((done + progress.done, total + progress.total));
             }
         };
-        let (fetched, failures) = (run.run(report).await, &session.state_fetcher.failures);
-        failures.record(&workspace.snapshot.root, &fetched);
-        let has_failed = |id: StackId| fetched.failures().any(|(name, _)| name == id.name());
-        advice = advice.or_else(|| failures.describe(&workspace.snapshot, has_failed));
-        results.extend(fetched.results);
+        let states = run.run(report).await;
         let run = PackageRun {
-            snapshot: workspace.snapshot,
+            snapshot: workspace.snapshot.clone(),
             requests: workspace.modules,
             settings: workspace.settings,
             force,
             cancel: cancel.clone(),
         };
-        modules.results.extend(run.run(|_, _| {}).await.results);
+        let modules = run.run(|_, _| {}).await;
+        let mut history = session.state_fetcher.history(&workspace.snapshot.root);
+        summary.add(&workspace.snapshot, &mut history, states, modules);
     }
     drop(counts);
-    let mut written = Vec::from_iter(modules.written_files().cloned());
-    for result in &results {
-        if let FetchOutcome::Fetched { path, .. } = &result.outcome {
-            written.push(path.clone());
-        }
-        written.extend_from_slice(&result.changed_files);
-    }
+    let written = summary
+        .modules
+        .written_files()
+        .cloned()
+        .chain(summary.states.changed_files());
     session.add_file_changes(FileChanges::from_paths(written));
-    if let Some(task) = progress_task {
-        _ = task.await;
+    _ = progress_task.await;
+    if let Some(log) = summary.log() {
+        session.log_to_client(MessageType::WARNING, log);
     }
-    RefreshSummary {
-        states: FetchSummary { results },
-        modules,
-        advice,
-    }
+    summary
 }
 
 fn next_token() -> ProgressToken {
@@ -384,14 +375,6 @@ async fn show_progress(
         sleep(REPORT_INTERVAL).await;
     }
     progress.finish().await;
-}
-
-impl Session {
-    fn log_failures(&self, summary: &RefreshSummary) {
-        if let Some(log) = summary.log() {
-            self.log_to_client(MessageType::WARNING, log);
-        }
-    }
 }
 
 #[cfg(test)]

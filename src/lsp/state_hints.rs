@@ -1,19 +1,29 @@
 //! Says where a missing state, an old state or a failed fetch matters, and names the action for it.
 
+use std::collections::BTreeSet;
 use std::time::SystemTime;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{Span, count_noun, join_briefly};
 use gantrycd_checks::{Finding, format_age};
-use gantrycd_network::fetch::is_remote;
+use gantrycd_inputs::project::StackId;
+use gantrycd_network::fetch::{Obstacle, is_remote};
 use gantrycd_plan::LazyStack;
 use gantrycd_views::report::markdown::prose;
+use serde_json::{Value, json};
+use tower_lsp::ls_types::Command;
 
+use super::state_fetch::REFRESH_COMMAND;
+use super::uri::uri_of;
 use super::view::OpenFile;
 use super::workspace_view::list_state_sources;
 
-/// The title of the code action, and of the button in a message.
-pub(super) const FETCH_TITLE: &str = "Fetch the states";
+const FETCH_TITLE: &str = "Fetch the states";
+
+pub(super) const REPLACE_TITLE: &str = "Replace the outdated states";
+
+pub(super) const RISK: &str =
+    "Fetching uses your login, and can run this repository's tools, as a plan does.";
 
 const REFRESH_CALL: &str = "`gantrycd-ls refresh";
 
@@ -58,16 +68,72 @@ fn asks_for_fetch(finding: &Finding) -> bool {
     lines.any(|line| name_fetch_action(line) != *line)
 }
 
+/// The stacks whose backends contradict their stored states.
+pub(super) fn list_outdated(snapshot: &Snapshot) -> Vec<StackId> {
+    let stacks = snapshot.stacks.iter_lazy();
+    let outdated = stacks
+        .filter(|stack| stack.state.is_some() && stack.has_outdated_copy() && is_remote(stack));
+    outdated.map(|stack| stack.id).collect()
+}
+
+pub(super) fn describe_outdated(stacks: &[StackId]) -> String {
+    format!(
+        "The stored state of {} is outdated. Its backend has an older state, another one or none. \
+         Replace it only if the backend is right.",
+        join_briefly(stacks.len(), stacks)
+    )
+}
+
+/// `None` if there is no obstacle.
+pub(super) fn describe_obstacles(obstacles: &[(StackId, &Obstacle)]) -> Option<String> {
+    let (name, first) = obstacles.first()?;
+    Some(format!(
+        "{} cannot be kept current. Fetch the states after each apply ({name}: {}).",
+        count_noun(obstacles.len(), "stack"),
+        first.reason
+    ))
+}
+
+/// The argument of `gantrycd.refresh` that fetches everything in one workspace.
+pub(super) fn fetch_argument(snapshot: &Snapshot) -> Value {
+    json!({ "uri": uri_of(&snapshot.root), "workspaces": "all" })
+}
+
+/// The quick fixes that fetch the states of a file's workspace.
+pub(super) fn fetch_commands(file: &OpenFile) -> Vec<Command> {
+    let command = |title: &str, argument| {
+        Command::new(
+            title.to_owned(),
+            REFRESH_COMMAND.to_owned(),
+            Some(vec![argument]),
+        )
+    };
+    let mut commands = vec![command(FETCH_TITLE, fetch_argument(file.snapshot))];
+    let outdated = list_outdated(file.snapshot);
+    if !outdated.is_empty() {
+        let title = format!(
+            "{REPLACE_TITLE} ({})",
+            join_briefly(outdated.len(), &outdated)
+        );
+        let root = uri_of(&file.snapshot.root);
+        commands.push(command(
+            &title,
+            json!({ "uri": root, "stacks": "outdated", "force": true }),
+        ));
+    }
+    commands
+}
+
 /// Markdown about the states on which the hover of a resource's header rests. `None` if all are there,
 /// and nothing shows that they are old.
 pub(super) fn describe_states(file: &OpenFile, span: Span) -> Option<String> {
-    let (snapshot, fetcher) = (file.snapshot, &file.session.state_fetcher);
+    let snapshot = file.snapshot;
     let config = snapshot.file(snapshot.used_path(&file.path))?;
     let block = config.block_at(span.start)?;
     if block.resource().is_none() || !block.header.touches(span.start) || file.view.is_partial {
         return None;
     }
-    let (own, mut lines) = (snapshot.stacks_of(config), Vec::new());
+    let mut lines = Vec::new();
     let stacks = snapshot.stacks.iter_lazy();
     match stacks.filter(|stack| lacks_remote_state(stack)).count() {
         0 => {}
@@ -76,24 +142,53 @@ pub(super) fn describe_states(file: &OpenFile, span: Span) -> Option<String> {
             count_noun(count, "stack")
         )),
     }
-    let old = Vec::from_iter(own.intersection(&file.workspace.old_states));
-    let dates = old
-        .iter()
-        .filter_map(|id| snapshot.stacks.lazy(**id).copied_at());
-    if let Some((date, base)) = dates.min().zip(file.workspace.base.as_ref()) {
-        let age = format_age(SystemTime::now().duration_since(date).unwrap_or_default());
-        let (names, base) = (join_briefly(old.len(), &old), &base.name);
-        lines.push(format!(
-            "The stored state of {names} is {age} old, and older than {base}"
-        ));
-    }
-    let failure = fetcher.failures.describe(snapshot, |id| own.contains(&id));
-    lines.extend(failure.map(|text| format!("The last fetch has failed. {text}")));
-    if lines.is_empty() || !fetcher.is_trusted() {
+    lines.extend(describe_own_states(file, &snapshot.stacks_of(config)));
+    if lines.is_empty() || !file.session.state_fetcher.is_trusted() {
         return None;
     }
     lines.push(format!("Quick fix: \"{FETCH_TITLE}\""));
     Some(Vec::from_iter(lines.iter().map(|line| prose(line))).join("  \n"))
+}
+
+/// The reasons why the stored states of a file's stacks may lack an apply.
+fn describe_own_states(file: &OpenFile, own: &BTreeSet<StackId>) -> Vec<String> {
+    let snapshot = file.snapshot;
+    let history = file.session.state_fetcher.history(&snapshot.root);
+    let mut lines = Vec::new();
+    let old = Vec::from_iter(own.intersection(&file.workspace.old_states).copied());
+    if let Some((age, base)) = describe_age(snapshot, &old).zip(file.workspace.base.as_ref()) {
+        lines.push(format!("{age}, and older than {}", base.name));
+    }
+    if let Some((id, obstacle)) = history
+        .obstacles(snapshot)
+        .iter()
+        .find(|(id, _)| own.contains(id))
+    {
+        if lines.is_empty() {
+            lines.extend(describe_age(snapshot, &[*id]));
+        }
+        lines.push(format!(
+            "{id} cannot be kept current, because {}",
+            obstacle.reason
+        ));
+    }
+    let failure = history.describe_failure(snapshot, |id| own.contains(&id));
+    lines.extend(failure.map(|text| format!("The last fetch has failed. {text}")));
+    lines
+}
+
+/// `None` if none of the stacks has a stored state.
+fn describe_age(snapshot: &Snapshot, stacks: &[StackId]) -> Option<String> {
+    let dates = stacks
+        .iter()
+        .filter_map(|id| snapshot.stacks.lazy(*id).copied_at());
+    let age = format_age(
+        SystemTime::now()
+            .duration_since(dates.min()?)
+            .unwrap_or_default(),
+    );
+    let names = join_briefly(stacks.len(), stacks);
+    Some(format!("The stored state of {names} is {age} old"))
 }
 
 #[cfg(test)]

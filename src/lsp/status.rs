@@ -5,13 +5,16 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use gantrycd_analysis::{Coverage, Snapshot, count_coverage};
 use gantrycd_views::setup::{Advisor, CoverageReport};
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 use tower_lsp::ls_types::notification::Notification;
 
 use super::finding_totals::FindingTotals;
 use super::open_workspaces::AnalysisResult;
 use super::organization_index::IndexStatus;
 use super::session::Session;
-use super::state_hints::{lacks_remote_state, name_fetch_action};
+use super::state_hints::{
+    RISK, describe_obstacles, fetch_argument, lacks_remote_state, name_fetch_action,
+};
 use super::view::AnalysisView;
 
 /// Sent to clients with the capability `experimental: {gantrycd: {status: true}}`.
@@ -31,9 +34,8 @@ struct WorkspaceStatus {
     /// Why the last analysis failed. The other fields then describe an earlier one, or none.
     #[serde(skip_serializing_if = "Option::is_none")]
     failure: Option<String>,
-    /// Why the last fetch of a state has failed, and what to do.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    fetch_failure: Option<String>,
+    #[serde(flatten)]
+    fetches: FetchStatus,
     stacks: usize,
     coverage: CoverageStatus,
     duplicates: usize,
@@ -59,6 +61,55 @@ struct CoverageStatus {
     stacks_without_state: usize,
     /// The largest gaps in words, each with its remedy.
     gaps: Vec<String>,
+}
+
+#[derive(Clone, PartialEq, Eq, Default, Serialize, Deserialize, Debug)]
+#[serde(rename_all = "camelCase")]
+struct FetchStatus {
+    /// Why the last fetch of a state has failed, and what to do.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    fetch_failure: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    not_kept_current: Option<NotKeptCurrent>,
+    /// The argument of `gantrycd.refresh` for the first of these two problems.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    refresh: Option<Value>,
+}
+
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, Debug)]
+struct NotKeptCurrent {
+    stacks: usize,
+    /// Why, and what to do.
+    message: String,
+}
+
+impl FetchStatus {
+    /// Each problem is that of the first workspace which has one, because a fetch is for one workspace.
+    fn new(session: &Session, view: &AnalysisView) -> Self {
+        let mut status = Self::default();
+        for snapshot in view.snapshots() {
+            let history = session.state_fetcher.history(&snapshot.root);
+            if status.fetch_failure.is_none()
+                && let Some(failure) = history.describe_failure(snapshot, |_| true)
+            {
+                status.fetch_failure = Some(failure);
+                status.refresh.insert(fetch_argument(snapshot))["stacks"] = "failed".into();
+            }
+            let obstacles = history.obstacles(snapshot);
+            if status.not_kept_current.is_none()
+                && let Some(problem) = describe_obstacles(&obstacles)
+            {
+                status.not_kept_current = Some(NotKeptCurrent {
+                    stacks: obstacles.len(),
+                    message: format!("{problem} {RISK}"),
+                });
+                status
+                    .refresh
+                    .get_or_insert_with(|| fetch_argument(snapshot));
+            }
+        }
+        status
+    }
 }
 
 #[derive(Default)]
@@ -88,8 +139,7 @@ impl StatusReporter {
             coverage: self.coverage.1.clone(),
             harm: totals.harm_summary(),
             failure: result.failure.clone(),
-            fetch_failure: (result.view.snapshots())
-                .find_map(|it| session.state_fetcher.failures.describe(it, |_| true)),
+            fetches: FetchStatus::new(session, &result.view),
             errors: totals.counts.errors,
             warnings: totals.counts.warnings,
             index: session.index.status(),

@@ -15,6 +15,7 @@ use tower_lsp::jsonrpc::{Error, Result};
 use super::convert::location;
 use super::session::Session;
 use super::state_hints::name_fetch_action;
+use super::uri::uri_of;
 use super::view::AnalysisView;
 use super::workspace_view::WorkspaceView;
 
@@ -93,6 +94,7 @@ fn child_items(session: &Session, view: &WorkspaceView, node: Option<&TreeNode>)
             });
             if let Some(scope) = line.refresh {
                 item["refresh"] = scope.editor_argument();
+                item["refresh"]["uri"] = json!(uri_of(&snapshot.root));
             }
             item
         });

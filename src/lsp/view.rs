@@ -36,6 +36,14 @@ impl AnalysisView {
         self.workspaces.iter().map(|workspace| &workspace.snapshot)
     }
 
+    /// The innermost workspace that has a file or a folder.
+    pub(super) fn find_snapshot(&self, path: &Path) -> Option<&Snapshot> {
+        let containing = self
+            .snapshots()
+            .filter(|snapshot| path.starts_with(&snapshot.root));
+        containing.max_by_key(|snapshot| snapshot.root.components().count())
+    }
+
     /// Gives the workspaces the latest text of a document, and records its version.
     pub(super) fn update_document<'a>(
         &mut self,

@@ -30,10 +30,9 @@ export function registerCommands(parts: Parts): vscode.Disposable[] {
     'gantrycd.showWalkthrough': () =>
       executeCommand('workbench.action.openWalkthrough', `${context.extension.id}#start`, false),
     'gantrycd.showFindings': () => executeCommand('workbench.actions.view.problems'),
-    'gantrycd.refreshState': () => session.execute('gantrycd.refresh', 'fetch the states', { workspaces: 'all' }),
-    'gantrycd.keepStatesCurrent': () =>
-      session.execute('gantrycd.refresh', 'fetch the states', { workspaces: 'all', answer: 'keep' }),
-    'gantrycd.stopFetching': () => session.execute('gantrycd.refresh', 'stop fetching', { answer: 'never' }),
+    'gantrycd.refreshState': () => refresh(session, 'fetch the states', { workspaces: 'all' }),
+    'gantrycd.keepStatesCurrent': () => refresh(session, 'fetch the states', { workspaces: 'all', answer: 'keep' }),
+    'gantrycd.stopFetching': () => refresh(session, 'stop fetching', { answer: 'never' }),
     'gantrycd.openGraph': () => parts.graph.show(),
     'gantrycd.explainResource': () => explainAtCursor(parts),
     'gantrycd.explainSubject': (subject?: string) => explainSubject(parts, subject),
@@ -46,6 +45,29 @@ export function registerCommands(parts: Parts): vscode.Disposable[] {
     'gantrycd.tree.explain': (node: Node) => explainNode(parts, node),
   };
   return Object.entries(commands).map(([name, run]) => vscode.commands.registerCommand(name, run));
+}
+
+/** Runs `gantrycd.refresh` for the repository of the active file. Without one, the user picks among several folders. */
+async function refresh(session: Session, action: string, argument: object): Promise<unknown> {
+  const folders = vscode.workspace.workspaceFolders ?? [];
+  let uri = findActiveFile() ?? folders[0]?.uri;
+  if (findActiveFile() === undefined && folders.length > 1) {
+    uri = (await vscode.window.showWorkspaceFolderPick({ placeHolder: `Where do you want to ${action}?` }))?.uri;
+    if (uri === undefined) {
+      return undefined;
+    }
+  }
+  return session.execute('gantrycd.refresh', action, { ...argument, uri: uri?.toString() });
+}
+
+/** A file outside of all folders belongs to a workspace of the server only if it is configuration. */
+function findActiveFile(): vscode.Uri | undefined {
+  const uri = vscode.window.activeTextEditor?.document.uri;
+  if (uri?.scheme !== 'file') {
+    return undefined;
+  }
+  const isConfiguration = /\.(tf|tofu|tfvars|hcl)(\.json)?$/.test(uri.path);
+  return isConfiguration || vscode.workspace.getWorkspaceFolder(uri) !== undefined ? uri : undefined;
 }
 
 async function explain({ session, explanations }: Parts, query: ExplainQuery): Promise<void> {

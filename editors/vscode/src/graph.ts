@@ -26,6 +26,8 @@ interface RefreshMessage {
 const REDRAW_DELAY_IN_MS = 500;
 
 export class GraphPanel implements vscode.Disposable {
+  /** The URI of the workspace that the page shows. */
+  private root: string | undefined;
   private panel: vscode.WebviewPanel | undefined;
   /** The page in the panel, as the server wrote it. */
   page: string | undefined;
@@ -51,6 +53,7 @@ export class GraphPanel implements vscode.Disposable {
   private async requestPage(): Promise<string | undefined> {
     const options = { format: 'html', open: false };
     const answer = await this.session.execute<Graph>('gantrycd.showGraph', 'draw the stack graph', options);
+    this.root = answer?.root;
     return answer?.format === 'html' ? answer.text : undefined;
   }
 
@@ -91,7 +94,7 @@ export class GraphPanel implements vscode.Disposable {
     });
     panel.iconPath = this.icon;
     panel.webview.onDidReceiveMessage((message: OpenMessage | RefreshMessage) =>
-      message.type === 'refresh' ? refreshAndRedraw(message) : openSource(message),
+      message.type === 'refresh' ? refreshAndRedraw(message, this.root) : openSource(message),
     );
     panel.onDidChangeViewState(() => this.scheduleRedraw());
     panel.onDidDispose(() => {
@@ -121,8 +124,8 @@ export function restrictPage(page: string, nonce: string): string {
     .replace('<head>', `<head>${meta}`);
 }
 
-async function refreshAndRedraw({ argument }: RefreshMessage): Promise<void> {
-  await vscode.commands.executeCommand('gantrycd.refresh', argument);
+async function refreshAndRedraw({ argument }: RefreshMessage, uri: string | undefined): Promise<void> {
+  await vscode.commands.executeCommand('gantrycd.refresh', { ...argument, uri });
   await vscode.commands.executeCommand('gantrycd.openGraph');
 }
 

@@ -10,6 +10,10 @@ export interface Status {
   failure?: string;
   /** Why the last fetch of a state has failed, and what to do. */
   fetchFailure?: string;
+  /** The stacks whose applies show up only after a fetch by the user. */
+  notKeptCurrent?: { stacks: number; message: string };
+  /** The argument of `gantrycd.refresh` for the first of these two problems. */
+  refresh?: object;
   stacks: number;
   /** What was compared. Older servers do not send it. */
   coverage?: {
@@ -64,6 +68,8 @@ export type Explanation = { title: string; text: string; root: string | null } |
 
 /** The answer to `gantrycd.showGraph`. */
 export interface Graph {
+  /** The URI of its workspace. Older servers do not send it. */
+  root?: string;
   format: string;
   text: string;
 }

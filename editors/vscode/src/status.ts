@@ -50,13 +50,16 @@ export class StatusBar implements vscode.Disposable {
   }
 }
 
-/** A click repeats a failed fetch. It fetches missing states, unless there is harm, or some states are known and there are findings to show. */
-export function chooseCommand(state: ServerState, status: Status | undefined): string {
+/**
+ * A click runs the fetch that the server proposes. Otherwise it fetches missing states, unless there is harm, or some
+ * states are known and there are findings to show.
+ */
+export function chooseCommand(state: ServerState, status: Status | undefined): string | vscode.Command {
   if (state.is === 'stopped' || status?.failure !== undefined) {
     return 'gantrycd.showLog';
   }
-  if (status?.fetchFailure !== undefined) {
-    return 'gantrycd.refreshState';
+  if (status?.refresh !== undefined) {
+    return { title: 'Fetch the states', command: 'gantrycd.refresh', arguments: [status.refresh] };
   }
   const mayFetch = status !== undefined && status.harm === undefined && countWithoutState(status) > 0;
   const hasNoState = mayFetch && status.oldestState === null;
@@ -91,6 +94,9 @@ export function formatText(state: ServerState, status: Status | undefined, now: 
   }
   if (status.fetchFailure !== undefined) {
     parts.push('$(warning) fetch failed');
+  }
+  if (status.notKeptCurrent !== undefined) {
+    parts.push(`$(sync-ignored) ${status.notKeptCurrent.stacks} not kept current`);
   }
   if (status.unreadable > 0) {
     parts.push(`$(circle-slash) ${status.unreadable} unreadable`);
@@ -141,8 +147,10 @@ function formatTooltip(state: ServerState, status: Status | undefined, now: numb
     }
   }
   page.appendMarkdown(lines.join('  \n'));
-  if (status?.fetchFailure !== undefined) {
-    page.appendMarkdown('\n\n').appendText(status.fetchFailure);
+  for (const problem of [status?.fetchFailure, status?.notKeptCurrent?.message]) {
+    if (problem !== undefined) {
+      page.appendMarkdown('\n\n').appendText(problem);
+    }
   }
   if (status?.coverage !== undefined && !status.loading) {
     page.appendMarkdown(`\n\nCompared ${status.coverage.compared} of ${count(status.coverage.total, 'resource')}`);

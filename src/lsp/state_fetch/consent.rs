@@ -2,15 +2,18 @@
 //!
 //! The file is outside of the repository, so that no branch can give the consent.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use etcetera::BaseStrategy as _;
 use gantrycd_base::files;
-use gantrycd_network::fetch::FetchTarget;
+use gantrycd_inputs::github::paths::find_repository_root;
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
+
+const VERSION: u64 = 1;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -21,41 +24,87 @@ pub(super) enum Answer {
     Never,
 }
 
-#[derive(Default, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub(super) struct Consent {
+    /// A file of version 1 can lack it.
+    version: Option<u64>,
     /// Only for a user who reads the file.
     root: String,
     pub(super) answer: Option<Answer>,
-    /// See [`FetchTarget::digest_backend`].
-    backends: BTreeSet<String>,
+    /// See [`gantrycd_network::fetch::FetchTarget::digest_backend`].
+    pub(super) backends: BTreeSet<String>,
 }
 
 impl Consent {
-    /// A missing or damaged file gives no consent.
-    pub(super) fn read(root: &Path) -> Self {
-        let known = locate(root).and_then(|path| files::read_json(&path));
-        known.unwrap_or_default()
+    fn has_known_version(&self) -> bool {
+        self.version.is_none_or(|version| version == VERSION)
     }
 
-    /// Records an answer, and the targets that the user has asked for.
-    pub(super) fn record(
-        root: &Path,
-        answer: Option<Answer>,
-        targets: &[FetchTarget],
-    ) -> io::Result<()> {
-        let mut consent = Self::read(root);
-        consent.root = root.display().to_string();
-        consent.answer = answer.or(consent.answer);
-        (consent.backends).extend(targets.iter().filter_map(FetchTarget::digest_backend));
+    fn write(&self, root: &Path) -> io::Result<()> {
         let path = locate(root).ok_or_else(|| io::Error::other("there is no home directory"))?;
+        let old: serde_json::Value = files::read_json(&path).unwrap_or_default();
+        if old["version"].as_u64() > Some(VERSION) {
+            let message = format!("a newer gantrycd-ls wrote {}", path.display());
+            return Err(io::Error::other(message));
+        }
         fs::create_dir_all(path.parent().unwrap_or(&path))?;
-        files::write_privately(&path, |file| Ok(serde_json::to_writer(file, &consent)?))
+        files::write_privately(&path, |file| Ok(serde_json::to_writer(file, self)?))
+    }
+}
+
+/// Each question reads the file again, because the user can answer in another editor.
+#[derive(Default)]
+pub(super) struct Consents {
+    /// Those that could not be written, by root. They hold until the server ends.
+    unsaved: Mutex<HashMap<PathBuf, Consent>>,
+}
+
+impl Consents {
+    /// A missing, damaged or newer file gives no consent.
+    pub(super) fn read(&self, root: &Path) -> Consent {
+        if let Some(unsaved) = self.unsaved.lock().get(root) {
+            return unsaved.clone();
+        }
+        let stored = locate(root).and_then(|path| files::read_json(&path));
+        stored
+            .filter(Consent::has_known_version)
+            .unwrap_or_default()
     }
 
-    /// Whether the user has fetched with the same address and login, and no tool is needed.
-    pub(super) fn covers(&self, target: &FetchTarget) -> bool {
-        let digest = target.digest_backend();
-        digest.is_some_and(|digest| self.backends.contains(&digest))
+    pub(super) fn update(&self, root: &Path, change: impl FnOnce(&mut Consent)) -> io::Result<()> {
+        let mut consent = Consent {
+            version: Some(VERSION),
+            root: root.display().to_string(),
+            ..self.read(root)
+        };
+        change(&mut consent);
+        let written = consent.write(root);
+        match written {
+            Ok(()) => self.unsaved.lock().remove(root),
+            Err(_) => self.unsaved.lock().insert(root.to_owned(), consent),
+        };
+        written
+    }
+
+    /// The refused repository that has a directory of a workspace. The user may have answered while a
+    /// nested repository or the whole repository was open, so the nearest answer counts.
+    pub(super) fn find_refusal<'a>(&self, root: &Path, directory: &'a Path) -> Option<&'a Path> {
+        let top = find_repository_root(root).unwrap_or(root);
+        for above in directory
+            .ancestors()
+            .take_while(|path| path.starts_with(top))
+        {
+            match self.read(above).answer {
+                Some(Answer::Never) => return Some(above),
+                Some(Answer::Keep | Answer::Once) => return None,
+                None => {}
+            }
+        }
+        None
+    }
+
+    pub(super) fn is_refused(&self, root: &Path) -> bool {
+        self.find_refusal(root, root).is_some()
     }
 }
 

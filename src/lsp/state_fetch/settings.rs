@@ -9,8 +9,8 @@ use std::time::Duration;
 use gantrycd_network::fetch::{StackFilter, find_package_requests};
 use tokio::time::{Instant, sleep};
 
+use super::fetch;
 use super::request::{FetchRequest, WorkspaceTargets};
-use super::{FetchMode, fetch};
 use crate::session::Session;
 
 /// How often the server checks whether a regular fetch is due.
@@ -34,7 +34,8 @@ impl Session {
             return;
         }
         let view = self.view().await;
-        let Ok(mut workspace_targets) = FetchRequest::all().targets(&view) else {
+        let Ok(mut workspace_targets) = FetchRequest::all().targets(&self.state_fetcher, &view)
+        else {
             return;
         };
         for workspace in &mut workspace_targets {
@@ -53,12 +54,14 @@ impl Session {
     }
 
     /// Fetches states without a message for the user. Failures are only logged.
-    async fn fetch_in_background(self: &Arc<Self>, workspace_targets: Vec<WorkspaceTargets>) {
-        let has_work = |it: &WorkspaceTargets| !it.states.is_empty() || !it.modules.is_empty();
-        if workspace_targets.iter().any(has_work) {
+    async fn fetch_in_background(self: &Arc<Self>, mut workspace_targets: Vec<WorkspaceTargets>) {
+        for workspace in &mut workspace_targets {
+            workspace.remove_refused(&self.state_fetcher, false);
+        }
+        workspace_targets.retain(|workspace| !workspace.is_empty());
+        if !workspace_targets.is_empty() {
             let cancel = self.state_fetcher.shutdown.child_token();
-            let summary = fetch(self, workspace_targets, FetchMode::Usual, &cancel, None).await;
-            self.log_failures(&summary);
+            fetch(self, workspace_targets, false, &cancel, None).await;
         }
     }
 }
@@ -79,7 +82,7 @@ pub(crate) async fn run_periodic_fetch(session: Arc<Session>) {
         }
         let _lock = session.state_fetcher.fetch_lock.lock().await;
         let view = session.view().await;
-        if let Ok(workspace_targets) = FetchRequest::all().targets(&view) {
+        if let Ok(workspace_targets) = FetchRequest::all().targets(&session.state_fetcher, &view) {
             session.fetch_in_background(workspace_targets).await;
         }
     }

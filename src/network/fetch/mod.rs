@@ -14,6 +14,7 @@ mod inventories;
 mod overridden_address;
 mod packages;
 mod pull;
+mod round;
 mod run;
 mod runtime;
 mod schemas;
@@ -29,18 +30,20 @@ mod unit_backend;
 mod workspaces;
 
 pub(crate) use command::REPOSITORY_VARIABLES;
+pub use direct::{Logins, Obstacle};
 pub use import::import_state;
 pub use packages::{
     PackageOutcome, PackageRequest, PackageResult, PackageRun, PackageSummary,
     find_package_requests, find_stacks,
 };
 pub use pull::{FailureKind, FetchFailure, FetchOutcome};
+pub use round::Round;
 pub use run::{FetchProgress, FetchRun, FetchSummary};
 pub use runtime::start_runtime;
 pub use status::stack_states_json;
 pub use store::write_private;
 pub use targets::{
-    FetchTarget, StackFilter, TargetError, TargetSelection, WorkspaceFilter, is_config_newer,
+    FetchTarget, StackFilter, TargetError, TargetSelection, WorkspaceFilter, find_target,
     is_remote, select_targets,
 };
 /// Cancels a fetch. All programs that it has started end.

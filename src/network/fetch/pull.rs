@@ -8,14 +8,16 @@ use std::time::Duration;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::cache::Cache;
 use gantrycd_base::text::{MAX_NAMES, join_first};
-use gantrycd_inputs::project::{DEFAULT_WORKSPACE, WorkspaceScheme};
+use gantrycd_inputs::project::{DEFAULT_WORKSPACE, StackId, WorkspaceScheme};
 use gantrycd_inputs::settings::Tool;
 use gantrycd_inputs::state::{self, ReadError, SourceVersion, State};
-use tokio::sync::Semaphore;
+use tokio::sync::{OnceCell, Semaphore};
 use tokio::time::Instant;
 
 use super::command::{StdoutReader, ToolCall, ToolCommand, ToolExit, run_tool};
-use super::direct::{self, DirectError, DirectRead, ServiceClient, SharedBuckets};
+use super::direct::{
+    self, DirectError, DirectRead, DirectResult, Obstacle, ServiceClient, SharedBuckets,
+};
 use super::init::{initialise, initialise_unit_copy, not_initialised_message, owns_directory};
 use super::inventories::{discard_inventory, mark_outdated, record_absent_state, write_inventory};
 use super::schemas::RequestedSchemas;
@@ -24,7 +26,8 @@ use super::targets::{FetchTarget, relative_directory};
 use super::terragrunt::{self, UnitTurns};
 use super::tool::InstalledTools;
 use super::workspaces::{
-    search_other_workspaces, search_other_workspaces_directly, workspace_variable,
+    initialise_and_list, search_other_workspaces, search_other_workspaces_directly,
+    workspace_variable,
 };
 use super::{CancelToken, tool_errors};
 
@@ -44,11 +47,14 @@ pub(super) struct FetchContext {
     pub(super) silent_servers: SilentServers,
     /// Limits the stacks that run a program at the same time.
     pub(super) tool_turns: Semaphore,
+    /// The number of stacks that are fetched at the same time.
+    pub(super) parallelism: usize,
     /// The time limit for one stack.
     pub(super) timeout: Duration,
     pub(super) force: bool,
     pub(super) always_init: bool,
-    pub(super) is_unattended: bool,
+    /// Set after the tool has had its chance to renew a token of AWS SSO.
+    pub(super) token_renewal: OnceCell<()>,
     pub(super) cancel: CancelToken,
     /// Values that are masked in the tool's messages.
     pub(super) secrets: Vec<String>,
@@ -59,8 +65,12 @@ pub(super) struct FetchContext {
 pub struct StackResult {
     /// The stack's name.
     pub name: Box<str>,
+    /// The stack itself. For a Terraform workspace that is no stack yet: one with the same backend.
+    pub stack: StackId,
     /// What happened to its state.
     pub outcome: FetchOutcome,
+    /// Set if a round cannot read the state.
+    pub obstacle: Option<Obstacle>,
     /// The absolute paths of further files that were written or deleted, such as provider schemas.
     pub changed_files: Vec<PathBuf>,
     /// A problem with provider schemas, an old stored state or Terraform workspaces.
@@ -88,7 +98,7 @@ pub enum FetchOutcome {
     /// The stack has no state yet.
     NoState,
     /// The state was not read, because reading could have created it, or Terragrunt excludes the unit.
-    /// The note says what to do. An unattended run also skips each state that needs a tool.
+    /// The note says what to do. A round skips each state with an obstacle.
     Skipped,
     /// The user cancelled the run.
     Cancelled,
@@ -136,6 +146,11 @@ pub enum FailureKind {
 }
 
 impl FailureKind {
+    /// Whether the backend has sent a state that only a forced fetch stores.
+    pub fn needs_force(self) -> bool {
+        matches!(self, Self::OlderState | Self::OtherLineage)
+    }
+
     /// The name in a summary.
     pub fn as_str(self) -> &'static str {
         match self {
@@ -157,7 +172,9 @@ impl StackResult {
     pub(super) fn new(target: &FetchTarget, outcome: FetchOutcome) -> Self {
         Self {
             name: target.name.clone(),
+            stack: target.stack.id,
             outcome,
+            obstacle: None,
             changed_files: Vec::new(),
             note: target.note.clone(),
             is_unlisted: false,
@@ -172,8 +189,9 @@ impl StackResult {
     }
 
     /// Says why the state was not read directly.
-    pub(super) fn explain(&mut self, obstacle: &DirectError) {
-        let note = obstacle.explain(&mut self.outcome);
+    pub(super) fn explain(&mut self, error: &DirectError) {
+        self.obstacle = error.to_obstacle();
+        let note = error.explain(&mut self.outcome);
         self.add_note(note);
     }
 }
@@ -197,6 +215,11 @@ impl FetchFailure {
 }
 
 impl FetchOutcome {
+    /// Whether the backend has sent or confirmed the state, or has said that there is none.
+    pub fn is_answer(&self) -> bool {
+        matches!(self, Self::Fetched { .. } | Self::NoState)
+    }
+
     pub(super) fn contradicts_copy(&self) -> bool {
         matches!(self, Self::Failed(failure) if failure.contradicts_copy)
     }
@@ -224,7 +247,7 @@ pub(super) async fn fetch_stack(context: Arc<FetchContext>, target: FetchTarget)
         {
             discard_inventory(&context, &target.name, context.force, &mut result);
         }
-        FetchOutcome::Fetched { .. } if may_read_schemas(&target) && !context.is_unattended => {
+        FetchOutcome::Fetched { .. } if may_read_schemas(&target) => {
             // the providers are installed in the stack's own directory
             let target = FetchTarget {
                 temporary: None,
@@ -252,11 +275,12 @@ fn may_read_schemas(target: &FetchTarget) -> bool {
 
 /// Reads a state directly if that is possible, and else with the tool.
 async fn fetch_state(context: &Arc<FetchContext>, target: &FetchTarget) -> StackResult {
-    let obstacle = match fetch_directly(context, target).await {
-        Ok(result) => return result,
-        Err(obstacle) => obstacle,
-    };
-    if let Some(outcome) = obstacle.final_outcome(context) {
+    let obstacle =
+        match with_renewed_token(context, target, || fetch_directly(context, target)).await {
+            Ok(result) => return result,
+            Err(obstacle) => obstacle,
+        };
+    if let Some(outcome) = obstacle.final_outcome() {
         // A note about its workspaces would repeat the failure.
         let note = None;
         return StackResult {
@@ -277,16 +301,41 @@ async fn fetch_state(context: &Arc<FetchContext>, target: &FetchTarget) -> Stack
     result
 }
 
+/// Repeats a direct read after the tool has renewed an expired token. The tool stores the new one, so one
+/// call serves all stacks.
+pub(super) async fn with_renewed_token<T, F: Future<Output = DirectResult<T>>>(
+    context: &FetchContext,
+    target: &FetchTarget,
+    read: impl Fn() -> F,
+) -> DirectResult<T> {
+    match read().await {
+        Err(DirectError::ExpiredToken(_)) => {}
+        result => return result,
+    }
+    // If this fails, each stack runs the tool, and reports its own failure.
+    let renew = || async { _ = Box::pin(initialise_and_list(context, target)).await };
+    context.token_renewal.get_or_init(renew).await;
+    read().await
+}
+
 async fn fetch_directly(
     context: &Arc<FetchContext>,
     target: &FetchTarget,
-) -> Result<StackResult, DirectError> {
-    let outcome = match direct::read_state(context, target).await? {
+) -> DirectResult<StackResult> {
+    let outcome = store_if_changed(context, target).await?;
+    search_other_workspaces_directly(context, target, outcome).await
+}
+
+/// Asks the backend for a newer version of a state, and stores it. A missing state changes nothing.
+pub(super) async fn store_if_changed(
+    context: &Arc<FetchContext>,
+    target: &FetchTarget,
+) -> DirectResult<FetchOutcome> {
+    Ok(match direct::read_state(context, target).await? {
         DirectRead::Missing => FetchOutcome::NoState,
         DirectRead::Unchanged(copy) => copy.renew(&context.snapshot, target),
         DirectRead::New(state, version) => cache_state(context, target, *state, version).await,
-    };
-    search_other_workspaces_directly(context, target, outcome).await
+    })
 }
 
 /// For a unit, a copy of its backend gets the first try, and Terragrunt the second.

@@ -1,6 +1,7 @@
 //! Fetches the states of many stacks, several at the same time.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use futures::{StreamExt as _, stream};
@@ -8,9 +9,9 @@ use gantrycd_analysis::Snapshot;
 use gantrycd_base::cache::Cache;
 use gantrycd_base::text::count_noun;
 use gantrycd_inputs::settings::StateSettings;
-use tokio::sync::Semaphore;
+use tokio::sync::{OnceCell, Semaphore};
 
-use super::direct::{BodyBuffers, MAX_DOWNLOADS, ServiceClient, SharedBuckets};
+use super::direct::{BodyBuffers, Logins, MAX_DOWNLOADS, ServiceClient, SharedBuckets};
 use super::inventories::mark_if_contradicted;
 use super::overridden_address::refuse_overridden_address;
 use super::pull::{
@@ -41,9 +42,10 @@ pub struct FetchRun {
     pub force: bool,
     /// Whether `init` also runs for backends that create a missing state, if they need the tool.
     pub always_init: bool,
-    /// Whether the user has not started the run. It then only reads directly, and starts neither a tool
-    /// nor a login that can ask for input. It skips the stacks that need one.
-    pub is_unattended: bool,
+    /// Gets the rows of each new inventory, so that the next analysis need not parse it.
+    pub cache: Option<Cache>,
+    /// Gets each login, for later rounds.
+    pub logins: Logins,
     /// Cancels the run.
     pub cancel: CancelToken,
 }
@@ -61,34 +63,57 @@ pub struct FetchProgress<'a> {
 }
 
 /// The result of a run.
-#[derive(Debug)]
+#[derive(Default, Debug)]
 pub struct FetchSummary {
     /// Sorted by the names of the stacks.
     pub results: Vec<StackResult>,
 }
 
+impl FetchContext {
+    pub(super) fn new(
+        snapshot: Snapshot,
+        targets: &[FetchTarget],
+        settings: &StateSettings,
+        logins: Logins,
+        cancel: CancelToken,
+    ) -> Self {
+        let tools = settings.parallelism.min(Semaphore::MAX_PERMITS);
+        Self {
+            cache: None,
+            buffers: BodyBuffers::default(),
+            snapshot,
+            tools: InstalledTools::from_environment(),
+            client: ServiceClient::new(settings.timeout(), logins),
+            shared_buckets: SharedBuckets::new(targets),
+            silent_servers: SilentServers::default(),
+            tool_turns: Semaphore::new(tools),
+            parallelism: (tools * DOWNLOADS_PER_TOOL).min(MAX_DOWNLOADS).max(tools),
+            schemas: RequestedSchemas::default(),
+            unit_turns: UnitTurns::default(),
+            timeout: settings.timeout(),
+            force: false,
+            always_init: false,
+            token_renewal: OnceCell::new(),
+            cancel,
+            secrets: tool_errors::environment_secrets(),
+        }
+    }
+}
+
 impl FetchRun {
     /// Fetches all states. Must be called within tokio. If the future is dropped, all programs end.
     pub async fn run(self, on_progress: impl Fn(FetchProgress)) -> FetchSummary {
-        let tools = self.settings.parallelism.min(Semaphore::MAX_PERMITS);
-        let parallelism = (tools * DOWNLOADS_PER_TOOL).min(MAX_DOWNLOADS).max(tools);
         let context = Arc::new(FetchContext {
-            cache: Cache::open_default(&self.snapshot.root),
-            buffers: BodyBuffers::default(),
-            snapshot: self.snapshot,
-            tools: InstalledTools::from_environment(),
-            client: ServiceClient::new(self.settings.timeout(), self.is_unattended),
-            shared_buckets: SharedBuckets::new(&self.targets),
-            silent_servers: SilentServers::default(),
-            tool_turns: Semaphore::new(tools),
-            schemas: RequestedSchemas::default(),
-            unit_turns: UnitTurns::default(),
-            timeout: self.settings.timeout(),
+            cache: self.cache,
             force: self.force,
             always_init: self.always_init,
-            is_unattended: self.is_unattended,
-            cancel: self.cancel,
-            secrets: tool_errors::environment_secrets(),
+            ..FetchContext::new(
+                self.snapshot,
+                &self.targets,
+                &self.settings,
+                self.logins,
+                self.cancel,
+            )
         });
         let mut missing_defaults = self.targets.clone();
         missing_defaults.retain(|it| it.is_default_workspace() && it.stack.is_missing_default());
@@ -112,7 +137,7 @@ impl FetchRun {
         let ResolvedTargets {
             targets,
             mut results,
-        } = resolve_workspaces(&context, accepted, parallelism, on_listed).await;
+        } = resolve_workspaces(&context, accepted, on_listed).await;
         results.append(&mut refused);
         for result in &mut results {
             mark_if_contradicted(&context, result);
@@ -133,7 +158,7 @@ impl FetchRun {
         let fetches = targets
             .into_iter()
             .map(|target| fetch_stack(context.clone(), target));
-        let mut fetches = stream::iter(fetches).buffer_unordered(parallelism);
+        let mut fetches = stream::iter(fetches).buffer_unordered(context.parallelism);
         while let Some(mut result) = fetches.next().await {
             mark_if_contradicted(&context, &mut result);
             report(results.len() + 1, Some(&result));
@@ -174,6 +199,18 @@ impl FetchSummary {
                 FetchOutcome::Failed(failure) => Some((&*result.name, failure)),
                 _ => None,
             })
+    }
+
+    /// The absolute paths of the files that were written or deleted.
+    pub fn changed_files(&self) -> Vec<PathBuf> {
+        let mut paths = Vec::new();
+        for result in &self.results {
+            if let FetchOutcome::Fetched { path, .. } = &result.outcome {
+                paths.push(path.clone());
+            }
+            paths.extend_from_slice(&result.changed_files);
+        }
+        paths
     }
 
     fn cancelled_count(&self) -> usize {

@@ -91,7 +91,7 @@ pub struct FetchTarget {
 impl FetchTarget {
     /// Equal for equal addresses and logins. `None` if only the tool can read the state.
     pub fn digest_backend(&self) -> Option<String> {
-        digest_direct_backend(&self.stack)
+        digest_direct_backend(&self.stack).ok()
     }
 
     pub(super) fn is_default_workspace(&self) -> bool {
@@ -228,7 +228,8 @@ fn is_default_hidden(snapshot: &Snapshot, stack: &LazyStack) -> bool {
     stack.is_declared && snapshot.stack_id(stack.base_name()).is_none()
 }
 
-pub(super) fn find_target(snapshot: &Snapshot, name: &str) -> Result<FetchTarget, TargetError> {
+/// The target with exactly this name. It can be a Terraform workspace that is no stack yet.
+pub fn find_target(snapshot: &Snapshot, name: &str) -> Result<FetchTarget, TargetError> {
     let stack = snapshot
         .stacks
         .iter_lazy()
@@ -362,7 +363,7 @@ pub fn is_remote(stack: &LazyStack) -> bool {
 
 /// Whether the configuration changed after the state was cached. Also true if no state is cached,
 /// if the copy is outdated, or if an older release cached it.
-pub fn is_config_newer(snapshot: &Snapshot, stack: &LazyStack) -> bool {
+fn is_config_newer(snapshot: &Snapshot, stack: &LazyStack) -> bool {
     // compares times of files, because the clock of a network drive can differ from ours
     let modified = |path: &Path| -> Option<SystemTime> { path.metadata().ok()?.modified().ok() };
     let cached = stack.state.as_ref();

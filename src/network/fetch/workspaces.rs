@@ -16,7 +16,7 @@ use super::init::{initialise, initialise_unit_copy};
 use super::inventories::{discard_inventory, mark_outdated, record_absent_state};
 use super::pull::{
     FailureKind, FetchContext, FetchFailure, FetchOutcome, StackResult, describe_workspaces,
-    list_workspaces,
+    list_workspaces, with_renewed_token,
 };
 use super::targets::FetchTarget;
 
@@ -50,7 +50,6 @@ pub(super) struct ResolvedTargets {
 pub(super) async fn resolve_workspaces(
     context: &FetchContext,
     targets: Vec<FetchTarget>,
-    parallelism: usize,
     on_listed: impl Fn(usize, usize),
 ) -> ResolvedTargets {
     let (mut defaults, named): (Vec<_>, Vec<_>) = targets
@@ -83,7 +82,7 @@ pub(super) async fn resolve_workspaces(
         .iter()
         .map(|target| async move { (target, resolver.resolve(target).await) });
     let resolutions = Vec::from_iter(resolutions);
-    let mut resolutions = stream::iter(resolutions).buffer_unordered(parallelism);
+    let mut resolutions = stream::iter(resolutions).buffer_unordered(context.parallelism);
     while let Some((target, resolved)) = resolutions.next().await {
         if is_listed(target) {
             done += 1;
@@ -108,7 +107,9 @@ pub(super) fn discard_missing_default(
     let cached = default.stack.local_state();
     let cached = cached.and_then(|state| state.file.lineage.as_deref());
     let prefix = format!("{}@", default.name);
-    let mut own = results.iter_mut().filter(|it| it.name.starts_with(&prefix));
+    let mut own = results
+        .iter_mut()
+        .filter(|it| it.name.starts_with(&prefix) && it.outcome.is_answer());
     let Some(first) = own.next() else {
         return;
     };
@@ -133,7 +134,9 @@ pub(super) fn discard_unlisted_workspaces(
     let is_done = |outcome: &FetchOutcome| {
         !matches!(outcome, FetchOutcome::Failed(_) | FetchOutcome::Cancelled)
     };
-    if !own.iter().all(|result| is_done(&result.outcome)) {
+    // The results follow the list only if there was one. A skipped directory has neither.
+    let has_list = own.iter().any(|result| result.outcome.is_answer());
+    if !has_list || !own.iter().all(|result| is_done(&result.outcome)) {
         return;
     }
     let listed = BTreeSet::from_iter(own.iter().map(|result| result.name.clone()));
@@ -310,11 +313,15 @@ struct WorkspaceResolver<'a> {
 
 impl WorkspaceResolver<'_> {
     async fn resolve(&self, target: &FetchTarget) -> ResolvedTargets {
-        let obstacle = match self.resolve_directly(target).await {
+        let obstacle = match with_renewed_token(self.context, target, || {
+            self.resolve_directly(target)
+        })
+        .await
+        {
             Ok(resolved) => return resolved,
             Err(obstacle) => obstacle,
         };
-        if let Some(outcome) = obstacle.final_outcome(self.context) {
+        if let Some(outcome) = obstacle.final_outcome() {
             return StackResult::new(target, outcome).into();
         }
         let mut resolved = self.resolve_with_tool(target).await;
@@ -385,27 +392,8 @@ impl WorkspaceResolver<'_> {
         resolved.unwrap_or_else(|outcome| StackResult::new(target, outcome).into())
     }
 
-    /// The initialised target, and the names of its workspaces.
-    async fn list(&self, target: &FetchTarget) -> Result<(FetchTarget, Vec<String>), FetchOutcome> {
-        let _turn = self.context.tool_turns.acquire().await;
-        let deadline = Instant::now() + self.context.timeout;
-        if let Some(copy) = initialise_unit_copy(self.context, target, deadline).await
-            && let Ok(names) = list_workspaces(self.context, &copy, deadline).await
-        {
-            // Terragrunt may still be needed for a state.
-            return Ok((target.clone(), names));
-        }
-        let deadline = Instant::now() + self.context.timeout;
-        let ready = initialise(self.context, target, deadline).await?;
-        let names = list_if_supported(self.context, &ready, deadline).await?;
-        if names.is_empty() {
-            return Err(no_workspace(NONE_LISTED));
-        }
-        Ok((ready, names))
-    }
-
     async fn resolve_all(&self, target: &FetchTarget) -> Result<ResolvedTargets, FetchOutcome> {
-        let (ready, names) = self.list(target).await?;
+        let (ready, names) = initialise_and_list(self.context, target).await?;
         Ok(listed_targets(&ready, &names).into())
     }
 
@@ -415,7 +403,7 @@ impl WorkspaceResolver<'_> {
         &self,
         target: &FetchTarget,
     ) -> Result<ResolvedTargets, FetchOutcome> {
-        let (mut ready, mut others) = self.list(target).await?;
+        let (mut ready, mut others) = initialise_and_list(self.context, target).await?;
         others.retain(|name| name != DEFAULT_WORKSPACE);
         let mut resolved = ResolvedTargets::default();
         if target.has_all_workspaces {
@@ -454,6 +442,28 @@ impl WorkspaceResolver<'_> {
         }
         Ok(named.into())
     }
+}
+
+/// The initialised target, and the names of its workspaces.
+pub(super) async fn initialise_and_list(
+    context: &FetchContext,
+    target: &FetchTarget,
+) -> Result<(FetchTarget, Vec<String>), FetchOutcome> {
+    let _turn = context.tool_turns.acquire().await;
+    let deadline = Instant::now() + context.timeout;
+    if let Some(copy) = initialise_unit_copy(context, target, deadline).await
+        && let Ok(names) = list_workspaces(context, &copy, deadline).await
+    {
+        // Terragrunt may still be needed for a state.
+        return Ok((target.clone(), names));
+    }
+    let deadline = Instant::now() + context.timeout;
+    let ready = initialise(context, target, deadline).await?;
+    let names = list_if_supported(context, &ready, deadline).await?;
+    if names.is_empty() {
+        return Err(no_workspace(NONE_LISTED));
+    }
+    Ok((ready, names))
 }
 
 impl ResolvedTargets {
@@ -509,7 +519,7 @@ pub(super) fn may_read_default(target: &FetchTarget) -> bool {
     target.is_requested || is_cached && *target.stack.workspace == *DEFAULT_WORKSPACE
 }
 
-fn listed_targets(target: &FetchTarget, names: &[String]) -> Vec<FetchTarget> {
+pub(super) fn listed_targets(target: &FetchTarget, names: &[String]) -> Vec<FetchTarget> {
     let targets = names.iter().map(|name| FetchTarget {
         workspace_exists: true,
         ..target.with_workspace(name)

@@ -70,11 +70,20 @@ function M.graph(stack)
   execute('gantrycd.showGraph', { format = 'html', open = true, stack = stack ~= '' and stack or nil })
 end
 
+--- Fetches in the repository of the current buffer. A buffer that the server does not read names none.
+---@param argument table
+local function fetch_here(argument)
+  if vim.lsp.get_clients({ name = server.NAME, bufnr = 0 })[1] then
+    argument.uri = vim.uri_from_bufnr(0)
+  end
+  execute('gantrycd.refresh', argument)
+end
+
 --- Fetches states of the named stacks, of `all` or of `changed` ones. The server reports the result.
 function M.refresh(names)
   local first = names[1] or 'changed'
   local is_group = #names <= 1 and (first == 'all' or first == 'changed')
-  execute('gantrycd.refresh', { stacks = is_group and first or names })
+  fetch_here({ stacks = is_group and first or names })
 end
 
 --- Adds an ignore comment to every resource of the buffer that the stack's default_tags do not reach.
@@ -128,7 +137,13 @@ end
 --- Fetches all states, also those of Terraform workspaces. `answer` is `keep`, `once`, `never` or empty.
 ---@param answer string
 function M.fetch(answer)
-  execute('gantrycd.refresh', { workspaces = 'all', answer = answer ~= '' and answer or nil })
+  fetch_here({ workspaces = 'all', answer = answer ~= '' and answer or nil })
+end
+
+--- Repeats the failed fetches. With `force`, replaces the stored states that their backends contradict.
+---@param force boolean
+function M.retry(force)
+  fetch_here({ stacks = force and 'outdated' or 'failed', workspaces = 'all', force = force })
 end
 
 function M.create()
@@ -136,7 +151,11 @@ function M.create()
   command('GantrycdFetch', function(call) M.fetch(call.args) end, {
     nargs = '?',
     complete = function() return { 'keep', 'once', 'never' } end,
-    desc = 'Fetch all remote states with your login; "keep" also keeps them current',
+    desc = 'Fetch the states of this repository with your login; "keep" also keeps them current',
+  })
+  command('GantrycdRetry', function(call) M.retry(call.bang) end, {
+    bang = true,
+    desc = 'Repeat the failed fetches; with ! replace the outdated stored states',
   })
   command('GantrycdRefresh', function(call) M.refresh(call.fargs) end, {
     nargs = '*',

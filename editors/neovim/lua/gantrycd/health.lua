@@ -51,6 +51,12 @@ local function check_clients()
     health.error('The analysis failed, so findings may be outdated or missing: ' .. server.status.failure)
   elseif server.status then
     health.info(require('gantrycd').status())
+    if server.status.fetchFailure then
+      health.warn(server.status.fetchFailure, 'Run :GantrycdRetry')
+    end
+    if server.status.notKeptCurrent then
+      health.warn(server.status.notKeptCurrent.message, 'Run :GantrycdFetch')
+    end
     for _, gap in ipairs(vim.tbl_get(server.status, 'coverage', 'gaps') or {}) do
       health.warn('Not compared: ' .. gap)
     end

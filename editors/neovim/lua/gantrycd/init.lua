@@ -45,6 +45,9 @@ function M.status()
   if status.fetchFailure then
     table.insert(parts, 'fetch failed')
   end
+  if status.notKeptCurrent then
+    table.insert(parts, status.notKeptCurrent.stacks .. ' not kept current')
+  end
   if status.unreadable > 0 then
     table.insert(parts, count(status.unreadable, 'unreadable state'))
   end

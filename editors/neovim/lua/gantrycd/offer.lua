@@ -9,11 +9,12 @@ local ENDINGS = {
     "Fetch with your login and this repository's tools: :GantrycdFetch keep|once|never",
     'Use your login: :GantrycdFetch keep',
   },
-  ['Fetch the states'] = {
-    "Fetch with your login and this repository's tools: :GantrycdFetch",
-    'Use your login: :GantrycdFetch',
+  ['Fetch again'] = { 'After each apply, run :GantrycdFetch', 'Run :GantrycdFetch' },
+  ['Replace the outdated states'] = {
+    'If the backend is right: :GantrycdRetry!',
+    'Replace: :GantrycdRetry!',
   },
-  ['Retry'] = { 'See :GantrycdLog, or retry: :GantrycdFetch', 'Retry: :GantrycdFetch' },
+  ['Retry'] = { 'See :GantrycdLog, or retry: :GantrycdRetry', 'Retry: :GantrycdRetry' },
 }
 
 --- The handler of `window/showMessageRequest`. It chooses no button.

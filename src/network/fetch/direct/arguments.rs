@@ -144,18 +144,20 @@ pub(super) fn unsupported_argument(name: &str) -> DirectError {
     DirectError::unsupported(format!("only the tool supports `{name}`"))
 }
 
-/// Stands for the address of a stack's states, and for each argument that chooses a login. `None` if
+/// Stands for the address of a stack's states, and for each argument that chooses a login. It fails if
 /// only the tool can read them.
-pub(in crate::fetch) fn digest_direct_backend(stack: &StackInput) -> Option<String> {
-    let backend = stack.backend.as_deref()?;
-    if !DIRECT_BACKENDS.contains(&&*backend.kind) {
-        return None;
-    }
-    let mut backend = complete_backend(backend, stack).ok()?;
+pub(in crate::fetch) fn digest_direct_backend(stack: &StackInput) -> DirectResult<String> {
+    let mut backend = match stack.backend.as_deref() {
+        Some(backend) if DIRECT_BACKENDS.contains(&&*backend.kind) => {
+            complete_backend(backend, stack)?
+        }
+        _ => return Err(DirectError::OtherBackend),
+    };
     // `init` records each argument that is not set as null.
     (backend.arguments).retain(|_, value| *value != Some(Json::Null));
-    let text = serde_json::to_vec(&(&backend.kind, &backend.arguments)).ok()?;
-    Some(BASE64_STANDARD.encode(Sha256::digest(text)))
+    let text = serde_json::to_vec(&(&backend.kind, &backend.arguments));
+    let text = text.map_err(|_| DirectError::OtherBackend)?;
+    Ok(BASE64_STANDARD.encode(Sha256::digest(text)))
 }
 
 /// A backend with the arguments of the last `init`.

@@ -10,6 +10,7 @@ use crate::fetch::{find_program, tool_errors};
 
 use super::arguments::{BackendArguments, missing_argument, unsupported_argument};
 use super::client::{ServiceClient, ServiceRequest, escape};
+use super::logins::Login;
 use super::{DirectError, DirectResult};
 
 /// The audience of tokens for Blob Storage, in all clouds.
@@ -171,8 +172,12 @@ impl<'a> AzureLogin<'a> {
         );
         let token = self.token(audience).await?;
         let request = ServiceRequest::post_json(&url, &json!({})).bearer(&token);
-        let key = self.client.token(request, "/keys/0/value");
-        self.client.cached(format!("{url} {token}"), key).await
+        let ask = async {
+            let key = self.client.token(request, "/keys/0/value").await?;
+            // The key has no expiry, but each new token asks for it again.
+            Ok(Login::lasting(key.value))
+        };
+        self.client.log_in(format!("{url} {token}"), ask).await
     }
 
     async fn token(&self, audience: &str) -> DirectResult<String> {
@@ -207,7 +212,7 @@ impl<'a> AzureLogin<'a> {
         }
         let request = ServiceRequest::post_form(&url, &fields);
         let token = self.client.token(request, "/access_token");
-        self.client.cached(format!("{url} {fields:?}"), token).await
+        self.client.log_in(format!("{url} {fields:?}"), token).await
     }
 
     async fn request_oidc(&self, url: &str, token: &str) -> DirectResult<String> {
@@ -219,7 +224,7 @@ impl<'a> AzureLogin<'a> {
         };
         let request = ServiceRequest::get(&url).bearer(token);
         let issued = self.client.token(request, "/value");
-        self.client.cached(format!("{url} {token}"), issued).await
+        self.client.log_in(format!("{url} {token}"), issued).await
     }
 
     /// One field of the answer of `az account get-access-token`.
@@ -242,24 +247,25 @@ impl<'a> AzureLogin<'a> {
             options.push(format!("--{name}={value}"));
         }
         let key = format!("az {options:?}");
-        let answer = self.client.cached(key, self.run_cli(options)).await?;
-        let answer: Json = serde_json::from_str(&answer).unwrap_or_default();
+        let answer = self.client.log_in(key, self.run_cli(options)).await?;
         let value = answer[field].as_str().map(str::to_owned);
         value.ok_or_else(|| DirectError::no_login("`az` printed no token"))
     }
 
-    async fn run_cli(&self, options: Vec<String>) -> DirectResult<String> {
+    async fn run_cli(&self, options: Vec<String>) -> DirectResult<Login<Json>> {
         let program = find_program("az").ok_or_else(no_login)?;
         let output = self
             .client
             .run_login_program(&program, ToolCommand::AzureToken(options))
             .await;
-        output.map_err(|stderr| {
+        let text = output.map_err(|stderr| {
             DirectError::Failed(FetchFailure {
                 tool_message: tool_errors::summarize(&stderr, &tool_errors::environment_secrets()),
                 ..FetchFailure::new(FailureKind::NoCredentials, "`az` gave no token")
             })
-        })
+        })?;
+        let answer: Json = serde_json::from_str(&text).unwrap_or_default();
+        Ok(Login::from_answer(answer.clone(), &answer))
     }
 }
 

@@ -24,6 +24,7 @@ use crate::fetch::https::{client_config, is_confidential};
 use crate::fetch::pull::FailureKind;
 use crate::fetch::{CancelToken, start_runtime};
 
+use super::logins::{Login, Logins};
 use super::proxy::{bypasses_proxy, find_proxy};
 use super::response::{ServiceResponse, no_response};
 use super::{DirectError, DirectResult, MAX_DOWNLOADS};
@@ -31,7 +32,7 @@ use super::{DirectError, DirectResult, MAX_DOWNLOADS};
 /// The pauses before a request is repeated, if the server is busy.
 const RETRY_PAUSES_MS: [u64; 4] = [250, 500, 1000, 2000];
 
-/// How long a token or a list is reused. The Azure CLI returns tokens that are valid for five
+/// How long one run reuses a token or a list. The Azure CLI returns tokens that are valid for five
 /// minutes or more.
 const TOKEN_LIFETIME: Duration = Duration::from_secs(180);
 
@@ -77,18 +78,25 @@ pub(in crate::fetch) struct ServiceClient {
     timeout: Duration,
     /// Whether no user is there to answer a login.
     pub(super) is_unattended: bool,
+    logins: Logins,
     answers: Arc<parking_lot::Mutex<AnswerSlots>>,
 }
 
 impl ServiceClient {
     /// It trusts the certificates of the system.
-    pub(in crate::fetch) fn new(timeout: Duration, is_unattended: bool) -> Self {
+    pub(in crate::fetch) fn new(timeout: Duration, logins: Logins) -> Self {
         Self {
-            is_unattended,
+            is_unattended: false,
+            logins,
             pools: ConnectionPools::new(timeout, &RootCerts::PlatformVerifier),
             timeout,
             answers: Arc::default(),
         }
+    }
+
+    /// From now on, it reuses the logins of earlier runs, and starts none that can ask for input.
+    pub(in crate::fetch) fn set_unattended(&mut self) {
+        self.is_unattended = true;
     }
 
     /// A clone that trusts only the certificates in a file.
@@ -128,8 +136,32 @@ impl ServiceClient {
             return answer;
         }
         let answer = request.await;
-        *slot = Some((Instant::now(), Box::new(answer.clone())));
+        // The tool can renew that token during this run.
+        if !matches!(answer, Err(DirectError::ExpiredToken(_))) {
+            *slot = Some((Instant::now(), Box::new(answer.clone())));
+        }
         answer
+    }
+
+    /// Like [`Self::cached`], and keeps the result for later rounds. A fetch of the user always logs in,
+    /// because the user may have chosen another account since the last one.
+    pub(super) async fn log_in<T: Clone + Send + Sync + 'static>(
+        &self,
+        key: String,
+        request: impl Future<Output = DirectResult<Login<T>>>,
+    ) -> DirectResult<T> {
+        self.cached(key.clone(), async {
+            if self.is_unattended
+                && let Some(kept) = self.logins.find(&key)
+            {
+                return Ok(kept);
+            }
+            self.logins.remove(&key);
+            let login = request.await?;
+            self.logins.insert(key, &login);
+            Ok(login.value)
+        })
+        .await
     }
 
     /// The answer that [`Self::cached`] already has.
@@ -202,7 +234,7 @@ impl ServiceClient {
         &self,
         request: ServiceRequest,
         pointer: &str,
-    ) -> DirectResult<String> {
+    ) -> DirectResult<Login<String>> {
         let response = self.send(request).await?;
         // OAuth refuses a login with this status.
         if response.status() == StatusCode::BAD_REQUEST {
@@ -211,7 +243,10 @@ impl ServiceClient {
         let malformed = response.malformed();
         let answer: Json = response.json().await?;
         let token = answer.pointer(pointer).and_then(Json::as_str);
-        token.map(str::to_owned).ok_or(malformed)
+        Ok(Login::from_answer(
+            token.ok_or(malformed)?.to_owned(),
+            &answer,
+        ))
     }
 }
 

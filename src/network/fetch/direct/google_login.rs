@@ -20,6 +20,7 @@ use crate::fetch::pull::FailureKind;
 
 use super::arguments::{BackendArguments, user_directory, variable};
 use super::client::{ServiceClient, ServiceRequest, escape, parse_url};
+use super::logins::Login;
 use super::{DirectError, DirectResult};
 
 const TOKEN_URL: &str = "https://oauth2.googleapis.com/token";
@@ -117,7 +118,7 @@ pub(super) async fn find_token(
     let token = login.own_token(PLATFORM_SCOPE).await?;
     let key = format!("{url} {delegates} {token}");
     let request = login.impersonate(&url, &delegates, &token, READ_SCOPE);
-    client.cached(key, request).await
+    client.log_in(key, request).await
 }
 
 struct GoogleLogin<'a> {
@@ -137,7 +138,7 @@ impl GoogleLogin<'_> {
         let credentials = parse_credentials(&text).ok_or_else(unsupported_credentials)?;
         let key = format!("{scope} {} {text}", self.is_from_repository);
         let request = self.exchange(&credentials, scope);
-        self.client.cached(key, request).await
+        self.client.log_in(key, request).await
     }
 
     fn read_credentials(&self) -> DirectResult<String> {
@@ -160,7 +161,11 @@ impl GoogleLogin<'_> {
     }
 
     /// Exchanges credentials for a token.
-    async fn exchange(&self, credentials: &GoogleCredentials, scope: &str) -> DirectResult<String> {
+    async fn exchange(
+        &self,
+        credentials: &GoogleCredentials,
+        scope: &str,
+    ) -> DirectResult<Login<String>> {
         let request = match credentials {
             GoogleCredentials::AuthorizedUser {
                 client_id,
@@ -196,13 +201,17 @@ impl GoogleLogin<'_> {
                 delegates,
             } => {
                 let token = Box::pin(self.exchange(source_credentials, PLATFORM_SCOPE)).await?;
-                return self.impersonate(url, delegates, &token, scope).await;
+                return self.impersonate(url, delegates, &token.value, scope).await;
             }
         };
         self.client.token(request, "/access_token").await
     }
 
-    async fn federate(&self, account: &ExternalAccount, scope: &str) -> DirectResult<String> {
+    async fn federate(
+        &self,
+        account: &ExternalAccount,
+        scope: &str,
+    ) -> DirectResult<Login<String>> {
         // Such credentials can name any file as their token.
         if self.is_from_repository {
             return Err(DirectError::untrusted(
@@ -229,7 +238,7 @@ impl GoogleLogin<'_> {
         let request = ServiceRequest::post_form(&account.token_url, &fields);
         let token = self.client.token(request, "/access_token").await?;
         match &account.service_account_impersonation_url {
-            Some(url) => self.impersonate(url, &json!([]), &token, scope).await,
+            Some(url) => self.impersonate(url, &json!([]), &token.value, scope).await,
             None => Ok(token),
         }
     }
@@ -260,7 +269,7 @@ impl GoogleLogin<'_> {
         delegates: &Json,
         token: &str,
         scope: &str,
-    ) -> DirectResult<String> {
+    ) -> DirectResult<Login<String>> {
         let body = json!({ "scope": [scope], "delegates": delegates });
         let request = ServiceRequest::post_json(self.check_url(url)?, &body).bearer(token);
         self.client.token(request, "/accessToken").await

@@ -14,6 +14,7 @@ mod download;
 mod google_login;
 mod google_storage;
 mod hcp;
+mod logins;
 mod proxy;
 mod response;
 
@@ -39,6 +40,7 @@ pub(super) use self::arguments::digest_direct_backend;
 pub(super) use self::aws::SharedBuckets;
 pub(super) use self::client::ServiceClient;
 pub(super) use self::download::BodyBuffers;
+pub use self::logins::Logins;
 
 /// Each download has a thread, a connection and an open file.
 pub(super) const MAX_DOWNLOADS: usize = 64;
@@ -60,15 +62,26 @@ pub(super) enum DirectError {
     Encrypted,
     /// S3 failed. The tool gets a try, because it only reads, and a wrapper or a hook may log in.
     Refused(FetchFailure),
+    /// The token of AWS SSO is missing or has expired. The tool can renew it.
+    ExpiredToken(FetchFailure),
     /// The tool would fail too.
     Failed(FetchFailure),
     Cancelled,
 }
 
-type DirectResult<T> = Result<T, DirectError>;
+pub(super) type DirectResult<T> = Result<T, DirectError>;
+
+/// Why only a fetch of the user can read a state.
+#[derive(Clone, Debug)]
+pub struct Obstacle {
+    /// A clause about the stack, such as "its login runs a program".
+    pub reason: String,
+    /// Whether it shows only after a request to the backend.
+    pub costs_request: bool,
+}
 
 impl DirectError {
-    fn unsupported(reason: impl Into<String>) -> Self {
+    pub(super) fn unsupported(reason: impl Into<String>) -> Self {
         Self::NeedsTool(FetchFailure::new(FailureKind::Failed, reason))
     }
 
@@ -104,16 +117,27 @@ impl DirectError {
     }
 
     /// The outcome for the stack, unless the tool gets a try.
-    pub(super) fn final_outcome(&self, context: &FetchContext) -> Option<FetchOutcome> {
+    pub(super) fn final_outcome(&self) -> Option<FetchOutcome> {
         match self {
             Self::Failed(failure) => Some(failure.clone().into()),
             Self::Cancelled => Some(FetchOutcome::Cancelled),
-            _ if !context.is_unattended => None,
-            Self::Refused(failure) => Some(failure.clone().into()),
-            Self::OtherBackend | Self::NeedsTool(_) | Self::Encrypted => {
-                Some(FetchOutcome::Skipped)
-            }
+            _ => None,
         }
+    }
+
+    /// `None` if the tool would not help.
+    pub(super) fn to_obstacle(&self) -> Option<Obstacle> {
+        let reason = match self {
+            Self::OtherBackend => "only the tool can read its backend",
+            Self::NeedsTool(reason) | Self::Refused(reason) => &reason.message,
+            Self::Encrypted => "its state is encrypted",
+            Self::ExpiredToken(_) => "its token for AWS SSO has expired",
+            Self::Failed(_) | Self::Cancelled => return None,
+        };
+        Some(Obstacle {
+            reason: reason.to_owned(),
+            costs_request: matches!(self, Self::Refused(_) | Self::Encrypted),
+        })
     }
 
     /// Explains why the tool ran. Returns a note, or corrects the outcome: if the tool cannot run
@@ -129,13 +153,15 @@ impl DirectError {
                 *failure = FetchFailure::new(NoCredentials, message);
                 return None;
             }
-            (Self::Refused(reason), FetchOutcome::Failed(failure))
+            (Self::Refused(reason) | Self::ExpiredToken(reason), FetchOutcome::Failed(failure))
                 if matches!(failure.kind, NotInitialised | ToolMissing) =>
             {
                 *failure = reason.clone();
                 return None;
             }
-            (Self::NeedsTool(reason) | Self::Refused(reason), _) => &*reason.message,
+            (Self::NeedsTool(reason) | Self::Refused(reason) | Self::ExpiredToken(reason), _) => {
+                &*reason.message
+            }
             (Self::Encrypted, _) => "the state is encrypted",
             _ => return None,
         };

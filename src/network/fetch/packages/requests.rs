@@ -18,7 +18,7 @@ pub struct PackageRequest {
     pub(super) source: RemoteSource,
     pub(super) stack: Box<str>,
     /// The stack's directory, relative to the workspace.
-    pub(super) directory: Box<str>,
+    pub directory: Box<str>,
     /// The tool that the user has set for the stack.
     pub(super) tool: Option<Tool>,
 }

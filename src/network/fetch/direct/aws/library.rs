@@ -16,8 +16,9 @@ use sha2::{Digest as _, Sha256};
 use ureq::http::{Request, Response};
 
 use crate::fetch::direct::client::ServiceRequest;
+use crate::fetch::direct::logins::Login;
 use crate::fetch::direct::{DirectError, DirectResult, ServiceClient};
-use crate::fetch::pull::FailureKind;
+use crate::fetch::pull::{FailureKind, FetchFailure};
 
 use super::login::AwsKeys;
 use super::profiles::CONFIG_VARIABLE;
@@ -72,12 +73,13 @@ impl LoginTransport {
     }
 
     /// The provider sees no environment variable of the user. `problem` starts the error message.
+    /// Only SSO has a `config_path`.
     pub(super) async fn run(
         self,
         provider: impl ProvideCredential<Credential = Credential>,
         config_path: Option<&Path>,
         problem: &str,
-    ) -> DirectResult<AwsKeys> {
+    ) -> DirectResult<Login<AwsKeys>> {
         let config =
             config_path.map(|path| (CONFIG_VARIABLE.to_owned(), path.display().to_string()));
         let context = Context::new()
@@ -89,15 +91,22 @@ impl LoginTransport {
                 envs: config.into_iter().collect(),
             });
         if let Ok(Some(keys)) = provider.provide_credential(&context).await {
-            return Ok(AwsKeys {
+            let value = AwsKeys {
                 access_key_id: keys.access_key_id,
                 secret_access_key: keys.secret_access_key,
                 session_token: keys.session_token,
-            });
+            };
+            let expires_at = keys.expires_in.map(|time| time.as_system_time());
+            return Ok(Login { value, expires_at });
         }
         let message = match self.error.get() {
             Some(DirectError::Failed(cause)) => format!("{problem}: {cause}"),
             Some(error) => return Err(error.clone()),
+            // Without a valid token on disk, the provider sends no request.
+            None if config_path.is_some() => {
+                let failure = FetchFailure::new(FailureKind::NoCredentials, problem);
+                return Err(DirectError::ExpiredToken(failure));
+            }
             None => problem.to_owned(),
         };
         Err(DirectError::failed(FailureKind::NoCredentials, message))

@@ -13,6 +13,7 @@ use serde::Deserialize;
 use crate::fetch::command::ToolCommand;
 use crate::fetch::direct::arguments::BackendArguments;
 use crate::fetch::direct::client::ServiceRequest;
+use crate::fetch::direct::logins::{Login, parse_time};
 use crate::fetch::direct::{DirectError, DirectResult, ServiceClient};
 use crate::fetch::pull::FailureKind;
 use crate::fetch::tool::find_program;
@@ -31,9 +32,9 @@ pub(super) fn log_in<'a>(
     client: &'a ServiceClient,
     login: &'a AwsLogin,
 ) -> BoxFuture<'a, DirectResult<AwsKeys>> {
-    Box::pin(client.cached(Digest::new(login).to_hex(), async move {
+    Box::pin(client.log_in(Digest::new(login).to_hex(), async move {
         match login {
-            AwsLogin::Keys(keys) => Ok(keys.clone()),
+            AwsLogin::Keys(keys) => Ok(Login::lasting(keys.clone())),
             AwsLogin::Process(command) => run_process(client, command).await,
             AwsLogin::Sso {
                 profile,
@@ -59,7 +60,7 @@ async fn assume_role(
     source: &AwsKeys,
     role: &AwsRole,
     server: &StsServer,
-) -> DirectResult<AwsKeys> {
+) -> DirectResult<Login<AwsKeys>> {
     let signer = signer(source, "sts", &server.region);
     let mut provider = AssumeRoleCredentialProvider::new(role.role_arn.clone(), signer)
         .with_sts_endpoint(&server.url)
@@ -85,7 +86,7 @@ async fn exchange_token(
     token: &str,
     role: &AwsRole,
     server: &StsServer,
-) -> DirectResult<AwsKeys> {
+) -> DirectResult<Login<AwsKeys>> {
     let mut provider = AssumeRoleWithWebIdentityCredentialProvider::new()
         .with_sts_endpoint(&server.url)
         .with_role_arn(&role.role_arn)
@@ -115,7 +116,7 @@ async fn ask_sso(
     profile: &str,
     config_path: &Path,
     url: Option<&str>,
-) -> DirectResult<AwsKeys> {
+) -> DirectResult<Login<AwsKeys>> {
     let mut provider = SSOCredentialProvider::new().with_profile(profile);
     if let Some(url) = url {
         provider = provider.with_endpoint(format!("{url}/federation/credentials"));
@@ -126,11 +127,10 @@ async fn ask_sso(
 }
 
 /// The error does not quote the program, because its output can have keys.
-async fn run_process(client: &ServiceClient, command: &str) -> DirectResult<AwsKeys> {
+async fn run_process(client: &ServiceClient, command: &str) -> DirectResult<Login<AwsKeys>> {
     if client.is_unattended {
-        return Err(DirectError::unsupported(
-            "`credential_process` can open a login page",
-        ));
+        // The program can open a login page.
+        return Err(DirectError::unsupported("its login runs a program"));
     }
     let failed = || {
         DirectError::failed(
@@ -142,10 +142,20 @@ async fn run_process(client: &ServiceClient, command: &str) -> DirectResult<AwsK
     let output = client
         .run_login_program(&shell, ToolCommand::AwsProcess(command.to_owned()))
         .await;
-    output
-        .ok()
-        .and_then(|text| serde_json::from_str(&text).ok())
-        .ok_or_else(failed)
+    let text = output.map_err(|_| failed())?;
+    let answer: ProcessAnswer = serde_json::from_str(&text).map_err(|_| failed())?;
+    Ok(Login {
+        value: answer.keys,
+        expires_at: answer.expiration.as_deref().and_then(parse_time),
+    })
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct ProcessAnswer {
+    #[serde(flatten)]
+    keys: AwsKeys,
+    expiration: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -180,10 +190,10 @@ pub(super) async fn check_account(
         );
         let request = sign(ServiceRequest::get(url), keys, "sts", &server.region).await?;
         let answer: CallerAnswer = client.send(request).await?.xml().await?;
-        Ok(answer.caller.account)
+        Ok(Login::lasting(answer.caller.account))
     };
     let account = client
-        .cached(Digest::new(("account", keys, &server)).to_hex(), ask)
+        .log_in(Digest::new(("account", keys, &server)).to_hex(), ask)
         .await?;
     if forbidden.contains(&account) || !allowed.is_empty() && !allowed.contains(&account) {
         let message = "its backend does not allow the AWS account of your login";

@@ -1,0 +1,191 @@
+//! Asks whether states have newer versions, while the user does something else.
+//!
+//! A checked-out branch can come from a stranger. So a round starts no tool, and reads only from backends
+//! that the user has fetched from. It deletes nothing, and only an answer of the backend changes a stored
+//! state.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use futures::{StreamExt as _, stream};
+use gantrycd_analysis::Snapshot;
+use gantrycd_inputs::project::{DEFAULT_WORKSPACE, StackId};
+use gantrycd_inputs::settings::StateSettings;
+
+use super::direct::{self, DirectError, DirectResult, Logins, digest_direct_backend};
+use super::inventories::{mark_if_contradicted, record_absent_state};
+use super::overridden_address::refuse_overridden_address;
+use super::pull::{
+    FailureKind, FetchContext, FetchFailure, FetchOutcome, StackResult, store_if_changed,
+};
+use super::targets::FetchTarget;
+use super::workspaces::listed_targets;
+use super::{CancelToken, FetchSummary, store};
+
+pub struct Round {
+    pub snapshot: Snapshot,
+    pub targets: Vec<FetchTarget>,
+    /// The result of [`FetchTarget::digest_backend`] for each target that the user has fetched.
+    pub backends: BTreeSet<String>,
+    /// Whether it also searches new Terraform workspaces beside a state that has been alone so far.
+    pub lists_all: bool,
+    /// The Terraform workspaces whose last fetch has failed. A list does not make them due.
+    pub failed: BTreeSet<StackId>,
+    pub settings: StateSettings,
+    pub logins: Logins,
+    pub cancel: CancelToken,
+}
+
+impl Round {
+    /// Must be called within tokio.
+    pub async fn run(self) -> FetchSummary {
+        let mut context = FetchContext::new(
+            self.snapshot,
+            &self.targets,
+            &self.settings,
+            self.logins,
+            self.cancel,
+        );
+        context.client.set_unattended();
+        let context = Arc::new(context);
+        let mut results = Vec::new();
+        let mut known = Vec::new();
+        for target in self.targets {
+            match check_backend(&context, &target, &self.backends) {
+                Ok(()) => known.push(target),
+                Err(error) => results.push(describe_error(&target, error)),
+            }
+        }
+        let mut new = find_new_workspaces(&context, &known, self.lists_all).await;
+        new.retain(|target| !self.failed.contains(&StackId::new(&target.name)));
+        // A missing state in `default` counts only after the other workspaces are stored.
+        let (defaults, named) = known
+            .into_iter()
+            .chain(new)
+            .partition::<Vec<_>, _>(FetchTarget::is_default_workspace);
+        for targets in [named, defaults] {
+            let updates = targets
+                .into_iter()
+                .map(|target| update(context.clone(), target));
+            results.extend(run_all(&context, updates.collect()).await);
+        }
+        results.sort_by(|a, b| a.name.cmp(&b.name));
+        FetchSummary { results }
+    }
+}
+
+async fn run_all<F: Future>(context: &FetchContext, jobs: Vec<F>) -> Vec<F::Output> {
+    stream::iter(jobs)
+        .buffer_unordered(context.parallelism)
+        .collect()
+        .await
+}
+
+fn check_backend(
+    context: &FetchContext,
+    target: &FetchTarget,
+    backends: &BTreeSet<String>,
+) -> DirectResult<()> {
+    if !backends.contains(&digest_direct_backend(&target.stack)?) {
+        return Err(DirectError::unsupported(
+            "its backend is new or has changed since your last fetch",
+        ));
+    }
+    match refuse_overridden_address(&context.snapshot, &target.stack) {
+        Some(failure) => Err(DirectError::Failed(failure)),
+        None => Ok(()),
+    }
+}
+
+/// The listed Terraform workspaces that are no stacks yet.
+async fn find_new_workspaces(
+    context: &FetchContext,
+    known: &[FetchTarget],
+    lists_all: bool,
+) -> Vec<FetchTarget> {
+    let mut directories = BTreeSet::new();
+    let mut lists = Vec::new();
+    for target in known {
+        let stack = &target.stack;
+        let is_alone =
+            stack.state.is_some() && target.is_default_workspace() && !stack.has_siblings();
+        // The stack of a backend file has only the default workspace.
+        let has_list = target.scheme.has_list() && !stack.origin.is_backend_file();
+        if has_list && (lists_all || !is_alone) && directories.insert(&target.directory) {
+            lists.push(async move {
+                // A login can have the permission to read a state, but not to list. The read reports
+                // each other failure.
+                let names = direct::list_workspaces(context, target).await;
+                listed_targets(target, &names.unwrap_or_default())
+            });
+        }
+    }
+    let mut listed = run_all(context, lists).await.concat();
+    listed.retain(|target| context.snapshot.stack_id(&target.name).is_none());
+    listed
+}
+
+async fn update(context: Arc<FetchContext>, target: FetchTarget) -> StackResult {
+    let mut result = match ask_backend(&context, &target).await {
+        Ok(result) => result,
+        Err(error) => describe_error(&target, error),
+    };
+    mark_if_contradicted(&context, &mut result);
+    result
+}
+
+async fn ask_backend(
+    context: &Arc<FetchContext>,
+    target: &FetchTarget,
+) -> DirectResult<StackResult> {
+    // HCP Terraform has no `default`. Such a stack only stands for the workspaces in its list.
+    if target.is_default_workspace() && target.stack.is_missing_default() {
+        direct::list_workspaces(context, target).await?;
+        return Ok(StackResult::new(target, FetchOutcome::NoState));
+    }
+    let mut result = StackResult::new(target, store_if_changed(context, target).await?);
+    if matches!(result.outcome, FetchOutcome::NoState) {
+        // The user must see this, because the stored state stays.
+        if store::may_have_state(&context.snapshot.root, &target.name) {
+            let failure =
+                FetchFailure::new(FailureKind::Failed, "its backend no longer has the state");
+            return Err(DirectError::Failed(failure.contradicting_copy()));
+        }
+        check_other_workspaces(context, target).await?;
+        record_absent_state(context, target, &mut result);
+    }
+    Ok(result)
+}
+
+/// A stack must not count as never applied while its resources may be in an unknown Terraform workspace.
+async fn check_other_workspaces(context: &FetchContext, target: &FetchTarget) -> DirectResult<()> {
+    if !target.is_default_workspace() || !target.scheme.has_list() {
+        return Ok(());
+    }
+    let snapshot = &context.snapshot;
+    for workspace in direct::list_workspaces(context, target).await? {
+        let name = target.with_workspace(&workspace).name;
+        let is_known = snapshot.stack_id(&name).is_some()
+            || store::inventory_path(&snapshot.root, &name).exists();
+        if workspace != DEFAULT_WORKSPACE && (!is_known || target.stack.origin.is_backend_file()) {
+            let message =
+                format!("the workspace `default` has no state, and {workspace} is not fetched");
+            let failure = FetchFailure::new(FailureKind::NoWorkspace, message);
+            return Err(DirectError::Failed(failure));
+        }
+    }
+    Ok(())
+}
+
+fn describe_error(target: &FetchTarget, error: DirectError) -> StackResult {
+    match error {
+        DirectError::Failed(failure) | DirectError::Refused(failure) => {
+            StackResult::new(target, failure.into())
+        }
+        DirectError::Cancelled => StackResult::new(target, FetchOutcome::Cancelled),
+        _ => StackResult {
+            obstacle: error.to_obstacle(),
+            ..StackResult::new(target, FetchOutcome::Skipped)
+        },
+    }
+}
