@@ -1,5 +1,6 @@
 //! The workspaces that the client has open, and their analysis.
 
+mod cache_writer;
 mod open_workspace;
 mod roots;
 mod window;

@@ -8,9 +8,11 @@ use std::fmt;
 use std::fs::File;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
 use gantrycd_base::files::canonical_path;
+use gantrycd_base::work::Work;
 use gantrycd_network::organization_index::hide_server_urls;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -55,6 +57,7 @@ pub(super) struct SessionLog {
     recording: Option<Mutex<File>>,
     /// The real paths of both files.
     paths: Vec<PathBuf>,
+    logged_plans: AtomicU64,
     redact: bool,
 }
 
@@ -73,6 +76,7 @@ impl SessionLog {
                 .chain(&options.record)
                 .filter_map(|path| canonical_path(path).ok())
                 .collect(),
+            logged_plans: AtomicU64::new(0),
             redact: options.redact,
         };
         let (name, version) = ("gantrycd-ls", env!("CARGO_PKG_VERSION"));
@@ -157,6 +161,10 @@ impl SessionLog {
         response: Option<&Response>,
         started: Instant,
     ) {
+        let plans = Work::Plans.count();
+        if self.logged_plans.swap(plans, Ordering::Relaxed) != plans {
+            self.write_log(format_args!("made {plans} plans so far"));
+        }
         let took = started.elapsed().as_secs_f64() * 1e3;
         let id = response.map(Response::id);
         match (id, response.and_then(Response::error)) {

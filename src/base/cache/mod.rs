@@ -188,6 +188,14 @@ impl Cache {
         })
     }
 
+    /// Lets [`Self::save`] drop nothing. An update of some stacks does not read the entries of the others.
+    pub fn keep_all(&self) {
+        self.small
+            .iter()
+            .chain(&self.large)
+            .for_each(Pack::mark_all_used);
+    }
+
     /// Stores the new entries, and drops unused ones if they are many. Old entries stay readable.
     pub fn save(&self) {
         let entries = std::mem::replace(&mut *self.new_entries.lock(), NewEntries::Refused);

@@ -101,6 +101,12 @@ impl Pack {
         is_intact.then_some(bytes)
     }
 
+    pub(super) fn mark_all_used(&self) {
+        for entry in self.entries.values() {
+            entry.is_used.store(true, Relaxed);
+        }
+    }
+
     pub(super) fn locate(&self, key: Digest) -> Option<StoredBytes> {
         Some(self.entries.get(&key)?.locate(&self.file))
     }

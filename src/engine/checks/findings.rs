@@ -16,14 +16,14 @@ use gantrycd_base::files::file_name;
 use gantrycd_base::text::TextChange;
 use gantrycd_claims::{ClaimIndex, SharedKey};
 use gantrycd_inputs::config::is_test_file;
-use gantrycd_inputs::project::{StackId, is_editable};
+use gantrycd_inputs::project::{StackId, is_editable, is_same_arc};
 use gantrycd_inputs::settings::Settings;
 use rayon::prelude::*;
 use rustc_hash::FxHashSet;
 
 use super::finding_cache::{FindingCache, PackedFindings, SharedKeys, cached, stack_key};
 use super::finding_store::{FindingSource, FindingStore, FindingsByFile};
-use super::outdated_copies::append_outdated_copies;
+use super::outdated_copies::{append_outdated_copies, find_former_owner};
 use super::rules::inputs::{syntax, unreadable_file};
 use super::rules::stacks::breaks_reader;
 use super::settings::{MergedSettings, apply_severity};
@@ -141,11 +141,25 @@ impl Findings {
         editor: &Settings,
     ) {
         let settings = MergedSettings::new(snapshot, editor);
-        if !settings.has_same_checks(&self.settings) {
+        // Any finding can name the age of a state that is too old.
+        let has_other_age = diff.renewed.iter().any(|id| {
+            let versions = [&self.snapshot, snapshot].map(|it| it.stacks.get_lazy(*id));
+            versions
+                .iter()
+                .flatten()
+                .any(|stack| settings.is_old(stack))
+        });
+        if has_other_age || !settings.has_same_checks(&self.settings) {
             let empty = Self::empty(snapshot, editor);
             let before = std::mem::replace(self, empty.check_all(snapshot));
             self.store.mark_differences(before.store);
         } else {
+            if !is_same_arc(self.snapshot.cache.as_ref(), snapshot.cache.as_ref()) {
+                self.cache = FindingCache::new(snapshot, &self.checks);
+            }
+            if !diff.renewed.is_empty() {
+                self.update_former_owners(snapshot);
+            }
             if diff.stack_list_changed {
                 // The findings of a file depend on the stacks that exist and use it.
                 self.check_all_files(snapshot);
@@ -166,6 +180,24 @@ impl Findings {
             self.store.mark_edited(path);
         }
         self.snapshot = snapshot.clone();
+    }
+
+    /// The help for a destroyed object depends on which of two states was fetched first.
+    fn update_former_owners(&mut self, snapshot: &Snapshot) {
+        let has_other_owner = |finding: &Arc<Finding>| {
+            find_former_owner(&self.snapshot, finding).is_some()
+                != find_former_owner(snapshot, finding).is_some()
+        };
+        let mut keys = BTreeSet::new();
+        for (path, findings) in self.store.by_file.files() {
+            if findings.iter().any(has_other_owner) {
+                keys.extend(self.store.sources(path).filter_map(|source| match source {
+                    FindingSource::Shared(key) => Some(key.clone()),
+                    _ => None,
+                }));
+            }
+        }
+        self.check_shared(snapshot, Vec::from_iter(keys), None);
     }
 
     /// Updates the findings between stacks that an edited file shows. A finding that needs many stacks

@@ -94,7 +94,10 @@ fn describe_merge(snapshot: &Snapshot, finding: &Finding) -> Option<String> {
 
 /// The stack that destroys an object of another stack, if its state was cached first. The object
 /// may have moved between the two fetches.
-fn find_former_owner<'a>(snapshot: &'a Snapshot, finding: &Finding) -> Option<&'a LazyStack> {
+pub(super) fn find_former_owner<'a>(
+    snapshot: &'a Snapshot,
+    finding: &Finding,
+) -> Option<&'a LazyStack> {
     let conflict = finding.conflict.as_ref()?;
     if conflict.harm != Some(Harm::Destroys) || !conflict.is_about_managed_object() {
         return None;

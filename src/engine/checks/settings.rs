@@ -2,10 +2,12 @@
 
 use std::path::Path;
 use std::sync::Arc;
+use std::time::SystemTime;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::relative;
 use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::project::StackDefinition;
 use gantrycd_inputs::settings::{Settings, SettingsProblem, SeveritySetting, StackName};
 
 use super::{ALL, Check, Finding, Severity};
@@ -55,6 +57,14 @@ impl MergedSettings {
         let mut pairs = self.0.iter().zip(&other.0);
         self.0.len() == other.0.len()
             && pairs.all(|(a, b)| a.0 == b.0 && a.1.has_same_checks(&b.1, CHECK_CODES))
+    }
+
+    /// Whether the stored state of a stack is too old for any repository.
+    pub(super) fn is_old(&self, stack: &StackDefinition) -> bool {
+        let now = SystemTime::now();
+        self.0
+            .iter()
+            .any(|(_, settings)| settings.states.is_old(stack, now).is_some())
     }
 
     /// The checks that any repository leaves on.

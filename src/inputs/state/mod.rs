@@ -107,8 +107,8 @@ pub struct State {
     pub output_shapes: OutputShapes,
     /// The parameters whose value is the id or the name of another row, by their own id.
     pub passed_values: OutputShapes,
-    /// Stands for the path of its file, and for its stamp or content. `None` without a cache, and if
-    /// the stamp is too new to trust.
+    /// Stands for the path of its file, and for the content of an inventory or else the stamp. A stamp
+    /// counts only with a cache, and if it is old enough to trust.
     pub(crate) digest: Option<Digest>,
     /// The digest of an inventory's first line. Set if the file is undamaged, and only that line
     /// was parsed.
@@ -138,6 +138,12 @@ impl State {
             digest: None,
             header_digest: None,
         }
+    }
+
+    /// Whether both differ at most in their freshness. It compares no rows: without a digest, a state
+    /// that is read again is another version.
+    pub(crate) fn is_same_version(&self, other: &Self) -> bool {
+        std::ptr::eq(self, other) || self.digest.is_some() && self.digest == other.digest
     }
 
     /// The record that a backend has no state.

@@ -17,6 +17,7 @@ use gantrycd_network::elsewhere::IndexFacts;
 use tokio::time::Instant;
 
 use super::AnalysisResult;
+use super::cache_writer::CacheWriter;
 use crate::analysis_loop::TYPING_PAUSE;
 use crate::comparison::{BaseStatus, Comparison};
 use crate::decorations::{SentHeadlines, StaleDecorations, UnsentChanges};
@@ -29,6 +30,7 @@ use crate::workspace_view::WorkspaceView;
 pub(super) struct OpenWorkspace {
     pub(super) workspace: Workspace,
     analyzer: Analyzer,
+    cache_writer: CacheWriter,
     /// The facts from the organization index that the analyzer has.
     index_facts: Option<Arc<IndexFacts>>,
     /// `None` until all states are loaded.
@@ -58,6 +60,7 @@ impl OpenWorkspace {
             starts_with_open_files: !workspace.is_loaded(),
             workspace,
             analyzer: Analyzer::default(),
+            cache_writer: CacheWriter::default(),
             index_facts: None,
             findings: None,
             view: None,
@@ -80,6 +83,7 @@ impl OpenWorkspace {
             return;
         };
         findings.update_cross_stack(&view.snapshot);
+        self.cache_writer.save();
         result
             .stale_decorations
             .merge(self.unsent_changes.take(&view.snapshot));
@@ -155,6 +159,9 @@ impl OpenWorkspace {
             self.workspace.load_all();
             return self.analyzer.update(&mut self.workspace);
         }
+        if self.workspace.pending_changes.stored_states {
+            self.cache_writer.attach(&mut self.workspace);
+        }
         let is_shared = |path: &&Arc<Path>| {
             self.large_snapshot()
                 .is_some_and(|it| is_widely_shared(it, path))
@@ -224,12 +231,13 @@ impl OpenWorkspace {
             return;
         }
         let (snapshot, diff) = self.analyse(session, all, &result.edited_documents);
+        self.cache_writer.detach(&mut self.workspace);
         let settings = &all.editor_settings;
-        result.stacks_changed |= diff.affects_stacks();
+        result.stacks_changed |= diff.affects_stacks() || !diff.renewed.is_empty();
         let is_first = self.findings.is_none();
         let findings = if let Some(findings) = &mut self.findings {
             findings.update_single_stack(&snapshot, &diff, settings);
-            if diff != SnapshotDiff::default() {
+            if diff.affects_stacks() || !diff.files.is_empty() {
                 deferred_since.get_or_insert_with(Instant::now);
                 self.comparison.note_new_snapshot();
                 // The search for changed decorations can take longer than the plan.
@@ -244,13 +252,20 @@ impl OpenWorkspace {
         } else {
             result.all_files_changed = true;
             result.stale_decorations = StaleDecorations::ALL;
-            // A key press must not wait for digests. The snapshots still read the cache.
-            self.workspace.cache = None;
-            self.findings.insert(check_first(&snapshot, settings))
+            self.findings.insert(Findings::new(&snapshot, settings))
         };
         let mut changed = findings.take_changed();
+        // The review takes over the findings, and assumes the base for a state that is older than it.
+        let was_old = self
+            .view
+            .as_ref()
+            .is_some_and(|view| !view.old_states.is_disjoint(&diff.renewed));
+        if was_old || !diff.renewed.is_empty() && !changed.is_empty() {
+            self.comparison.note_new_snapshot();
+        }
         self.sent_headlines.add_changed_files(&changed);
         if is_first {
+            self.cache_writer.save();
             self.sent_headlines.update(findings.by_file());
         }
         result.changed_files.append(&mut changed);
@@ -285,13 +300,4 @@ fn find_base_status(
     } else {
         BaseStatus::Doubtful
     }
-}
-
-/// Runs all checks. The cache is then saved in the background.
-fn check_first(snapshot: &Snapshot, settings: &Settings) -> Findings {
-    let findings = Findings::new(snapshot, settings);
-    let snapshot = snapshot.clone();
-    // If the system refuses the thread, only the next start is slower.
-    _ = std::thread::Builder::new().spawn(move || snapshot.save_cache());
-    findings
 }

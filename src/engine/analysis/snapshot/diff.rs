@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use gantrycd_claims::SharedKey;
 use gantrycd_inputs::project::StackId;
+use gantrycd_plan::Stacks;
 
 /// The differences between two successive snapshots.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
@@ -17,10 +18,12 @@ pub struct SnapshotDiff {
     /// Objects and states whose uses changed, or one of whose stacks was planned again.
     pub shared: BTreeSet<SharedKey>,
     pub dependencies_changed: bool,
+    /// Stacks that keep their plans, although their stored states have new dates.
+    pub renewed: BTreeSet<StackId>,
 }
 
 impl SnapshotDiff {
-    /// Whether anything changed except the text of files.
+    /// Whether anything changed except the text of files and the dates of states.
     pub fn affects_stacks(&self) -> bool {
         self.stack_list_changed
             || self.dependencies_changed
@@ -28,10 +31,25 @@ impl SnapshotDiff {
             || !self.shared.is_empty()
     }
 
+    pub(super) fn add_renewed(&mut self, old: &Stacks, new: &Stacks) {
+        for stack in new
+            .iter_lazy()
+            .filter(|stack| !self.stacks.contains(&stack.id))
+        {
+            if old
+                .get_lazy(stack.id)
+                .is_some_and(|old| old.copied_at() != stack.copied_at())
+            {
+                self.renewed.insert(stack.id);
+            }
+        }
+    }
+
     /// Adds a later diff to this one.
     pub fn merge(&mut self, later: SnapshotDiff) {
         self.stack_list_changed |= later.stack_list_changed;
         self.stacks.extend(later.stacks);
+        self.renewed.extend(later.renewed);
         self.files.extend(later.files);
         self.shared.extend(later.shared);
         self.dependencies_changed |= later.dependencies_changed;

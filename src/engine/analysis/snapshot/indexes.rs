@@ -43,7 +43,7 @@ impl Snapshot {
             stacks: changed,
             shared: claims.shared,
             dependencies_changed: claims.dependencies_changed,
-            files: BTreeSet::new(),
+            ..SnapshotDiff::default()
         }
     }
 }

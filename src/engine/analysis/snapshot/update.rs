@@ -118,6 +118,9 @@ impl Analyzer {
             let states = cache.snapshot.claims.states.shared_addresses();
             diff.shared.extend(states.cloned().map(SharedKey::State));
         }
+        if changes.states_or_listing {
+            diff.add_renewed(&previous, &cache.snapshot.stacks);
+        }
         diff.files = changes.files;
         cache.update_data_files(&previous, &mut diff);
         cache.update_skipped_files(workspace, &mut diff);

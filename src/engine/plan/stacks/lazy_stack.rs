@@ -160,6 +160,23 @@ impl LazyStack {
         self
     }
 
+    /// The same plan with the date of the latest fetch. `input` must equal its own.
+    pub fn with_date_of(self: &Arc<Self>, input: &StackInput) -> Arc<Self> {
+        if self.copied_at() == input.copied_at() {
+            return self.clone();
+        }
+        let mut renewed = Self::clone(self);
+        renewed.input.definition = input.definition.clone();
+        let planned = match &mut renewed.planning {
+            Planning::Done(stack) => Some(stack),
+            Planning::Deferred { stack, .. } => stack.get_mut(),
+        };
+        if let Some(stack) = planned {
+            Arc::make_mut(stack).context.input.definition = input.definition.clone();
+        }
+        renewed.into()
+    }
+
     /// Drops the parsed bodies of its root module, unless the user is editing the stack.
     pub fn drop_inactive_bodies(&self) {
         if self.if_planned().is_none_or(|stack| stack.rows.is_packed()) {

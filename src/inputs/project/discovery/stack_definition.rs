@@ -188,15 +188,15 @@ impl StackState {
         })
     }
 
-    /// Does not compare rows: a state that is read again is another version.
     fn is_same_version(&self, other: &Self) -> bool {
-        self.path == other.path && Arc::ptr_eq(&self.file, &other.file)
+        self.path == other.path && self.file.is_same_version(&other.file)
     }
 }
 
+/// No plan depends on the date of the last fetch.
 impl PartialEq for StackState {
     fn eq(&self, other: &Self) -> bool {
-        self.is_same_version(other) && self.modified == other.modified
+        self.is_same_version(other) && self.file.is_outdated == other.file.is_outdated
     }
 }
 

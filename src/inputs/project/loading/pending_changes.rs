@@ -14,6 +14,8 @@ pub struct PendingChanges {
     pub files: BTreeSet<Arc<Path>>,
     /// A state changed, or a file of another kind was added or removed.
     pub states_or_listing: bool,
+    /// A stored state has a new content. `states_or_listing` is then set too.
+    pub stored_states: bool,
     /// The cache of GitHub, a settings file for GitHub or a workflow changed.
     pub github: bool,
     /// `exclude` or a `stack` block changed, or the set of backend files and `var_files`.

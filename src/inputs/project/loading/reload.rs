@@ -22,7 +22,7 @@ use super::paths::is_module_file;
 use super::pending_changes::PendingChanges;
 use super::progress::Phase;
 use super::schemas::reload_changed;
-use super::state_cache::{read_cached_state, read_packed_state};
+use super::state_cache::read_packed_state;
 use super::state_links::is_workspace_directory;
 use super::walk::Walk;
 use crate::project::{
@@ -75,9 +75,8 @@ impl Workspace {
                 self.config_files.insert(path.clone(), reloaded);
             }
             if let Some(old) = self.states.remove(&path) {
-                let (read, is_changed) = reload_state(&path, Some(old), None);
-                self.pending_changes.states_or_listing |= is_changed;
-                self.states.insert(path, read);
+                let (file, change) = reload_state(&path, Some(old), None);
+                self.insert_state(path, file, change);
             }
         }
         if self.reload_if_layout_changed() {
@@ -302,15 +301,20 @@ impl Workspace {
             .into_par_iter()
             .inspect(|_| self.progress.add_read())
             .map(|(path, old)| {
-                let (file, is_changed) = reload_state(&path, old, self.cache.as_deref());
-                (path, file, is_changed)
+                let (file, change) = reload_state(&path, old, self.cache.as_deref());
+                (path, file, change)
             })
             .collect();
-        for (path, file, is_changed) in loaded {
-            self.pending_changes.states_or_listing |= is_changed;
-            self.states.insert(path, file);
+        for (path, file, change) in loaded {
+            self.insert_state(path, file, change);
         }
         self.progress.add_time(Phase::States, start);
+    }
+
+    fn insert_state(&mut self, path: Arc<Path>, file: StateFile, change: StateChange) {
+        self.pending_changes.states_or_listing |= change != StateChange::None;
+        self.pending_changes.stored_states |= change == StateChange::NewDigest;
+        self.states.insert(path, file);
     }
 
     pub(super) fn local_backend_paths(&self) -> BTreeSet<PathBuf> {
@@ -372,14 +376,23 @@ fn reload_config_file(
     reloaded
 }
 
-/// Reads a state file again if its stamp changed. Also returns whether the state or its problem
-/// changed.
-fn reload_state(path: &Path, old: Option<StateFile>, cache: Option<&Cache>) -> (StateFile, bool) {
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum StateChange {
+    None,
+    /// The state has a new content, whose results can be cached.
+    NewDigest,
+    /// Its date or its problem has changed, or it has no digest.
+    Other,
+}
+
+/// Reads a state file again if its stamp changed.
+fn reload_state(
+    path: &Path,
+    old: Option<StateFile>,
+    cache: Option<&Cache>,
+) -> (StateFile, StateChange) {
     reload_state_with(path, old, |stamp, previous| {
-        let read = match cache.zip(stamp) {
-            Some((cache, stamp)) => read_cached_state(cache, path, stamp),
-            None => read_packed_state(path),
-        };
+        let read = read_packed_state(path, stamp, previous.state.as_deref(), cache);
         load_state(read, previous.clone())
     })
 }
@@ -388,18 +401,25 @@ fn reload_state_with(
     path: &Path,
     old: Option<StateFile>,
     load: impl FnOnce(Option<FileStamp>, &LoadedState) -> LoadedState,
-) -> (StateFile, bool) {
+) -> (StateFile, StateChange) {
     // The stamp is taken first, so a file that is replaced during the read is read again.
     let stamp = FileStamp::from_path(path);
     let is_first = old.is_none();
     let previous = match old {
-        Some(old) if old.stamp == stamp && stamp.is_some() => return (old, false),
+        Some(old) if old.stamp == stamp && stamp.is_some() => return (old, StateChange::None),
         old => old.map(|it| it.loaded).unwrap_or_default(),
     };
     let loaded = load(stamp, &previous);
     let is_same = is_same_arc(previous.state.as_ref(), loaded.state.as_ref());
-    let is_changed = is_first || !is_same || previous.problem != loaded.problem;
-    (StateFile { stamp, loaded }, is_changed)
+    let [old, new] = [&previous, &loaded].map(|it| it.state.as_ref()?.digest);
+    let change = if new.is_some() && new != old {
+        StateChange::NewDigest
+    } else if is_first || !is_same || previous.problem != loaded.problem {
+        StateChange::Other
+    } else {
+        StateChange::None
+    };
+    (StateFile { stamp, loaded }, change)
 }
 
 impl StateFile {

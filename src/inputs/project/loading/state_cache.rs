@@ -15,21 +15,22 @@ use crate::state::{
 
 use super::load::read_state;
 
-/// The state in a file, with its packed rows in memory.
-pub(super) fn read_packed_state(path: &Path) -> Result<State, ReadError> {
-    Ok(pack(read_state(path)?, path, StoredBytes::from))
-}
-
-/// The state in a file with this stamp. The stamp must be older than the call.
-pub(crate) fn read_cached_state(
-    cache: &Cache,
+/// The state in a file with this stamp. The stamp must be older than the call. `previous` is the last
+/// state of that file.
+pub(super) fn read_packed_state(
     path: &Path,
-    stamp: FileStamp,
+    stamp: Option<FileStamp>,
+    previous: Option<&State>,
+    cache: Option<&Cache>,
 ) -> Result<State, ReadError> {
     if path.iter().any(|step| step == ".gantrycd") {
         let bytes = files::read(path)?;
         if let Some((freshness, key)) = identify_inventory(path, &bytes) {
-            let state = find_or_read(cache, key, path, || state::read(&bytes))?;
+            let state = match previous {
+                // A fetch of an unchanged state writes only a new date.
+                Some(previous) if previous.digest == Some(key) => previous.clone(),
+                _ => find_or_read(cache, key, path, || state::read(&bytes))?,
+            };
             return Ok(State {
                 cached_at: Some(freshness.cached_at),
                 first_cached_at: freshness.first_cached_at,
@@ -38,15 +39,13 @@ pub(crate) fn read_cached_state(
             });
         }
     }
-    if !cache.trusts(&stamp) {
-        return read_packed_state(path);
+    match cache.zip(stamp) {
+        Some((cache, stamp)) if cache.trusts(&stamp) => {
+            let key = Digest::new(("state", path, stamp, UserFile::digest_all()));
+            find_or_read(Some(cache), key, path, || read_state(path))
+        }
+        _ => Ok(pack(read_state(path)?, path, StoredBytes::from)),
     }
-    find_or_read(
-        cache,
-        Digest::new(("state", path, stamp, UserFile::digest_all())),
-        path,
-        || read_state(path),
-    )
 }
 
 /// Adds the state of an inventory that is about to be stored, so that the next start need not parse it.
@@ -75,16 +74,17 @@ fn identify_inventory(path: &Path, json: &[u8]) -> Option<(Freshness, Digest)> {
 }
 
 fn find_or_read(
-    cache: &Cache,
+    cache: Option<&Cache>,
     key: Digest,
     path: &Path,
     read: impl FnOnce() -> Result<State, ReadError>,
 ) -> Result<State, ReadError> {
-    let cached = cache.get_stored(key);
+    let cached = cache.and_then(|cache| cache.get_stored(key));
     let cached = cached.and_then(|(bytes, stored)| State::packed(bytes, |_| stored, reader(path)));
-    let state = match cached {
-        Some(state) => state,
-        None => pack(read()?, path, |bytes| cache.store(key, bytes)),
+    let state = match (cached, cache) {
+        (Some(state), _) => state,
+        (None, Some(cache)) => pack(read()?, path, |bytes| cache.store(key, bytes)),
+        (None, None) => pack(read()?, path, StoredBytes::from),
     };
     Ok(State {
         digest: Some(key),

@@ -9,7 +9,7 @@ use gantrycd_identity::StateRow;
 use gantrycd_language::eval::{Type, Value, ValueData};
 use rustc_hash::FxHashMap;
 
-use crate::project::{AddressOutputs, StackId, StackInput, StateAddress, is_same_arc};
+use crate::project::{AddressOutputs, StackId, StackInput, StateAddress};
 use crate::state::{OutputShapes, State};
 
 /// The states that have known outputs and exactly one owner, by address. Cheap to clone.
@@ -167,11 +167,14 @@ fn set_to_list(value: Value) -> Value {
     }
 }
 
-/// Does not compare rows: a state that is read again is another version.
 impl PartialEq for ReadableState {
     fn eq(&self, other: &Self) -> bool {
+        let has_same_state = match (&self.state, &other.state) {
+            (Some(own), Some(other)) => own.is_same_version(other),
+            (own, other) => own.is_none() && other.is_none(),
+        };
         self.owner == other.owner
-            && is_same_arc(self.state.as_ref(), other.state.as_ref())
+            && has_same_state
             && self.addresses == other.addresses
             && self.outputs == other.outputs
     }

@@ -102,7 +102,7 @@ impl AnalysisCache {
                 input.overlay = previous.overlay.clone();
                 input.readable_states = states.select(&previous.outline.read_states);
                 if previous.has_same_inputs(&input) {
-                    return (Arc::clone(previous), None);
+                    return (previous.with_date_of(&input), None);
                 }
             }
             input.readable_states = states.clone();
