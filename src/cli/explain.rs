@@ -23,7 +23,7 @@ use serde_json::{Value, json};
 use super::affected::invocation_json;
 use super::index::lookup::IndexLookup;
 use super::index::owners;
-use super::plans::{PlanOptions, Redaction};
+use super::plans::PlanOptions;
 use super::stack_argument::possible_names;
 use super::status::{describe_status, next_step_json};
 use super::{OutputFormat, WorkspaceArgs};
@@ -70,7 +70,7 @@ pub(super) fn run(arguments: &ExplainArgs) -> Result<ExitCode, String> {
         index.add_to(&mut loaded, |stack| matching.contains(&stack.id))?;
     }
     let snapshot = &loaded.snapshot;
-    let redaction = Redaction::new(snapshot).map_err(|it| it.to_string())?;
+    let redaction = snapshot.stacks.redaction();
     super::warn_unreadable_states(snapshot);
     if let Some(report) = ValueReport::find(snapshot, subject, stack) {
         super::print_as(

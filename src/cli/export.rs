@@ -14,7 +14,6 @@ use gantrycd_views::report::json::{
 use gantrycd_views::report::{Markup, ResourceReport, describe_dependency, row_name};
 use serde_json::{Value, json};
 
-use super::plans::Redaction;
 use super::{OutputFormat, OutputSyntax, WorkspaceArgs};
 
 /// Prints all resources with their identities, the duplicates and the dependencies.
@@ -28,7 +27,7 @@ pub(super) fn run(args: &WorkspaceArgs) -> Result<ExitCode, String> {
         ),
         OutputFormat::Text => (OutputSyntax::Text, render_text(&read.snapshot)),
     };
-    let redaction = Redaction::new(&read.snapshot).map_err(|it| it.to_string())?;
+    let redaction = read.snapshot.stacks.redaction();
     super::print_as(syntax, &redaction.apply(text))?;
     Ok(ExitCode::SUCCESS)
 }

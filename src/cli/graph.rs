@@ -10,7 +10,6 @@ use gantrycd_views::graph::{
 };
 
 use super::index::lookup::IndexLookup;
-use super::plans::Redaction;
 
 /// Arguments of `graph`.
 #[derive(clap::Args)]
@@ -92,7 +91,7 @@ pub(super) fn run(arguments: &GraphArgs) -> Result<ExitCode, String> {
         }
         Err(error) => return Err(error.to_string()),
     };
-    let redaction = Redaction::new(&read.snapshot).map_err(|it| it.to_string())?;
+    let redaction = read.snapshot.stacks.redaction();
     let text = redaction.apply(graph.render(arguments.format(), &arguments.links));
     match &arguments.output {
         Some(file) => {

@@ -1,8 +1,8 @@
 //! The option `--plan STACK=FILE` of `check`, `explain` and `affected`.
 
 mod notes;
-mod redaction;
 mod scopes;
+mod sensitive_fixes;
 
 use std::fs::File;
 use std::io::{self, IsTerminal};
@@ -10,7 +10,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 pub(super) use notes::find_notes;
-pub(super) use redaction::{Redaction, remove_sensitive_fixes};
+pub(super) use sensitive_fixes::remove_sensitive_fixes;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::canonical_path;

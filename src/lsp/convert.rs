@@ -70,10 +70,9 @@ pub(super) fn diagnostic(
     if !capabilities.related_information {
         lines.append(&mut details);
     }
+    // The last pass over the output does not know the stacks of a draft.
     let prepare = |line: String| {
-        escape_control_characters(&name_fetch_action(
-            &snapshot.stacks.hide_sensitive_ids(line),
-        ))
+        escape_control_characters(&name_fetch_action(&snapshot.stacks.redaction().apply(line)))
     };
     let details = details.into_iter().filter_map(|detail| {
         let uri = session.uri_of(&finding.location.path)?;
@@ -99,7 +98,7 @@ pub(super) fn diagnostic(
         related_information: capabilities.related_information.then(|| related.collect()),
         data: finding
             .headline()
-            .map(|headline| serde_json::json!({ "headline": headline })),
+            .map(|headline| serde_json::json!({ "headline": snapshot.stacks.redaction().apply(headline.to_owned()) })),
     }
 }
 
@@ -123,7 +122,7 @@ pub(super) fn hover_with(
     };
     let settings = &file.view.editor_settings;
     let hover = find(file.snapshot, settings, &file.path, offset, &link)?;
-    let mut text = name_fetch_action(&file.snapshot.stacks.hide_sensitive_ids(hover.markdown));
+    let mut text = name_fetch_action(&file.snapshot.stacks.redaction().apply(hover.markdown));
     if let Some(states) = describe_states(file, Span::empty_at(offset as usize)) {
         text += &format!("\n\n{states}");
     }

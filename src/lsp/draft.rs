@@ -213,14 +213,9 @@ pub(super) async fn diagnostics(
         let fresh = WorkspaceView::new(&snapshot, findings);
         let before = before.as_deref().unwrap_or(&fresh);
         let shown = before.shown_after_edit(&path, &fresh)?;
-        let diagnostics = shown.iter().map(|shown| {
-            let mut diagnostic = convert::diagnostic(session, shown, Some(file.source()));
-            diagnostic.message = before
-                .snapshot
-                .stacks
-                .hide_sensitive_ids(diagnostic.message);
-            diagnostic
-        });
+        let diagnostics = shown
+            .iter()
+            .map(|shown| convert::diagnostic(session, shown, Some(file.source())));
         Some((document, diagnostics.collect()))
     });
     answer.await

@@ -101,7 +101,10 @@ fn render_graph(
     open: bool,
 ) -> Result<Value, CommandError> {
     let graph = Graph::new(snapshot, selection)?;
-    let text = graph.render(format, DEFAULT_LINKS);
+    let text = snapshot
+        .stacks
+        .redaction()
+        .apply(graph.render(format, DEFAULT_LINKS));
     if !open {
         return Ok(json!({ "format": format, "text": text, "root": uri_of(&snapshot.root) }));
     }

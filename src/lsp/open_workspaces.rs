@@ -193,6 +193,11 @@ impl OpenWorkspaces {
             .iter()
             .filter_map(|workspace| workspace.view.clone());
         self.view.workspaces = views.collect();
+        let redactions = self
+            .view
+            .snapshots()
+            .map(|snapshot| snapshot.stacks.redaction());
+        self.view.redactions = redactions.filter(|it| !it.is_empty()).cloned().collect();
         AnalysisResult {
             view: Arc::new(self.view.clone()),
             ..result

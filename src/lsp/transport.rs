@@ -16,6 +16,7 @@ use std::time::{Duration, Instant};
 
 use futures::{FutureExt as _, SinkExt as _, StreamExt as _};
 use gantrycd_inputs::state::LostRows;
+use gantrycd_plan::Redaction;
 use serde::{Deserialize as _, Serialize};
 use serde_json::Value;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt as _, BufReader, BufWriter};
@@ -29,7 +30,7 @@ use tower_service::Service as _;
 use super::codec::{self, InvalidMessage, Message};
 use super::session::Session;
 use super::session_log::SessionLog;
-use super::uri::{DID_OPEN, UriNormalizer};
+use super::uri::{DID_OPEN, URI_MEMBERS, UriNormalizer};
 use super::{LspHandler, parent_process, tree};
 
 /// How long the last responses and the end of child processes may take.
@@ -46,6 +47,9 @@ pub(super) const PANIC_VARIABLE: &str = "GANTRYCD_LS_PANIC";
 const CANCEL_PROGRESS: &str = "window/workDoneProgress/cancel";
 
 const DID_CHANGE: &str = "textDocument/didChange";
+
+/// The client does not show these members. It writes them into a file, or sends them back.
+const EXACT_MEMBERS: [&str; 4] = ["arguments", "data", "id", "newText"];
 
 type ClientRequests = <ClientSocket as Loopback>::RequestStream;
 type ClientResponses = <ClientSocket as Loopback>::ResponseSink;
@@ -70,6 +74,7 @@ pub(super) async fn serve(
     let (uri_normalizer, log) = (Arc::new(UriNormalizer::default()), Arc::new(log));
     let writer = MessageWriter {
         output: BufWriter::with_capacity(OUTPUT_BUFFER_SIZE, output),
+        session: session.clone(),
         uri_normalizer: uri_normalizer.clone(),
         log: log.clone(),
     };
@@ -240,6 +245,7 @@ fn document_path(session: &Session, params: &Value) -> Option<PathBuf> {
 /// Writes messages to the client.
 struct MessageWriter<W> {
     output: BufWriter<W>,
+    session: Arc<Session>,
     uri_normalizer: Arc<UriNormalizer>,
     log: Arc<SessionLog>,
 }
@@ -280,15 +286,36 @@ impl<W: AsyncWrite + Unpin> MessageWriter<W> {
     }
 
     async fn send(&mut self, message: &impl Serialize) -> io::Result<()> {
-        let body = if self.uri_normalizer.is_empty() {
+        let redactions = self.session.view.borrow().redactions.clone();
+        let body = if self.uri_normalizer.is_empty() && redactions.is_empty() {
             serde_json::to_vec(message)?
         } else {
             let mut message = serde_json::to_value(message)?;
             self.uri_normalizer.restore_uris(&mut message);
+            for redaction in &redactions {
+                hide_sensitive_ids(&mut message, redaction);
+            }
             serde_json::to_vec(&message)?
         };
         let mut framed = format!("Content-Length: {}\r\n\r\n", body.len()).into_bytes();
         framed.extend(body);
         self.output.write_all(&framed).await
+    }
+}
+
+fn hide_sensitive_ids(message: &mut Value, redaction: &Redaction) {
+    match message {
+        Value::String(text) => *text = redaction.apply(std::mem::take(text)),
+        Value::Array(items) => items
+            .iter_mut()
+            .for_each(|item| hide_sensitive_ids(item, redaction)),
+        Value::Object(members) => {
+            for (name, member) in members {
+                if !EXACT_MEMBERS.contains(&&**name) && !URI_MEMBERS.contains(&&**name) {
+                    hide_sensitive_ids(member, redaction);
+                }
+            }
+        }
+        Value::Null | Value::Bool(_) | Value::Number(_) => {}
     }
 }

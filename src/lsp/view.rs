@@ -9,6 +9,7 @@ use gantrycd_base::text::{Position, Source, Span};
 use gantrycd_inputs::project::Workspace;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_language::eval::Location;
+use gantrycd_plan::Redaction;
 use tower_lsp::ls_types::{self as lsp, Uri};
 
 use super::convert;
@@ -22,6 +23,8 @@ pub(super) struct AnalysisView {
     /// The revision of the session that was analysed.
     pub(super) revision: u64,
     pub(super) workspaces: Vec<Arc<WorkspaceView>>,
+    /// One for each workspace with sensitive ids.
+    pub(super) redactions: Vec<Redaction>,
     /// Whether some stacks are not loaded yet.
     pub(super) is_partial: bool,
     pub(super) editor_settings: Arc<Settings>,

@@ -17,5 +17,6 @@ mod released;
 mod repositories;
 mod scopes;
 mod secrets;
+mod sensitive_ids;
 mod shared_module;
 mod unsaved_edits;

@@ -107,7 +107,7 @@ pub(crate) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
             }
         }
     }
-    hide_sensitive_names(snapshot, &mut stacks).map_err(|it| it.to_string())?;
+    hide_sensitive_names(snapshot, &mut stacks);
     let result = with_connection(&server, async |index| {
         let knows_backends = note_old_schema(index).await?;
         let published = index.list_prunable(&publisher).await?;

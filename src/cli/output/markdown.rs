@@ -9,9 +9,10 @@ use gantrycd_analysis::TouchedObject;
 use gantrycd_base::text::{MAX_NAMES, count_noun, join_names, shorten};
 use gantrycd_checks::Finding;
 use gantrycd_language::eval::Location;
+use gantrycd_plan::Redaction;
 use gantrycd_views::report::{ApplyOrder, OutputSyntax, escape_output, markdown};
 
-use crate::plans::{Redaction, find_notes};
+use crate::plans::find_notes;
 
 use super::finding_group::FindingGroup;
 use super::problem::Problem;

@@ -24,8 +24,6 @@ use gantrycd_checks::Severity;
 use gantrycd_views::report::json::format_json;
 use gantrycd_views::report::{OutputSyntax, escape_output};
 
-use super::plans::Redaction;
-
 pub(super) use finding_group::ProblemCounts;
 pub(super) use report::CheckReport;
 pub(super) use report_file::ReportFile;
@@ -91,7 +89,7 @@ type Cleaner<'a> = &'a (dyn Fn(String) -> String + Sync);
 
 /// Writes the report without sensitive names, and without commands for a pipeline.
 fn render(report: &CheckReport, options: &OutputOptions, write: Writer) -> Result<(), String> {
-    let redaction = Redaction::new(report.snapshot).map_err(|it| it.to_string())?;
+    let redaction = report.snapshot.stacks.redaction();
     let escape = |text: String| escape_output(&text, options.format.syntax());
     let clean = |text: String| escape(redaction.apply(text));
     let output = match options.format {
@@ -102,7 +100,7 @@ fn render(report: &CheckReport, options: &OutputOptions, write: Writer) -> Resul
         CheckFormat::Sarif => return sarif::render(report, &clean, write),
         CheckFormat::Github => github_annotations::render(report),
         CheckFormat::Gitlab => format_json(&gitlab::issues(report)),
-        CheckFormat::Markdown => return write(&escape(markdown::render(report, &redaction))),
+        CheckFormat::Markdown => return write(&escape(markdown::render(report, redaction))),
         CheckFormat::Junit => junit::render(report, options.failing)?,
     };
     write(&clean(output))

@@ -41,8 +41,8 @@ pub use outputs::{
 };
 pub use real_plan::is_needed_argument;
 pub use stacks::{
-    GapExtent, LazyStack, PinnedFiles, PossibleState, ResourceCoverage, StackOutline, StackSummary,
-    Stacks, plan_stack,
+    GapExtent, LazyStack, PinnedFiles, PossibleState, Redaction, ResourceCoverage, StackOutline,
+    StackSummary, Stacks, plan_stack,
 };
 
 /// Items that only `tests/unit` uses.

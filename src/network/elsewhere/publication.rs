@@ -2,7 +2,6 @@
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use aho_corasick::{AhoCorasick, BuildError};
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::{IndexSubject, RecordedAs, RecordedId, RecordedUse, RowRef};
 use gantrycd_identity::{MentionKind, ResourceType, SensitiveAttributes, StateRow};
@@ -83,18 +82,13 @@ pub fn stack_to_publish(
 }
 
 /// Replaces each id that contains a sensitive name of any stack of the workspace. Its key stays.
-pub fn hide_sensitive_names(
-    snapshot: &Snapshot,
-    stacks: &mut [StackToPublish],
-) -> Result<(), BuildError> {
-    let ids = snapshot.stacks.sensitive_ids().iter();
-    let sensitive = AhoCorasick::new(ids.map(|id| id.as_bytes()))?;
+pub fn hide_sensitive_names(snapshot: &Snapshot, stacks: &mut [StackToPublish]) {
+    let redaction = snapshot.stacks.redaction();
     for row in stacks.iter_mut().flat_map(|stack| &mut stack.rows) {
-        if let Some(object) = row.object.as_mut().filter(|it| sensitive.is_match(&*it.id)) {
+        if let Some(object) = row.object.as_mut().filter(|it| redaction.matches(&it.id)) {
             object.id = row.key.to_hidden_id().into();
         }
     }
-    Ok(())
 }
 
 pub(super) fn is_excluded(snapshot: &Snapshot, stack: &StackDefinition) -> bool {

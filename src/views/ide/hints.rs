@@ -58,7 +58,7 @@ pub fn hints(snapshot: &Snapshot, path: &Path, span: Span) -> Vec<Hint> {
 /// `None` if the resource has neither a recorded nor a planned identity.
 fn label_and_tooltip(snapshot: &Snapshot, row: RowRef) -> Option<(String, String)> {
     let report = ResourceReport::new(snapshot, row);
-    let short = shorten_identity(report.identity()?);
+    let short = shorten_identity(snapshot, report.identity()?);
     let label = match (report.recorded, report.planned) {
         (IdentityStatus::Claims(_), _) => short,
         (IdentityStatus::Reads(_), _) => format!("reads {short}"),
@@ -75,11 +75,12 @@ fn label_and_tooltip(snapshot: &Snapshot, row: RowRef) -> Option<(String, String
 }
 
 /// The service and the resource of an ARN, or another id, and the realm.
-fn shorten_identity(identity: &Identity) -> String {
-    let fields: Vec<&str> = identity.id.splitn(6, ':').collect();
+fn shorten_identity(snapshot: &Snapshot, identity: &Identity) -> String {
+    let id = snapshot.stacks.redaction().apply(identity.id.to_string());
+    let fields: Vec<&str> = id.splitn(6, ':').collect();
     let id = match fields[..] {
         ["arn", _, service, _, _, resource] => format!("{service}:…:{}", elide_middle(resource)),
-        _ => elide_middle(&identity.id),
+        _ => elide_middle(&id),
     };
     match &identity.realm {
         Some(realm) => format!("{id} in realm {realm}"),

@@ -202,7 +202,7 @@ impl<'a> ValueReport<'a> {
         let texts = Vec::from_iter(
             values
                 .iter()
-                .map(|it| self.snapshot.stacks.hide_sensitive_ids(it.value.preview())),
+                .map(|it| self.snapshot.stacks.redaction().apply(it.value.preview())),
         );
         let has_one_value = texts.iter().all(|text| *text == texts[0]);
         for (value, text) in values.into_iter().zip(texts) {
@@ -255,7 +255,7 @@ impl<'a> ValueReport<'a> {
                 .filter(|it| !it.entries().is_empty() && !it.is_sensitive()),
         );
         let texts = values.map(|value| value.preview_differences(&maps));
-        let texts = Vec::from_iter(texts.map(|it| self.snapshot.stacks.hide_sensitive_ids(it)));
+        let texts = Vec::from_iter(texts.map(|it| self.snapshot.stacks.redaction().apply(it)));
         texts
             .iter()
             .map(|text| cut_at_difference(text, &texts))

@@ -3,7 +3,6 @@
 use std::ops::Index;
 use std::sync::{Arc, OnceLock};
 
-use arcstr::ArcStr;
 use gantrycd_inputs::project::StackId;
 use rayon::prelude::*;
 use rustc_hash::FxHashMap;
@@ -11,6 +10,7 @@ use rustc_hash::FxHashMap;
 use crate::model::Stack;
 
 use super::lazy_stack::LazyStack;
+use super::redaction::{Redaction, has_sensitive_names};
 
 /// Stacks, sorted by name. Cheap to clone.
 ///
@@ -22,7 +22,7 @@ pub struct Stacks {
     positions: Arc<FxHashMap<StackId, usize>>,
     /// See [`Self::with_temporary`].
     temporary: Option<Arc<Stack>>,
-    pub(crate) sensitive_ids: Arc<OnceLock<Box<[ArcStr]>>>,
+    pub(super) redaction: Arc<OnceLock<Redaction>>,
 }
 
 impl Stacks {
@@ -33,7 +33,7 @@ impl Stacks {
             positions: Arc::new(positions.collect()),
             sorted: sorted.into(),
             temporary: None,
-            sensitive_ids: Arc::default(),
+            redaction: Arc::default(),
         }
     }
 
@@ -42,8 +42,11 @@ impl Stacks {
         let mut stacks = self.clone();
         stacks.temporary = None;
         for new in versions {
-            if new.has_sensitive_names() || self.lazy(new.id).has_sensitive_names() {
-                stacks.sensitive_ids = Arc::default();
+            if new.plan.is_some()
+                || has_sensitive_names(&new)
+                || has_sensitive_names(self.lazy(new.id))
+            {
+                stacks.redaction = Arc::default();
             }
             let position = self.position(new.id);
             Arc::make_mut(&mut stacks.sorted)[position] = new;

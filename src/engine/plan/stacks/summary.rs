@@ -19,6 +19,7 @@ use crate::uses::{
 };
 
 use super::LazyStack;
+use super::redaction::SensitiveIds;
 
 #[derive(Serialize, Deserialize)]
 pub struct StackSummary {
@@ -28,6 +29,7 @@ pub struct StackSummary {
     output_changes: OutputChanges,
     passed_values: Limited<BTreeMap<RowId, PassedValue>>,
     login_scopes: Vec<(ScopeKey, Arc<str>)>,
+    sensitive_ids: SensitiveIds,
 }
 
 impl StackSummary {
@@ -39,6 +41,7 @@ impl StackSummary {
             output_changes: OutputChanges::find(stack),
             passed_values: find_passed_values(stack),
             login_scopes: list_login_scopes(stack),
+            sensitive_ids: SensitiveIds::find(stack),
         })
     }
 }
@@ -51,6 +54,7 @@ impl LazyStack {
         self.answers.get_or_init(|| summary.output_changes);
         self.answers.get_or_init(|| summary.passed_values);
         self.answers.get_or_init(|| summary.login_scopes);
+        self.answers.get_or_init(|| summary.sensitive_ids);
     }
 
     pub fn argument_ids(&self) -> &ArgumentIds {
@@ -96,7 +100,7 @@ impl LazyStack {
         NextOutputs::new(self, changes, planned, names)
     }
 
-    fn search<T>(&self, find: impl FnOnce(&Stack) -> T) -> T {
+    pub(super) fn search<T>(&self, find: impl FnOnce(&Stack) -> T) -> T {
         let found = find(&self.force().temporary());
         // The parsed bodies of all stacks would need too much memory.
         self.drop_inactive_bodies();

@@ -175,7 +175,8 @@ pub(super) fn line_of_duplicate(snapshot: &Snapshot, group: &Duplicate) -> TreeL
     let resource_type = group.key.resource_type.to_string();
     let names = join_names(rows.map(|it| row_name(snapshot, *it)), "\n");
     // A sidebar cuts the line, and the ids of one type all start alike.
-    let name = group.key.id.rsplit([':', '/']).find(|it| !it.is_empty());
+    let id = snapshot.stacks.redaction().apply(group.key.id.to_string());
+    let name = id.rsplit([':', '/']).find(|it| !it.is_empty());
     TreeLine {
         description: format!(
             "{} ({}{identity})",

@@ -1,0 +1,219 @@
+//! Hides the ids that reveal a sensitive name. A state or a plan marks the name, but not the ARN that
+//! contains it.
+//!
+//! The analysis needs these ids to find the harm. So both programs remove them from their finished output,
+//! which covers every check and every format. Code that shortens an id must hide it first.
+
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+
+use aho_corasick::{AhoCorasick, MatchKind};
+use arcstr::ArcStr;
+use gantrycd_base::text::escape_control_characters;
+use gantrycd_identity::{IdOrigin, SENSITIVE};
+use gantrycd_inputs::project::StackInput;
+use percent_encoding::{AsciiSet, CONTROLS, percent_decode_str, utf8_percent_encode};
+use serde::{Deserialize, Serialize};
+
+use crate::model::Stack;
+
+use super::lazy_stack::LazyStack;
+use super::stack_list::Stacks;
+
+/// The characters that the id of a Terraform identity encodes in its values.
+const ENCODED_IN_IDS: &AsciiSet = &CONTROLS.add(b' ').add(b'%').add(b'&').add(b'=');
+
+/// The recorded ids of one stack that have a sensitive name.
+#[derive(Serialize, Deserialize)]
+pub(super) struct SensitiveIds(Box<[ArcStr]>);
+
+impl SensitiveIds {
+    pub(super) fn find(stack: &Stack) -> Self {
+        // Most states have none, and their rows can stay packed.
+        if !has_sensitive_names(stack) {
+            return Self(Box::default());
+        }
+        let rows = stack.records().zip(stack.rows.unpack_all());
+        let rows = rows.filter(|(record, _)| record.row.attributes.has_sensitive_name);
+        let ids = rows.flat_map(|(record, row)| {
+            let identities = row.objects().into_iter().flatten();
+            let discovered = identities.filter(|it| it.origin != IdOrigin::Declared);
+            let attributes = &record.row.attributes;
+            // `explain` also shows the ids that no rule has accepted. A bare one may be an ordinary word.
+            let further = ["id", "self_link"]
+                .into_iter()
+                .filter_map(|name| attributes.text(name));
+            let paths = further.filter(|id| id.contains('/'));
+            discovered
+                .map(|it| &it.id)
+                .chain(attributes.full_id())
+                .chain(paths)
+        });
+        Self(
+            ids.filter(|id| !id.is_empty() && *id != SENSITIVE)
+                .cloned()
+                .collect(),
+        )
+    }
+}
+
+pub(super) fn has_sensitive_names(stack: &StackInput) -> bool {
+    (stack.state.as_ref()).is_some_and(|state| state.file.has_sensitive_names)
+}
+
+impl LazyStack {
+    /// The recorded ids with a sensitive name. They are a part of the summary.
+    pub fn sensitive_ids(&self) -> &[ArcStr] {
+        if !has_sensitive_names(self) {
+            return &[];
+        }
+        &self
+            .answers
+            .get_or_init(|| self.search(SensitiveIds::find))
+            .0
+    }
+}
+
+impl Stacks {
+    pub fn redaction(&self) -> &Redaction {
+        if let Some(known) = self.redaction.get() {
+            return known;
+        }
+        // Planning can run other tasks on this thread, so it must not hold the lock.
+        let recorded = self.iter_lazy().flat_map(|stack| stack.sensitive_ids());
+        let ids = recorded
+            .map(|id| id.as_str().into())
+            .chain(self.find_ids_with_planned_names());
+        let redaction = Redaction::new(ids.flat_map(|id| spellings(&id)).collect());
+        self.redaction.get_or_init(|| redaction)
+    }
+
+    /// A real plan marks bare names. These can be ordinary words, so only the ids around them are hidden.
+    fn find_ids_with_planned_names(&self) -> Vec<Cow<'_, str>> {
+        let plans = self.iter_lazy().filter_map(|stack| stack.saved_plan());
+        let names = plans.flat_map(|plan| &plan.sensitive_names).cloned();
+        let Redaction(Some(names)) = Redaction::new(names.collect()) else {
+            return Vec::new();
+        };
+        let ids = self.plan_all().flat_map(|stack| ids_of_stack(stack));
+        let hidden = ids.filter(|id| {
+            let decoded = percent_decode_str(id).decode_utf8_lossy();
+            [&**id, &*decoded]
+                .iter()
+                .any(|text| names.is_match(&text.to_lowercase()))
+        });
+        hidden.collect()
+    }
+}
+
+/// Finds the texts to hide. `None` if there are none. Cheap to clone.
+#[derive(Clone)]
+pub struct Redaction(Option<AhoCorasick>);
+
+impl Redaction {
+    fn new(texts: BTreeSet<String>) -> Self {
+        if texts.is_empty() {
+            return Self(None);
+        }
+        // Azure writes one id in several cases.
+        let finder = AhoCorasick::builder()
+            .ascii_case_insensitive(true)
+            .match_kind(MatchKind::LeftmostLongest)
+            .build(texts);
+        Self(Some(finder.expect("the ids have less than 2 GB")))
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.0.is_none()
+    }
+
+    /// Whether a text has a sensitive id.
+    pub fn matches(&self, text: &str) -> bool {
+        self.0.as_ref().is_some_and(|finder| finder.is_match(text))
+    }
+
+    pub fn apply(&self, text: String) -> String {
+        let Some(finder) = &self.0 else {
+            return text;
+        };
+        let mut shown = String::new();
+        let mut rest = &*text;
+        while let Some(found) = finder.find(rest) {
+            shown.extend([&rest[..found.start()], SENSITIVE]);
+            rest = skip_rest_of_id(&rest[found.end()..]);
+        }
+        shown + rest
+    }
+}
+
+/// Another id can continue a sensitive one. Its end, such as `-dlq`, would show how the two names differ.
+fn skip_rest_of_id(mut text: &str) -> &str {
+    let is_in_word = |c: char| c.is_alphanumeric();
+    loop {
+        text = text.trim_start_matches(is_in_word);
+        match text.strip_prefix(['-', '_', '.', '/', ':']) {
+            Some(rest) if rest.starts_with(is_in_word) => text = rest,
+            _ => return text,
+        }
+    }
+}
+
+/// The ids of all rows, and the recorded attributes that `explain` shows.
+fn ids_of_stack(stack: &Stack) -> impl Iterator<Item = Cow<'_, str>> {
+    let identities = stack
+        .rows
+        .unpack_all()
+        .iter()
+        .flat_map(|row| row.objects())
+        .flatten();
+    let attributes = stack.records().flat_map(|record| {
+        let attributes = &record.row.attributes;
+        let ids = attributes
+            .others
+            .iter()
+            .map(|(_, text)| text)
+            .chain(attributes.full_id().map(ArcStr::as_str));
+        // A bare name may also be a word of the output, so it is found only with its key.
+        let pairs = attributes
+            .terraform_identity
+            .iter()
+            .flat_map(|identity| identity.iter());
+        ids.map(Cow::from)
+            .chain(pairs.map(|(key, value)| format!("{key} = {value:?}").into()))
+    });
+    identities
+        .map(|identity| identity.id.as_str().into())
+        .chain(attributes)
+}
+
+/// An id as messages write it, in text, JSON, XML and the commands of GitHub workflows.
+fn spellings(id: &str) -> impl Iterator<Item = String> + use<> {
+    let in_messages = [
+        id.to_owned(),
+        utf8_percent_encode(id, ENCODED_IN_IDS).to_string(),
+        escape_control_characters(id).to_string(),
+        unquote(&format!("{id:?}")),
+    ];
+    in_messages.into_iter().flat_map(|text| {
+        let xml = text
+            .replace('&', "&amp;")
+            .replace('<', "&lt;")
+            .replace('>', "&gt;");
+        let command = text
+            .replace('%', "%25")
+            .replace('\r', "%0D")
+            .replace('\n', "%0A");
+        [
+            unquote(&serde_json::Value::from(&*text).to_string()),
+            xml.replace('"', "&quot;").replace('\'', "&apos;"),
+            xml,
+            command.replace(':', "%3A").replace(',', "%2C"),
+            command,
+            text,
+        ]
+    })
+}
+
+fn unquote(quoted: &str) -> String {
+    quoted[1..quoted.len() - 1].to_owned()
+}
