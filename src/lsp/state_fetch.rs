@@ -20,7 +20,8 @@ use std::time::{Duration, SystemTime};
 
 use gantrycd_base::files::file_name;
 use gantrycd_network::fetch::{
-    CancelToken, FetchProgress, FetchRun, FetchTarget, Logins, PackageRun, stack_states_json,
+    CancelToken, FailureKind, FetchOutcome, FetchProgress, FetchRun, FetchSummary, FetchTarget,
+    Logins, PackageRun, stack_states_json,
 };
 use parking_lot::{MappedMutexGuard, Mutex, MutexGuard};
 use serde_json::{Value, json};
@@ -175,7 +176,7 @@ async fn fetch_for_user(
     }
     // A refusal must not wait for a running fetch.
     if let Some(answer) = request.answer {
-        request.path = Some(store_answer(&session, &request, answer).await?);
+        store_answer(&session, &mut request, answer).await?;
         if answer == Answer::Never {
             return Ok(Value::Null);
         }
@@ -186,19 +187,20 @@ async fn fetch_for_user(
     tokio::spawn(fetch_and_report(session, request, cancel, token)).await?
 }
 
-/// Returns the root of the workspace that the answer is for.
+/// Also limits the request to the repository that the answer is for.
 async fn store_answer(
     session: &Session,
-    request: &FetchRequest,
+    request: &mut FetchRequest,
     answer: Answer,
-) -> Result<PathBuf, CommandError> {
+) -> Result<(), CommandError> {
     let fetcher = &session.state_fetcher;
     let view = session.complete_view().await;
     let snapshots = request.select_workspaces(fetcher, &view)?;
     let root = &snapshots.first().ok_or(CommandError::NoWorkspace)?.root;
+    let repository = request.limit_to_answered(fetcher, root);
     let stored = fetcher
         .consents
-        .update(root, |consent| consent.answer = Some(answer));
+        .update(&repository, |consent| consent.answer = Some(answer));
     // The problems of an earlier answer end with it, also in the status.
     *fetcher.history(root) = FetchHistory::default();
     fetcher.follow_answer(root);
@@ -208,11 +210,11 @@ async fn store_answer(
             "gantrycd cannot store your answer, so it holds only until the server ends: {error}"
         );
         show_notice(&session.client, MessageType::WARNING, &message).await;
-    } else if answer == Answer::Never && view.workspaces.len() > 1 {
-        let message = format!("gantrycd: {} will not be fetched", file_name(root));
+    } else if answer == Answer::Never && (view.workspaces.len() > 1 || repository != **root) {
+        let message = format!("gantrycd: {} will not be fetched", file_name(&repository));
         show_notice(&session.client, MessageType::INFO, &message).await;
     }
-    Ok(root.to_path_buf())
+    Ok(())
 }
 
 async fn fetch_and_report(
@@ -310,7 +312,10 @@ async fn fetch(
                 counts.send_replace((done + progress.done, total + progress.total));
             }
         };
-        let states = run.run(report).await;
+        let mut states = run.run(report).await;
+        if force {
+            accept_deletions(&mut states);
+        }
         let run = PackageRun {
             snapshot: workspace.snapshot.clone(),
             requests: workspace.modules,
@@ -334,6 +339,19 @@ async fn fetch(
         session.log_to_client(MessageType::WARNING, log);
     }
     summary
+}
+
+/// `force` deletes the stored state of a Terraform workspace that is gone. The user has asked for that,
+/// so it is no failure.
+fn accept_deletions(states: &mut FetchSummary) {
+    for result in &mut states.results {
+        if let FetchOutcome::Failed(failure) = &result.outcome
+            && failure.kind == FailureKind::NoWorkspace
+            && result.changed_files.iter().any(|path| !path.exists())
+        {
+            result.outcome = FetchOutcome::NoState;
+        }
+    }
 }
 
 fn next_token() -> ProgressToken {

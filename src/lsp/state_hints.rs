@@ -88,7 +88,7 @@ pub(super) fn describe_outdated(stacks: &[StackId]) -> String {
 pub(super) fn describe_obstacles(obstacles: &[(StackId, &Obstacle)]) -> Option<String> {
     let (name, first) = obstacles.first()?;
     Some(format!(
-        "{} cannot be kept current. Fetch the states after each apply ({name}: {}).",
+        "{} cannot be kept current. An apply shows up only after your next fetch ({name}: {}).",
         count_noun(obstacles.len(), "stack"),
         first.reason
     ))
@@ -142,11 +142,18 @@ pub(super) fn describe_states(file: &OpenFile, span: Span) -> Option<String> {
             count_noun(count, "stack")
         )),
     }
-    lines.extend(describe_own_states(file, &snapshot.stacks_of(config)));
+    let own = snapshot.stacks_of(config);
+    lines.extend(describe_own_states(file, &own));
     if lines.is_empty() || !file.session.state_fetcher.is_trusted() {
         return None;
     }
-    lines.push(format!("Quick fix: \"{FETCH_TITLE}\""));
+    let is_outdated = list_outdated(snapshot).iter().any(|id| own.contains(id));
+    let title = if is_outdated {
+        REPLACE_TITLE
+    } else {
+        FETCH_TITLE
+    };
+    lines.push(format!("Quick fix: \"{title}\""));
     Some(Vec::from_iter(lines.iter().map(|line| prose(line))).join("  \n"))
 }
 

@@ -29,13 +29,16 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The time between two rounds in one workspace.
 const ROUND_PAUSE: Duration = Duration::from_secs(30);
 
+/// The least time between two questions about a state that no open file needs.
+const UNWATCHED_PAUSE: Duration = Duration::from_secs(5 * 60);
+
 /// The shorter time after the base has moved.
 const PAUSE_AFTER_MOVE: Duration = Duration::from_secs(5);
 
 /// After this long without an edit or a request, the user counts as away.
 const AWAY_AFTER: Duration = Duration::from_secs(10 * 60);
 
-/// A shared module can have hundreds of stacks, and so can a failed login. They take turns.
+/// A shared module can have hundreds of stacks, and so can the rest of a workspace. They take turns.
 const MAX_TURNS: usize = 32;
 
 struct LastRound {
@@ -117,7 +120,6 @@ async fn run_round(session: &Session, root: &Arc<Path>, is_for_all: bool) {
         snapshot: snapshot.clone(),
         targets,
         backends: consent.backends,
-        lists_all: is_for_all,
         failed,
         settings: snapshot.merged_settings(&view.editor_settings).states,
         logins: fetcher.logins.clone(),
@@ -130,16 +132,17 @@ async fn run_round(session: &Session, root: &Arc<Path>, is_for_all: bool) {
     session.add_file_changes(FileChanges::from_paths(summary.changed_files()));
 }
 
-/// All missing and new states, and those of the watched and the troubled ones that have waited longest.
+/// All missing and new states, and those of the watched and the other ones that have waited longest.
 fn choose_due(
     names: BTreeSet<StackId>,
     snapshot: &Snapshot,
     history: &FetchHistory,
     watched_directories: &BTreeSet<&Path>,
 ) -> BTreeSet<StackId> {
+    let unwatched_pause = adjustable("UNWATCHED", UNWATCHED_PAUSE);
     let mut due = BTreeSet::new();
     let mut watched = Vec::new();
-    let mut troubled = Vec::new();
+    let mut others = Vec::new();
     for name in names {
         let stack = snapshot.stacks.get_lazy(name);
         let is_missing = stack.is_some_and(|stack| lacks_remote_state(stack));
@@ -149,11 +152,13 @@ fn choose_due(
             Some(last) if !last.is_repeatable(round_pause()) => {}
             Some(last) if is_missing && !last.has_problem() => _ = due.insert(name),
             Some(last) if is_watched => watched.push((last.time, name)),
-            Some(last) if last.has_problem() => troubled.push((last.time, name)),
+            Some(last) if last.has_problem() || last.time.elapsed() >= unwatched_pause => {
+                others.push((last.time, name))
+            }
             Some(_) => {}
         }
     }
-    for mut queue in [watched, troubled] {
+    for mut queue in [watched, others] {
         queue.sort();
         due.extend(queue.iter().take(MAX_TURNS).map(|(_, name)| name));
     }

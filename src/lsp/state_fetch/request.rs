@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_inputs::github::paths::find_repository_root;
 use gantrycd_inputs::project::{StackId, normalize};
 use gantrycd_inputs::settings::StateSettings;
 use gantrycd_network::fetch::{
@@ -23,7 +24,7 @@ use crate::view::AnalysisView;
 #[derive(Clone)]
 pub(super) struct FetchRequest {
     /// A file or a folder of the workspace. `None` stands for all open workspaces.
-    pub(super) path: Option<PathBuf>,
+    path: Option<PathBuf>,
     stacks: RequestedStacks,
     /// `None` uses the workspace's setting.
     workspaces: Option<WorkspaceFilter>,
@@ -164,6 +165,21 @@ impl FetchRequest {
             return Err(CommandError::UnclearRepository);
         }
         Ok(snapshots)
+    }
+
+    /// Limits the request to the repository that its answer is for, and returns the root of that. The
+    /// question is about a whole workspace, but the user can refuse a nested repository, and allow it again.
+    pub(super) fn limit_to_answered(&mut self, fetcher: &StateFetcher, root: &Path) -> PathBuf {
+        let path = self.path.replace(root.to_owned());
+        if let Some(nested) = path.as_deref().and_then(find_repository_root)
+            && !root.starts_with(nested)
+            && [self.answer, fetcher.consents.read(nested).answer].contains(&Some(Answer::Never))
+        {
+            let directories = vec![nested.display().to_string()];
+            self.stacks = RequestedStacks::Matching(StackFilter::Named(directories));
+            return nested.to_owned();
+        }
+        root.to_owned()
     }
 
     /// The selected stacks of each workspace. Workspaces without a named stack are left out.

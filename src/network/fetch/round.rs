@@ -27,8 +27,6 @@ pub struct Round {
     pub targets: Vec<FetchTarget>,
     /// The result of [`FetchTarget::digest_backend`] for each target that the user has fetched.
     pub backends: BTreeSet<String>,
-    /// Whether it also searches new Terraform workspaces beside a state that has been alone so far.
-    pub lists_all: bool,
     /// The Terraform workspaces whose last fetch has failed. A list does not make them due.
     pub failed: BTreeSet<StackId>,
     pub settings: StateSettings,
@@ -56,7 +54,7 @@ impl Round {
                 Err(error) => results.push(describe_error(&target, error)),
             }
         }
-        let mut new = find_new_workspaces(&context, &known, self.lists_all).await;
+        let mut new = find_new_workspaces(&context, &known).await;
         new.retain(|target| !self.failed.contains(&StackId::new(&target.name)));
         // A missing state in `default` counts only after the other workspaces are stored.
         let (defaults, named) = known
@@ -98,24 +96,16 @@ fn check_backend(
 }
 
 /// The listed Terraform workspaces that are no stacks yet.
-async fn find_new_workspaces(
-    context: &FetchContext,
-    known: &[FetchTarget],
-    lists_all: bool,
-) -> Vec<FetchTarget> {
+async fn find_new_workspaces(context: &FetchContext, known: &[FetchTarget]) -> Vec<FetchTarget> {
     let mut directories = BTreeSet::new();
     let mut lists = Vec::new();
     for target in known {
-        let stack = &target.stack;
-        let is_alone =
-            stack.state.is_some() && target.is_default_workspace() && !stack.has_siblings();
         // The stack of a backend file has only the default workspace.
-        let has_list = target.scheme.has_list() && !stack.origin.is_backend_file();
-        if has_list && (lists_all || !is_alone) && directories.insert(&target.directory) {
+        let has_list = target.scheme.has_list() && !target.stack.origin.is_backend_file();
+        if has_list && directories.insert(&target.directory) {
             lists.push(async move {
-                // A login can have the permission to read a state, but not to list. The read reports
-                // each other failure.
-                let names = direct::list_workspaces(context, target).await;
+                // The read of the state reports a failure.
+                let names = direct::list_unless_denied(context, target).await;
                 listed_targets(target, &names.unwrap_or_default())
             });
         }

@@ -78,7 +78,7 @@ pub(in crate::fetch) struct ServiceClient {
     timeout: Duration,
     /// Whether no user is there to answer a login.
     pub(super) is_unattended: bool,
-    logins: Logins,
+    pub(super) logins: Logins,
     answers: Arc<parking_lot::Mutex<AnswerSlots>>,
 }
 

@@ -18,6 +18,8 @@ mod logins;
 mod proxy;
 mod response;
 
+use std::time::{Duration, SystemTime};
+
 use gantrycd_base::cache::Digest;
 use gantrycd_inputs::state::{SourceVersion, State};
 use tokio::time::timeout;
@@ -28,6 +30,7 @@ use self::azure_blobs::BlobContainer;
 use self::download::{ListedVersions, StateBody, StateDownload, read_body};
 use self::google_storage::StorageBucket;
 use self::hcp::HcpOrganization;
+use self::logins::Login;
 use super::pull::{
     FailureKind, FetchContext, FetchFailure, FetchOutcome, is_new_workspace, is_workspace_name,
     missing_workspace,
@@ -47,6 +50,8 @@ pub(super) const MAX_DOWNLOADS: usize = 64;
 
 /// How often a download is repeated after it was cut off.
 const DOWNLOAD_RETRIES: usize = 2;
+
+const DENIAL_LIFETIME: Duration = Duration::from_secs(10 * 60);
 
 /// The longest list that is read, in pages.
 const MAX_PAGES: usize = 1000;
@@ -74,7 +79,7 @@ pub(super) type DirectResult<T> = Result<T, DirectError>;
 /// Why only a fetch of the user can read a state.
 #[derive(Clone, Debug)]
 pub struct Obstacle {
-    /// A clause about the stack, such as "its login runs a program".
+    /// A clause about the stack, such as "its state is encrypted".
     pub reason: String,
     /// Whether it shows only after a request to the backend.
     pub costs_request: bool,
@@ -128,7 +133,7 @@ impl DirectError {
     /// `None` if the tool would not help.
     pub(super) fn to_obstacle(&self) -> Option<Obstacle> {
         let reason = match self {
-            Self::OtherBackend => "only the tool can read its backend",
+            Self::OtherBackend => "only OpenTofu or Terraform can read its backend",
             Self::NeedsTool(reason) | Self::Refused(reason) => &reason.message,
             Self::Encrypted => "its state is encrypted",
             Self::ExpiredToken(_) => "its token for AWS SSO has expired",
@@ -308,6 +313,30 @@ pub(super) async fn list_workspaces(
         service.list_workspaces().await
     };
     run_limited(context, target, list).await
+}
+
+/// Like [`list_workspaces`], for each round. A login can have the permission to read a state, but not to
+/// list. A cloud logs each refusal, so the refusal is kept with the logins for a while.
+pub(super) async fn list_unless_denied(
+    context: &FetchContext,
+    target: &FetchTarget,
+) -> DirectResult<Vec<String>> {
+    let logins = &context.client.logins;
+    let key = format!("denied list {}", digest_direct_backend(&target.stack)?);
+    if let Some(denial) = logins.find(&key) {
+        return Err(denial);
+    }
+    let listed = list_workspaces(context, target).await;
+    if let Err(error @ (DirectError::Failed(failure) | DirectError::Refused(failure))) = &listed
+        && failure.kind == FailureKind::NoCredentials
+    {
+        let denial = Login {
+            value: error.clone(),
+            expires_at: Some(SystemTime::now() + DENIAL_LIFETIME),
+        };
+        logins.insert(key, &denial);
+    }
+    listed
 }
 
 pub(super) async fn read_state(

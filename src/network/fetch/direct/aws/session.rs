@@ -130,7 +130,9 @@ async fn ask_sso(
 async fn run_process(client: &ServiceClient, command: &str) -> DirectResult<Login<AwsKeys>> {
     if client.is_unattended {
         // The program can open a login page.
-        return Err(DirectError::unsupported("its login runs a program"));
+        return Err(DirectError::unsupported(
+            "its login has ended, and a new one runs a program",
+        ));
     }
     let failed = || {
         DirectError::failed(
