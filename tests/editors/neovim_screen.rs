@@ -104,6 +104,8 @@ fn find_the_user(editor: &Terminal) {
     editor.wait_until("the list is closed", |screen| !screen.contains(user));
 }
 
+const STATUS_LINE: &str = "%{v:lua.require'gantrycd'.status()}";
+
 #[test]
 fn the_screen_is_right_all_day() {
     if tools::can_test("the screen of Neovim", &["tmux"])
@@ -111,7 +113,9 @@ fn the_screen_is_right_all_day() {
         && let Some(day) = WorkingDay::new()
     {
         let (home, variables) = (Example::empty(), day.variables());
-        let options = format!("let g:gantrycd = {{ 'cmd_env': {variables} }}");
+        let options = format!(
+            "let g:gantrycd = {{ 'cmd_env': {variables} }} | let &statusline = \"{STATUS_LINE}\""
+        );
         day.play(&mut start(&neovim, [&day.own, &home], &options, FIRST_FILE));
     }
 }
@@ -131,6 +135,23 @@ impl Screen for Terminal {
 
     fn choose(&mut self, _: &str, command: &str) {
         self.press(&[command, "Enter"]);
+    }
+
+    fn click_status(&mut self, command: &str) {
+        self.press(&[command, "Enter"]);
+    }
+
+    fn read_hover(&mut self, text: &str) {
+        self.press(&["gg0K"]);
+        Terminal::wait_for(self, text);
+        self.press(&["j"]);
+    }
+
+    fn take_fix(&mut self, title: &str) {
+        let options =
+            format!("apply=true,filter=function(it) return it.title:find('^{title}') end");
+        self.press(&["gg0", &format!(":lua o={{{options}}}"), "Enter"]);
+        self.press(&[":lua vim.lsp.buf.code_action(o)", "Enter"]);
     }
 
     /// No message may take the keyboard.

@@ -376,6 +376,18 @@ impl Screen for RemoteScreen {
         self.call("choose", button);
     }
 
+    fn click_status(&mut self, _: &str) {
+        self.call("clickStatus", ());
+    }
+
+    fn read_hover(&mut self, text: &str) {
+        self.call("readHover", text);
+    }
+
+    fn take_fix(&mut self, title: &str) {
+        self.call("takeFix", title);
+    }
+
     fn wait_for(&mut self, text: &str) {
         self.call("waitFor", text);
     }

@@ -2,6 +2,7 @@
 
 use std::io::{self, BufRead as _, BufReader, Write as _};
 use std::net::{TcpListener, TcpStream};
+use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -21,6 +22,12 @@ pub(super) trait Screen {
     fn undo(&mut self);
     /// Takes the action that a message offers. Each editor needs one of the two names.
     fn choose(&mut self, button: &str, command: &str);
+    /// Clicks the status bar. Neovim needs a command instead.
+    fn click_status(&mut self, command: &str);
+    /// Waits until the hover of the first block has a text.
+    fn read_hover(&mut self, text: &str);
+    /// Takes the quick fix of the first block whose title starts like this.
+    fn take_fix(&mut self, title: &str);
     fn wait_for(&mut self, text: &str);
     fn wait_until_gone(&mut self, text: &str);
     fn restart(&mut self);
@@ -30,6 +37,8 @@ pub(super) trait Screen {
 pub(super) struct WorkingDay {
     pub(super) own: Example,
     colleague: Example,
+    /// Has the repository `other`, which the user refuses.
+    downloads: Example,
     _origin: Example,
     home: Example,
     cloud: Cloud,
@@ -74,6 +83,33 @@ fn git(clone: &Example, commands: &[&str]) {
 
 const PUSH: &[&str] = &["add --all", "commit --message=change", "push origin HEAD"];
 
+/// A fetch of that repository would ask S3, and run the `terragrunt` in `bin`, which leaves the file `ran`.
+fn download_other_repository() -> Example {
+    let downloads = Example::empty();
+    git(&downloads, &["init other"]);
+    for stack in ["a", "b"] {
+        downloads.write(
+            &format!("other/{stack}/stranger.tf"),
+            setup("stranger", stack),
+        );
+    }
+    downloads.write("other/unit/terragrunt.hcl", "");
+    downloads.write(
+        "other/unit/main.tf",
+        "terraform {\n  backend \"http\" {}\n}\n",
+    );
+    downloads.write(
+        "bin/terragrunt",
+        format!("#!/bin/sh\ntouch '{}'\n", downloads.path("ran").display()),
+    );
+    std::fs::set_permissions(
+        downloads.path("bin/terragrunt"),
+        std::fs::Permissions::from_mode(0o755),
+    )
+    .unwrap();
+    downloads
+}
+
 impl WorkingDay {
     /// `None` if the programs are missing.
     pub(super) fn new() -> Option<Self> {
@@ -104,6 +140,7 @@ impl WorkingDay {
         let day = Self {
             own,
             colleague,
+            downloads: download_other_repository(),
             _origin: origin,
             home,
             cloud,
@@ -123,7 +160,14 @@ impl WorkingDay {
 
     /// The value of the editor's setting for the environment of the server.
     pub(super) fn variables(&self) -> serde_json::Value {
+        let directories = [
+            self.downloads.path("bin").into_os_string(),
+            Tool::OpenTofu.search_path().into(),
+            super::path_with_server(),
+        ];
+        let path = directories.map(|it| it.into_string().unwrap()).join(":");
         serde_json::json!({
+            "PATH": path,
             "AWS_PROFILE": "dev",
             "AWS_SHARED_CREDENTIALS_FILE": self.home.path("keys"),
             "AWS_ENDPOINT_URL": self.gate.address,
@@ -142,9 +186,20 @@ impl WorkingDay {
         screen.wait_until_gone(HARM);
         assert_eq!(*self.gate.requests.lock(), [""; 0]);
 
+        screen.open(self.downloads.path("other/a/stranger.tf").to_str().unwrap());
+        screen.wait_for("In other, 3 stacks have remote states.");
+        screen.choose("Not for this repository", ":GantrycdFetch never");
+        screen.wait_for("other will not be fetched");
+
+        screen.open(FIRST_FILE);
         screen.choose("Fetch and keep current", ":GantrycdFetch keep");
         screen.wait_for("2 of 2 stacks refreshed");
         screen.open("live/alerts/oncall.tf");
+        screen.wait_for(DUPLICATE);
+        screen.read_hover("arn:aws:sns:eu-west-1:123456789012:oncall");
+        screen.take_fix("Ignore aws_sns_topic.oncall");
+        screen.wait_until_gone(DUPLICATE);
+        screen.undo();
         screen.wait_for(DUPLICATE);
 
         self.end_the_duplicate_in_a_terminal(screen);
@@ -152,10 +207,12 @@ impl WorkingDay {
         self.visit_the_branch_of_a_stranger(screen);
 
         self.gate.has_expired.store(true, Ordering::SeqCst);
+        screen.wait_for("fetch failed");
+        screen.click_status(":GantrycdRetry");
         screen.wait_for("Your AWS login has expired.");
         self.gate.has_expired.store(false, Ordering::SeqCst);
-        screen.choose("Retry", ":GantrycdFetch");
-        screen.wait_for("2 of 2 stacks refreshed (2 unchanged)");
+        screen.choose("Retry", ":GantrycdRetry");
+        screen.wait_until_gone("fetch failed");
 
         std::fs::remove_dir_all(self.own.path(".gantrycd/state/live")).unwrap();
         screen.restart();
@@ -166,6 +223,16 @@ impl WorkingDay {
             !requests.iter().any(|it| it.contains("stranger")),
             "{requests:?}"
         );
+        assert!(!self.downloads.path("ran").exists());
+        let files = self
+            .home
+            .path("gantrycd-ls/repositories")
+            .read_dir()
+            .unwrap();
+        let answers = String::from_iter(
+            files.map(|file| std::fs::read_to_string(file.unwrap().path()).unwrap()),
+        );
+        assert!(answers.contains(r#"/other","answer":"never""#), "{answers}");
     }
 
     fn end_the_duplicate_in_a_terminal(&self, screen: &mut impl Screen) {
@@ -207,8 +274,9 @@ impl WorkingDay {
             .write("live/new/setup.tf", setup("stranger", "new"));
         git(&self.colleague, PUSH);
         git(&self.own, &["fetch", "checkout stranger"]);
-        screen.wait_for("No current state of 1 stack.");
+        screen.wait_for("1 not kept current");
         git(&self.own, &["checkout main"]);
+        screen.wait_until_gone("not kept current");
     }
 
     fn wait_for_stored(&self, stack: &str, text: &str) {
@@ -242,7 +310,13 @@ impl Gate {
                 .lock()
                 .extend(head.lines().next().map(String::from));
             if has_expired.load(Ordering::SeqCst) {
-                let body = "<Error><Code>ExpiredToken</Code><Message>The provided token has expired.</Message></Error>";
+                let error = "<Error><Code>ExpiredToken</Code><Message>The provided token has expired.</Message></Error>";
+                // OpenTofu first asks STS, whose errors have another form.
+                let body = if head.starts_with("POST") {
+                    format!("<ErrorResponse>{error}</ErrorResponse>")
+                } else {
+                    error.to_owned()
+                };
                 return write!(
                     stream,
                     "HTTP/1.1 400 X\r\nConnection: close\r\nContent-Length: {}\r\n\r\n{body}",

@@ -61,7 +61,11 @@ impl Day {
             ])
             .envs(variables.iter().copied());
         let mut client = Client::run(&mut server, self.world.workspace.root());
-        client.initialize_with(&[""], json!({ "window": { "showMessage": {} } }), settings);
+        let capabilities = json!({
+            "window": { "showMessage": {} },
+            "experimental": { "gantrycd": { "status": true } },
+        });
+        client.initialize_with(&[""], capabilities, settings);
         client.notify("initialized", json!({}));
         client
     }
@@ -161,7 +165,7 @@ fn all_states_are_fetched_at_the_start_and_later_those_of_open_files() {
 }
 
 #[test]
-fn a_new_address_a_new_login_and_a_backend_for_the_tool_get_only_an_offer() {
+fn a_new_address_a_new_login_and_a_backend_for_the_tool_wait_for_the_user() {
     let day = Day::new();
     day.answer("Fetch and keep current");
     let (workspace, backend) = (&day.world.workspace, day.bucket.backend("b"));
@@ -179,9 +183,9 @@ fn a_new_address_a_new_login_and_a_backend_for_the_tool_get_only_an_offer() {
     for stack in ["a", "b", "c", "d"] {
         client.open(&format!("{stack}/main.tf"));
     }
-    let offer = client.receive("an offer", |it| it["method"] == QUESTION);
-    let message = offer["params"]["message"].as_str().unwrap();
-    assert!(message.contains("This concerns c and d."), "{message}");
+    let status = client.receive("a status", |it| {
+        it["params"]["notKeptCurrent"]["stacks"] == 3
+    });
     day.wait_for_serial("a", 2);
     day.wait_for_serial("a", 3);
     let is_known = |path: &String| ["/states/a", "/states", "/states/"].contains(&path.as_str());
@@ -192,9 +196,9 @@ fn a_new_address_a_new_login_and_a_backend_for_the_tool_get_only_an_offer() {
     );
     assert!(day.world.take_calls().is_empty());
 
-    let answer =
-        json!({ "jsonrpc": "2.0", "id": offer["id"], "result": { "title": "Fetch the states" } });
-    client.send(answer.to_string().as_bytes());
+    let command =
+        json!({ "command": "gantrycd.refresh", "arguments": [status["params"]["refresh"]] });
+    client.send_request("workspace/executeCommand", command);
     wait_until("the new address is read", || {
         day.requests.lock().contains(&"/stranger/b".to_owned())
     });

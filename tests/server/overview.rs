@@ -325,7 +325,7 @@ fn unknown_commands_and_invalid_arguments_are_refused() {
 #[test]
 fn a_gap_in_the_tree_has_the_fetch_that_closes_it() {
     let complete = "bucket = \"states\"\nkey = \"a\"";
-    for (arguments, refresh) in [(complete, json!({ "stacks": "all" })), ("", Value::Null)] {
+    for (arguments, mut refresh) in [(complete, json!({ "stacks": "all" })), ("", Value::Null)] {
         let example = Example::empty();
         example.write(
             "a/main.tf",
@@ -333,6 +333,9 @@ fn a_gap_in_the_tree_has_the_fetch_that_closes_it() {
         );
         let mut client = Client::start(example.root(), status_capabilities());
         wait_for_status(&mut client, |status| status["stacks"] == 1);
+        if refresh.is_object() {
+            refresh["uri"] = crate::support::client::uri(example.root()).into();
+        }
         let gaps = find_node(&mut client, None, "Compared");
         assert_eq!(
             request_tree(&mut client, Some(&gaps["id"]))[0]["refresh"],

@@ -9,11 +9,14 @@ import { PACKAGE, runCommand, runScenario, screenshot, waitUntil, withEditor, WO
 
 const { port, file, variables } = JSON.parse(process.env.GANTRYCD_SETUP);
 
-/** The text of the code lenses and the notifications. A notification that has faded is in their list. */
+const STATUS = '.statusbar-item[id$="gantrycd.status"]';
+
+/** The text of the code lenses, the status and the notifications. A notification that has faded is in their list. */
 async function readScreen(page) {
   const lenses = await page.locator('.codelens-decoration a:visible').allTextContents();
   const messages = await page.locator('.notification-list-item-message:visible').allTextContents();
-  return [...lenses, ...messages].join('\n').replaceAll('\u00a0', ' ');
+  const status = await page.locator(STATUS).allTextContents();
+  return [...lenses, ...status, ...messages].join('\n').replaceAll('\u00a0', ' ');
 }
 
 async function showNotifications(page) {
@@ -26,6 +29,18 @@ async function focusEditor(page) {
   await page.locator('.editor-group-container .view-line').first().click();
 }
 
+/** Presses keys at the start of the file until an element shows. */
+async function pressUntilShown(page, keys, element) {
+  await waitUntil(String(element), async () => {
+    await page.keyboard.press('Escape');
+    await focusEditor(page);
+    for (const key of ['Control+Home', ...keys]) {
+      await page.keyboard.press(key);
+    }
+    return element.waitFor({ timeout: 5_000 }).then(() => true, () => false);
+  });
+}
+
 const STEPS = {
   async open(page, name) {
     // The list can lack a file that git has just written.
@@ -33,7 +48,7 @@ const STEPS = {
       await page.keyboard.press('Escape');
       await focusEditor(page);
       await page.keyboard.press('Control+p');
-      await page.keyboard.type(path.join(WORKSPACE, name));
+      await page.keyboard.type(path.resolve(WORKSPACE, name));
       const row = page.locator('.quick-input-list .monaco-list-row.focused', { hasText: path.basename(name) });
       return row.waitFor({ timeout: 5_000 }).then(() => true, () => false);
     });
@@ -55,6 +70,21 @@ const STEPS = {
   async choose(page, title) {
     await showNotifications(page);
     await page.locator('.notifications-center .monaco-button', { hasText: title }).first().click();
+  },
+  async clickStatus(page) {
+    await page.locator(STATUS).click();
+  },
+  async readHover(page, text) {
+    await pressUntilShown(page, ['Control+k', 'Control+i'], page.locator('.monaco-hover:visible', { hasText: text }));
+  },
+  async takeFix(page, title) {
+    const row = '.action-widget .monaco-list-row';
+    await pressUntilShown(page, ['Control+.'], page.locator(row, { hasText: title }));
+    await waitUntil(`${title} is selected`, async () => {
+      await page.keyboard.press('ArrowDown');
+      return page.locator(`${row}.focused`, { hasText: title }).isVisible();
+    });
+    await page.keyboard.press('Enter');
   },
   async waitFor(page, text) {
     await waitUntil(text, async () => {

@@ -4,12 +4,15 @@ mod aws;
 mod aws_logins;
 mod azure;
 mod azurite;
+mod consent;
+mod editor;
 mod faults;
 mod gateway;
 mod google;
 mod google_emulator;
 mod hcp;
 mod not_found;
+mod rounds;
 mod s3;
 mod s3_servers;
 
