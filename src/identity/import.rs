@@ -166,6 +166,12 @@ impl ImportRule {
 }
 
 impl ResourceType {
+    /// Whether the argument with this path is a part of the import id.
+    pub fn is_imported_by(&self, path: &str) -> bool {
+        let mut attributes = self.import.iter().flat_map(|rule| rule.attributes());
+        attributes.any(|attribute| attribute == path)
+    }
+
     /// The [import values](RowAttributes::import_values) of a managed row whose other attributes are
     /// `kept`. `texts` looks at the whole resource in its state.
     pub fn select_import_values<'a, T: Iterator<Item = &'a str>>(

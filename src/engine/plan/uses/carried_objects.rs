@@ -4,8 +4,11 @@
 
 use arcstr::ArcStr;
 use gantrycd_base::text::KeyHash;
-use gantrycd_identity::mention::{PlainName, ReferringType, has_objects};
-use gantrycd_identity::{Address, IdHash, InstanceKey, Mode, ResourceType, StateRow, find_ids};
+use gantrycd_identity::mention::{ID_ATTRIBUTES, OwnName, PlainName, ReferringType, has_objects};
+use gantrycd_identity::overlap::OverlapType;
+use gantrycd_identity::replacement::{ComparedArgument, ReplacementTable, Trait};
+use gantrycd_identity::template::split_path;
+use gantrycd_identity::{Address, IdHash, InstanceKey, Mode, ResourceType, find_ids};
 use gantrycd_inputs::project::{RowId, StateAddress, StateIdentity};
 use gantrycd_inputs::state::OutputShape;
 use serde::{Deserialize, Serialize};
@@ -25,7 +28,7 @@ pub struct Carrier {
 pub struct CarriedObject {
     pub carrier: Carrier,
     pub address: ArcStr,
-    /// `None` if no state has the object.
+    /// `None` if no state has the object, or no id of it is known.
     pub recorded: Option<(RowId, CarriedId)>,
     /// Whether both the state and the code have it there.
     pub is_unchanged: bool,
@@ -36,6 +39,15 @@ pub struct CarriedObject {
 pub struct CarriedId {
     pub id: IdHash,
     pub is_name: bool,
+}
+
+impl From<&OwnName> for CarriedId {
+    fn from(name: &OwnName) -> Self {
+        Self {
+            id: name.id,
+            is_name: true,
+        }
+    }
 }
 
 impl Carrier {
@@ -69,14 +81,14 @@ impl Carrier {
 impl CarriedObject {
     /// This object of an older revision, if today's version of its stack destroys it.
     pub fn find_destroyed(&self, stack: &Stack) -> Option<Self> {
-        let (row, record) = stack.records_enumerated().find(|(row, record)| {
+        let (row, _) = stack.records_enumerated().find(|(row, record)| {
             stack.rows.change(*row).action == Action::Destroy
                 && record.row.deposed.is_none()
                 && record.row.address.to_string() == *self.address
         })?;
         let id = match self.recorded {
             Some((_, id)) => id,
-            None => choose_id(&record.row, "name", None)?,
+            None => choose_id(stack, row, "name", None)?,
         };
         Some(Self {
             recorded: Some((row, id)),
@@ -147,10 +159,7 @@ fn list_objects(
     for (path, reference) in shape.into_iter().flat_map(OutputShape::list_references) {
         let row = RowId::new(reference.row);
         let text = reference.text(&stack.records);
-        let Some(id) = stack
-            .record(row)
-            .and_then(|it| choose_id(&it.row, "", text))
-        else {
+        let Some(id) = choose_id(stack, row, "", text) else {
             continue;
         };
         let address = stack.rows[row].planned_address();
@@ -183,18 +192,20 @@ fn list_objects(
                 .iter()
                 .any(|it| it.address == address && it.carrier.path.starts_with(&carrier.path))
         {
-            let recorded = find_row(evaluations, stack, &source.address).and_then(|row| {
-                Some((
-                    row,
-                    choose_id(&stack.record(row)?.row, source.attribute(), None)?,
-                ))
-            });
-            found.push(CarriedObject {
+            let row = find_row(evaluations, stack, &source.address);
+            let id = row.and_then(|row| choose_id(stack, row, source.attribute(), None));
+            let object = CarriedObject {
                 carrier,
                 address,
-                recorded,
+                recorded: row.zip(id),
                 is_unchanged: false,
-            });
+            };
+            if let Some(row) = row
+                && source.attribute().is_empty()
+            {
+                found.extend(list_named_parts(stack, row, &object));
+            }
+            found.push(object);
         }
     }
     found
@@ -220,24 +231,71 @@ fn find_row(evaluations: &Evaluations, stack: &Stack, address: &Address) -> Opti
     })
 }
 
-/// The name that an attribute or a text is, or else the id of the object.
-fn choose_id(row: &StateRow, attribute: &str, text: Option<&str>) -> Option<CarriedId> {
-    let (names, written) = (
-        row.own_names(),
-        text.and_then(PlainName::find).map(|name| name.id),
-    );
-    let name = names
+/// The name that an attribute or a text is, or else the id of the object. If the row has no id, a name
+/// that ends together with the attribute stands for it.
+fn choose_id(stack: &Stack, at: RowId, attribute: &str, text: Option<&str>) -> Option<CarriedId> {
+    let row = &stack.record(at)?.row;
+    let names = row.own_names();
+    let written = text.and_then(PlainName::find).map(|name| name.id);
+    if let Some(name) = names
         .iter()
-        .find(|name| name.path == attribute || Some(name.id) == written);
+        .find(|name| name.path == attribute || Some(name.id) == written)
+    {
+        return Some(name.into());
+    }
     // Its other ids can be those of parts, which an update removes.
     let full_id = row.attributes.full_id().and_then(|id| hash_id(id));
-    match (name, row.own_ids().min_by_key(|id| Some(*id) != full_id)) {
-        (None, Some(id)) => Some(CarriedId { id, is_name: false }),
-        _ => Some(CarriedId {
-            id: name.or(names.first())?.id,
-            is_name: true,
-        }),
+    if let Some(id) = row.own_ids().min_by_key(|id| Some(*id) != full_id) {
+        return Some(CarriedId { id, is_name: false });
     }
+    let resource_type = &row.address.resource_type;
+    let is_source = |name: &&OwnName| changes_with(resource_type, attribute, &name.path);
+    let stand_in = names
+        .iter()
+        .find(is_source)
+        .or(names.iter().find(|name| name.path == "id"));
+    // A state lacks the name `id` if that repeats another name. And a removal ends all names.
+    if stack.assumed.is_none() || stack.rows.change(at).action.removes_object() {
+        return stand_in.or(names.first()).map(CarriedId::from);
+    }
+    stand_in.map(CarriedId::from)
+}
+
+/// Whether a computed attribute gets another value if the name in an argument does.
+fn changes_with(resource_type: &str, attribute: &str, argument: &str) -> bool {
+    let is_id =
+        attribute.is_empty() || ID_ATTRIBUTES.contains(&attribute) || attribute.ends_with("_id");
+    if !is_id && ReplacementTable::for_type(resource_type).is_none() {
+        // The provider builds its other names from the given ones, such as the `slug` of a team.
+        return true;
+    }
+    let mut compared = ComparedArgument::list(Mode::Managed, resource_type).iter();
+    let mut repeated = OverlapType::find(resource_type)
+        .into_iter()
+        .flat_map(OverlapType::references);
+    compared.any(|it| it.path == argument && !it.has(Trait::May) && !it.has(Trait::Updates))
+        || repeated.any(|it| it == (attribute, Some(argument)))
+        || attribute == "id" && ResourceType::find(resource_type).is_imported_by(argument)
+}
+
+/// The names of a whole resource, each at the key by which a reader selects it.
+fn list_named_parts(stack: &Stack, row: RowId, whole: &CarriedObject) -> Vec<CarriedObject> {
+    let rules = ReferringType::new(Mode::Managed, &stack.address(row).resource_type);
+    let names = stack
+        .record(row)
+        .into_iter()
+        .flat_map(|record| &record.row.attributes.names);
+    let parts = names
+        .filter(|name| rules.is_own_name(&name.path))
+        .map(|name| {
+            let (key, _) = split_path(&name.path);
+            CarriedObject {
+                carrier: whole.carrier.join(&[InstanceKey::Name(key.into())]),
+                recorded: Some((row, name.into())),
+                ..whole.clone()
+            }
+        });
+    parts.collect()
 }
 
 fn hash_id(text: &str) -> Option<IdHash> {

@@ -8,6 +8,7 @@ use std::cell::LazyCell;
 
 use gantrycd_identity::mention::{NameForm, OwnName, PlainName, ReferringType};
 use gantrycd_identity::overlap::OverlapType;
+use gantrycd_identity::replacement::ReplacementTable;
 use gantrycd_identity::template::split_path;
 use gantrycd_identity::{IdHash, Mode, ResourceType, StateRow};
 use gantrycd_inputs::config::MergedBlock;
@@ -76,6 +77,7 @@ pub(crate) fn find_ended_names(
         if is_renamed || is_replaced {
             let follows = |name: &&OwnName| match name.form {
                 NameForm::Generated => is_replaced,
+                _ if name.path == "id" && outlasts_rename(row, name) => false,
                 _ if name.path.ends_with("_id") => is_replaced && !is_argument(block, name),
                 _ => is_renamed && !is_argument(block, name),
             };
@@ -86,6 +88,15 @@ pub(crate) fn find_ended_names(
     ended.sort_unstable();
     ended.dedup();
     ended
+}
+
+/// Whether the name `id` stays while another name changes. Without a digit, a generated id has the form
+/// of a given name.
+fn outlasts_rename(row: &ResolvedRow, id: &OwnName) -> bool {
+    // A single word contains no other name, and the tables of a cloud show each edit that ends an id.
+    !row.change.action.removes_object()
+        && (id.form == NameForm::Word
+            || ReplacementTable::for_type(&row.address.resource_type).is_some())
 }
 
 /// The names of a row, each with the path at which an edit shows. If the `name` of a DNS record equals

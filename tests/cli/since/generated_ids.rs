@@ -1,0 +1,64 @@
+//! Without states, `b` gets an attribute of an object from an output, and `a` edits the name.
+
+use super::*;
+
+const BROKEN: [&str; 1] = ["warning breaks-reader a"];
+const NAME: &str = r#"name = "shop-old""#;
+const API: &str = "aws_api_gateway_rest_api";
+
+/// `in_output` and `in_reader` select the attribute.
+fn rename(resource_type: &str, argument: &str, [in_output, in_reader]: [&str; 2]) -> Repository {
+    let owner = format!(
+        "resource \"{resource_type}\" \"x\" {{\n  {argument}\n}}\n\
+         output \"id\" {{ value = {resource_type}.x{in_output} }}\n"
+    );
+    let user = format!(
+        "resource \"aws_instance\" \"web\" {{\n  \
+         user_data = data.terraform_remote_state.other.outputs.id{in_reader}\n}}\n"
+    );
+    let repository = Repository::new(&[("a", &owner), ("b", &(remote_state("a") + &user))]);
+    repository.edit("a/main.tf", "shop-old", "shop-new");
+    repository
+}
+
+#[test]
+fn a_generated_id_ends_only_with_its_object() {
+    for (resource_type, argument, selection) in [
+        ("aws_vpc", r#"tags = { Name = "shop-old" }"#, [".id", ""]),
+        (API, NAME, [".arn", ""]),
+        (API, NAME, ["", ".id"]),
+        ("pagerduty_service", NAME, [".id", ""]),
+    ] {
+        let repository = rename(resource_type, argument, selection);
+        assert_eq!(
+            repository.new_findings(),
+            NOTHING,
+            "{resource_type} {selection:?}"
+        );
+        repository.write("a/main.tf", "output \"id\" { value = timestamp() }\n");
+        assert_eq!(
+            repository.new_findings(),
+            BROKEN,
+            "{resource_type} {selection:?}"
+        );
+    }
+}
+
+#[test]
+fn a_name_and_an_id_that_follows_it_end_with_the_edit() {
+    for (resource_type, selection) in [
+        (API, [".name", ""]),
+        (API, ["", ".name"]),
+        ("aws_security_group", [".id", ""]),
+        ("github_repository", [".id", ""]),
+        ("github_team", [".slug", ""]),
+        ("postgresql_role", [".id", ""]),
+    ] {
+        let repository = rename(resource_type, NAME, selection);
+        assert_eq!(
+            repository.new_findings(),
+            BROKEN,
+            "{resource_type} {selection:?}"
+        );
+    }
+}
