@@ -186,7 +186,10 @@ impl ReplayWorkspace {
                 format!("stack \"{name}\" {{ scopes = {{ {kind} = \"at-{port}\" }} }}\n")
             });
         files.write("gantrycd.hcl", String::from_iter(settings));
-        law_cases::export(&id, &files, json!({ "a": recording.plan }));
+        let applied = Example::copy_of(files.root());
+        applied.write("a/main.tf", with_port(&scenario.a, recording.ports[0]));
+        let base = law_cases::read_files(&applied);
+        law_cases::export(&id, &base, &files, json!({ "a": recording.plan }));
     }
 
     fn command(&self) -> Command {

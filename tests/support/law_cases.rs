@@ -7,11 +7,21 @@ use serde_json::{Value as Json, json};
 
 use crate::support::example::Example;
 
-/// Does nothing unless `GANTRYCD_LAW_CASES` names a directory. `plans` has the real plans by stack.
-pub fn export(name: &str, workspace: &Example, plans: Json) {
+/// Does nothing unless `GANTRYCD_LAW_CASES` names a directory. `base` is the result of
+/// [`read_files`] before the edit. `plans` has the real plans by stack.
+pub fn export(name: &str, base: &str, workspace: &Example, plans: Json) {
     let Some(directory) = env::var_os("GANTRYCD_LAW_CASES").map(PathBuf::from) else {
         return;
     };
+    let files = read_files(workspace);
+    let case =
+        json!({ "name": format!("replay/{name}"), "base": base, "files": files, "plans": plans });
+    fs::create_dir_all(&directory).unwrap();
+    fs::write(directory.join(name), case.to_string()).unwrap();
+}
+
+/// All files, as the text of a fixture.
+pub fn read_files(workspace: &Example) -> String {
     let mut files = String::new();
     for entry in ignore::WalkBuilder::new(workspace.root())
         .standard_filters(false)
@@ -22,11 +32,9 @@ pub fn export(name: &str, workspace: &Example, plans: Json) {
             let file = path.strip_prefix(workspace.root()).unwrap().display();
             files += &format!(
                 "#- {file}\n{}\n",
-                fs::read_to_string(&path).unwrap().trim_end()
+                String::from_utf8_lossy(&fs::read(&path).unwrap()).trim_end()
             );
         }
     }
-    let case = json!({ "name": format!("replay/{name}"), "files": files, "plans": plans });
-    fs::create_dir_all(&directory).unwrap();
-    fs::write(directory.join(name), case.to_string()).unwrap();
+    files
 }

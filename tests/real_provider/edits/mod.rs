@@ -104,6 +104,7 @@ fn compare_cases(tool: Tool) {
 /// The workspace of a case as it was before the apply, with the plan of `b` in `plan.json`.
 fn restore_workspace(tool: Tool, cases: &Cases, name: &str, edits: &[Edit]) -> Example {
     let workspace = stacks::write(tool);
+    let base = law_cases::read_files(&workspace);
     let input = stacks::edit(&workspace, edits);
     let Some(case) = cases.get(name).filter(|case| case.input == input) else {
         panic!("the recording of {name} is outdated: run the ignored test of this module");
@@ -113,6 +114,7 @@ fn restore_workspace(tool: Tool, cases: &Cases, name: &str, edits: &[Edit]) -> E
     }
     law_cases::export(
         &format!("{}-{name}", tool.name()),
+        &base,
         &workspace,
         json!({ "b": case.plan }),
     );

@@ -115,13 +115,14 @@ fn restore_case(edit: &Edit, checker: &Checker) -> &'static Case {
     })
 }
 
-fn export_case(name: &str, checker: &Checker, case: &Case) {
+fn export_case(name: &str, base: &str, checker: &Checker, case: &Case) {
     let plans = case
         .plans
         .iter()
         .map(|(stack, plan)| (workspace::directory(stack), plan.clone()));
     law_cases::export(
         &format!("organization-{name}"),
+        base,
         &checker.workspace,
         plans.collect(),
     );
@@ -129,8 +130,9 @@ fn export_case(name: &str, checker: &Checker, case: &Case) {
 
 /// The mistakes of the binary, and of the edit's label.
 fn judge_planned_edit(edit: &Edit, checker: &Checker) -> Vec<String> {
+    let base = law_cases::read_files(&checker.workspace);
     let (name, case) = (&edit.name, restore_case(edit, checker));
-    export_case(name, checker, case);
+    export_case(name, &base, checker, case);
     let findings = checker.check(&edit.stacks[0].stack, &case.plans, &[]);
     if edit.victims.is_empty() {
         assert_eq!(case.plans.len(), edit.stacks.len(), "{name}: a plan fails");
@@ -147,6 +149,7 @@ fn judge_planned_edit(edit: &Edit, checker: &Checker) -> Vec<String> {
 }
 
 fn judge_applied_edit(edit: &Edit, checker: &mut Checker) -> Vec<String> {
+    let base = law_cases::read_files(&checker.workspace);
     let (name, case) = (&edit.name, restore_case(edit, checker));
     let applied = case.applies.iter().map(|apply| &apply.stack);
     assert!(applied.eq(&edit.order), "{name}");
@@ -156,7 +159,7 @@ fn judge_applied_edit(edit: &Edit, checker: &mut Checker) -> Vec<String> {
 
     let mut mistakes = Vec::new();
     checker.import_states(&case.applies[0].states_before);
-    export_case(name, checker, case);
+    export_case(name, &base, checker, case);
     if let [first, .., last] = &edit.order[..] {
         mistakes.extend(false_findings(name, checker.check("", &case.plans, &[])));
         let order = checker.order(edit);

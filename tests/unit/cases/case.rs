@@ -19,7 +19,14 @@ use super::verdict::Verdict;
 /// Selects the cases whose names contain one of its texts, which commas separate.
 pub const FILTER_VARIABLE: &str = "GANTRYCD_CASE";
 
-pub static CASES: LazyLock<Vec<Case>> = LazyLock::new(|| {
+/// Leaves out the judge's changes without a real plan. They serve only the laws that need a base.
+pub static CASES: LazyLock<Vec<&Case>> = LazyLock::new(|| {
+    let all = ALL_CASES.iter();
+    all.filter(|case| !case.name.starts_with("judge/") || !case.plans.is_empty())
+        .collect()
+});
+
+pub static ALL_CASES: LazyLock<Vec<Case>> = LazyLock::new(|| {
     let mut cases = list_recorded_cases();
     for (folder, settings) in [("findings", ""), ("incidents", "#- gantrycd.hcl\n")] {
         for path in list_files(&in_repository("tests/cases").join(folder)) {
@@ -42,6 +49,8 @@ pub struct Case {
     pub description: String,
     /// The text of a [`Fixture`].
     pub files: String,
+    /// The same before the edit, if a recording has these files.
+    pub base: Option<String>,
     /// `None` if the case does not compare the gaps.
     pub gaps: Option<String>,
     /// The real plans, by stack.

@@ -19,6 +19,7 @@ const WITHOUT_DATA_LOSS: &str = "\nWITHOUT data-loss\n";
 fn list_marked_cases() -> impl Iterator<Item = &'static Case> {
     CASES
         .iter()
+        .copied()
         .filter(|case| case.name.starts_with("findings/"))
 }
 

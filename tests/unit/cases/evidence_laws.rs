@@ -76,7 +76,7 @@ fn a_real_plan_hides_no_harm_and_adds_none_to_a_right_prediction() {
 }
 
 /// The settings with the only account, project or subscription in the state of a stack.
-fn write_scope(stack: &Stack) -> Option<String> {
+pub fn write_scope(stack: &Stack) -> Option<String> {
     let scopes = BTreeSet::from_iter(stack.records().filter_map(|record| {
         let rules = ProviderRules::for_type(&record.row.address.resource_type);
         Some((rules.name, rules.behavior.recorded_scope(&record.row)?))

@@ -2,17 +2,27 @@
 
 use std::{env, fs};
 
-use super::case::{CASES, Case, FILTER_VARIABLE, in_repository};
+use super::case::{ALL_CASES, CASES, Case, FILTER_VARIABLE, in_repository};
 
 /// The violations of a law in one case. `None` if the law does not apply to the case.
 pub type Violations = Option<Vec<String>>;
 
 /// The law must apply to at least `minimum` cases.
 #[track_caller]
-pub fn assert_law(law: &str, minimum: usize, mut check: impl FnMut(&Case) -> Violations) {
+pub fn assert_law(law: &str, minimum: usize, check: impl FnMut(&Case) -> Violations) {
+    assert_law_for(CASES.iter().copied(), law, minimum, check);
+}
+
+#[track_caller]
+pub fn assert_law_for<'a>(
+    cases: impl IntoIterator<Item = &'a Case>,
+    law: &str,
+    minimum: usize,
+    mut check: impl FnMut(&Case) -> Violations,
+) {
     assert!(is_documented(law), "the README lacks the law {law}");
     let (mut count, mut mistakes) = (0, Vec::new());
-    for case in &*CASES {
+    for case in cases {
         let violations = check(case);
         count += usize::from(violations.is_some());
         mistakes.extend(find_mistake(law, case, &violations.unwrap_or_default()));
@@ -60,7 +70,7 @@ fn is_documented(law: &str) -> bool {
 
 #[test]
 fn each_exception_names_a_law() {
-    for case in &*CASES {
+    for case in &*ALL_CASES {
         for law in list_exceptions(case) {
             assert!(is_documented(law), "{}: {law}", case.name);
         }

@@ -11,11 +11,7 @@ pub fn list_recorded_cases() -> Vec<Case> {
     let mut cases = read_plan_folders();
     cases.extend(["aws", "azurerm", "google"].map(read_overlaps));
     let changes = read_recording("generated_changes");
-    cases.extend(
-        elements(&changes)
-            .map(read_generated_change)
-            .filter(|case| !case.plans.is_empty()),
-    );
+    cases.extend(elements(&changes).map(read_generated_change));
     let replays = env::var_os("GANTRYCD_LAW_CASES");
     for path in replays.iter().flat_map(|it| list_files(it.as_ref())) {
         cases.push(read_replay(read_json(&path).unwrap()));
@@ -40,6 +36,7 @@ fn read_replay(mut case: Value) -> Case {
     Case {
         name: case["name"].as_str().unwrap().to_owned(),
         files: case["files"].as_str().unwrap().to_owned(),
+        base: case["base"].as_str().map(String::from),
         plans,
         ..Case::default()
     }
@@ -94,13 +91,16 @@ fn read_generated_change(recording: &Value) -> Case {
         text.replace('@', "q0000")
             .replace("123456789012", "111122223333")
     };
-    let mut files =
-        "#- gantrycd.hcl\nstack \"*\" { scopes = { aws = \"111122223333\" } }\n".to_owned();
-    for (path, text) in recording["case"]["after"].as_object().unwrap() {
-        if !path.contains("hidden") {
-            files += &format!("#- {path}\n{}\n", text.as_str().unwrap().trim_end());
+    let [base, mut files] = ["before", "after"].map(|version| {
+        let mut files =
+            "#- gantrycd.hcl\nstack \"*\" { scopes = { aws = \"111122223333\" } }\n".to_owned();
+        for (path, text) in recording["case"][version].as_object().unwrap() {
+            if !path.contains("hidden") {
+                files += &format!("#- {path}\n{}\n", text.as_str().unwrap().trim_end());
+            }
         }
-    }
+        files
+    });
     for (stack, state) in recording["states"].as_object().unwrap() {
         files += &format!("#- {stack}/@.tfstate\n{state}\n");
     }
@@ -109,6 +109,7 @@ fn read_generated_change(recording: &Value) -> Case {
     Case {
         name: format!("judge/{}", recording["case"]["name"].as_str().unwrap()),
         files: fill(&files),
+        base: Some(fill(&base)),
         plans,
         ..Case::default()
     }

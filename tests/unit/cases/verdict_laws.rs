@@ -127,7 +127,7 @@ fn store_states(snapshot: &Snapshot) -> usize {
 
 #[test]
 fn local_stored_and_cached_states_give_one_verdict() {
-    let mut fixtures = Vec::from_iter(CASES.iter().map(Case::write)).into_iter();
+    let mut fixtures = Vec::from_iter(CASES.iter().copied().map(Case::write)).into_iter();
     // The cache takes no file that is younger than two seconds.
     thread::sleep(Duration::from_secs(3));
     assert_law("stored", 250, |_| {
