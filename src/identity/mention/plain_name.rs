@@ -39,7 +39,8 @@ pub struct PlainName {
 }
 
 impl PlainName {
-    /// `None` for a sentence, a pattern, a switch, a small number or the address of a person.
+    /// `None` for a sentence, a pattern, a switch, a small number, a URL with a path, or the address
+    /// of a person.
     pub fn find(text: &str) -> Option<Self> {
         let name = normalize(text)?;
         let shape = find_shape(name)?;
@@ -91,6 +92,10 @@ fn normalize(text: &str) -> Option<&str> {
             return None;
         }
         if let Some(address) = rest.strip_prefix("//") {
+            // The path of a URL can be a token, as that of a webhook is.
+            if address.trim_end_matches('/').contains('/') {
+                return None;
+            }
             name = address;
         } else if !rest.contains(':') && !has_random_part(rest) {
             // The rest is a version or a port, as in `api:3`.
@@ -165,6 +170,8 @@ mod tests {
             ("orders-*", None),
             ("al@shop.example", None),
             ("https://al:pw@shop.example", None),
+            ("https://shop.example/hooks/Winter2024", None),
+            ("http://hooks:8080/Winter2024", None),
             ("2024-01-01T00:00:00Z", None),
             ("arn:aws:iam::aws:policy/ReadOnlyAccess", None),
         ] {

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 use std::time::UNIX_EPOCH;
 
-use gantrycd_fixture::Fixture;
 use gantrycd_fixture::elsewhere::published_rows;
+use gantrycd_fixture::{Fixture, state_json};
 use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::state;
 use gantrycd_inputs::state::{InventoryWriter, RowVerdict};
@@ -54,6 +54,8 @@ fn plant_in_state(state: &mut Value, secret: &str, to_value: fn(&str) -> Value) 
             instance["sensitive_attributes"].take();
             let attributes = &mut instance["attributes"];
             attributes["sesame"] = json!(secret);
+            attributes["notification_endpoint"] =
+                json!(format!("https://events.example.com/{secret}/enqueue"));
             attributes["app_settings"] =
                 json!({ "SESAME": secret, "key": secret, "args": ["-p", secret] });
             for path in paths.as_array().into_iter().flatten() {
@@ -187,4 +189,15 @@ fn no_type_depends_on_a_sensitive_text_map_or_document() {
     for form in forms {
         assert!(assert_no_secret("all types", &fixture, form) > 1000);
     }
+}
+
+#[test]
+fn only_the_host_of_a_url_leaves_a_name() {
+    let store = |url: &str| {
+        let row = format!("aws_sns_topic_subscription.pager .endpoint=https://{url}");
+        list_stored_resources(&state_json("a", &row))
+    };
+    let stored = store("events.example.com/Winter2024/enqueue");
+    assert_eq!(stored, store("events.example.com/Summer2025/enqueue"));
+    assert_ne!(stored, store("alerts.example.com/Winter2024/enqueue"));
 }
