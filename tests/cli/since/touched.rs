@@ -89,3 +89,35 @@ fn the_object_of_a_note_about_the_order_is_not_repeated() {
     let report = json(&repository.run("check --since=HEAD --format=json"));
     assert_eq!(report["touched"][0]["address"], "aws_vpc.v");
 }
+
+#[test]
+fn a_new_value_of_a_secret_touches_only_its_readers() {
+    let secret = r#"resource "aws_secretsmanager_secret" "db" { name = "shop-db" }
+resource "aws_secretsmanager_secret_version" "db" {
+  secret_id     = aws_secretsmanager_secret.db.id
+  secret_string = jsonencode({ endpoint = "x" })
+}
+"#;
+    let reader = r#"data "aws_secretsmanager_secret_version" "db" { secret_id = "shop-db" }"#;
+    let other_reader = reader.replace("shop-db", "bank-db");
+    let repository = Repository::new(&[("a", secret), ("b", reader), ("c", &other_reader)]);
+    repository.edit("a/main.tf", "endpoint", "url");
+    let expected = [
+        "a updates aws_secretsmanager_secret.db, which b uses (edited: aws_secretsmanager_secret_version.db)",
+    ];
+    let arn = "arn:aws:secretsmanager:eu-west-1:111122223333:secret:shop-db-AbCdEf";
+    let rows = [
+        (
+            "aws_secretsmanager_secret.db",
+            json!({ "arn": arn, "id": arn, "name": "shop-db" }),
+        ),
+        (
+            "aws_secretsmanager_secret_version.db",
+            json!({ "arn": arn, "secret_id": arn }),
+        ),
+    ];
+    repository.import_state("a", &rows);
+    let read = json!({ "arn": arn, "secret_id": "shop-db" });
+    repository.import_state("b", &[("data.aws_secretsmanager_secret_version.db", read)]);
+    assert_eq!(repository.touched(), expected);
+}

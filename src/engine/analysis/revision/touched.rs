@@ -10,7 +10,7 @@ use gantrycd_claims::{RowRef, User};
 use gantrycd_identity::overlap::{
     OverlapEffect, OverlapKey, OverlapRole, OverlapRule, OverlapType,
 };
-use gantrycd_identity::{Address, TagScheme};
+use gantrycd_identity::{Address, ResourceType, TagScheme};
 use gantrycd_inputs::project::{RowId, StackId};
 use gantrycd_language::eval::Location;
 use gantrycd_plan::causes::{
@@ -428,6 +428,13 @@ impl<'a> UserSearch<'a> {
 /// Whether a content is a setting of its parent, such as the policy of a bucket, or an entry in one of
 /// its lists, such as the rule of a group. A zone in a resource group is an object of its own.
 fn is_part(content: &OverlapRule, [own_type, parent_type]: [&str; 2]) -> bool {
+    // Its own readers count as those of the parent, as for the version of a secret.
+    if ResourceType::find(own_type)
+        .reads
+        .is_some_and(|(read, _)| read == parent_type)
+    {
+        return true;
+    }
     let rules = |name| {
         let ids = OverlapType::find(name)
             .into_iter()
