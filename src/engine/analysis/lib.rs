@@ -43,4 +43,5 @@ pub use snapshot::{ModuleNodeRef, Snapshot};
 pub mod internals {
     pub use crate::harm::outputs::find_unknown_reads;
     pub use crate::harm::uses::configured_ids::find_unknown_uses;
+    pub use crate::snapshot::line_diff::find_changed_lines;
 }

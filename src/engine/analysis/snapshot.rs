@@ -7,6 +7,7 @@ pub(crate) mod edits;
 mod file_entries;
 mod indexes;
 pub(crate) mod labels;
+pub(crate) mod line_diff;
 mod module_nodes;
 pub(crate) mod overview;
 mod pinned_files;

@@ -9,7 +9,8 @@ use gantrycd_base::text::Span;
 use gantrycd_inputs::config::{BlockHeader, ConfigFile};
 use gantrycd_language::eval::Location;
 use imbl::OrdMap;
-use similar::{DiffTag, TextDiff};
+
+use super::line_diff::find_changed_lines;
 
 /// The blocks whose deletion can hurt another stack.
 const KEYWORDS: [&str; 5] = ["resource", "module", "output", "removed", "moved"];
@@ -215,16 +216,10 @@ fn find_hunks(old: &str, new: &str) -> Vec<Hunk> {
         }
         (lines, starts)
     });
-    let [old_lines, new_lines] =
-        [&old_lines, &new_lines].map(|it| Vec::from_iter(it.iter().map(String::as_str)));
-    let diff = TextDiff::from_slices(&old_lines, &new_lines);
-    let changes = diff.ops().iter().filter(|it| it.tag() != DiffTag::Equal);
-    let hunks = changes.map(|change| {
-        let (old, new) = (change.old_range(), change.new_range());
-        Hunk {
-            old: Span::new(old_starts[old.start], old_starts[old.end]),
-            new: Span::new(new_starts[new.start], new_starts[new.end]),
-        }
+    let changes = find_changed_lines(&old_lines, &new_lines).into_iter();
+    let hunks = changes.map(|[old, new]| Hunk {
+        old: Span::new(old_starts[old.start], old_starts[old.end]),
+        new: Span::new(new_starts[new.start], new_starts[new.end]),
     });
     hunks.collect()
 }

@@ -1,3 +1,4 @@
+mod line_diff;
 mod pinned_files;
 mod skipped_files;
 mod update;

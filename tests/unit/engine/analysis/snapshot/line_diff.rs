@@ -1,0 +1,34 @@
+use gantrycd_analysis::internals::find_changed_lines;
+
+fn number_lines(count: usize) -> Vec<String> {
+    (0..count).map(|number| number.to_string()).collect()
+}
+
+#[test]
+fn a_large_file_has_exact_changes_up_to_the_bound() {
+    let old = number_lines(20_000);
+    let mut new = old.clone();
+    for line in new.iter_mut().skip(5).step_by(10).take(1000) {
+        line.push('x');
+    }
+    let changes = find_changed_lines(&old, &new);
+    assert_eq!(changes.len(), 1000);
+    assert_eq!(changes[1], [15..16, 15..16]);
+
+    new.remove(15_000);
+    assert_eq!(find_changed_lines(&old, &new), [[5..15_001, 5..15_000]]);
+}
+
+#[test]
+fn a_rewritten_or_reordered_file_is_one_change() {
+    let large = number_lines(200_000);
+    let small = ["old", "100", "older"].map(String::from);
+    assert_eq!(find_changed_lines(&small, &large), [[0..3, 0..200_000]]);
+    assert_eq!(find_changed_lines(&large, &[]), [[0..200_000, 0..0]]);
+    let reversed = Vec::from_iter(large.iter().rev().cloned());
+    assert_eq!(
+        find_changed_lines(&large, &reversed),
+        [[0..200_000, 0..200_000]]
+    );
+    assert!(find_changed_lines(&large, &large).is_empty());
+}
