@@ -64,6 +64,7 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
         let older = change.analyse_older(&mut loaded);
         deleted.extend(older.revision.deleted_stacks().map(StackId::name));
         files.extend(change.git.files.into_keys());
+        files.extend(change.git.filtered);
         before = Some(older);
     }
     if files.iter().any(|path| path.is_dir()) {

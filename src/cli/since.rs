@@ -1,11 +1,12 @@
 //! The option `--since REV`: compares the workspace with the commit at which a change began.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::thread::{self, JoinHandle};
 
 use gantrycd_analysis::{OlderSnapshot, Snapshot};
 use gantrycd_base::pool::RefusedThread;
-use gantrycd_base::text::count_noun;
+use gantrycd_base::text::{count_noun, join_briefly};
 use gantrycd_checks::{Finding, Findings, Reviewer};
 use gantrycd_inputs::github::paths::find_repository_root;
 use gantrycd_inputs::project::{Workspace, relative};
@@ -89,7 +90,10 @@ impl RevisionLookup {
 /// unversioned, and it need not have the revision.
 fn add_nested_clone(mut change: GitChange, clone: Result<GitChange, String>) -> GitChange {
     match clone {
-        Ok(mut clone) => change.files.append(&mut clone.files),
+        Ok(mut clone) => {
+            change.files.append(&mut clone.files);
+            change.filtered.append(&mut clone.filtered);
+        }
         Err(reason) => super::print_message(format!(
             "warning: the edits of a nested repository are not compared: {reason}"
         )),
@@ -111,6 +115,7 @@ impl ChangeSince {
         loaded: &mut LoadedWorkspace,
         prepare: impl Fn(&mut Finding),
     ) -> Result<Vec<Finding>, String> {
+        self.warn_of_filtered_files(&loaded.snapshot);
         let all = Findings::new(&loaded.snapshot, &Settings::default());
         let mut reviewer = Reviewer {
             workspace: &mut loaded.workspace,
@@ -135,6 +140,22 @@ impl ChangeSince {
             },
         });
         Ok(review.new)
+    }
+
+    fn warn_of_filtered_files(&self, snapshot: &Snapshot) {
+        if self.git.filtered.is_empty() {
+            return;
+        }
+        let stacks = snapshot.stacks.iter_lazy();
+        let used = stacks.flat_map(|stack| stack.used_paths(&self.git.filtered));
+        let names = BTreeSet::from_iter(used.map(|path| snapshot.relative(path)));
+        if !names.is_empty() {
+            super::print_message(format!(
+                "warning: git stores {} through a filter, so an edit there is compared only with \
+                 the states",
+                join_briefly(names.len(), &names)
+            ));
+        }
     }
 
     fn warn_of_missing_modules(&self, count: usize) {

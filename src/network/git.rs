@@ -4,6 +4,7 @@
 
 mod base;
 mod change;
+mod filters;
 
 use std::io;
 use std::path::{Path, PathBuf};

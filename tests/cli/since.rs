@@ -6,6 +6,7 @@ mod edited_reads;
 mod edited_users;
 mod editor;
 mod external_readers;
+mod filters;
 mod generated_ids;
 mod git;
 mod limits;

@@ -12,6 +12,7 @@ use gantrycd_base::pool::RefusedThread;
 use gantrycd_base::text::with_unix_line_ends;
 use gantrycd_inputs::project::is_module_file;
 
+use super::filters::{FilteredFile, is_readable};
 use super::{Git, GitFailure};
 
 const LINK_MODE: &str = "120000";
@@ -24,6 +25,8 @@ pub struct GitChange {
     pub commit: String,
     /// The older version of each file that differs.
     pub files: BTreeMap<PathBuf, FileVersion>,
+    /// The further files that may differ, but whose older text only a filter of git can restore.
+    pub filtered: BTreeSet<PathBuf>,
     repositories: Vec<GitRepository>,
 }
 
@@ -74,10 +77,12 @@ impl GitChange {
         let way_up = Git::new(directory).read_line(&["rev-parse", "--show-cdup"])?;
         let repository = GitRepository::new(&normalize(&directory.join(way_up)));
         let commit = repository.find_merge_base(revision)?;
-        let files = repository.read_older_files(Some(&commit))?;
+        let mut filtered = BTreeSet::new();
+        let files = repository.read_older_files(Some(&commit), &mut filtered)?;
         Ok(Self {
             commit,
             files,
+            filtered,
             repositories: vec![repository],
         })
     }
@@ -85,16 +90,21 @@ impl GitChange {
     /// Adds the change of a further repository. The commit stays that of the first one.
     pub fn join(mut self, mut other: Self) -> Self {
         self.files.append(&mut other.files);
+        self.filtered.append(&mut other.filtered);
         self.repositories.append(&mut other.repositories);
         self
     }
 
-    /// Keeps the files of which git has no version: ignored ones, and those of a nested clone.
+    /// Keeps the files of which git has no version: ignored ones, those of a nested clone, and
+    /// [`Self::filtered`].
     pub fn retain_unversioned(&self, files: &mut BTreeSet<PathBuf>) -> Result<(), GitError> {
         for GitRepository { git } in &self.repositories {
             let tracked = git.read_text(&["ls-files", "-z", "--recurse-submodules"])?;
             for name in tracked.split_terminator('\0') {
-                files.remove(&git.directory().join(name));
+                let path = git.directory().join(name);
+                if !self.filtered.contains(&path) {
+                    files.remove(&path);
+                }
             }
         }
         // Git knows a file in a linked directory only by its real path.
@@ -200,6 +210,7 @@ impl GitRepository {
     fn read_older_files(
         &self,
         commit: Option<&str>,
+        filtered: &mut BTreeSet<PathBuf>,
     ) -> Result<BTreeMap<PathBuf, FileVersion>, GitError> {
         let mut files = BTreeMap::new();
         let mut listing = vec!["ls-files", "-z", "--others", "--exclude-standard"];
@@ -225,8 +236,10 @@ impl GitRepository {
             };
             unwatched.remove(name);
             match (*old_mode, *new_mode) {
-                (SUBMODULE_MODE, _) => files.extend(self.read_submodule(name, Some(id))?),
-                (_, SUBMODULE_MODE) => files.extend(self.read_submodule(name, None)?),
+                (SUBMODULE_MODE, _) => {
+                    files.extend(self.read_submodule(name, Some(id), filtered)?)
+                }
+                (_, SUBMODULE_MODE) => files.extend(self.read_submodule(name, None, filtered)?),
                 (ABSENT_MODE, _) => _ = files.insert(path, FileVersion::Missing),
                 // A sparse checkout leaves the file out.
                 (_, mode) if mode != ABSENT_MODE && path.symlink_metadata().is_err() => {}
@@ -240,12 +253,40 @@ impl GitRepository {
         for (name, entry) in unwatched {
             match entry {
                 UnwatchedEntry::File(blob) => blobs.push(blob),
-                UnwatchedEntry::Submodule => files.extend(self.read_submodule(name, Some("HEAD"))?),
+                UnwatchedEntry::Submodule => {
+                    files.extend(self.read_submodule(name, Some("HEAD"), filtered)?)
+                }
             }
         }
         let missing = || GitError::MissingFiles(commit.to_owned());
         self.read_blobs(&blobs, &mut files)?.ok_or_else(missing)?;
+        filtered.extend(self.remove_filtered(&blobs, &mut files)?);
         Ok(files)
+    }
+
+    /// Removes the versions that a filter has made unreadable, so that the files on disk stand in for
+    /// them. Returns those of these files that may have changed.
+    fn remove_filtered(
+        &self,
+        blobs: &[OlderBlob],
+        files: &mut BTreeMap<PathBuf, FileVersion>,
+    ) -> Result<Vec<PathBuf>, GitError> {
+        let entries = FilteredFile::list(&self.git)?;
+        let mut changed = Vec::new();
+        for OlderBlob { path, id, .. } in blobs {
+            if let Some(entry) = entries.get(path)
+                && path.is_file()
+                && files
+                    .get(path)
+                    .is_some_and(|version| !is_readable(path, version))
+            {
+                files.remove(path);
+                if !entry.is_checkout_of(path, id) {
+                    changed.push(path.clone());
+                }
+            }
+        }
+        Ok(changed)
     }
 
     fn read_diff(&self, commit: &str) -> Result<String, GitError> {
@@ -287,6 +328,7 @@ impl GitRepository {
         &self,
         name: &str,
         commit: Option<&str>,
+        filtered: &mut BTreeSet<PathBuf>,
     ) -> Result<BTreeMap<PathBuf, FileVersion>, GitError> {
         let submodule = Self::new(&normalize(&self.root().join(name)));
         match commit {
@@ -297,7 +339,7 @@ impl GitRepository {
                     commit: commit.to_owned(),
                 })
             }
-            _ => submodule.read_older_files(commit),
+            _ => submodule.read_older_files(commit, filtered),
         }
     }
 
