@@ -254,7 +254,7 @@ fn page() -> String {
         "# Settings\n\n\
          <!-- Made by `GANTRYCD_REGENERATE=1 cargo test --test quick settings_reference`. -->\n\n\
          The optional file `gantrycd.hcl` at [the root](../guide/repository.md#the-root) configures the editor \
-         and the command line. Files of this name in other directories are not read.\n\n\
+         and the command line. Below the root, only that of a nested repository is read.\n\n\
          ```hcl\n{FILE_EXAMPLE}```\n\n\
          Values must be constant. A mistake is reported and ignored, and so is a block with a syntax \
          error. The rest of the file still counts.\n\n\

@@ -109,6 +109,63 @@ fn settings_count_only_in_their_own_repository() {
 }
 
 #[test]
+fn a_key_of_the_root_counts_unless_the_nested_file_sets_it() {
+    let parent = two_repositories();
+    let setup = "terraform {\n  backend \"s3\" {}\n}\nprovider \"aws\" { region = \"eu-west-1\" }\n\
+                 variable \"name\" {}\n";
+    parent.write("shop/orders/setup.tf", setup);
+    parent.write(
+        "shop/orders/main.tf",
+        TOPIC.replace("= \"events\"", "= var.name"),
+    );
+    parent.write("shop/orders/env/prod.hcl", "key = \"orders\"\n");
+    let root = r#"checks { duplicate-identity = "warning" }
+scopes = { aws = "111122223333" }
+stack "shop/orders" {
+  backend_files  = ["env/*.hcl"]
+  backend_config = { bucket = "states" }
+  var_files      = []
+  variables      = { name = "events" }
+}
+"#;
+    parent.write("gantrycd.hcl", root);
+    for (nested, severities) in [
+        ("", "warning warning"),
+        (r#"stack "orders" { tool = "tofu" }"#, "warning warning"),
+        (r#"variables = { other = "x" }"#, "warning warning"),
+        (r#"checks { duplicate-identity = "hint" }"#, "warning hint"),
+        (
+            r#"checks { duplicate-identity = { exclude = ["orders/*"] } }"#,
+            "warning",
+        ),
+        (r#"variables = { name = "orders" }"#, ""),
+        (r#"stack "orders" { variables = { name = "orders" } }"#, ""),
+        (r#"scopes = { aws = "444455556666" }"#, ""),
+    ] {
+        parent.write("shop/gantrycd.hcl", nested);
+        assert_eq!(
+            stacks(&parent, "."),
+            ["platform/events", "shop/orders@prod"]
+        );
+        let found = list(&parent, ".", "check", "findings", |it| {
+            it["severity"].to_string()
+        });
+        assert_eq!(found.join(" "), severities, "{nested}");
+    }
+
+    parent.write("shop/gantrycd.hcl", "");
+    for check in [r#""off""#, r#"{ exclude = ["platform/**", "shop/**"] }"#] {
+        parent.write("gantrycd.hcl", root.replace("\"warning\"", check));
+        assert_eq!(findings(&parent, "check"), NOTHING, "{check}");
+    }
+    parent.write(
+        "shop/gantrycd.hcl",
+        r#"stack "orders" { backend_files = [] }"#,
+    );
+    assert_eq!(stacks(&parent, "."), ["platform/events", "shop/orders"]);
+}
+
+#[test]
 fn an_id_joins_the_accounts_of_two_repositories_but_a_label_does_not() {
     let parent = two_repositories();
     parent.write("shop/orders/main.tf", TOPIC);

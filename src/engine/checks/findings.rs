@@ -434,10 +434,11 @@ impl Findings {
             .par_iter_mut()
             .with_min_len(16)
             .for_each(|finding| {
-                let (_, settings) = self.settings.for_finding(finding);
-                apply_severity(settings, finding);
-                state_age::append_state_age(snapshot, &settings.states, finding);
-                state_age::append_published_age(&settings.states, finding);
+                apply_severity(&self.settings, finding);
+                if let Some(states) = self.settings.age_limit(finding) {
+                    state_age::append_state_age(snapshot, states, finding);
+                    state_age::append_published_age(states, finding);
+                }
                 append_outdated_copies(snapshot, finding);
                 if let Some(generator) = snapshot.generator(&finding.location.path) {
                     finding.add_note(generator.describe());

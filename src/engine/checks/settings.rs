@@ -8,7 +8,9 @@ use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::relative;
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::project::StackDefinition;
-use gantrycd_inputs::settings::{Settings, SettingsProblem, SeveritySetting, StackName};
+use gantrycd_inputs::settings::{
+    Settings, SettingsProblem, SeveritySetting, StackName, StateSettings,
+};
 
 use super::{ALL, Check, Finding, Severity};
 
@@ -73,22 +75,40 @@ impl MergedSettings {
             .filter(|check| !self.0.iter().all(|(_, it)| is_off(it, check.code)))
     }
 
-    /// The root and the settings of the repository with a finding.
-    pub(super) fn for_finding(&self, finding: &Finding) -> &(Arc<Path>, Settings) {
-        let mut nested = self.0[1..].iter();
-        nested
-            .rfind(|(root, _)| finding.location.path.starts_with(root))
-            .unwrap_or(&self.0[0])
+    /// The innermost value that the repositories around a finding set. `read` gets the root and the
+    /// settings of each.
+    fn find<'a, T>(
+        &'a self,
+        finding: &Finding,
+        read: impl Fn(&Path, &'a Settings) -> Option<T>,
+    ) -> Option<T> {
+        let nested = self.0[1..].iter().rev();
+        let around = nested.filter(|(root, _)| finding.location.path.starts_with(root));
+        around
+            .chain(self.0.first())
+            .find_map(|(root, settings)| read(root, settings))
+    }
+
+    fn severity(&self, finding: &Finding) -> Option<SeveritySetting> {
+        self.find(finding, |_, settings| {
+            severity_setting(settings, finding.code)
+        })
+    }
+
+    /// The settings that limit the age of the states behind a finding.
+    pub(super) fn age_limit(&self, finding: &Finding) -> Option<&StateSettings> {
+        self.find(finding, |_, Settings { states, .. }| {
+            states.max_age_days.is_some().then_some(states)
+        })
     }
 
     /// Whether its check is turned off for the file of a finding.
     pub(super) fn excludes(&self, finding: &Finding) -> bool {
-        let (root, settings) = self.for_finding(finding);
-        let globs = settings
-            .check(finding.code)
-            .and_then(|it| it.exclude.as_ref());
-        is_off(settings, finding.code)
-            || globs.is_some_and(|it| it.is_match(&relative(root, &finding.location.path)))
+        let is_excluded = self.find(finding, |root, settings| {
+            let globs = settings.check(finding.code)?.exclude.as_ref()?;
+            Some(globs.is_match(&relative(root, &finding.location.path)))
+        });
+        is_excluded == Some(true) || self.severity(finding) == Some(SeveritySetting::Off)
     }
 }
 
@@ -116,8 +136,8 @@ fn severity_setting(settings: &Settings, code: &str) -> Option<SeveritySetting> 
 
 /// Gives a finding the severity that is set for its check. A finding that is less severe than
 /// its check never becomes more severe.
-pub(super) fn apply_severity(settings: &Settings, finding: &mut Finding) {
-    let severity = severity_setting(settings, finding.code).and_then(Severity::from_setting);
+pub(super) fn apply_severity(settings: &MergedSettings, finding: &mut Finding) {
+    let severity = settings.severity(finding).and_then(Severity::from_setting);
     let (Some(severity), Some(check)) = (severity, Check::by_code(finding.code)) else {
         return;
     };

@@ -30,9 +30,6 @@ pub(super) fn append_state_age(
     settings: &StateSettings,
     finding: &mut Finding,
 ) {
-    if settings.max_age_days.is_none() {
-        return;
-    }
     let now = SystemTime::now();
     let stacks = finding
         .source_stacks()

@@ -16,22 +16,34 @@ impl StackBlocks {
         directory: &str,
         environment: Option<&str>,
     ) -> PassedArguments {
+        let outer = self
+            .outer
+            .as_ref()
+            .map(|outer| outer.backend_arguments(directory, environment));
+        let mut arguments = outer.unwrap_or_default();
         let directory = &*self.local_name(directory);
         let full = environment.map(|name| format!("{directory}@{name}"));
         let names = Vec::from_iter([directory].into_iter().chain(full.as_deref()));
         let blocks = self.matching_blocks(&names, |block| !block.backend_config.is_empty());
-        let mut merged = BTreeMap::new();
-        merged.extend(blocks.into_iter().flat_map(|block| &block.backend_config));
-        let arguments = merged.into_iter().filter_map(|(name, text)| {
-            let value = fill_placeholders(text.as_deref()?, directory, environment);
-            Some((name.clone(), value))
-        });
-        arguments.collect()
+        for (name, text) in blocks.into_iter().flat_map(|block| &block.backend_config) {
+            match text {
+                Some(text) => arguments.insert(
+                    name.clone(),
+                    fill_placeholders(text, directory, environment),
+                ),
+                None => arguments.remove(name),
+            };
+        }
+        arguments
     }
 
     /// The environments that the settings give a directory: those in `backend_environments`, and
     /// the `NAME` of each block `DIRECTORY@NAME` with `backend_config`.
     pub(crate) fn backend_environments(&self, directory: &str) -> BTreeSet<&str> {
+        let outer = self
+            .outer
+            .iter()
+            .flat_map(|outer| outer.backend_environments(directory));
         let directory = &*self.local_name(directory);
         let lists = self.matching_blocks(&[directory], |it| it.backend_environments.is_some());
         let listed = lists.last().and_then(|it| it.backend_environments.as_ref());
@@ -41,8 +53,10 @@ impl StackBlocks {
             let is_own = block.matches(&format!("{directory}@{name}"));
             (is_environment_name(name) && is_own).then_some(name)
         });
-        let listed = listed.into_iter().flatten().map(String::as_str);
-        listed.chain(labelled).collect()
+        match listed {
+            Some(names) => names.iter().map(String::as_str).chain(labelled).collect(),
+            None => outer.chain(labelled).collect(),
+        }
     }
 
     /// The blocks with a setting that match a name: the globs in the order of the file, then the

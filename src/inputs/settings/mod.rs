@@ -20,6 +20,7 @@ mod variables;
 mod workspace_file;
 
 use std::collections::{BTreeMap, HashMap};
+use std::iter::successors;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -55,7 +56,7 @@ pub struct Settings {
     environment: BTreeMap<String, String>,
     scopes: ScopeValues,
     /// The labels of the hooks of Terragrunt that change neither files nor states.
-    pub(crate) harmless_hooks: Vec<String>,
+    harmless_hooks: Option<Vec<String>>,
     /// The patterns of the files with the rules of further providers.
     pub(crate) provider_files: Vec<String>,
     /// Which providers are turned off.
@@ -79,9 +80,24 @@ pub struct Settings {
     /// By path, such as `checks.syntax.severity`. `None` for settings of an editor.
     #[serde(skip)]
     locations: HashMap<String, Option<Location>>,
+    /// For a nested repository: the settings of the workspace around it.
+    #[serde(skip)]
+    pub(crate) outer: Option<Arc<Self>>,
 }
 
 impl Settings {
+    /// These settings, and then those around them. The first that sets a key decides it.
+    pub(crate) fn layers(&self) -> impl DoubleEndedIterator<Item = &Self> {
+        Vec::from_iter(successors(Some(self), |layer| layer.outer.as_deref())).into_iter()
+    }
+
+    pub(crate) fn harmless_hooks(&self) -> &[String] {
+        let hooks = self
+            .layers()
+            .find_map(|layer| layer.harmless_hooks.as_deref());
+        hooks.unwrap_or_default()
+    }
+
     /// Whether stacks get the same inputs from both. The settings of checks do not reach them.
     pub fn gives_same_inputs(&self, other: &Self) -> bool {
         let [own, others] =
@@ -92,7 +108,9 @@ impl Settings {
     /// Where the file sets a key, such as `checks.syntax.severity` or `stack.LABEL.tool`. `None` if
     /// an editor sets it.
     pub fn location(&self, path: &str) -> Option<&Location> {
-        self.locations.get(path)?.as_ref()
+        self.layers()
+            .find_map(|layer| layer.locations.get(path))?
+            .as_ref()
     }
 
     /// What is set for a check.
@@ -102,11 +120,13 @@ impl Settings {
 
     /// The environment variables of the Terragrunt unit with this name.
     pub fn environment(&self, unit: &str) -> BTreeMap<&str, &str> {
-        let own = self.stack.find(&[unit]).into_iter();
-        let variables = self
-            .environment
-            .iter()
-            .chain(own.flat_map(|it| &it.environment));
+        let variables = self.layers().rev().flat_map(|layer| {
+            let own = layer.stack.find(&[unit]).into_iter();
+            layer
+                .environment
+                .iter()
+                .chain(own.flat_map(|block| &block.environment))
+        });
         variables.map(|(name, value)| (&**name, &**value)).collect()
     }
 

@@ -1,6 +1,7 @@
 //! Reads `gantrycd.hcl` and the settings of an editor.
 
 use std::path::Path;
+use std::sync::Arc;
 
 use gantrycd_base::text::nearest::nearest;
 use gantrycd_base::text::{Source, Span};
@@ -26,9 +27,11 @@ impl Settings {
     }
 
     /// The settings of a repository in the directory `base` of a larger workspace.
-    pub(crate) fn nested_at(mut self, base: Box<str>) -> Self {
+    pub(crate) fn nested_at(mut self, base: Box<str>, outer: Option<&Arc<Self>>) -> Self {
         self.stack.base = Some(base);
         self.states.stack_blocks = self.stack.clone();
+        self.stack.outer = outer.map(|outer| Box::new(outer.stack.clone()));
+        self.outer = outer.cloned();
         self
     }
 

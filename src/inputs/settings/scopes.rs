@@ -43,6 +43,14 @@ impl Settings {
     /// The scopes of a stack. Pass its most specific name last.
     pub(crate) fn scopes(&self, names: &[&str]) -> StackScopes {
         let mut scopes = StackScopes::default();
+        for layer in self.layers().rev() {
+            scopes.by_key.extend(layer.own_scopes(names).by_key);
+        }
+        scopes
+    }
+
+    fn own_scopes(&self, names: &[&str]) -> StackScopes {
+        let mut scopes = StackScopes::default();
         scopes.add(&self.scopes, &ScopeSource::Workspace);
         for (label, values) in self.stack.matching_scopes(names) {
             scopes.add(values, &ScopeSource::Block(label.into()));

@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::iter::successors;
 use std::path::Path;
 use std::sync::LazyLock;
 
@@ -30,6 +31,8 @@ pub struct StackBlocks {
     with_scopes: Vec<StackSettings>,
     /// The directory of a nested repository. The names of its stacks start with it, but no label does.
     pub(super) base: Option<Box<str>>,
+    /// The blocks of the workspace around a nested repository.
+    pub(super) outer: Option<Box<Self>>,
 }
 
 /// The settings of one `stack` block. The values of its `variables` are in `FileVariables`.
@@ -77,6 +80,7 @@ impl From<hcl::Map<String, StackSettings>> for StackBlocks {
             blocks,
             with_scopes,
             base: None,
+            outer: None,
         }
     }
 }
@@ -102,6 +106,11 @@ impl StackSettings {
 }
 
 impl StackBlocks {
+    /// The blocks of each of the [layers](super::Settings::layers) of the settings.
+    pub(crate) fn layers(&self) -> impl Iterator<Item = &Self> {
+        successors(Some(self), |layer| layer.outer.as_deref())
+    }
+
     /// The name that a stack or a directory of the workspace has in the labels.
     pub fn local_name<'a>(&self, name: &'a str) -> Cow<'a, str> {
         match self
@@ -122,9 +131,11 @@ impl StackBlocks {
 
     /// Whether a label starts with a directory, and so can only mean the stacks in it.
     pub(crate) fn has_label_in(&self, directory: &str) -> bool {
-        let directory = self.local_name(directory);
-        let mut blocks = self.blocks.iter().chain(&self.with_scopes);
-        blocks.any(|it| Path::new(label_directory(&it.label)).starts_with(&*directory))
+        self.layers().any(|layer| {
+            let directory = layer.local_name(directory);
+            let mut blocks = layer.blocks.iter().chain(&layer.with_scopes);
+            blocks.any(|it| Path::new(label_directory(&it.label)).starts_with(&*directory))
+        })
     }
 
     /// All blocks, except for those with only `scopes`.
@@ -134,9 +145,11 @@ impl StackBlocks {
 
     /// The setting `workspaces` of a directory. A block without this key does not hide it.
     pub fn listed_workspaces(&self, directory: &str) -> Option<&[String]> {
-        let directory = self.local_name(directory);
-        let lists = self.matching_blocks(&[&directory], |it| it.workspaces.is_some());
-        lists.last()?.workspaces.as_deref()
+        self.layers().find_map(|layer| {
+            let directory = layer.local_name(directory);
+            let lists = layer.matching_blocks(&[&directory], |it| it.workspaces.is_some());
+            lists.last()?.workspaces.as_deref()
+        })
     }
 
     /// All blocks, also those with only `scopes`.
@@ -147,18 +160,21 @@ impl StackBlocks {
 
     /// The `NAME` of each label `DIRECTORY@NAME` that names exactly one environment of a directory.
     pub(crate) fn named_environments(&self, directory: &str) -> impl Iterator<Item = &str> {
-        let directory = self.local_name(directory);
-        self.blocks
-            .iter()
-            .chain(&self.with_scopes)
-            .filter_map(move |block| {
-                let name = block.label.strip_prefix(&*directory)?.strip_prefix('@');
-                name.filter(|name| is_environment_name(name))
-            })
+        self.layers().flat_map(move |layer| {
+            let directory = layer.local_name(directory);
+            layer
+                .blocks
+                .iter()
+                .chain(&layer.with_scopes)
+                .filter_map(move |block| {
+                    let name = block.label.strip_prefix(&*directory)?.strip_prefix('@');
+                    name.filter(|name| is_environment_name(name))
+                })
+        })
     }
 
-    /// The block for a stack. Pass the stack's most specific name first. An exact label replaces
-    /// all globs. Of several globs, the last one counts.
+    /// The block of this file for a stack. Pass the stack's most specific name first. An exact label
+    /// replaces all globs. Of several globs, the last one counts.
     pub fn find(&self, names: &[&str]) -> Option<&StackSettings> {
         let names = self.local_names(names);
         let exact = |name: &Cow<str>| self.blocks.iter().find(|block| block.label == *name);
@@ -188,17 +204,21 @@ impl StackBlocks {
 
     /// Whether a block with `scopes` has exactly this label.
     pub fn has_scopes_for(&self, label: &str) -> bool {
-        let label = self.local_name(label);
-        self.with_scopes.iter().any(|block| block.label == label)
+        self.layers().any(|layer| {
+            let label = layer.local_name(label);
+            layer.with_scopes.iter().any(|block| block.label == label)
+        })
     }
 
     /// The blocks for all stacks of a directory, which is relative to the workspace root.
     pub fn for_directory(&self, directory: &str) -> impl Iterator<Item = &StackSettings> {
-        let directory = self.local_name(directory);
-        self.blocks.iter().filter(move |block| {
-            block.label == directory
-                || block.names.is_match(&directory)
-                || block.directories.is_match(&directory)
+        self.layers().flat_map(move |layer| {
+            let directory = layer.local_name(directory);
+            layer.blocks.iter().filter(move |block| {
+                block.label == directory
+                    || block.names.is_match(&directory)
+                    || block.directories.is_match(&directory)
+            })
         })
     }
 }

@@ -16,7 +16,7 @@ pub struct WorkspaceFile {
     pub problem: Option<(Arc<Path>, String)>,
     /// Whether git-crypt has locked the file.
     pub(crate) is_encrypted: bool,
-    /// The files of nested repositories, by their directory. Each replaces this one there.
+    /// The files of nested repositories, by their directory. Each wins there, key by key.
     pub nested: BTreeMap<Arc<Path>, Self>,
 }
 

@@ -64,7 +64,7 @@ impl Hook {
             _ => return None,
         };
         let argument = |name| scope.attribute(&block.body, name);
-        let harmless = &scope.context.settings().harmless_hooks;
+        let harmless = scope.context.settings().harmless_hooks();
         let has_effect = !harmless.iter().any(|it| it == label(block))
             && argument("commands").is_some_and(|it| may_precede_apply(&it, is_before))
             && argument("if").is_none_or(|it| may_be_true(&it));

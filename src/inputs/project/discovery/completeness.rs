@@ -195,9 +195,10 @@ fn is_excluded(stack: &StackDefinition) -> bool {
 /// Whether a `stack` block confirms that the stack is applied. A block that only lists backend
 /// files does not give their values.
 fn is_confirmed_by_settings(stack: &StackDefinition, settings: &Settings) -> bool {
-    let block = stack.origin.find_block(&settings.stack);
-    block.is_some_and(|block| {
-        !stack.origin.is_backend_file() || block.label == settings.stack.local_name(&stack.name)
+    settings.stack.layers().any(|layer| {
+        stack.origin.find_block(layer).is_some_and(|block| {
+            !stack.origin.is_backend_file() || block.label == layer.local_name(&stack.name)
+        })
     })
 }
 

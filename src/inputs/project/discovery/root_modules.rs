@@ -108,11 +108,16 @@ impl<'a> RootModules<'a> {
         }
         let name = relative(root, &module.directory);
         let blocks = layout.blocks_at(&module.directory);
-        let (block, label) = (blocks.find(&[&name]), blocks.local_name(&name));
-        // A glob that completes the backends of others says nothing about a directory without one.
-        let block = block.filter(|it| {
-            it.label == label || !it.completes_backend() || !self.matches_backend(&it.label)
-        });
+        let mut has_glob = false;
+        for layer in blocks.layers() {
+            if let Some(block) = layer.find(&[&name]) {
+                if block.label == layer.local_name(&name) {
+                    return true;
+                }
+                // A glob that completes the backends of others says nothing about a directory without one.
+                has_glob |= !block.completes_backend() || !self.matches_backend(&block.label);
+            }
+        }
         // The rest is a guess, because a script may copy a backend into each directory. A lock file
         // or a matching glob outweighs the signs of a module.
         let may_be_source = module.missing_files == Some(MissingFiles::Terragrunt);
@@ -121,9 +126,8 @@ impl<'a> RootModules<'a> {
             && !self.is_reusable(module, &name, &evidence)
             || evidence.has_missing_files
             || is_locked && !(self.uses_backends && is_in_library(&name))
-            || block.is_some();
-        block.is_some_and(|block| block.label == label)
-            || blocks.has_scopes_for(&name)
+            || has_glob;
+        blocks.has_scopes_for(&name)
             || !find_labelled(self.workspace, &module.directory).is_empty()
             || may_be_applied && evidence.has_resources && !self.is_called(module)
     }

@@ -118,7 +118,9 @@ impl StackDefinition {
 
     /// The tool that the settings choose. Terragrunt makes its own choice.
     pub(crate) fn tool_setting(&self, settings: &Settings) -> Option<Tool> {
-        let tool = settings.states.tool(self.settings_name());
+        let tool = settings
+            .layers()
+            .find_map(|layer| layer.states.tool(self.settings_name()));
         tool.filter(|_| self.unit.is_none())
     }
 

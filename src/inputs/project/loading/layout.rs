@@ -137,8 +137,8 @@ impl WorkspaceLayout {
     }
 
     fn backend_patterns(&self, directory: &Path, name: &str) -> Vec<&str> {
-        let block = self.blocks_at(directory).find(&[name]);
-        match block.and_then(|it| it.backend_files.as_ref()) {
+        let mut layers = self.blocks_at(directory).layers();
+        match layers.find_map(|layer| layer.find(&[name])?.backend_files.as_ref()) {
             Some(patterns) => patterns.iter().map(String::as_str).collect(),
             None => vec![DEFAULT_BACKEND_FILES],
         }
@@ -150,10 +150,9 @@ impl WorkspaceLayout {
         origin: &StackOrigin,
         directory: &Path,
     ) -> Option<Box<[Arc<Path>]>> {
-        let patterns = origin
-            .find_block(self.blocks_at(directory))?
-            .var_files
-            .as_ref()?
+        let mut layers = self.blocks_at(directory).layers();
+        let patterns = layers
+            .find_map(|layer| origin.find_block(layer)?.var_files.as_ref())?
             .iter();
         let name = origin.suffix().unwrap_or(origin.workspace());
         Some(

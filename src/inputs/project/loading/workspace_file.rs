@@ -12,19 +12,32 @@ use super::load::load_config_file;
 use crate::project::{TrackedConfigFile, WORKSPACE_FILE, Workspace};
 
 impl WorkspaceFile {
-    /// The next version, without nested files. It shares the settings if the text is the same.
-    fn updated(&self, root: &Path, path: Arc<Path>, tracked: &TrackedConfigFile) -> Self {
+    /// The next version, without nested files. It shares the settings if the text and the `outer`
+    /// settings are the same.
+    fn updated(
+        &self,
+        root: &Path,
+        path: Arc<Path>,
+        tracked: &TrackedConfigFile,
+        outer: Option<&Arc<Settings>>,
+    ) -> Self {
+        let has_same_outer =
+            self.settings.outer.as_ref().map(Arc::as_ptr) == outer.map(Arc::as_ptr);
         let settings = match (&self.file, tracked.file()) {
             (Some(old), Some(new))
-                if old.path == new.path && old.source().is_same(new.source()) =>
+                if has_same_outer && old.path == new.path && old.source().is_same(new.source()) =>
             {
                 self.settings.clone()
             }
-            (_, Some(new)) => Arc::new(match path.parent().filter(|it| *it != root) {
-                Some(nested) => Settings::read_file(new).nested_at(relative(root, nested)),
-                None => Settings::read_file(new),
-            }),
-            (_, None) => Arc::default(),
+            (_, new) => {
+                let own = new
+                    .map(|file| Settings::read_file(file))
+                    .unwrap_or_default();
+                Arc::new(match path.parent().filter(|it| *it != root) {
+                    Some(nested) => own.nested_at(relative(root, nested), outer),
+                    None => own,
+                })
+            }
         };
         let has_problem = tracked.file().is_none() && !tracked.is_encrypted;
         Self {
@@ -70,12 +83,17 @@ impl Workspace {
         &self,
         read: impl Fn(&Arc<Path>) -> Option<TrackedConfigFile>,
     ) -> WorkspaceFile {
-        let roots = self.repositories().store_roots(&self.root);
-        let mut files = BTreeMap::from_iter(roots.filter_map(|root| {
+        let mut files = BTreeMap::<Arc<Path>, WorkspaceFile>::new();
+        for root in self.repositories().store_roots(&self.root) {
             let path = root.join(WORKSPACE_FILE).into();
-            let (old, tracked) = (self.workspace_file.at(root), read(&path)?);
-            Some((Arc::from(root), old.updated(&self.root, path, &tracked)))
-        }));
+            if let Some(tracked) = read(&path) {
+                let outer = root
+                    .ancestors()
+                    .find_map(|above| Some(&files.get(above)?.settings));
+                let old = self.workspace_file.at(root);
+                files.insert(root.into(), old.updated(&self.root, path, &tracked, outer));
+            }
+        }
         let own = files.remove(&self.root).unwrap_or_default();
         WorkspaceFile {
             nested: files,

@@ -292,21 +292,24 @@ impl InputSources {
     }
 
     /// `gantrycd.hcl` for all stacks, then the editor's settings, then the stack's own block.
+    /// The file of a nested repository follows in the same way.
     fn settings_layers(&self, stack: &StackDefinition, root: &Module) -> Vec<VariableLayer> {
-        let settings = &self.workspace_file.at(&stack.directory).settings;
-        let shared = settings.file_variables.for_all_stacks.iter();
-        let own = stack.own_variables(settings).iter();
-        let unread = self
-            .workspace_file
-            .at(&stack.directory)
-            .is_unread()
-            .then_some(VariableLayer::Unreadable);
-        unread
-            .into_iter()
-            .chain(shared.flat_map(VariableLayer::from_object))
-            .chain([self.editor_layer(root)])
-            .chain(own.flat_map(VariableLayer::from_object))
-            .collect()
+        let file = self.workspace_file.at(&stack.directory);
+        let mut layers = Vec::new();
+        if file.is_unread() || self.workspace_file.is_unread() {
+            layers.push(VariableLayer::Unreadable);
+        }
+        for settings in file.settings.layers().rev() {
+            let shared = &settings.file_variables.for_all_stacks;
+            layers.extend(shared.iter().flat_map(VariableLayer::from_object));
+            // A nested file without values must not put the editor's values above an outer block.
+            if settings.outer.is_none() || !shared.is_empty() {
+                layers.push(self.editor_layer(root));
+            }
+            let own = stack.own_variables(settings).iter();
+            layers.extend(own.flat_map(VariableLayer::from_object));
+        }
+        layers
     }
 
     fn editor_layer(&self, root: &Module) -> VariableLayer {
