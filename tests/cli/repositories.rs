@@ -347,3 +347,29 @@ fn a_pattern_hides_no_directory_that_git_tracks_or_does_not_know() {
     fs::remove_dir_all(parent.path("platform/.git")).unwrap();
     assert_eq!(stacks(&parent, "platform"), ["env/prod", "events"]);
 }
+
+#[test]
+fn two_unknown_addresses_prove_no_copy() {
+    let parent = two_repositories();
+    parent.write("platform/.gitignore", ".history\nbuild\n");
+    let setup = parent
+        .read("platform/events/setup.tf")
+        .replace("key =", "# key =");
+    for directory in ["events", "build/b", ".history/events"] {
+        parent.write(&format!("platform/{directory}/setup.tf"), &setup);
+        parent.write(&format!("platform/{directory}/main.tf"), TOPIC);
+    }
+    let has_gap = || {
+        let report = run(&parent.path("platform"), &["check", "--format=json"]);
+        report.out.contains("possible-stack")
+    };
+    assert_eq!(stacks(&parent, "platform"), ["build/b", "events"]);
+    assert!(has_gap());
+
+    parent.write(
+        "platform/gantrycd.hcl",
+        r#"exclude = [".history", "build"]"#,
+    );
+    assert_eq!(stacks(&parent, "platform"), ["events"]);
+    assert!(!has_gap());
+}

@@ -170,8 +170,8 @@ impl Proposal {
                 .or_default();
         }
         for name in snapshot.list_unused(LikelyRole::Unclear) {
-            let question = "Nothing calls it, and no file gives its variables values. If you apply it, add \
-                            `stack \"DIRECTORY\" {}`. If it is a module, list it in `exclude`";
+            let question = "Nothing calls it, and nothing shows that it is a stack. If you apply it, add \
+                            `stack \"DIRECTORY\" {}`. If it is a module or a copy, list it in `exclude`";
             self.ask(question, &name);
         }
     }

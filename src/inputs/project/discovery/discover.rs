@@ -187,8 +187,9 @@ pub fn discover(workspace: &Workspace, modules: &HashMap<Arc<Path>, Arc<Module>>
     let mut stacks = define_stacks(workspace, stacks);
     attach_published_states(workspace, &mut stacks);
     attach_plans(workspace, &mut stacks);
-    let skipped_directories = remove_ignored_copies(workspace, modules, &mut stacks);
+    let copies = remove_ignored_copies(workspace, modules, &mut stacks);
     directories.retain(|it| !workspace.listing.ignored_directories.contains(&**it));
+    directories.extend(copies.unproven);
     for stack in &mut stacks {
         stack.unit = stack.unit.as_ref().map(|it| stack.view_unit(it).clone());
     }
@@ -200,7 +201,7 @@ pub fn discover(workspace: &Workspace, modules: &HashMap<Arc<Path>, Arc<Module>>
     Discovery {
         stacks,
         unused_directories: unused.collect(),
-        skipped_directories,
+        skipped_directories: copies.skipped,
     }
 }
 

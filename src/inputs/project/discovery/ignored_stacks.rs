@@ -22,13 +22,21 @@ enum StateSign<'a> {
     Backend(Arc<BackendConfig>),
 }
 
+/// The ignored directories that are no stacks.
+#[derive(Default)]
+pub(super) struct IgnoredCopies {
+    pub skipped: BTreeSet<Arc<Path>>,
+    /// Those of them that may have a remote state of their own.
+    pub unproven: BTreeSet<Arc<Path>>,
+}
+
 /// Removes the stacks of each ignored directory that has no state of its own, and that nothing
-/// names. Returns these directories.
+/// names.
 pub(super) fn remove_ignored_copies(
     workspace: &Workspace,
     modules: &HashMap<Arc<Path>, Arc<Module>>,
     stacks: &mut Vec<StackDefinition>,
-) -> BTreeSet<Arc<Path>> {
+) -> IgnoredCopies {
     let is_ignored = |it: &&StackDefinition| {
         workspace
             .listing
@@ -38,15 +46,24 @@ pub(super) fn remove_ignored_copies(
     let (ignored, others): (Vec<_>, Vec<_>) = stacks.iter().partition(is_ignored);
     let mut skipped = BTreeSet::from_iter(ignored.iter().map(|it| it.directory.clone()));
     if skipped.is_empty() {
-        return skipped;
+        return IgnoredCopies::default();
     }
     let taken: HashSet<_> = others
         .iter()
         .flat_map(|it| list_signs(workspace, modules, it))
         .collect();
+    let mut unproven = BTreeSet::new();
     for stack in ignored {
-        let strongest = list_signs(workspace, modules, stack).next();
-        if strongest.is_some_and(|it| !taken.contains(&it)) || is_named(workspace, stack) {
+        let is_own_stack = match list_signs(workspace, modules, stack).next() {
+            Some(sign) if !taken.contains(&sign) => true,
+            // A pipeline can complete two equal backends with different keys.
+            Some(StateSign::Backend(backend)) if !backend.is_local() => {
+                unproven.insert(stack.directory.clone());
+                !is_hidden(workspace, stack)
+            }
+            _ => false,
+        };
+        if is_own_stack || is_named(workspace, stack) {
             skipped.remove(&stack.directory);
         }
     }
@@ -58,7 +75,16 @@ pub(super) fn remove_ignored_copies(
         skipped.remove(&dependency.directory);
     }
     stacks.retain(|stack| !skipped.contains(&stack.directory));
-    skipped
+    IgnoredCopies {
+        unproven: &unproven & &skipped,
+        skipped,
+    }
+}
+
+/// Whether a stack is in a hidden folder, such as the `.history` of an editor.
+fn is_hidden(workspace: &Workspace, stack: &StackDefinition) -> bool {
+    let path = relative(&workspace.root, &stack.directory);
+    path.split('/').any(|step| step.starts_with('.'))
 }
 
 /// Whether the user passes a plan for a stack, or has a `stack` block for its ignored tree.

@@ -30,7 +30,8 @@ pub struct UnusedDirectory {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum LikelyRole {
     Stack,
-    /// It needs values that no file beside it has. A caller or a script may pass them.
+    /// It needs values that no file beside it has. A caller or a script may pass them. Or it
+    /// may be a copy of a stack.
     Unclear,
     Module,
 }
@@ -72,7 +73,10 @@ impl UnusedDirectory {
 
     pub fn role(&self) -> LikelyRole {
         let mut variables = self.module.variables.iter();
-        if self.is_shared {
+        if self.module.backend().is_some() {
+            // Only a possible copy that git ignores has a backend, and is no stack.
+            LikelyRole::Unclear
+        } else if self.is_shared {
             LikelyRole::Module
         } else if self.has_variable_file
             || variables.all(|(_, it)| it.attribute("default").is_some())
