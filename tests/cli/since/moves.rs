@@ -124,3 +124,37 @@ fn a_baseline_accepts_no_further_loss() {
         Some(1)
     );
 }
+
+#[test]
+fn a_written_import_needs_only_a_removed_block() {
+    let repository = paste("resource \"helm_release\" \"web\" {\n  name = \"web\"\n}\n");
+    let help = "in shop, keep it with a `removed` block with `lifecycle { destroy = false }`";
+    assert!(!repository.run("check --since=HEAD").out.contains(help));
+
+    let import = "import {\n  to = helm_release.web\n  id = \"default/web\"\n}\n";
+    repository.write("orders/import.tf", import);
+    let text = repository.run("check --since=HEAD").out;
+    assert!(text.contains(help), "{text}");
+
+    let removed = "removed {\n  from = helm_release.web\n  lifecycle { destroy = false }\n}\n";
+    repository.write("shop/main.tf", removed);
+    assert_eq!(repository.run("check --since=HEAD").code, Some(0));
+}
+
+#[test]
+fn the_losses_of_one_module_name_the_block_that_keeps_them() {
+    let repository =
+        Repository::new(&[("shop", "module \"old\" { source = \"../modules/data\" }\n")]);
+    repository.write("modules/data/main.tf", [TABLE, BUCKET].concat());
+    repository.commit();
+    repository.edit("shop/main.tf", "old", "new");
+    let text = repository.run("check --since=HEAD").out;
+    assert!(text.contains("keep them with `moved` blocks"), "{text}");
+
+    repository.write("shop/main.tf", "");
+    let text = repository.run("check --since=HEAD").out;
+    assert!(
+        text.contains("a `removed` block") && !text.contains("`moved`"),
+        "{text}"
+    );
+}

@@ -15,6 +15,7 @@ use gantrycd_plan::{Action, PlanReason, Stack, object_noun};
 use serde::{Deserialize, Serialize};
 
 use crate::Finding;
+use crate::fixes::keep_fix::is_kept_by_move;
 
 /// The changes of one stack that lead to a finding.
 #[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -44,6 +45,8 @@ pub(super) struct NamedChange {
     /// The argument that replaces its object.
     pub(super) argument: Option<Location>,
     pub(super) deleted: Option<DeletedBlock>,
+    /// Whether a `moved` block keeps its object.
+    pub(super) is_kept_by_move: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
@@ -122,6 +125,7 @@ impl NamedChange {
             argument: argument
                 .map(|it| snapshot.written_location(it))
                 .filter(|it| is_editable(&it.path)),
+            is_kept_by_move: is_kept_by_move(snapshot, row),
             deleted: if is_deleted {
                 DeletedBlock::find(stack, resolved.planned_address())
             } else {
@@ -150,6 +154,7 @@ impl NamedChange {
             location: None,
             argument: None,
             deleted,
+            is_kept_by_move: false,
         }
     }
 

@@ -331,13 +331,13 @@ impl<'a> Story<'a> {
         let (first, stacks) = (self.first(), self.effects.stacks());
         let (who, is_one) = (name_stacks(&stacks), self.leaders.len() == 1);
         // The help of a move fits each victim.
-        let mut helps = self
+        if self
             .parts
             .iter()
-            .filter_map(|(finding, _)| finding.help.as_ref());
-        if let Some(help) = helps.find(|help| *help == MOVE_REMEDY) {
+            .any(|(_, impact)| impact.own.is_kept_by_move)
+        {
             return if is_one {
-                help.clone()
+                MOVE_REMEDY.to_owned()
             } else {
                 "keep them with `moved` blocks to their new addresses".to_owned()
             };
@@ -354,7 +354,8 @@ impl<'a> Story<'a> {
             (Some(Effect::FindsEmpty), _) => {
                 "undo the edit, or back up the data and restore it after the apply".to_owned()
             }
-            (None, _) => "undo the edit, or back up the contents before the apply".to_owned(),
+            // No other stack is harmed, so the help for one loss fits the others.
+(None, _) => self.parts[0].0.help.clone().unwrap_or_default(),
             (Some(Effect::ComesFirst), _) => {
                 format!("apply {who}, and then run `gantrycd-ls refresh`")
             }

@@ -133,7 +133,7 @@ fn finding(snapshot: &Snapshot, row: RowRef) -> Option<Finding> {
         format!("undo the edit. Then you can add a second {noun} beside this one")
     } else {
         format!(
-            "if you still need the {noun}, {}",
+            "if you still need an object, {}",
             describe_loss_remedy(snapshot, row)
         )
     };

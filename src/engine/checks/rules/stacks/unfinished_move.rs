@@ -67,7 +67,8 @@ use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowOrStack, Timing, Victi
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::moves::{Arrival, MovedObject};
 
-use crate::fixes::move_fix::DirectoryMove;
+use crate::fixes::keep_fix::describe_loss_remedy;
+use crate::fixes::move_fix::{DirectoryMove, MoveRefusal};
 use crate::{Check, CheckScope, Finding, Fix, Severity};
 
 use super::harm_wording::describe_change;
@@ -101,7 +102,7 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
             snapshot,
             found,
             problems: &problems,
-            refusal: refusal.map(|it| it.to_string()),
+            refusal,
         };
         // The gate of the old stack must see its destruction, also if the new stack has a worse problem.
         let destruction = problems.iter().find(|it| it.object.is_destroyed);
@@ -145,7 +146,7 @@ struct MoveReport<'a> {
     found: &'a StackMove,
     problems: &'a [MoveProblem<'a>],
     /// The reason why the move has no fix.
-    refusal: Option<String>,
+    refusal: Option<MoveRefusal>,
 }
 
 impl MoveReport<'_> {
@@ -218,6 +219,12 @@ impl MoveReport<'_> {
                     "{refusal}. For a step in {}, first restore its directory",
                     self.found.from
                 )),
+            // The user has written the import, and the other half needs no id.
+            Some(MoveRefusal::NoState(_)) if main.object.arrival == Arrival::Imported => {
+                let row = self.found.old_row(main.object);
+                let remedy = describe_loss_remedy(self.snapshot, row);
+                finding.with_help(format!("in {}, {remedy}", row.stack))
+            }
             // An import that the user writes could do the harm that the fix refuses.
             Some(refusal) => finding
                 .with_note("no fix can finish the move yet")
