@@ -12,7 +12,7 @@ pub(crate) mod order;
 pub(crate) mod output_values;
 pub(crate) mod outputs;
 pub(crate) mod passed_values;
-mod separate_objects;
+pub(crate) mod separate_objects;
 pub(crate) mod stack_moves;
 mod state_conflicts;
 pub(crate) mod state_gap;

@@ -20,6 +20,7 @@ pub use harm::order::find_order_conflicts;
 pub use harm::output_values::OutputLoss;
 pub use harm::outputs::{output_owners_digest, unstable_output_owners};
 pub use harm::passed_values::{ValueEffect, ValueHarm};
+pub use harm::separate_objects::ClaimedObjects;
 pub use harm::stack_moves::{
     StackMove, UNFINISHED_MOVE, declaration_locations, find_move_candidates,
 };

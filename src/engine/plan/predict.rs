@@ -34,7 +34,7 @@ use crate::model::{Limited, ProviderConfig, StackContext, StackPlan, TagMention}
 use crate::real_plan::inputs_of_plan;
 
 pub use assumptions::{
-    assume_rows, deciding_variables, is_default_in_use, is_value_shown, unscoped_id,
+    assume_rows, deciding_variables, is_default_in_use, is_value_shown, unscoped_id, untagged_id,
 };
 pub use explanations::{declared_config, find_endpoint, planned_outcome};
 pub(super) use ids::{

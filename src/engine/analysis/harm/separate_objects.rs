@@ -1,22 +1,60 @@
-//! Decides whether an ignore comment stands for a realm. Equal ids are then different objects.
+//! Decides whether equal identities are different objects: a copied block repeats its identity tag, and
+//! an ignore comment can stand for a realm.
 
 use std::collections::BTreeSet;
 
 use gantrycd_claims::{ObjectKey, RowRef};
+use gantrycd_identity::stand_in::has_stand_in;
 use gantrycd_identity::{IdOrigin, Realm};
 use gantrycd_plan::Stack;
+use gantrycd_plan::predict::untagged_id;
 
 use crate::Snapshot;
 
+/// Each new resource costs an evaluation of its stack.
+const MAX_COMPARED_ROWS: usize = 64;
+
+/// The objects behind some rows with one identity.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum ClaimedObjects {
+    /// The ids that the provider gives them are equal too.
+    One,
+    /// Only their identity tags are equal.
+    OneEach,
+    /// A tag gives the identity, and the provider's ids are unknown or only partly equal.
+    Unknown,
+}
+
+impl ClaimedObjects {
+    pub fn find(snapshot: &Snapshot, key: &ObjectKey, rows: &[RowRef]) -> Self {
+        let here = rows
+            .iter()
+            .filter(|row| !row.stack.is_elsewhere())
+            .map(|row| snapshot.row(*row));
+        let mut claims = here
+            .flat_map(|row| [row.recorded_claim(), row.planned_claim()])
+            .flatten();
+        if !claims.any(|claim| claim.origin == IdOrigin::Declared && claim.id == key.id) {
+            return Self::One;
+        }
+        if rows.len() > MAX_COMPARED_ROWS {
+            return Self::Unknown;
+        }
+        let find_id =
+            |at: &RowRef| untagged_id(snapshot.stacks.get(at.stack)?, &snapshot.registry, at.row);
+        match rows.iter().map(find_id).collect::<Option<BTreeSet<_>>>() {
+            Some(ids) if ids.len() == 1 => Self::One,
+            Some(ids) if ids.len() == rows.len() && !ids.iter().any(|id| has_stand_in(id)) => {
+                Self::OneEach
+            }
+            _ => Self::Unknown,
+        }
+    }
+}
+
 /// Whether two rows with one identity may have an object each. The first one is recorded.
 pub(super) fn may_be_separate(snapshot: &Snapshot, key: &ObjectKey, rows: [RowRef; 2]) -> bool {
-    let attributes = rows.map(|row| Some(&snapshot.stack(row).record(row.row)?.row.attributes));
-    let claim = snapshot.row(rows[0]).recorded_claim();
-    // A copied block repeats its identity tag.
-    if claim.is_some_and(|claim| claim.origin == IdOrigin::Declared)
-        && let [Some(first), Some(second)] = attributes.map(|recorded| recorded?.full_id())
-        && first != second
-    {
+    if ClaimedObjects::find(snapshot, key, &rows) == ClaimedObjects::OneEach {
         return true;
     }
     if key.realm.is_some() {
@@ -24,7 +62,8 @@ pub(super) fn may_be_separate(snapshot: &Snapshot, key: &ObjectKey, rows: [RowRe
     }
     let stacks = rows.map(|row| snapshot.stack(row));
     let is_emulated = stacks.iter().any(|stack| stack.uses_emulator);
-    if attributes[0].is_some_and(|recorded| recorded.tags_all.is_some()) {
+    let record = stacks[0].record(rows[0].row);
+    if record.is_some_and(|record| record.row.attributes.tags_all.is_some()) {
         return is_emulated;
     }
     match stacks.map(list_realms) {

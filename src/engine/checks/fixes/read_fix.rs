@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use gantrycd_analysis::{ModuleNodeRef, Snapshot};
+use gantrycd_analysis::{ClaimedObjects, ModuleNodeRef, Snapshot};
 use gantrycd_base::text::Span;
 use gantrycd_claims::{ClaimIndex, ObjectKey, RowRef};
 use gantrycd_identity::stand_in::has_stand_in;
@@ -107,7 +107,11 @@ impl<'a> ReadableResource<'a> {
             realm: claim.realm.clone(),
             resource_type: snapshot.address(at).resource_type.clone(),
         })?;
-        if group.has_several_servers() {
+        // No stack would manage an object that only shares its identity with another one.
+        if group.has_several_servers()
+            || ClaimedObjects::find(snapshot, &group.key, &group.planned.rows)
+                != ClaimedObjects::One
+        {
             return None;
         }
         let rows = group.planned.rows.iter();

@@ -46,6 +46,20 @@ pub fn unscoped_id(
     with_evaluations(stack, |it| predict_unscoped_id(it, registry, address))?
 }
 
+/// The id that the object of a row would have without its identity tag, such as its ARN.
+pub fn untagged_id(stack: &Stack, registry: &IdentityRegistry, row: RowId) -> Option<ArcStr> {
+    let untagged = match stack.record(row) {
+        Some(record) => record.row.with_tags(Default::default(), Default::default()),
+        None => {
+            let address = stack.address(row);
+            let attributes = with_evaluations(stack, |it| predict_attributes(it, address))??;
+            let provider = ProviderRules::for_type(&address.resource_type).public_source()?;
+            StateRow::new(address.clone(), provider.into(), attributes)
+        }
+    };
+    Some(registry.claim(&untagged, false).ok()?.id)
+}
+
 /// The root variables that decide whether some recorded rows exist, and which names they have.
 pub fn deciding_variables(stack: &Stack, rows: &[RowId]) -> Vec<Box<str>> {
     with_evaluations(stack, |it| find_deciding_variables(it, stack, rows)).unwrap_or_default()

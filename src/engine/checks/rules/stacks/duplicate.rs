@@ -6,7 +6,7 @@ mod wording;
 
 use std::collections::BTreeMap;
 
-use gantrycd_analysis::Snapshot;
+use gantrycd_analysis::{ClaimedObjects, Snapshot};
 use gantrycd_base::text::join_briefly;
 use gantrycd_claims::{ClaimIndex, Conflict, Duplicate, Harm, RowRef, Timing};
 use gantrycd_identity::Identity;
@@ -60,6 +60,7 @@ pub(crate) fn findings(
         .collect();
     let uninstalled = describe_uninstalled_module(snapshot, &here);
     let realm_advice = RealmAdvice::find(snapshot, group, &here);
+    let objects = ClaimedObjects::find(snapshot, &group.key, rows);
     let shared_block = SharedBlock::find(snapshot, rows.iter().copied());
     let (claimants, owners) = (NamedRows::new(rows), find_owners(snapshot, group));
     let to_finding = |(location, own): (&Location, Vec<&Claim>)| {
@@ -73,7 +74,7 @@ pub(crate) fn findings(
             ),
         };
         let relation = match group.separate_servers[..] {
-            [] => texts.relation,
+            [] if objects != ClaimedObjects::OneEach => texts.relation,
             _ => "has the same id as",
         };
         let facts = format!(
@@ -91,6 +92,7 @@ pub(crate) fn findings(
             row: claim.row,
             location,
             facts,
+            objects,
             claimants: &claimants,
             owners: &owners,
             realm_advice: realm_advice.as_ref(),
@@ -110,6 +112,8 @@ pub(crate) fn findings(
         finding.related = limit_related(related, |(other, at)| {
             let message = if other.row == claim.row {
                 format!("{} is declared here", snapshot.address(claim.row))
+            } else if objects == ClaimedObjects::OneEach {
+                format!("{} has the same identity tag", other.describe(snapshot))
             } else {
                 other.describe_use(snapshot, group, location)
             };
@@ -210,6 +214,12 @@ pub(crate) fn fixes(
         }
         return usual();
     };
+    // No other stack has this object, so a `removed` block would abandon it.
+    if ClaimedObjects::find(snapshot, &group.key, &group.claimants().rows)
+        == ClaimedObjects::OneEach
+    {
+        return Vec::new();
+    }
     let causes = group.conflicts.iter().flat_map(|it| it.causes.iter());
     let rows = causes
         .filter_map(|it| it.row())

@@ -1,6 +1,6 @@
 //! Puts the harm of a duplicate into words: title, label, notes and help.
 
-use gantrycd_analysis::Snapshot;
+use gantrycd_analysis::{ClaimedObjects, Snapshot};
 use gantrycd_base::text::{join_briefly, with_article};
 use gantrycd_claims::{Conflict, Duplicate, Harm, RowRef, Timing};
 use gantrycd_identity::stand_in::readable_id;
@@ -31,6 +31,7 @@ pub(super) struct DuplicateWording<'a> {
     pub(super) location: &'a Location,
     /// The addresses of the claims, and their identity.
     pub(super) facts: String,
+    pub(super) objects: ClaimedObjects,
     pub(super) claimants: &'a NamedRows<'a>,
     /// See [`find_owners`].
     pub(super) owners: &'a [RowRef],
@@ -76,12 +77,31 @@ impl DuplicateWording<'_> {
         let own = self.group.caused_by(self.row).map(|_| self.row);
         let cause = own.or(self.conflict.causing_row()).unwrap_or(self.row);
         match self.conflict.harm {
+            Some(harm) if self.objects == ClaimedObjects::OneEach => self.copied_tag(harm),
             Some(Harm::Overwrites) => self.overwriting(),
             Some(harm) if harm.is_loss() => self.loss(cause, harm),
             Some(harm) => self.collision(cause, harm),
             None if !self.group.separate_servers.is_empty() => self.separate(),
             None => self.ending().with_severity(Severity::Information),
         }
+    }
+
+    /// Each resource has an object of its own.
+    fn copied_tag(&self, harm: Harm) -> Finding {
+        let remedy = self.describe_own_tags();
+        let help = if harm.is_loss() {
+            format!("undo the edit, {remedy}, and apply that first")
+        } else {
+            remedy
+        };
+        self.titled(self.also_managed())
+            .with_note("the objects differ, but gantrycd treats them as one")
+            .with_help(help)
+    }
+
+    fn describe_own_tags(&self) -> String {
+        let key = TagScheme::for_type(&self.group.key.resource_type).identity_key;
+        format!("give each {} its own value of `{key}`", self.noun())
     }
 
     /// An apply destroys or renames the object.
@@ -164,15 +184,16 @@ impl DuplicateWording<'_> {
         let finding = self.titled(self.also_managed()).with_notes(next_apply);
         match self.realm_advice {
             Some(advice) => advice.add_to(finding),
-            None if self.repeats_tag_in_stack() => finding
-                .with_note(self.texts.consequence)
+            // An equal tag usually comes from a copy or from `count`.
+            None if self.objects == ClaimedObjects::Unknown => finding
+                .with_note("their identity tags are equal, so gantrycd treats them as one object")
                 .with_detail(format!(
                     "if they are one object, {}",
                     self.describe_remedy()
                 ))
                 .with_help(format!(
-                    "give each its own value of `{}`",
-                    TagScheme::for_type(&self.group.key.resource_type).identity_key
+                    "if the objects differ, {}",
+                    self.describe_own_tags()
                 )),
             None => finding
                 .with_note(self.texts.consequence)
@@ -196,11 +217,6 @@ impl DuplicateWording<'_> {
     fn has_identity_tag(&self) -> bool {
         let claim = self.snapshot.row(self.row).planned_claim();
         claim.is_some_and(|claim| claim.origin == IdOrigin::Declared)
-    }
-
-    /// In one stack, an equal tag usually comes from a copy or from `count`, and the objects differ.
-    fn repeats_tag_in_stack(&self) -> bool {
-        !self.group.claimants().across_stacks && self.has_identity_tag()
     }
 
     fn describe_separation(&self, block: &SharedBlock) -> String {
@@ -262,11 +278,14 @@ impl DuplicateWording<'_> {
         let (count, others) = self.names(self.claimants);
         if !self.group.claimants().across_stacks {
             let (own, noun) = (self.snapshot.address(self.row), self.noun());
-            return if self.has_identity_tag() {
+            return if self.has_identity_tag() || self.objects == ClaimedObjects::OneEach {
                 format!("{own} has the same identity tag as {others}")
             } else {
                 format!("{own} manages the same {noun} as {others}")
             };
+        }
+        if self.objects == ClaimedObjects::OneEach {
+            return format!("Another {} in {others} has this identity tag", self.noun());
         }
         let verb = if count == 1 { "manages" } else { "manage" };
         format!("{others} also {verb} {}", self.object())

@@ -1,6 +1,6 @@
 //! Tests the quick fix "Read it here, manage it in STACK".
 
-use gantrycd_fixture::{actions, check_action};
+use gantrycd_fixture::{Fixture, actions, check_action, run_check};
 
 use super::{BACKEND, BUCKET, REMOVED, VPC, bucket, consequences, resource, workspace};
 
@@ -190,4 +190,62 @@ fn a_name_that_can_repeat_is_no_lookup() {
     let removed = REMOVED.replace("aws_s3_bucket", "aws_iam_policy");
     let after = format!("data \"aws_iam_policy\" \"b\" {{\n  arn = \"{arn}\"\n}}\n\n{removed}");
     check_action(&shared("aws_iam_policy", arn), "Read it here", &after);
+}
+
+#[test]
+fn an_identity_tag_gets_a_removed_block_only_if_the_arns_are_equal() {
+    let block = |name: &str| {
+        format!(
+            "resource \"aws_sns_topic\" \"orders\" {{\n  name = {name}\n  \
+             tags = {{ \"gantrycd:resource-identity\" = \"orders\" }}\n}}"
+        )
+    };
+    let row = |name: &str| {
+        format!("aws_sns_topic.orders id=orders arn=arn:aws:sns:eu-west-1:111122223333:{name}")
+    };
+    let own_tag = "give each topic its own value of `gantrycd:resource-identity`";
+    for (copy, state, help, is_one_object) in [
+        (
+            block("\"orders\""),
+            row("orders"),
+            "replace one block by a `removed`",
+            true,
+        ),
+        (block("\"test\""), row("test"), own_tag, false),
+        (block("\"test\""), "output.id".to_owned(), own_tag, false),
+        (
+            block("timestamp()"),
+            "output.id".to_owned(),
+            "if the objects differ",
+            false,
+        ),
+        (
+            String::new(),
+            row("test"),
+            "undo the edit, give each topic",
+            false,
+        ),
+    ] {
+        let text = format!(
+            "#- gantrycd.hcl\nscopes = {{ aws = \"111122223333\" }}\n\
+             #- a/main.tf\n$0{}\n#- a/terraform.tfstate\n{}\n\
+             #- b/main.tf\nprovider \"aws\" {{ region = \"eu-west-1\" }}\n{copy}\n\
+             #- b/terraform.tfstate\n{state}\n",
+            block("\"orders\""),
+            row("orders")
+        );
+        let fixture = Fixture::new(&text);
+        let findings = run_check(&fixture.snapshot(), "duplicate-identity");
+        assert_eq!(findings.len(), 2, "{text}");
+        for finding in findings {
+            assert!(
+                finding.help.as_ref().unwrap().starts_with(help),
+                "{}",
+                finding.message()
+            );
+        }
+        let titles = actions(&text).join("\n");
+        let forgets = titles.contains("Read it here") || titles.contains("Keep the object");
+        assert_eq!(forgets, is_one_object, "{text}{titles}");
+    }
 }
