@@ -25,8 +25,6 @@ pub struct Base {
     /// The revision, such as `origin/main`.
     pub name: String,
     pub commit: String,
-    /// The commit that is checked out.
-    pub head: String,
     /// When the commit has reached this clone. It may have been applied since then.
     pub arrived_at: Option<SystemTime>,
     /// The version of each file that differs from the disk.
@@ -52,7 +50,6 @@ impl Base {
             self.name = "the base of each repository".to_owned();
         }
         self.commit += &other.commit;
-        self.head += &other.head;
         self.arrived_at = self.arrived_at.max(other.arrived_at);
         self.files.append(&mut other.files);
         self.stamps.append(&mut other.stamps);
@@ -86,7 +83,6 @@ impl Base {
         let GitChange { commit, files, .. } = GitChange::read(git.directory(), name)?;
         Ok(Self {
             name: name.to_owned(),
-            head: git.read_line(&["rev-parse", "HEAD"])?,
             arrived_at: find_arrival(git, &commit, &references),
             commit,
             files,

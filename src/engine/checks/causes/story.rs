@@ -355,7 +355,7 @@ impl<'a> Story<'a> {
                 "undo the edit, or back up the data and restore it after the apply".to_owned()
             }
             // No other stack is harmed, so the help for one loss fits the others.
-(None, _) => self.parts[0].0.help.clone().unwrap_or_default(),
+            (None, _) => self.parts[0].0.help.clone().unwrap_or_default(),
             (Some(Effect::ComesFirst), _) => {
                 format!("apply {who}, and then run `gantrycd-ls refresh`")
             }
