@@ -75,6 +75,8 @@ impl Git {
         for name in REPOSITORY_VARIABLES {
             command.env_remove(name);
         }
+        // A hook can inherit this, and no pattern could then select the files with a filter.
+        command.env_remove("GIT_LITERAL_PATHSPECS");
         // A partial clone would download the objects that it lacks.
         command.env("GIT_ALLOW_PROTOCOL", "");
         command.env("GIT_OPTIONAL_LOCKS", "0");
