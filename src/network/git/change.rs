@@ -271,6 +271,10 @@ impl GitRepository {
         blobs: &[OlderBlob],
         files: &mut BTreeMap<PathBuf, FileVersion>,
     ) -> Result<Vec<PathBuf>, GitError> {
+        // This saves a process in a checkout without edits.
+        if blobs.is_empty() {
+            return Ok(Vec::new());
+        }
         let entries = FilteredFile::list(&self.git)?;
         let mut changed = Vec::new();
         for OlderBlob { path, id, .. } in blobs {
