@@ -355,7 +355,7 @@ fn two_unknown_addresses_prove_no_copy() {
     let setup = parent
         .read("platform/events/setup.tf")
         .replace("key =", "# key =");
-    for directory in ["events", "build/b", ".history/events"] {
+    for directory in ["events", "build/b", "build/events.old", ".history/c"] {
         parent.write(&format!("platform/{directory}/setup.tf"), &setup);
         parent.write(&format!("platform/{directory}/main.tf"), TOPIC);
     }

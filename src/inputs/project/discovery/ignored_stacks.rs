@@ -6,7 +6,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::path::Path;
 use std::sync::Arc;
 
-use gantrycd_base::files::relative;
+use gantrycd_base::files::{file_name, relative};
 
 use crate::config::{BackendConfig, Module};
 use crate::project::{DEFAULT_WORKSPACE, StackDefinition, StateAddress, Workspace};
@@ -59,7 +59,7 @@ pub(super) fn remove_ignored_copies(
             // A pipeline can complete two equal backends with different keys.
             Some(StateSign::Backend(backend)) if !backend.is_local() => {
                 unproven.insert(stack.directory.clone());
-                !is_hidden(workspace, stack)
+                !has_path_of_copy(workspace, stack, &others)
             }
             _ => false,
         };
@@ -81,10 +81,19 @@ pub(super) fn remove_ignored_copies(
     }
 }
 
-/// Whether a stack is in a hidden folder, such as the `.history` of an editor.
-fn is_hidden(workspace: &Workspace, stack: &StackDefinition) -> bool {
+/// Whether a stack is in a hidden folder, such as the `.history` of an editor, or has the name of another
+/// stack, as in `backup/shop` and `shop.old`.
+fn has_path_of_copy(
+    workspace: &Workspace,
+    stack: &StackDefinition,
+    others: &[&StackDefinition],
+) -> bool {
+    let is_original = |other: &&StackDefinition| {
+        let suffix = file_name(&stack.directory).strip_prefix(file_name(&other.directory));
+        suffix.is_some_and(|suffix| !suffix.starts_with(char::is_alphanumeric))
+    };
     let path = relative(&workspace.root, &stack.directory);
-    path.split('/').any(|step| step.starts_with('.'))
+    path.split('/').any(|step| step.starts_with('.')) || others.iter().any(is_original)
 }
 
 /// Whether the user passes a plan for a stack, or has a `stack` block for its ignored tree.
