@@ -162,7 +162,7 @@ pub(super) struct IdRules {
     /// The attributes in which each type has its own id.
     pub own_attributes: &'static [&'static str],
     /// The text of its `computed.json`, which has the attributes that no configuration can set.
-    pub computed: fn() -> &'static str,
+    pub computed: &'static str,
 }
 
 /// An id in the spelling by which it is compared.

@@ -10,7 +10,9 @@ use super::{
 };
 
 /// The providers with identity rules. Each other provider is a [file](super::provider_file).
-pub const CLOUDS: &[ProviderRules] = &[aws::PROVIDER, google::PROVIDER, azurerm::PROVIDER];
+///
+/// As a `const`, it would copy the tables into each crate that uses it.
+pub static CLOUDS: &[ProviderRules] = &[aws::PROVIDER, google::PROVIDER, azurerm::PROVIDER];
 
 /// Stands for each provider without rules.
 const UNKNOWN: ProviderRules = ProviderRules::with_only_keys("", &[]);
@@ -58,15 +60,15 @@ pub struct ProviderRules {
     /// Its sources: `namespace/type` in any registry, or with the host of one registry.
     pub(super) sources: &'static [&'static str],
     /// The text of its `types.json`.
-    pub(super) types: fn() -> &'static str,
+    pub(super) types: &'static str,
     /// The text of its `ids.json`.
-    pub(super) id_forms: fn() -> &'static str,
+    pub(super) id_forms: &'static str,
     /// The text of its `replaces.json`.
-    pub(super) replaces: fn() -> &'static str,
+    pub(super) replaces: &'static str,
     /// The text of its `replaces_by_version.json`.
-    pub(super) replaces_by_version: fn() -> &'static str,
+    pub(super) replaces_by_version: &'static str,
     /// The text of its `imports.json`.
-    pub(super) imports: fn() -> &'static str,
+    pub(super) imports: &'static str,
     /// The identity rules in order. The last one always decides. Empty if it has no identities.
     pub(super) rules: &'static [IdentityRule],
     /// The start of a full id in an argument.
@@ -85,7 +87,7 @@ pub struct ProviderRules {
 pub struct TagRules {
     pub(crate) scheme: &'static TagScheme,
     /// The text of its `tags.json`, which has the types that take tags.
-    pub table: fn() -> &'static str,
+    pub table: &'static str,
 }
 
 impl ProviderRules {
@@ -97,11 +99,11 @@ impl ProviderRules {
         Self {
             name,
             sources,
-            types: || "{}",
-            id_forms: || "{}",
-            replaces: || "{}",
-            replaces_by_version: || "{}",
-            imports: || "{}",
+            types: "{}",
+            id_forms: "{}",
+            replaces: "{}",
+            replaces_by_version: "{}",
+            imports: "{}",
             rules: &[],
             id_prefix: None,
             ids: None,

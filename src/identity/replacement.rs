@@ -193,9 +193,8 @@ impl ComparedArgument {
     }
 }
 
-static TABLES: CloudTables<ArgumentList> = CloudTables::new(|cloud| (cloud.replaces)());
-static DIFFERENCES: CloudTables<ArgumentList> =
-    CloudTables::new(|cloud| (cloud.replaces_by_version)());
+static TABLES: CloudTables<ArgumentList> = CloudTables::new(|cloud| cloud.replaces);
+static DIFFERENCES: CloudTables<ArgumentList> = CloudTables::new(|cloud| cloud.replaces_by_version);
 
 /// The content of one `replaces.json`.
 #[derive(Clone, Copy)]
@@ -225,7 +224,7 @@ impl ReplacementTable {
             let tables = CLOUDS
                 .iter()
                 .flat_map(|cloud| [cloud.replaces, cloud.replaces_by_version]);
-            for line in tables.flat_map(|text| text().lines()) {
+            for line in tables.flat_map(str::lines) {
                 hasher.update(line.as_bytes());
             }
             hasher.finalize()

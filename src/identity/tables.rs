@@ -23,7 +23,7 @@ pub(crate) use types_file::{RowSource, TypesFile};
 pub(crate) static TABLES: LazyLock<Vec<TypeTable>> = LazyLock::new(|| {
     let mut tables = Vec::new();
     for cloud in CLOUDS {
-        let read = || TypesFile::split((cloud.types)());
+        let read = || TypesFile::split(cloud.types);
         tables.push(TypeTable::new(tables.len() as u16, cloud, read));
     }
     for (provider, text) in ProviderFile::built_in_providers() {

@@ -11,7 +11,7 @@ use crate::tables::TableSummary;
 pub(super) const ID_RULES: IdRules = IdRules {
     normalize: |text| normalize_arn(text).or_else(|| normalize_short_id(text)),
     own_attributes: &["arn"],
-    computed: || include_str!("computed.json"),
+    computed: include_str!("computed.json"),
 };
 
 const REGIONAL_DIGITS: usize = 8;

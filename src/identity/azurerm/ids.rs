@@ -9,7 +9,7 @@ pub(super) const ID_RULES: IdRules = IdRules {
         Some(NormalId::new(id.trim_end_matches('/').to_lowercase()))
     },
     own_attributes: &["id"],
-    computed: || include_str!("computed.json"),
+    computed: include_str!("computed.json"),
 };
 
 const GUID_LENGTH: usize = 36;

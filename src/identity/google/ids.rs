@@ -6,7 +6,7 @@ use crate::mention::{IdRules, NormalId};
 pub(super) const ID_RULES: IdRules = IdRules {
     normalize,
     own_attributes: &["id", "self_link"],
-    computed: || include_str!("computed.json"),
+    computed: include_str!("computed.json"),
 };
 
 const SCOPES: [&str; 3] = ["projects/", "folders/", "organizations/"];

@@ -12,17 +12,17 @@ use super::{DefaultTagsSyntax, IdentityRule, NoIdentity, ProviderRules, TagRules
 pub(super) const PROVIDER: ProviderRules = ProviderRules {
     name: "google",
     sources: &["hashicorp/google", "hashicorp/google-beta"],
-    types: || include_str!("types.json"),
-    id_forms: || include_str!("ids.json"),
-    replaces: || include_str!("replaces.json"),
-    replaces_by_version: || include_str!("replaces_by_version.json"),
-    imports: || include_str!("imports.json"),
+    types: include_str!("types.json"),
+    id_forms: include_str!("ids.json"),
+    replaces: include_str!("replaces.json"),
+    replaces_by_version: include_str!("replaces_by_version.json"),
+    imports: include_str!("imports.json"),
     rules: RULES,
     id_prefix: Some("projects/"),
     ids: Some(ids::ID_RULES),
     tags: Some(TagRules {
         scheme: &LABELS,
-        table: || include_str!("tags.json"),
+        table: include_str!("tags.json"),
     }),
     keeping_arguments: &[
         ("deletion_policy", "ABANDON"),

@@ -14,7 +14,7 @@ use crate::replacement::ValueDigest;
 use crate::template::split_path;
 use crate::{ResourceType, StateRow};
 
-static TABLES: CloudTables<ImportEffects> = CloudTables::new(|cloud| (cloud.imports)());
+static TABLES: CloudTables<ImportEffects> = CloudTables::new(|cloud| cloud.imports);
 
 /// One line of `imports.json`, or `effects` in the import rule of a type without that table.
 #[derive(Default, Deserialize)]

@@ -32,7 +32,7 @@ fn find_table(resource_type: &str) -> Option<&'static ComputedAttributes> {
     let position = CLOUDS.iter().position(|it| it.has_type(resource_type))?;
     let ids = CLOUDS[position].ids.as_ref()?;
     Some(TABLES[position].get_or_init(|| {
-        serde_json::from_str((ids.computed)()).expect("the table ships with the build")
+        serde_json::from_str(ids.computed).expect("the table ships with the build")
     }))
 }
 

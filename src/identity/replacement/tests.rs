@@ -167,7 +167,7 @@ fn each_line_of_each_table_is_valid_and_has_no_secret() {
     ];
     for cloud in CLOUDS {
         let [mut whole, differences]: [Json; 2] = [cloud.replaces, cloud.replaces_by_version]
-            .map(|text| serde_json::from_str(text()).unwrap());
+            .map(|text| serde_json::from_str(text).unwrap());
         assert_eq!(differences["version"], whole["version"]);
         for (name, arguments) in differences["types"].as_object().unwrap() {
             for (path, facts) in arguments.as_object().unwrap() {

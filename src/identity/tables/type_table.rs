@@ -14,7 +14,7 @@ use super::{EMPTY_ROW, TypesFile};
 
 /// The generated id forms. For a type that `types.json` lacks, its line is the whole row.
 pub(super) static ID_FORMS: CloudTables<Box<ResourceType>> =
-    CloudTables::new(|cloud| (cloud.id_forms)());
+    CloudTables::new(|cloud| cloud.id_forms);
 
 type Lazy<T> = LazyLock<T, Box<dyn FnOnce() -> T + Send>>;
 

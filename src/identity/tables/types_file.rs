@@ -97,7 +97,7 @@ mod tests {
     #[test]
     fn the_parts_of_each_table_are_its_whole_json() {
         for cloud in CLOUDS {
-            for text in [(cloud.types)(), &(cloud.types)().replace('\n', "\r\n")] {
+            for text in [cloud.types, &cloud.types.replace('\n', "\r\n")] {
                 let (rest, rows) = cut_out_rows(text).unwrap();
                 let mut joined: Json = rest.parse().unwrap();
                 for (name, row) in rows {

@@ -14,7 +14,7 @@ pub use tags::malformed_realm::describe_malformed_realm;
 use super::Check;
 
 /// All checks, in the order of `docs/checks.md`.
-pub const ALL: &[Check] = &[
+pub static ALL: &[Check] = &[
     tags::malformed_realm::CHECK,
     stacks::duplicate_identity::CHECK,
     stacks::duplicate_in_stack::CHECK,

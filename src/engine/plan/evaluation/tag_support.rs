@@ -23,9 +23,7 @@ fn bundled_table(source: &str) -> Option<&'static TagSupportTable> {
         .zip(&TABLES)
         .find(|(it, _)| it.has_source(source))?;
     let text = provider.tags.as_ref()?.table;
-    Some(
-        table.get_or_init(|| serde_json::from_str(text()).expect("the table ships with the build")),
-    )
+    Some(table.get_or_init(|| serde_json::from_str(text).expect("the table ships with the build")))
 }
 
 /// The resource types of all supported providers.
