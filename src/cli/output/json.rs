@@ -10,9 +10,16 @@ use rustc_hash::FxHashMap;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::json_list::write_document;
 use super::report::CheckReport;
-use super::{Cleaner, Writer, touched};
+use super::touched;
+
+#[derive(Serialize)]
+struct JsonReport<'a> {
+    findings: Vec<JsonFinding<'a>>,
+    summary: Value,
+    touched: Vec<Value>,
+    version: u32,
+}
 
 #[derive(Serialize)]
 struct JsonFinding<'a> {
@@ -40,9 +47,6 @@ struct JsonGroup<'a> {
     title: &'a str,
 }
 
-/// A finding, its fixes, and the position of its problem.
-type Entry<'a> = (&'a Finding, &'a Vec<Fix>, usize);
-
 #[derive(Serialize)]
 struct JsonRelated<'a> {
     message: &'a str,
@@ -63,17 +67,11 @@ struct JsonEdit<'a> {
     location: JsonLocation,
 }
 
-/// Writes the document of one check.
-pub(super) fn render(report: &CheckReport, clean: Cleaner, write: Writer) -> Result<(), String> {
+/// The document of one check.
+pub(super) fn render(report: &CheckReport) -> String {
     let (fixes, omitted_fixes) = report.list_fixes();
     let mut summary = json!(report.summary);
     summary["omitted_fixes"] = omitted_fixes.into();
-    let frame = format_json(&json!({
-        "version": FORMAT_VERSION,
-        "findings": [],
-        "summary": summary,
-        "touched": Vec::from_iter(report.touched.iter().map(|it| touched::to_json(report.snapshot, it))),
-    }));
     let mut problems = FxHashMap::default();
     for (position, problem) in report.problems.iter().enumerate() {
         problems.extend(
@@ -82,15 +80,25 @@ pub(super) fn render(report: &CheckReport, clean: Cleaner, write: Writer) -> Res
                 .map(|it| (std::ptr::from_ref(it), position)),
         );
     }
-    let findings = report.findings.iter().zip(&fixes);
-    let findings =
-        Vec::from_iter(findings.map(|(it, fixes)| (it, fixes, problems[&std::ptr::from_ref(it)])));
-    let to_element = |entry: &_| JsonFinding::new(report, *entry);
-    write_document((frame, "findings"), &findings, to_element, clean, write)
+    let findings = report.findings.iter().zip(&fixes).map(|(finding, fixes)| {
+        let problem = problems[&std::ptr::from_ref(finding)];
+        JsonFinding::new(report, finding, fixes, problem)
+    });
+    let touched = report
+        .touched
+        .iter()
+        .map(|it| touched::to_json(report.snapshot, it));
+    format_json(&JsonReport {
+        findings: findings.collect(),
+        summary,
+        touched: touched.collect(),
+        version: FORMAT_VERSION,
+    })
 }
 
 impl<'a> JsonFinding<'a> {
-    fn new(report: &'a CheckReport, (finding, fixes, id): Entry<'a>) -> Self {
+    /// `id` is the position of the finding's problem.
+    fn new(report: &'a CheckReport, finding: &'a Finding, fixes: &'a [Fix], id: usize) -> Self {
         let (snapshot, shown) = (report.snapshot, &report.problems[id].shown);
         let related = finding.related.iter().map(|related| JsonRelated {
             message: &related.message,

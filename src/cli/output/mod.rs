@@ -6,7 +6,6 @@ mod finding_group;
 mod github_annotations;
 mod gitlab;
 mod json;
-mod json_list;
 mod junit;
 mod markdown;
 mod problem;
@@ -69,7 +68,7 @@ pub(super) struct OutputOptions {
 
 /// Prints the report on standard output.
 pub(super) fn print(report: &CheckReport, options: &OutputOptions) -> Result<(), String> {
-    render(report, options, &mut super::print_verbatim)?;
+    super::print_verbatim(&render(report, options)?)?;
     // These formats have no place for the coverage.
     if matches!(options.format, CheckFormat::Github | CheckFormat::Gitlab) {
         let coverage = &report.summary.coverage;
@@ -81,27 +80,20 @@ pub(super) fn print(report: &CheckReport, options: &OutputOptions) -> Result<(),
     Ok(())
 }
 
-/// Takes the output, piece by piece.
-type Writer<'a> = &'a mut (dyn FnMut(&str) -> Result<(), String> + Send);
-
-/// Removes sensitive names and commands for a pipeline from a piece of the output.
-type Cleaner<'a> = &'a (dyn Fn(String) -> String + Sync);
-
-/// Writes the report without sensitive names, and without commands for a pipeline.
-fn render(report: &CheckReport, options: &OutputOptions, write: Writer) -> Result<(), String> {
+/// The report without sensitive names, and without commands for a pipeline.
+fn render(report: &CheckReport, options: &OutputOptions) -> Result<String, String> {
     let redaction = report.snapshot.stacks.redaction();
     let escape = |text: String| escape_output(&text, options.format.syntax());
-    let clean = |text: String| escape(redaction.apply(text));
     let output = match options.format {
         CheckFormat::Text if options.is_quiet => text::render_summary(report),
         CheckFormat::Text => text::render(report, options),
         CheckFormat::Concise => concise::render(report),
-        CheckFormat::Json => return json::render(report, &clean, write),
-        CheckFormat::Sarif => return sarif::render(report, &clean, write),
+        CheckFormat::Json => json::render(report),
+        CheckFormat::Sarif => sarif::render(report),
         CheckFormat::Github => github_annotations::render(report),
         CheckFormat::Gitlab => format_json(&gitlab::issues(report)),
-        CheckFormat::Markdown => return write(&escape(markdown::render(report, redaction))),
+        CheckFormat::Markdown => return Ok(escape(markdown::render(report, redaction))),
         CheckFormat::Junit => junit::render(report, options.failing)?,
     };
-    write(&clean(output))
+    Ok(escape(redaction.apply(output)))
 }

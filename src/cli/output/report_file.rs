@@ -46,11 +46,7 @@ impl ReportFile {
             is_coloured: false,
             ..*options
         };
-        let mut text = String::new();
-        super::render(report, &options, &mut |piece| {
-            text.push_str(piece);
-            Ok(())
-        })?;
+        let text = super::render(report, &options)?;
         gantrycd_base::files::write(&self.path, text.as_bytes())
             .map_err(|error| format!("cannot write the report {}: {error}", self.path.display()))
     }

@@ -11,10 +11,8 @@ use gantrycd_views::report::json::format_json;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode};
 use serde_json::{Value, json};
 
-use super::json_list::write_document;
 use super::report::CheckReport;
 use super::repository_paths::RepositoryPaths;
-use super::{Cleaner, Writer};
 
 /// Stands for the root of the repository. Readers of the file replace it by their own path.
 const SOURCE_ROOT: &str = "%SRCROOT%";
@@ -29,36 +27,33 @@ const URI_CHARACTERS: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'_')
     .remove(b'~');
 
-/// Writes the findings of one check.
-pub(super) fn render(checked: &CheckReport, clean: Cleaner, write: Writer) -> Result<(), String> {
+/// The document of one check.
+pub(super) fn render(checked: &CheckReport) -> String {
     let paths = RepositoryPaths::new(checked.snapshot);
     let fingerprints = fingerprints(checked.snapshot, checked.findings);
     let (fixes, omitted_fixes) = checked.list_fixes();
     let findings = checked.findings.iter().zip(fixes);
-    let entries = Vec::from_iter(findings.zip(fingerprints));
+    let results = findings
+        .zip(fingerprints)
+        .map(|((finding, fixes), fingerprint)| result(&paths, finding, &fixes, &fingerprint));
     let driver = json!({
         "name": "gantrycd-ls",
         "version": env!("CARGO_PKG_VERSION"),
         "semanticVersion": env!("CARGO_PKG_VERSION"),
         "rules": checks::ALL.iter().map(rule).collect::<Vec<_>>(),
     });
-    let frame = format_json(&json!({
+    let mut document = json!({
         "$schema": "https://json.schemastore.org/sarif-2.1.0.json",
         "version": "2.1.0",
         "runs": [{
             "tool": { "driver": driver },
             "columnKind": "utf16CodeUnits",
             "properties": { "coverage": checked.summary.coverage, "omitted_fixes": omitted_fixes },
-            "results": [],
         }],
-    }));
-    write_document(
-        (frame, "results"),
-        &entries,
-        |((finding, fixes), fingerprint)| result(&paths, finding, fixes, fingerprint),
-        clean,
-        write,
-    )
+    });
+    // `json!` would copy the results.
+    document["runs"][0]["results"] = results.collect();
+    format_json(&document)
 }
 
 fn rule(check: &Check) -> Value {

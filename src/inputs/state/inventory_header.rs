@@ -174,14 +174,13 @@ fn remove_white_space(json: &[u8]) -> Vec<u8> {
     compact
 }
 
-/// Appends an inventory. `fields` is the JSON object for the first line. `write_rest` writes the other
-/// fields and the closing brace.
+/// Joins two objects into an inventory: `fields` are in its first line, and `body` is in the second.
 pub(super) fn write_lines(
     to: &mut Vec<u8>,
     date: SystemTime,
     first_date: Option<SystemTime>,
     fields: &impl Serialize,
-    write_rest: impl FnOnce(&mut Vec<u8>) -> io::Result<()>,
+    body: &impl Serialize,
 ) -> io::Result<()> {
     to.write_all(DATE_KEY)?;
     to.write_all(format_date(date).as_bytes())?;
@@ -195,7 +194,7 @@ pub(super) fn write_lines(
     let object = serde_json::to_vec(fields)?;
     to.write_all(&object[1..object.len() - 1])?;
     to.write_all(b",\n")?;
-    write_rest(to)?;
+    to.write_all(&serde_json::to_vec(body)?[1..])?;
     let field = checksum_field(&to[checksum.end..]);
     to[checksum].copy_from_slice(field.as_bytes());
     Ok(())

@@ -1,19 +1,16 @@
 //! One resource of an inventory, as it is written. It has all fields of
 //! [`resource_json`](super::resource_json).
-//!
-//! Keys and constants are half of its text. They are copied, because `serde_json` would search each
-//! of them for characters to escape.
 
 use std::collections::BTreeMap;
-use std::io::{self, Write as _};
+use std::ops::Not;
 
 use gantrycd_identity::mention::OwnName;
 use gantrycd_identity::overlap::{OverlapType, PROVIDER_ATTRIBUTE};
 use gantrycd_identity::{Mention, MentionKind, NoIdentity, RowTags, StateRow, TagScheme};
-use serde::Serialize;
-use smallvec::SmallVec;
+use serde::{Serialize, Serializer};
+use serde_json::Value;
 
-use super::{RowVerdict, identity_json};
+use super::{RowVerdict, identity_json, no_identity_json};
 
 pub(super) struct StoredRow<'a> {
     /// The text of the row's address.
@@ -43,113 +40,110 @@ impl StoredRow<'_> {
             && !OverlapType::find(resource_type).is_some_and(|it| it.needs_provider(address.mode));
         address.is_plain() && !loses_tags && !loses_provider
     }
+}
 
-    pub(super) fn write(&self, to: &mut Vec<u8>) -> io::Result<()> {
-        let (row, attributes) = (self.row, &self.row.attributes);
-        write_text(to, r#"{"address":"#, &self.address)?;
-        write_text(to, r#","mode":"#, row.address.mode.as_str())?;
-        write_text(to, r#","type":"#, &row.address.resource_type)?;
-        write_text(to, r#","provider":"#, &row.provider)?;
-        if let Some(block) = &row.provider_block {
-            write_text(to, r#","provider_block":"#, block)?;
-        }
-        write_verdict(to, self.verdict)?;
-        write_value(to, r#","deposed":"#, &row.deposed)?;
-        write_items(
-            to,
-            [r#","source":null,"attributes":{"#, "}"],
-            &list_attributes(row),
-            write_attribute,
-        )?;
-        write_value(to, r#","complete":"#, attributes.is_complete)?;
-        write_value(to, r#","survives_destroy":"#, attributes.survives_destroy)?;
-        write_value(to, r#","tainted":"#, row.is_tainted)?;
-        write_value(to, r#","skip_destroy":"#, row.skip_destroy)?;
-        if let Some(identity) = &attributes.terraform_identity {
-            write_value(to, r#","identity":"#, BTreeMap::from_iter(identity.iter()))?;
-        }
-        if !attributes.import_values.is_empty() {
-            let values = BTreeMap::from_iter(attributes.import_values.iter());
-            write_value(to, r#","import_values":"#, values)?;
-        }
-        if attributes.has_sensitive_name {
-            to.write_all(br#","sensitive_name":true"#)?;
-        }
-        // Older releases would take a name in `mentions` for an id.
-        for (start, are_ids) in [
-            (r#","mentions":["#, true),
-            (r#","mentioned_names":["#, false),
-        ] {
-            let mentions = attributes.mentions.iter();
-            let mut mentions = mentions.filter(|it| it.is_id() == are_ids).peekable();
-            if mentions.peek().is_some() {
-                write_items(to, [start, "]"], mentions, write_mention)?;
-            }
-        }
-        if !attributes.names.is_empty() {
-            write_items(
-                to,
-                [r#","own_names":["#, "]"],
-                &attributes.names,
-                write_name,
-            )?;
-        }
-        if !attributes.further_ids.is_empty() {
-            let ends = [r#","further_ids":["#, "]"];
-            write_items(to, ends, &attributes.further_ids, |to, id| {
-                write!(to, "\"{id}\"")
-            })?;
-        }
-        if let Some(properties) = attributes.properties.as_deref() {
-            let ends = [r#","properties":["#, "]"];
-            write_items(to, ends, properties, |to, property| {
-                write!(to, "\"{property}\"")
-            })?;
-        }
-        if let Some(arguments) = &attributes.arguments {
-            write_text(to, r#","arguments":"#, &arguments.to_text())?;
-        }
-        to.write_all(b"}")
+impl Serialize for StoredRow<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        JsonRow::new(self).serialize(serializer)
     }
 }
 
-fn write_verdict(to: &mut Vec<u8>, verdict: &RowVerdict) -> io::Result<()> {
-    match &verdict.identity {
-        Ok(identity) => {
-            let realm = identity.realm.as_ref().map(|realm| realm.as_str());
-            write_text(to, r#","cloud_identity_id":"#, &identity.id)?;
-            write_value(to, r#","cloud_identity_realm":"#, realm)?;
-            to.write_all(br#","no_identity":null"#)?;
-        }
-        Err(reason) => {
-            to.write_all(br#","cloud_identity_id":null,"cloud_identity_realm":null"#)?;
-            write_value(to, r#","no_identity":{"detail":"#, reason.detail())?;
-            write_text(to, r#","reason":"#, reason.name())?;
-            to.write_all(b"}")?;
+#[derive(Serialize)]
+struct JsonRow<'a> {
+    address: &'a str,
+    mode: &'a str,
+    r#type: &'a str,
+    provider: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    provider_block: Option<&'a str>,
+    cloud_identity_id: Option<&'a str>,
+    cloud_identity_realm: Option<&'a str>,
+    no_identity: Option<Value>,
+    looks_up: Option<Value>,
+    deposed: Option<&'a str>,
+    /// Null, because a state has no locations.
+    source: (),
+    attributes: BTreeMap<&'a str, Value>,
+    complete: bool,
+    survives_destroy: bool,
+    tainted: bool,
+    skip_destroy: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    identity: Option<BTreeMap<&'a str, &'a str>>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    import_values: BTreeMap<&'a str, &'a str>,
+    #[serde(skip_serializing_if = "Not::not")]
+    sensitive_name: bool,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    mentions: Vec<JsonMention<'a>>,
+    /// Older releases would take a name in `mentions` for an id.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    mentioned_names: Vec<JsonMention<'a>>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    own_names: Vec<JsonName<'a>>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    further_ids: Vec<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    properties: Option<Vec<String>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    arguments: Option<String>,
+}
+
+impl<'a> JsonRow<'a> {
+    fn new(
+        StoredRow {
+            address,
+            row,
+            verdict,
+        }: &'a StoredRow,
+    ) -> Self {
+        let attributes = &row.attributes;
+        let identity = verdict.identity.as_ref().ok();
+        let realm = identity.and_then(|identity| identity.realm.as_ref());
+        let terraform_identity = attributes.terraform_identity.as_ref();
+        let ids = attributes.mentions.iter().filter(|it| it.is_id());
+        let names = attributes.mentions.iter().filter(|it| !it.is_id());
+        Self {
+            address,
+            mode: row.address.mode.as_str(),
+            r#type: &row.address.resource_type,
+            provider: &row.provider,
+            provider_block: row.provider_block.as_deref(),
+            cloud_identity_id: identity.map(|identity| identity.id.as_str()),
+            cloud_identity_realm: realm.map(|realm| realm.as_str()),
+            no_identity: verdict.identity.as_ref().err().map(no_identity_json),
+            looks_up: verdict.looks_up.as_ref().map(|it| identity_json(Some(it))),
+            deposed: row.deposed.as_deref(),
+            source: (),
+            attributes: list_attributes(row),
+            complete: attributes.is_complete,
+            survives_destroy: attributes.survives_destroy,
+            tainted: row.is_tainted,
+            skip_destroy: row.skip_destroy,
+            identity: terraform_identity.map(|identity| identity.iter().collect()),
+            import_values: attributes.import_values.iter().collect(),
+            sensitive_name: attributes.has_sensitive_name,
+            mentions: ids.map(JsonMention::new).collect(),
+            mentioned_names: names.map(JsonMention::new).collect(),
+            own_names: attributes.names.iter().map(JsonName::new).collect(),
+            further_ids: to_texts(&attributes.further_ids),
+            properties: attributes.properties.as_deref().map(to_texts),
+            arguments: attributes.arguments.as_ref().map(|it| it.to_text()),
         }
     }
-    let looks_up = verdict.looks_up.as_ref();
-    write_value(
-        to,
-        r#","looks_up":"#,
-        looks_up.map(|it| identity_json(Some(it))),
-    )
 }
 
-enum StoredAttribute<'a> {
-    Text(&'a str),
-    Tags(&'a TagScheme, &'a RowTags),
+fn to_texts(items: &[impl ToString]) -> Vec<String> {
+    items.iter().map(ToString::to_string).collect()
 }
 
-/// Sorted by name, each name once.
-fn list_attributes(row: &StateRow) -> SmallVec<[(&str, StoredAttribute<'_>); 8]> {
-    let (scheme, attributes) = (
-        TagScheme::for_type(&row.address.resource_type),
-        &row.attributes,
-    );
-    let mut all = SmallVec::new();
+/// If two attributes have one name, the first counts.
+fn list_attributes(row: &StateRow) -> BTreeMap<&str, Value> {
+    let scheme = TagScheme::for_type(&row.address.resource_type);
+    let attributes = &row.attributes;
+    let mut all = BTreeMap::new();
     for (name, text) in attributes.others.iter() {
-        all.push((name, StoredAttribute::Text(text)));
+        all.entry(name).or_insert(text.into());
     }
     let maps = [
         (scheme.own, &attributes.tags),
@@ -157,87 +151,61 @@ fn list_attributes(row: &StateRow) -> SmallVec<[(&str, StoredAttribute<'_>); 8]>
     ];
     for (name, tags) in maps {
         if let Some(tags) = tags {
-            all.push((name, StoredAttribute::Tags(scheme, tags)));
+            all.entry(name).or_insert(tags_json(scheme, tags));
         }
     }
-    if let Some(arn) = &attributes.arn {
-        all.push(("arn", StoredAttribute::Text(arn)));
+    if let Some(arn) = attributes.arn.as_deref() {
+        all.entry("arn").or_insert(arn.into());
     }
-    all.sort_by_key(|(name, _)| *name);
-    all.dedup_by_key(|(name, _)| *name);
     all
 }
 
-fn write_attribute(to: &mut Vec<u8>, (name, value): &(&str, StoredAttribute)) -> io::Result<()> {
-    write_text(to, "", name)?;
-    match value {
-        StoredAttribute::Text(text) => write_text(to, ":", text),
-        StoredAttribute::Tags(scheme, tags) => {
-            let both = scheme.keys().into_iter().zip([&tags.identity, &tags.realm]);
-            let set =
-                both.filter_map(|(key, text)| Some((key, StoredAttribute::Text(text.as_ref()?))));
-            write_items(to, [":{", "}"], set, |to, tag| write_attribute(to, &tag))
+fn tags_json(scheme: &TagScheme, tags: &RowTags) -> Value {
+    let both = scheme.keys().into_iter().zip([&tags.identity, &tags.realm]);
+    both.filter_map(|(key, text)| Some((key, text.as_deref()?)))
+        .collect()
+}
+
+#[derive(Serialize)]
+struct JsonMention<'a> {
+    attribute: &'a str,
+    hash: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    points_to: Option<String>,
+    #[serde(skip_serializing_if = "Not::not")]
+    binding: bool,
+    #[serde(skip_serializing_if = "Not::not")]
+    permission: bool,
+}
+
+impl<'a> JsonMention<'a> {
+    fn new(mention: &'a Mention) -> Self {
+        Self {
+            attribute: &mention.attribute,
+            hash: mention.id.to_string(),
+            points_to: mention.pointer.map(|pointer| pointer.to_string()),
+            binding: mention.kind == MentionKind::Binding,
+            permission: mention.kind == MentionKind::Permission,
         }
     }
 }
 
-fn write_mention(to: &mut Vec<u8>, mention: &Mention) -> io::Result<()> {
-    write_text(to, r#"{"attribute":"#, &mention.attribute)?;
-    write!(to, r#","hash":"{}""#, mention.id)?;
-    if let Some(pointer) = mention.pointer {
-        write!(to, r#","points_to":"{pointer}""#)?;
-    }
-    to.write_all(match mention.kind {
-        MentionKind::Binding => br#","binding":true}"#,
-        MentionKind::Use => b"}",
-        MentionKind::Permission => br#","permission":true}"#,
-    })
+#[derive(Serialize)]
+struct JsonName<'a> {
+    attribute: &'a str,
+    hash: String,
+    form: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    parent: Option<String>,
 }
 
-fn write_name(to: &mut Vec<u8>, name: &OwnName) -> io::Result<()> {
-    write_text(to, r#"{"attribute":"#, &name.path)?;
-    write!(to, r#","hash":"{}""#, name.id)?;
-    write_text(to, r#","form":"#, name.form.as_str())?;
-    if let Some(parent) = name.parent {
-        write!(to, r#","parent":"{parent}""#)?;
-    }
-    to.write_all(b"}")
-}
-
-/// Writes items with commas between them.
-pub(super) fn write_items<T>(
-    to: &mut Vec<u8>,
-    [start, end]: [&str; 2],
-    items: impl IntoIterator<Item = T>,
-    write_item: impl Fn(&mut Vec<u8>, T) -> io::Result<()>,
-) -> io::Result<()> {
-    to.write_all(start.as_bytes())?;
-    for (position, item) in items.into_iter().enumerate() {
-        if position > 0 {
-            to.push(b',');
+impl<'a> JsonName<'a> {
+    fn new(name: &'a OwnName) -> Self {
+        Self {
+            attribute: &name.path,
+            hash: name.id.to_string(),
+            form: name.form.as_str(),
+            parent: name.parent.map(|parent| parent.to_string()),
         }
-        write_item(to, item)?;
     }
-    to.write_all(end.as_bytes())
-}
-
-/// Writes some JSON, and then a value.
-#[inline]
-pub(super) fn write_value(to: &mut Vec<u8>, before: &str, value: impl Serialize) -> io::Result<()> {
-    to.write_all(before.as_bytes())?;
-    Ok(serde_json::to_writer(to, &value)?)
-}
-
-/// Like [`write_value`], and faster for a text that needs no escape.
-#[inline]
-fn write_text(to: &mut Vec<u8>, before: &str, text: &str) -> io::Result<()> {
-    // Unlike `all`, `fold` lets the compiler test many bytes at once.
-    let is_plain = |byte: u8| (byte >= b' ') & (byte != b'"') & (byte != b'\\');
-    if !text.bytes().fold(true, |all, byte| all & is_plain(byte)) {
-        return write_value(to, before, text);
-    }
-    to.write_all(before.as_bytes())?;
-    to.push(b'"');
-    to.write_all(text.as_bytes())?;
-    to.write_all(b"\"")
 }

@@ -7,17 +7,16 @@ use std::time::SystemTime;
 use arcstr::ArcStr;
 use gantrycd_identity::replacement::ReplacementTable;
 use gantrycd_identity::{Identity, NoIdentity, StateRow};
+use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::argument_paths::ArgumentPaths;
-use super::inventory_row::{StoredRow, write_items, write_value};
+use super::inventory_row::StoredRow;
 use super::kept_attributes::KeptAttributes;
 use super::{
     InventoryFact, InventoryHeader, OutputShapes, RowVerdict, SourceVersion, State, StoredAddress,
     binary, inventory, inventory_header,
 };
-
-const USUAL_ROW_BYTES: usize = 800;
 
 /// Joins JSON objects. Other values are left out.
 pub fn merge_objects<const N: usize>(parts: [Value; N]) -> Value {
@@ -137,19 +136,15 @@ impl<'a> InventoryWriter<'a> {
         }
         let [output_shapes, passed_values] = [&self.state.output_shapes, &self.state.passed_values]
             .map(|shapes| shapes.to_json(self.state.rows.unpack_all()));
-        let mut json = Vec::with_capacity(rows.len() * USUAL_ROW_BYTES);
-        let (date, first_date) = (self.cached_at, self.state.first_cached_at);
-        inventory_header::write_lines(&mut json, date, first_date, &inventory, |to| {
-            write_value(to, r#""output_shapes":"#, &output_shapes)?;
-            if !self.state.passed_values.is_empty() {
-                write_value(to, r#","passed_values":"#, &passed_values)?;
-            }
-            let paths = ArgumentPaths::new(rows.iter().map(|it| &it.row.address));
-            write_value(to, r#","argument_paths":"#, paths)?;
-            write_items(to, [r#","resources":["#, "]}"], &rows, |to, row| {
-                row.write(to)
-            })
-        })?;
+        let body = InventoryBody {
+            output_shapes: &output_shapes,
+            passed_values: (!self.state.passed_values.is_empty()).then_some(&passed_values),
+            argument_paths: ArgumentPaths::new(rows.iter().map(|it| &it.row.address)),
+            resources: &rows,
+        };
+        let mut json = Vec::new();
+        let first_date = self.state.first_cached_at;
+        inventory_header::write_lines(&mut json, self.cached_at, first_date, &inventory, &body)?;
         Ok(WrittenInventory {
             json,
             rows,
@@ -157,6 +152,16 @@ impl<'a> InventoryWriter<'a> {
             passed_values,
         })
     }
+}
+
+/// The fields after the first line of an inventory.
+#[derive(Serialize)]
+struct InventoryBody<'a> {
+    output_shapes: &'a Value,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    passed_values: Option<&'a Value>,
+    argument_paths: ArgumentPaths,
+    resources: &'a [StoredRow<'a>],
 }
 
 /// The text of an inventory, and the values in it.

@@ -109,6 +109,6 @@ pub(crate) fn timed_state_json(snapshot: &Snapshot, state: &StackState) -> Value
 }
 
 /// Formats a JSON document.
-pub fn format_json(document: &Value) -> String {
-    format!("{document:#}\n")
+pub fn format_json(document: &impl Serialize) -> String {
+    serde_json::to_string_pretty(document).expect("all keys are texts") + "\n"
 }
