@@ -7,7 +7,6 @@
 mod argument_paths;
 mod attributes;
 pub mod binary;
-mod brackets;
 mod error;
 mod interner;
 mod inventory;
@@ -16,7 +15,6 @@ mod inventory_header;
 mod inventory_row;
 mod inventory_writer;
 mod json;
-mod json_stream;
 mod kept_attributes;
 mod key_attributes;
 mod known_names;

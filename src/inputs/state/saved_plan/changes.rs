@@ -10,14 +10,14 @@ use gantrycd_identity::search::{SearchType, TextHash};
 use gantrycd_identity::template::split_path;
 use gantrycd_identity::{Address, IdHash, StateRow, TagScheme};
 use serde::Deserialize;
+use serde::de::IgnoredAny;
 use serde_json::Value as Json;
+use serde_json::value::RawValue;
 
-use super::batches::EntryBatch;
 use super::{ArgumentFilter, PlanFileError, secrets};
 use crate::state::attributes::CandidateAttributes;
 use crate::state::interner::Interner;
 use crate::state::json::{Field, FromJson};
-use crate::state::json_stream::{JsonStream, StreamError};
 use crate::state::sensitive::SensitivityMarks;
 
 /// The action that a plan lists for a resource or an output.
@@ -125,79 +125,54 @@ struct ChangeEntry {
     after_sensitive: Json,
 }
 
-/// The facts about an entry that are known without parsing it.
-#[derive(Default)]
-pub(super) struct EntryOutline {
-    is_no_op: bool,
-    is_delete: bool,
-    is_import: bool,
+/// An entry without its objects, which are slow to parse.
+#[derive(Deserialize)]
+struct EntryOutline {
+    address: Option<String>,
+    #[serde(default)]
+    change: ChangeOutline,
 }
 
-impl EntryOutline {
-    fn read_change(&mut self, json: &mut JsonStream) -> Result<(), StreamError> {
-        json.for_each_key(|json, key| {
-            self.is_import |= key == b"importing";
-            if key != b"actions" {
-                return json.skip();
-            }
-            let actions = json.capture(JsonStream::skip)?.iter();
-            let actions = actions.filter(|byte| !byte.is_ascii_whitespace());
-            self.is_no_op = actions.clone().eq(br#"["no-op"]"#);
-            self.is_delete = actions.eq(br#"["delete"]"#);
-            Ok(())
-        })
-    }
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct ChangeOutline {
+    actions: Vec<String>,
+    importing: Option<IgnoredAny>,
 }
 
-pub(super) fn has_effect(entry: &EntryOutline) -> bool {
-    !entry.is_no_op || entry.is_import
-}
-
-/// Passes the next entry, and returns its text if it is wanted.
-pub(super) fn skip_unless<'a>(
-    json: &'a mut JsonStream,
-    is_wanted: fn(&EntryOutline) -> bool,
-) -> Result<Option<&'a [u8]>, StreamError> {
-    let mut outline = EntryOutline::default();
-    let text = json.capture(|json| {
-        json.for_each_key(|json, key| match key {
-            b"change" => outline.read_change(json),
-            _ => json.skip(),
-        })
-    })?;
-    Ok(is_wanted(&outline).then_some(text))
-}
-
-/// Passes an entry of `resource_drift`, and returns its address if its object no longer exists.
-pub(super) fn read_vanished(json: &mut JsonStream) -> Result<Option<Address>, StreamError> {
-    let offset = json.offset();
-    let Some(text) = skip_unless(json, |entry| entry.is_delete)? else {
+/// Reads an entry of `resource_drift`, and returns its address if its object no longer exists.
+pub(super) fn read_vanished(
+    json: &[u8],
+    text: &RawValue,
+) -> Result<Option<Address>, PlanFileError> {
+    let malformed = || PlanFileError::malformed(json, text);
+    let outline = EntryOutline::deserialize(text).map_err(|_| malformed())?;
+    if outline.change.actions != ["delete"] {
         return Ok(None);
-    };
-    Ok(Address::parse(&parse_entry(offset, text)?.address))
-}
-
-fn parse_entry(offset: usize, text: &[u8]) -> Result<ResourceEntry, StreamError> {
-    serde_json::from_slice(text).map_err(|_| StreamError::Unexpected(offset))
-}
-
-pub(super) fn parse_batch(
-    batch: &EntryBatch,
-    is_needed: ArgumentFilter,
-) -> Result<Vec<ResourceChange>, PlanFileError> {
-    let mut changes = Vec::new();
-    for (offset, text) in batch.entries() {
-        let entry = parse_entry(offset, text)?;
-        if matches!(&*entry.mode, "data" | "ephemeral") {
-            continue;
-        }
-        let address = Address::parse(&entry.address).ok_or(StreamError::Unexpected(offset))?;
-        let action = ResourceAction::parse(&entry.change.actions)
-            .ok_or_else(|| PlanFileError::UnknownAction(address.to_string()))?;
-        let change = entry.into_change(address, action, is_needed);
-        changes.push(change.ok_or(StreamError::Unexpected(offset))?);
     }
-    Ok(changes)
+    Ok(Address::parse(&outline.address.ok_or_else(malformed)?))
+}
+
+/// Reads an entry of `resource_changes`. `None` if it has no effect on a managed resource.
+pub(super) fn read_change(
+    json: &[u8],
+    text: &RawValue,
+    is_needed: ArgumentFilter,
+) -> Result<Option<ResourceChange>, PlanFileError> {
+    let malformed = || PlanFileError::malformed(json, text);
+    let outline = EntryOutline::deserialize(text).map_err(|_| malformed())?;
+    if outline.change.actions == ["no-op"] && outline.change.importing.is_none() {
+        return Ok(None);
+    }
+    let entry = ResourceEntry::deserialize(text).map_err(|_| malformed())?;
+    if matches!(&*entry.mode, "data" | "ephemeral") {
+        return Ok(None);
+    }
+    let address = Address::parse(&entry.address).ok_or_else(malformed)?;
+    let action = ResourceAction::parse(&entry.change.actions)
+        .ok_or_else(|| PlanFileError::UnknownAction(address.to_string()))?;
+    let change = entry.into_change(address, action, is_needed);
+    change.ok_or_else(malformed).map(Some)
 }
 
 impl ResourceEntry {

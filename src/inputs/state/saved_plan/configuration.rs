@@ -4,8 +4,8 @@
 use arcstr::ArcStr;
 use gantrycd_identity::{Address, Mode};
 use rustc_hash::{FxHashMap, FxHashSet};
-
-use crate::state::json_stream::{JsonStream, StreamError};
+use serde::Deserialize;
+use serde::de::IgnoredAny;
 
 /// The keys of provider configurations, such as `aws.europe`, for a module and its calls.
 #[derive(Debug, Default)]
@@ -42,35 +42,39 @@ impl ProviderKeys {
     pub(crate) fn call(&self, name: &str) -> Option<&Self> {
         self.calls.get(name)
     }
+}
 
-    /// Reads the configuration, a module call or a module.
-    pub(super) fn read(json: &mut JsonStream) -> Result<Self, StreamError> {
-        let mut keys = Self::default();
-        json.for_each_key(|json, key| match key {
-            b"root_module" | b"module" => Self::read(json).map(|module| keys = module),
-            b"resources" => json.for_each_element(|json| keys.read_resource(json)),
-            b"outputs" => json.for_each_key(|json, name| {
-                keys.outputs.insert(String::from_utf8_lossy(name).into());
-                json.skip()
-            }),
-            b"module_calls" => json.for_each_key(|json, name| {
-                keys.calls
-                    .insert(String::from_utf8_lossy(name).into(), Self::read(json)?);
-                Ok(())
-            }),
-            _ => json.skip(),
-        })?;
-        Ok(keys)
-    }
+/// A module call, or the whole configuration.
+#[derive(Default, Deserialize)]
+pub(super) struct CallEntry {
+    #[serde(alias = "root_module")]
+    module: Option<ModuleEntry>,
+}
 
-    fn read_resource(&mut self, json: &mut JsonStream) -> Result<(), StreamError> {
-        let (mut address, mut provider) = (None, None);
-        json.for_each_key(|json, key| match key {
-            b"address" => json.parse().map(|text| address = text),
-            b"provider_config_key" => json.parse().map(|text| provider = text),
-            _ => json.skip(),
-        })?;
-        self.resources.extend(address.zip(provider));
-        Ok(())
+#[derive(Default, Deserialize)]
+struct ModuleEntry {
+    resources: Option<Vec<BlockEntry>>,
+    outputs: Option<FxHashMap<String, IgnoredAny>>,
+    module_calls: Option<FxHashMap<String, CallEntry>>,
+}
+
+#[derive(Deserialize)]
+struct BlockEntry {
+    address: Option<String>,
+    provider_config_key: Option<ArcStr>,
+}
+
+impl CallEntry {
+    pub(super) fn into_keys(self) -> ProviderKeys {
+        let module = self.module.unwrap_or_default();
+        let blocks = module.resources.into_iter().flatten();
+        let calls = module.module_calls.into_iter().flatten();
+        ProviderKeys {
+            resources: blocks
+                .filter_map(|block| block.address.zip(block.provider_config_key))
+                .collect(),
+            calls: calls.map(|(name, call)| (name, call.into_keys())).collect(),
+            outputs: module.outputs.unwrap_or_default().into_keys().collect(),
+        }
     }
 }

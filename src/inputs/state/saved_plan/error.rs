@@ -1,14 +1,19 @@
 //! The reasons why a file is no usable plan. They never quote the file.
 
-use gantrycd_base::files::DocumentError;
+use std::io;
 
-use crate::state::json_stream::StreamError;
+use gantrycd_base::files::DocumentError;
+use serde_json::value::RawValue;
 
 /// The reason why a file is no usable plan.
 #[derive(Debug, thiserror::Error)]
 pub enum PlanFileError {
-    #[error(transparent)]
-    Json(#[from] StreamError),
+    #[error("the file cannot be read: {0}")]
+    Unreadable(#[from] io::Error),
+    #[error("the file ends before its JSON does")]
+    Truncated,
+    #[error("the JSON has unexpected content at byte {0}")]
+    Unexpected(usize),
     #[error("the file is empty. The command that wrote it may have failed")]
     Empty,
     #[error("this is a binary plan, not its JSON")]
@@ -33,10 +38,28 @@ pub enum PlanFileError {
     UnknownAction(String),
 }
 
+impl PlanFileError {
+    /// Keeps only the position of the error, because its message can quote a secret.
+    pub(super) fn from_json(json: &[u8], error: &serde_json::Error) -> Self {
+        if error.is_eof() {
+            return Self::Truncated;
+        }
+        let lines = json.split_inclusive(|byte| *byte == b'\n');
+        let lines_before = lines.take(error.line().saturating_sub(1));
+        let line_start: usize = lines_before.map(<[u8]>::len).sum();
+        Self::Unexpected(line_start + error.column().saturating_sub(1))
+    }
+
+    /// `part` must be borrowed from `json`.
+    pub(super) fn malformed(json: &[u8], part: &RawValue) -> Self {
+        Self::Unexpected(part.get().as_ptr().addr() - json.as_ptr().addr())
+    }
+}
+
 impl From<DocumentError> for PlanFileError {
     fn from(error: DocumentError) -> Self {
         match error {
-            DocumentError::Unreadable(error) => StreamError::from(error).into(),
+            DocumentError::Unreadable(error) => Self::Unreadable(error),
             DocumentError::Empty => Self::Empty,
             DocumentError::NoObject => Self::NotJson,
             DocumentError::TrailingText => Self::TrailingText,

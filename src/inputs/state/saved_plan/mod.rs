@@ -1,11 +1,10 @@
 //! Reads the output of `show -json` for a saved plan.
 //!
-//! A plan repeats each resource four times, and most resources do not change. So the reader walks
-//! through the file once, and parses only the prior state and the entries that change something.
+//! A plan repeats each resource four times, and most resources do not change. So the reader parses
+//! only the prior state and the entries that change something.
 //!
 //! Unlike a state, a plan with a malformed entry is an error: that entry could be the harmful one.
 
-mod batches;
 mod changes;
 mod configuration;
 mod error;
@@ -15,7 +14,6 @@ mod reader;
 mod secrets;
 #[cfg(test)]
 mod tests;
-mod trim;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
@@ -34,7 +32,6 @@ pub use gantrycd_identity::mention::ID_ATTRIBUTES;
 use gantrycd_base::files;
 use gantrycd_identity::Address;
 
-use super::json_stream::{JsonStream, StreamError};
 use super::{PlannedShape, State};
 
 /// Decides by resource type and name whether a rule reads an argument.
@@ -70,13 +67,15 @@ pub fn read_plan(
     input: &mut dyn Read,
     is_needed: ArgumentFilter,
 ) -> Result<(State, SavedPlan), PlanFileError> {
-    let mut input = files::decode_stream(input).map_err(StreamError::from)?;
-    let head = input.fill_buf().map_err(StreamError::from)?;
+    let mut input = files::decode_stream(input)?;
+    let head = input.fill_buf()?;
     if head.starts_with(b"PK\x03\x04") {
         return Err(PlanFileError::Binary);
     }
     files::skip_lines_before(&mut input)?;
-    reader::read_document(&mut JsonStream::new(&mut input), is_needed)
+    let mut json = Vec::new();
+    input.read_to_end(&mut json)?;
+    reader::read_document(&json, is_needed)
 }
 
 /// Reads a plan with all of its arguments, for the fuzzer.

@@ -7,18 +7,23 @@ use serde::Deserialize;
 
 use super::{PlanFileError, ResourceAction};
 use crate::state::RecordedRow;
-use crate::state::json_stream::{JsonStream, StreamError};
+use crate::state::json::json_object;
 use crate::state::outputs::{OutputShapes, PlannedShape, RawValue};
 
-#[derive(Default)]
 pub(super) struct OutputReader {
-    changes: BTreeMap<ArcStr, OutputEntry>,
-    /// `planned_values.outputs`. Only a wholly known value has a type.
-    planned: RawValue,
+    pub changes: BTreeMap<ArcStr, OutputEntry>,
+    pub planned: PlannedValues,
+}
+
+json_object! {
+    pub(super) struct PlannedValues {
+        /// Only a wholly known value has a type.
+        outputs: RawValue = "outputs",
+    }
 }
 
 #[derive(Deserialize)]
-struct OutputEntry {
+pub(super) struct OutputEntry {
     actions: Vec<String>,
     #[serde(default)]
     before: RawValue,
@@ -57,28 +62,18 @@ impl OutputEntry {
 }
 
 impl OutputReader {
-    pub(super) fn read_changes(&mut self, json: &mut JsonStream) -> Result<(), StreamError> {
-        self.changes = json.parse::<Option<_>>()?.unwrap_or_default();
-        Ok(())
-    }
-
-    pub(super) fn read_planned_values(&mut self, json: &mut JsonStream) -> Result<(), StreamError> {
-        if json.peek()? != Some(b'{') {
-            return json.skip();
-        }
-        json.for_each_key(|json, key| match key {
-            b"outputs" => json.parse().map(|outputs| self.planned = outputs),
-            _ => json.skip(),
-        })
-    }
-
+    /// An output of the prior state is kept, unless the plan has a change for it.
     pub(super) fn actions(
         &self,
-    ) -> impl Iterator<Item = Result<(ArcStr, ResourceAction), PlanFileError>> {
-        self.changes.iter().map(|(name, entry)| {
+        prior: Vec<ArcStr>,
+    ) -> Result<BTreeMap<ArcStr, ResourceAction>, PlanFileError> {
+        let kept = prior.into_iter().map(|name| (name, ResourceAction::Keep));
+        let mut actions = BTreeMap::from_iter(kept);
+        for (name, entry) in &self.changes {
             let unknown = || PlanFileError::UnknownAction(format!("output {name:?}"));
-            Ok((name.clone(), entry.action().ok_or_else(unknown)?))
-        })
+            actions.insert(name.clone(), entry.action().ok_or_else(unknown)?);
+        }
+        Ok(actions)
     }
 
     /// The shapes before the apply. The plan has their type only if they stay the same.
@@ -108,6 +103,6 @@ impl OutputReader {
     }
 
     fn planned_type(&self, name: &str) -> &RawValue {
-        self.planned.member(name).member("type")
+        self.planned.outputs.member(name).member("type")
     }
 }

@@ -1,145 +1,93 @@
 //! Reads `prior_state`: the state that a plan was made from.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use arcstr::ArcStr;
 use gantrycd_identity::ModulePath;
-use rayon::Scope;
+use serde::Deserialize;
+use serde::de::IgnoredAny;
+use serde_json::value::RawValue;
 
-use super::batches::{BatchQueue, EntryBatch};
-use super::secrets;
-use super::trim::trim_resource;
+use super::{PlanFileError, secrets};
 use crate::state::RecordedRow;
 use crate::state::interner::Interner;
 use crate::state::json::Field;
-use crate::state::json_stream::{JsonStream, StreamError};
 use crate::state::show_json::ShowResource;
 
-pub(super) struct PriorStateReader {
-    resources: BatchQueue<Result<ParsedRows, StreamError>>,
-    /// The address of a module follows its resources, so the rows get it at the end.
-    modules: Vec<ModulePath>,
-    /// For each resource, its position in `modules`.
-    module_of_resource: Vec<usize>,
-    pub(super) outputs: Vec<ArcStr>,
+#[derive(Deserialize)]
+pub(super) struct StateEntry<'a> {
+    #[serde(borrow)]
+    values: Option<ValuesEntry<'a>>,
+}
+
+#[derive(Default, Deserialize)]
+struct ValuesEntry<'a> {
+    #[serde(borrow)]
+    root_module: Option<ModuleEntry<'a>>,
+    outputs: Option<BTreeMap<ArcStr, IgnoredAny>>,
+}
+
+#[derive(Default, Deserialize)]
+struct ModuleEntry<'a> {
+    #[serde(borrow)]
+    address: Option<&'a RawValue>,
+    resources: Option<Vec<&'a RawValue>>,
+    /// `serde_json` limits how deep they can be nested.
+    child_modules: Option<Vec<ModuleEntry<'a>>>,
 }
 
 #[derive(Default)]
-struct ParsedRows {
-    /// `None` for an ephemeral resource.
-    rows: Vec<Option<RecordedRow>>,
-    sensitive_names: Vec<String>,
-}
-
-impl PriorStateReader {
-    pub(super) fn new() -> Self {
-        Self {
-            resources: BatchQueue::new(parse_batch),
-            modules: Vec::new(),
-            module_of_resource: Vec::new(),
-            outputs: Vec::new(),
-        }
-    }
-
-    pub(super) fn read(&mut self, json: &mut JsonStream, scope: &Scope) -> Result<(), StreamError> {
-        json.for_each_key(|json, key| match key {
-            b"values" => self.read(json, scope),
-            b"root_module" => self.read_module(json, scope),
-            b"outputs" => json.for_each_key(|json, name| {
-                self.outputs.push(String::from_utf8_lossy(name).into());
-                json.skip()
-            }),
-            _ => json.skip(),
-        })
-    }
-
-    fn read_module(&mut self, json: &mut JsonStream, scope: &Scope) -> Result<(), StreamError> {
-        let module = self.modules.len();
-        self.modules.push(ModulePath::default());
-        json.for_each_key(|json, key| match key {
-            b"address" => {
-                let path = ModulePath::parse(&json.parse::<String>()?);
-                self.modules[module] = path.ok_or(StreamError::Unexpected(json.offset()))?;
-                Ok(())
-            }
-            b"resources" => json.for_each_element(|json| {
-                self.module_of_resource.push(module);
-                self.resources
-                    .push(scope, json.offset(), json.capture(JsonStream::skip)?);
-                Ok(())
-            }),
-            b"child_modules" => json.for_each_element(|json| self.read_module(json, scope)),
-            _ => json.skip(),
-        })
-    }
-
-    pub(super) fn finish(
-        self,
-        sensitive_names: &mut BTreeSet<String>,
-    ) -> Result<Vec<RecordedRow>, StreamError> {
-        let mut rows = Vec::with_capacity(self.module_of_resource.len());
-        let mut modules = self.module_of_resource.into_iter();
-        for batch in self.resources.finish() {
-            let batch = batch?;
-            sensitive_names.extend(batch.sensitive_names);
-            for (record, module) in batch.rows.into_iter().zip(&mut modules) {
-                if let Some(mut record) = record {
-                    record.row.address.module = self.modules[module].clone();
-                    rows.push(record);
-                }
-            }
-        }
-        Ok(rows)
-    }
-}
-
-fn parse_batch(batch: &EntryBatch) -> Result<ParsedRows, StreamError> {
-    let mut parser = RowParser::default();
-    parser.parsed.rows.reserve(batch.entries().len());
-    for (offset, text) in batch.entries() {
-        parser.add(text).ok_or(StreamError::Unexpected(offset))?;
-    }
-    Ok(parser.parsed)
-}
-
-#[derive(Default)]
-struct RowParser {
-    parsed: ParsedRows,
+pub(super) struct PriorState {
+    pub rows: Vec<RecordedRow>,
+    pub outputs: Vec<ArcStr>,
+    pub sensitive_names: BTreeSet<String>,
     interner: Interner,
-    root_module: ModulePath,
-    trimmed: Vec<u8>,
 }
 
-impl RowParser {
-    /// `None` if the resource is malformed.
-    fn add(&mut self, text: &[u8]) -> Option<()> {
-        self.trimmed.clear();
-        trim_resource(text, &mut self.trimmed)?;
-        let resource: serde_json::Result<Field<ShowResource>> = match str::from_utf8(&self.trimmed)
-        {
-            // One check of the whole text is faster than one for each key.
-            Ok(text) => serde_json::from_str(text),
-            Err(_) => serde_json::from_slice(&self.trimmed),
+impl PriorState {
+    pub(super) fn read(json: &[u8], entry: Option<StateEntry>) -> Result<Self, PlanFileError> {
+        let values = entry.and_then(|entry| entry.values).unwrap_or_default();
+        let mut state = Self {
+            outputs: values.outputs.unwrap_or_default().into_keys().collect(),
+            ..Self::default()
         };
-        let resource = resource.ok()?.get()?;
-        let may_have_secret_name = resource.has_sensitive_attribute(secrets::may_be_name);
-        let is_ephemeral = resource.is_ephemeral();
-        let row = resource.into_row(&self.root_module, &mut self.interner);
-        if row.is_none() && !is_ephemeral {
-            return None;
+        state.add_module(json, values.root_module.unwrap_or_default())?;
+        Ok(state)
+    }
+
+    fn add_module(&mut self, json: &[u8], module: ModuleEntry) -> Result<(), PlanFileError> {
+        let path = match module.address {
+            Some(text) => parse_path(text).ok_or_else(|| PlanFileError::malformed(json, text))?,
+            None => ModulePath::default(),
+        };
+        for text in module.resources.unwrap_or_default() {
+            self.add_resource(&path, text)
+                .ok_or_else(|| PlanFileError::malformed(json, text))?;
         }
-        if may_have_secret_name || is_ephemeral {
-            let resource: serde_json::Value = serde_json::from_slice(text).ok()?;
+        for child in module.child_modules.unwrap_or_default() {
+            self.add_module(json, child)?;
+        }
+        Ok(())
+    }
+
+    /// `None` if the resource is malformed.
+    fn add_resource(&mut self, module: &ModulePath, text: &RawValue) -> Option<()> {
+        let resource = Field::<ShowResource>::deserialize(text).ok()?.get()?;
+        if resource.is_ephemeral() || resource.has_sensitive_attribute(secrets::may_be_name) {
+            let whole = serde_json::Value::deserialize(text).ok()?;
             let [values, marks, identity] =
-                ["values", "sensitive_values", "identity"].map(|key| &resource[key]);
-            self.parsed.sensitive_names.extend(secrets::find_names(
-                values,
-                marks,
-                identity,
-                |_| false,
-            ));
+                ["values", "sensitive_values", "identity"].map(|key| &whole[key]);
+            let names = secrets::find_names(values, marks, identity, |_| false);
+            self.sensitive_names.extend(names);
         }
-        self.parsed.rows.push(row.map(RecordedRow::from));
+        if !resource.is_ephemeral() {
+            let row = resource.into_row(module, &mut self.interner)?;
+            self.rows.push(row.into());
+        }
         Some(())
     }
+}
+
+fn parse_path(text: &RawValue) -> Option<ModulePath> {
+    ModulePath::parse(&String::deserialize(text).ok()?)
 }

@@ -1,37 +1,95 @@
-//! Walks through the top level of a plan, and recognises the files that are no plan.
+//! Reads the top level of a plan, and recognises the files that are no plan.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::SystemTime;
 
+use arcstr::ArcStr;
 use chrono::DateTime;
 use gantrycd_base::files;
 use gantrycd_identity::Address;
-use rayon::Scope;
 use rustc_hash::{FxHashMap, FxHashSet};
 use serde::Deserialize;
+use serde::de::IgnoredAny;
+use serde_json::Deserializer;
+use serde_json::value::RawValue;
 
-use super::batches::BatchQueue;
-use super::changes::{self, ResourceAction, ResourceChange};
-use super::outputs::OutputReader;
-use super::prior_state::PriorStateReader;
-use super::{ArgumentFilter, PlanFileError, ProviderKeys, SavedPlan};
-use crate::state::json_stream::JsonStream;
+use super::changes::{ResourceAction, ResourceChange, read_change, read_vanished};
+use super::configuration::CallEntry;
+use super::outputs::{OutputEntry, OutputReader, PlannedValues};
+use super::prior_state::{PriorState, StateEntry};
+use super::{ArgumentFilter, PlanFileError, SavedPlan};
+use crate::state::json::{Field, json_object};
 use crate::state::{RecordedRow, State, StateFormat};
 
-/// The parts of a plan that were read so far.
-struct PlanReader {
-    has_version: bool,
-    /// Whether the file has a key that only plans have.
-    is_plan: bool,
-    /// Whether the file has a key that neither plans nor states need.
-    has_other_keys: bool,
-    made_at: Option<SystemTime>,
-    prior_state: PriorStateReader,
-    changes: BatchQueue<Result<Vec<ResourceChange>, PlanFileError>>,
-    vanished: FxHashSet<Address>,
-    outputs: OutputReader,
-    variables: BTreeMap<String, VariableEntry>,
-    provider_keys: ProviderKeys,
+pub(super) fn read_document(
+    json: &[u8],
+    is_needed: ArgumentFilter,
+) -> Result<(State, SavedPlan), PlanFileError> {
+    let to_error = |error| PlanFileError::from_json(json, &error);
+    // The keys come first, because the values of another format can have other types.
+    let mut documents = Deserializer::from_slice(json).into_iter::<Field<PlanKeys>>();
+    let keys = documents.next().ok_or(PlanFileError::Empty)?;
+    keys.map_err(to_error)?.get().unwrap_or_default().check()?;
+    let (json, rest) = json.split_at(documents.byte_offset());
+    files::check_lines_after(rest)?;
+    let document: PlanDocument = serde_json::from_slice(json).map_err(to_error)?;
+    document.into_plan(json, is_needed)
+}
+
+json_object! {
+    /// The keys that tell a usable plan from other files.
+    struct PlanKeys {
+        version: Option<String> = "format_version",
+        is_errored: bool = "errored",
+        planned_values: Option<IgnoredAny> = "planned_values",
+        resource_changes: Option<IgnoredAny> = "resource_changes",
+        log: Option<IgnoredAny> = "@level" | "@message",
+        encrypted: Option<IgnoredAny> = "encrypted_data",
+        state: Option<IgnoredAny> = "values" | "resources",
+        _unused: Option<IgnoredAny> = "terraform_version",
+        other: Option<IgnoredAny> = _,
+    }
+}
+
+impl PlanKeys {
+    fn check(&self) -> Result<(), PlanFileError> {
+        if let Some(version) = &self.version {
+            check_version(version)?;
+        }
+        if self.log.is_some() {
+            return Err(PlanFileError::Log);
+        }
+        if self.encrypted.is_some() {
+            return Err(PlanFileError::Encrypted);
+        }
+        if self.state.is_some() {
+            return Err(PlanFileError::State);
+        }
+        if self.is_errored {
+            return Err(PlanFileError::Errored);
+        }
+        let is_plan = self.planned_values.is_some() || self.resource_changes.is_some();
+        match self.version {
+            Some(_) if is_plan => Ok(()),
+            // For an empty state, `show -json` prints only the version.
+            Some(_) if self.other.is_none() => Err(PlanFileError::State),
+            _ => Err(PlanFileError::NotAPlan),
+        }
+    }
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct PlanDocument<'a> {
+    timestamp: Field<ArcStr>,
+    variables: Option<BTreeMap<Box<str>, VariableEntry>>,
+    planned_values: Field<PlannedValues>,
+    #[serde(borrow)]
+    resource_drift: Option<Vec<&'a RawValue>>,
+    resource_changes: Option<Vec<&'a RawValue>>,
+    output_changes: Option<BTreeMap<ArcStr, OutputEntry>>,
+    prior_state: Option<StateEntry<'a>>,
+    configuration: Option<CallEntry>,
 }
 
 #[derive(Deserialize)]
@@ -40,124 +98,54 @@ struct VariableEntry {
     value: Option<serde_json::Value>,
 }
 
-pub(super) fn read_document(
-    json: &mut JsonStream,
-    is_needed: ArgumentFilter,
-) -> Result<(State, SavedPlan), PlanFileError> {
-    let mut reader = PlanReader {
-        has_version: false,
-        is_plan: false,
-        has_other_keys: false,
-        made_at: None,
-        prior_state: PriorStateReader::new(),
-        changes: BatchQueue::new(move |batch| changes::parse_batch(batch, is_needed)),
-        vanished: FxHashSet::default(),
-        outputs: OutputReader::default(),
-        variables: BTreeMap::new(),
-        provider_keys: ProviderKeys::default(),
-    };
-    rayon::in_place_scope(|scope| {
-        json.for_each_key(|json, key| reader.read_value(json, key, scope))
-    })?;
-    match (reader.has_version, reader.is_plan) {
-        (true, true) => {
-            files::check_lines_after(json.rest())?;
-            reader.finish()
+impl PlanDocument<'_> {
+    fn into_plan(
+        self,
+        json: &[u8],
+        is_needed: ArgumentFilter,
+    ) -> Result<(State, SavedPlan), PlanFileError> {
+        let mut vanished = FxHashSet::default();
+        for text in self.resource_drift.unwrap_or_default() {
+            vanished.extend(read_vanished(json, text)?);
         }
-        // For an empty state, `show -json` prints only the version.
-        (true, false) if !reader.has_other_keys => Err(PlanFileError::State),
-        _ => Err(PlanFileError::NotAPlan),
-    }
-}
-
-impl PlanReader {
-    fn read_value(
-        &mut self,
-        json: &mut JsonStream,
-        key: &[u8],
-        scope: &Scope,
-    ) -> Result<(), PlanFileError> {
-        self.is_plan |= matches!(key, b"planned_values" | b"resource_changes");
-        match key {
-            b"format_version" => {
-                check_version(&json.parse::<String>()?)?;
-                self.has_version = true;
-            }
-            b"errored" => {
-                if json.parse()? {
-                    return Err(PlanFileError::Errored);
-                }
-            }
-            b"timestamp" => {
-                let value: serde_json::Value = json.parse()?;
-                let time = value.as_str().map(DateTime::parse_from_rfc3339);
-                self.made_at = time.and_then(Result::ok).map(SystemTime::from);
-            }
-            b"resource_changes" => json.for_each_element(|json| {
-                let offset = json.offset();
-                if let Some(text) = changes::skip_unless(json, changes::has_effect)? {
-                    self.changes.push(scope, offset, text);
-                }
-                Ok(())
-            })?,
-            b"resource_drift" => json.for_each_element(|json| {
-                self.vanished.extend(changes::read_vanished(json)?);
-                Ok(())
-            })?,
-            b"prior_state" => self.prior_state.read(json, scope)?,
-            b"output_changes" => self.outputs.read_changes(json)?,
-            b"planned_values" => self.outputs.read_planned_values(json)?,
-            b"variables" => self.variables = json.parse::<Option<_>>()?.unwrap_or_default(),
-            b"configuration" => self.provider_keys = ProviderKeys::read(json)?,
-            b"@level" | b"@message" => return Err(PlanFileError::Log),
-            b"encrypted_data" => return Err(PlanFileError::Encrypted),
-            b"values" | b"resources" => return Err(PlanFileError::State),
-            _ => {
-                self.has_other_keys |= key != b"terraform_version";
-                json.skip()?;
-            }
-        }
-        Ok(())
-    }
-
-    fn finish(mut self) -> Result<(State, SavedPlan), PlanFileError> {
         let mut changes = Vec::new();
-        for batch in self.changes.finish() {
-            changes.extend(batch?);
+        for text in self.resource_changes.unwrap_or_default() {
+            changes.extend(read_change(json, text, is_needed)?);
         }
-        let mut sensitive_names = BTreeSet::new();
+        let mut prior = PriorState::read(json, self.prior_state)?;
         for change in &mut changes {
-            sensitive_names.extend(change.sensitive_names.drain(..));
+            prior
+                .sensitive_names
+                .extend(change.sensitive_names.drain(..));
         }
-        let prior_outputs = std::mem::take(&mut self.prior_state.outputs).into_iter();
-        let mut outputs: BTreeMap<_, _> = prior_outputs
-            .map(|name| (name, ResourceAction::Keep))
-            .collect();
-        for entry in self.outputs.actions() {
-            let (name, action) = entry?;
-            outputs.insert(name, action);
-        }
-        let mut rows = self.prior_state.finish(&mut sensitive_names)?;
-        link_rows(&mut rows, &mut changes);
-        let variables = self.variables.into_iter();
-        let mut state = State::new(StateFormat::ShowPlan, rows);
+        link_rows(&mut prior.rows, &mut changes);
+
+        let output_reader = OutputReader {
+            changes: self.output_changes.unwrap_or_default(),
+            planned: self.planned_values.get().unwrap_or_default(),
+        };
+        let outputs = output_reader.actions(prior.outputs)?;
+        let mut state = State::new(StateFormat::ShowPlan, prior.rows);
         // The outputs of the prior state already follow the new configuration.
         let recorded = outputs
             .iter()
             .filter(|(_, action)| **action != ResourceAction::Create);
         state.outputs = Some(recorded.map(|(name, _)| name.clone()).collect());
-        state.output_shapes = self.outputs.recorded_shapes(state.rows.unpack_all());
+        state.output_shapes = output_reader.recorded_shapes(state.rows.unpack_all());
+
+        let made_at = DateTime::parse_from_rfc3339(&self.timestamp.get().unwrap_or_default());
+        let variables = self.variables.into_iter().flatten();
         let plan = SavedPlan {
-            made_at: self.made_at,
+            made_at: made_at.ok().map(SystemTime::from),
             changes,
-            vanished: self.vanished,
+            vanished,
             outputs,
-            changed_outputs: self.outputs.changed_shapes(),
+            changed_outputs: output_reader.changed_shapes(),
             variables: variables
-                .filter_map(|(name, entry)| Some((name.into(), entry.value?)))
+                .filter_map(|(name, entry)| Some((name, entry.value?)))
                 .collect(),
-            provider_keys: self.provider_keys,
-            sensitive_names,
+            provider_keys: self.configuration.unwrap_or_default().into_keys(),
+            sensitive_names: prior.sensitive_names,
         };
         Ok((state, plan))
     }

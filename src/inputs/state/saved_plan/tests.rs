@@ -49,11 +49,11 @@ fn plan(queues: usize) -> Value {
 }
 
 #[test]
-fn each_change_of_a_large_plan_has_its_row() {
-    let mut json = plan(3000);
+fn each_change_of_a_plan_has_its_row() {
+    let mut json = plan(30);
     json["resource_changes"][0]["change"]["before"]["policy"] = "x".repeat(400_000).into();
     let (state, plan) = read(json.to_string().as_bytes()).unwrap();
-    assert_eq!((state.rows.len(), plan.changes.len()), (3000, 1500));
+    assert_eq!((state.rows.len(), plan.changes.len()), (30, 15));
     for (index, change) in plan.changes.iter().enumerate() {
         assert_eq!(
             (change.action, change.row),
@@ -144,6 +144,20 @@ fn malformed_entries_are_refused() {
 }
 
 #[test]
+fn an_error_names_the_byte_of_the_damage() {
+    for text in [
+        "{\n\"format_version\": \"1.2\",\n\"planned_values\": {} 7}",
+        "{\n\"format_version\": \"1.2\",\n\"resource_changes\": [7]}",
+    ] {
+        let byte = text.find('7').unwrap();
+        assert_eq!(
+            read(text.as_bytes()).unwrap_err().to_string(),
+            format!("the JSON has unexpected content at byte {byte}")
+        );
+    }
+}
+
+#[test]
 fn a_deleted_object_needs_no_prior_state() {
     let mut json = plan(2);
     json["prior_state"].take();
@@ -169,13 +183,7 @@ fn the_prior_state_of_real_plans_equals_that_of_the_state_reader() {
         let first = &mut json["prior_state"]["values"]["root_module"]["resources"][0];
         first["values"]["tags"] = json!({ "a": "b", "gantrycd:resource-identity": "c" });
         let text = json.to_string().replace("gantrycd:", "gantrycd\\u003a");
-        // A plan decides the replacements itself, so its reader skips their arguments.
-        let describe = |state: crate::state::State| {
-            let mut rows = state.rows.unpack_all().to_vec();
-            rows.iter_mut()
-                .for_each(|it| it.row.attributes.arguments = None);
-            format!("{rows:?}")
-        };
+        let describe = |state: State| format!("{:?}", state.rows.unpack_all());
         assert_eq!(
             describe(read(text.as_bytes()).unwrap().0),
             describe(crate::state::read(text.as_bytes()).unwrap()),
