@@ -5,6 +5,12 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+/// `full` in `cargo bench`. `cargo test` checks only the answers, so it takes `small`.
+pub fn measured_or<T>(full: T, small: T) -> T {
+    let is_measured = std::env::args().any(|argument| argument == "--bench");
+    if is_measured { full } else { small }
+}
+
 /// `--stacks 100,1000 --keep --seconds 60`.
 pub struct Options {
     /// The numbers of stacks of the workspaces to measure.
@@ -25,9 +31,9 @@ impl Options {
     /// Reads the command line. Cargo adds `--bench`.
     pub fn read() -> Self {
         let mut options = Self {
-            stacks: vec![100, 1000],
+            stacks: measured_or(vec![100, 1000], vec![30]),
             keep: false,
-            typing: Duration::from_secs(10),
+            typing: Duration::from_secs(measured_or(10, 1)),
             binary: env!("CARGO_BIN_EXE_gantrycd-ls").into(),
             against: None,
             base: false,

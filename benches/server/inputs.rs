@@ -4,6 +4,7 @@ use std::path::Path;
 use std::{fs, io};
 
 use crate::keys::Typed;
+use crate::options::measured_or;
 use crate::table::Column;
 
 /// Half of them are Terragrunt units.
@@ -41,9 +42,10 @@ const INPUTS: &str = "inputs = { realm = \"a b|\" }\n";
 
 pub fn measure(binary: &Path) -> io::Result<()> {
     let (workspace, cache) = (tempfile::tempdir()?, tempfile::tempdir()?);
-    write_workspace(workspace.path())?;
+    let stacks = measured_or(STACKS, 40);
+    write_workspace(workspace.path(), stacks)?;
     let mut editor = crate::start::connect(workspace.path(), binary, cache.path());
-    let mut column = Column::new(STACKS);
+    let mut column = Column::new(stacks);
     for (what, file, text) in [
         ("a .tfvars file", "live/0/terraform.tfvars", VALUE),
         ("terragrunt.hcl", "units/0/terragrunt.hcl", INPUTS),
@@ -60,7 +62,7 @@ pub fn measure(binary: &Path) -> io::Result<()> {
     Ok(())
 }
 
-fn write_workspace(root: &Path) -> io::Result<()> {
+fn write_workspace(root: &Path, stacks: usize) -> io::Result<()> {
     let write = |directory: &str, name: &str, text: &str| {
         fs::create_dir_all(root.join(directory))?;
         fs::write(root.join(directory).join(name), text)
@@ -76,7 +78,7 @@ fn write_workspace(root: &Path) -> io::Result<()> {
     }
     write("modules/queues", "main.tf", &module)?;
     write("units", "root.hcl", ROOT)?;
-    for number in 0..STACKS / 2 {
+    for number in 0..stacks / 2 {
         write(&format!("units/{number}"), "terragrunt.hcl", UNIT)?;
         write(&format!("live/{number}"), "main.tf", CALLER)?;
         write(&format!("live/{number}"), "terraform.tfvars", "")?;

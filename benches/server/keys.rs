@@ -6,11 +6,15 @@ use std::time::{Duration, Instant};
 use crate::MAX_WAIT;
 use crate::editor::Editor;
 use crate::generate::{FileLine, Random};
+use crate::options::measured_or;
 use crate::table::Times;
 
-/// Each measurement ends after this time, or after `ENOUGH` samples.
+/// Each measurement ends after this time, or after [`enough_samples`].
 const BUDGET: Duration = Duration::from_secs(12);
-const ENOUGH: usize = 300;
+
+fn enough_samples() -> usize {
+    measured_or(300, 3)
+}
 
 /// A text that the benchmark types into a file.
 pub struct Typed {
@@ -68,7 +72,7 @@ impl Typed {
         let mut random = Random::new(1);
         let mut times = Times::default();
         let begin = Instant::now();
-        while times.len() < ENOUGH && begin.elapsed() < BUDGET {
+        while times.len() < enough_samples() && begin.elapsed() < BUDGET {
             times.add(self.time_key(editor));
             // people pause now and then, and the server uses the pause for cross-stack checks
             let pause = match random.below(10) {
@@ -85,7 +89,7 @@ impl Typed {
     pub fn hovers(&mut self, editor: &mut Editor) -> Times {
         let mut times = Times::default();
         let begin = Instant::now();
-        while times.len() < ENOUGH / 3 && begin.elapsed() < BUDGET / 3 {
+        while times.len() < enough_samples() / 3 && begin.elapsed() < BUDGET / 3 {
             self.key(editor);
             let id = editor.send_request_at("textDocument/hover", &self.file, self.cursor);
             editor.answer(id, MAX_WAIT);
@@ -99,7 +103,8 @@ impl Typed {
     pub fn lines(&mut self, editor: &mut Editor) -> Times {
         let mut times = Times::default();
         let begin = Instant::now();
-        while times.len() < 2 || times.len() < ENOUGH / 3 && begin.elapsed() < BUDGET / 3 {
+        while times.len() < 2 || times.len() < enough_samples() / 3 && begin.elapsed() < BUDGET / 3
+        {
             for (bytes, text) in [(0..0, "\n"), (0..1, "")] {
                 let version = editor.replace(&self.file, bytes, text);
                 wait_for(editor, &self.file, version);
@@ -114,7 +119,7 @@ impl Typed {
     pub fn saves(&mut self, editor: &mut Editor) -> Times {
         let mut times = Times::default();
         let begin = Instant::now();
-        while times.len() < ENOUGH / 3 && begin.elapsed() < BUDGET / 3 {
+        while times.len() < enough_samples() / 3 && begin.elapsed() < BUDGET / 3 {
             self.key(editor);
             editor.read_until_silent(Duration::from_millis(100));
             let saved = Instant::now();
@@ -168,7 +173,10 @@ pub fn across(editor: &mut Editor, objects: &[Vec<FileLine>]) -> [Times; 2] {
     });
     let mut times = [Times::default(), Times::default()];
     let begin = Instant::now();
-    for (here, there) in pairs.take_while(|_| begin.elapsed() < 2 * BUDGET) {
+    for (here, there) in pairs
+        .take(enough_samples())
+        .take_while(|_| begin.elapsed() < 2 * BUDGET)
+    {
         editor.open_from_disk(&here.path);
         let lines = editor.text(&here.path).split_inclusive('\n');
         let at: usize = lines.take(here.line).map(str::len).sum();
@@ -217,7 +225,7 @@ pub fn repeated(editor: &mut Editor, ask: &mut dyn FnMut(&mut Editor)) -> Times 
     // waits until the server has handled earlier edits
     editor.read_until_silent(Duration::from_secs(1));
     let begin = Instant::now();
-    while times.len() < ENOUGH && begin.elapsed() < BUDGET {
+    while times.len() < enough_samples() && begin.elapsed() < BUDGET {
         let asked = Instant::now();
         ask(editor);
         times.add(asked.elapsed());

@@ -6,6 +6,7 @@ use std::time::Duration;
 use crate::editor::Editor;
 use crate::generate::Answers;
 use crate::keys::Typed;
+use crate::options::measured_or;
 use crate::table::Column;
 use crate::{BLOCK, megabytes, process};
 
@@ -27,7 +28,8 @@ pub fn measure(editor: &mut Editor, answers: &Answers, column: &mut Column) {
 fn edit_files(editor: &mut Editor, files: &[&str], column: &mut Column) {
     let server = editor.client.process();
     let mut memory = vec![process::memory(server)];
-    for (number, file) in (1..=FILES).zip(files.iter().cycle()) {
+    let visits = measured_or(FILES, SAMPLES);
+    for (number, file) in (1..=visits).zip(files.iter().cycle()) {
         editor.open_from_disk(file);
         let mut typed = Typed::begin(editor, file, editor.text(file).len(), BLOCK);
         // Inserting the block and removing it are two of the edits.
@@ -40,13 +42,13 @@ fn edit_files(editor: &mut Editor, files: &[&str], column: &mut Column) {
             // The checks between stacks run only in a pause.
             editor.read_until_silent(Duration::from_millis(300));
         }
-        if number % (FILES / SAMPLES) == 0 {
+        if number % (visits / SAMPLES) == 0 {
             memory.push(process::memory(server));
         }
     }
     let name = format!(
         "memory before and after each {} edits in {} stacks",
-        FILES / SAMPLES * EDITS_PER_FILE,
+        visits / SAMPLES * EDITS_PER_FILE,
         files.len()
     );
     let memory = Vec::from_iter(memory.into_iter().map(megabytes));

@@ -63,7 +63,9 @@ fn main() -> std::io::Result<()> {
             None if options.base => base::compare(own, &mut column)?,
             None => {
                 measure(workspace, &options, &mut column)?;
-                compare::sizes([own, (&workspaces[0], &options.binary)], &mut column)?;
+                if workspaces.len() > 1 {
+                    compare::sizes([own, (&workspaces[0], &options.binary)], &mut column)?;
+                }
             }
         }
         table.columns.push(column);

@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 use generate::Shape;
 use generate::pull_requests::{PullRequest, commit_all, copy_cache, read_stat};
 use generate::saved_workspace::SavedWorkspace;
-use options::Options;
+use options::{Options, measured_or};
 
 const ROUNDS: usize = 3;
 
@@ -46,7 +46,7 @@ fn main() -> io::Result<()> {
             Vec::from_iter(programs.iter().map(|_| Vec::new())),
         );
         // The programs take turns, so a busy machine slows all alike.
-        for _ in 0..ROUNDS {
+        for _ in 0..measured_or(ROUNDS, 1) {
             cat.push(workspace.time_cat()?);
             for (program, rounds) in programs.iter().zip(&mut rounds) {
                 rounds.push(run_round(&workspace, shape, program)?);
