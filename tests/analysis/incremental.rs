@@ -8,7 +8,6 @@ use std::sync::Arc;
 
 use crate::support::example::Example;
 use crate::support::random::Random;
-use crate::support::tools::can_run_slow;
 use gantrycd_analysis::{Analyzer, Snapshot, SnapshotDiff, analyze};
 use gantrycd_base::text::Source;
 use gantrycd_claims::RowRef;
@@ -16,15 +15,14 @@ use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::project::Workspace;
 use gantrycd_plan::Stack;
 
+use crate::support::tools::full_or;
+
 /// The number of edits.
 const STEPS: usize = 120;
 
 #[test]
 fn incremental_results_equal_those_of_a_new_analysis() {
-    if !can_run_slow("random updates of the analysis") {
-        return;
-    }
-    for seed in 1..=3 {
+    for seed in 1..=full_or(3, 1) {
         Run::new(seed).all();
     }
 }
@@ -66,7 +64,7 @@ impl Run {
     }
 
     fn all(mut self) {
-        for step in 0..STEPS {
+        for step in 0..full_or(STEPS, 10) {
             let edit = self.edit();
             let (snapshot, change) = self.analyzer.update(&mut self.workspace);
             let mut fresh = opened(self.example.root());

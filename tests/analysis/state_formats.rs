@@ -4,7 +4,7 @@ use std::io::{self, Cursor, Read};
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::support::tools::can_run_slow;
+use crate::support::tools::{can_run_slow, full_or};
 use gantrycd_identity::{IDENTITY_TAG, IdOrigin, NoIdentity, REALM_TAG, RowTags, SENSITIVE};
 use gantrycd_inputs::state::{
     Problem, ReadError, RecordedRow, State, StateFormat, read, read_stream,
@@ -1168,7 +1168,7 @@ fn damaged_files_do_not_panic() {
     ];
     for json in all_formats() {
         let text = serde_json::to_string_pretty(&json).unwrap();
-        for _ in 0..4_000 {
+        for _ in 0..full_or(4_000, 200) {
             let mut damaged = text.clone().into_bytes();
             for _ in 0..=random.below(4) {
                 let at = random.below(damaged.len());
@@ -1256,7 +1256,7 @@ fn only_syntax_errors_refuse_a_damaged_file() {
     let bytes = b"\"{}[],:0-e.+n tx\n\t\x01\x0c";
     for json in all_formats() {
         let text = serde_json::to_string_pretty(&json).unwrap();
-        for _ in 0..4_000 {
+        for _ in 0..full_or(4_000, 200) {
             let mut damaged = text.clone().into_bytes();
             let at = random.below(damaged.len());
             match random.below(3) {

@@ -5,7 +5,7 @@ use serde_json::Value;
 use super::{json, run};
 use crate::support::example::Example;
 use crate::support::growth::{GrowingShape, MAPS, Usage, WITH_SHARED_FILE, list_shapes};
-use crate::support::tools::can_run_slow;
+use crate::support::tools::{can_run_slow, full_or};
 
 const COUNTS: [&str; 5] = [
     "blocks parsed",
@@ -59,6 +59,9 @@ fn three_times_the_input_is_at_most_seven_times_the_work() {
 
 #[test]
 fn ten_times_the_entries_of_a_map_take_at_most_twelve_times_the_steps() {
+    if !can_run_slow("large inputs") {
+        return;
+    }
     for shape in MAPS {
         let [small, large] = [50, 500].map(|size| {
             let example = Example::empty();
@@ -93,7 +96,7 @@ fn ten_times_the_entries_of_a_map_take_at_most_twelve_times_the_steps() {
 #[test]
 fn restoring_many_names_keeps_the_limit_of_trials() {
     let shape = list_shapes().find(|it| it.name == RENAMES).unwrap();
-    let [.., trials] = count_work(shape, Usage::Json, 800);
+    let [.., trials] = count_work(shape, Usage::Json, full_or(800, 400));
     assert_eq!(trials, 32);
 }
 

@@ -6,6 +6,7 @@ use std::sync::{LazyLock, OnceLock};
 
 use crate::cli::{Run, json, run};
 use crate::support::example::Example;
+use crate::support::tools::is_sampled;
 
 const DIRECTORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cases/incidents");
 
@@ -14,7 +15,10 @@ const DIRECTORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cases/incide
 pub(crate) fn incidents() -> impl Iterator<Item = (String, Example, &'static Run)> {
     static CASES: LazyLock<Vec<(PathBuf, OnceLock<Run>)>> = LazyLock::new(|| {
         let files = fs::read_dir(DIRECTORY).unwrap();
-        Vec::from_iter(files.map(|file| (file.unwrap().path(), OnceLock::new())))
+        let sample = files
+            .map(Result::unwrap)
+            .filter(|file| is_sampled(&file.file_name().to_string_lossy(), 4));
+        Vec::from_iter(sample.map(|file| (file.path(), OnceLock::new())))
     });
     assert!(!CASES.is_empty());
     CASES.iter().map(|(path, checked)| {

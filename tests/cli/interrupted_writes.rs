@@ -98,6 +98,9 @@ fn assert_loses_nothing(original: &Example, arguments: &[&str]) {
 
 #[test]
 fn a_stored_state_is_replaced_completely_or_not_at_all() {
+    if !tools::can_run_slow("interrupted writes of a state") {
+        return;
+    }
     let workspace = two_stacks();
     workspace.write("saved", state("b"));
     assert_loses_nothing(&workspace, &["import-state", "b", "saved"]);

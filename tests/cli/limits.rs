@@ -129,6 +129,9 @@ fn a_cycle_is_no_limit() {
 /// Each instance would take steps for all others, if the evaluator copied them.
 #[test]
 fn instances_that_select_their_part_of_a_large_value_stay_within_the_limits() {
+    if !can_run_slow("large inputs") {
+        return;
+    }
     let example = named("chain of 70 locals");
     let entries = repeat(4000, |it| format!("k{it} = \"r\"\n"));
     let blocks = format!(

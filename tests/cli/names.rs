@@ -14,7 +14,7 @@ use crate::cli::{binary, run};
 use crate::support::client::{Client, range};
 use crate::support::example::Example;
 use crate::support::names::{AWKWARD_NAMES, assert_names_stay_text, assert_no_commands};
-use crate::support::tools::can_run_slow;
+use crate::support::tools::{can_run_slow, full_or};
 
 /// `NAME` stands for a string with the name, `STATE` for the path of the owner's state.
 const OWNER: &str = r#"
@@ -247,7 +247,8 @@ fn names_are_no_markup_in_a_pull_request() {
 fn a_stack_is_explained_whatever_its_name() {
     let (example, _) = workspace();
     let status = crate::cli::json(&run(example.root(), &["status", "--format", "json"]));
-    for stack in status["stacks"].as_array().unwrap() {
+    let stacks = status["stacks"].as_array().unwrap();
+    for stack in stacks.iter().step_by(full_or(1, 5)) {
         let name = stack["name"].as_str().unwrap();
         let explained = run(example.root(), &["explain", "--", name]);
         assert_eq!(explained.code, Some(0), "{explained:?}");

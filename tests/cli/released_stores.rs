@@ -12,6 +12,7 @@ use crate::support::released::{
     released, stored_by, write_repository,
 };
 use crate::support::terraform::write_files;
+use crate::support::tools::full_or;
 
 const RELEASES: [&str; 7] = [
     "e04a8bb", "344ec98", "1aa028a", "8bb9138", "5e8e99f", "8ba7de5", "16be018",
@@ -39,7 +40,7 @@ fn findings(workspace: &Example) -> Vec<String> {
 #[test]
 fn all_commands_and_flags_remain() {
     let workspace = Example::empty();
-    for release in RELEASES {
+    for release in RELEASES.into_iter().rev().take(full_or(RELEASES.len(), 1)) {
         let list = fs::read_to_string(released(&format!("{release}/flags.txt"))).unwrap();
         for (command, flags) in list.lines().map(|line| line.split_once(':').unwrap()) {
             for flag in flags.split_whitespace() {

@@ -254,7 +254,9 @@ fn diagnostics_hover_fixes_and_commands_work() {
 
 #[test]
 fn a_random_session_shows_the_diagnostics_of_a_new_server() {
-    run_suite("session", &super::session::generate(1), "");
+    if editor().is_some() {
+        run_suite("session", &super::session::generate(1), "");
+    }
 }
 
 #[test]

@@ -7,6 +7,8 @@ use std::panic::catch_unwind;
 use crate::support::random::Random;
 use targets::Target;
 
+use crate::support::tools::full_or;
+
 /// Characters with a meaning in one of the languages, and characters of several bytes.
 const TOKENS: &[&str] = &[
     "\"", "'", "\\", "{", "}", "[", "]", "(", ")", "${", "%{", "#", "/*", "<<E\n", ":", ",", "=",
@@ -37,6 +39,7 @@ fn run(target: &Target, mutation_count: usize) {
     let seeds = target.seeds();
     assert!(!seeds.is_empty());
     let mut random = Random(1);
+    let mutation_count = full_or(mutation_count, mutation_count / 10);
     let mutations = (0..mutation_count).map(|_| mutate(&seeds, &mut random));
     for input in seeds.iter().cloned().chain(mutations) {
         let result = catch_unwind(|| (target.check)(&input));

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use crate::github::fake::{Environment, REVIEWERS, fold};
 use crate::github::*;
 use crate::support::random::Random;
-use crate::support::tools::can_run_slow;
+use crate::support::tools::{can_run_slow, full_or};
 
 #[rustfmt::skip]
 const VALUES: &[&str] = &[
@@ -148,10 +148,7 @@ fn random_repository(random: &mut Random) -> Repository {
 
 #[test]
 fn apply_changes_exactly_the_managed_settings_and_leaves_an_empty_plan() {
-    if !can_run_slow("random settings for GitHub") {
-        return;
-    }
-    for seed in 0..120 {
+    for seed in 0..full_or(120, 3) {
         let random = &mut Random(seed);
         let option = random.pick(&["", "", "--prune", "--no-prune"]);
         let (sandbox, expected) = random_sandbox(random, option);

@@ -32,9 +32,6 @@ fn run<'a>(workspace: &'a Example, inputs: Value, code: i32) -> Job<'a> {
 
 #[test]
 fn a_known_duplicate_passes_and_its_replacement_fails_the_job() {
-    if !tools::can_run_slow("a_known_duplicate_passes_and_its_replacement_fails_the_job") {
-        return;
-    }
     if !can_test() {
         return;
     }
@@ -99,9 +96,6 @@ fn inputs_stay_text() {
 
 #[test]
 fn an_incomplete_check_fails_the_job_whatever_the_severity() {
-    if !tools::can_run_slow("an_incomplete_check_fails_the_job_whatever_the_severity") {
-        return;
-    }
     if !can_test() {
         return;
     }

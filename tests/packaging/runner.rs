@@ -21,7 +21,8 @@ pub const ACTION: &str = "OWNER/gantrycd-ls@COMMIT";
 
 /// Whether the programs of a runner are installed. If not, the test must return: it is skipped.
 pub fn can_test() -> bool {
-    tools::can_test("the GitHub Action", &["binutils", "curl", "git", "jq"])
+    let feature = "the GitHub Action";
+    tools::can_run_slow(feature) && tools::can_test(feature, &["binutils", "curl", "git", "jq"])
 }
 
 /// The last entry of [`Job::cache`] whose key starts with `prefix`.

@@ -17,6 +17,7 @@ use hcl::edit::template::{self, Directive, Element};
 
 use crate::parser::form::{self, Form, list, number, takes_blanks};
 use crate::support::random::Random;
+use crate::support::tools::full_or;
 
 pub fn corpus() -> Vec<(PathBuf, Source)> {
     let own = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests");
@@ -602,7 +603,7 @@ fn random_text_does_not_panic() {
         "null",
         "\t",
     ];
-    for _ in 0..trials(20_000) {
+    for _ in 0..trials(full_or(20_000, 2_000)) {
         let mut text = String::new();
         for _ in 0..random.below(40) {
             text += random.pick(&words);
@@ -611,7 +612,7 @@ fn random_text_does_not_panic() {
         read_all(&format!("x {{\n  {text}\n}}\n"));
     }
     let files = corpus();
-    for _ in 0..trials(20_000) / 20 {
+    for _ in 0..trials(full_or(20_000, 2_000)) / 20 {
         let text = files[random.below(files.len())].1.text();
         let mut end = random.below(text.len() + 1);
         while !text.is_char_boundary(end) {

@@ -13,6 +13,7 @@ use hcl::edit::Span as _;
 use hcl::edit::structure::{BlockLabel, Structure};
 
 use crate::support::process::thread_clock;
+use crate::support::tools::full_or;
 
 fn corpus() -> Vec<(PathBuf, Source)> {
     let own = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/hcl");
@@ -138,7 +139,7 @@ fn random_text_does_not_panic() {
         "~",
     ];
     let mut random = Random(1);
-    for round in 0..20_000 {
+    for round in 0..full_or(20_000, 2_000) {
         let length = random.below(60);
         let text: String = (0..length).map(|_| random.pick(&tokens)).collect();
         let file = HclFile::from_source(Source::new(&text));

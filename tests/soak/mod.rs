@@ -28,7 +28,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use crate::support::editor::Editor;
-use crate::support::tools::can_run_slow;
+use crate::support::tools::{are_slow_tests_on, can_run_slow, full_or};
 use script::Script;
 
 /// Longer than any answer takes, on the slowest machine.
@@ -42,9 +42,6 @@ const MEMORY_SAMPLES: usize = 9;
 
 #[test]
 fn after_a_long_session_diagnostics_equal_those_of_a_new_server() {
-    if !can_run_slow("long editor sessions") {
-        return;
-    }
     let seed = number_from_environment("GANTRYCD_SOAK_SEED", 1);
     run_session(seed);
 }
@@ -63,7 +60,10 @@ fn the_same_for_a_client_that_requests_diagnostics() {
 
 fn run_session(seed: usize) {
     let interval = number_from_environment("GANTRYCD_SOAK_EVERY", 50);
-    let step_limit = number_from_environment("GANTRYCD_SOAK_STEPS", MEMORY_SAMPLES * interval);
+    let step_limit = number_from_environment(
+        "GANTRYCD_SOAK_STEPS",
+        full_or(MEMORY_SAMPLES * interval, 20),
+    );
     let mut script = Script::begin(seed as u64);
     let mut last = Last {
         seed,
@@ -86,7 +86,9 @@ fn run_session(seed: usize) {
             println!("{} steps, {megabytes:.1} MB", last.step);
         }
     }
-    check_memory(&memory);
+    if are_slow_tests_on() {
+        check_memory(&memory);
+    }
 }
 
 fn number_from_environment(name: &str, default: usize) -> usize {

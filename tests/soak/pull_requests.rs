@@ -8,8 +8,7 @@ use super::generate::pull_requests::{
     PullRequest, VICTIM_COUNT, commit_all, copy_cache, count_callers, read_stat,
 };
 use super::generate::saved_workspace::SavedWorkspace;
-
-const STACKS: usize = 100;
+use crate::support::tools::full_or;
 
 fn check(workspace: &SavedWorkspace, cache: Option<&Path>, arguments: &[&str]) -> Output {
     let mut command = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
@@ -34,12 +33,13 @@ fn count(output: &Output, name: &str) -> usize {
 
 #[test]
 fn a_pull_request_plans_only_the_stacks_that_it_concerns() {
+    let stacks = full_or(100, 20);
     let shape = Shape {
         rows_per_stack: 30,
         state_bytes: 72_000,
         largest_file: 5_000,
         files_per_stack: 5,
-        ..Shape::settled(STACKS)
+        ..Shape::settled(stacks)
     };
     let workspace = SavedWorkspace::new(shape, false).unwrap();
     commit_all(workspace.root()).unwrap();
@@ -74,11 +74,11 @@ fn a_pull_request_plans_only_the_stacks_that_it_concerns() {
             }
             PullRequest::Deletion => ("plans", 4 + 2 * VICTIM_COUNT),
             PullRequest::ParameterValue | PullRequest::OutputValue => {
-                ("plans", 4 + 2 * STACKS / 20)
+                ("plans", 4 + 2 * stacks / 20)
             }
             PullRequest::ModuleTag | PullRequest::ModuleComment => (
                 "evaluation steps",
-                2 * count(&first, "evaluation steps") * count_callers(STACKS) / STACKS,
+                2 * count(&first, "evaluation steps") * count_callers(stacks) / stacks,
             ),
         };
         let counted = count(&cached, name);

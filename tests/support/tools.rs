@@ -14,15 +14,31 @@ use std::time::{Duration, Instant};
 pub fn can_test(feature: &str, packages: &[&str]) -> bool {
     let missing = packages.iter().copied();
     let missing: Vec<_> = missing.filter(|it| !is_installed(it)).collect();
-    skip_if_missing(feature, &missing.join(" "))
+    skip_if_missing(feature, &missing.join(", "))
 }
 
-/// Turns on the tests that install an editor or run for long. `.ci/run` sets it.
+/// Turns on the tests that install an editor or run for long, and the full size of the others.
+/// `.ci/run` sets it.
 const SLOW_TESTS: &str = "GANTRYCD_SLOW_TESTS";
+
+pub fn are_slow_tests_on() -> bool {
+    std::env::var_os(SLOW_TESTS).is_some_and(|value| value == "1")
+}
+
+/// The size of a test: `full` with the slow tests, or else `small`.
+pub fn full_or<T>(full: T, small: T) -> T {
+    if are_slow_tests_on() { full } else { small }
+}
+
+/// Selects about one of `count` inputs, and all with the slow tests. Only the name decides, so a new
+/// input does not change the rest of the sample.
+pub fn is_sampled(name: &str, count: u32) -> bool {
+    are_slow_tests_on() || crc32fast::hash(name.as_bytes()).is_multiple_of(count)
+}
 
 /// Whether the slow tests are turned on. If not, the test must return: it is skipped.
 pub fn can_run_slow(feature: &str) -> bool {
-    if std::env::var_os(SLOW_TESTS).is_some_and(|value| value == "1") {
+    if are_slow_tests_on() {
         return skip_if_missing(feature, "");
     }
     skip_if_missing(feature, &format!("{SLOW_TESTS}=1"))

@@ -7,4 +7,7 @@ mod engine;
 mod identity;
 mod inputs;
 mod network;
+#[path = "../support/tools.rs"]
+#[allow(dead_code)]
+mod tools;
 mod views;

@@ -1,6 +1,7 @@
 //! The configuration at the older revision stands in for a missing state.
 
 use super::*;
+use crate::support::tools::can_run_slow;
 
 const BREAKS: [&str; 1] = ["warning breaks-reader events"];
 const OUTPUT: &str = "output \"id\" {\n  value = 1\n}\n";
@@ -148,6 +149,9 @@ fn list_users() -> [String; 6] {
 
 #[test]
 fn each_kind_of_user_counts_for_a_deleted_block_and_a_deleted_stack() {
+    if !can_run_slow("many variants of a change") {
+        return;
+    }
     for user in list_users() {
         for (name, count) in [("sales", 1), ("other", 0)] {
             let user = user.replace("sales", name);

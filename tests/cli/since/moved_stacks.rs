@@ -3,6 +3,7 @@
 use serde_json::json;
 
 use super::{BUCKET, NOTHING, Repository, TOPIC, TOPIC_ARN, remote_state};
+use crate::support::tools::can_run_slow;
 
 const ABANDONED: [&str; 1] = ["warning abandoned-state a"];
 const KEY: &str = r#"key    = "a""#;
@@ -40,6 +41,9 @@ impl Repository {
 
 #[test]
 fn a_new_address_is_reported_until_it_has_the_state() {
+    if !can_run_slow("many variants of a change") {
+        return;
+    }
     for (old, new) in [(KEY, NEW_KEY), ("states", "other"), ("s3", "oss")] {
         for has_copy in [false, true] {
             let repository = Repository::new(&[("a", TOPIC), ("b", BUCKET)]);

@@ -3,6 +3,7 @@
 use regex::Regex;
 
 use super::*;
+use crate::support::tools::can_run_slow;
 
 /// The root stack harms `b`, which harms the root stack.
 fn with_harm() -> Repository {
@@ -95,6 +96,9 @@ fn assert_all_outputs(repository: &Repository) {
 
 #[test]
 fn only_sentences_have_the_words() {
+    if !can_run_slow("many variants of a change") {
+        return;
+    }
     let repository = with_harm();
     assert_all_outputs(&repository);
     let rows = [

@@ -15,6 +15,7 @@ use serde_json::Value;
 
 use super::recordings::list_recorded_cases;
 use super::verdict::Verdict;
+use crate::tools::is_sampled;
 
 /// Selects the cases whose names contain one of its texts, which commas separate.
 pub const FILTER_VARIABLE: &str = "GANTRYCD_CASE";
@@ -26,7 +27,16 @@ pub static CASES: LazyLock<Vec<&Case>> = LazyLock::new(|| {
         .collect()
 });
 
+/// The cases for the laws. They are a sample, unless the slow tests are on or a filter selects them.
 pub static ALL_CASES: LazyLock<Vec<Case>> = LazyLock::new(|| {
+    let mut cases = read_cases();
+    if env::var_os(FILTER_VARIABLE).is_none() {
+        cases.retain(|case| is_sampled(&case.name, 25));
+    }
+    cases
+});
+
+pub fn read_cases() -> Vec<Case> {
     let mut cases = list_recorded_cases();
     for (folder, settings) in [("findings", ""), ("incidents", "#- gantrycd.hcl\n")] {
         for path in list_files(&in_repository("tests/cases").join(folder)) {
@@ -41,7 +51,7 @@ pub static ALL_CASES: LazyLock<Vec<Case>> = LazyLock::new(|| {
     cases.retain(|case| filter.split(',').any(|part| case.name.contains(part)));
     assert!(!cases.is_empty(), "{FILTER_VARIABLE} selects no case");
     cases
-});
+}
 
 #[derive(Default)]
 pub struct Case {

@@ -10,16 +10,15 @@ use gantrycd_checks as checks;
 use gantrycd_fixture::{Fixture, assert_findings};
 use gantrycd_inputs::settings::Settings;
 
-use super::case::{CASES, Case};
+use super::case::{ALL_CASES, Case, read_cases};
 use super::verdict::list_gaps;
 
 /// A line of the description, for a case that destroys data but is about something else.
 const WITHOUT_DATA_LOSS: &str = "\nWITHOUT data-loss\n";
 
-fn list_marked_cases() -> impl Iterator<Item = &'static Case> {
-    CASES
+fn list_marked_cases(cases: &[Case]) -> impl Iterator<Item = &Case> {
+    cases
         .iter()
-        .copied()
         .filter(|case| case.name.starts_with("findings/"))
 }
 
@@ -69,7 +68,7 @@ fn find_failures(case: &Case) -> Vec<String> {
 
 #[test]
 fn each_case_has_its_marked_findings_and_gaps() {
-    let failures = Vec::from_iter(list_marked_cases().flat_map(find_failures));
+    let failures = Vec::from_iter(list_marked_cases(&read_cases()).flat_map(find_failures));
     assert!(failures.is_empty(), "these cases fail: {failures:#?}");
 }
 
@@ -101,7 +100,7 @@ fn a_case_has_the_same_verdict_if_any_block_is_typed_last() {
     let mut differences = Vec::new();
     for Case {
         name, files: text, ..
-    } in list_marked_cases()
+    } in list_marked_cases(&ALL_CASES)
     {
         let fixture = Fixture::new(text);
         let fresh = describe_verdict(&Analyzer::default().update(&mut fixture.workspace()).0);

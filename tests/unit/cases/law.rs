@@ -3,6 +3,7 @@
 use std::{env, fs};
 
 use super::case::{ALL_CASES, CASES, Case, FILTER_VARIABLE, in_repository};
+use crate::tools::full_or;
 
 /// The violations of a law in one case. `None` if the law does not apply to the case.
 pub type Violations = Option<Vec<String>>;
@@ -29,7 +30,7 @@ pub fn assert_law_for<'a>(
     }
     println!("The law {law} applies to {count} cases.");
     assert!(mistakes.is_empty(), "{}", mistakes.join("\n"));
-    assert!(count >= minimum || env::var_os(FILTER_VARIABLE).is_some());
+    assert!(count >= full_or(minimum, 1) || env::var_os(FILTER_VARIABLE).is_some());
 }
 
 /// Joins the violations of several trials. Without a trial, the law does not apply.

@@ -16,6 +16,7 @@ use serde_json::{Value, json};
 use super::case::{in_repository, list_files, read_json};
 use super::law::assert_law;
 use super::recordings::{children, unpack};
+use crate::tools::{full_or, is_sampled};
 
 /// One looks like a generated id, and the other like a name.
 const SECRETS: [&str; 2] = ["Winter2024", "correct-horse"];
@@ -148,6 +149,9 @@ fn no_recorded_state_depends_on_a_secret() {
     let mut count = 0;
     for folder in ["tests/cases", "tests/terraform/recorded"] {
         for (path, recording) in list_json_files(&in_repository(folder)) {
+            if !is_sampled(&path.file_name().unwrap().to_string_lossy(), 4) {
+                continue;
+            }
             let mut resources = Vec::new();
             collect_resources(&mut recording.clone(), &mut resources);
             for resource in &mut resources {
@@ -160,13 +164,18 @@ fn no_recorded_state_depends_on_a_secret() {
             }
         }
     }
-    assert!(count > 4000, "{count}");
+    assert!(count > full_or(4000, 0), "{count}");
 }
 
 #[test]
 fn no_type_depends_on_a_sensitive_text_map_or_document() {
     let mut resources = Vec::new();
-    for resource_type in SENSITIVE.as_object().unwrap().keys() {
+    for resource_type in SENSITIVE
+        .as_object()
+        .unwrap()
+        .keys()
+        .step_by(full_or(1, 20))
+    {
         // The other lines are provider blocks.
         let Some((provider, _)) = resource_type.split_once('_') else {
             continue;
@@ -187,7 +196,7 @@ fn no_type_depends_on_a_sensitive_text_map_or_document() {
         |secret| json!(json!({ "role_name": secret }).to_string()),
     ];
     for form in forms {
-        assert!(assert_no_secret("all types", &fixture, form) > 1000);
+        assert!(assert_no_secret("all types", &fixture, form) > full_or(1000, 20));
     }
 }
 

@@ -12,6 +12,8 @@ use gantrycd_inputs::project::Workspace;
 use gantrycd_inputs::settings::Settings;
 use serde_json::json;
 
+use crate::tools::{are_slow_tests_on, full_or};
+
 /// Eight stacks. Three share a module, two a state, and three depend on each other in a cycle. One
 /// more is in another repository.
 const STACKS: &str = r#"
@@ -333,7 +335,7 @@ fn incremental_findings_equal_a_full_run() {
     let mut findings = Findings::new(&previous, &edited.editor);
     findings.take_changed();
     let mut seen = BTreeSet::new();
-    for step in 0..400 {
+    for step in 0..full_or(400, 25) {
         let lists = findings.by_file().clone();
         edited.apply_random_change();
         // The organization index answers late, and is sometimes turned off.
@@ -386,5 +388,6 @@ fn incremental_findings_equal_a_full_run() {
         .map(|it| it.code)
         .filter(|it| !seen.contains(it))
         .collect();
-    assert!(unseen.is_empty(), "{unseen:?}");
+    // The short form has too few edits to reach each check.
+    assert!(unseen.is_empty() || !are_slow_tests_on(), "{unseen:?}");
 }
