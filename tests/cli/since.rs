@@ -31,7 +31,7 @@ use serde_json::Value;
 
 use super::{Run, json, run};
 use crate::support::example::Example;
-use crate::support::tools;
+use crate::support::tools::{self, is_sampled};
 
 const TOPIC: &str = "resource \"aws_sns_topic\" \"sales\" {\n  name = \"sales\"\n}\n";
 const READER: &str = "data \"aws_sns_topic\" \"sales\" {\n  name = \"sales\"\n}\n";
@@ -145,8 +145,11 @@ provider "aws" {{
         let arguments = Vec::from_iter(arguments.split(' '));
         let result = run(self.root(), &arguments);
         let revision = arguments.iter().find_map(|it| it.strip_prefix("--since="));
-        if let Some(revision) =
-            revision.filter(|_| arguments[0] == "check" && result.code != Some(2))
+        // The thread has the name of its test.
+        if let Some(revision) = revision
+            && arguments[0] == "check"
+            && result.code != Some(2)
+            && is_sampled(std::thread::current().name().unwrap_or_default(), 15)
         {
             editor::assert_same_problems(self, revision);
         }

@@ -10,6 +10,8 @@ use gantrycd_checks::Severity;
 use gantrycd_fixture::Fixture;
 use gantrycd_plan::GapReason;
 
+use crate::tools::full_or;
+
 type Files = BTreeMap<String, String>;
 
 /// A block that uses `var.name`, the value of that variable, and the recorded rows.
@@ -183,7 +185,7 @@ fn analyse(files: &Files, code: &str) -> (bool, Coverage) {
 #[test]
 fn a_finding_stays_or_the_coverage_names_the_gap() {
     let (mut silent, mut gaps) = (Vec::new(), 0);
-    for &(code, cause, victim) in HARMS {
+    for &(code, cause, victim) in HARMS.iter().step_by(full_or(1, 8)) {
         for home in [Home::Root, Home::Local, Home::Installed] {
             let mut files = Files::new();
             // Only the outputs of a root module are in the state.
@@ -215,5 +217,5 @@ fn a_finding_stays_or_the_coverage_names_the_gap() {
         }
     }
     assert!(silent.is_empty(), "{}", silent.join("\n"));
-    assert!(gaps > 100, "only {gaps} losses ended a finding");
+    assert!(gaps > full_or(100, 0), "only {gaps} losses ended a finding");
 }
