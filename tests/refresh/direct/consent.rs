@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use gantrycd_base::files::canonical_path;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
@@ -33,7 +34,7 @@ fn two_repositories(gateway: &Gateway) -> FreshClone<'_> {
 
 /// Relative to the home directory.
 fn consent_file(clone: &FreshClone, repository: &str) -> String {
-    let root = clone.files.path(repository).canonicalize().unwrap();
+    let root = canonical_path(clone.files.path(repository)).unwrap();
     let digest = Sha256::digest(root.to_str().unwrap());
     let name = String::from_iter(digest[..16].iter().map(|byte| format!("{byte:02x}")));
     format!(".local/state/gantrycd-ls/repositories/{name}.json")
