@@ -42,7 +42,7 @@ fn the_server_announces_its_commands() {
 
 #[test]
 fn the_graph_has_several_formats() {
-    let (_example, mut client) = start(modern_capabilities());
+    let (example, mut client) = start(modern_capabilities());
     let begins = [
         ("html", "<!DOCTYPE html>\n"),
         ("svg", "<svg xmlns=\"http://www.w3.org/2000/svg\" "),
@@ -57,7 +57,8 @@ fn the_graph_has_several_formats() {
             answer["text"].as_str().unwrap().starts_with(begin),
             "{answer}"
         );
-        assert_eq!(answer.as_object().unwrap().len(), 2);
+        assert_eq!(answer["root"], crate::support::client::uri(example.root()));
+        assert_eq!(answer.as_object().unwrap().len(), 3);
     }
     // HTML is the default
     let nothing = json!({ "command": "gantrycd.showGraph" });
