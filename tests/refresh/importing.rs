@@ -186,7 +186,7 @@ fn a_cached_state_gives_the_same_findings_as_the_original() {
     }
     let raw = world.run(&["check"]);
     assert!(
-        raw.out.contains("the duplicate begins with the next apply"),
+        raw.out.contains("Another queue in b has this identity tag"),
         "{}",
         raw.out
     );
