@@ -22,6 +22,8 @@ async function readScreen(page) {
 async function showNotifications(page) {
   if (!(await page.locator('.notifications-center.visible').isVisible())) {
     await page.locator('[id="status.notifications"]').click();
+    // An editor that loses the focus drops its pending request for lenses.
+    await focusEditor(page);
   }
 }
 
