@@ -44,9 +44,9 @@ impl<Line> LineTable<Line> {
         };
         let members = text
             .lines()
-            .filter_map(|line| line.strip_prefix('"')?.split_once("\":"));
+            .filter_map(|line| line.strip_prefix('"')?.split_once('"'));
         for (key, value) in members {
-            let value = value.trim().trim_end_matches(',');
+            let value = value.trim_matches([':', ' ', ',']);
             if key == "version" {
                 table.version = value.trim_matches('"');
             } else if value.ends_with('}') {

@@ -3,7 +3,7 @@
 //! `references.json` has the arguments that refer to other objects in public code, and the attributes
 //! that they refer to. `tests/generators/provider_references` generates it. The words of a key decide the rest.
 
-use std::sync::LazyLock;
+use std::sync::{LazyLock, OnceLock};
 
 use compact_str::{CompactString, format_compact};
 use rustc_hash::FxHashMap;
@@ -41,13 +41,18 @@ struct TypeReferences {
     names: Vec<&'static str>,
 }
 
+/// The line of a provider has hundreds of these lists, so each becomes a pointer at its first use.
 #[derive(Deserialize)]
-#[serde(from = "Vec<&'static str>", bound(deserialize = "'de: 'static"))]
-struct ListedTypes(Pointer);
+#[serde(transparent, bound(deserialize = "'de: 'static"))]
+struct ListedTypes {
+    types: Vec<&'static str>,
+    #[serde(skip)]
+    pointer: OnceLock<Pointer>,
+}
 
-impl From<Vec<&'static str>> for ListedTypes {
-    fn from(types: Vec<&'static str>) -> Self {
-        Self(Pointer::to_types(&types))
+impl ListedTypes {
+    fn pointer(&self) -> Pointer {
+        *self.pointer.get_or_init(|| Pointer::to_types(&self.types))
     }
 }
 
@@ -153,8 +158,10 @@ impl<'a> ReferringType<'a> {
 
     /// The pointer of a key that has one meaning in all types of its provider.
     pub(super) fn find_general(&self, key: &KeyMeaning) -> Option<Pointer> {
-        let ListedTypes(pointer) = self.general?.arguments.get(&*key.words)?;
-        (!key.is_free).then_some(*pointer)
+        if key.is_free {
+            return None;
+        }
+        Some(self.general?.arguments.get(&*key.words)?.pointer())
     }
 
     fn point(&self, attribute: &str, found: &FoundId, shape: NameShape) -> Option<Pointer> {
@@ -223,7 +230,7 @@ impl<'a> ReferringType<'a> {
         let listed = self
             .own
             .and_then(|own| own.arguments.get(path))
-            .map(|types| types.0);
+            .map(ListedTypes::pointer);
         if self.mode == Mode::Managed
             || !is_found_object(path) && !is_name_argument(self.resource_type, path)
         {
