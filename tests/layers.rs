@@ -74,6 +74,7 @@ const PLAN_FOLDERS: &[&str] = &[
     "moves",
     "causes",
     "stacks",
+    "assumed",
 ];
 
 /// A file of `src/`.

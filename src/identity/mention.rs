@@ -37,6 +37,7 @@ pub use names::{is_ignored_start, replace_accounts};
 pub(super) use own_ids::FurtherId;
 pub use own_ids::{
     ID_ATTRIBUTES, ID_LIST_ATTRIBUTE, find_further_ids, find_lost_ids, find_own_ids,
+    has_generated_id, opaque_id,
 };
 pub use own_names::{Guess, NameForm, OwnName, RecordedTexts};
 pub use parent::read_parent;

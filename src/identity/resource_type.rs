@@ -64,7 +64,7 @@ pub struct ResourceType {
     /// Why no rule needs to look for a second resource with the same arguments.
     pub second_resource: Option<SecondResource>,
     /// If this argument is true, the provider adopts an object or takes a slot that exists.
-    pub(super) adopts_with: Option<&'static str>,
+    pub adopts_with: Option<&'static str>,
     /// The arguments in the id whose change renames the object. A change of the others replaces it.
     pub renames: Vec<&'static str>,
     /// The arguments in the id for which the provider plans an update that is no such renaming.
@@ -109,6 +109,8 @@ pub struct ResourceType {
     pub users_survive: bool,
     /// Whether several objects have one name, such as the revisions of an API.
     pub shares_name: bool,
+    /// A computed attribute that has the same text as `id`.
+    pub id_copy: Option<&'static str>,
     /// Whether its objects hold data, so that a new object with the same id does not replace one.
     pub holds_data: bool,
     /// Whether its objects are encryption keys, whose loss makes the data of other objects unreadable.

@@ -231,10 +231,10 @@ impl Comparison {
                 arrived_at: base.arrived_at,
             };
             // A state has changed under a damaged cache. Its file event starts the next review.
-            let Ok(review) = LostRows::catch(|| reviewer.review(findings, None, |_| {})) else {
+            let Ok((snapshot, findings)) = LostRows::catch(|| reviewer.find_additions(findings))
+            else {
                 return Outcome::Review(None);
             };
-            let (snapshot, findings) = review.into_additions();
             let has_findings = findings.files().next().is_some();
             Outcome::Review(has_findings.then(|| Box::new(AddedFindings { snapshot, findings })))
         });

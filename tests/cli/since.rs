@@ -2,6 +2,8 @@
 
 mod assumed_states;
 mod brevity;
+mod deployed;
+mod early_apply;
 mod edited_reads;
 mod edited_users;
 mod editor;

@@ -1,6 +1,7 @@
 mod advice_law;
 mod case;
 mod case_files;
+mod deployed_laws;
 mod edits;
 mod evidence_laws;
 mod filter_law;
@@ -12,6 +13,5 @@ mod predicted_plan;
 mod recordings;
 mod secret_laws;
 mod spelling_laws;
-mod stateless_law;
 mod verdict;
 mod verdict_laws;

@@ -70,6 +70,12 @@ impl Overlay {
         !self.is_empty() && self.versions_below(&normalize(path)).next().is_some()
     }
 
+    /// Whether both have the same version of a file, or of each file below a directory.
+    pub fn agrees_with(&self, other: &Self, path: &Path) -> bool {
+        let path = normalize(path);
+        self.versions_below(&path).eq(other.versions_below(&path))
+    }
+
     /// The stamp of a regular file. A cache never trusts that of another version.
     pub fn stamp(&self, path: &Path) -> Option<FileStamp> {
         match self.locate(path) {

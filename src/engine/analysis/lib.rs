@@ -29,6 +29,7 @@ pub use harm::uses::{
     configured_uses, find_configured_losses, find_holder, has_new_configured_uses,
     is_needed_by_others, known_configured_losses, prepare_users, row_coverage,
 };
+pub use revision::former_objects::FormerObject;
 pub use revision::touched::{ChangeReach, TouchedObject};
 pub use revision::{MergedStack, OlderSnapshot, find_merged_stacks};
 pub use snapshot::diff::SnapshotDiff;

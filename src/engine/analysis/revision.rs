@@ -5,15 +5,19 @@
 
 mod assumptions;
 mod collisions;
+mod defaults;
 mod equal_blocks;
+pub(crate) mod former_objects;
+mod former_outputs;
 mod heirs;
-mod imports;
 mod merges;
 mod missing_modules;
 mod orphans;
 mod pasted_blocks;
 mod readers;
 pub(crate) mod retirements;
+mod searches;
+mod shared_objects;
 mod successors;
 pub(crate) mod touched;
 
@@ -33,7 +37,10 @@ use crate::snapshot::edited_texts::EditedTexts;
 use crate::snapshot::overview::Overview;
 use crate::{AbandonedState, Analyzer, CutSearches, Snapshot, SnapshotDiff};
 
+use assumptions::AssumedStacks;
+use defaults::confirm_older_defaults;
 use equal_blocks::{PastedBlocks, find_pasted_blocks};
+use former_objects::{FormerObject, find_former_objects};
 use heirs::find_inherited_states;
 use orphans::{OrphanedUse, find_orphaned_uses, find_stacks_without_ids};
 use pasted_blocks::{AddedSigns, find_added_signs};
@@ -89,14 +96,24 @@ impl Analyzer {
         overlay: Overlay,
     ) -> OlderSnapshot {
         let (current, _) = self.update(workspace);
-        self.freeze_label_ids();
+        self.start_review();
         let stacks = current.stacks.iter_lazy();
         let readers = stacks.filter(|stack| stack.reads_from(&overlay));
         let readers = readers.map(|stack| stack.id);
         workspace.pending_changes.stacks.extend(readers);
         workspace.use_overlay(overlay);
-        let (mut snapshot, mut diff) = self.clone().update(workspace);
-        let revision = Revision::new(name, [&snapshot, &current], &diff, &workspace.overlay);
+        let mut analyzer = self.clone();
+        let (mut snapshot, mut diff) = analyzer.update(workspace);
+        let mut revision = Revision::new(name, [&snapshot, &current], &diff, &workspace.overlay);
+        let confirmed = confirm_older_defaults(&revision, &current);
+        if !confirmed.is_empty() {
+            workspace.set_assumptions(confirmed);
+            let (planned, further) = analyzer.update(workspace);
+            workspace.set_assumptions(BTreeMap::new());
+            snapshot = planned;
+            diff.shared.extend(further.shared);
+            revision = Revision::new(name, [&snapshot, &current], &diff, &workspace.overlay);
+        }
         let reads = find_reviewed_reads(&current, &revision.edited);
         review_reads(&mut snapshot, reads.into(), &mut diff);
         OlderSnapshot {
@@ -115,8 +132,11 @@ impl Analyzer {
         older: &OlderSnapshot,
     ) -> (Snapshot, SnapshotDiff) {
         workspace.drop_overlay();
-        let (assumptions, cuts) = older.find_assumptions();
-        workspace.set_assumptions(assumptions);
+        let mut assumed = AssumedStacks::for_edited_stacks(older);
+        workspace.set_assumptions(assumed.all.clone());
+        assumed.add_users(&self.fork().update(workspace).0);
+        // This reuses the plans of the edited stacks.
+        workspace.set_assumptions(assumed.all);
         let (mut snapshot, mut diff) = self.update(workspace);
         snapshot.revision = Some(older.revision.clone());
         let retirements = find_retirements(
@@ -124,12 +144,16 @@ impl Analyzer {
             [&older.snapshot, &older.current],
             &snapshot,
         );
-        snapshot.overview = Overview::for_revision(cuts, retirements).into();
+        snapshot.overview = Overview::for_revision(older.find_cuts(), retirements).into();
         review_reads(
             &mut snapshot,
             older.snapshot.outputs.reviewed.clone(),
             &mut diff,
         );
+        _ = snapshot
+            .overview
+            .former_objects
+            .set(find_former_objects(older, &snapshot));
         // The harm of a loss depends on the revision.
         let losses = snapshot.claims.losses();
         diff.shared
@@ -243,6 +267,14 @@ impl Snapshot {
     /// The revision with which the workspace is compared, as the user has named it.
     pub fn revision_name(&self) -> Option<&str> {
         Some(&self.revision.as_ref()?.name)
+    }
+
+    /// Empty without a revision.
+    pub fn former_objects(&self) -> &[FormerObject] {
+        self.overview
+            .former_objects
+            .get()
+            .map_or(&[], Vec::as_slice)
     }
 
     /// Whether the change since the revision adds an import or its resource.

@@ -380,6 +380,17 @@ fn describe_weak_use(weak: WeakUse, stack: StackId) -> Option<String> {
                 "this change gives the argument in {stack} another source, which may end the use: check its plan"
             )
         }
+        WeakUse::NeedsApply => format!("the next apply of {stack} gets the new id"),
+        WeakUse::OtherName => format!("{stack} now asks for another name, which no stack declares"),
+        WeakUse::Fallback => {
+            format!("the plan of {stack} does not fail, but may get another value")
+        }
+        WeakUse::UnknownState => format!(
+            "{stack} reads a state with the same key, but its bucket or that of the owner is unknown"
+        ),
+        WeakUse::UnknownObject => {
+            "the objects of this block are unknown, so only the name shows the link".to_owned()
+        }
         WeakUse::InList => format!("{stack} reads it as one entry of a list, and may not need it"),
         WeakUse::Possible(Uncertainty::UnknownScope) => format!(
             "the name may mean another object, because the account or server of {stack} or of the owner is unknown"

@@ -44,31 +44,34 @@ pub struct Review {
     pub old: Vec<Finding>,
     /// The number of stacks whose older modules are not installed.
     pub stacks_with_missing_modules: usize,
-    /// The findings that need no revision.
-    proven: Baseline,
+}
+
+/// All findings under the assumption that the older revision was applied.
+struct AssumedFindings {
+    older: OlderSnapshot,
+    snapshot: Snapshot,
+    findings: Vec<Finding>,
+    /// For each finding: whether it needs no revision.
+    is_proven: Vec<bool>,
 }
 
 impl Reviewer<'_> {
     /// `all` are today's findings. `prepare` can change the severity of a finding before it is compared.
     pub fn review(
-        self,
+        mut self,
         all: Findings,
         unversioned: Option<UnversionedFiles>,
         prepare: impl Fn(&mut Finding),
     ) -> Review {
-        let proven = Baseline::new(all.snapshot(), &list_findings(&all));
         let known_to_git =
             (unversioned.as_ref()).map(|it| self.find_older_findings(&all, &it.older));
-
-        let overlay = self.workspace.build_overlay(self.files.clone());
-        let mut older = (self.analyzer).analyse_revision(self.workspace, self.revision, overlay);
-        older.arrived_at = self.arrived_at;
+        let AssumedFindings {
+            older,
+            snapshot,
+            mut findings,
+            ..
+        } = self.assume_applied(&all);
         let known = self.find_older_findings(&all, &older);
-
-        let (snapshot, diff) = self.analyzer.assume_applied(self.workspace, &older);
-        let mut findings = self.update_findings(all, &snapshot, &diff);
-        let mut is_proven = proven.find_known(&snapshot, &findings).into_iter();
-        findings.retain_mut(|it| is_proven.next() == Some(true) || it.limit_to_revision(&snapshot));
         findings.iter_mut().for_each(prepare);
 
         let mut is_known = known.find_known(&snapshot, &findings);
@@ -85,19 +88,37 @@ impl Reviewer<'_> {
             }
         }
         let mut is_known = is_known.into_iter();
-        let is_old = |finding: &mut Finding| {
-            let was_imported = |conflict| older.was_imported(&snapshot, conflict);
-            (is_known.next() == Some(true) || finding.conflict.as_deref().is_some_and(was_imported))
-                && !finding.stops_apply()
-                && !is_harm_of_plan(&snapshot, finding)
-        };
+        let is_old =
+            |it: &mut Finding| is_old(&older, &snapshot, it, is_known.next() == Some(true));
         let old = Vec::from_iter(findings.extract_if(.., is_old));
         Review {
             snapshot,
             new: findings,
             old,
             stacks_with_missing_modules: older.stacks_with_missing_modules().count(),
-            proven,
+        }
+    }
+
+    fn assume_applied(&mut self, all: &Findings) -> AssumedFindings {
+        let overlay = self.workspace.build_overlay(self.files.clone());
+        let mut older = (self.analyzer).analyse_revision(self.workspace, self.revision, overlay);
+        older.arrived_at = self.arrived_at;
+        let (snapshot, diff) = self.analyzer.assume_applied(self.workspace, &older);
+        let found = self.update_findings(all.clone(), &snapshot, &diff);
+        let proven =
+            Baseline::new(all.snapshot(), &list_findings(all)).find_known(&snapshot, &found);
+        let (mut findings, mut is_proven) = (Vec::new(), Vec::new());
+        for (mut finding, needs_no_revision) in found.into_iter().zip(proven) {
+            if needs_no_revision || finding.limit_to_revision(&snapshot) {
+                findings.push(finding);
+                is_proven.push(needs_no_revision);
+            }
+        }
+        AssumedFindings {
+            older,
+            snapshot,
+            findings,
+            is_proven,
         }
     }
 
@@ -134,6 +155,14 @@ impl Reviewer<'_> {
         all.update_cross_stack(snapshot);
         list_findings(&all)
     }
+}
+
+/// `is_known` says whether the older revision has an equal finding.
+fn is_old(older: &OlderSnapshot, snapshot: &Snapshot, finding: &Finding, is_known: bool) -> bool {
+    let was_shared = |conflict| older.was_shared(snapshot, conflict);
+    (is_known || finding.conflict.as_deref().is_some_and(was_shared))
+        && !finding.stops_apply()
+        && !is_harm_of_plan(snapshot, finding)
 }
 
 fn list_findings(all: &Findings) -> Vec<Finding> {

@@ -46,6 +46,8 @@ pub enum ConflictSubject {
     SearchedObjects,
     /// An object of the cause that starts to meet the searches of the victims, beside their result.
     SecondMatch,
+    /// An object or an output of an older revision, whose loss no plan shows.
+    FormerObject,
     /// An output with whose next value the victims destroy or replace their objects.
     OutputValue(ArcStr),
     /// The next value of the cause, with which the victims fail or destroy their objects.
@@ -84,6 +86,8 @@ pub struct Victim {
     pub grade: Grade,
     /// Whether it is a data source or a backend without a row, which fails without the subject.
     pub is_read: bool,
+    /// Whether it gets the subject from a data source, and has the grade of that.
+    pub is_from_read: bool,
     /// The reason why its harm is not proven.
     pub doubt: Option<HarmDoubt>,
     /// The text that uses the subject. The index has no spans, so the snapshot adds it.
@@ -120,6 +124,16 @@ pub enum WeakUse {
     Edited,
     /// The object is one entry of a list, and nothing shows that the reader selects it.
     InList,
+    /// An output has the new id, so the next apply of the user gets it.
+    NeedsApply,
+    /// The data source now asks for a name that no stack declares.
+    OtherName,
+    /// The plan of the reader passes without the output.
+    Fallback,
+    /// Only the key of the state shows whose output it reads.
+    UnknownState,
+    /// The module or the instances of the owner are unknown, so it may have no such object.
+    UnknownObject,
     /// The name may mean another object.
     Possible(Uncertainty),
 }
@@ -137,6 +151,7 @@ impl Victim {
             is_new,
             grade: Grade::Proven,
             is_read: false,
+            is_from_read: false,
             doubt: None,
             location: None,
         }

@@ -29,7 +29,7 @@ pub struct StackFacts {
     pub has_empty_state: bool,
     pub(super) objects: PackedUses,
     /// Sorted by row.
-    pub(super) overlap_uses: Arc<[OverlapUse]>,
+    pub overlap_uses: Arc<[OverlapUse]>,
     /// The objects that the stack keeps under an ignore comment.
     pub(super) ignored_objects: PackedUses,
     /// See [`Stack::ignored_overlap_uses`].
@@ -41,7 +41,7 @@ pub struct StackFacts {
     pub(super) short_ids: ShortIds,
     pub(super) successors: Successors,
     pub(super) servers: RowServers,
-    pub(super) new_reads: Box<[NewRead]>,
+    pub new_reads: Box<[NewRead]>,
     pub(super) state_reads: Box<[StateRead]>,
     /// The units that a Terragrunt unit declares as dependencies.
     pub(super) declared_dependencies: Box<[StateAddress]>,

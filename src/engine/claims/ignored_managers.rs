@@ -2,22 +2,11 @@
 //!
 //! The comment ends a duplicate, so these rows are no claims. But the object is still in both states.
 
-use gantrycd_identity::Address;
 use gantrycd_plan::Action;
 
 use super::facts::UseRole;
 use super::object_uses::Claimant;
-use super::{
-    ClaimIndex, Conflict, ConflictSubject, HarmDoubt, ObjectKey, RowRef, StackFacts, Timing, Victim,
-};
-
-impl StackFacts {
-    /// The addresses and ids of the objects that the stack keeps under an ignore comment.
-    pub fn ignored_ids(&self) -> impl Iterator<Item = (&Address, &str)> {
-        let objects = self.ignored_objects.select(|_| true);
-        objects.map(|object| (&object.address, object.id.as_str()))
-    }
-}
+use super::{ClaimIndex, Conflict, ConflictSubject, HarmDoubt, ObjectKey, RowRef, Timing, Victim};
 
 impl ClaimIndex {
     pub(super) fn ignored_managers(&self, key: &ObjectKey) -> impl Iterator<Item = Claimant<'_>> {

@@ -115,11 +115,15 @@ impl ClaimIndex {
         let declared = configured.names_of(stack).iter();
         let declared = declared.filter(|name| name.row.is_none() && is_wanted(&name.block));
         let owners = declared.map(|name| NameOwner::declared(self.facts(stack), name));
-        self.merge(
-            owners
-                .flat_map(|owner| self.links_to_name(owner, configured))
-                .collect(),
-        )
+        let mut links = Vec::from_iter(owners.flat_map(|it| self.links_to_name(it, configured)));
+        for used in configured.carried_from(stack.into()) {
+            if is_wanted(&used.block) && self.may_share_objects(stack, used.user.stack) {
+                let owner = LinkEnd::new(used.owner, Some(&used.block));
+                let source = Source::Argument(&used.argument);
+                links.extend(self.to_link(used.user.stack, source, owner, (used.grade, true)));
+            }
+        }
+        self.merge(links)
     }
 
     fn links_to_name(&self, owner: NameOwner, configured: &ConfiguredUses) -> Vec<Link> {

@@ -232,6 +232,18 @@ impl ClaimIndex {
         winners
     }
 
+    /// Whether an object has a name or an id that one of `stack` had in an older revision.
+    pub fn has_heir(&self, stack: StackId, name: &ObjectName, configured: &ConfiguredUses) -> bool {
+        let mut ids = self.facts(stack).ids.owned.ids.iter();
+        let mut namesakes = self.list_candidates(name.id, configured);
+        ids.any(|(_, id)| *id == name.id)
+            || namesakes.any(|heir| {
+                // The objects of an unread module can have any type.
+                let may_have_type = !name.words.is_known() || !heir.name.words.is_known();
+                name.is_served_by(&heir.name) || heir.facts.id == stack && may_have_type
+            })
+    }
+
     /// Whether the name is a generated id of too many objects to mean this one.
     pub(super) fn is_meaningless(&self, name: &ObjectName) -> bool {
         name.form == NameForm::Generated && self.is_crowded(name.id)

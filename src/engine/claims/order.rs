@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use arcstr::ArcStr;
 use gantrycd_identity::overlap::{OverlapKey, OverlapRole};
+use gantrycd_identity::stand_in::last_name;
 use gantrycd_inputs::project::{StackId, StateAddress};
 use gantrycd_plan::{Action, LookupName, NewRead, OverlapUse, overlap_uses_of_row};
 use serde::{Deserialize, Serialize};
@@ -37,6 +38,8 @@ pub enum WaitReason {
     NewOutput(Arc<StateAddress>, ArcStr),
     /// It asks for an object that the victim is about to create.
     NewObject(NewRead),
+    /// It searches for tags that the victim is about to give to its object.
+    NewTags,
     /// It switches an argument to the id of an object that the victim is about to create.
     NewId,
 }
@@ -220,6 +223,19 @@ impl ClaimIndex {
         };
         let owner = self.managers_of(&old.key()).into_iter().find(is_renaming)?;
         Some(owner.row())
+    }
+
+    /// The row that removes the object of an edited data source, if no stack has the one that it asks for now.
+    pub fn find_unfollowed_owner(&self, reader: StackId, read: &NewRead) -> Option<RowRef> {
+        let reader = self.facts(reader);
+        let old = reader.uses_of_row(read.previous?).first()?;
+        let owners = self.managers_of(&old.key());
+        let owner = owners.iter().find(|it| it.role.action.removes_object())?;
+        let mut all = self.managed_ids();
+        let is_served = all.any(|it| last_name(it.id) == last_name(&read.name))
+            || read.asks_for(&old.address.resource_type, &old.id)
+            || self.find_renaming_owner(reader, read).is_some();
+        (!is_served && owner.stack.id != reader.id).then(|| owner.row())
     }
 
     /// Whether the owner removes the object of a dependency, and the reader certainly stops to ask for

@@ -1,10 +1,11 @@
 //! Joins the arguments that read an output or a parameter with the objects that it carries.
 
-use arcstr::ArcStr;
-use gantrycd_identity::{Mention, MentionKind};
+use std::sync::Arc;
+
+use gantrycd_identity::{IdHash, Mention, MentionKind};
 use gantrycd_inputs::project::{RowId, StackId};
 use gantrycd_plan::Place;
-use gantrycd_plan::uses::{ArgumentIds, CarriedObject, IdArgument, Reference};
+use gantrycd_plan::uses::{ArgumentIds, CarriedObject, IdArgument, LinkedBlock, Reference};
 use rustc_hash::FxHashMap;
 
 use super::{ClaimIndex, Grade, RowOrStack, StackFacts, Uncertainty, User};
@@ -12,18 +13,19 @@ use super::{ClaimIndex, Grade, RowOrStack, StackFacts, Uncertainty, User};
 /// An argument gets the id or the name of an object through an output or a parameter.
 pub struct CarriedUse {
     pub owner: RowOrStack,
-    /// The address of the object.
-    pub address: ArcStr,
+    /// The block of the object.
+    pub block: Arc<LinkedBlock>,
     pub user: RowOrStack,
-    /// `None` if no state has the object.
-    pub(super) argument: Option<(IdArgument, Grade)>,
+    /// Its id means nothing unless the owner is a row.
+    pub argument: IdArgument,
+    pub grade: Grade,
+    /// Whether only an older revision passes the object on.
+    is_former: bool,
 }
 
 impl CarriedUse {
     pub fn is_certain(&self) -> bool {
-        self.argument
-            .as_ref()
-            .is_some_and(|(_, grade)| !grade.is_possible())
+        self.owner.row.is_some() && !self.grade.is_possible()
     }
 }
 
@@ -36,12 +38,14 @@ pub(super) fn join_references(
     let mut by_state = FxHashMap::<_, Vec<_>>::default();
     let current = stacks
         .iter()
-        .flat_map(|(owner, ids)| ids.carried.iter().map(|it| (*owner, it)));
-    for (owner, object) in current.chain(former.iter().map(|(owner, it)| (*owner, it))) {
+        .flat_map(|(owner, ids)| ids.carried.iter().map(|it| (*owner, it, false)));
+    for (owner, object, is_former) in
+        current.chain(former.iter().map(|(owner, it)| (*owner, it, true)))
+    {
         by_state
             .entry(&object.carrier.state)
             .or_default()
-            .push((owner, object));
+            .push((owner, object, is_former));
     }
     let mut uses = Vec::new();
     for (user, ids) in stacks {
@@ -50,25 +54,28 @@ pub(super) fn join_references(
                 .get(&reference.carrier.state)
                 .cloned()
                 .unwrap_or_default();
-            objects.retain(|(_, it)| it.carrier.overlaps(&reference.carrier));
+            objects.retain(|(_, it, _)| it.carrier.overlaps(&reference.carrier));
             if objects.is_empty() || !is_applied(*user, reference) {
                 continue;
             }
             let is_alone = objects
                 .iter()
-                .all(|(_, it)| it.address == objects[0].1.address);
-            for &(owner, object) in &objects {
+                .all(|(_, it, _)| it.block.address == objects[0].1.block.address);
+            for &(owner, object, is_former) in &objects {
+                let (argument, grade) = to_argument(reference, object, is_alone);
                 uses.push(CarriedUse {
                     owner: RowOrStack {
                         stack: owner,
                         row: object.recorded.map(|(row, _)| row),
                     },
-                    address: object.address.clone(),
+                    block: object.block.clone(),
                     user: RowOrStack {
                         stack: *user,
                         row: reference.row,
                     },
-                    argument: to_argument(reference, object, is_alone),
+                    argument,
+                    grade,
+                    is_former,
                 });
             }
         }
@@ -82,20 +89,20 @@ fn to_argument(
     reference: &Reference,
     object: &CarriedObject,
     is_alone: bool,
-) -> Option<(IdArgument, Grade)> {
-    let (_, carried) = object.recorded?;
+) -> (IdArgument, Grade) {
+    let carried = object.recorded.map(|(_, carried)| carried);
     let (read, held) = (reference.carrier.path.len(), object.carrier.path.len());
     let arrives = !reference.is_selection && read <= held || is_alone && read >= held;
     let grade = if reference.is_uncertain || !arrives {
         Grade::Possible(Uncertainty::SeveralObjects)
-    } else if carried.is_name {
+    } else if carried.is_some_and(|it| it.is_name) {
         Grade::Named
     } else {
         Grade::Proven
     };
     let argument = IdArgument {
         mention: Mention {
-            id: carried.id,
+            id: carried.map_or(IdHash::from(0), |it| it.id),
             attribute: reference.argument.clone(),
             kind: reference.kind,
             pointer: None,
@@ -112,7 +119,7 @@ fn to_argument(
         location: reference.location.clone(),
         gap: None,
     };
-    Some((argument, grade))
+    (argument, grade)
 }
 
 impl ClaimIndex {
@@ -123,7 +130,9 @@ impl ClaimIndex {
         owner: &StackFacts,
         row: RowId,
     ) -> Option<User<'a>> {
-        let (argument, grade) = used.argument.as_ref()?;
+        let CarriedUse {
+            argument, grade, ..
+        } = used;
         let wanted = &argument.mention;
         if !self.has_stack(used.user.stack) || !self.can_use_id(used.user, owner, row, wanted.id) {
             return None;
@@ -136,7 +145,12 @@ impl ClaimIndex {
             .map(|it| &it.mention)
             .filter(|it| it.is_id() && it.attribute == wanted.attribute);
         // It shows which entry an argument has selected, and what a policy says of an id.
-        let is_decided = if grade.is_possible() || wanted.kind == MentionKind::Permission {
+        let is_decided = if used.is_former && owner.state.is_known() {
+            // The user may have got another value since.
+            recorded
+                .iter()
+                .any(|it| it.mention.attribute == wanted.attribute)
+        } else if grade.is_possible() || wanted.kind == MentionKind::Permission {
             ids.next().is_some()
         } else {
             ids.any(|it| {

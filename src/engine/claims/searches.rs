@@ -182,7 +182,7 @@ impl ClaimIndex {
     }
 
     /// The data sources that have found the object of a row. One can occur twice.
-    pub(super) fn searches_of(&self, owner: RowRef) -> impl Iterator<Item = RowRef> {
+    pub fn searches_of(&self, owner: RowRef) -> impl Iterator<Item = RowRef> {
         let ids = self.facts(owner.stack).ids.owned.ids_of_row(owner.row);
         ids.flat_map(move |id| self.searches_with_id(self.facts(owner.stack), owner.row, id))
     }
@@ -275,12 +275,13 @@ fn has_same_object(versions: [Option<&StackFacts>; 2], row: RowId) -> bool {
         && old.objects.has_same_uses(&new.objects, row)
 }
 
-/// Only objects that a search or a short id can name get an entry. They need an identity.
+/// Only objects that a search or a short id can name get an entry. They need an identity, unless
+/// their row is assumed.
 fn search_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {
     let entry = |row, id, is_reader| ClaimEntry::for_id(facts.id, row, id, is_reader);
     let owned = facts.ids.owned.ids.iter().filter(|(row, _)| {
         let key = facts.objects.keys_of(*row).first();
-        key.is_some_and(|key| key.is_found_by_id)
+        key.map_or(!facts.state.is_known(), |key| key.is_found_by_id)
     });
     let results = facts.searches.results.iter();
     let found = results.flat_map(move |it| it.ids.iter().map(move |id| entry(it.row, *id, true)));

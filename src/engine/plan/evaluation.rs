@@ -110,7 +110,7 @@ pub use tag_support::{
 };
 pub(super) use unread_modules::{ModuleCall, find_unread_call};
 pub(super) use value_flow::Flow;
-pub(super) use value_sources::{SourceAttribute, SourceValue};
+pub(super) use value_sources::{SourceAttribute, SourceValue, ValueSources};
 
 /// A block in a module instance: the instance, the address of the file, and the block.
 type BlockKey = (InstanceId, usize, BlockId);

@@ -7,6 +7,7 @@
 //! Each folder answers one question. A later query about a stack is a function in the folder of its
 //! subject.
 
+pub mod assumed;
 pub mod causes;
 mod evaluation;
 mod model;
@@ -35,9 +36,9 @@ pub use model::{
     may_ignore_tag_changes, overlap_uses_of_row, rule_input,
 };
 pub use outputs::{
-    NextOutputs, OutputChanges, PassedValue, PlannedOutputs, ReadVerdict, ReadVerdicts, Rehearsal,
-    ShapeChange, find_output_reads_in_block, find_value_failure, read_targets,
-    with_address_outputs,
+    GuessedRead, NextOutputs, OutputChanges, PassedValue, PlannedOutputs, ReadVerdict,
+    ReadVerdicts, Rehearsal, ShapeChange, find_output_reads_in_block, find_value_failure,
+    read_targets, with_address_outputs,
 };
 pub use real_plan::is_needed_argument;
 pub use stacks::{

@@ -8,7 +8,7 @@ mod pasted_block;
 mod signs;
 
 pub use moved_object::{Arrival, Loss, Mismatch, MoveEvidence, MovedObject, PlacementMatch};
-pub use moved_objects::{MergedObject, merged_objects, moved_objects, new_resources};
+pub use moved_objects::{MergedObject, merged_objects, moved_objects};
 pub use new_addresses::{Move, NewAddress, NewAddresses, new_addresses};
 pub use pasted_block::{BlockLabels, BlockLikeness, PastedBlock};
 pub use signs::MoveSign;

@@ -17,9 +17,10 @@ mod trace;
 mod tracer;
 
 pub use addresses::with_address_outputs;
-pub use blocks::find_output_reads_in_block;
+pub(super) use blocks::guess_output_reads;
+pub use blocks::{GuessedRead, find_output_reads_in_block};
 pub use changes::{OutputChanges, PlannedOutputs, ShapeChange};
-pub(super) use changes::{ShapeDifference, compare_with_recorded_shape};
+pub(super) use changes::{ShapeDifference, compare_with_recorded_shape, to_visible_part};
 pub(super) use passed_values::find_passed_values;
 pub use passed_values::{PassedValue, find_value_failure};
 pub use read_targets::read_targets;

@@ -33,12 +33,14 @@ use crate::evaluation::{
 use crate::model::{Limited, ProviderConfig, StackContext, StackPlan, TagMention};
 use crate::real_plan::inputs_of_plan;
 
+pub(super) use assumptions::predict_in_scope;
 pub use assumptions::{
-    assume_rows, deciding_variables, is_default_in_use, is_value_shown, unscoped_id, untagged_id,
+    deciding_variables, is_default_in_use, is_value_shown, unscoped_id, untagged_id,
 };
 pub use explanations::{declared_config, find_endpoint, planned_outcome};
 pub(super) use ids::{
     NameProof, compare_id, find_placement, has_predictable_id, on_conflict, own_placement,
+    predict_attributes,
 };
 pub(super) use import_risks::find_import_risks;
 pub(super) use imported_objects::{
@@ -46,6 +48,7 @@ pub(super) use imported_objects::{
 };
 pub(super) use lookup_names::{asks_for_other_object, is_instantiated, searches};
 pub(super) use object_names::name_argument;
+pub(super) use removal::find_destroy_flag;
 pub(super) use successors::successors_in_unread_modules;
 
 /// Runs `action` with a planner. `None` for a stack without configuration.

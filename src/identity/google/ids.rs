@@ -37,6 +37,15 @@ fn normalize(text: &str) -> Option<NormalId<'_>> {
     normalize_path(path)
 }
 
+/// The id at the end of a self link, if that names an object of a project.
+pub(crate) fn find_id_in_link(text: &str) -> Option<&str> {
+    let (host, path) = text.strip_prefix("https://")?.split_once('/')?;
+    if !is_google(host) {
+        return None;
+    }
+    Some(&path[path.find("/projects/")? + 1..])
+}
+
 fn normalize_path(path: &str) -> Option<NormalId<'_>> {
     let scope = path.split('/').nth(1)?;
     let is_project = path.starts_with("projects/") && is_project_id(scope);

@@ -1,7 +1,7 @@
 //! The identity rules for hashicorp/google and hashicorp/google-beta.
 
 mod behavior;
-mod ids;
+pub(crate) mod ids;
 
 use self::behavior::GoogleBehavior;
 use super::endpoint::{host, is_in_domain};

@@ -49,6 +49,17 @@ impl StateRow {
     }
 }
 
+/// Stands for the id that the cloud has generated for a resource whose state is unknown. No text has
+/// this hash, so it is never an identity or a name.
+pub fn opaque_id(stack: &str, address: &Address) -> IdHash {
+    IdHash::new(&format!("\0{stack}\0{address}"), false)
+}
+
+/// Whether its object owns an id that no rule derives from its arguments.
+pub fn has_generated_id(address: &Address) -> bool {
+    OwnerType::find(address).is_some_and(|owner| !owner.known.has_predictable_id())
+}
+
 /// The ids of a row, also if it mentions them.
 pub fn find_own_ids(address: &Address, attributes: &RowAttributes) -> OwnIds {
     let mut ids = OwnIds::from_slice(&attributes.further_ids);

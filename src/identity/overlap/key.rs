@@ -10,6 +10,7 @@ use sha2::{Digest, Sha256};
 use siphasher::sip::SipHasher13;
 use smallvec::{SmallVec, smallvec};
 
+use crate::google::ids::find_id_in_link;
 use crate::stand_in::{has_lookup_stand_in, readable_id};
 use crate::template::{NormalForm, ValueTemplate, normalize};
 use crate::{IdHash, PlacementPart, Realm, RowAttributes, SENSITIVE};
@@ -347,6 +348,11 @@ pub(super) fn key_value<'a>(text: Cow<'a, str>, forms: &[NormalForm]) -> KeyValu
     if is_hashed(&text) {
         return smallvec![Some(text)];
     }
+    let text = match find_id_in_link(&text) {
+        // The organization index has the keys that the link itself gives, so these must stay.
+        Some(id) if normalize(text.clone(), forms).contains(&None) => id.to_owned().into(),
+        _ => text,
+    };
     let needs_hash = is_personal(&text, forms);
     let mut values = normalize(text, forms);
     for text in values.iter_mut().flatten().filter(|_| needs_hash) {

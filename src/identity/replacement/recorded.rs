@@ -7,7 +7,7 @@ use rustc_hash::FxBuildHasher;
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 
-use super::{ComparedArgument, Trait, ValueDigest};
+use super::{ComparedArgument, ConfiguredArgument, Trait, ValueDigest};
 
 /// Stands for the keys on the way to a value. The positions in lists do not count.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -65,6 +65,22 @@ impl RecordedArguments {
                 } else {
                     digests.push((position, ValueDigest::Unknown));
                 }
+            }
+        }
+        Self::new(arguments, digests)
+    }
+
+    /// The digests after the apply of a block. `read` gives `None` for an argument that the state need
+    /// not repeat.
+    pub fn assume(
+        arguments: &[ComparedArgument],
+        read: impl Fn(&ComparedArgument) -> Option<ConfiguredArgument>,
+    ) -> Option<Self> {
+        let mut digests = SmallVec::new();
+        for (position, argument) in (0..).zip(arguments) {
+            match read(argument).and_then(|it| assume_values(argument, it)) {
+                Some(values) => digests.extend(values.into_iter().map(|it| (position, it))),
+                None => digests.push((position, ValueDigest::Unknown)),
             }
         }
         Self::new(arguments, digests)
@@ -144,6 +160,26 @@ impl RecordedArguments {
         }
         Self::new(arguments, digests)
     }
+}
+
+/// `None` if the provider has a say in them.
+fn assume_values(
+    argument: &ComparedArgument,
+    written: ConfiguredArgument,
+) -> Option<SmallVec<[ValueDigest; 4]>> {
+    // Providers also record blocks that the configuration never had.
+    if written.has_more || written.blocks == 0 {
+        return None;
+    }
+    let mut values = written.digests;
+    let is_open = written.is_omitted || values.contains(&ValueDigest::Empty);
+    if is_open && (argument.has(Trait::Computed) || argument.has(Trait::Ignorable)) {
+        return None;
+    }
+    if written.is_omitted {
+        values.extend_from_slice(&argument.default);
+    }
+    Some(values)
 }
 
 /// The values of one top-level attribute are neighbours.

@@ -7,7 +7,7 @@ pub(crate) mod loading;
 mod states;
 mod variables;
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound::{Included, Unbounded};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -59,7 +59,9 @@ pub use loading::schemas::{
 pub use loading::state_cache::cache_inventory;
 pub use loading::unread::{UnreadContent, UnreadPath};
 pub use states::address_outputs::AddressOutputs;
-pub use states::assumptions::{AssumedState, Assumptions};
+pub use states::assumptions::{
+    AppliedConfiguration, AssumedRead, AssumedState, Assumptions, FoundObjects,
+};
 pub use states::given_plans::GivenPlan;
 pub use states::plan_fit::PlanMisfit;
 pub use states::published_states::PublishedRows;
@@ -122,7 +124,7 @@ pub struct Workspace {
     published_states: BTreeMap<Box<str>, Arc<PublishedState>>,
     /// The files of an older revision, while that is analysed.
     pub overlay: Overlay,
-    assumptions: HashMap<StackId, Assumptions>,
+    assumptions: BTreeMap<StackId, Assumptions>,
     /// Values of root variables from the editor's settings.
     pub(crate) editor_variables: Arc<[ValueEntry]>,
     progress: Arc<Progress>,
@@ -226,7 +228,7 @@ impl Workspace {
             plans: Vec::new(),
             published_states: BTreeMap::new(),
             overlay: Overlay::default(),
-            assumptions: HashMap::new(),
+            assumptions: BTreeMap::new(),
             editor_variables: Arc::default(),
             progress,
             cache: None,

@@ -354,7 +354,11 @@ fn a_real_state_wins() {
     let repository = with_reader(TOPIC);
     repository.write("events/main.tf", "");
     repository.import_state("events", &[]);
-    assert_eq!(repository.new_findings(), NOTHING);
+    let report = repository.run("check --since=HEAD").out;
+    assert!(
+        report.contains("no longer has") && !report.contains("destroys"),
+        "{report}"
+    );
     repository.import_state(
         "events --force",
         &[("aws_sns_topic.sales", json!({ "arn": TOPIC_ARN }))],

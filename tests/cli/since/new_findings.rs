@@ -260,6 +260,10 @@ fn a_new_label_keeps_an_old_duplicate_in_a_stack_old() {
         repository.edit("a/setup.tf", "allowed_account_ids", account);
         repository.commit();
         repository.write("a/main.tf", topic("one") + &topic("second"));
+        repository.write(
+            "a/moved.tf",
+            "moved {\n  from = aws_sns_topic.two\n  to = aws_sns_topic.second\n}\n",
+        );
         assert_eq!(repository.new_findings(), NOTHING, "{account}");
         repository.write("a/copy.tf", topic("third"));
         let found = repository.new_findings();

@@ -161,7 +161,8 @@ fn the_user_of_an_object_without_an_identity_goes_first() {
 #[test]
 fn without_states_only_the_read_key_of_a_map_must_stay() {
     for (gone, expected) in [
-        ("\"sales\",", &["warning breaks-reader a"][..]),
+        // The topic goes away, and so does its key.
+        ("\"sales\",", &["warning breaks-reader a"; 2][..]),
         ("\"spare\",", &[]),
     ] {
         let owner = TOPICS.replace("var.topics", "[\"sales\", \"spare\",]");
@@ -170,4 +171,39 @@ fn without_states_only_the_read_key_of_a_map_must_stay() {
         repository.edit("a/main.tf", gone, "");
         assert_eq!(repository.new_findings(), expected, "{gone}");
     }
+}
+
+#[test]
+fn the_editor_has_no_warning_for_a_use_that_the_change_may_end() {
+    let entry = |key: &str| {
+        format!(
+            "{key} = \"${{data.terraform_remote_state.other.outputs.topic[{key:?}]}}:${{var.other}}\"\n"
+        )
+    };
+    let owner = TOPICS.replace("var.topics", "[\"sales\", \"spare\"]") + KEPT;
+    let repository = Repository::new(&[
+        ("a", &owner),
+        ("b", &user(&(entry("sales") + &entry("spare")))),
+    ]);
+    let spare = TOPIC_ARN.replace("sales", "spare");
+    repository.import_state(
+        "a",
+        &[
+            ("aws_sns_topic.all[\"sales\"]", json!({ "arn": TOPIC_ARN })),
+            ("aws_sns_topic.all[\"spare\"]", json!({ "arn": spare })),
+            (
+                "output.topic",
+                json!({ "sales": TOPIC_ARN, "spare": spare }),
+            ),
+            ("output.id", json!("x")),
+        ],
+    );
+    let function = json!({ "function_name": "f", "environment": [{ "variables": { "sales": TOPIC_ARN, "spare": spare } }] });
+    repository.import_state("b", &[("aws_lambda_function.f", function)]);
+    repository.edit("a/main.tf", "\"sales\", ", "");
+    let problems = || editor::list_problems(&mut editor::start(&repository, json!({})));
+    assert_ne!(problems(), NOTHING);
+    repository.write("b/main.tf", user(&entry("spare")));
+    assert_eq!(repository.run("check --since=HEAD").code, Some(0));
+    assert_eq!(problems(), NOTHING);
 }

@@ -18,6 +18,18 @@ use serde_json::Value;
 
 use super::case::{list_instances, list_plain_stacks, read_state};
 
+/// A restored block gets these arguments from its state.
+const NAMING_ARGUMENTS: [&str; 8] = [
+    "name",
+    "bucket",
+    "function_name",
+    "cluster",
+    "region",
+    "project",
+    "resource_group_name",
+    "archive_on_destroy",
+];
+
 /// The older version of each edited file.
 pub type OlderFiles = BTreeMap<PathBuf, FileVersion>;
 
@@ -96,14 +108,18 @@ fn undo_edits(file: &ConfigFile, state: &Value) -> String {
 /// The blocks of the deleted resources and outputs of a root module.
 fn restore_blocks(stack: &Stack, state: &Value) -> String {
     let (root, mut text) = (stack.module().unwrap(), String::new());
-    for (address, ..) in list_instances(state) {
+    for (address, _, instance) in list_instances(state) {
         let (resource_type, name) = (&address.resource_type, &address.name);
         if address.to_string() == format!("{resource_type}.{name}")
             && root.resource(Mode::Managed, resource_type, name).is_none()
         {
-            text += &format!(
-                "\nresource \"{resource_type}\" \"{name}\" {{\nlifecycle {{ ignore_changes = all }}\n}}\n"
-            );
+            text += &format!("\nresource \"{resource_type}\" \"{name}\" {{\n");
+            for argument in NAMING_ARGUMENTS {
+                if let Some(value) = instance["attributes"].get(argument) {
+                    text += &format!("{argument} = {value}\n");
+                }
+            }
+            text += "lifecycle { ignore_changes = all }\n}\n";
         }
     }
     for (name, output) in state["outputs"].as_object().into_iter().flatten() {

@@ -53,6 +53,7 @@ fn locate_victims(snapshot: &Snapshot, conflicts: &mut [Conflict]) {
             | ConflictSubject::State
             | ConflictSubject::UnfitOutputs
             | ConflictSubject::SecondMatch
+            | ConflictSubject::FormerObject
             | ConflictSubject::PassedValue
             | ConflictSubject::OutputValue(_)
             | ConflictSubject::ReplacedImport

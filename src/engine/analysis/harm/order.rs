@@ -10,7 +10,7 @@ use gantrycd_plan::uses::bound_ids;
 use petgraph::algo::has_path_connecting;
 use petgraph::graphmap::DiGraphMap;
 
-use super::uses::find_harmed_users;
+use super::uses::{find_harmed_users, waiting_for_tags};
 use crate::Snapshot;
 
 /// The conflicts whose only cause must be applied after the victims. All parties are in the
@@ -32,6 +32,7 @@ pub fn find_order_conflicts(snapshot: &Snapshot) -> Vec<Conflict> {
                 .waiting_for_outputs(stack.id, is_never_applied),
         );
         conflicts.extend(snapshot.claims.waiting_for_objects(stack.id));
+        conflicts.extend(waiting_for_tags(snapshot, stack));
     }
     conflicts.retain(|conflict| is_wait_proven(snapshot, conflict));
     remove_repeated_rows(&mut conflicts);

@@ -62,6 +62,14 @@ pub(crate) fn add_failing_readers(
                 victims.entry(name.clone()).or_default().push(victim);
             }
         }
+        let is_unedited = snapshot
+            .revision
+            .as_ref()
+            .is_some_and(|it| !it.edits(reader));
+        if is_unedited && snapshot.stacks.lazy(owner).assumed.is_some() {
+            // The older revision has this misfit too, but cannot show it without a state.
+            continue;
+        }
         let misfit = verdicts.misfits.get(state).cloned();
         misfits.extend(misfit.and_then(|verdict| to_victim(snapshot, reader, verdict)));
     }

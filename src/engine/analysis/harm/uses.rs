@@ -4,6 +4,7 @@ pub(crate) mod configured_ids;
 mod harm;
 mod id_users;
 mod needed_rows;
+mod result_users;
 mod searches;
 mod second_matches;
 
@@ -16,5 +17,5 @@ pub(crate) use harm::find_harmed_users;
 pub(crate) use id_users::IdUsers;
 pub(crate) use needed_rows::users_of;
 pub use needed_rows::{find_holder, is_needed_by_others, row_coverage};
-pub(crate) use searches::update_searched_stacks;
+pub(crate) use searches::{has_blocks_of_type, update_searched_stacks, waiting_for_tags};
 pub(crate) use second_matches::find_second_matches;

@@ -35,7 +35,7 @@ pub struct OrphanedUse {
 /// Sorted by user and address.
 pub(super) fn find_orphaned_uses(
     revision: &Revision,
-    snapshots @ [older, _]: [&Snapshot; 2],
+    snapshots @ [older, current]: [&Snapshot; 2],
 ) -> Vec<OrphanedUse> {
     let deleted = Vec::from_iter(revision.deleted_stacks());
     if deleted.is_empty() {
@@ -47,7 +47,7 @@ pub(super) fn find_orphaned_uses(
         .flat_map(|id| OlderObject::list(&older.stacks[*id]))
     {
         let is_declared_elsewhere = revision.has_new_block(&object);
-        for used in find_uses(snapshots, &search, &object) {
+        for used in find_uses(current, &search, &object, object.find_users(snapshots)) {
             // A reader asks for a name, whereas the move of the block decides about the id.
             if used.is_read || !is_declared_elsewhere {
                 found
@@ -88,15 +88,16 @@ impl Revision {
 
 /// The readers come first. Empty if another stack manages the object.
 #[deny(clippy::wildcard_enum_match_arm)]
-fn find_uses(
-    snapshots @ [_, current]: [&Snapshot; 2],
+pub(super) fn find_uses(
+    current: &Snapshot,
     search: &ReaderSearch,
     object: &OlderObject,
+    users: Vec<User>,
 ) -> Vec<OrphanedUse> {
     let to_use = |row, is_read, doubt| OrphanedUse::for_row(current, object, row, is_read, doubt);
     let (mut found, mut contents) = (Vec::new(), Vec::new());
     let mut ids = IdUsers::new(current, None, &object.key.resource_type, &object.key.id);
-    for user in object.find_users(snapshots) {
+    for user in users {
         match user {
             User::Manager(row) if current.row(row).planned_claim().is_some() => return Vec::new(),
             User::Manager(_) | User::IgnoredManager(_) => {}

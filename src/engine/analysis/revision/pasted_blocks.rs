@@ -4,12 +4,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use gantrycd_identity::Address;
 use gantrycd_inputs::project::StackId;
-use gantrycd_plan::moves::{MoveSign, new_resources};
-use gantrycd_plan::{LazyStack, Stack};
+use gantrycd_plan::LazyStack;
+use gantrycd_plan::moves::MoveSign;
 
-use super::{OlderSnapshot, Snapshot};
+use super::Snapshot;
 
 /// The stacks that gain a new resource with each sign.
 pub(super) type AddedSigns = BTreeMap<MoveSign, BTreeSet<StackId>>;
@@ -43,43 +42,4 @@ fn has_sign(stack: &LazyStack, sign: &MoveSign) -> bool {
         .arriving
         .binary_search(sign)
         .is_ok()
-}
-
-impl OlderSnapshot {
-    /// The resources of a stack without a state that the change gives to another stack. `id` is today's
-    /// id of `old`.
-    pub(super) fn find_pasted_resources(&self, old: &Stack, id: StackId) -> Vec<Address> {
-        let signs = self
-            .snapshot
-            .stacks
-            .lazy(old.id)
-            .outline
-            .move_signs
-            .arriving
-            .iter();
-        let pasted = BTreeSet::from_iter(signs.filter(|sign| {
-            self.revision.added.contains_key(sign) && !has_sign(self.current.stacks.lazy(id), sign)
-        }));
-        let from_here = self
-            .revision
-            .pasted
-            .iter()
-            .filter(|((from, _), _)| *from == id);
-        let equal = Vec::from_iter(from_here.flat_map(|(_, blocks)| blocks));
-        if pasted.is_empty() && equal.is_empty() {
-            return Vec::new();
-        }
-        let blocks = new_resources(old).map(|address| (MoveSign::for_block(&address), address));
-        let names = old
-            .arriving_signs()
-            .into_iter()
-            .map(|(sign, address)| (sign, address.clone()));
-        let resources = blocks.chain(names).filter(|(sign, address)| {
-            pasted.contains(sign)
-                || equal
-                    .iter()
-                    .any(|it| it.find_new_address(address).is_some())
-        });
-        resources.map(|(_, address)| address).collect()
-    }
 }

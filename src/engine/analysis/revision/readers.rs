@@ -85,20 +85,6 @@ impl<'a> OlderObject<'a> {
         })
     }
 
-    /// The further objects that it has under an ignore comment.
-    pub(super) fn list_ignored(stack: &'a Stack) -> impl Iterator<Item = Self> {
-        let rows = stack.rows.unpack_all().iter_enumerated();
-        rows.filter_map(|(id, row)| {
-            Some(Self {
-                owner: stack.id,
-                row: Some(id),
-                address: row.planned_address(),
-                key: ObjectKey::new(&row.address, row.kept_ignored_claim()?),
-                missing_scope: None,
-            })
-        })
-    }
-
     /// Its users in today's workspace. [`ReaderSearch`] also finds readers whose scope is unknown.
     pub(super) fn find_users<'s>(&self, [older, current]: [&'s Snapshot; 2]) -> Vec<User<'s>> {
         // An id with an unknown part equals no other.

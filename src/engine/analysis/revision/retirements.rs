@@ -104,7 +104,7 @@ pub(super) fn find_retirements(
     }
     for used in &configured_uses(older).carried {
         if used.owner.row().is_none()
-            && is_destroyed(used.owner, &used.address)
+            && is_destroyed(used.owner, &used.block.address)
             && deleted.contains_key(&used.user.stack)
         {
             found.stacks.insert((used.owner.stack, used.user.stack));
@@ -122,7 +122,7 @@ fn list_deleted_blocks(stack: StackId, revisions: [&Snapshot; 2]) -> BTreeSet<&s
     let [old, new] = revisions.map(|snapshot| {
         let ids = snapshot.stacks.lazy(stack).argument_ids();
         let named = ids.declared.iter().map(|it| it.block.address.as_str());
-        let carried = ids.carried.iter().map(|it| it.address.as_str());
+        let carried = ids.carried.iter().map(|it| it.block.address.as_str());
         BTreeSet::from_iter(
             named
                 .chain(carried)

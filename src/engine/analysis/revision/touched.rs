@@ -13,9 +13,7 @@ use gantrycd_identity::overlap::{
 use gantrycd_identity::{Address, ResourceType, TagScheme};
 use gantrycd_inputs::project::{RowId, StackId};
 use gantrycd_language::eval::Location;
-use gantrycd_plan::causes::{
-    EditInterest, OlderStack, ResourceEdit, StackEdits, find_output_resources,
-};
+use gantrycd_plan::causes::{EditInterest, OlderStack, ResourceEdit, StackEdits};
 use gantrycd_plan::uses::{find_search, searchable_objects};
 use gantrycd_plan::{Action, GapReason, LazyStack, Stack, overlap_uses_of_row};
 use rayon::prelude::*;
@@ -193,24 +191,6 @@ impl<'a> UserSearch<'a> {
                     .entry(block.address.to_string())
                     .or_default();
                 users.insert(link.user.stack());
-            }
-        }
-        // Two states show which part of an output its reader takes. Otherwise each part counts.
-        let has_state = |id: StackId| {
-            let stack = snapshot.stacks.get_lazy(id);
-            stack.is_none_or(|it| it.state.is_some() && it.assumed.is_none())
-        };
-        for (name, readers) in &search.readers {
-            let unproven = Vec::from_iter(
-                readers
-                    .iter()
-                    .filter(|it| !has_state(**it) || !has_state(stack.id)),
-            );
-            if !unproven.is_empty() {
-                for address in find_output_resources(stack, name) {
-                    let users = search.without_row.entry(address.to_string()).or_default();
-                    users.extend(unproven.iter().copied());
-                }
             }
         }
         search

@@ -14,7 +14,7 @@ use crate::harm::passed_values::find_value_harms;
 use crate::harm::stack_moves::find_stack_moves;
 use crate::harm::uses::find_second_matches;
 use crate::revision::retirements::Retirements;
-use crate::{OutputLoss, Snapshot, StackMove, ValueHarm};
+use crate::{FormerObject, OutputLoss, Snapshot, StackMove, ValueHarm};
 
 /// Each update of a snapshot starts with an empty one.
 #[derive(Default)]
@@ -28,6 +28,7 @@ pub(crate) struct Overview {
     /// The limits that have ended the search for the assumed rows of a revision.
     pub(crate) cut_assumptions: CutSearches,
     pub(crate) retirements: Retirements,
+    pub(crate) former_objects: OnceLock<Vec<FormerObject>>,
     realms: OnceLock<BTreeMap<Realm, usize>>,
     stacks_with_harm: OnceLock<FxHashSet<StackId>>,
 }

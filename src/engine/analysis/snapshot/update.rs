@@ -11,6 +11,7 @@ mod edited_copy;
 mod inputs;
 mod modules;
 mod planning;
+mod reviewed_plans;
 
 use std::collections::{HashMap, HashSet};
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -35,6 +36,7 @@ use discovery::{DiscoveredStack, StackUpdates};
 pub use draft::Draft;
 pub use edited_copy::EditedFiles;
 use inputs::InputChanges;
+use reviewed_plans::ReviewedPlans;
 
 /// If an update touches more stacks than this, it is a branch switch, not an edit: their rows are
 /// packed, and the parsed bodies of their blocks are dropped.
@@ -75,10 +77,12 @@ impl Analyzer {
         copy
     }
 
-    /// Keeps the ids of labels as they are, so that an object has one id in all revisions.
-    pub(crate) fn freeze_label_ids(&mut self) {
+    /// From now on, it keeps its plans for the next review. The ids of labels stay as they are, so that
+    /// an object has one id in all revisions.
+    pub(crate) fn start_review(&mut self) {
         if let Some(cache) = &mut self.cache {
-            cache.has_frozen_label_ids = true;
+            cache.is_in_review = true;
+            cache.reviewed_plans.start_review();
         }
     }
 
@@ -179,7 +183,8 @@ struct AnalysisCache {
     /// The stacks of the last edit. Their parsed bodies are kept.
     active_stacks: Vec<Arc<LazyStack>>,
     label_ids: LabelIds,
-    has_frozen_label_ids: bool,
+    is_in_review: bool,
+    reviewed_plans: ReviewedPlans,
     /// See [`Snapshot::has_imported_labels`].
     has_imported_labels: bool,
     /// Whether a stack has had `.tofu` files. Only these make a tool skip files.
@@ -223,7 +228,8 @@ impl AnalysisCache {
             is_outdated: None,
             active_stacks: Vec::new(),
             label_ids: LabelIds::new(),
-            has_frozen_label_ids: false,
+            is_in_review: false,
+            reviewed_plans: ReviewedPlans::default(),
             has_imported_labels: false,
             has_tofu_files: false,
         }
@@ -312,6 +318,7 @@ impl AnalysisCache {
         if registry != *self.snapshot.registry {
             self.snapshot.registry = Arc::new(registry);
             self.snapshot.stacks = Stacks::default();
+            self.reviewed_plans = ReviewedPlans::default();
             self.is_new = true;
         }
     }

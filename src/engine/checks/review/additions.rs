@@ -3,23 +3,41 @@
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::{Grade, Uncertainty, Victim};
 
-use super::Review;
+use super::{AssumedFindings, Reviewer, is_old};
 use crate::outdated_copies::awaits_fetch;
-use crate::{Finding, FindingsByFile, Severity};
+use crate::{Finding, Findings, FindingsByFile, Severity};
 
-impl Review {
-    /// The new findings that only the revision shows. An editor has the others already.
-    pub fn into_additions(mut self) -> (Snapshot, FindingsByFile) {
-        let mut is_proven = self
-            .proven
-            .find_known(&self.snapshot, &self.new)
-            .into_iter();
-        self.new.retain(|_| is_proven.next() == Some(false));
-        for finding in &mut self.new {
-            finding.fit_to_editor(&self.snapshot);
+impl Reviewer<'_> {
+    /// The new findings that only the revision shows, with their snapshot. An editor has `all` already.
+    pub fn find_additions(mut self, all: Findings) -> (Snapshot, FindingsByFile) {
+        let AssumedFindings {
+            older,
+            snapshot,
+            mut findings,
+            is_proven,
+        } = self.assume_applied(&all);
+        let mut is_added = Vec::from_iter(
+            findings
+                .iter()
+                .zip(is_proven)
+                .map(|(it, is_proven)| !is_proven || it.has_edited_use()),
+        );
+        // Most key presses add nothing, and need no findings of the older revision.
+        if is_added.contains(&true) {
+            let is_known = self
+                .find_older_findings(&all, &older)
+                .find_known(&snapshot, &findings);
+            for (position, finding) in findings.iter().enumerate() {
+                is_added[position] &= !is_old(&older, &snapshot, finding, is_known[position]);
+            }
         }
-        let findings = FindingsByFile::new(&self.snapshot, self.new);
-        (self.snapshot, findings)
+        let mut is_added = is_added.into_iter();
+        findings.retain(|_| is_added.next() == Some(true));
+        for finding in &mut findings {
+            finding.fit_to_editor(&snapshot);
+        }
+        let findings = FindingsByFile::new(&snapshot, findings);
+        (snapshot, findings)
     }
 }
 
@@ -32,7 +50,8 @@ impl Finding {
         // decides it.
         if !self.has_custom_severity
             && self.is_cause()
-            && conflict.victims.iter().any(is_likely_reader)
+            && (conflict.victims.iter().any(is_likely_reader)
+                || self.rests_on_unscoped_search(snapshot))
         {
             self.severity = self.severity.max(Severity::Warning);
         }
@@ -52,7 +71,7 @@ impl Finding {
 /// Whether a data source asks for the type and the name of the object, and only states could prove it.
 fn is_likely_reader(victim: &Victim) -> bool {
     use Uncertainty::{OtherParent, UnknownScope, UnknownValues};
-    victim.is_read
+    (victim.is_read || victim.is_from_read)
         && matches!(
             victim.grade,
             Grade::Possible(UnknownScope | OtherParent | UnknownValues)

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::join_briefly;
 use gantrycd_claims::{Conflict, Harm, RowOrStack};
+use gantrycd_inputs::project::{AssumedRead, FoundObjects};
 
 use crate::finding::FindingNote;
 use crate::rules::inputs::analysis_limit;
@@ -30,7 +31,6 @@ impl Finding {
         let stacks = stacks.filter_map(|party| snapshot.stacks.get_lazy(party.stack));
         let assumed = stacks.filter_map(|stack| Some((stack.id, stack.assumed.as_ref()?)));
         let assumed = BTreeMap::from_iter(assumed);
-        let has_assumed_scope = assumed.values().any(|state| state.has_assumed_scope);
         let revision = snapshot.revision.as_ref();
         let Some(revision) = revision.filter(|_| !assumed.is_empty()) else {
             return true;
@@ -62,10 +62,15 @@ impl Finding {
             return true;
         }
         if !self.has_custom_severity {
-            self.severity = self.severity.min(Severity::Warning);
+            let limit = if self.rests_on_unscoped_search(snapshot) {
+                Severity::Information
+            } else {
+                Severity::Warning
+            };
+            self.severity = self.severity.min(limit);
         }
         let stacks = join_briefly(assumed.len(), assumed.keys());
-        let reason = if assumed.values().any(|state| state.extends_copy) {
+        let reason = if assumed.values().any(|state| state.copy.is_some()) {
             format!("the stored state of {stacks} is older")
         } else {
             format!("no state of {stacks} is known")
@@ -74,10 +79,38 @@ impl Finding {
             "{}: {reason}",
             describe_assumed_apply(&revision.name)
         ));
-        if has_assumed_scope {
+        if self
+            .list_assumed_reads(snapshot)
+            .iter()
+            .flatten()
+            .any(|it| it.is_scope_assumed)
+        {
             self.add_note(describe_assumed_scope());
         }
         true
+    }
+
+    /// Whether each victim is a search that may ask in another scope. Tags say less than a name.
+    pub(super) fn rests_on_unscoped_search(&self, snapshot: &Snapshot) -> bool {
+        let reads = self.list_assumed_reads(snapshot);
+        let is_guess = |read: &AssumedRead| {
+            read.is_scope_assumed && matches!(read.found, FoundObjects::BySearch(_))
+        };
+        !reads.is_empty() && reads.into_iter().all(|read| read.is_some_and(is_guess))
+    }
+
+    /// One element for each harmed victim.
+    fn list_assumed_reads<'a>(&self, snapshot: &'a Snapshot) -> Vec<Option<&'a AssumedRead>> {
+        let victims = self.conflict.iter().flat_map(|it| it.victims.iter());
+        let reads = victims.filter(|it| it.is_harmed()).map(|victim| {
+            let state = snapshot
+                .stacks
+                .get_lazy(victim.party.stack)?
+                .assumed
+                .as_ref()?;
+            state.reads.get(snapshot.address(victim.party.row()?))
+        });
+        reads.collect()
     }
 }
 

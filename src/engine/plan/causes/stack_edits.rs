@@ -234,7 +234,7 @@ fn list_differences(old: &ArgumentDigests, new: &ArgumentDigests) -> Vec<Box<str
 
 /// Whether an edited argument can replace the object, and no state shows that it does not.
 fn may_replace(stack: &Stack, address: &Address, row: Option<RowId>, edited: &[Box<str>]) -> bool {
-    let recorded = row.filter(|row| stack.assumed.is_none() && stack.record(*row).is_some());
+    let recorded = row.filter(|row| stack.record(*row).is_some());
     let has_no_doubt = |row: RowId| {
         let extras = &stack.rows[row].extras;
         extras.doubt.is_none() && extras.replacement_doubt.is_none()
@@ -333,18 +333,4 @@ fn output_block<'a>(stack: &'a StackContext, name: &str) -> Option<BlockInstance
         module_instance: InstanceId::ROOT,
         repetition: Repetition::Single,
     })
-}
-
-/// The resources whose attributes an output passes on.
-pub fn find_output_resources(stack: &Stack, name: &str) -> Vec<Address> {
-    let Some((tree, block)) = stack.tree.as_ref().zip(output_block(stack, name)) else {
-        return Vec::new();
-    };
-    let sources =
-        Evaluation::new(tree, &stack.input_variables, stack).find_sources(&block, "value");
-    sources
-        .attributes
-        .into_iter()
-        .map(|source| source.address)
-        .collect()
 }

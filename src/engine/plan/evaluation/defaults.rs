@@ -72,6 +72,15 @@ impl<'a> Evaluations<'a> {
         !std::ptr::eq(self.with_defaults, self.without_defaults)
     }
 
+    /// The evaluation with the defaults, unless the stack is known to get other values.
+    pub(crate) fn likely(&self) -> &'a Evaluation<'a> {
+        if self.stack.completeness.inputs.is_partial() {
+            self.without_defaults
+        } else {
+            self.with_defaults
+        }
+    }
+
     /// Notes that no default can change the names of a row. They then need no second evaluation.
     pub(crate) fn confirm_names(&self, row: RowId) {
         self.confirmed_rows.borrow_mut().insert(row);

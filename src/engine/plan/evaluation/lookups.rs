@@ -72,7 +72,10 @@ impl<'a> Lookup<'a> {
         let inherited = PlacementPart::ALL.map(|part| behavior.placement_argument(part));
         let is_given = |name| set().any(|it| it == name) || inherited.contains(&Some(name));
         let is_in_id = |name| known.used_arguments().any(|it| it == name);
-        let is_exact = known.used_arguments().all(is_given) && set().all(is_in_id);
+        let mut needed = known
+            .used_arguments()
+            .filter(|name| known.adopts_with != Some(name));
+        let is_exact = needed.all(is_given) && set().all(is_in_id);
         is_exact.then(|| self.object.predict_id())?
     }
 

@@ -23,7 +23,7 @@ use super::imports::PendingImports;
 use super::lookup_name::LookupName;
 use super::new_read::NewRead;
 use super::outputs::{OutputRead, RemoteState, StackOutputs};
-use super::overlap_use::OverlapUse;
+use super::overlap_use::{OverlapUse, overlap_uses_of_row};
 use super::place::{ObjectScope, Place};
 use super::possible_read::PossibleRead;
 use super::related_removals::RelatedRemovals;
@@ -128,6 +128,21 @@ impl Deref for Stack {
 }
 
 impl Stack {
+    /// The recorded rows whose object, name or key ends with the next apply.
+    pub fn losing_rows(&self) -> impl Iterator<Item = RowId> {
+        self.rows.indices().take(self.record_count()).filter(|row| {
+            let action = self.rows.change(*row).action;
+            let uses = [&self.overlap_uses, &self.ignored_overlap_uses].into_iter();
+            let mut uses = uses.flat_map(|all| overlap_uses_of_row(all, *row));
+            action.removes_object()
+                || self
+                    .ended_names
+                    .binary_search_by_key(row, |it| it.0)
+                    .is_ok()
+                || action != Action::Forget && uses.any(|used| used.is_removal() || !used.stays())
+        })
+    }
+
     /// Whether the next apply adds resources that have no row, because their identity is unknown.
     pub fn has_unidentified_resources(&self) -> bool {
         !self.unidentified.is_empty()

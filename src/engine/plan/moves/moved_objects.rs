@@ -73,12 +73,6 @@ pub fn moved_objects(
     with_evaluations(old, |other| find(Some(other))).unwrap_or_else(|| find(None))
 }
 
-/// The addresses of the resources that the next apply creates or imports.
-pub fn new_resources(stack: &Stack) -> impl Iterator<Item = Address> {
-    let resources = with_evaluations(stack, |it| list_new_resources(it, stack));
-    resources.unwrap_or_default().into_keys()
-}
-
 /// The objects that may move from `old` to `new`, sorted by their old row. `evaluations` belong
 /// to `new`.
 fn find_moved_objects(

@@ -5,10 +5,11 @@
 
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
-use std::sync::LazyLock;
+use std::sync::{Arc, LazyLock};
 
+use arcstr::ArcStr;
 use gantrycd_inputs::config::{BlockRef, ConfigFile, MergedBlock, MissingFiles, Module};
-use gantrycd_inputs::project::{ModuleTree, NodeId, ProviderLookup};
+use gantrycd_inputs::project::{ModuleTree, NodeId, ProviderLookup, StateAddress};
 use gantrycd_language::eval::{Location, Value, ValueEntry};
 use gantrycd_language::syntax::{Attribute, Body, Expression, ExpressionKind, NestedBlock};
 use regex::Regex;
@@ -54,6 +55,46 @@ pub(super) fn find_output_reads<'a>(
     }
     reads.shrink_to_fit();
     (reads, Vec::from_iter(possible_reads))
+}
+
+/// A read whose state has `*` for each unknown part of its address.
+pub struct GuessedRead {
+    pub state: Arc<StateAddress>,
+    pub name: ArcStr,
+    pub location: Location,
+}
+
+/// The reads of named outputs, also those of which only a part of the address is known.
+pub(crate) fn guess_output_reads<'a>(evaluations: &'a Evaluations<'a>) -> Vec<GuessedRead> {
+    let mut tracer = OutputTracer::new(
+        evaluations.stack,
+        evaluations.tree,
+        evaluations.with_defaults,
+    );
+    tracer.guesses_states = true;
+    tracer.visit_module(InstanceId::ROOT, (ReadMode::Required, None));
+    let mut reads = Vec::new();
+    for OutputRead {
+        state,
+        name,
+        location,
+        ..
+    } in tracer.reads.take()
+    {
+        reads.push(GuessedRead {
+            state,
+            name,
+            location,
+        });
+    }
+    for (PossibleRead { state, name, .. }, location) in tracer.possible_reads.take() {
+        reads.extend(name.map(|name| GuessedRead {
+            state,
+            name,
+            location,
+        }));
+    }
+    reads
 }
 
 /// Sorts the instances of one read: the required ones first, then the doubtful ones.

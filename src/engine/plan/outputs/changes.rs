@@ -205,9 +205,10 @@ impl OutputPrediction {
         let sensitive = outputs.actions.iter().filter(|(name, action)| {
             // An older inventory has no shapes at all.
             let was_sensitive = !shapes.is_empty() && shapes.get(name).is_none();
+            let is_assumed = stack.assumed.is_some() && shapes.get(name).is_some();
             matches!(action, Action::Keep | Action::Update)
                 && !self.changes.changed.contains_key(*name)
-                && (was_sensitive || is_sensitive_output(stack, name))
+                && (was_sensitive || is_sensitive_output(stack, name) && !is_assumed)
         });
         let names = Vec::from_iter(sensitive.map(|(name, _)| name.clone()));
         if names.is_empty() {
@@ -446,7 +447,7 @@ fn is_sensitive_output(stack: &StackContext, name: &str) -> bool {
 }
 
 /// Makes a sensitive part unknown, and drops marks and origins.
-pub(super) fn to_visible_part(value: Value) -> Value {
+pub(crate) fn to_visible_part(value: Value) -> Value {
     if value.is_sensitive() {
         Value::unknown()
     } else if value.is_untyped_empty_sequence() {

@@ -41,6 +41,8 @@ pub(super) struct OutputTracer<'a> {
     pub iterations: Cell<usize>,
     /// Grows whenever an expression selects a part of a traced value.
     pub selections: Cell<usize>,
+    /// Whether it follows a data source whose address is only partly known.
+    pub guesses_states: bool,
     /// With a rehearsal, it visits all blocks and finds `failures` in place of reads.
     pub rehearsal: Option<&'a Rehearsal>,
     pub failures: RefCell<Failures>,
@@ -167,6 +169,10 @@ impl<'a> OutputTracer<'a> {
             possible_reads: RefCell::default(),
             iterations: Cell::new(0),
             selections: Cell::new(0),
+            // Without rows, nothing shows that the stack has ever read a state.
+            guesses_states: stack
+                .real_state()
+                .is_some_and(|state| !state.rows.is_empty()),
             rehearsal: None,
             failures: RefCell::default(),
         }
@@ -321,7 +327,7 @@ impl<'a> OutputTracer<'a> {
             let is_unknown = self.has_instances(data.module_instance, block).is_none();
             let doubt = is_unknown.then(|| Doubt::UnknownInstances(address().into()));
             (state, false, doubt)
-        } else if stack.record_count() > 0 {
+        } else if self.guesses_states {
             let doubt = Doubt::UnknownState(address().into());
             (
                 source.find_state_glob(stack, evaluation, data)?,
@@ -329,7 +335,6 @@ impl<'a> OutputTracer<'a> {
                 Some(doubt),
             )
         } else {
-            // Without rows, nothing shows that the stack has ever read a state.
             return None;
         };
         let defaults = block.attribute("defaults");

@@ -1,5 +1,6 @@
 //! Applies the rules of a type to one row.
 
+mod dns_names;
 mod finder;
 mod further_keys;
 mod readers;
@@ -455,8 +456,12 @@ impl<'a> RowReader<'a, '_> {
         let own = values::recorded(&record.row, self.row.resolved.recorded_claim(), input);
         match input {
             KeyInput::Placement(part) if own.is_empty() => self.placement(part),
-            // Only the state of a cloud repeats the arguments of its provider.
-            KeyInput::Provider(_) if !self.provider.has_identities() => self.planned(input),
+            // Only the real state of a cloud repeats the arguments of its provider.
+            KeyInput::Provider(_)
+                if !self.provider.has_identities() || self.stack.assumed.is_some() =>
+            {
+                self.planned(input)
+            }
             KeyInput::Written(path) => self.written_argument(path).unwrap_or(own),
             KeyInput::Service => self.planned(input),
             KeyInput::Host => self.evaluate_once(input, || {
@@ -514,6 +519,9 @@ impl<'a> RowReader<'a, '_> {
     }
 
     fn new_argument(&self, path: &str) -> KeyValues<'a> {
+        if let Some(host) = self.predict_host(path) {
+            return values::known(Some(host));
+        }
         let configured = || Some(self.configuration?.argument(self.row.address, path));
         let planned = self.argument_in_plan(path).filter(|it| !it.contains(&None));
         let found = planned.or_else(configured).unwrap_or_else(values::unknown);

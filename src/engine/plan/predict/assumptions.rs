@@ -1,41 +1,23 @@
-//! Finds out what holds after the apply of a configuration: the rows in its state, and the defaults
-//! that it uses.
+//! Finds the id that an object has under an assumption, and the defaults that a state confirms.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use arcstr::ArcStr;
-use gantrycd_identity::overlap::{OverlapType, PROVIDER_ATTRIBUTE};
 use gantrycd_identity::replacement::ArgumentChange;
-use gantrycd_identity::stand_in::{UNKNOWN_PART, stand_in};
+use gantrycd_identity::stand_in::UNKNOWN_PART;
 use gantrycd_identity::{
-    Address, IdHash, Identity, IdentityRegistry, Mode, PlacementPart, ProviderRules, RowAttributes,
-    SENSITIVE, StateRow,
+    Address, IdentityRegistry, Mode, PlacementPart, ProviderRules, RowAttributes, StateRow,
 };
 use gantrycd_inputs::project::RowId;
 use gantrycd_language::eval::{Type, Value};
-use index_vec::IndexVec;
 
-use crate::evaluation::{
-    Evaluation, Evaluations, Guesses, InstanceId, PlannedObject, StackConfigReader,
-    find_tag_mention, takes_tags,
-};
-use crate::model::{ScopeKey, Stack, StackPlan, TagMention};
-use crate::overlaps::{KeyNames, StackConfiguration};
+use crate::evaluation::{Evaluation, Evaluations, InstanceId, PlannedObject};
+use crate::model::{ScopeKey, Stack, StackPlan};
+use crate::overlaps::KeyNames;
 
 use super::ids::{IdComparison, NameProof, compare_id, has_other_id, predict_attributes};
 use super::lookup_names::is_instantiated;
-use super::removal::find_destroy_flag;
 use super::{Planner, with_evaluations};
-
-/// The rows that the state has after the first apply of some new resources.
-pub fn assume_rows(
-    stack: &Stack,
-    registry: &IdentityRegistry,
-    addresses: &BTreeSet<Address>,
-) -> Vec<StateRow> {
-    with_evaluations(stack, |it| build_rows(it, registry, stack, addresses)).unwrap_or_default()
-}
 
 /// The id of an object or of a data source, if only its scope is unknown, and the setting for that.
 pub fn unscoped_id(
@@ -83,110 +65,9 @@ impl Planner<'_> {
     pub(super) fn drop_unassumed_removals(&self, plan: &mut StackPlan) {
         if let Some(assumed) = &self.stack.assumed {
             let uses = &mut plan.overlap_uses;
-            uses.retain(|used| !used.is_removal() || assumed.keys.contains(&used.key));
+            uses.retain(|used| !used.is_removal() || assumed.applied.keys.contains(&used.key));
         }
     }
-}
-
-/// The rows that the apply of new resources writes. It leaves out those that are not certain.
-fn build_rows(
-    evaluations: &Evaluations,
-    registry: &IdentityRegistry,
-    stack: &Stack,
-    addresses: &BTreeSet<Address>,
-) -> Vec<StateRow> {
-    let no_rows = IndexVec::new();
-    let mentions_gantrycd =
-        find_tag_mention(evaluations.tree, evaluations.with_defaults.inputs) == TagMention::InCode;
-    let mut reader = StackConfigReader::new(evaluations.tree, evaluations.with_defaults);
-    let configuration =
-        StackConfiguration::new(evaluations.stack, &no_rows, evaluations, mentions_gantrycd);
-    let rows = stack.rows.unpack_all().iter();
-    let claims = rows.filter_map(|row| Some((&row.address, row.planned_claim()?)));
-    let claims = BTreeMap::from_iter(claims);
-    let guesses = Guesses::new(evaluations);
-    let assumed = addresses.iter().filter_map(|address| {
-        let mut row = assume_row(
-            evaluations,
-            registry,
-            &mut reader,
-            address,
-            claims.get(address).copied(),
-        )?;
-        if let Some(key) = find_configuration_key(evaluations, address) {
-            row.attributes.others.insert(PROVIDER_ATTRIBUTE, &key);
-        }
-        add_key_attributes(&configuration, address, &mut row.attributes);
-        let block = evaluations.resource(evaluations.find_resource(address)?);
-        row.attributes.names = evaluations
-            .configured_names(&guesses, address, block)
-            .into();
-        row.attributes.further_ids = predict_unique_names(evaluations, address).into();
-        Some(row)
-    });
-    assumed.collect()
-}
-
-/// The host names and addresses that follow from the arguments of a new resource. Sorted.
-fn predict_unique_names(evaluations: &Evaluations, address: &Address) -> Vec<IdHash> {
-    let mut names = evaluations.prove(
-        |names: &Vec<IdHash>| !names.is_empty(),
-        |evaluation| match evaluation.object_at(address) {
-            Some(object) => object.predict_unique_names(),
-            None => Vec::new(),
-        },
-    );
-    names.sort_unstable();
-    names
-}
-
-fn find_configuration_key(evaluations: &Evaluations, address: &Address) -> Option<String> {
-    ProviderRules::for_type(&address.resource_type).endpoint()?;
-    let resource = evaluations.with_defaults.resource_at(address)?;
-    evaluations
-        .with_defaults
-        .placed_provider(&resource)?
-        .key_in_state()
-}
-
-/// `planned` is the identity of the new resource.
-fn assume_row(
-    evaluations: &Evaluations,
-    registry: &IdentityRegistry,
-    reader: &mut StackConfigReader,
-    address: &Address,
-    planned: Option<&Identity>,
-) -> Option<StateRow> {
-    let id = evaluations.find_resource(address)?;
-    if address.mode == Mode::Data || !evaluations.is_certainly_created(address) {
-        return None;
-    }
-    // An id with this scope equals no id of another stack.
-    let own_scope = stand_in(&format!("scope-of-{}", evaluations.stack.name));
-    let with_id = predict_attributes(evaluations, address).or_else(|| {
-        let (attributes, _) = predict_in_scope(evaluations, address, &own_scope)?;
-        planned.is_none().then_some(attributes)
-    });
-    let configured = reader.resource_config(id, address, None);
-    let source = configured.provider.source.as_deref()?;
-    let attributes = RowAttributes {
-        survives_destroy: may_survive_destroy(evaluations, address)?,
-        ..with_id.unwrap_or_default()
-    };
-    let mut assumed = StateRow {
-        skip_destroy: !find_destroy_flag(evaluations, id)?,
-        ..StateRow::new(address.clone(), source.into(), attributes)
-    };
-    if takes_tags(evaluations.stack, &address.resource_type, source) != Some(false)
-        && let Ok((own, all)) = configured.planned_tags(None)
-    {
-        assumed = assumed.with_tags(own, all);
-    }
-    let is_ignored = evaluations.stack.is_ignored(Some(id));
-    let claim = registry.claim(&assumed, is_ignored).ok();
-    let object = |claim: &Identity| (claim.id.clone(), claim.realm.clone());
-    let claim = claim.filter(|claim| !claim.id.contains(&own_scope));
-    (claim.as_ref().map(object) == planned.map(object)).then_some(assumed)
 }
 
 fn predict_unscoped_id(
@@ -202,7 +83,7 @@ fn predict_unscoped_id(
 }
 
 /// The attributes with the id that an object would have in a scope, and the setting that it lacks.
-fn predict_in_scope(
+pub(crate) fn predict_in_scope(
     evaluations: &Evaluations,
     address: &Address,
     scope: &str,
@@ -222,19 +103,6 @@ fn predict_in_scope(
             key,
         ))
     })
-}
-
-/// Whether an argument may make the provider keep the object.
-fn may_survive_destroy(evaluations: &Evaluations, address: &Address) -> Option<bool> {
-    let resource = evaluations.with_defaults.resource_at(address)?;
-    let arguments = ProviderRules::for_type(&address.resource_type).keeping_arguments;
-    Some(arguments.iter().any(|(name, keeping)| {
-        let value = evaluations.with_defaults.argument(&resource, name);
-        !value.is_null()
-            && value
-                .to_visible_text()
-                .is_none_or(|text| *text == **keeping)
-    }))
 }
 
 /// The root variables that decide whether some recorded rows exist, and which names they have.
@@ -345,26 +213,5 @@ fn compare_row(
                 .then_some(true)
         }
         _ => Some(false),
-    }
-}
-
-/// Adds the arguments in the keys of slots, lists and parents. An unknown one is hidden, like a secret.
-fn add_key_attributes(
-    configuration: &StackConfiguration,
-    address: &Address,
-    attributes: &mut RowAttributes,
-) {
-    let Some(known) = OverlapType::find(&address.resource_type) else {
-        return;
-    };
-    for path in known.stored_attributes(Mode::Managed) {
-        if attributes.text(path).is_some() {
-            continue;
-        }
-        let values = configuration.argument(address, path);
-        let texts = values.iter().map(|it| it.as_deref().unwrap_or(SENSITIVE));
-        if let Some(stored) = known.stored_text(path, texts) {
-            attributes.others.insert(path, &stored);
-        }
     }
 }

@@ -56,7 +56,7 @@ pub(crate) enum NameProof {
 }
 
 /// The attributes with the id of a new object at an address, if that id is certain.
-pub(super) fn predict_attributes(
+pub(crate) fn predict_attributes(
     evaluations: &Evaluations,
     address: &Address,
 ) -> Option<RowAttributes> {

@@ -134,7 +134,7 @@ impl Planner<'_> {
 }
 
 /// The value of `destroy` in the `lifecycle` of a resource. Terraform ignores it in an override file.
-pub(super) fn find_destroy_flag(evaluations: &Evaluations, id: ResourceId) -> Option<bool> {
+pub(crate) fn find_destroy_flag(evaluations: &Evaluations, id: ResourceId) -> Option<bool> {
     const FLAG: (&str, bool) = ("destroy", true);
     let (block, evaluation) = (evaluations.resource(id), evaluations.with_defaults);
     let merged = lifecycle_flag(evaluations, id, FLAG);

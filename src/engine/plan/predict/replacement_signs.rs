@@ -265,6 +265,10 @@ impl<'a> SignFinder<'a> {
         planner.evaluations.is_certainly_created(address)
             && !has_unread_files
             && stack.imports_of(address).is_empty()
+            && !stack
+                .assumed
+                .as_ref()
+                .is_some_and(|it| it.may_lack(address))
             && stack
                 .state
                 .iter()

@@ -165,14 +165,26 @@ impl LazyStack {
         if self.copied_at() == input.copied_at() {
             return self.clone();
         }
-        let mut renewed = Self::clone(self);
-        renewed.input.definition = input.definition.clone();
+        self.with_input(StackInput {
+            definition: input.definition.clone(),
+            ..self.input.clone()
+        })
+    }
+
+    /// The same plan for inputs with the same content.
+    pub fn with_input(&self, mut input: StackInput) -> Arc<Self> {
+        input.read_log = self.read_log.clone();
+        let mut renewed = Self {
+            input,
+            ..self.clone()
+        };
+        let pinned = renewed.pinned_input();
         let planned = match &mut renewed.planning {
             Planning::Done(stack) => Some(stack),
             Planning::Deferred { stack, .. } => stack.get_mut(),
         };
         if let Some(stack) = planned {
-            Arc::make_mut(stack).context.input.definition = input.definition.clone();
+            Arc::make_mut(stack).context.input = pinned;
         }
         renewed.into()
     }

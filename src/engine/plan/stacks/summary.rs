@@ -10,12 +10,16 @@ use arcstr::ArcStr;
 use gantrycd_inputs::project::RowId;
 use serde::{Deserialize, Serialize};
 
-use crate::evaluation::Evaluation;
+use crate::evaluation::{Evaluation, Evaluations};
 use crate::model::{Limited, ScopeKey, Stack, StackContext};
-use crate::outputs::{NextOutputs, OutputChanges, PassedValue, find_passed_values};
+use crate::outputs::{
+    GuessedRead, NextOutputs, OutputChanges, PassedValue, find_passed_values, guess_output_reads,
+};
+use crate::predict::with_evaluations;
 use crate::uses::{
-    ArgumentIds, ExactSearch, SearchChanges, find_argument_ids, find_search_changes,
-    list_exact_searches,
+    ArgumentIds, ExactSearch, FoundAttribute, Reference, SearchChanges, WrittenObject,
+    WrittenSearch, find_argument_ids, find_result_references, find_search_changes,
+    list_exact_searches, list_written_objects, list_written_searches,
 };
 
 use super::LazyStack;
@@ -80,6 +84,38 @@ impl LazyStack {
         self.answers.get_or_init(|| self.search(find_passed_values))
     }
 
+    /// No summary has them, but they need no plan either.
+    pub fn written_searches(&self) -> &[WrittenSearch] {
+        self.evaluate_once::<Vec<_>>(list_written_searches)
+    }
+
+    /// The same for the objects that a search can find.
+    pub fn written_objects(&self) -> &[WrittenObject] {
+        self.evaluate_once::<Vec<_>>(list_written_objects)
+    }
+
+    /// See [`find_result_references`].
+    pub fn result_references(&self) -> &[Reference<FoundAttribute>] {
+        self.answers
+            .get_or_init::<Vec<_>>(|| self.search(find_result_references))
+    }
+
+    /// See [`guess_output_reads`].
+    pub fn guessed_reads(&self) -> &[GuessedRead] {
+        self.evaluate_once::<Vec<_>>(guess_output_reads)
+    }
+
+    fn evaluate_once<T: Default + Send + Sync + 'static>(
+        &self,
+        find: impl for<'e> FnOnce(&'e Evaluations<'e>) -> T,
+    ) -> &T {
+        self.answers.get_or_init(|| {
+            let found = with_evaluations(&self.evaluation_context(), find);
+            self.drop_inactive_bodies();
+            found.unwrap_or_default()
+        })
+    }
+
     /// The scope that the block or the state shows for one of its [logins](Self::logins).
     pub fn login_scope(&self, key: &ScopeKey) -> Option<&Arc<str>> {
         let scopes = self
@@ -100,7 +136,7 @@ impl LazyStack {
         NextOutputs::new(self, changes, planned, names)
     }
 
-    pub(super) fn search<T>(&self, find: impl FnOnce(&Stack) -> T) -> T {
+    pub(crate) fn search<T>(&self, find: impl FnOnce(&Stack) -> T) -> T {
         let found = find(&self.force().temporary());
         // The parsed bodies of all stacks would need too much memory.
         self.drop_inactive_bodies();

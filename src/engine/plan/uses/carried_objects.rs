@@ -2,19 +2,25 @@
 //!
 //! The code shows them, whatever surrounds the id. The state adds those that an edit has taken out.
 
+use std::sync::Arc;
+
 use arcstr::ArcStr;
 use gantrycd_base::text::KeyHash;
-use gantrycd_identity::mention::{ID_ATTRIBUTES, OwnName, PlainName, ReferringType, has_objects};
+use gantrycd_identity::mention::{
+    ID_ATTRIBUTES, OwnName, PlainName, ReferringType, has_generated_id, has_objects,
+};
 use gantrycd_identity::overlap::OverlapType;
 use gantrycd_identity::replacement::{ComparedArgument, ReplacementTable, Trait};
 use gantrycd_identity::template::split_path;
-use gantrycd_identity::{Address, IdHash, InstanceKey, Mode, ResourceType, find_ids};
+use gantrycd_identity::{Address, IdHash, InstanceKey, Mode, ResourceType, StateRow, find_ids};
 use gantrycd_inputs::project::{RowId, StateAddress, StateIdentity};
 use gantrycd_inputs::state::OutputShape;
 use serde::{Deserialize, Serialize};
 
 use crate::evaluation::{BlockInstance, Evaluations, InstanceId, Repetition, SourceAttribute};
 use crate::model::{Action, Stack};
+
+use super::declared_names::{LinkedBlock, link_block};
 
 /// An output or a parameter, or a part of its value.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -27,7 +33,9 @@ pub struct Carrier {
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct CarriedObject {
     pub carrier: Carrier,
-    pub address: ArcStr,
+    pub block: Arc<LinkedBlock>,
+    /// Empty for a whole resource, and if only the state shows the object.
+    attribute: ArcStr,
     /// `None` if no state has the object, or no id of it is known.
     pub recorded: Option<(RowId, CarriedId)>,
     /// Whether both the state and the code have it there.
@@ -84,11 +92,11 @@ impl CarriedObject {
         let (row, _) = stack.records_enumerated().find(|(row, record)| {
             stack.rows.change(*row).action == Action::Destroy
                 && record.row.deposed.is_none()
-                && record.row.address.to_string() == *self.address
+                && record.row.address.to_string() == *self.block.address
         })?;
         let id = match self.recorded {
             Some((_, id)) => id,
-            None => choose_id(stack, row, "name", None)?,
+            None => choose_id(stack, row, &self.attribute, None)?,
         };
         Some(Self {
             recorded: Some((row, id)),
@@ -154,7 +162,7 @@ fn list_objects(
     mut sources: Vec<SourceAttribute>,
     shape: Option<&OutputShape>,
 ) -> Vec<CarriedObject> {
-    sources.retain(is_object);
+    sources.retain(|it| it.address.mode == Mode::Managed && is_object(it));
     let mut found = Vec::new();
     for (path, reference) in shape.into_iter().flat_map(OutputShape::list_references) {
         let row = RowId::new(reference.row);
@@ -174,29 +182,29 @@ fn list_objects(
                     state: carrier.state.clone(),
                     path: [&carrier.path[..], &path].concat(),
                 },
-                address: address.to_string().into(),
+                block: link_block(evaluations, address),
+                attribute: ArcStr::new(),
                 recorded: Some((row, id)),
                 is_unchanged: sources.iter().any(|it| it.address == *address),
             });
         }
     }
     for source in sources.iter().filter(|it| !it.flow.is_uncertain) {
-        let (address, carrier) = (
-            ArcStr::from(source.address.to_string()),
-            carrier.join(source.flow.position()),
-        );
+        let block = link_block(evaluations, &source.address);
+        let carrier = carrier.join(source.flow.position());
         let is_one_of_several = source.flow.selection.is_some() && sources.len() > 1;
         // The state knows the keys that a loop gives.
         if !is_one_of_several
             && !found
                 .iter()
-                .any(|it| it.address == address && it.carrier.path.starts_with(&carrier.path))
+                .any(|it| it.block == block && it.carrier.path.starts_with(&carrier.path))
         {
             let row = find_row(evaluations, stack, &source.address);
             let id = row.and_then(|row| choose_id(stack, row, source.attribute(), None));
             let object = CarriedObject {
                 carrier,
-                address,
+                block,
+                attribute: source.attribute().into(),
                 recorded: row.zip(id),
                 is_unchanged: false,
             };
@@ -212,10 +220,9 @@ fn list_objects(
 }
 
 /// Whether it is a whole resource, or an attribute that leads to its object, unlike a port.
-fn is_object(source: &SourceAttribute) -> bool {
+pub(super) fn is_object(source: &SourceAttribute) -> bool {
     let (resource_type, attribute) = (&source.address.resource_type, source.attribute());
-    source.address.mode == Mode::Managed
-        && has_objects(resource_type)
+    has_objects(resource_type)
         && (attribute.is_empty()
             || source.names_object()
             || ReferringType::new(Mode::Managed, resource_type).is_own_name(attribute))
@@ -233,7 +240,12 @@ fn find_row(evaluations: &Evaluations, stack: &Stack, address: &Address) -> Opti
 
 /// The name that an attribute or a text is, or else the id of the object. If the row has no id, a name
 /// that ends together with the attribute stands for it.
-fn choose_id(stack: &Stack, at: RowId, attribute: &str, text: Option<&str>) -> Option<CarriedId> {
+pub(super) fn choose_id(
+    stack: &Stack,
+    at: RowId,
+    attribute: &str,
+    text: Option<&str>,
+) -> Option<CarriedId> {
     let row = &stack.record(at)?.row;
     let names = row.own_names();
     let written = text.and_then(PlainName::find).map(|name| name.id);
@@ -245,10 +257,13 @@ fn choose_id(stack: &Stack, at: RowId, attribute: &str, text: Option<&str>) -> O
     }
     // Its other ids can be those of parts, which an update removes.
     let full_id = row.attributes.full_id().and_then(|id| hash_id(id));
-    if let Some(id) = row.own_ids().min_by_key(|id| Some(*id) != full_id) {
+    let resource_type = &row.address.resource_type;
+    let is_opaque = stack.assumed.is_some() && full_id.is_none();
+    if let Some(id) = row.own_ids().min_by_key(|id| Some(*id) != full_id)
+        && (!is_opaque || is_generated(row, attribute))
+    {
         return Some(CarriedId { id, is_name: false });
     }
-    let resource_type = &row.address.resource_type;
     let is_source = |name: &&OwnName| changes_with(resource_type, attribute, &name.path);
     let stand_in = names
         .iter()
@@ -261,6 +276,25 @@ fn choose_id(stack: &Stack, at: RowId, attribute: &str, text: Option<&str>) -> O
     stand_in.map(CarriedId::from)
 }
 
+/// Whether each new object gets another value of an attribute. A new object can have the old name.
+fn is_generated(row: &StateRow, attribute: &str) -> bool {
+    let resource_type = &row.address.resource_type;
+    let mut names = row.attributes.names.iter();
+    has_generated_id(&row.address)
+        && !(attribute.ends_with("name")
+            && ReferringType::new(Mode::Managed, resource_type).is_usual_name(attribute))
+        && !names.any(|name| repeats(resource_type, attribute, &name.path))
+}
+
+/// Whether a computed attribute is a copy of an argument.
+fn repeats(resource_type: &str, attribute: &str, argument: &str) -> bool {
+    let mut repeated = OverlapType::find(resource_type)
+        .into_iter()
+        .flat_map(OverlapType::references);
+    repeated.any(|it| it == (attribute, Some(argument)))
+        || attribute == "id" && ResourceType::find(resource_type).is_imported_by(argument)
+}
+
 /// Whether a computed attribute gets another value if the name in an argument does.
 fn changes_with(resource_type: &str, attribute: &str, argument: &str) -> bool {
     let is_id =
@@ -270,12 +304,8 @@ fn changes_with(resource_type: &str, attribute: &str, argument: &str) -> bool {
         return true;
     }
     let mut compared = ComparedArgument::list(Mode::Managed, resource_type).iter();
-    let mut repeated = OverlapType::find(resource_type)
-        .into_iter()
-        .flat_map(OverlapType::references);
     compared.any(|it| it.path == argument && !it.has(Trait::May) && !it.has(Trait::Updates))
-        || repeated.any(|it| it == (attribute, Some(argument)))
-        || attribute == "id" && ResourceType::find(resource_type).is_imported_by(argument)
+        || repeats(resource_type, attribute, argument)
 }
 
 /// The names of a whole resource, each at the key by which a reader selects it.

@@ -6,6 +6,7 @@ use arcstr::ArcStr;
 use gantrycd_identity::mention::{Guess, NameForm, OwnName, PlainName, ReferringType, TypeWords};
 use gantrycd_identity::search::TextHash;
 use gantrycd_identity::{Address, IdHash, Mode, PlacementPart, ResourceType};
+use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::RowId;
 use gantrycd_inputs::state::saved_plan::ResourceAction;
 use gantrycd_language::eval::Location;
@@ -34,6 +35,17 @@ pub struct LinkedBlock {
     /// As Terraform would print it.
     pub address: ArcStr,
     pub location: Option<Location>,
+}
+
+pub(super) fn link_block(evaluations: &Evaluations, address: &Address) -> Arc<LinkedBlock> {
+    let location = evaluations.find_resource(address).and_then(|id| {
+        let header = evaluations.resource(id).base().header_location();
+        evaluations.tree.editable_location(id.module_node, header)
+    });
+    Arc::new(LinkedBlock {
+        address: address.to_string().into(),
+        location,
+    })
 }
 
 /// The search in one stack.
@@ -69,7 +81,12 @@ impl NameSearch<'_, '_> {
         let mut names = self
             .evaluations
             .configured_names(self.guesses, address, block.block);
-        names.extend(self.predict_ids(block, address));
+        names.extend(predict_ids(
+            self.evaluations,
+            self.guesses,
+            address,
+            block.block,
+        ));
         if names.is_empty() {
             return Vec::new();
         }
@@ -80,50 +97,6 @@ impl NameSearch<'_, '_> {
             has_unknown_parent: needs_parent && name.parent.is_none(),
             ..ObjectName::new(name, address, place)
         }))
-    }
-
-    /// The ids of a new object. It also gets those with any account, for users whose account is unknown.
-    fn predict_ids(&self, block: &UsingBlock, address: &Address) -> Vec<OwnName> {
-        let known = ResourceType::find(&address.resource_type);
-        if !known.owns_predictable_id() {
-            return Vec::new();
-        }
-        let predict =
-            |object: &dyn PlannedObject, placement: &dyn Fn(PlacementPart) -> Option<Arc<str>>| {
-                let mut ids = known.fill_names(&|name| object.argument(name), placement);
-                ids.extend(known.fill_own_id(&|name| object.argument(name), placement));
-                ids
-            };
-        let certain = self.evaluations.prove(
-            |ids: &Vec<IdHash>| !ids.is_empty(),
-            |evaluation| match evaluation.instance_at(address, block.block) {
-                Some(resource) => {
-                    let object = evaluation.object(resource);
-                    predict(&object, &|part| object.placement(part))
-                }
-                None => Vec::new(),
-            },
-        );
-        let mut names = Vec::from_iter(certain.iter().map(|id| to_name(*id, NameForm::Id)));
-        let evaluation = self.guesses.equal_inputs();
-        if let Some(resource) = evaluation.instance_at(address, block.block) {
-            let object = evaluation.object(resource);
-            let placement = |part| {
-                object
-                    .placement(part)
-                    .or_else(|| evaluation.guess_placement(part))
-            };
-            let any_account = |part| match part {
-                PlacementPart::Account => Some(ANY_ACCOUNT.into()),
-                _ => placement(part),
-            };
-            for id in [predict(&object, &placement), predict(&object, &any_account)].concat() {
-                if names.iter().all(|name| name.id != id) {
-                    names.push(to_name(id, NameForm::Guessed(Guess::EqualInputs)));
-                }
-            }
-        }
-        names
     }
 
     /// The names that the call of an unread module probably gives to its objects, of any type.
@@ -155,6 +128,55 @@ impl NameSearch<'_, '_> {
         });
         names.collect()
     }
+}
+
+/// The ids of a new object. It also gets those with any account, for users whose account is unknown.
+pub(crate) fn predict_ids(
+    evaluations: &Evaluations,
+    guesses: &Guesses,
+    address: &Address,
+    block: &MergedBlock,
+) -> Vec<OwnName> {
+    let known = ResourceType::find(&address.resource_type);
+    if !known.owns_predictable_id() {
+        return Vec::new();
+    }
+    let predict = |object: &dyn PlannedObject,
+                   placement: &dyn Fn(PlacementPart) -> Option<Arc<str>>| {
+        let mut ids = known.fill_names(&|name| object.argument(name), placement);
+        ids.extend(known.fill_own_id(&|name| object.argument(name), placement));
+        ids
+    };
+    let certain = evaluations.prove(
+        |ids: &Vec<IdHash>| !ids.is_empty(),
+        |evaluation| match evaluation.instance_at(address, block) {
+            Some(resource) => {
+                let object = evaluation.object(resource);
+                predict(&object, &|part| object.placement(part))
+            }
+            None => Vec::new(),
+        },
+    );
+    let mut names = Vec::from_iter(certain.iter().map(|id| to_name(*id, NameForm::Id)));
+    let evaluation = guesses.equal_inputs();
+    if let Some(resource) = evaluation.instance_at(address, block) {
+        let object = evaluation.object(resource);
+        let placement = |part| {
+            object
+                .placement(part)
+                .or_else(|| evaluation.guess_placement(part))
+        };
+        let any_account = |part| match part {
+            PlacementPart::Account => Some(ANY_ACCOUNT.into()),
+            _ => placement(part),
+        };
+        for id in [predict(&object, &placement), predict(&object, &any_account)].concat() {
+            if names.iter().all(|name| name.id != id) {
+                names.push(to_name(id, NameForm::Guessed(Guess::EqualInputs)));
+            }
+        }
+    }
+    names
 }
 
 /// The names that a real plan gives to objects.

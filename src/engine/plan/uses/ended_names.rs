@@ -42,13 +42,10 @@ pub(crate) fn find_ended_names(
         let mut lost = Vec::new();
         if stack.assumed.is_some() {
             let new = evaluations.configured_names(&guesses, row.planned_address(), block);
-            let has_path = |name: &&OwnName| new.iter().any(|it| it.path == name.path);
-            lost.extend(
-                names
-                    .iter()
-                    .filter(has_path)
-                    .filter(|old| new.iter().all(|it| it.id != old.id)),
-            );
+            lost.extend(names.iter().filter(|old| {
+                has_other_text(old, &new) && !block.may_ignore_path(&old.path)
+                    || gets_prefix(row, old)
+            }));
         } else if evaluations.find_unread_block(row).is_none()
             && let Some(resource) = evaluations
                 .without_defaults
@@ -88,6 +85,21 @@ pub(crate) fn find_ended_names(
     ended.sort_unstable();
     ended.dedup();
     ended
+}
+
+/// Whether a block now writes other names in the place of an assumed one.
+fn has_other_text(old: &OwnName, new: &[OwnName]) -> bool {
+    let is_guess = |name: &OwnName| matches!(name.form, NameForm::Guessed(_));
+    let mut in_place = new.iter().filter(|name| name.path == old.path).peekable();
+    in_place.peek().is_some()
+        && new.iter().all(|name| name.id != old.id)
+        // An unknown value may give the known name again.
+        && (is_guess(old) || !in_place.any(is_guess))
+}
+
+/// Whether the provider builds the name of the new object from a prefix.
+fn gets_prefix(row: &ResolvedRow, old: &OwnName) -> bool {
+    matches!(row.change.reason(), Some(PlanReason::Replaced(changed)) if changed.strip_suffix("_prefix") == Some(&*old.path))
 }
 
 /// Whether the name `id` stays while another name changes. Without a digit, a generated id has the form
@@ -205,7 +217,18 @@ pub(super) fn ends_name(change: &ResourceChange, name: &OwnName) -> bool {
         return false;
     }
     let mut unknown = after.unknown_attributes.iter();
-    if unknown.any(|it| **it == *split_path(&name.path).0) {
+    // A plan names the remaining parts, although their other attributes are unknown.
+    let mut parts = ResourceType::find(&change.address.resource_type)
+        .parts
+        .iter();
+    let lists_parts = parts.any(|part| part.argument() == name.path)
+        && after
+            .row
+            .attributes
+            .names
+            .iter()
+            .any(|new| new.path == name.path);
+    if !lists_parts && unknown.any(|it| **it == *split_path(&name.path).0) {
         return change.action == ResourceAction::Replace;
     }
     // A plan repeats the old name in `id`, although the apply changes both.

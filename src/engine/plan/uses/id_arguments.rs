@@ -361,7 +361,8 @@ impl IdSearch<'_, '_> {
             let own = FxHashSet::from_iter(own.iter().map(|mention| mention.id));
             ids.retain(|mention, _| own.contains(&mention.id));
         }
-        if !is_recorded && !self.stack.knows_all_rows() {
+        // An assumed row has no mentions.
+        if !self.stack.knows_all_rows() && (!is_recorded || self.stack.assumed.is_some()) {
             let proven = ids
                 .iter()
                 .filter(|(_, evidence)| **evidence != Evidence::Possible);

@@ -1,26 +1,31 @@
-//! Finds the arguments that read an output or a parameter. They use the objects that it carries, also
-//! inside of a script or an encoding, where no state shows the id.
+//! Finds the arguments that read an output, a parameter or a data source. They use the objects that it
+//! carries, also inside of a script or an encoding, where no state shows the id.
 
 use std::sync::Arc;
 
 use arcstr::ArcStr;
 use gantrycd_identity::mention::{KeyMeaning, ReferringType, is_policy_key};
-use gantrycd_identity::{InstanceKey, MentionKind, Mode, ResourceType};
+use gantrycd_identity::naming::is_id_argument;
+use gantrycd_identity::search::SearchType;
+use gantrycd_identity::{Address, IdHash, InstanceKey, MentionKind, Mode, ResourceType};
 use gantrycd_inputs::project::{RowId, StateAddress};
 use gantrycd_language::eval::{Location, Type};
 use serde::{Deserialize, Serialize};
 
-use crate::evaluation::{BlockInstance, Evaluation, Evaluations, Flow, OutputSource};
+use crate::evaluation::{
+    BlockInstance, Evaluation, Evaluations, Flow, OutputSource, SourceAttribute, ValueSources,
+};
 use crate::model::{Doubt, Stack};
+use crate::predict::with_evaluations;
 
-use super::carried_objects::Carrier;
+use super::carried_objects::{Carrier, choose_id, is_object};
 use super::declared_names::LinkedBlock;
-use super::using_blocks::{UsingBlock, UsingInstance, find_argument};
+use super::using_blocks::{UsingBlock, UsingInstance, find_argument, list_using_blocks};
 
 /// An argument of an applied resource gets the value of an output or a parameter.
 #[derive(PartialEq, Debug, Serialize, Deserialize)]
-pub struct Reference {
-    pub carrier: Carrier,
+pub struct Reference<Source = Carrier> {
+    pub carrier: Source,
     /// Whether it takes only a part of the value, by keys that are not known.
     pub is_selection: bool,
     /// Whether it may take another value instead.
@@ -33,15 +38,84 @@ pub struct Reference {
     pub doubt: Option<Doubt>,
 }
 
+/// The id or the name of the object that a data source has found.
+#[derive(PartialEq)]
+pub struct FoundAttribute {
+    pub data_source: Address,
+    attribute: ArcStr,
+}
+
+impl FoundAttribute {
+    /// Its value, if the data source has asked for the object of a row. `None` if it returns another type.
+    pub fn find_value(&self, owner: &Stack, row: RowId) -> Option<IdHash> {
+        let [found, owned] = [&self.data_source, owner.address(row)].map(|it| {
+            SearchType::find(&it.resource_type).map_or(&*it.resource_type, |search| search.finds)
+        });
+        let value = choose_id(owner, row, &self.attribute, None)?;
+        (found == owned).then_some(value.id)
+    }
+}
+
 pub(super) fn find_references(
     evaluations: &Evaluations,
     stack: &Stack,
     blocks: &[UsingBlock],
 ) -> Vec<Reference> {
-    let mut found = Vec::new();
     if stack.read_states.is_empty() {
-        return found;
+        return Vec::new();
     }
+    list_references(evaluations, stack, blocks, |search, sources| {
+        search.find_carriers(sources)
+    })
+}
+
+/// Only a stack without a state needs these. A state has the ids that its arguments have got.
+pub(crate) fn find_result_references(stack: &Stack) -> Vec<Reference<FoundAttribute>> {
+    let found = with_evaluations(stack, |evaluations| {
+        list_references(
+            evaluations,
+            stack,
+            &list_using_blocks(evaluations),
+            |_, sources| {
+                sources
+                    .attributes
+                    .into_iter()
+                    .filter_map(to_found_attribute)
+                    .collect()
+            },
+        )
+    });
+    found.unwrap_or_default()
+}
+
+fn to_found_attribute(mut source: SourceAttribute) -> Option<(FoundAttribute, Flow)> {
+    let attribute = match source.attribute() {
+        _ if source.address.mode != Mode::Data => return None,
+        "ids" => "id".into(),
+        name if is_object(&source) && !name.is_empty() => name.into(),
+        _ => return None,
+    };
+    // It takes one entry of a list.
+    source.flow.is_uncertain |= source.path.len() > 1 || source.flow.selection.is_some();
+    Some((
+        FoundAttribute {
+            data_source: source.address,
+            attribute,
+        },
+        source.flow,
+    ))
+}
+
+/// Picks the carriers among the sources of an argument.
+type CarrierFinder<Source> = fn(&ReferenceSearch, ValueSources) -> Vec<(Source, Flow)>;
+
+fn list_references<Source>(
+    evaluations: &Evaluations,
+    stack: &Stack,
+    blocks: &[UsingBlock],
+    find_carriers: CarrierFinder<Source>,
+) -> Vec<Reference<Source>> {
+    let mut found = Vec::new();
     let without_outputs = evaluations.with_defaults.without_outputs();
     let search = ReferenceSearch {
         evaluations,
@@ -63,7 +137,7 @@ pub(super) fn find_references(
                     && !instance.is_off_by_default;
             if is_applied {
                 for name in &names {
-                    search.add_argument(block, &instance, name, &mut found);
+                    search.add_argument(block, &instance, name, find_carriers, &mut found);
                 }
             }
         }
@@ -79,17 +153,25 @@ struct ReferenceSearch<'a> {
 }
 
 impl ReferenceSearch<'_> {
-    fn add_argument(
+    fn add_argument<Source>(
         &self,
         block: &UsingBlock,
         instance: &UsingInstance,
         name: &str,
-        found: &mut Vec<Reference>,
+        find_carriers: CarrierFinder<Source>,
+        found: &mut Vec<Reference<Source>>,
     ) {
         let Some(resource) = self.evaluation.instance_at(&instance.address, block.block) else {
             return;
         };
-        for (carrier, flow) in self.find_carriers(&resource, name) {
+        let value = self.evaluation.argument_or_blocks(&resource, name);
+        if value.is_wholly_known() || matches!(value.ty(), Type::Bool | Type::Number) {
+            return;
+        }
+        let sources = self
+            .evaluation
+            .find_sources_through_templates(&resource, name);
+        for (carrier, flow) in find_carriers(self, sources) {
             let mut keys = flow.keys.iter().filter_map(|key| match key {
                 InstanceKey::Name(name) => Some(name.as_str()),
                 InstanceKey::Index(_) => None,
@@ -115,14 +197,10 @@ impl ReferenceSearch<'_> {
         }
     }
 
-    fn find_carriers(&self, block: &BlockInstance, name: &str) -> Vec<(Carrier, Flow)> {
-        let (evaluation, mut found) = (self.evaluation, Vec::new());
-        let value = evaluation.argument_or_blocks(block, name);
-        if value.is_wholly_known() || matches!(value.ty(), Type::Bool | Type::Number) {
-            return found;
-        }
-        let sources = evaluation.find_sources_through_templates(block, name);
+    fn find_carriers(&self, sources: ValueSources) -> Vec<(Carrier, Flow)> {
+        let mut found = Vec::new();
         for source in sources.attributes {
+            let source = self.find_asked_id(&source).unwrap_or(source);
             if source.address.mode == Mode::Data
                 && let Some(data) = self.evaluations.with_defaults.resource_at(&source.address)
                 && let Some(state) = self.find_state(&data, source.attribute())
@@ -134,6 +212,26 @@ impl ReferenceSearch<'_> {
             found.extend(self.find_unit_input(reference, flow).into_iter().flatten());
         }
         found
+    }
+
+    /// A data source that asks for an id returns that object. A state would show this.
+    fn find_asked_id(&self, result: &SourceAttribute) -> Option<SourceAttribute> {
+        if self.stack.knows_all_rows()
+            || result.address.mode != Mode::Data
+            || !is_id_argument(result.attribute())
+        {
+            return None;
+        }
+        let data = self.evaluation.resource_at(&result.address)?;
+        let [mut id] = self
+            .evaluation
+            .find_sources(&data, "id")
+            .attributes
+            .try_into()
+            .ok()?;
+        id.flow.is_uncertain |= result.flow.is_uncertain;
+        id.flow.keys.clone_from(&result.flow.keys);
+        Some(id)
     }
 
     fn find_state(&self, data: &BlockInstance, attribute: &str) -> Option<StateAddress> {

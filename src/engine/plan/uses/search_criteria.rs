@@ -79,7 +79,7 @@ pub fn find_search(stack: &Stack, row: RowId) -> Option<Search> {
 }
 
 fn asks_only_by_name(evaluations: &Evaluations, row: &ResolvedRow) -> bool {
-    let evaluation = choose_evaluation(evaluations);
+    let evaluation = evaluations.likely();
     let data = evaluation.resource_at(row.planned_address());
     evaluations.find_unread_block(row).is_none()
         && data.is_some_and(|it| {
@@ -87,13 +87,31 @@ fn asks_only_by_name(evaluations: &Evaluations, row: &ResolvedRow) -> bool {
         })
 }
 
-/// The state confirms a default, or shows that the criteria differ.
-fn choose_evaluation<'e, 'a>(evaluations: &'e Evaluations<'a>) -> &'e Evaluation<'a> {
-    if evaluations.stack.completeness.inputs.is_partial() {
-        evaluations.without_defaults
-    } else {
-        evaluations.with_defaults
+/// The criteria of a data source that no state has, and the properties that its row would have. `None`
+/// if it may ask for further tags, or takes the most recent object.
+pub(super) fn read_written_search(
+    evaluation: &Evaluation,
+    data: &BlockInstance,
+    search_type: &SearchType,
+) -> Option<(Vec<Criterion>, Vec<Property>)> {
+    let search = ConfiguredSearch::read(evaluation, data, search_type);
+    if takes_most_recent(evaluation, data) || search.find_unknown_part().is_some() {
+        return None;
     }
+    let mut wanted = Vec::new();
+    for (name, criterion) in &search.criteria {
+        match &criterion.values {
+            Some(values) => wanted.extend(values),
+            None => wanted.push(Property::wanted(*name, "*")),
+        }
+    }
+    wanted.sort_unstable();
+    Some((search.confirm(&wanted)?, wanted))
+}
+
+fn takes_most_recent(evaluation: &Evaluation, data: &BlockInstance) -> bool {
+    let value = evaluation.argument(data, MOST_RECENT);
+    !value.is_null() && value.as_bool() != Some(false)
 }
 
 /// `None` if the data source is gone, takes the most recent object, or was edited.
@@ -109,10 +127,10 @@ pub(super) fn read_search(
         let is_gone = evaluations.is_module_excluded(address);
         return (!is_gone).then(|| Search::recorded(recorded, doubt));
     }
-    let evaluation = choose_evaluation(evaluations);
+    // The state confirms a default, or shows that the criteria differ.
+    let evaluation = evaluations.likely();
     let instance = evaluation.resource_at(address)?;
-    let most_recent = evaluation.argument(&instance, MOST_RECENT);
-    if !most_recent.is_null() && most_recent.as_bool() != Some(false) {
+    if takes_most_recent(evaluation, &instance) {
         return None;
     }
     let search_type = SearchType::find(&address.resource_type)?;
@@ -286,6 +304,12 @@ impl ConfiguredSearch {
 }
 
 impl Criterion {
+    pub fn is_about_tag(&self) -> bool {
+        self.label
+            .as_ref()
+            .is_some_and(|it| it.starts_with(TAG_FILTER))
+    }
+
     /// `None` if it is unknown.
     pub fn matches(&self, object: &ObjectProperties) -> Option<bool> {
         if !self.patterns.is_empty()

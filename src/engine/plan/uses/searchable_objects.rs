@@ -302,6 +302,40 @@ pub(super) fn configured_properties(
     properties
 }
 
+/// The known properties after the apply of a block. `None` for a type without searches.
+pub(crate) fn assume_properties(
+    evaluation: &Evaluation,
+    address: &Address,
+    instance: &BlockInstance,
+) -> Option<Arc<[Property]>> {
+    let search_type = SearchType::find(&address.resource_type)?;
+    let written = configured_properties(evaluation, instance, search_type);
+    let own = evaluation.argument(instance, instance.block.tag_scheme().own);
+    let properties = written.values.iter().filter_map(|(&name, &value)| {
+        let kind = if !written.texts.contains_key(&name) {
+            PropertyKind::Attribute
+        } else if own
+            .entries()
+            .iter()
+            .any(|tag| TextHash::for_tag(&tag.key) == name)
+        {
+            PropertyKind::Tag
+        } else {
+            PropertyKind::DefaultTag
+        };
+        Some(Property {
+            name,
+            value: value?,
+            kind,
+        })
+    });
+    Some(
+        properties
+            .filter(|it| !may_be_ignored(it, instance))
+            .collect(),
+    )
+}
+
 /// Whether a map of tags is null, or shows all its keys.
 pub(super) fn has_all_keys(tags: &Value) -> bool {
     match &tags.data {

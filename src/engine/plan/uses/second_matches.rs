@@ -10,11 +10,11 @@ use gantrycd_inputs::project::{ResourceId, RowId};
 use rustc_hash::FxHashMap;
 use serde::{Deserialize, Serialize};
 
-use crate::evaluation::{Evaluations, Instance, PlannedObject};
+use crate::evaluation::{BlockInstance, Evaluation, Evaluations, Instance, PlannedObject};
 use crate::model::{Action, IdentityAfter, Limited, ObjectScope, Stack};
 use crate::predict::search_stack;
 
-use super::declared_names::LinkedBlock;
+use super::declared_names::{LinkedBlock, link_block};
 use super::object_properties::{ObjectProperties, new_properties};
 use super::search_criteria::{Criterion, MOST_RECENT, read_search};
 use super::searchable_objects::{
@@ -108,22 +108,27 @@ fn read_exact_search(evaluations: &Evaluations, stack: &Stack, at: RowId) -> Opt
     let data = evaluations
         .without_defaults
         .resource_at(row.planned_address())?;
-    let read_switch = |name: &&str| {
-        let value = evaluations.without_defaults.argument(&data, name);
-        value.as_bool().or(value.is_null().then_some(false))
-    };
     let object = evaluations.with_defaults.object_at(row.planned_address())?;
     Some(ExactSearch {
-        switches: search_type
-            .switches
-            .keys()
-            .map(read_switch)
-            .collect::<Option<_>>()?,
+        switches: read_switches(evaluations.without_defaults, &data, search_type)?,
         row: at,
         object_type: search_type.finds.into(),
         scope: object.scope(),
         criteria: search.criteria,
     })
+}
+
+/// The value that a data source has for each of [`SearchType::switches`].
+pub(super) fn read_switches(
+    evaluation: &Evaluation,
+    data: &BlockInstance,
+    search_type: &SearchType,
+) -> Option<Vec<bool>> {
+    let read = |name: &&str| match evaluation.argument(data, name) {
+        value if value.is_null() => Some(false),
+        value => value.as_bool(),
+    };
+    search_type.switches.keys().map(read).collect()
 }
 
 /// The effect of a stack's next apply on the searches of other stacks.
@@ -136,13 +141,14 @@ pub struct SearchChanges {
 
 pub(crate) fn find_search_changes(stack: &Stack) -> SearchChanges {
     let mut changes = SearchChanges::default();
-    if stack.record_count() == 0 && !stack.knows_all_rows() {
+    let knows_rows = stack.knows_all_rows() || stack.assumed.is_some();
+    if stack.record_count() == 0 && !knows_rows {
         return changes;
     }
     // Few stacks need these objects again, so the stack does not keep them.
     let objects = find_searchable_objects(stack);
     // Otherwise each object would look new.
-    if stack.knows_all_rows() {
+    if knows_rows {
         changes.gained = list_gained_objects(stack, &objects);
     }
     changes.leaving = Limited {
@@ -162,7 +168,9 @@ fn list_gained_objects(stack: &Stack, objects: &SearchableObjects) -> Limited<Ve
             else {
                 continue;
             };
-            let before = ObjectProperties::recorded(&record.row);
+            let mut before = ObjectProperties::recorded(&record.row);
+            // An assumed row lacks the tags whose values are unknown.
+            before.is_complete &= stack.assumed.is_none();
             if before.values != object.properties.values {
                 gained.push(GainedObject {
                     block: link_block(evaluations, row.planned_address()),
@@ -215,6 +223,10 @@ fn list_new_objects(evaluations: &Evaluations, stack: &Stack) -> Vec<GainedObjec
                     actions.get(&address),
                     None | Some(Action::Create | Action::Replace)
                 )
+                && !stack
+                    .assumed
+                    .as_ref()
+                    .is_some_and(|it| it.may_lack(&address))
                 && let Some(resource) = evaluation.resource_at(&address)
             {
                 let mut properties = configured_properties(evaluation, &resource, search_type);
@@ -245,7 +257,7 @@ fn list_searchable_blocks(evaluations: &Evaluations) -> Vec<(ResourceId, &'stati
 }
 
 /// Empty if the block was not read, or if it may lack a nested block. No search with switches meets that.
-fn list_switches(evaluations: &Evaluations, address: &Address) -> Vec<bool> {
+pub(super) fn list_switches(evaluations: &Evaluations, address: &Address) -> Vec<bool> {
     let (evaluation, search) = (
         evaluations.without_defaults,
         SearchType::find(&address.resource_type),
@@ -258,15 +270,4 @@ fn list_switches(evaluations: &Evaluations, address: &Address) -> Vec<bool> {
         blocks.is_known().then(|| !blocks.elements().is_empty())
     });
     switches.collect::<Option<_>>().unwrap_or_default()
-}
-
-fn link_block(evaluations: &Evaluations, address: &Address) -> Arc<LinkedBlock> {
-    let location = evaluations.find_resource(address).and_then(|id| {
-        let header = evaluations.resource(id).base().header_location();
-        evaluations.tree.editable_location(id.module_node, header)
-    });
-    Arc::new(LinkedBlock {
-        address: address.to_string().into(),
-        location,
-    })
 }

@@ -15,7 +15,7 @@ use super::declared_workspaces::{add_declared, remove_unused_defaults};
 use super::ignored_stacks::remove_ignored_copies;
 use super::module_sources::{local_directories, source_patterns};
 use super::root_modules::RootModules;
-use super::state_copies::{pass_copies_to_plans, remove_copies};
+use super::state_copies::{follow_renamed_directories, pass_copies_to_plans, remove_copies};
 use crate::project::loading::layout::BackendFiles;
 use crate::project::loading::paths::is_editable;
 use crate::project::states::external;
@@ -175,6 +175,7 @@ pub fn discover(workspace: &Workspace, modules: &HashMap<Arc<Path>, Arc<Module>>
         }));
     }
     attach_inventories(workspace, modules, &mut stacks);
+    follow_renamed_directories(workspace, &mut stacks);
     for candidate in errored {
         attach_errored_state(candidate, &mut stacks);
     }

@@ -3,6 +3,7 @@
 //! The patterns name every field, so that a new input cannot be forgotten.
 
 use std::hash::Hash;
+use std::sync::Arc;
 
 use gantrycd_base::cache::{Cache, Digest, DigestBuilder};
 use gantrycd_base::files::Overlay;
@@ -21,6 +22,27 @@ impl Workspace {
 }
 
 impl StackInput {
+    /// Like `==`, but a module that was parsed again still counts as the same. The caller must compare
+    /// the units and the overlays.
+    pub fn has_same_content(&self, other: &Self) -> bool {
+        let mut alike = Self {
+            tree: self.tree.clone(),
+            overlay: self.overlay.clone(),
+            ..other.clone()
+        };
+        let definition = Arc::make_mut(&mut alike.definition);
+        definition.unit.clone_from(&self.unit);
+        if definition.assumed.is_some() {
+            // That state follows from the assumptions.
+            definition.state.clone_from(&self.state);
+        }
+        let digest = |input: &Self| {
+            let tree = input.tree.as_ref().map(|tree| tree.digest());
+            (tree, input.input_variables.digest())
+        };
+        *self == alike && digest(self) == digest(other)
+    }
+
     /// Leaves out the toolchain, the settings, and the files and states that expressions read. `None` if
     /// the stack has a real plan or rows that stand in for a state, or if a file is too new.
     pub fn digest(&self, cache: &Cache) -> Option<Digest> {

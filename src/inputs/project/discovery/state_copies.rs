@@ -125,3 +125,38 @@ fn is_copy_of(stack: &FoundStack, other: &FoundStack, is_older: bool) -> bool {
         _ => false,
     }
 }
+
+/// Gives the stored state of a deleted directory to the only stack that has its address now.
+pub(super) fn follow_renamed_directories(workspace: &Workspace, stacks: &mut Vec<FoundStack>) {
+    let find_stored = |stack: &FoundStack| match stack.module {
+        Some(_) => None,
+        None => Some(stack.state.as_ref()?.file.address.as_ref()?.digest.clone()),
+    };
+    // Few workspaces have such a state, and the others need no list of addresses.
+    if stacks.iter().find_map(find_stored).is_none() {
+        return;
+    }
+    let mut writers = HashMap::<_, Vec<usize>>::new();
+    for (position, stack) in stacks.iter().enumerate() {
+        if let Some(backend) = stack.backend(workspace)
+            && let Some(address) =
+                StateAddress::new(backend, stack.origin.workspace(), &stack.directory)
+            && let Some(stored) = address.to_stored(&workspace.root)
+        {
+            writers.entry(stored.digest).or_default().push(position);
+        }
+    }
+    let mut emptied = Vec::new();
+    for old in 0..stacks.len() {
+        if let Some(address) = find_stored(&stacks[old])
+            && let Some(&[new]) = writers.get(&address).map(Vec::as_slice)
+            && !stacks[new].has_state_file()
+        {
+            stacks[new].state = stacks[old].state.take();
+            emptied.push(old);
+        }
+    }
+    for position in emptied.into_iter().rev() {
+        stacks.remove(position);
+    }
+}

@@ -1,92 +1,146 @@
 //! The facts about a stack that hold if an older revision of its configuration was applied.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use arcstr::ArcStr;
-use gantrycd_identity::Address;
+use gantrycd_base::cache::Digest;
 use gantrycd_identity::overlap::OverlapKey;
+use gantrycd_identity::{Address, Identity, ProviderRules, RowAttributes, StateRow};
 
 use crate::project::{StackId, StackInput, StackState, Workspace};
-use crate::state::{RecordedRow, State, StateFormat};
+use crate::state::{OutputShapes, RecordedRow, RowVerdict, State, StateFormat};
 
 /// The assumptions about one stack.
 #[derive(Clone, Default)]
 pub struct Assumptions {
     /// Only for a stack without a state, or with one that is older than the revision.
-    pub state: Option<Arc<AssumedState>>,
+    pub state: Option<AssumedState>,
     /// The root variables that get no other value than their default.
     pub used_defaults: BTreeSet<Box<str>>,
 }
 
-/// Stands in for a missing state. It has only the rows that the change concerns, and never counts as
-/// a stored state.
-#[derive(Debug)]
-pub struct AssumedState {
-    file: Arc<State>,
+/// The state that the apply of a configuration writes, as far as that configuration shows it.
+#[derive(Default, Debug)]
+pub struct AppliedConfiguration {
+    /// The resources that certainly exist.
+    pub rows: BTreeMap<Address, StateRow>,
+    /// Those that a stored state has too, perhaps before a `moved` block.
+    pub recorded: BTreeSet<Address>,
+    /// The types of the resources that may exist, and have no row.
+    pub uncertain_types: BTreeSet<ArcStr>,
+    /// Whether a module was not read, so that any type can be among those.
+    pub has_unread_code: bool,
     /// The slots, lists and parents of its rows.
     pub keys: BTreeSet<OverlapKey>,
-    /// Whether a data source has found its object only by its name, because a scope is unknown.
-    pub has_assumed_scope: bool,
+    /// Sorted. `None` if they are unknown.
+    pub outputs: Option<Box<[ArcStr]>>,
+    pub output_shapes: OutputShapes,
+    /// Stands for the names and the known values of the outputs and parameters.
+    pub output_digest: Option<Digest>,
+}
+
+/// Stands in for a missing state. It never counts as a stored one.
+#[derive(Clone, Debug)]
+pub struct AssumedState {
+    pub applied: Arc<AppliedConfiguration>,
+    /// The data sources that mean a changed object of another stack.
+    pub reads: BTreeMap<Address, AssumedRead>,
     /// The resources that it lacks if another stack has created their object first.
     pub collided: BTreeSet<Address>,
-    /// Whether its first rows are those of a stored state that is older than the revision.
-    pub extends_copy: bool,
+    /// A stored state that is older than the revision. Its rows and its outputs win.
+    pub copy: Option<Arc<State>>,
+}
+
+/// The result of a data source.
+#[derive(Clone, PartialEq, Debug)]
+pub struct AssumedRead {
+    pub found: FoundObjects,
+    /// Whether it may ask in another scope than that of these objects.
+    pub is_scope_assumed: bool,
+}
+
+#[derive(Clone, PartialEq, Debug)]
+pub enum FoundObjects {
+    ByName(Identity),
+    /// Has the criteria, and the ids that they find.
+    BySearch(Box<RowAttributes>),
 }
 
 impl PartialEq for AssumedState {
     fn eq(&self, other: &Self) -> bool {
-        std::ptr::eq(self, other)
+        Arc::ptr_eq(&self.applied, &other.applied)
+            && self.reads == other.reads
+            && self.collided == other.collided
+            && self.copy.is_some() == other.copy.is_some()
     }
 }
 
 impl AssumedState {
-    /// `outputs` are sorted, and `None` if they are unknown.
-    pub fn new(
-        rows: Vec<RecordedRow>,
-        keys: BTreeSet<OverlapKey>,
-        outputs: Option<Box<[ArcStr]>>,
-    ) -> Self {
-        let file = State {
-            outputs,
-            ..State::new(StateFormat::Inventory, rows)
-        };
-        Self {
-            file: file.into(),
-            keys,
-            has_assumed_scope: false,
-            collided: BTreeSet::new(),
-            extends_copy: false,
-        }
+    /// Whether the real state may have a resource of which this one has no row.
+    pub fn may_lack(&self, address: &Address) -> bool {
+        self.applied
+            .uncertain_types
+            .contains(&address.resource_type)
+            || self.applied.has_unread_code && !address.module.steps().is_empty()
     }
 
-    /// Puts the rows and the outputs of a stored state in front.
-    pub fn extend_copy(&mut self, copy: &State) {
-        let copied = copy.rows.temporary();
-        let rows = [copied.unpack_all(), self.file.rows.unpack_all()].concat();
-        self.file = Arc::new(State {
+    fn to_state(&self) -> State {
+        let applied = &self.applied;
+        let resources = applied.rows.values().cloned().map(RecordedRow::from);
+        let Some(copy) = &self.copy else {
+            let reads = self.reads.iter().map(|(address, it)| it.to_row(address));
+            return State {
+                outputs: applied.outputs.clone(),
+                output_shapes: applied.output_shapes.clone(),
+                ..State::new(StateFormat::Inventory, resources.chain(reads).collect())
+            };
+        };
+        let mut rows = copy.rows.temporary().unpack_all().to_vec();
+        rows.extend(resources.filter(|it| !applied.recorded.contains(&it.row.address)));
+        State {
             rows: rows.into(),
             digest: None,
             header_digest: None,
-            ..copy.clone()
-        });
-        self.extends_copy = true;
+            ..State::clone(copy)
+        }
+    }
+}
+
+impl AssumedRead {
+    fn to_row(&self, address: &Address) -> RecordedRow {
+        let rules = ProviderRules::for_type(&address.resource_type);
+        let provider = rules.public_source().unwrap_or_default().into();
+        match &self.found {
+            FoundObjects::BySearch(attributes) => {
+                StateRow::new(address.clone(), provider, *attributes.clone()).into()
+            }
+            FoundObjects::ByName(identity) => RecordedRow {
+                row: StateRow::new(address.clone(), provider, RowAttributes::default()),
+                inventory_verdict: Some(Box::new(RowVerdict {
+                    looks_up: Some(identity.clone()),
+                    identity: Ok(identity.clone()),
+                    is_by_comment: false,
+                })),
+            },
+        }
     }
 }
 
 impl Workspace {
-    pub fn set_assumptions(&mut self, assumptions: HashMap<StackId, Assumptions>) {
+    pub fn set_assumptions(&mut self, assumptions: BTreeMap<StackId, Assumptions>) {
         self.pending_changes.stacks.extend(assumptions.keys());
         self.assumptions = assumptions;
+    }
+
+    pub fn assumptions(&self, stack: StackId) -> Option<&Assumptions> {
+        self.assumptions.get(&stack)
     }
 }
 
 impl StackInput {
     /// The completeness stays that of a stack without these assumptions.
-    pub fn with_assumptions(mut self, workspace: &Workspace) -> Self {
-        let Some(assumptions) = workspace.assumptions.get(&self.id) else {
-            return self;
-        };
+    pub fn assume(&mut self, assumptions: &Assumptions) {
         let variables = Arc::make_mut(&mut self.input_variables);
         variables.confirm_defaults(&assumptions.used_defaults);
         if let Some(assumed) = &assumptions.state {
@@ -94,11 +148,18 @@ impl StackInput {
             stack.state = Some(StackState {
                 // No file has this path.
                 path: (self.root.join(".gantrycd/assumed").join(&*stack.name)).into(),
-                file: assumed.file.clone(),
+                file: assumed.to_state().into(),
                 modified: None,
             });
-            stack.assumed = Some(assumed.clone());
+            stack.assumed = Some(assumed.clone().into());
         }
-        self
+    }
+
+    /// Its state without any assumption.
+    pub fn real_state(&self) -> Option<&Arc<State>> {
+        match &self.assumed {
+            Some(assumed) => assumed.copy.as_ref(),
+            None => Some(&self.state.as_ref()?.file),
+        }
     }
 }

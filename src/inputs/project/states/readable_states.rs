@@ -138,6 +138,14 @@ impl ReadableState {
         Some((state.output_shapes).to_value_with_addresses(&state.rows, to_address))
     }
 
+    /// Searches the rows whose id or name an output has.
+    pub fn find_in_named_rows<T>(&self, find: impl Fn(&StateRow) -> Option<T>) -> Option<T> {
+        let state = self.state.as_ref()?;
+        let shapes = state.output_shapes.iter();
+        let mut references = shapes.flat_map(|(_, shape)| shape.list_references());
+        references.find_map(|(_, reference)| find(&state.rows.get(reference.row)?.row))
+    }
+
     /// The recorded value of the parameter with an id.
     pub fn parameter_value(&self, id: &str) -> Option<Value> {
         let (Some(state), ReadableOutputs::Recorded) = (&self.state, &self.outputs) else {
@@ -189,7 +197,8 @@ impl fmt::Debug for ReadableState {
 impl StackInput {
     /// The state of this stack under each address by which others can read its outputs.
     pub fn offered_states(&self) -> impl Iterator<Item = (StateAddress, ReadableState)> {
-        let state = self.state.as_ref().map(|state| &state.file);
+        // The older revision lacks an assumed output, so each result of one would look new.
+        let state = self.real_state();
         let parameters = state.into_iter().flat_map(|state| {
             state.passed_values.iter().map(|(id, _)| {
                 let readable = ReadableState {

@@ -109,6 +109,18 @@ impl StateAddress {
             _ => false,
         }
     }
+
+    /// Whether two addresses with `*` for their unknown parts have one known key, and no known difference.
+    pub fn has_same_key(&self, other: &Self) -> bool {
+        let (Self::Remote(own), Self::Remote(others)) = (self, other) else {
+            return false;
+        };
+        let matches = |glob: &str, text: &str| TextPattern::from_glob(glob).may_match(text);
+        let mut pairs = own.iter().zip(others);
+        own.last() == others.last()
+            && own.last().is_some_and(|key| !key.contains('*'))
+            && pairs.all(|(own, other)| matches(own, other) || matches(other, own))
+    }
 }
 
 impl StackInput {
@@ -119,6 +131,18 @@ impl StackInput {
             let state = self.stored_state().filter(|_| is_local)?;
             Some(StateAddress::File(state.path.to_path_buf()))
         })
+    }
+
+    /// The address of its state, with `*` for each argument that only `init` gets.
+    pub fn find_state_glob(&self) -> Option<StateAddress> {
+        let Some(AddressGap::Arguments { missing, unknown }) = self.address_gap() else {
+            return self.find_state_address();
+        };
+        let mut backend = BackendConfig::clone(self.backend.as_ref()?);
+        for name in missing.into_iter().chain(unknown) {
+            backend.arguments.insert(name.into(), Some("*".into()));
+        }
+        StateAddress::new(&backend, &self.workspace, &self.directory)
     }
 
     /// Why the backend of the stack does not tell where its state is.

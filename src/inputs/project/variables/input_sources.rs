@@ -270,9 +270,7 @@ impl InputSources {
             workflows.set_by_files,
         )));
         match (&stack.var_files, &stack.unit) {
-            (None, None) => {
-                layers.extend(self.variable_files.manual_layers(&stack.directory, root))
-            }
+            (None, None) => layers.extend(self.variable_files.manual_layers(stack, root)),
             (None, Some(unit)) => layers.push(self.variable_files.manual_layer_of_unit(unit)),
             (Some(_), _) => {}
         }

@@ -151,8 +151,19 @@ impl VariableFiles {
 
     /// The layers for a stack without `var_files`. The user probably passes files below its
     /// directory, and may pass any other, except those in the directory of another stack.
-    pub(super) fn manual_layers(&self, directory: &Path, root: &Module) -> Vec<VariableLayer> {
-        let below = self.manual_below(directory);
+    pub(super) fn manual_layers(
+        &self,
+        stack: &StackDefinition,
+        root: &Module,
+    ) -> Vec<VariableLayer> {
+        let directory: &Path = &stack.directory;
+        let below = self
+            .manual_below(directory)
+            .flat_map(|it| variable_names(it));
+        // Such a file can be a sample. A state can then confirm the value that Terraform loads by itself.
+        let automatic = self.automatic_names(directory);
+        let (uncertain, unknown) =
+            below.partition(|name| stack.state.is_some() && automatic.contains(name));
         let names = root.variables.names();
         let owners = directory
             .ancestors()
@@ -161,7 +172,8 @@ impl VariableFiles {
         let counts = Vec::from_iter(owners.filter_map(|owner| self.manual_names.get(&owner)));
         let elsewhere = names.filter(|name| counts.iter().any(|it| it.contains_key(*name)));
         let mut layers = vec![
-            VariableLayer::Unknown(below.flat_map(|it| variable_names(it)).collect()),
+            VariableLayer::Unknown(unknown),
+            VariableLayer::MayOverride(uncertain),
             VariableLayer::MayOverride(elsewhere.map(Box::from).collect()),
         ];
         if self.unread.iter().any(|it| it.starts_with(directory)) {

@@ -40,9 +40,14 @@ fn list_former_objects(snapshot: &Snapshot) -> Vec<(StackId, CarriedObject)> {
         else {
             continue;
         };
-        let kept = BTreeSet::from_iter(new.argument_ids().carried.iter().map(|it| &it.address));
+        let kept = BTreeSet::from_iter(
+            new.argument_ids()
+                .carried
+                .iter()
+                .map(|it| &it.block.address),
+        );
         for object in &old.argument_ids().carried {
-            if !kept.contains(&object.address) {
+            if !kept.contains(&object.block.address) {
                 found.extend(object.find_destroyed(new.force()).map(|it| (id, it)));
             }
         }
@@ -146,7 +151,11 @@ pub fn has_new_configured_uses(before: &LazyStack, snapshot: &Snapshot) -> bool 
                 .iter()
                 .map(|it| (&it.carrier, &it.block.address))
         });
-        !list_uses(old).eq(list_uses(new)) || old.carried != new.carried || before.ne(after)
+        let [old_objects, new_objects] = [old, new].map(|ids| {
+            let objects = ids.carried.iter();
+            objects.map(|it| (&it.carrier, &it.block.address, it.recorded, it.is_unchanged))
+        });
+        !list_uses(old).eq(list_uses(new)) || old_objects.ne(new_objects) || before.ne(after)
     })
 }
 

@@ -19,6 +19,7 @@ use crate::harm::outputs::unstable_output_owners;
 
 use super::configured_ids::configured_uses;
 use super::id_users::IdUsers;
+use super::result_users::list_result_users;
 use super::searches::add_broken_searches;
 
 /// The conflicts between a row and its users: within the workspace, and with other repositories.
@@ -55,6 +56,9 @@ fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec
         full_id.unwrap_or_default(),
     );
     ids.leaving = former;
+    for user in list_result_users(snapshot, owner, &users, &lost) {
+        ids.add_staying(user);
+    }
     let (mut readers, mut searches) = (Vec::new(), BTreeSet::new());
     let (mut mentions, mut arguments) = (Vec::new(), Vec::new());
     for user in users {

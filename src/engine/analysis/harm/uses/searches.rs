@@ -6,9 +6,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use arcstr::ArcStr;
-use gantrycd_claims::{Conflict, ConflictSubject, RowRef, SharedKey, Timing, Victim};
+use gantrycd_claims::{Conflict, ConflictSubject, RowRef, SharedKey, Timing, Victim, WaitReason};
 use gantrycd_identity::Mode;
 use gantrycd_identity::search::{FILTER_BLOCK, SearchType};
+use gantrycd_inputs::project::StackId;
 use gantrycd_plan::uses::{
     Criterion, ObjectProperties, SearchableObject, find_search, recorded_scope, searchable_objects,
 };
@@ -171,8 +172,63 @@ fn finds_other_object(snapshot: &Snapshot, question: &SearchQuestion) -> bool {
         !snapshot.is_same_state(stack.id, first.stack)
             && may_have_objects(stack, question.object_type, &scope)
     });
-    (owners.iter()).any(|owner| any_object(snapshot.stacks.lazy(*owner), &may_match))
-        || is_exact && others.any(|stack| any_object(stack, &matches))
+    let has_match = |&stack: &StackId| {
+        let is_found = |object: &SearchableObject| {
+            may_match(object) && !was_passed_over(snapshot, question, stack, object)
+        };
+        any_object(snapshot.stacks.lazy(stack), &is_found)
+    };
+    owners.iter().any(has_match) || is_exact && others.any(|stack| any_object(stack, &matches))
+}
+
+/// A state has no text for a wildcard. But a tag that the search has not found before still does not match.
+fn was_passed_over(
+    snapshot: &Snapshot,
+    question: &SearchQuestion,
+    stack: StackId,
+    object: &SearchableObject,
+) -> bool {
+    let Some(row) = object.row else {
+        return false;
+    };
+    let mut tags = question.criteria.iter().filter(|it| it.is_about_tag());
+    let record = snapshot.stacks[stack].record(row);
+    !question.owners.contains(&RowRef { stack, row })
+        && tags.any(|tag| tag.matches(&object.properties).is_none())
+        && record.is_some_and(|it| ObjectProperties::recorded(&it.row) == object.properties)
+}
+
+/// The edited searches that find their object only after its owner's apply.
+pub(crate) fn waiting_for_tags(snapshot: &Snapshot, stack: &LazyStack) -> Vec<Conflict> {
+    let mut conflicts = Vec::new();
+    if !snapshot.claims.is_searched(stack.id) {
+        return conflicts;
+    }
+    for &row in stack.search_changes().leaving.found.iter() {
+        let owner = RowRef {
+            stack: stack.id,
+            row,
+        };
+        for reader in BTreeSet::from_iter(snapshot.claims.searches_of(owner)) {
+            let mut objects = searchable_objects(stack.force()).all.iter();
+            let mut searches = snapshot.stacks.lazy(reader.stack).written_searches().iter();
+            if let Some(after) = objects.find(|object| object.row == Some(row))
+                && let Some(before) = stack.force().record(row)
+                && let Some(search) = searches.find(|it| {
+                    it.matches(&after.properties)
+                        && !it.may_match(&ObjectProperties::recorded(&before.row))
+                })
+                && search.address == *snapshot.planned_address(reader)
+            {
+                conflicts.extend(Conflict::waiting(
+                    WaitReason::NewTags,
+                    reader.into(),
+                    vec![owner.into()],
+                ));
+            }
+        }
+    }
+    conflicts
 }
 
 pub(super) fn differs_in_scope(one: &ObjectScope, other: &ObjectScope) -> bool {
@@ -195,7 +251,7 @@ fn may_have_objects(stack: &LazyStack, object_type: &str, scope: &ObjectScope) -
 }
 
 /// A real plan can have resources whose blocks were not read.
-pub(super) fn has_blocks_of_type(stack: &LazyStack, object_type: &str) -> bool {
+pub(crate) fn has_blocks_of_type(stack: &LazyStack, object_type: &str) -> bool {
     let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
     let mut blocks = nodes.flat_map(|node| node.module.resources());
     stack.plan.is_some()

@@ -44,7 +44,8 @@ fn list_gains<'a>(
     cuts: &mut CutSearches,
 ) -> Vec<(StackId, &'a GainedObject)> {
     let may_gain = |stack: &&LazyStack| {
-        types.iter().any(|it| has_blocks_of_type(stack, it)) && snapshot.knows_all_rows(stack.id)
+        types.iter().any(|it| has_blocks_of_type(stack, it))
+            && (stack.knows_all_rows() || stack.assumed.is_some())
     };
     let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
     let by_stack = stacks

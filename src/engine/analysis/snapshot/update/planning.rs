@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use gantrycd_claims::StackFacts;
+use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::project::{PendingChanges, ReadableStates, StackInput, Workspace};
-use gantrycd_plan::{StackSummary, Stacks, plan_stack, with_address_outputs};
+use gantrycd_plan::{LazyStack, StackSummary, Stacks, plan_stack, with_address_outputs};
 use rustc_hash::FxHashSet;
 
 use crate::Snapshot;
@@ -23,8 +24,10 @@ impl AnalysisCache {
         stacks: StackUpdates<DiscoveredStack>,
     ) -> StackUpdates<StackInput> {
         stacks.map(|(stack, tree)| {
-            let input = self.snapshot.sources.resolve(workspace, stack, tree);
-            let input = input.with_assumptions(workspace);
+            let mut input = self.snapshot.sources.resolve(workspace, stack, tree);
+            if let Some(assumptions) = workspace.assumptions(input.id) {
+                input.assume(assumptions);
+            }
             let input = input.with_computed_calls(workspace, &self.modules);
             input.with_old_copies_outdated()
         })
@@ -55,7 +58,7 @@ impl AnalysisCache {
         let may_change_labels = has_new_settings
             || self.has_imported_labels
             || facts.iter().any(|it| shows_other_scopes(it.id));
-        if !may_change_labels || self.has_frozen_label_ids {
+        if !may_change_labels || self.is_in_review {
             return facts;
         }
         self.has_imported_labels = has_imported_labels(&self.snapshot);
@@ -90,8 +93,9 @@ impl AnalysisCache {
         let planned = stacks.map(|mut input| {
             self.stop_if_outdated();
             input.scopes = input.scopes.with_label_ids(&self.label_ids);
-            let (states, previous) = (&snapshot.outputs.states, snapshot.stacks.get_lazy(input.id));
-            let previous = previous.filter(|_| !changes.stacks.contains(&input.id));
+            let states = &snapshot.outputs.states;
+            let current = snapshot.stacks.get_lazy(input.id);
+            let previous = current.filter(|_| !changes.stacks.contains(&input.id));
             if let Some(previous) = previous {
                 input.overlay = previous.overlay.clone();
                 input.readable_states = states.select(&previous.outline.read_states);
@@ -101,29 +105,20 @@ impl AnalysisCache {
             }
             input.readable_states = states.clone();
             input.overlay = workspace.overlay.clone();
-            let plan = |input: StackInput| {
-                let before = previous.and_then(|it| it.if_planned());
-                plan_stack(input, &snapshot.registry, before.map(|it| &**it))
-            };
-            let AnalysedStack { mut stack, facts } = match &cache {
-                Some(cache) => cache.analyse(input, plan),
-                None => AnalysedStack::new(plan(input), &snapshot.registry, None),
-            };
-            // After an edit, the next key press plans the stack again, and needs all its rows.
-            let is_packed = previous.is_none() || are_many;
-            match &cache {
-                Some(cache) => cache.summarize(&mut stack),
-                None if is_packed => stack.set_summary(StackSummary::new(&stack)),
-                None => {}
+            if let Some(plan) = self.reviewed_plans.find(&input, current) {
+                return (plan.stack, Some(plan.facts));
             }
-            // The facts and the summary read bodies, so this must follow them.
-            if are_many && stack.if_planned().is_some() {
-                stack.drop_root_bodies();
+            let (stack, facts) = analyse(
+                input,
+                previous,
+                &snapshot.registry,
+                cache.as_ref(),
+                are_many,
+            );
+            if self.is_in_review {
+                self.reviewed_plans.insert(&stack, &facts, current);
             }
-            if is_packed {
-                stack = stack.into_packed(&snapshot.registry);
-            }
-            (Arc::new(stack), Some(Arc::new(facts)))
+            (stack, Some(facts))
         });
         let (stacks, facts): (Vec<_>, Vec<_>) = planned.stacks.into_iter().unzip();
         self.snapshot.stacks = if planned.are_all {
@@ -133,6 +128,38 @@ impl AnalysisCache {
         };
         facts.into_iter().flatten().collect()
     }
+}
+
+fn analyse(
+    input: StackInput,
+    previous: Option<&Arc<LazyStack>>,
+    registry: &Arc<IdentityRegistry>,
+    cache: Option<&StackCache>,
+    are_many: bool,
+) -> (Arc<LazyStack>, Arc<StackFacts>) {
+    let plan = |input: StackInput| {
+        let before = previous.and_then(|it| it.if_planned());
+        plan_stack(input, registry, before.map(|it| &**it))
+    };
+    let AnalysedStack { mut stack, facts } = match cache {
+        Some(cache) => cache.analyse(input, plan),
+        None => AnalysedStack::new(plan(input), registry, None),
+    };
+    // After an edit, the next key press plans the stack again, and needs all its rows.
+    let is_packed = previous.is_none() || are_many;
+    match cache {
+        Some(cache) => cache.summarize(&mut stack),
+        None if is_packed => stack.set_summary(StackSummary::new(&stack)),
+        None => {}
+    }
+    // The facts and the summary read bodies, so this must follow them.
+    if are_many && stack.if_planned().is_some() {
+        stack.drop_root_bodies();
+    }
+    if is_packed {
+        stack = stack.into_packed(registry);
+    }
+    (Arc::new(stack), Arc::new(facts))
 }
 
 impl Snapshot {

@@ -50,7 +50,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::{Snapshot, StackMove, find_order_conflicts};
 use gantrycd_base::text::join_briefly;
-use gantrycd_claims::{Conflict, ConflictSubject, RowOrStack, WaitReason};
+use gantrycd_claims::{Conflict, ConflictSubject, HarmDoubt, RowOrStack, WaitReason, WeakUse};
 use gantrycd_inputs::project::StackId;
 
 use crate::{Check, CheckScope, Finding, Severity, find_cycles, no_fixes};
@@ -192,16 +192,22 @@ impl Finding {
         }
     }
 
-    /// Whether it shows that all victims of another finding give up the object. Only the older revision
+    /// Whether it shows that all victims of another finding may give up the object. Only the older revision
     /// can prove that for a partly unknown argument.
     pub fn ends_uses_of(&self, other: &Self) -> bool {
         let (Some(own), Some(other)) = (&self.conflict, &other.conflict) else {
             return false;
         };
         let leaving = own.victim_stacks();
-        self.code == CHECK.code
+        (self.code == CHECK.code || self.has_edited_use())
             && (&own.subject, &own.causes) == (&other.subject, &other.causes)
             && other.victim_stacks().iter().all(|it| leaving.contains(it))
+    }
+
+    /// Whether the change under review gives the argument of a victim another source.
+    pub(crate) fn has_edited_use(&self) -> bool {
+        let mut victims = self.conflict.iter().flat_map(|it| it.victims.iter());
+        victims.any(|victim| victim.doubt == Some(HarmDoubt::Weak(WeakUse::Edited)))
     }
 
     /// Whether it keeps an apply from running in the wrong order. Such a finding is never accepted.

@@ -19,6 +19,8 @@
 //!   output or a parameter
 //! - has a data source that then gives empty values, as for a Kubernetes secret
 //!
+//! In an editor and with `--since`, the warning [outlasts the owner's apply](../reference/since.md#after-an-early-apply).
+//!
 //! A reader counts until its configuration proves that it is gone or asks for something else. If
 //! that is unknown, or if the owner may create another object with the same name, the finding is a
 //! warning with the reason. It is only information if the reader's state is empty, as after
@@ -57,6 +59,7 @@
 //! }
 //! ```
 
+mod former_objects;
 mod objects;
 mod output_values;
 pub(super) mod outputs;
@@ -80,6 +83,7 @@ pub(crate) const CHECK: Check = Check {
         CheckScope::Workspace(second_matches::check),
         CheckScope::Workspace(output_values::check),
         CheckScope::Workspace(passed_values::check),
+        CheckScope::Workspace(former_objects::check),
     ]),
     fixes: reader_fixes,
 };

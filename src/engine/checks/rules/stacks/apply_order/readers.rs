@@ -83,6 +83,13 @@ impl<'a> EarlyRead<'a> {
                 let location = snapshot.read_location(reader.id, read)?;
                 (location, format!("the {noun} `{}`", read.name))
             }
+            ConflictSubject::Order(WaitReason::NewTags) => {
+                let noun = snapshot.noun(conflict.victims.first().party.row()?);
+                (
+                    snapshot.target_location(conflict.causes[0])?,
+                    format!("the new tag of the {noun}"),
+                )
+            }
             _ => return None,
         };
         Some(Self {

@@ -1,6 +1,7 @@
-//! Recognises a duplicate whose `import` block the change deletes.
+//! Recognises a duplicate of the older revision whose conflict has another harm now.
 //!
-//! Without a state, the imported resource looks new again, so its conflict has another harm.
+//! Without a state, a resource looks new after its `import` block is deleted. With an assumed state,
+//! it no longer looks new.
 
 use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowRef};
 use gantrycd_identity::stand_in::is_stand_in;
@@ -9,15 +10,20 @@ use gantrycd_plan::{Action, overlap_uses_of_row};
 use super::{OlderSnapshot, Snapshot};
 
 impl OlderSnapshot {
-    /// Whether all parties of a conflict in `snapshot` had its object in the older revision, where a
-    /// stack without a state imported it.
-    pub fn was_imported(&self, snapshot: &Snapshot, conflict: &Conflict) -> bool {
+    /// Whether all parties of a conflict in `snapshot` had its object in the older revision, and only
+    /// a missing state changes the harm.
+    pub fn was_shared(&self, snapshot: &Snapshot, conflict: &Conflict) -> bool {
         if conflict.harm.is_none_or(Harm::is_loss) || !conflict.is_about_managed_object() {
             return false;
         }
         let imports = conflict.parties().map(|party| {
             let action = self.find_older_action(snapshot, party.row()?, &conflict.subject)?;
-            Some(action == Action::Import && self.snapshot.stacks.lazy(party.stack).state.is_none())
+            let is_assumed = snapshot.stacks.lazy(party.stack).assumed.is_some();
+            Some(
+                is_assumed
+                    || action == Action::Import
+                        && self.snapshot.stacks.lazy(party.stack).state.is_none(),
+            )
         });
         let imports: Option<Vec<bool>> = imports.collect();
         imports.is_some_and(|imports| imports.contains(&true))

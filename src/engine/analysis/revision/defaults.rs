@@ -1,0 +1,81 @@
+//! Finds the defaults that a change concerns, and that the state of their stack confirms.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use gantrycd_inputs::project::{Assumptions, StackId, StackInput};
+use gantrycd_language::eval::value_to_json;
+use gantrycd_plan::predict::{deciding_variables, is_default_in_use, is_value_shown};
+use gantrycd_plan::{LazyStack, Stack};
+use rayon::prelude::*;
+
+use crate::Snapshot;
+
+use super::Revision;
+
+/// After an early apply, the state agrees with today's version, and the older one is like an edit of that.
+pub(super) fn confirm_older_defaults(
+    revision: &Revision,
+    current: &Snapshot,
+) -> BTreeMap<StackId, Assumptions> {
+    let confirmed = revision.edited.par_iter().filter_map(|(id, old)| {
+        let used_defaults = find_confirmed_defaults([current.stacks.lazy(*id), old]);
+        (!used_defaults.is_empty()).then_some((
+            old.id,
+            Assumptions {
+                state: None,
+                used_defaults,
+            },
+        ))
+    });
+    confirmed.collect()
+}
+
+pub(super) fn find_confirmed_defaults([old, new]: [&LazyStack; 2]) -> BTreeSet<Box<str>> {
+    let is_predicted = new.state.is_some() && new.plan.is_none() && old.has_same_state(new);
+    let mut names = find_edited_values([old, new]);
+    // Most edits change no removal and no doubt, and need no plan here.
+    if !is_predicted || names.is_empty() && old.has_same_changes(new) {
+        return BTreeSet::new();
+    }
+    let [old, new] = [old, new].map(|stack| stack.force().temporary());
+    names.extend(find_doubted_variables(&old, &new));
+    names.retain(|name| is_default_in_use(&old, name));
+    names
+}
+
+/// The variables that keep an edited block from being compared. Both stacks have the same state.
+fn find_doubted_variables(old: &Stack, new: &Stack) -> Vec<Box<str>> {
+    let recorded = new.rows.indices().take(new.record_count());
+    let doubtful = Vec::from_iter(recorded.filter(|id| {
+        let [before, after] = [old, new].map(|stack| &stack.rows.unpack_all()[*id].extras);
+        after.doubt.is_some() && after.doubt != before.doubt
+            || after.replacement_doubt.is_some()
+                && after.replacement_doubt != before.replacement_doubt
+    }));
+    let mut names = deciding_variables(new, &doubtful);
+    // The edited block may tell values apart that gave the same state before.
+    names.retain(|name| is_value_shown(old, name));
+    names
+}
+
+/// The variables with another default, or with another value that a further file may override.
+fn find_edited_values(versions @ [_, new]: [&StackInput; 2]) -> BTreeSet<Box<str>> {
+    let read = |stack: &StackInput, name: &str| {
+        let variables = &stack.input_variables;
+        if let Some(value) = variables.values.get(name)
+            && variables.needs_confirmation(name)
+        {
+            return Some(value_to_json(value)?.to_string());
+        }
+        let default = stack.module()?.variables.get(name)?.attribute("default")?;
+        Some(default.file.source().slice(default.value.span).to_owned())
+    };
+    let names = new
+        .module()
+        .into_iter()
+        .flat_map(|root| root.variables.names());
+    let edited = names.filter(|name| {
+        matches!(versions.map(|stack| read(stack, name)), [Some(old), Some(new)] if old != new)
+    });
+    edited.map(Box::from).collect()
+}

@@ -1,0 +1,438 @@
+//! Finds the users of an object that only the older revision has, if no plan shows its loss.
+//!
+//! Either the owner has applied the change already, or its module or its instances are unknown.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use arcstr::ArcStr;
+use gantrycd_claims::{Grade, HarmDoubt, NameOwner, ObjectKey, RowRef, User, Victim, WeakUse};
+use gantrycd_identity::mention::NameForm;
+use gantrycd_identity::overlap::OverlapRole;
+use gantrycd_identity::{Address, MentionKind};
+use gantrycd_inputs::project::StackId;
+use gantrycd_language::eval::Location;
+use gantrycd_plan::assumed::{ChangeEffect, applied_configuration};
+use gantrycd_plan::uses::{DeclaredName, IdArgument, ObjectProperties};
+use gantrycd_plan::{Action, LazyStack, PlaceMatch, overlap_uses_of_row};
+
+use crate::Snapshot;
+use crate::harm::uses::configured_uses;
+
+use super::OlderSnapshot;
+use super::former_outputs::find_former_outputs;
+use super::orphans::find_uses;
+use super::readers::{OlderObject, ReaderSearch};
+use super::searches::{list_candidates, list_own_objects, list_searches};
+
+pub struct FormerObject {
+    pub owner: StackId,
+    /// That of a resource, a module call, or an output as `output.NAME`.
+    pub address: ArcStr,
+    /// Whether the state of the owner no longer has it.
+    pub is_gone: bool,
+    /// Never empty. Each is a whole stack, because assumptions give its rows other numbers.
+    pub victims: Vec<Victim>,
+}
+
+/// The victims by the address of their object.
+pub(super) type VictimsByAddress = BTreeMap<ArcStr, Vec<Victim>>;
+
+/// `reviewed` is today's snapshot with all assumptions.
+pub(super) fn find_former_objects(older: &OlderSnapshot, reviewed: &Snapshot) -> Vec<FormerObject> {
+    let mut found = Vec::new();
+    for (&owner, old) in &older.revision.edited {
+        let new = older.current.stacks.lazy(owner);
+        let edit = StackEdit {
+            older,
+            current: &older.current,
+            old,
+            new,
+        };
+        let (mut gone, mut leaving) = (
+            VictimsByAddress::new(),
+            find_former_outputs(older, reviewed, owner),
+        );
+        if new.state.is_none() && older.lacks_state([old, new]) {
+            edit.add_unplanned_users(&mut leaving);
+        } else if reviewed.stacks.lazy(owner).local_state().is_some() && old.has_same_state(new) {
+            edit.add_users_of_names(&mut gone);
+            edit.add_contents(&mut gone);
+            edit.add_searches(&mut gone);
+            edit.add_readers_of_old_ids(&mut gone);
+        }
+        for (objects, is_gone) in [(gone, true), (leaving, false)] {
+            for (address, victims) in objects.into_iter().filter(|(_, it)| !it.is_empty()) {
+                found.push(FormerObject {
+                    owner,
+                    address,
+                    is_gone,
+                    victims,
+                });
+            }
+        }
+        found.extend(find_misnamed_objects(older, reviewed, owner));
+    }
+    found
+}
+
+/// The change removes the object of a data source, and gives that a name which no stack declares.
+fn find_misnamed_objects(
+    older: &OlderSnapshot,
+    reviewed: &Snapshot,
+    reader: StackId,
+) -> Vec<FormerObject> {
+    let mut found = Vec::new();
+    for read in &reviewed.claims.facts(reader).new_reads {
+        if let Some(owner) = reviewed.claims.find_unfollowed_owner(reader, read)
+            && older.revision.edits(owner.stack)
+        {
+            let victim = to_victim(
+                reader,
+                read.to_string(),
+                reviewed.read_location(reader, read),
+            );
+            found.push(FormerObject {
+                owner: owner.stack,
+                address: reviewed.planned_address(owner).to_string().into(),
+                is_gone: false,
+                victims: vec![weaken(victim, WeakUse::OtherName)],
+            });
+        }
+    }
+    found
+}
+
+pub(super) fn to_victim(
+    stack: StackId,
+    block: impl Into<ArcStr>,
+    location: Option<Location>,
+) -> Victim {
+    Victim {
+        part: Some(block.into()),
+        location,
+        ..Victim::new(stack, false)
+    }
+}
+
+pub(super) fn weaken(victim: Victim, reason: WeakUse) -> Victim {
+    Victim {
+        doubt: Some(HarmDoubt::Weak(reason)),
+        ..victim
+    }
+}
+
+/// Both versions of one owner.
+struct StackEdit<'a> {
+    older: &'a OlderSnapshot,
+    current: &'a Snapshot,
+    old: &'a LazyStack,
+    new: &'a LazyStack,
+}
+
+impl<'a> StackEdit<'a> {
+    /// The names and ids of the older revision that no state and no block has now, by their block.
+    fn list_ended_names(&self) -> BTreeMap<&'a ArcStr, Vec<&'a DeclaredName>> {
+        let mut ended = BTreeMap::<_, Vec<_>>::new();
+        let kept =
+            BTreeSet::from_iter(self.new.argument_ids().declared.iter().map(|it| it.name.id));
+        for name in self.old.argument_ids().declared.iter() {
+            if !kept.contains(&name.name.id)
+                && !self.current.claims.has_heir(
+                    self.new.id,
+                    &name.name,
+                    configured_uses(self.current),
+                )
+            {
+                ended.entry(&name.block.address).or_default().push(name);
+            }
+        }
+        ended
+    }
+
+    fn list_users(&self, names: &[&DeclaredName]) -> Vec<User<'a>> {
+        let facts = self.older.snapshot.claims.facts(self.old.id);
+        let owners = names.iter().map(|name| NameOwner::declared(facts, name));
+        let configured = configured_uses(self.current);
+        owners
+            .flat_map(|it| self.current.claims.users_of_name(it, configured))
+            .collect()
+    }
+
+    /// A `removed` block can take an object out of a state and keep it.
+    fn is_lost(&self, address: &Address) -> bool {
+        let effect = ChangeEffect::find([self.old, self.new], &self.current.registry);
+        effect.lost.contains(address)
+    }
+
+    /// An assumed state has no row for such a block, so each link to it is only possible.
+    fn add_unplanned_users(&self, found: &mut VictimsByAddress) {
+        let rows = &applied_configuration(self.old, &self.current.registry).rows;
+        for (address, names) in self.list_ended_names() {
+            if Address::parse(address).is_some_and(|it| rows.contains_key(&it)) {
+                continue;
+            }
+            for user in self.list_users(&names) {
+                let (victim, grade) = match user {
+                    User::Argument(party, it, grade) if it.gap.is_none() => {
+                        (self.for_argument(party.stack, it), grade)
+                    }
+                    User::Mention(row, _, grade) => (self.for_row(row), grade),
+                    _ => continue,
+                };
+                let reason = match grade {
+                    Grade::Possible(reason) => WeakUse::Possible(reason),
+                    Grade::Proven | Grade::Named => WeakUse::UnknownObject,
+                };
+                let victim = weaken(Victim { grade, ..victim }, reason);
+                found.entry(address.clone()).or_default().push(victim);
+            }
+        }
+    }
+
+    fn add_users_of_names(&self, found: &mut VictimsByAddress) {
+        let ended = self.list_ended_names();
+        if ended.is_empty() {
+            return;
+        }
+        let snapshots = [&self.older.snapshot, self.current];
+        let search = ReaderSearch::new(snapshots);
+        for (text, names) in ended {
+            let Some(address) = Address::parse(text) else {
+                continue;
+            };
+            let object = self.to_object(&address, &names);
+            // The other users of the row are those of its new object.
+            let mut users = object.find_users(snapshots);
+            users.retain(|user| matches!(user, User::Manager(_) | User::Reader(_)));
+            let mut victims = Vec::new();
+            for user in self.list_users(&names) {
+                match user {
+                    User::Mention(row, used, _)
+                        if self.reads_output(row, &used.mention.attribute) =>
+                    {
+                        victims.push(weaken(self.for_row(row), WeakUse::NeedsApply));
+                    }
+                    User::Mention(row, used, Grade::Possible(reason))
+                        if used.is_read && !self.older.revision.edits(row.stack) =>
+                    {
+                        victims.push(weaken(self.for_row(row), WeakUse::Possible(reason)));
+                    }
+                    _ => users.push(user),
+                }
+            }
+            for used in find_uses(self.current, &search, &object, users) {
+                victims.push(Victim {
+                    is_read: used.is_read,
+                    doubt: self
+                        .current
+                        .claims
+                        .facts(used.user)
+                        .reader_doubt(used.doubt.as_ref()),
+                    ..to_victim(used.user, used.address, Some(used.location))
+                });
+            }
+            victims.retain(|victim| victim.party.stack != self.new.id);
+            if !victims.is_empty() && self.is_lost(&address) {
+                found.insert(text.clone(), victims);
+            }
+        }
+    }
+
+    /// Its id is empty, unless that is among the ended `names`.
+    fn to_object<'o>(&self, address: &'o Address, names: &[&DeclaredName]) -> OlderObject<'o> {
+        let row = names
+            .iter()
+            .find(|it| it.name.form == NameForm::Id)
+            .and_then(|it| it.row);
+        let claim = row.and_then(|row| self.old.force().rows[row].planned_claim());
+        OlderObject {
+            owner: self.old.id,
+            row,
+            address,
+            key: ObjectKey {
+                id: claim.map(|it| it.id.clone()).unwrap_or_default(),
+                realm: claim.and_then(|it| it.realm.clone()),
+                resource_type: address.resource_type.clone(),
+            },
+            missing_scope: None,
+        }
+    }
+
+    fn reads_output(&self, user: RowRef, argument: &str) -> bool {
+        let mut references = self
+            .current
+            .stacks
+            .lazy(user.stack)
+            .argument_ids()
+            .references
+            .iter();
+        references.any(|it| it.row == Some(user.row) && it.argument == argument)
+    }
+
+    /// The rows that need a parent which only the older revision has.
+    fn add_contents(&self, found: &mut VictimsByAddress) {
+        let claims = &self.current.claims;
+        let uses = self
+            .older
+            .snapshot
+            .claims
+            .facts(self.old.id)
+            .overlap_uses
+            .iter();
+        for parent in
+            uses.filter(|it| it.role() == OverlapRole::Parent && it.action == Action::Create)
+        {
+            let find_use = |row: RowRef, role| {
+                let mut uses =
+                    overlap_uses_of_row(&claims.facts(row.stack).overlap_uses, row.row).iter();
+                uses.find(|it| it.key == parent.key && it.role() == role)
+            };
+            if claims
+                .rows_with_key(parent.key)
+                .any(|row| find_use(row, OverlapRole::Parent).is_some())
+            {
+                continue;
+            }
+            for row in claims
+                .rows_with_key(parent.key)
+                .filter(|row| row.stack != self.new.id)
+            {
+                if let Some(content) = find_use(row, OverlapRole::Content).filter(|it| it.stays())
+                    && claims.may_share_objects(self.new.id, row.stack)
+                    && let address = self.old.force().address(parent.row)
+                    && self.is_lost(address)
+                {
+                    let victims = found.entry(address.to_string().into()).or_default();
+                    // Its name often shows the same use.
+                    if victims.iter().all(|it| it.party.stack != row.stack) {
+                        let doubt = claims
+                            .facts(row.stack)
+                            .reader_doubt(content.doubt.as_deref());
+                        victims.push(Victim {
+                            doubt,
+                            ..self.for_row(row)
+                        });
+                    }
+                }
+            }
+        }
+    }
+
+    /// The searches that find an object of the older revision, and none now.
+    fn add_searches(&self, found: &mut VictimsByAddress) {
+        // If the older revision agrees with the state, its apply gives no object other tags.
+        let [undone, pending] = [self.old, self.new].map(|stack| {
+            let changes = stack.search_changes();
+            let gained = changes.gained.found.iter().map(|it| &it.block.address);
+            (
+                BTreeSet::from_iter(gained),
+                BTreeSet::from_iter(changes.leaving.found.iter()),
+            )
+        });
+        if undone.0.is_subset(&pending.0) && undone.1.is_subset(&pending.1) {
+            return;
+        }
+        let records = self.new.temporary_records();
+        for object in list_own_objects(self.old, self.new) {
+            let types = BTreeSet::from([object.object_type]);
+            let rows = records.unpack_all().iter().map(|record| &record.row);
+            let rows = rows.filter(|it| it.address.resource_type == object.address.resource_type);
+            for reader in self
+                .current
+                .stacks
+                .iter_lazy()
+                .filter(|it| it.id != self.new.id)
+            {
+                for search in list_searches(reader, &types) {
+                    if search.finds(object)
+                        && search.place.compare(object.place) == PlaceMatch::Same
+                        && !rows
+                            .clone()
+                            .any(|it| search.may_match(&ObjectProperties::recorded(it)))
+                        && list_candidates(self.current, search).is_empty()
+                        && (rows.clone().any(|it| it.address == object.address)
+                            || self.is_lost(&object.address))
+                    {
+                        let victim = to_victim(
+                            reader.id,
+                            search.address.to_string(),
+                            search.location.clone(),
+                        );
+                        let victims = found.entry(object.address.to_string().into()).or_default();
+                        victims.push(Victim {
+                            is_read: true,
+                            ..victim
+                        });
+                    }
+                }
+            }
+        }
+    }
+
+    /// The resources whose output has a new object, while their own state has another one.
+    fn add_readers_of_old_ids(&self, found: &mut VictimsByAddress) {
+        let claims = &self.current.claims;
+        let ids = &claims.facts(self.new.id).ids;
+        let named = BTreeSet::from_iter(found.values().flatten().map(|it| it.party.stack));
+        // The apply of the older revision would remove the new object.
+        for lost in &self.older.snapshot.claims.facts(self.old.id).ids.lost {
+            if ids.lost_by_row(lost.row).is_some() {
+                continue;
+            }
+            let owner = RowRef {
+                stack: self.new.id,
+                row: lost.row,
+            };
+            let names = ids.names_of_row(lost.row).map(|name| name.id);
+            let own = BTreeSet::from_iter(ids.owned.ids_of_row(lost.row).chain(names));
+            for used in configured_uses(self.current).carried_from(owner.into()) {
+                let (Some(user), wanted) = (used.user.row(), &used.argument.mention) else {
+                    continue;
+                };
+                let recorded = claims
+                    .facts(user.stack)
+                    .ids
+                    .mentions_of_row(user.row)
+                    .iter();
+                let mut recorded = recorded
+                    .filter(|it| it.mention.attribute == wanted.attribute)
+                    .peekable();
+                if used.is_certain()
+                    && wanted.kind != MentionKind::Permission
+                    && !named.contains(&user.stack)
+                    && recorded.peek().is_some()
+                    && recorded.all(|it| {
+                        // The loss of an old object that still exists has a finding already.
+                        !own.contains(&it.mention.id)
+                            && claims.rows_losing(it.mention.id).next().is_none()
+                    })
+                {
+                    let victim = weaken(
+                        self.for_argument(user.stack, &used.argument),
+                        WeakUse::NeedsApply,
+                    );
+                    found
+                        .entry(used.block.address.clone())
+                        .or_default()
+                        .push(victim);
+                }
+            }
+        }
+    }
+
+    fn for_row(&self, row: RowRef) -> Victim {
+        let address = self.current.planned_address(row).to_string();
+        to_victim(row.stack, address, self.current.target_location(row))
+    }
+
+    fn for_argument(&self, stack: StackId, argument: &IdArgument) -> Victim {
+        let location = argument
+            .location
+            .clone()
+            .map(|it| self.current.written_location(it));
+        Victim {
+            is_read: argument.is_read,
+            ..to_victim(stack, argument.block.address.clone(), location)
+        }
+    }
+}

@@ -1,0 +1,101 @@
+//! Finds the readers of a deleted output whose plan is not known to fail.
+
+use std::collections::BTreeSet;
+
+use gantrycd_claims::{SharedKey, Victim, WeakUse};
+use gantrycd_inputs::project::{StackId, StateAddress};
+use gantrycd_plan::LazyStack;
+
+use crate::{Snapshot, find_conflicts};
+
+use super::OlderSnapshot;
+use super::former_objects::{VictimsByAddress, to_victim, weaken};
+
+pub(super) fn find_former_outputs(
+    older: &OlderSnapshot,
+    reviewed: &Snapshot,
+    owner: StackId,
+) -> VictimsByAddress {
+    let facts = reviewed.claims.facts(owner);
+    let old = &older
+        .snapshot
+        .claims
+        .facts(older.revision.edited[&owner].id)
+        .outputs;
+    let deleted = BTreeSet::from_iter(old.planned().filter(|name| facts.outputs.will_lack(name)));
+    let mut found = VictimsByAddress::new();
+    if deleted.is_empty() {
+        return found;
+    }
+    // A reader whose plan fails has a finding already.
+    let keys = facts.state.addresses().cloned().map(SharedKey::State);
+    let conflicts = keys.flat_map(|key| find_conflicts(reviewed, &key));
+    let failing = conflicts.filter(|it| it.output_name().is_some());
+    let skipped = BTreeSet::from_iter(failing.flat_map(|it| it.victim_stacks()).chain([owner]));
+    let mut readers = list_possible_readers(reviewed, owner, &deleted);
+    readers.retain(|(_, victim)| !skipped.contains(&victim.party.stack));
+    for state in facts.state.addresses() {
+        for (name, stacks) in reviewed.claims.output_readers(state) {
+            if deleted.contains(name) {
+                let stacks = stacks.difference(&skipped);
+                readers.extend(stacks.map(|it| (name, with_fallback(reviewed, *it, state, name))));
+            }
+        }
+    }
+    for (name, victim) in readers {
+        found
+            .entry(format!("output.{name}").into())
+            .or_default()
+            .push(victim);
+    }
+    found
+}
+
+fn with_fallback(snapshot: &Snapshot, reader: StackId, state: &StateAddress, name: &str) -> Victim {
+    let read = snapshot.stacks[reader].reads_of_output(state, name).next();
+    let location = read.map(|it| snapshot.written_location(it.location.clone()));
+    weaken(to_victim(reader, name, location), WeakUse::Fallback)
+}
+
+/// The readers of a state with the key of the owner, if another part of either address is unknown.
+fn list_possible_readers<'a>(
+    snapshot: &'a Snapshot,
+    owner: StackId,
+    deleted: &BTreeSet<&str>,
+) -> Vec<(&'a str, Victim)> {
+    let mut readers = Vec::new();
+    let may_write = |stack: &LazyStack, state: &StateAddress| {
+        stack
+            .find_state_glob()
+            .is_some_and(|own| own.has_same_key(state))
+    };
+    for reader in snapshot
+        .stacks
+        .iter_lazy()
+        .filter(|it| may_name_output(it, deleted))
+    {
+        for read in reader.guessed_reads() {
+            let mut others = snapshot.stacks.iter_lazy().filter(|it| it.id != owner);
+            if deleted.contains(read.name.as_str())
+                && snapshot.claims.states.owners(&read.state).is_empty()
+                && may_write(snapshot.stacks.lazy(owner), &read.state)
+                && !others.any(|other| may_write(other, &read.state))
+            {
+                let location = snapshot.written_location(read.location.clone());
+                let victim = to_victim(reader.id, read.name.clone(), Some(location));
+                readers.push((read.name.as_str(), weaken(victim, WeakUse::UnknownState)));
+            }
+        }
+    }
+    readers
+}
+
+/// Spares most stacks an evaluation.
+fn may_name_output(stack: &LazyStack, names: &BTreeSet<&str>) -> bool {
+    let modules = stack.tree.iter().flat_map(|tree| tree.distinct_modules());
+    let mut texts = modules
+        .flat_map(|it| &it.files)
+        .map(|file| file.source().text());
+    stack.evaluation_context().state_readers().next().is_some()
+        && texts.any(|text| names.iter().any(|name| text.contains(name)))
+}

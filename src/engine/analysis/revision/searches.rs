@@ -1,0 +1,158 @@
+//! Finds the objects that a search by tags or filters means, if no state has its result.
+
+use std::collections::BTreeSet;
+
+use gantrycd_identity::mention::opaque_id;
+use gantrycd_identity::search::SearchType;
+use gantrycd_identity::{Address, IdHash};
+use gantrycd_inputs::project::{AssumedRead, FoundObjects, StackId};
+use gantrycd_plan::uses::{WrittenObject, WrittenSearch};
+use gantrycd_plan::{LazyStack, PlaceMatch};
+
+use crate::Snapshot;
+use crate::harm::uses::has_blocks_of_type;
+
+use super::OlderSnapshot;
+
+/// A search of the older revision. Both stacks have today's ids.
+pub(super) struct ResolvedSearch<'a> {
+    pub reader: StackId,
+    pub address: &'a Address,
+    pub owner: StackId,
+    pub read: AssumedRead,
+    /// The stacks whose change concerns the search.
+    pub edited: BTreeSet<StackId>,
+}
+
+/// The searches of stacks without a state that find an object before or after its edit, or a `lost` one.
+pub(super) fn resolve_searches<'a>(
+    older: &'a OlderSnapshot,
+    lost: &BTreeSet<(StackId, &Address)>,
+) -> Vec<ResolvedSearch<'a>> {
+    let mut changed = Vec::new();
+    for (&id, old) in &older.revision.edited {
+        let new = older.current.stacks.lazy(id);
+        let objects = list_own_objects(old, new).chain(list_own_objects(new, old));
+        let replaced = old
+            .written_objects()
+            .iter()
+            .filter(|it| lost.contains(&(id, &it.address)));
+        changed.extend(objects.chain(replaced).map(|object| (id, object)));
+    }
+    let types = BTreeSet::from_iter(changed.iter().map(|(_, it)| it.object_type));
+    let mut resolved = Vec::new();
+    for reader in older
+        .snapshot
+        .stacks
+        .iter_lazy()
+        .filter(|it| it.state.is_none())
+    {
+        for search in list_searches(reader, &types) {
+            let edits = changed.iter().filter(|(_, object)| search.finds(object));
+            let edited = BTreeSet::from_iter(edits.map(|(stack, _)| *stack));
+            if !edited.is_empty()
+                && let Some((owner, read)) = resolve(&older.snapshot, search)
+                && owner != reader.id
+                && let [Some(reader), Some(owner)] =
+                    [reader.id, owner].map(|id| older.revision.successor(id))
+            {
+                resolved.push(ResolvedSearch {
+                    reader,
+                    address: &search.address,
+                    owner,
+                    read,
+                    edited,
+                });
+            }
+        }
+    }
+    resolved
+}
+
+/// The objects that the other version of a stack lacks, or has with other properties.
+pub(super) fn list_own_objects<'a>(
+    stack: &'a LazyStack,
+    other: &'a LazyStack,
+) -> impl Iterator<Item = &'a WrittenObject> {
+    let others = other.written_objects();
+    stack.written_objects().iter().filter(move |object| {
+        let position = others.binary_search_by(|it| it.address.cmp(&object.address));
+        !position.is_ok_and(|at| others[at] == **object)
+    })
+}
+
+/// Empty without an evaluation, unless the stack searches for one of these types.
+pub(super) fn list_searches<'a>(
+    stack: &'a LazyStack,
+    types: &BTreeSet<&str>,
+) -> &'a [WrittenSearch] {
+    let modules = stack.tree.iter().flat_map(|tree| tree.distinct_modules());
+    let blocks = modules.flat_map(|module| module.data_sources());
+    let mut searches = blocks.filter_map(|(_, it)| SearchType::find(it.base().block().label()?));
+    if !types.is_empty() && searches.any(|search| types.contains(search.finds)) {
+        stack.written_searches()
+    } else {
+        &[]
+    }
+}
+
+/// The objects of all stacks that a search may find.
+pub(super) fn list_candidates<'a>(
+    snapshot: &'a Snapshot,
+    search: &WrittenSearch,
+) -> Vec<(StackId, &'a WrittenObject)> {
+    let mut candidates = Vec::new();
+    for stack in snapshot.stacks.iter_lazy() {
+        if has_blocks_of_type(stack, search.search_type.finds) {
+            let objects = stack.written_objects().iter();
+            candidates.extend(
+                objects
+                    .filter(|it| search.may_find(it))
+                    .map(|it| (stack.id, it)),
+            );
+        }
+    }
+    candidates
+}
+
+/// `None` unless one stack has the whole result. Environments repeat their tags.
+fn resolve(snapshot: &Snapshot, search: &WrittenSearch) -> Option<(StackId, AssumedRead)> {
+    let (mut found, undecided): (Vec<_>, Vec<_>) = list_candidates(snapshot, search)
+        .into_iter()
+        .partition(|(_, object)| search.finds(object));
+    let is_in_scope =
+        |object: &WrittenObject| search.place.compare(object.place) == PlaceMatch::Same;
+    let is_scope_assumed = !found.iter().any(|(_, object)| is_in_scope(object));
+    if !is_scope_assumed {
+        found.retain(|(_, object)| is_in_scope(object));
+    }
+    let &(owner, _) = found.first()?;
+    if found.iter().any(|(stack, _)| *stack != owner)
+        || search.search_type.is_list && undecided.iter().any(|(stack, _)| *stack == owner)
+    {
+        return None;
+    }
+    let ids = found
+        .iter()
+        .map(|(_, it)| find_id(snapshot.stacks.lazy(owner), &it.address));
+    let attributes = search.to_attributes(ids.collect::<Option<_>>()?);
+    Some((
+        owner,
+        AssumedRead {
+            found: FoundObjects::BySearch(attributes.into()),
+            is_scope_assumed,
+        },
+    ))
+}
+
+fn find_id(owner: &LazyStack, address: &Address) -> Option<IdHash> {
+    if owner.state.is_none() {
+        return Some(opaque_id(&owner.name, address));
+    }
+    let records = owner.temporary_records();
+    let record = records
+        .unpack_all()
+        .iter()
+        .find(|it| it.row.address == *address)?;
+    record.row.own_ids().next()
+}

@@ -1,0 +1,115 @@
+//! The change takes an object or an output away, but no plan shows that.
+
+use gantrycd_analysis::{FormerObject, Snapshot, locate_deletion};
+use gantrycd_base::text::{join_briefly, name_stacks, with_article};
+use gantrycd_claims::{Conflict, ConflictSubject, HarmDoubt, Victim, WeakUse};
+use gantrycd_identity::{Address, Mode, ModulePath, object_noun};
+use gantrycd_inputs::config::MergedBlock;
+use gantrycd_inputs::project::NodeId;
+use gantrycd_language::eval::Location;
+
+use crate::{Finding, Severity};
+
+use super::CHECK;
+
+pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
+    let objects = snapshot.former_objects().iter();
+    objects.filter_map(|it| finding(snapshot, it)).collect()
+}
+
+fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
+    let FormerObject { owner, address, .. } = former;
+    let conflict = Conflict::breaking(
+        ConflictSubject::FormerObject,
+        *owner,
+        former.victims.clone(),
+    )?;
+    let is_harmful = conflict.harm.is_some();
+    let worst = conflict
+        .victims
+        .iter()
+        .filter(|it| it.is_harmed() == is_harmful);
+    let mut stacks = Vec::from_iter(worst.map(|victim| victim.party.stack));
+    stacks.sort_unstable();
+    stacks.dedup();
+    let (names, users) = (join_briefly(stacks.len(), &stacks), name_stacks(&stacks));
+    let ending = if stacks.len() == 1 { "s" } else { "" };
+    let object = match (address.strip_prefix("output."), Address::parse(address)) {
+        (Some(name), _) => format!("the output {name}"),
+        (None, Some(resource)) => with_article(object_noun(&resource.resource_type)),
+        (None, None) => "a name".to_owned(),
+    };
+    let (title, help) = match (former.is_gone, is_harmful) {
+        (true, true) => (
+            format!("{owner} no longer has {object} that {names} need{ending}"),
+            format!("change {users} in this change too, or undo the edit and apply {owner} again"),
+        ),
+        (true, false) if conflict.victims.iter().all(needs_apply) => (
+            format!("{names} still use{ending} the old id of {object}"),
+            format!("review the plan of {users}, and apply it"),
+        ),
+        _ => (
+            format!("This change removes {object} that {names} may need"),
+            format!("undo the edit, or check the plan of {users}"),
+        ),
+    };
+    let location = locate_block(snapshot, former).or_else(|| snapshot.target_location(*owner))?;
+    let mut finding = CHECK
+        .finding(location, title)
+        .with_severity(Severity::Warning)
+        .with_notes(
+            former
+                .is_gone
+                .then(|| format!("the state of {owner} has this change of {address} already")),
+        )
+        .with_help(help)
+        .with_victims(&conflict, |it| format!("{} refers to it", it.party.stack))
+        .with_conflict(snapshot, &conflict, vec![(*owner).into()]);
+    finding.address = Some(address.to_string());
+    Some(finding)
+}
+
+fn needs_apply(victim: &Victim) -> bool {
+    victim.doubt == Some(HarmDoubt::Weak(WeakUse::NeedsApply))
+}
+
+/// The innermost block of the address, or the line at which the change has deleted it.
+fn locate_block(snapshot: &Snapshot, former: &FormerObject) -> Option<Location> {
+    let tree = snapshot.stacks.lazy(former.owner).tree.as_ref()?;
+    let locate = |node: NodeId, block: Option<&MergedBlock>, header: &[&str]| {
+        if let Some(block) = block {
+            return tree.editable_location(node, block.base().header_location());
+        }
+        let header = Vec::from_iter(header.iter().copied().map(Box::from));
+        let line = locate_deletion(snapshot, &tree.nodes()[node].module.directory, &header)?;
+        snapshot.file(&line.path).is_some().then_some(line)
+    };
+    if let Some(name) = former.address.strip_prefix("output.") {
+        return locate(NodeId::ROOT, None, &["output", name]);
+    }
+    let resource = Address::parse(&former.address);
+    let path =
+        ModulePath::parse(&former.address).or_else(|| Some(resource.as_ref()?.module.clone()))?;
+    let mut node = NodeId::ROOT;
+    for (call, _) in path.steps() {
+        match tree.child(node, call) {
+            Some(child) => node = child,
+            None => {
+                return locate(
+                    node,
+                    tree.nodes()[node].module.calls.get(call),
+                    &["module", call],
+                );
+            }
+        }
+    }
+    let Address {
+        resource_type,
+        name,
+        ..
+    } = &resource?;
+    let block = tree.nodes()[node]
+        .module
+        .resource(Mode::Managed, resource_type, name);
+    locate(node, block, &["resource", resource_type, name])
+}

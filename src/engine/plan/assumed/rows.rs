@@ -1,0 +1,233 @@
+//! The rows after the apply of a configuration. A value that only the provider knows stays unknown.
+
+use std::collections::BTreeMap;
+
+use gantrycd_identity::mention::{NameForm, has_generated_id, opaque_id};
+use gantrycd_identity::overlap::{OverlapType, PROVIDER_ATTRIBUTE};
+use gantrycd_identity::replacement::{ComparedArgument, ConfiguredArgument, RecordedArguments};
+use gantrycd_identity::search::SearchType;
+use gantrycd_identity::stand_in::stand_in;
+use gantrycd_identity::template::split_path;
+use gantrycd_identity::{
+    Address, IdHash, Identity, IdentityRegistry, Mode, ProviderRules, RowAttributes, SENSITIVE,
+    StateRow,
+};
+use gantrycd_inputs::project::AppliedConfiguration;
+use index_vec::IndexVec;
+
+use crate::evaluation::{
+    BlockInstance, Evaluation, Evaluations, Guesses, Instance, PlannedObject, StackConfigReader,
+    find_tag_mention, takes_tags,
+};
+use crate::model::{Doubt, Stack, TagMention};
+use crate::overlaps::StackConfiguration;
+use crate::predict::{find_destroy_flag, predict_attributes, predict_in_scope};
+use crate::uses::{assume_properties, predict_ids};
+
+pub(super) fn add_rows(
+    applied: &mut AppliedConfiguration,
+    evaluations: &Evaluations,
+    registry: &IdentityRegistry,
+    stack: &Stack,
+) {
+    let no_rows = IndexVec::new();
+    let mentions_gantrycd =
+        find_tag_mention(evaluations.tree, evaluations.with_defaults.inputs) == TagMention::InCode;
+    let mut reader = StackConfigReader::new(evaluations.tree, evaluations.with_defaults);
+    let configuration =
+        StackConfiguration::new(evaluations.stack, &no_rows, evaluations, mentions_gantrycd);
+    let planned = stack.rows.unpack_all().iter();
+    let claims = planned
+        .clone()
+        .filter_map(|row| Some((row.planned_address(), row.planned_claim()?)));
+    let claims = BTreeMap::from_iter(claims);
+    let guesses = Guesses::new(evaluations);
+    for instance in list_instances(evaluations) {
+        let (Instance::Known(address) | Instance::Any(address, _)) = &instance;
+        let claim = claims.get(address).copied();
+        if matches!(instance, Instance::Known(_))
+            && let Some(resource) = evaluations.likely().resource_at(address)
+            && let Some(mut row) = assume_row(evaluations, registry, &mut reader, address, claim)
+        {
+            add_key_attributes(&configuration, address, &mut row.attributes);
+            add_ids_and_names(evaluations, &guesses, &resource, &mut row);
+            row.attributes.arguments = assume_arguments(evaluations.likely(), address, &resource);
+            row.attributes.properties = assume_properties(evaluations.likely(), address, &resource);
+            applied.rows.insert(address.clone(), row);
+        } else {
+            applied
+                .uncertain_types
+                .insert(address.resource_type.clone());
+        }
+    }
+    let recorded = planned.take(stack.record_count());
+    applied.recorded = recorded.map(|row| row.planned_address().clone()).collect();
+    applied.has_unread_code = evaluations.tree.current_nodes().any(|(id, node)| {
+        let mut calls = node.module.calls.names();
+        !node.module.has_all_blocks() || calls.any(|it| Doubt::for_call(stack, id, it).is_some())
+    });
+    let uses = stack
+        .overlap_uses
+        .iter()
+        .chain(&*stack.ignored_overlap_uses);
+    applied.keys = uses.map(|used| used.key).collect();
+}
+
+fn list_instances(evaluations: &Evaluations) -> Vec<Instance> {
+    let mut instances = Vec::new();
+    for (id, node) in evaluations.tree.current_nodes() {
+        for block in node.module.resources() {
+            if matches!(block.base().resource(), Some((Mode::Managed, ..))) {
+                instances.extend(evaluations.possible_instances(id, block));
+            }
+        }
+    }
+    instances
+}
+
+fn add_ids_and_names(
+    evaluations: &Evaluations,
+    guesses: &Guesses,
+    resource: &BlockInstance,
+    row: &mut StateRow,
+) {
+    let address = &row.address;
+    if let Some(key) = find_configuration_key(evaluations, address) {
+        row.attributes.others.insert(PROVIDER_ATTRIBUTE, &key);
+    }
+    let mut names = evaluations.configured_names(guesses, address, resource.block);
+    // The row has its certain ids anyway.
+    let ids = predict_ids(evaluations, guesses, address, resource.block);
+    names.extend(ids.into_iter().filter(|id| id.form != NameForm::Id));
+    row.attributes.names = names.into();
+
+    let mut ids = predict_unique_names(evaluations, address);
+    if has_generated_id(address) || SearchType::find(&address.resource_type).is_some() {
+        ids.push(opaque_id(&evaluations.stack.name, address));
+    }
+    ids.sort_unstable();
+    row.attributes.further_ids = ids.into();
+}
+
+fn assume_arguments(
+    evaluation: &Evaluation,
+    address: &Address,
+    resource: &BlockInstance,
+) -> Option<RecordedArguments> {
+    let arguments = ComparedArgument::list(Mode::Managed, &address.resource_type);
+    RecordedArguments::assume(arguments, |argument| {
+        let outer = evaluation.argument_or_blocks(resource, split_path(argument.path).0);
+        // The state keeps an older value of the first, and we keep no digest of the second.
+        if resource.block.may_ignore_path(argument.path) || outer.all_marks().is_sensitive() {
+            return None;
+        }
+        // The provider fills in a prefix only for a name that it has generated.
+        if let Some(name) = argument.path.strip_suffix("_prefix")
+            && outer.is_null()
+            && evaluation
+                .argument(resource, name)
+                .as_text()
+                .is_some_and(|it| !it.ends_with(char::is_numeric))
+        {
+            return Some(ConfiguredArgument {
+                blocks: 1,
+                ..ConfiguredArgument::default()
+            });
+        }
+        Some(evaluation.read_argument_in(&outer, argument).configured)
+    })
+}
+
+/// The host names and addresses that follow from the arguments of a new resource.
+fn predict_unique_names(evaluations: &Evaluations, address: &Address) -> Vec<IdHash> {
+    evaluations.prove(
+        |names: &Vec<IdHash>| !names.is_empty(),
+        |evaluation| match evaluation.object_at(address) {
+            Some(object) => object.predict_unique_names(),
+            None => Vec::new(),
+        },
+    )
+}
+
+fn find_configuration_key(evaluations: &Evaluations, address: &Address) -> Option<String> {
+    ProviderRules::for_type(&address.resource_type).endpoint()?;
+    let resource = evaluations.with_defaults.resource_at(address)?;
+    evaluations
+        .with_defaults
+        .placed_provider(&resource)?
+        .key_in_state()
+}
+
+/// `planned` is the identity of the new resource.
+fn assume_row(
+    evaluations: &Evaluations,
+    registry: &IdentityRegistry,
+    reader: &mut StackConfigReader,
+    address: &Address,
+    planned: Option<&Identity>,
+) -> Option<StateRow> {
+    let id = evaluations.find_resource(address)?;
+    if !evaluations.is_certainly_created(address) {
+        return None;
+    }
+    // An id with this scope equals no id of another stack.
+    let own_scope = stand_in(&format!("scope-of-{}", evaluations.stack.name));
+    let with_id = predict_attributes(evaluations, address).or_else(|| {
+        let (attributes, _) = predict_in_scope(evaluations, address, &own_scope)?;
+        planned.is_none().then_some(attributes)
+    });
+    let configured = reader.resource_config(id, address, None);
+    let source = configured.provider.source.as_deref()?;
+    let attributes = RowAttributes {
+        survives_destroy: may_survive_destroy(evaluations, address)?,
+        ..with_id.unwrap_or_default()
+    };
+    let mut assumed = StateRow {
+        skip_destroy: !find_destroy_flag(evaluations, id)?,
+        ..StateRow::new(address.clone(), source.into(), attributes)
+    };
+    if takes_tags(evaluations.stack, &address.resource_type, source) != Some(false)
+        && let Ok((own, all)) = configured.planned_tags(None)
+    {
+        assumed = assumed.with_tags(own, all);
+    }
+    let is_ignored = evaluations.stack.is_ignored(Some(id));
+    let claim = registry.claim(&assumed, is_ignored).ok();
+    let object = |claim: &Identity| (claim.id.clone(), claim.realm.clone());
+    let claim = claim.filter(|claim| !claim.id.contains(&own_scope));
+    (claim.as_ref().map(object) == planned.map(object)).then_some(assumed)
+}
+
+/// Whether an argument may make the provider keep the object.
+fn may_survive_destroy(evaluations: &Evaluations, address: &Address) -> Option<bool> {
+    let resource = evaluations.with_defaults.resource_at(address)?;
+    let arguments = ProviderRules::for_type(&address.resource_type).keeping_arguments;
+    Some(arguments.iter().any(|(name, keeping)| {
+        let value = evaluations.with_defaults.argument(&resource, name);
+        !value.is_null()
+            && value
+                .to_visible_text()
+                .is_none_or(|text| *text == **keeping)
+    }))
+}
+
+/// Adds the arguments in the keys of slots, lists and parents. An unknown one is hidden, like a secret.
+fn add_key_attributes(
+    configuration: &StackConfiguration,
+    address: &Address,
+    attributes: &mut RowAttributes,
+) {
+    let Some(known) = OverlapType::find(&address.resource_type) else {
+        return;
+    };
+    for path in known.stored_attributes(Mode::Managed) {
+        if attributes.text(path).is_some() {
+            continue;
+        }
+        let values = configuration.argument(address, path);
+        let texts = values.iter().map(|it| it.as_deref().unwrap_or(SENSITIVE));
+        if let Some(stored) = known.stored_text(path, texts) {
+            attributes.others.insert(path, &stored);
+        }
+    }
+}

@@ -1,0 +1,187 @@
+//! The searches of a configuration, and its objects that a search can find. They need no state.
+
+use gantrycd_identity::search::{Property, SearchType};
+use gantrycd_identity::{Address, IdHash, Mention, MentionKind, Mode, RowAttributes};
+use gantrycd_language::eval::Location;
+
+use crate::evaluation::{BlockInstance, Evaluations, Instance};
+use crate::model::{Place, PlaceMatch};
+use crate::predict::searches;
+
+use super::object_properties::ObjectProperties;
+use super::search_criteria::{Criterion, read_written_search};
+use super::searchable_objects::configured_properties;
+use super::second_matches::{list_switches, read_switches};
+
+/// A data source that certainly exists, and whose wanted tags are all known.
+pub struct WrittenSearch {
+    pub address: Address,
+    pub location: Option<Location>,
+    pub search_type: &'static SearchType,
+    pub place: Place,
+    criteria: Vec<Criterion>,
+    wanted: Vec<Property>,
+    /// One for each of [`SearchType::switches`].
+    switches: Vec<bool>,
+}
+
+#[derive(PartialEq)]
+pub struct WrittenObject {
+    pub address: Address,
+    pub object_type: &'static str,
+    pub place: Place,
+    /// Whether its block certainly has this instance.
+    is_certain: bool,
+    properties: ObjectProperties,
+    switches: Vec<bool>,
+}
+
+impl WrittenSearch {
+    pub fn may_find(&self, object: &WrittenObject) -> bool {
+        object.object_type == self.search_type.finds
+            && self.place.compare(object.place) != PlaceMatch::Apart
+            && (object.switches.is_empty() || object.switches == self.switches)
+            && self.may_match(&object.properties)
+    }
+
+    /// The caller decides about an unknown scope.
+    pub fn finds(&self, object: &WrittenObject) -> bool {
+        self.may_find(object)
+            && object.is_certain
+            && object.switches == self.switches
+            && self.matches(&object.properties)
+    }
+
+    pub fn may_match(&self, object: &ObjectProperties) -> bool {
+        self.criteria
+            .iter()
+            .all(|it| it.matches(object) != Some(false))
+    }
+
+    /// An unknown attribute, such as the id of a network, is usual and only narrows the result.
+    pub fn matches(&self, object: &ObjectProperties) -> bool {
+        let mut decisive = self
+            .criteria
+            .iter()
+            .filter(|it| it.values.is_some() || is_naming(it));
+        self.criteria.iter().any(is_naming) && decisive.all(|it| it.matches(object) == Some(true))
+    }
+
+    /// The attributes of its row, if it has found the objects with these ids.
+    pub fn to_attributes(&self, mut ids: Vec<IdHash>) -> RowAttributes {
+        ids.sort_unstable();
+        let attribute = if self.search_type.is_list {
+            "ids"
+        } else {
+            "id"
+        };
+        let mentions = ids.into_iter().map(|id| Mention {
+            id,
+            attribute: attribute.into(),
+            kind: MentionKind::Use,
+            pointer: None,
+        });
+        RowAttributes {
+            mentions: mentions.collect(),
+            properties: Some(self.wanted[..].into()),
+            ..RowAttributes::default()
+        }
+    }
+}
+
+/// Whether it tells objects apart. Many unrelated ones share a zone or a range.
+fn is_naming(criterion: &Criterion) -> bool {
+    criterion.is_about_tag() || matches!(criterion.label.as_deref(), Some("name" | "id"))
+}
+
+/// One instance of a block whose type has a [`SearchType`].
+struct SearchBlock<'a> {
+    address: Address,
+    instance: BlockInstance<'a>,
+    search_type: &'static SearchType,
+    is_certain: bool,
+}
+
+fn list_blocks<'a>(evaluations: &Evaluations<'a>, wanted: Mode) -> Vec<SearchBlock<'a>> {
+    let mut blocks = Vec::new();
+    if !evaluations.stack.completeness.is_deployed() {
+        return blocks;
+    }
+    for (node, module_node) in evaluations.tree.current_nodes() {
+        for block in module_node.module.resources() {
+            if let Some((mode, resource_type, _)) = block.base().resource()
+                && mode == wanted
+                && let Some(search_type) = SearchType::find(resource_type)
+            {
+                for instance in evaluations.possible_instances(node, block) {
+                    let is_certain = matches!(instance, Instance::Known(_));
+                    let (Instance::Known(address) | Instance::Any(address, _)) = instance;
+                    if let Some(instance) = evaluations.likely().instance_at(&address, block) {
+                        blocks.push(SearchBlock {
+                            address,
+                            instance,
+                            search_type,
+                            is_certain,
+                        });
+                    }
+                }
+            }
+        }
+    }
+    blocks
+}
+
+pub(crate) fn list_written_searches(evaluations: &Evaluations) -> Vec<WrittenSearch> {
+    let blocks = list_blocks(evaluations, Mode::Data).into_iter();
+    blocks
+        .filter_map(|data| read_search(evaluations, data))
+        .collect()
+}
+
+fn read_search(evaluations: &Evaluations, data: SearchBlock) -> Option<WrittenSearch> {
+    let SearchBlock {
+        address,
+        instance,
+        search_type,
+        is_certain,
+    } = data;
+    let evaluation = evaluations.likely();
+    // A name alone gives a link already.
+    let asks_for_more = searches(evaluation, &instance) || !search_type.switches.is_empty();
+    if !is_certain || !asks_for_more || instance.block.base().is_opted_out() {
+        return None;
+    }
+    let (criteria, wanted) = read_written_search(evaluation, &instance, search_type)?;
+    let node = evaluation.module_node(instance.module_instance);
+    let header = instance.block.base().header_location();
+    Some(WrittenSearch {
+        location: evaluations.tree.editable_location(node, header),
+        place: evaluations.find_place(&address, instance.block),
+        switches: read_switches(evaluation, &instance, search_type)?,
+        address,
+        search_type,
+        criteria,
+        wanted,
+    })
+}
+
+/// Sorted by address.
+pub(crate) fn list_written_objects(evaluations: &Evaluations) -> Vec<WrittenObject> {
+    let mut objects = Vec::new();
+    for block in list_blocks(evaluations, Mode::Managed) {
+        objects.push(WrittenObject {
+            object_type: block.search_type.finds,
+            place: evaluations.find_place(&block.address, block.instance.block),
+            is_certain: block.is_certain,
+            properties: configured_properties(
+                evaluations.likely(),
+                &block.instance,
+                block.search_type,
+            ),
+            switches: list_switches(evaluations, &block.address),
+            address: block.address,
+        });
+    }
+    objects.sort_by(|a, b| a.address.cmp(&b.address));
+    objects
+}
