@@ -253,6 +253,11 @@ fn diagnostics_hover_fixes_and_commands_work() {
 }
 
 #[test]
+fn an_open_file_starts_the_server_without_another_extension() {
+    run_script("plain");
+}
+
+#[test]
 fn a_random_session_shows_the_diagnostics_of_a_new_server() {
     if editor().is_some() {
         run_suite("session", &super::session::generate(1), "");

@@ -2,6 +2,7 @@
 
 import * as vscode from 'vscode';
 
+import { startIfNeeded } from './activation';
 import { registerCommands } from './commands';
 import { Explanations } from './explain';
 import { GraphPanel } from './graph';
@@ -45,8 +46,8 @@ export function activate(context: vscode.ExtensionContext): Exports {
       await session.restartIfChanged();
       await session.reloadSettings();
     }),
+    startIfNeeded(() => void session.start()),
   );
-  void session.start();
   return { status: status.item, tree, graph, isRunning: () => session.running !== undefined };
 }
 

@@ -24,6 +24,7 @@ export class StatusBar implements vscode.Disposable {
           this.status = undefined;
         }
         this.update();
+        this.item.show();
       }),
       session.onStatus(status => {
         this.status = status;
@@ -31,7 +32,6 @@ export class StatusBar implements vscode.Disposable {
       }),
     );
     this.update();
-    this.item.show();
   }
 
   private update(): void {
