@@ -95,6 +95,20 @@ fn real_plans_give_the_expected_findings_with_and_without_a_stored_state() {
 }
 
 #[test]
+fn a_dropped_index_has_a_note_although_the_other_one_is_partly_unknown() {
+    let example = case("wildcard-and-index");
+    let has_note = || {
+        let title = "of a table that live/a uses".into();
+        findings(&example).iter().any(|it| contains(it, &title))
+    };
+    assert!(has_note());
+    for file in ["live/a/main.tf", "live/a/terraform.tfstate"] {
+        example.write(file, example.read(file).replace("by-customer", "by-day"));
+    }
+    assert!(!has_note());
+}
+
+#[test]
 fn check_and_explain_name_the_cause() {
     let example = case("force-new-argument");
     let explain = "explain live/b/aws_dynamodb_table.sales";
