@@ -17,9 +17,9 @@ await runScenario(async () => {
     await runCommand(page, 'Developer: Show Running Extensions');
     await page.locator('.runtime-extensions-editor .extension', { hasText: 'gantrycd' }).waitFor();
     assert.equal(await status.count(), 0);
+    await page.keyboard.press('Escape');
 
     fs.writeFileSync(path.join(workspace, 'main.tf'), 'provider "aws" {}\n');
-    await runCommand(page, 'Refresh Explorer');
     await page.locator('.explorer-item', { hasText: 'main.tf' }).click();
     await status.waitFor();
   });
