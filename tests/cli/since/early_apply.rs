@@ -44,6 +44,16 @@ fn the_new_state_confirms_a_default_in_the_old_name() {
 }
 
 #[test]
+fn the_old_name_is_known_although_only_its_written_part_differs() {
+    let owner =
+        TOPIC.replace("= \"sales", "= \"sale${var.n}") + "variable \"n\" { default = \"s\" }\n";
+    let repository = with_applied_reader(&owner);
+    repository.edit("a/main.tf", "sale$", "order$");
+    repository.import_state("a", &[("aws_sns_topic.sales", topic("orders"))]);
+    assert_eq!(repository.new_findings(), WARNING);
+}
+
+#[test]
 fn a_forgotten_or_moved_object_still_exists() {
     let repository = with_applied_reader(TOPIC);
     repository.write("a/main.tf", "\n");

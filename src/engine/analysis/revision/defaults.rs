@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use gantrycd_inputs::project::{Assumptions, StackId, StackInput};
 use gantrycd_language::eval::value_to_json;
 use gantrycd_plan::predict::{deciding_variables, is_default_in_use, is_value_shown};
-use gantrycd_plan::{LazyStack, Stack};
+use gantrycd_plan::{Action, LazyStack, ResolvedRow, Stack};
 use rayon::prelude::*;
 
 use crate::Snapshot;
@@ -18,7 +18,9 @@ pub(super) fn confirm_older_defaults(
     current: &Snapshot,
 ) -> BTreeMap<StackId, Assumptions> {
     let confirmed = revision.edited.par_iter().filter_map(|(id, old)| {
-        let used_defaults = find_confirmed_defaults([current.stacks.lazy(*id), old]);
+        let used_defaults = confirm([current.stacks.lazy(*id), old], |rows| {
+            gets_doubt(rows) || gets_unknown_id(rows)
+        });
         (!used_defaults.is_empty()).then_some((
             old.id,
             Assumptions {
@@ -30,7 +32,26 @@ pub(super) fn confirm_older_defaults(
     confirmed.collect()
 }
 
-pub(super) fn find_confirmed_defaults([old, new]: [&LazyStack; 2]) -> BTreeSet<Box<str>> {
+pub(super) fn find_confirmed_defaults(versions: [&LazyStack; 2]) -> BTreeSet<Box<str>> {
+    confirm(versions, gets_doubt)
+}
+
+/// Gets a row before and after the edit, and says whether it needs the values of its variables.
+type RowFilter = fn([&ResolvedRow; 2]) -> bool;
+
+fn gets_doubt(rows: [&ResolvedRow; 2]) -> bool {
+    let [before, after] = rows.map(|row| &row.extras);
+    after.doubt.is_some() && after.doubt != before.doubt
+        || after.replacement_doubt.is_some() && after.replacement_doubt != before.replacement_doubt
+}
+
+fn gets_unknown_id([before, after]: [&ResolvedRow; 2]) -> bool {
+    after.change.action == Action::Replace
+        && after.planned_claim().is_none()
+        && before.planned_claim().is_some()
+}
+
+fn confirm([old, new]: [&LazyStack; 2], is_open: RowFilter) -> BTreeSet<Box<str>> {
     let is_predicted = new.state.is_some() && new.plan.is_none() && old.has_same_state(new);
     let mut names = find_edited_values([old, new]);
     // Most edits change no removal and no doubt, and need no plan here.
@@ -38,20 +59,17 @@ pub(super) fn find_confirmed_defaults([old, new]: [&LazyStack; 2]) -> BTreeSet<B
         return BTreeSet::new();
     }
     let [old, new] = [old, new].map(|stack| stack.force().temporary());
-    names.extend(find_doubted_variables(&old, &new));
+    names.extend(find_doubted_variables(&old, &new, is_open));
     names.retain(|name| is_default_in_use(&old, name));
     names
 }
 
 /// The variables that keep an edited block from being compared. Both stacks have the same state.
-fn find_doubted_variables(old: &Stack, new: &Stack) -> Vec<Box<str>> {
+fn find_doubted_variables(old: &Stack, new: &Stack, is_open: RowFilter) -> Vec<Box<str>> {
     let recorded = new.rows.indices().take(new.record_count());
-    let doubtful = Vec::from_iter(recorded.filter(|id| {
-        let [before, after] = [old, new].map(|stack| &stack.rows.unpack_all()[*id].extras);
-        after.doubt.is_some() && after.doubt != before.doubt
-            || after.replacement_doubt.is_some()
-                && after.replacement_doubt != before.replacement_doubt
-    }));
+    let doubtful = Vec::from_iter(
+        recorded.filter(|id| is_open([old, new].map(|stack| &stack.rows.unpack_all()[*id]))),
+    );
     let mut names = deciding_variables(new, &doubtful);
     // The edited block may tell values apart that gave the same state before.
     names.retain(|name| is_value_shown(old, name));
