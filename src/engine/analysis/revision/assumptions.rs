@@ -18,7 +18,7 @@ use crate::harm::uses::users_of;
 use crate::{CutSearches, Snapshot};
 
 use super::OlderSnapshot;
-use super::defaults::find_confirmed_defaults;
+use super::defaults::{find_confirmed_defaults, find_edited_values};
 use super::readers::{OlderObject, ReaderSearch};
 use super::searches::resolve_searches;
 
@@ -178,6 +178,17 @@ impl OlderSnapshot {
 
     fn assume(&self, stacks @ [old, new]: [&LazyStack; 2]) -> Assumptions {
         let mut assumptions = assume_applied(stacks, &self.snapshot.registry);
+        // A real state could confirm an edited default only by an object that depends on it.
+        let edited = find_edited_values([old, new]);
+        if !edited.is_empty()
+            && ChangeEffect::find(stacks, &self.snapshot.registry)
+                .lost
+                .is_empty()
+        {
+            assumptions
+                .used_defaults
+                .retain(|name| !edited.contains(name));
+        }
         if let Some(state) = &mut assumptions.state {
             state.collided = self.find_collided_resources(old.force());
             state.copy = new.real_state().cloned();

@@ -77,7 +77,7 @@ fn find_doubted_variables(old: &Stack, new: &Stack, is_open: RowFilter) -> Vec<B
 }
 
 /// The variables with another default, or with another value that a further file may override.
-fn find_edited_values(versions @ [_, new]: [&StackInput; 2]) -> BTreeSet<Box<str>> {
+pub(super) fn find_edited_values(versions @ [_, new]: [&StackInput; 2]) -> BTreeSet<Box<str>> {
     let read = |stack: &StackInput, name: &str| {
         let variables = &stack.input_variables;
         if let Some(value) = variables.values.get(name)
