@@ -54,6 +54,23 @@ fn the_old_name_is_known_although_only_its_written_part_differs() {
 }
 
 #[test]
+fn the_reader_of_a_slot_keeps_its_warning() {
+    let provider = "provider \"vault\" {\n  address = \"https://vault.acme.example\"\n}\n";
+    let secret =
+        "resource \"vault_kv_secret_v2\" \"x\" {\n  mount = \"secret\"\n  name = \"apps/db\"\n}\n";
+    let reader = "data \"vault_generic_secret\" \"x\" {\n  path = \"secret/apps/db\"\n}\n";
+    let repository = Repository::new(&[
+        ("a", &[provider, secret].concat()),
+        ("b", &[provider, reader].concat()),
+    ]);
+    repository.write("a/main.tf", provider);
+    repository.import_state("a", &[]);
+    assert_eq!(repository.new_findings(), WARNING);
+    repository.edit("b/main.tf", "apps/db", "apps/cache");
+    assert_eq!(repository.new_findings(), NOTHING);
+}
+
+#[test]
 fn a_forgotten_or_moved_object_still_exists() {
     let repository = with_applied_reader(TOPIC);
     repository.write("a/main.tf", "\n");

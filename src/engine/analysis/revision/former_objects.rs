@@ -56,7 +56,7 @@ pub(super) fn find_former_objects(older: &OlderSnapshot, reviewed: &Snapshot) ->
             edit.add_unplanned_users(&mut leaving);
         } else if reviewed.stacks.lazy(owner).local_state().is_some() && old.has_same_state(new) {
             edit.add_users_of_names(&mut gone);
-            edit.add_contents(&mut gone);
+            edit.add_users_of_keys(&mut gone);
             edit.add_searches(&mut gone);
             edit.add_readers_of_old_ids(&mut gone);
         }
@@ -269,8 +269,8 @@ impl<'a> StackEdit<'a> {
         references.any(|it| it.row == Some(user.row) && it.argument == argument)
     }
 
-    /// The rows that need a parent which only the older revision has.
-    fn add_contents(&self, found: &mut VictimsByAddress) {
+    /// The rows that need a parent or a slot which only the older revision has.
+    fn add_users_of_keys(&self, found: &mut VictimsByAddress) {
         let claims = &self.current.claims;
         let uses = self
             .older
@@ -279,35 +279,36 @@ impl<'a> StackEdit<'a> {
             .facts(self.old.id)
             .overlap_uses
             .iter();
-        for parent in
-            uses.filter(|it| it.role() == OverlapRole::Parent && it.action == Action::Create)
-        {
+        for owned in uses.filter(|it| it.action == Action::Create) {
+            let needing_role = match owned.role() {
+                OverlapRole::Parent => OverlapRole::Content,
+                OverlapRole::Slot => OverlapRole::Reader,
+                _ => continue,
+            };
             let find_use = |row: RowRef, role| {
                 let mut uses =
                     overlap_uses_of_row(&claims.facts(row.stack).overlap_uses, row.row).iter();
-                uses.find(|it| it.key == parent.key && it.role() == role)
+                uses.find(|it| it.key == owned.key && it.role() == role)
             };
             if claims
-                .rows_with_key(parent.key)
-                .any(|row| find_use(row, OverlapRole::Parent).is_some())
+                .rows_with_key(owned.key)
+                .any(|row| find_use(row, owned.role()).is_some())
             {
                 continue;
             }
             for row in claims
-                .rows_with_key(parent.key)
+                .rows_with_key(owned.key)
                 .filter(|row| row.stack != self.new.id)
             {
-                if let Some(content) = find_use(row, OverlapRole::Content).filter(|it| it.stays())
+                if let Some(need) = find_use(row, needing_role).filter(|it| it.stays())
                     && claims.may_share_objects(self.new.id, row.stack)
-                    && let address = self.old.force().address(parent.row)
+                    && let address = self.old.force().address(owned.row)
                     && self.is_lost(address)
                 {
                     let victims = found.entry(address.to_string().into()).or_default();
                     // Its name often shows the same use.
                     if victims.iter().all(|it| it.party.stack != row.stack) {
-                        let doubt = claims
-                            .facts(row.stack)
-                            .reader_doubt(content.doubt.as_deref());
+                        let doubt = claims.facts(row.stack).reader_doubt(need.doubt.as_deref());
                         victims.push(Victim {
                             doubt,
                             ..self.for_row(row)
