@@ -2,6 +2,7 @@
 
 mod assumed_states;
 mod brevity;
+mod defaults;
 mod deployed;
 mod early_apply;
 mod edited_reads;

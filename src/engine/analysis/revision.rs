@@ -20,6 +20,7 @@ mod searches;
 mod shared_objects;
 mod successors;
 pub(crate) mod touched;
+mod unwritten_readers;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -28,7 +29,7 @@ use std::time::SystemTime;
 use gantrycd_base::files::Overlay;
 use gantrycd_claims::RowRef;
 use gantrycd_identity::Address;
-use gantrycd_inputs::project::{StackId, StackInput, StateAddress, Workspace};
+use gantrycd_inputs::project::{Assumptions, StackId, StackInput, StateAddress, Workspace};
 use gantrycd_plan::moves::MoveSign;
 use gantrycd_plan::{LazyStack, PendingImport};
 
@@ -84,6 +85,8 @@ pub struct OlderSnapshot {
     /// the objects of the revision.
     pub arrived_at: Option<SystemTime>,
     current: Snapshot,
+    /// See [`confirm_older_defaults`].
+    confirmed: BTreeMap<StackId, Assumptions>,
 }
 
 impl Analyzer {
@@ -107,7 +110,7 @@ impl Analyzer {
         let mut revision = Revision::new(name, [&snapshot, &current], &diff, &workspace.overlay);
         let confirmed = confirm_older_defaults(&revision, &current);
         if !confirmed.is_empty() {
-            workspace.set_assumptions(confirmed);
+            workspace.set_assumptions(confirmed.clone());
             let (planned, further) = analyzer.update(workspace);
             workspace.set_assumptions(BTreeMap::new());
             snapshot = planned;
@@ -122,6 +125,7 @@ impl Analyzer {
             revision: revision.into(),
             arrived_at: None,
             current,
+            confirmed,
         }
     }
 

@@ -381,6 +381,9 @@ fn describe_weak_use(weak: WeakUse, stack: StackId) -> Option<String> {
             )
         }
         WeakUse::NeedsApply => format!("the next apply of {stack} gets the new id"),
+        WeakUse::OnlyInState => format!(
+            "only the state of {stack} has this data source, so another branch may have its block"
+        ),
         WeakUse::OtherName => format!("{stack} now asks for another name, which no stack declares"),
         WeakUse::Fallback => {
             format!("the plan of {stack} does not fail, but may get another value")

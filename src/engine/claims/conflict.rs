@@ -126,6 +126,8 @@ pub enum WeakUse {
     InList,
     /// An output has the new id, so the next apply of the user gets it.
     NeedsApply,
+    /// Neither the change nor its base has the block of the recorded data source.
+    OnlyInState,
     /// The data source now asks for a name that no stack declares.
     OtherName,
     /// The plan of the reader passes without the output.

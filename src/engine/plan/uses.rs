@@ -27,7 +27,7 @@ pub use carried_objects::{CarriedObject, Carrier};
 pub(super) use declared_names::predict_ids;
 pub use declared_names::{DeclaredName, LinkedBlock};
 pub use edited_uses::{UseEdit, find_use_edit};
-pub(super) use ended_names::find_ended_names;
+pub(super) use ended_names::{find_ended_names, list_likely_renamed};
 pub use found_ids::bound_ids;
 pub use future_uses::{FutureUse, future_use};
 pub(super) use id_arguments::find_argument_ids;

@@ -55,7 +55,7 @@ impl<'a> AssumedStacks<'a> {
             return;
         }
         let edited = older.revision.edited.keys();
-        let losses = Vec::from_iter(edited.flat_map(|id| older.list_losing_rows(planned, *id)));
+        let losses = Vec::from_iter(edited.flat_map(|id| older.list_harmful_rows(planned, *id)));
         let users = losses.iter().flat_map(|row| list_users(planned, *row));
         for user in BTreeSet::from_iter(users) {
             self.assume(user);
@@ -161,7 +161,7 @@ fn list_users(snapshot: &Snapshot, owner: RowRef) -> BTreeSet<StackId> {
 impl OlderSnapshot {
     /// `None` if the plan of the stack needs no assumption.
     fn assume_edited(&self, stacks @ [_, new]: [&LazyStack; 2]) -> Option<Assumptions> {
-        let used_defaults = find_confirmed_defaults(stacks);
+        let used_defaults = find_confirmed_defaults(self, stacks);
         let mut state = None;
         if self.lacks_state(stacks) && self.has_effect(stacks) {
             let assumptions = self.assume(stacks);
@@ -223,8 +223,8 @@ impl OlderSnapshot {
             || effect.changes_outputs && (is_read || effect.has_parameters)
     }
 
-    /// The rows of an edited stack that lose something because of the change.
-    fn list_losing_rows(&self, planned: &Snapshot, id: StackId) -> Vec<RowRef> {
+    /// The rows of an edited stack whose users may lose something because of the change.
+    pub(super) fn list_harmful_rows(&self, planned: &Snapshot, id: StackId) -> Vec<RowRef> {
         let (old, new) = (&self.revision.edited[&id], planned.stacks.lazy(id));
         if new.state.is_none() || new.plan.is_none() && old.has_same_changes(new) {
             return Vec::new();

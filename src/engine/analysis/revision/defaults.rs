@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use arcstr::ArcStr;
+use gantrycd_identity::Address;
 use gantrycd_inputs::project::{Assumptions, StackId, StackInput};
 use gantrycd_language::eval::value_to_json;
 use gantrycd_plan::predict::{deciding_variables, is_default_in_use, is_value_shown};
@@ -10,7 +12,8 @@ use rayon::prelude::*;
 
 use crate::Snapshot;
 
-use super::Revision;
+use super::searches::list_retagged;
+use super::{OlderSnapshot, Revision};
 
 /// After an early apply, the state agrees with today's version, and the older one is like an edit of that.
 pub(super) fn confirm_older_defaults(
@@ -18,7 +21,7 @@ pub(super) fn confirm_older_defaults(
     current: &Snapshot,
 ) -> BTreeMap<StackId, Assumptions> {
     let confirmed = revision.edited.par_iter().filter_map(|(id, old)| {
-        let used_defaults = confirm([current.stacks.lazy(*id), old], |rows| {
+        let used_defaults = confirm(current, [current.stacks.lazy(*id), old], |rows| {
             gets_doubt(rows) || gets_unknown_id(rows)
         });
         (!used_defaults.is_empty()).then_some((
@@ -32,8 +35,20 @@ pub(super) fn confirm_older_defaults(
     confirmed.collect()
 }
 
-pub(super) fn find_confirmed_defaults(versions: [&LazyStack; 2]) -> BTreeSet<Box<str>> {
-    confirm(versions, gets_doubt)
+pub(super) fn find_confirmed_defaults(
+    older: &OlderSnapshot,
+    versions @ [old, _]: [&LazyStack; 2],
+) -> BTreeSet<Box<str>> {
+    let mut names = confirm(&older.current, versions, gets_doubt);
+    // Today's version has confirmed these.
+    names.extend(
+        older
+            .confirmed
+            .get(&old.id)
+            .into_iter()
+            .flat_map(|it| it.used_defaults.clone()),
+    );
+    names
 }
 
 /// Gets a row before and after the edit, and says whether it needs the values of its variables.
@@ -51,26 +66,77 @@ fn gets_unknown_id([before, after]: [&ResolvedRow; 2]) -> bool {
         && before.planned_claim().is_some()
 }
 
-fn confirm([old, new]: [&LazyStack; 2], is_open: RowFilter) -> BTreeSet<Box<str>> {
+/// The differences between two versions of a stack that no row of their plans shows.
+#[derive(Default)]
+struct UnplannedEdits {
+    /// The objects that lose a name, or enter or leave a search.
+    objects: BTreeSet<Address>,
+    /// The outputs that get another shape.
+    outputs: Vec<ArcStr>,
+}
+
+impl UnplannedEdits {
+    fn find(snapshot: &Snapshot, [old, new]: [&LazyStack; 2]) -> Self {
+        let mut edits = Self::default();
+        let mut variables = new.module().into_iter().flat_map(|it| it.variables.names());
+        if !variables.any(|name| new.input_variables.needs_confirmation(name)) {
+            return edits;
+        }
+        for (name, change) in &new.output_changes().changed {
+            if change.shape.is_some() && !old.output_changes().changed.contains_key(name) {
+                edits.outputs.push(name.clone());
+            }
+        }
+        edits.objects = list_retagged(snapshot, [old, new]);
+        let renamed = new.likely_renamed().iter();
+        edits.objects.extend(
+            renamed
+                .filter(|it| !old.likely_renamed().contains(it))
+                .cloned(),
+        );
+        edits
+    }
+
+    fn is_empty(&self) -> bool {
+        self.objects.is_empty() && self.outputs.is_empty()
+    }
+}
+
+fn confirm(
+    snapshot: &Snapshot,
+    [old, new]: [&LazyStack; 2],
+    is_open: RowFilter,
+) -> BTreeSet<Box<str>> {
     let is_predicted = new.state.is_some() && new.plan.is_none() && old.has_same_state(new);
-    let mut names = find_edited_values([old, new]);
-    // Most edits change no removal and no doubt, and need no plan here.
-    if !is_predicted || names.is_empty() && old.has_same_changes(new) {
+    if !is_predicted {
         return BTreeSet::new();
     }
+    let (mut names, edits) = (
+        find_edited_values([old, new]),
+        UnplannedEdits::find(snapshot, [old, new]),
+    );
+    // Most edits change no removal and no doubt, and need no plan here.
+    if names.is_empty() && edits.is_empty() && old.has_same_changes(new) {
+        return names;
+    }
     let [old, new] = [old, new].map(|stack| stack.force().temporary());
-    names.extend(find_doubted_variables(&old, &new, is_open));
+    names.extend(find_doubted_variables([&old, &new], is_open, &edits));
     names.retain(|name| is_default_in_use(&old, name));
     names
 }
 
 /// The variables that keep an edited block from being compared. Both stacks have the same state.
-fn find_doubted_variables(old: &Stack, new: &Stack, is_open: RowFilter) -> Vec<Box<str>> {
-    let recorded = new.rows.indices().take(new.record_count());
-    let doubtful = Vec::from_iter(
-        recorded.filter(|id| is_open([old, new].map(|stack| &stack.rows.unpack_all()[*id]))),
-    );
-    let mut names = deciding_variables(new, &doubtful);
+fn find_doubted_variables(
+    [old, new]: [&Stack; 2],
+    is_open: RowFilter,
+    edits: &UnplannedEdits,
+) -> Vec<Box<str>> {
+    let mut doubtful = Vec::from_iter(new.rows.indices().take(new.record_count()));
+    doubtful.retain(|id| {
+        let rows @ [_, after] = [old, new].map(|stack| &stack.rows.unpack_all()[*id]);
+        is_open(rows) || edits.objects.contains(&after.address)
+    });
+    let mut names = deciding_variables(new, &doubtful, &edits.outputs);
     // The edited block may tell values apart that gave the same state before.
     names.retain(|name| is_value_shown(old, name));
     names

@@ -2,13 +2,15 @@
 //!
 //! Either the owner has applied the change already, or its module or its instances are unknown.
 
+mod old_ids;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use arcstr::ArcStr;
 use gantrycd_claims::{Grade, HarmDoubt, NameOwner, ObjectKey, RowRef, User, Victim, WeakUse};
+use gantrycd_identity::Address;
 use gantrycd_identity::mention::NameForm;
 use gantrycd_identity::overlap::OverlapRole;
-use gantrycd_identity::{Address, MentionKind};
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 use gantrycd_plan::assumed::{ChangeEffect, applied_configuration};
@@ -23,6 +25,7 @@ use super::former_outputs::find_former_outputs;
 use super::orphans::find_uses;
 use super::readers::{OlderObject, ReaderSearch};
 use super::searches::{list_candidates, list_own_objects, list_searches};
+use super::unwritten_readers::add_unwritten_readers;
 
 pub struct FormerObject {
     pub owner: StackId,
@@ -60,6 +63,7 @@ pub(super) fn find_former_objects(older: &OlderSnapshot, reviewed: &Snapshot) ->
             edit.add_searches(&mut gone);
             edit.add_readers_of_old_ids(&mut gone);
         }
+        add_unwritten_readers(older, reviewed, owner, &mut leaving);
         for (objects, is_gone) in [(gone, true), (leaving, false)] {
             for (address, victims) in objects.into_iter().filter(|(_, it)| !it.is_empty()) {
                 found.push(FormerObject {
@@ -365,57 +369,6 @@ impl<'a> StackEdit<'a> {
                             ..victim
                         });
                     }
-                }
-            }
-        }
-    }
-
-    /// The resources whose output has a new object, while their own state has another one.
-    fn add_readers_of_old_ids(&self, found: &mut VictimsByAddress) {
-        let claims = &self.current.claims;
-        let ids = &claims.facts(self.new.id).ids;
-        let named = BTreeSet::from_iter(found.values().flatten().map(|it| it.party.stack));
-        // The apply of the older revision would remove the new object.
-        for lost in &self.older.snapshot.claims.facts(self.old.id).ids.lost {
-            if ids.lost_by_row(lost.row).is_some() {
-                continue;
-            }
-            let owner = RowRef {
-                stack: self.new.id,
-                row: lost.row,
-            };
-            let names = ids.names_of_row(lost.row).map(|name| name.id);
-            let own = BTreeSet::from_iter(ids.owned.ids_of_row(lost.row).chain(names));
-            for used in configured_uses(self.current).carried_from(owner.into()) {
-                let (Some(user), wanted) = (used.user.row(), &used.argument.mention) else {
-                    continue;
-                };
-                let recorded = claims
-                    .facts(user.stack)
-                    .ids
-                    .mentions_of_row(user.row)
-                    .iter();
-                let mut recorded = recorded
-                    .filter(|it| it.mention.attribute == wanted.attribute)
-                    .peekable();
-                if used.is_certain()
-                    && wanted.kind != MentionKind::Permission
-                    && !named.contains(&user.stack)
-                    && recorded.peek().is_some()
-                    && recorded.all(|it| {
-                        // The loss of an old object that still exists has a finding already.
-                        !own.contains(&it.mention.id)
-                            && claims.rows_losing(it.mention.id).next().is_none()
-                    })
-                {
-                    let victim = weaken(
-                        self.for_argument(user.stack, &used.argument),
-                        WeakUse::NeedsApply,
-                    );
-                    found
-                        .entry(used.block.address.clone())
-                        .or_default()
-                        .push(victim);
                 }
             }
         }

@@ -1,6 +1,6 @@
 //! Finds the objects that a search by tags or filters means, if no state has its result.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_identity::mention::opaque_id;
 use gantrycd_identity::search::SearchType;
@@ -79,6 +79,27 @@ pub(super) fn list_own_objects<'a>(
         let position = others.binary_search_by(|it| it.address.cmp(&object.address));
         !position.is_ok_and(|at| others[at] == **object)
     })
+}
+
+/// The objects that a search of another stack finds in only one version of their stack.
+pub(super) fn list_retagged(snapshot: &Snapshot, [old, new]: [&LazyStack; 2]) -> BTreeSet<Address> {
+    let edited = BTreeMap::from_iter(list_own_objects(new, old).map(|it| (&it.address, it)));
+    let pairs = list_own_objects(old, new).filter_map(|it| Some([it, edited.get(&it.address)?]));
+    let pairs = Vec::from_iter(pairs);
+    if pairs.is_empty() {
+        return BTreeSet::new();
+    }
+    let types = BTreeSet::from_iter(pairs.iter().map(|[it, _]| it.object_type));
+    let mut retagged = BTreeSet::new();
+    for reader in snapshot.stacks.iter_lazy().filter(|it| it.id != new.id) {
+        for search in list_searches(reader, &types) {
+            let changed = pairs
+                .iter()
+                .filter(|[before, after]| search.finds(before) != search.finds(after));
+            retagged.extend(changed.map(|[it, _]| it.address.clone()));
+        }
+    }
+    retagged
 }
 
 /// Empty without an evaluation, unless the stack searches for one of these types.

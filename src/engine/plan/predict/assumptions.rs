@@ -42,9 +42,12 @@ pub fn untagged_id(stack: &Stack, registry: &IdentityRegistry, row: RowId) -> Op
     Some(registry.claim(&untagged, false).ok()?.id)
 }
 
-/// The root variables that decide whether some recorded rows exist, and which names they have.
-pub fn deciding_variables(stack: &Stack, rows: &[RowId]) -> Vec<Box<str>> {
-    with_evaluations(stack, |it| find_deciding_variables(it, stack, rows)).unwrap_or_default()
+/// The root variables that decide some outputs, and the existence, names and tags of some recorded rows.
+pub fn deciding_variables(stack: &Stack, rows: &[RowId], outputs: &[ArcStr]) -> Vec<Box<str>> {
+    with_evaluations(stack, |it| {
+        find_deciding_variables(it, stack, rows, outputs)
+    })
+    .unwrap_or_default()
 }
 
 /// Whether the state would differ with a slightly different value of a root variable.
@@ -105,19 +108,29 @@ pub(crate) fn predict_in_scope(
     })
 }
 
-/// The root variables that decide whether some recorded rows exist, and which names they have.
 fn find_deciding_variables(
     evaluations: &Evaluations,
     stack: &Stack,
     rows: &[RowId],
+    outputs: &[ArcStr],
 ) -> Vec<Box<str>> {
+    // The evaluation records each variable that these results need.
+    let evaluation = evaluations.with_defaults;
     for &id in rows {
-        let record = stack.record(id).map(|record| &record.row);
-        compare_facts(
-            evaluations.with_defaults,
+        let (address, record) = (
             stack.rows[id].planned_address(),
-            record,
+            stack.record(id).map(|it| &it.row),
         );
+        compare_facts(evaluation, address, record);
+        if let Some((row, resource)) = record.zip(evaluation.resource_at(address)) {
+            evaluation.argument(&resource, resource.block.tag_scheme().own);
+            for name in row.own_names().iter() {
+                evaluation.argument_at(&resource, &name.path);
+            }
+        }
+    }
+    for name in outputs {
+        evaluation.root_output(name);
     }
     let names = evaluations.tree.root_module().variables.names();
     let read = names.filter(|name| evaluations.with_defaults.has_read_variable(name));

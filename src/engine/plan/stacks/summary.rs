@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use gantrycd_identity::Address;
 use gantrycd_inputs::project::RowId;
 use serde::{Deserialize, Serialize};
 
@@ -19,7 +20,7 @@ use crate::predict::with_evaluations;
 use crate::uses::{
     ArgumentIds, ExactSearch, FoundAttribute, Reference, SearchChanges, WrittenObject,
     WrittenSearch, find_argument_ids, find_result_references, find_search_changes,
-    list_exact_searches, list_written_objects, list_written_searches,
+    list_exact_searches, list_likely_renamed, list_written_objects, list_written_searches,
 };
 
 use super::LazyStack;
@@ -92,6 +93,11 @@ impl LazyStack {
     /// The same for the objects that a search can find.
     pub fn written_objects(&self) -> &[WrittenObject] {
         self.evaluate_once::<Vec<_>>(list_written_objects)
+    }
+
+    /// See [`list_likely_renamed`].
+    pub fn likely_renamed(&self) -> &[Address] {
+        self.evaluate_once::<Vec<_>>(list_likely_renamed)
     }
 
     /// See [`find_result_references`].

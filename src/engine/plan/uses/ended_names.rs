@@ -10,7 +10,7 @@ use gantrycd_identity::mention::{NameForm, OwnName, PlainName, ReferringType};
 use gantrycd_identity::overlap::OverlapType;
 use gantrycd_identity::replacement::ReplacementTable;
 use gantrycd_identity::template::split_path;
-use gantrycd_identity::{IdHash, Mode, ResourceType, StateRow};
+use gantrycd_identity::{Address, IdHash, Mode, ResourceType, StateRow};
 use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::RowId;
 use gantrycd_inputs::state::saved_plan::{ResourceAction, ResourceChange};
@@ -87,7 +87,25 @@ pub(crate) fn find_ended_names(
     ended
 }
 
-/// Whether a block now writes other names in the place of an assumed one.
+/// The recorded objects that get another name if the defaults count.
+pub(crate) fn list_likely_renamed(evaluations: &Evaluations) -> Vec<Address> {
+    let (guesses, mut renamed) = (Guesses::new(evaluations), Vec::new());
+    for record in evaluations.stack.records() {
+        let (address, names) = (&record.row.address, list_written_names(&record.row));
+        if address.mode == Mode::Managed
+            && !names.is_empty()
+            && let Some(id) = evaluations.find_resource(address)
+        {
+            let new = evaluations.configured_names(&guesses, address, evaluations.resource(id));
+            if names.iter().any(|old| has_other_text(old, &new)) {
+                renamed.push(address.clone());
+            }
+        }
+    }
+    renamed
+}
+
+/// Whether a block now writes other names in the place of an old one.
 fn has_other_text(old: &OwnName, new: &[OwnName]) -> bool {
     let is_guess = |name: &OwnName| matches!(name.form, NameForm::Guessed(_));
     let mut in_place = new.iter().filter(|name| name.path == old.path).peekable();

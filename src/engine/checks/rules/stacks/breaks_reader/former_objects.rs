@@ -14,7 +14,12 @@ use super::CHECK;
 
 pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let objects = snapshot.former_objects().iter();
-    objects.filter_map(|it| finding(snapshot, it)).collect()
+    let mut findings = Vec::from_iter(objects.filter_map(|it| finding(snapshot, it)));
+    // The instances of one block often have the same users.
+    findings.dedup_by(|a, b| {
+        a.location == b.location && a.title == b.title && a.conflict == b.conflict
+    });
+    findings
 }
 
 fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
@@ -63,10 +68,20 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
                 .then(|| format!("the state of {owner} has this change of {address} already")),
         )
         .with_help(help)
-        .with_victims(&conflict, |it| format!("{} refers to it", it.party.stack))
+        .with_victims(&conflict, describe_use)
         .with_conflict(snapshot, &conflict, vec![(*owner).into()]);
     finding.address = Some(address.to_string());
     Some(finding)
+}
+
+fn describe_use(victim: &Victim) -> String {
+    let stack = victim.party.stack;
+    match (&victim.doubt, &victim.part) {
+        (Some(HarmDoubt::Weak(WeakUse::OnlyInState)), Some(block)) => {
+            format!("the state of {stack} has {block}")
+        }
+        _ => format!("{stack} refers to it"),
+    }
 }
 
 fn needs_apply(victim: &Victim) -> bool {

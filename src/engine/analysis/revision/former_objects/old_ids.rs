@@ -1,0 +1,109 @@
+//! Finds the users of a replaced object that only need their own apply to get the new id.
+
+use std::collections::BTreeSet;
+
+use gantrycd_claims::{RowRef, WeakUse};
+use gantrycd_identity::{IdHash, MentionKind};
+use gantrycd_plan::PlaceMatch;
+
+use crate::harm::uses::configured_uses;
+use crate::revision::searches::list_searches;
+
+use super::{StackEdit, VictimsByAddress, to_victim, weaken};
+
+impl StackEdit<'_> {
+    /// The resources whose output has a new object, while their own state has another one.
+    pub(super) fn add_readers_of_old_ids(&self, found: &mut VictimsByAddress) {
+        let claims = &self.current.claims;
+        let ids = &claims.facts(self.new.id).ids;
+        let named = BTreeSet::from_iter(found.values().flatten().map(|it| it.party.stack));
+        // The apply of the older revision would remove the new object.
+        for lost in &self.older.snapshot.claims.facts(self.old.id).ids.lost {
+            if ids.lost_by_row(lost.row).is_some() {
+                continue;
+            }
+            let owner = RowRef {
+                stack: self.new.id,
+                row: lost.row,
+            };
+            let names = ids.names_of_row(lost.row).map(|name| name.id);
+            let own = BTreeSet::from_iter(ids.owned.ids_of_row(lost.row).chain(names));
+            self.add_outdated_searches(owner, &own, found);
+            for used in configured_uses(self.current).carried_from(owner.into()) {
+                let (Some(user), wanted) = (used.user.row(), &used.argument.mention) else {
+                    continue;
+                };
+                let recorded = claims
+                    .facts(user.stack)
+                    .ids
+                    .mentions_of_row(user.row)
+                    .iter();
+                let mut recorded = recorded
+                    .filter(|it| it.mention.attribute == wanted.attribute)
+                    .peekable();
+                if used.is_certain()
+                    && wanted.kind != MentionKind::Permission
+                    && !named.contains(&user.stack)
+                    && recorded.peek().is_some()
+                    && recorded.all(|it| {
+                        // The loss of an old object that still exists has a finding already.
+                        !own.contains(&it.mention.id)
+                            && claims.rows_losing(it.mention.id).next().is_none()
+                    })
+                {
+                    let victim = weaken(
+                        self.for_argument(user.stack, &used.argument),
+                        WeakUse::NeedsApply,
+                    );
+                    found
+                        .entry(used.block.address.clone())
+                        .or_default()
+                        .push(victim);
+                }
+            }
+        }
+    }
+
+    /// The searches that find the new object of a row, while their state has another one.
+    fn add_outdated_searches(
+        &self,
+        owner: RowRef,
+        own: &BTreeSet<IdHash>,
+        found: &mut VictimsByAddress,
+    ) {
+        let address = self.current.planned_address(owner);
+        let mut objects = self.old.written_objects().iter();
+        let Some(object) = objects.find(|it| it.address == *address) else {
+            return;
+        };
+        for reader in self
+            .current
+            .stacks
+            .iter_lazy()
+            .filter(|it| it.id != owner.stack)
+        {
+            for search in list_searches(reader, &BTreeSet::from([object.object_type])) {
+                if !search.finds(object) || search.place.compare(object.place) != PlaceMatch::Same {
+                    continue;
+                }
+                let records = reader.temporary_records();
+                let mut rows = records.unpack_all().iter().map(|record| &record.row);
+                if let Some(row) = rows.find(|it| it.address == search.address)
+                    && row
+                        .attributes
+                        .mentioned_ids()
+                        .all(|it| !own.contains(&it.id))
+                    && row.own_ids().all(|id| !own.contains(&id))
+                {
+                    let victim = to_victim(
+                        reader.id,
+                        search.address.to_string(),
+                        search.location.clone(),
+                    );
+                    let victims = found.entry(address.to_string().into()).or_default();
+                    victims.push(weaken(victim, WeakUse::NeedsApply));
+                }
+            }
+        }
+    }
+}

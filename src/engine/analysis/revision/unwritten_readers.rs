@@ -1,0 +1,62 @@
+//! Finds the data sources that only a state has.
+//!
+//! Either their removal awaits its apply, or a colleague has applied a branch that is not merged yet.
+
+use gantrycd_claims::{RowRef, User, WeakUse};
+use gantrycd_inputs::project::StackId;
+
+use crate::Snapshot;
+use crate::harm::uses::users_of;
+
+use super::OlderSnapshot;
+use super::former_objects::{VictimsByAddress, to_victim, weaken};
+
+/// Adds those that have read an object which the change takes away.
+pub(super) fn add_unwritten_readers(
+    older: &OlderSnapshot,
+    reviewed: &Snapshot,
+    owner: StackId,
+    found: &mut VictimsByAddress,
+) {
+    for row in older.list_harmful_rows(reviewed, owner) {
+        let planned = reviewed.row(row);
+        if !planned.change.action.removes_object()
+            || planned
+                .planned_claim()
+                .is_some_and(|new| Some(new) == planned.recorded_claim())
+        {
+            continue;
+        }
+        for user in users_of(reviewed, row) {
+            let reader = match user {
+                User::Reader(reader) if reader.name.is_none() => reader.party.row(),
+                User::Search(reader) => Some(reader),
+                _ => None,
+            };
+            if let Some(reader) = reader.filter(|it| it.stack != owner)
+                && [reviewed, &older.snapshot]
+                    .iter()
+                    .all(|it| lacks_block(it, reader))
+            {
+                let block = reviewed.address(reader).to_string();
+                let victim = to_victim(reader.stack, block, reviewed.target_location(reader.stack));
+                let victims = found.entry(planned.address.to_string().into()).or_default();
+                victims.push(weaken(victim, WeakUse::OnlyInState));
+                victims.dedup();
+            }
+        }
+    }
+}
+
+fn lacks_block(snapshot: &Snapshot, reader: RowRef) -> bool {
+    let Some(stack) = snapshot.stacks.get_lazy(reader.stack) else {
+        return false;
+    };
+    // In these cases, the other rules take the state's word, and report the reader.
+    let is_unread =
+        stack.tree.is_none() || stack.outline.coverage.gaps.keys().any(|it| it.hides_code());
+    !is_unread
+        && stack.assumed.is_none()
+        && reader.row.index() < stack.record_count()
+        && snapshot.row(reader).resource_id.is_none()
+}

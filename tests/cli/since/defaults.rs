@@ -1,0 +1,76 @@
+//! An edit needs the default of `var.key`. It counts only if the state of `a` confirms that default.
+
+use super::deployed::{SEARCH, user};
+use super::*;
+
+const OWNER: &str = r#"variable "key" { default = "sales" }
+resource "aws_sns_topic" "sales" { name = var.key }
+resource "aws_subnet" "db" {
+  for_each = toset([var.key])
+  tags     = { Tier = "db" }
+}
+resource "aws_api_gateway_rest_api" "public" { name = "${var.key}-public" }
+output "ids" { value = [for subnet in aws_subnet.db : subnet.id] }
+"#;
+
+fn subnet() -> Value {
+    let (arn, tags) = (
+        "arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-0a1b2c3d",
+        json!({ "Tier": "db" }),
+    );
+    json!({ "arn": arn, "id": "subnet-0a1b2c3d", "tags": tags, "tags_all": tags })
+}
+
+fn api() -> Value {
+    json!({ "arn": "arn:aws:apigateway:eu-west-1::/restapis/a1b2c3d4e5", "id": "a1b2c3d4e5", "name": "sales-public" })
+}
+
+#[track_caller]
+fn assert_needs_confirmation(user: &str, row: (&str, Value), [old, new]: [&str; 2]) {
+    let repository = Repository::new(&[("a", OWNER), ("b", user)]);
+    repository.import_state("b", &[row]);
+    repository.edit("a/main.tf", old, new);
+    for (name, code) in [("sales", 1), ("other", 0)] {
+        let topic = json!({ "arn": TOPIC_ARN.replace("sales", name), "name": name });
+        let rows = [
+            ("aws_sns_topic.sales", topic),
+            ("aws_subnet.db[\"sales\"]", subnet()),
+            ("aws_api_gateway_rest_api.public", api()),
+            ("output.ids", json!([subnet()["id"]])),
+        ];
+        repository.import_state("a", &rows);
+        let report = repository.run("check --since=HEAD --only=breaks-reader");
+        assert_eq!(report.code, Some(code), "{name}: {}", report.out);
+    }
+}
+
+#[test]
+fn a_new_tag() {
+    assert_needs_confirmation(
+        SEARCH,
+        ("data.aws_subnet.db", subnet()),
+        ["= \"db\"", "= \"data\""],
+    );
+}
+
+#[test]
+fn a_new_name_in_place() {
+    let reader = "data \"aws_api_gateway_rest_api\" \"x\" { name = \"sales-public\" }\n";
+    assert_needs_confirmation(
+        reader,
+        ("data.aws_api_gateway_rest_api.x", api()),
+        ["-public", "-external"],
+    );
+}
+
+#[test]
+fn a_new_shape_of_an_output() {
+    assert_needs_confirmation(
+        &user("aws_instance", "subnet_id = OUTPUTS.ids[0]"),
+        ("aws_instance.x", json!({})),
+        [
+            "[for subnet in aws_subnet.db : subnet.id]",
+            "{ for key, subnet in aws_subnet.db : key => subnet.id }",
+        ],
+    );
+}
