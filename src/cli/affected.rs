@@ -111,6 +111,8 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
                 .assume_applied(&mut loaded.workspace, &older)
                 .0
         });
+        // The tip may have deleted a listed stack.
+        let assumed = assumed.filter(|it| listed.iter().all(|id| it.claims.has_stack(*id)));
         ApplyOrder::new(assumed.as_ref().unwrap_or(&snapshot), &listed)
     });
     match arguments.format {

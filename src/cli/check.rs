@@ -32,7 +32,7 @@ Codes, which `gantrycd-ls explain CODE` describes:
   Between stacks       duplicate-identity, duplicate-in-stack, duplicate-elsewhere, same-slot,
                        exclusive-list, destroys-parent, breaks-reader, missing-output,
                        missing-stack, unfinished-move, abandoned-state, shared-state, apply-order,
-                       unknown-scope, dependency-cycle
+                       branch-behind, unknown-scope, dependency-cycle
   Within a stack       data-loss
   Tags and identities  malformed-realm, untaggable-type, declaration-does-not-reach,
                        identity-in-default-tags, bare-null, sensitive-declaration,
@@ -50,8 +50,8 @@ pub(super) struct CheckArgs {
     /// the nearest gantrycd.hcl or .git are still compared
     #[arg(value_name = "PATH", default_value = ".")]
     paths: Vec<PathBuf>,
-    /// Report only problems that are new since the merge base with this commit or branch. This also
-    /// works without states
+    /// Report only the problems that your change adds to this commit or branch. This also works
+    /// without states
     #[arg(long, value_name = "REV", conflicts_with_all = ["fix", "write_baseline"])]
     since: Option<String>,
     #[command(flatten)]
@@ -234,7 +234,9 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
     }
     arguments.check_requirements(&read)?;
     let threshold = arguments.fail_on.severity();
-    let fails = |finding: &Finding| threshold.is_some_and(|least| finding.severity >= least);
+    let fails = |finding: &Finding| {
+        finding.may_fail_check() && threshold.is_some_and(|least| finding.severity >= least)
+    };
     let has_failure = findings.iter().any(fails);
     // The process ends now, which frees the memory much faster.
     std::mem::forget((read, findings));
@@ -341,7 +343,7 @@ impl CheckArgs {
             require_published_serials(&read.outdated_states)?;
         }
         if self.require_index {
-            require_known_stack(&read.snapshot)?;
+            require_known_stack(read.snapshot.checkout())?;
         }
         Ok(())
     }

@@ -62,6 +62,15 @@ pub(super) fn run(arguments: &FinishMoveArgs) -> Result<ExitCode, String> {
         print_message("No file was changed.");
         return Ok(ExitCode::FAILURE);
     };
+    if let Some(merge) = &before.merge
+        && let Some(path) = files.iter().find(|path| before.is_merged(path))
+    {
+        let (revision, name) = (&merge.revision, before.relative(path));
+        print_error(&format!(
+            "{revision} has changed {name}: merge it first. No file was changed"
+        ));
+        return Ok(ExitCode::FAILURE);
+    }
     warn_of_remaining_losses(&after);
     if warn_of_unsound_states(before, &path) && files.is_empty() {
         print_error("cannot tell whether a move is unfinished, because such a state can hide it");

@@ -130,20 +130,20 @@ pub(super) fn run(arguments: &RefreshArgs) -> Result<ExitCode, String> {
     Ok(ExitCode::from(end as u8))
 }
 
-/// The workspace as it is, and as it was at the merge base of `--since`.
-fn load_snapshots(arguments: &RefreshArgs) -> Result<(Snapshot, Option<Snapshot>), String> {
+/// The workspace as it is, and at the commits of `--since`.
+fn load_snapshots(arguments: &RefreshArgs) -> Result<(Snapshot, Vec<Snapshot>), String> {
     let directory = &arguments.workspace.directory;
     if arguments.since.is_none()
         && let Some(snapshot) = load_without_plans(directory)?
     {
-        return Ok((snapshot, None));
+        return Ok((snapshot, Vec::new()));
     }
-    let mut loaded = super::load_workspace(directory)?;
-    let mut older = None;
+    let loaded = super::load_workspace(directory)?;
+    let mut older = Vec::new();
     if let Some(revision) = &arguments.since {
         let change = RevisionLookup::start(&super::resolve(directory)?, revision)
             .finish(&loaded.workspace)?;
-        older = Some(change.analyse_older(&mut loaded).snapshot);
+        older = change.analyse_commits(&loaded);
     }
     Ok((loaded.snapshot, older))
 }

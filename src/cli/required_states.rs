@@ -37,7 +37,8 @@ pub(super) enum MissingStates {
 /// There is no stack, a stack has no current state, or stacks or the states of an `external` block
 /// may be missing.
 pub(super) fn require_states(loaded: &LoadedWorkspace) -> Result<(), MissingStates> {
-    let snapshot = &loaded.snapshot;
+    // `refresh` cannot fetch the state of a stack that only the tip has.
+    let snapshot = loaded.snapshot.checkout();
     let unnamed = snapshot.list_unused(LikelyRole::Stack);
     if !unnamed.is_empty() {
         // Their blocks change which stacks exist, so they come before all states.

@@ -1,15 +1,13 @@
-//! The option `--since REV`: compares the workspace with the commit at which a change began.
+//! The option `--since REV`: finds the change since the merge base, and judges it against `REV`.
 
-use std::collections::BTreeSet;
 use std::path::Path;
 use std::thread::{self, JoinHandle};
 
-use gantrycd_analysis::{OlderSnapshot, Snapshot};
+use gantrycd_analysis::{Branch, OlderSnapshot, Snapshot};
 use gantrycd_base::pool::RefusedThread;
-use gantrycd_base::text::{count_noun, join_briefly};
 use gantrycd_checks::{Finding, Findings, Reviewer};
 use gantrycd_inputs::github::paths::find_repository_root;
-use gantrycd_inputs::project::{Workspace, relative};
+use gantrycd_inputs::project::{FileVersions, Workspace, relative};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_network::git::{GitChange, GitError};
 use serde::Serialize;
@@ -36,8 +34,12 @@ pub(super) struct SinceSummary {
     pub(super) revision: String,
     /// The merge base.
     commit: String,
-    /// The problems that are left out, because the merge base has them too.
+    /// The number of commits of the revision that the checkout lacks.
+    commits_behind: usize,
+    /// The problems that are left out, because the revision has them too.
     pub(super) older: ProblemCounts,
+    /// The parts of the change or of the revision that could not be compared.
+    pub(super) gaps: Vec<String>,
 }
 
 /// The result of `check --since`.
@@ -94,18 +96,68 @@ fn add_nested_clone(mut change: GitChange, clone: Result<GitChange, String>) -> 
             change.files.append(&mut clone.files);
             change.filtered.append(&mut clone.filtered);
         }
-        Err(reason) => super::print_message(format!(
-            "warning: the edits of a nested repository are not compared: {reason}"
+        Err(reason) => change.gaps.push(format!(
+            "the edits of a nested repository are not compared: {reason}"
         )),
     }
     change
 }
 
 impl ChangeSince {
-    /// Analyses the workspace as it was at the merge base. `loaded.snapshot` stays the current one.
+    /// Analyses the workspace as the revision has it. If the checkout is behind, `loaded.snapshot` becomes
+    /// its merge.
     pub(super) fn analyse_older(&self, loaded: &mut LoadedWorkspace) -> OlderSnapshot {
-        let overlay = loaded.workspace.build_overlay(self.git.files.clone());
+        for gap in &self.git.gaps {
+            super::print_message(format!("warning: {gap}"));
+        }
+        if let Some(branch) = self.find_branch(&loaded.snapshot) {
+            loaded.snapshot =
+                (loaded.analyzer).analyse_merge(&mut loaded.workspace, branch, |_, _| {});
+        }
+        let overlay = loaded
+            .workspace
+            .build_overlay(self.older_files(&loaded.snapshot).clone());
         (loaded.analyzer).analyse_revision(&mut loaded.workspace, &self.name, overlay)
+    }
+
+    /// The workspace at the merge base, and then at the revision if that is newer.
+    pub(super) fn analyse_commits(&self, loaded: &LoadedWorkspace) -> Vec<Snapshot> {
+        let mut versions = vec![self.git.files.clone()];
+        if !self.git.newer.is_empty() {
+            versions.push(
+                versions[0]
+                    .clone()
+                    .into_iter()
+                    .chain(self.git.newer.clone())
+                    .collect(),
+            );
+        }
+        let snapshots = versions.into_iter().map(|files| {
+            let (mut workspace, mut analyzer) = (loaded.workspace.clone(), loaded.analyzer.fork());
+            let overlay = workspace.build_overlay(files);
+            analyzer
+                .analyse_revision(&mut workspace, &self.name, overlay)
+                .snapshot
+        });
+        snapshots.collect()
+    }
+
+    /// `None` if the checkout is judged as it is. A real plan is about to be applied without a merge.
+    fn find_branch<'a>(&'a self, checkout: &'a Snapshot) -> Option<Branch<'a>> {
+        let has_plan = checkout.stacks.iter_lazy().any(|it| it.plan.is_some());
+        (!self.git.newer.is_empty() && !has_plan).then_some(Branch {
+            checkout,
+            revision: &self.name,
+            older: &self.git.files,
+            newer: &self.git.newer,
+        })
+    }
+
+    fn older_files<'a>(&'a self, snapshot: &'a Snapshot) -> &'a FileVersions {
+        snapshot
+            .merge
+            .as_ref()
+            .map_or(&self.git.files, |merge| &merge.older)
     }
 
     /// Returns the findings that the change introduces, and stores their snapshot in `loaded.review`.
@@ -115,56 +167,44 @@ impl ChangeSince {
         loaded: &mut LoadedWorkspace,
         prepare: impl Fn(&mut Finding),
     ) -> Result<Vec<Finding>, String> {
-        self.warn_of_filtered_files(&loaded.snapshot);
-        let all = Findings::new(&loaded.snapshot, &Settings::default());
+        let editor = &Settings::default();
+        let mut all = Findings::new(&loaded.snapshot, editor);
+        let checkout = &all.by_file().clone();
+        if let Some(branch) = self.find_branch(&loaded.snapshot) {
+            all.update_for_merge(
+                (&mut loaded.workspace, &mut loaded.analyzer),
+                branch,
+                editor,
+            );
+            loaded.snapshot = all.snapshot().clone();
+        }
         let mut reviewer = Reviewer {
             workspace: &mut loaded.workspace,
             analyzer: &mut loaded.analyzer,
-            editor: &Settings::default(),
+            editor,
             revision: &self.name,
-            files: &self.git.files,
+            files: self.older_files(&loaded.snapshot),
+            filtered: &self.git.filtered,
+            checkout,
             arrived_at: None,
         };
         let unversioned = reviewer
             .find_unversioned_files(&all, |files| self.git.retain_unversioned(files))
             .map_err(|error| error.to_string())?;
         let review = reviewer.review(all, unversioned, prepare);
-        self.warn_of_missing_modules(review.stacks_with_missing_modules);
         let older = ProblemCounts::without_reported(&review.snapshot, review.old, &review.new);
+        let mut gaps = self.git.gaps;
+        gaps.extend(review.gaps.into_iter().map(|gap| gap.message));
         loaded.review = Some(Review {
             snapshot: review.snapshot,
             summary: SinceSummary {
                 revision: self.name,
                 commit: self.git.commit,
+                commits_behind: self.git.commits_behind,
                 older,
+                gaps,
             },
         });
         Ok(review.new)
-    }
-
-    fn warn_of_filtered_files(&self, snapshot: &Snapshot) {
-        if self.git.filtered.is_empty() {
-            return;
-        }
-        let stacks = snapshot.stacks.iter_lazy();
-        let used = stacks.flat_map(|stack| stack.used_paths(&self.git.filtered));
-        let names = BTreeSet::from_iter(used.map(|path| snapshot.relative(path)));
-        if !names.is_empty() {
-            super::print_message(format!(
-                "warning: git stores {} through a filter, so an edit there is compared only with \
-                 the states",
-                join_briefly(names.len(), &names)
-            ));
-        }
-    }
-
-    fn warn_of_missing_modules(&self, count: usize) {
-        if count > 0 {
-            let (stacks, revision) = (count_noun(count, "stack"), &self.name);
-            super::print_message(format!(
-                "warning: {stacks} called modules at {revision} that are not installed, so their \
-                 removed objects are not found: run `gantrycd-ls refresh --modules --since {revision}`"
-            ));
-        }
     }
 }

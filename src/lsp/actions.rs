@@ -3,8 +3,9 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher as _};
 
+use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{Source, Span};
-use gantrycd_checks::{CHECK_CODES, Finding, describe_old_state};
+use gantrycd_checks::{CHECK_CODES, Finding, FindingsByFile, describe_old_state};
 use gantrycd_views::ide::{self, OfferedFix};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -38,14 +39,7 @@ pub(super) fn code_actions(
     context: &lsp::CodeActionContext,
 ) -> Option<lsp::CodeActionResponse> {
     let span = file.span(range);
-    let mut named = named_spans(file, &context.diagnostics);
-    // A finding can be shown at an edited line of its block.
-    for shown in file.workspace.shown_findings(&file.path) {
-        let is_at_cursor = touch(shown.span, span) || named.contains(&shown.span);
-        if is_at_cursor && shown.span != shown.finding.location.span {
-            named.push(shown.finding.location.span);
-        }
-    }
+    let named = named_spans(file, &context.diagnostics);
     let actions = offered_actions(file, span, &named, context.only.as_deref()).into_iter();
     let to_action = |(kind, action): (CodeActionKind, OfferedFix)| {
         let (edit, data) = if file.session.capabilities().resolves_edits {
@@ -82,6 +76,28 @@ fn touch(a: Span, b: Span) -> bool {
     a.start <= b.end && b.start <= a.end
 }
 
+/// The findings of one set that the user means. A finding can be shown at an edited line of its block,
+/// and that of a merge has other offsets.
+fn find_selected<'a>(
+    file: &OpenFile,
+    (snapshot, findings): (&Snapshot, &'a FindingsByFile),
+    cursor: Span,
+    named: &[Span],
+) -> Vec<&'a Finding> {
+    let is_meant = |span: Span| touch(span, cursor) || named.contains(&span);
+    let mut shown = file.workspace.shown_findings(&file.path);
+    shown.retain(|it| is_meant(it.span));
+    let selected = findings.with_relocated(&file.path).filter(|finding| {
+        snapshot
+            .span_in_checkout(&finding.location)
+            .is_some_and(is_meant)
+            || shown
+                .iter()
+                .any(|it| it.finding.location.span == finding.location.span)
+    });
+    selected.collect()
+}
+
 /// The spans of our diagnostics in a request. Neovim sends those of the whole line, wherever the
 /// cursor is.
 fn named_spans(file: &OpenFile, diagnostics: &[lsp::Diagnostic]) -> Vec<Span> {
@@ -105,10 +121,7 @@ fn command_actions(
         return Vec::new();
     }
     let sets = file.workspace.current_sets();
-    let findings = sets.flat_map(|(_, findings)| findings.with_relocated(&file.path));
-    let is_at_cursor =
-        |it: &&Finding| touch(it.location.span, span) || named.contains(&it.location.span);
-    let findings = Vec::from_iter(findings.filter(is_at_cursor));
+    let findings = Vec::from_iter(sets.flat_map(|set| find_selected(file, set, span, named)));
 
     let mut commands = Vec::new();
     if file.session.capabilities().shows_documents
@@ -171,9 +184,25 @@ fn offered_actions<'a>(
         only.is_some_and(|only| only.iter().any(|requested| includes_kind(requested, kind)))
     };
     let mut actions: Vec<OfferedFix> = Vec::new();
-    for (snapshot, findings) in file.workspace.current_sets() {
-        let findings = findings.with_relocated(&file.path);
-        let mut found = ide::actions(snapshot, findings, &file.path, span, named);
+    for set @ (snapshot, findings) in file.workspace.current_sets() {
+        let selected = Vec::from_iter(
+            find_selected(file, set, span, named)
+                .iter()
+                .map(|it| it.location.span),
+        );
+        let Some(cursor) = file.span_in(snapshot, span).or(selected.first().copied()) else {
+            continue;
+        };
+        let findings = findings
+            .with_relocated(&file.path)
+            .filter(|it| !file.workspace.may_be_replaced(it));
+        let found = ide::actions(snapshot, findings, &file.path, cursor, &selected).into_iter();
+        let mut found = Vec::from_iter(found.filter_map(|OfferedFix { fix, finding }| {
+            Some(OfferedFix {
+                fix: fix.to_checkout(snapshot)?,
+                finding,
+            })
+        }));
         found.retain(|new| {
             // An assumed row is no reason to offer an opt-out. And no commit spans two repositories.
             (new.finding.is_some() || std::ptr::eq(snapshot, file.snapshot))
@@ -197,7 +226,7 @@ fn offered_actions<'a>(
         .filter(|(kind, _)| only.is_none() || is_requested(kind))
         .collect();
     if is_requested(&FIX_ALL) {
-        let findings = file.workspace.findings.with_relocated(&file.path);
+        let findings = file.workspace.unreplaced.with_relocated(&file.path);
         let fix = ide::fix_all(file.snapshot, findings, &file.path);
         offered.extend(fix.map(|fix| (FIX_ALL, OfferedFix { fix, finding: None })));
     }
@@ -238,7 +267,13 @@ fn matching_diagnostics(
     finding: &Finding,
     sent: &[lsp::Diagnostic],
 ) -> Option<Vec<lsp::Diagnostic>> {
-    let range = file.range(finding.location.span);
+    let shown = file.workspace.shown_findings(&file.path);
+    let range = file.range(
+        shown
+            .iter()
+            .find(|it| it.finding.location == finding.location)?
+            .span,
+    );
     let code = Some(lsp::NumberOrString::String(finding.code.into()));
     let matching = sent
         .iter()

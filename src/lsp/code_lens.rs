@@ -12,6 +12,7 @@ use serde_json::json;
 use tower_lsp::ls_types::{self as lsp, Uri};
 
 use super::actions::text_hash;
+use super::convert;
 use super::session::Session;
 use super::view::{AnalysisView, OpenFile};
 use super::web_links::open_command;
@@ -117,7 +118,9 @@ fn harm_lens(file: &OpenFile, shown: &ShownFinding) -> Option<lsp::CodeLens> {
     let (title, link) = (finding.headline()?, finding.link_elsewhere());
     let range = file.range(shown.span);
     let related = finding.related.iter();
-    let locations = Vec::from_iter(related.filter_map(|it| file.location(&it.location)));
+    let locations = Vec::from_iter(
+        related.filter_map(|it| convert::location(file.session, shown.snapshot, &it.location)),
+    );
     Some(lsp::CodeLens {
         range,
         command: Some(lens_command(file, title, link, range.start, &locations)),

@@ -3,6 +3,9 @@
 //! Git and the review run in a thread of their own, on a copy of the workspace, so that no key press
 //! waits for them. Git runs only after a change on disk.
 
+mod review_job;
+
+use std::collections::HashSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, LazyLock, mpsc};
 use std::thread;
@@ -10,8 +13,7 @@ use std::time::Duration;
 
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_base::durations::adjustable;
-use gantrycd_checks::{Findings, FindingsByFile, Reviewer};
-
+use gantrycd_checks::{Additions, ComparisonGap, Finding, Findings, FindingsByFile, Subject};
 use gantrycd_inputs::project::Workspace;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_inputs::state::LostRows;
@@ -22,6 +24,7 @@ use tower_lsp::ls_types::MessageType;
 use super::failure::Failure;
 use super::notice::show_notice;
 use super::session::Session;
+use review_job::{Analysis, KeptMerge, ReviewJob};
 
 /// The value of the setting `since` that turns the comparison off.
 const OFF: &str = "off";
@@ -40,17 +43,52 @@ pub(super) struct AddedFindings {
     pub(super) findings: FindingsByFile,
 }
 
+/// The result of the last review.
+#[derive(Default)]
+pub(super) struct Review {
+    /// Those of the merge with the tip, and then those that need an assumption. None is empty.
+    pub(super) sets: Vec<Arc<AddedFindings>>,
+    /// Whether the sets replace the checkout's findings between stacks.
+    pub(super) is_of_merge: bool,
+    /// The losses that a remote base has too.
+    pub(super) old_losses: HashSet<Subject>,
+    gaps: Vec<ComparisonGap>,
+}
+
+impl Review {
+    fn new(mut additions: Additions, base: &Base) -> Self {
+        additions.old_losses.retain(|_| base.is_remote);
+        let is_of_merge = additions.merged.is_some();
+        let sets = additions
+            .merged
+            .into_iter()
+            .chain([(additions.snapshot, additions.findings)]);
+        let sets = sets.filter(|(_, findings)| findings.files().next().is_some());
+        Self {
+            sets: sets
+                .map(|(snapshot, findings)| Arc::new(AddedFindings { snapshot, findings }))
+                .collect(),
+            is_of_merge,
+            old_losses: additions.old_losses,
+            gaps: additions.gaps,
+        }
+    }
+}
+
 #[derive(Default)]
 pub(super) struct Comparison {
     /// The setting `since`. `None` while the comparison is off.
     revision: Option<String>,
     pub(super) base: Option<Arc<Base>>,
-    pub(super) added: Option<Arc<AddedFindings>>,
+    pub(super) review: Option<Arc<Review>>,
+    kept_merge: KeptMerge,
     base_status: BaseStatus,
     is_review_due: bool,
     running: Option<mpsc::Receiver<thread::Result<Outcome>>>,
-    /// The last reason for a failure that the user has got.
-    reported_error: Option<String>,
+    /// Why there is no base, or no review.
+    failure: Option<String>,
+    /// The gaps that the user has got in a message.
+    reported_gaps: HashSet<String>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
@@ -64,9 +102,9 @@ pub(super) enum BaseStatus {
 }
 
 enum Outcome {
-    /// `None` without a repository.
-    Base(Option<Result<Base, GitError>>),
-    Review(Option<Box<AddedFindings>>),
+    /// `None` without a commit.
+    Base(Result<Option<Arc<Base>>, GitError>),
+    Review(Option<Review>),
 }
 
 impl Comparison {
@@ -76,6 +114,36 @@ impl Comparison {
 
     pub(super) fn note_new_snapshot(&mut self) {
         self.is_review_due = true;
+    }
+
+    /// For each change but an edit of a document.
+    pub(super) fn forget_merge(&mut self) {
+        self.kept_merge = KeptMerge::default();
+    }
+
+    /// Whether a review may still show that a finding comes from the work of a colleague.
+    pub(super) fn may_be_behind(&self) -> bool {
+        let is_unread = self.base.is_none() && !self.is_current();
+        is_unread
+            || self
+                .base
+                .as_ref()
+                .is_some_and(|it| !it.change.newer.is_empty())
+    }
+
+    /// Everything that could not be compared.
+    pub(super) fn list_gaps(&self) -> Vec<ComparisonGap> {
+        let failure = self
+            .failure
+            .iter()
+            .map(|it| format!("gantrycd cannot compare your change with a commit: {it}"));
+        let of_git = self.base.iter().flat_map(|it| it.change.gaps.clone());
+        let gaps = failure.chain(of_git).map(|message| ComparisonGap {
+            message,
+            hides_edits: true,
+        });
+        gaps.chain(self.review.iter().flat_map(|it| it.gaps.clone()))
+            .collect()
     }
 
     /// Whether the added findings belong to the latest snapshot.
@@ -106,63 +174,56 @@ impl Comparison {
             return;
         };
         self.running = None;
-        let outcome = match outcome {
-            Ok(outcome) => outcome,
-            // The job has worked on a copy, so the other findings stay valid.
-            Err(panic) => {
-                self.added = None;
-                return self.report(session, &Failure::from_panic(panic).0, true);
-            }
-        };
         match outcome {
-            Outcome::Review(added) => self.added = added.map(Arc::from),
+            // The job has worked on a copy, so the other findings stay valid.
+            Err(panic) => (self.review, self.failure) = (None, Some(Failure::from_panic(panic).0)),
+            Ok(Outcome::Review(review)) => {
+                (self.review, self.failure) = (review.map(Arc::new), None)
+            }
             // A file that was saved meanwhile would seem to have its text of the base.
-            Outcome::Base(_) if self.base_status == BaseStatus::Outdated => {}
-            Outcome::Base(Some(Ok(base))) => self.use_base(base, workspace, analyzer),
-            Outcome::Base(failure) => {
-                (self.base, self.added) = (None, None);
+            Ok(Outcome::Base(_)) if self.base_status == BaseStatus::Outdated => {}
+            Ok(Outcome::Base(Ok(Some(base)))) => self.use_base(base, workspace, analyzer),
+            Ok(Outcome::Base(missing)) => {
+                (self.base, self.review) = (None, None);
+                self.failure = missing.err().map(|error| error.to_string());
                 analyzer.set_base(workspace, None);
-                // The members of a window report their own failures.
-                let Some(Err(error)) =
-                    failure.filter(|_| !workspace.repositories().extent.is_window())
-                else {
-                    return;
-                };
-                let is_chosen = !editor.since.is_empty();
-                match error {
-                    // The repository has no commit yet.
-                    GitError::UnknownRevision { .. } if !is_chosen => {}
-                    GitError::NotInstalled | GitError::Failed { .. } => {
-                        self.report(session, &error.to_string(), is_chosen);
-                    }
-                    _ => self.report(session, &error.to_string(), true),
-                }
             }
         }
     }
 
-    fn use_base(&mut self, base: Base, workspace: &mut Workspace, analyzer: &mut Analyzer) {
-        let mut files = base.files.clone();
+    fn use_base(&mut self, base: Arc<Base>, workspace: &mut Workspace, analyzer: &mut Analyzer) {
+        let mut files = base.change.files.clone();
         workspace.add_saved_versions(&mut files);
         let overlay = workspace.build_overlay(files);
         analyzer.set_base(workspace, Some(&overlay));
-        self.is_review_due |= self.base.as_ref().is_none_or(|old| {
-            (&old.name, old.arrived_at, &old.files) != (&base.name, base.arrived_at, &base.files)
-        });
-        self.base = Some(Arc::new(base));
+        if self.failure.take().is_some()
+            || self
+                .base
+                .as_ref()
+                .is_none_or(|old| !old.has_same_files(&base))
+        {
+            self.is_review_due = true;
+            self.forget_merge();
+        }
+        self.base = Some(base);
     }
 
-    /// Reports each reason once, in a message or only in the log.
-    fn report(&mut self, session: &Session, reason: &str, is_shown: bool) {
-        let message = format!("gantrycd cannot compare your change with a commit: {reason}");
-        if self.reported_error.replace(message.clone()).as_ref() == Some(&message) {
-            return;
-        }
-        if is_shown {
-            let client = session.client.clone();
-            tokio::spawn(async move { show_notice(&client, MessageType::WARNING, &message).await });
-        } else {
-            session.log_to_client(MessageType::WARNING, message);
+    /// Shows each gap once. States cover most of what a partial base lacks, so then the status is enough.
+    pub(super) fn report_gaps(&mut self, session: &Session, snapshot: &Snapshot) {
+        for ComparisonGap {
+            message,
+            hides_edits,
+        } in self.list_gaps()
+        {
+            let mut stacks = snapshot.stacks.iter_lazy();
+            if (self.failure.is_some() || hides_edits && stacks.any(|it| it.state.is_none()))
+                && self.reported_gaps.insert(message.clone())
+            {
+                let client = session.client.clone();
+                tokio::spawn(
+                    async move { show_notice(&client, MessageType::WARNING, &message).await },
+                );
+            }
         }
     }
 
@@ -200,7 +261,9 @@ impl Comparison {
         }
         let revision = self.revision.clone().filter(|it| !it.is_empty());
         self.start(session, move || {
-            Outcome::Base(Base::read_all(&roots, revision.as_deref()))
+            Outcome::Base(
+                Base::read_all(&roots, revision.as_deref()).map(|base| base.map(Arc::new)),
+            )
         });
     }
 
@@ -213,30 +276,31 @@ impl Comparison {
         findings: &Findings,
     ) {
         self.is_review_due = false;
-        let mut files = base.files.clone();
-        workspace.add_saved_versions(&mut files);
-        if files.is_empty() {
-            self.added = None;
+        let (change, mut older) = (&base.change, base.change.files.clone());
+        workspace.add_saved_versions(&mut older);
+        let is_unchanged =
+            older.is_empty() && change.newer.is_empty() && change.filtered.is_empty();
+        if is_unchanged
+            && !(base.is_remote && findings.by_file().all().any(Finding::may_undo_apply))
+        {
+            (self.review, self.failure) = (None, None);
             return;
         }
-        let (mut workspace, mut analyzer) = (workspace.clone(), analyzer.fork());
-        let (editor, findings) = (editor.clone(), findings.clone());
+        let job = ReviewJob {
+            checkout: Analysis {
+                workspace: workspace.clone(),
+                analyzer: analyzer.fork(),
+                findings: findings.clone(),
+            },
+            base: base.clone(),
+            older,
+            editor: editor.clone(),
+            kept_merge: self.kept_merge.clone(),
+        };
         self.start(session, move || {
-            let reviewer = Reviewer {
-                workspace: &mut workspace,
-                analyzer: &mut analyzer,
-                editor: &editor,
-                revision: &base.name,
-                files: &files,
-                arrived_at: base.arrived_at,
-            };
-            // A state has changed under a damaged cache. Its file event starts the next review.
-            let Ok((snapshot, findings)) = LostRows::catch(|| reviewer.find_additions(findings))
-            else {
-                return Outcome::Review(None);
-            };
-            let has_findings = findings.files().next().is_some();
-            Outcome::Review(has_findings.then(|| Box::new(AddedFindings { snapshot, findings })))
+            // It fails if a state has changed under a damaged cache. Its file event starts the next review.
+            let additions = LostRows::catch(|| job.run()).ok();
+            Outcome::Review(additions.map(|it| Review::new(it, &base)))
         });
     }
 

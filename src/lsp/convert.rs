@@ -17,27 +17,28 @@ use super::view::OpenFile;
 use super::workspace_view::ShownFinding;
 
 pub(super) fn range(source: &Source, span: Span, encoding: Encoding) -> lsp::Range {
-    let position = |offset| {
-        let text::Position { line, character } = source.position(offset, encoding);
-        lsp::Position { line, character }
-    };
-    lsp::Range::new(position(span.start), position(span.end))
+    let [start, end] = [span.start, span.end].map(|at| position(source.position(at, encoding)));
+    lsp::Range::new(start, end)
+}
+
+fn position(text::Position { line, character }: text::Position) -> lsp::Position {
+    lsp::Position { line, character }
 }
 
 /// A location with the URI that the client uses. For a file that is not configuration, such as a
-/// state, the range is its start.
+/// state, the range is its start. `None` for a file that only the tip has.
 pub(super) fn location(
     session: &Session,
     snapshot: &Snapshot,
     location: &Location,
 ) -> Option<lsp::Location> {
+    snapshot.nearest_span_in_checkout(location)?;
     let encoding = session.capabilities().encoding;
-    let source = snapshot.source(&location.path);
-    let range = source.map(|source| range(source, location.span, encoding));
-    Some(lsp::Location {
-        uri: session.uri_of(&location.path)?,
-        range: range.unwrap_or_default(),
-    })
+    let [start, end] = snapshot.positions(location, encoding).map(position);
+    Some(lsp::Location::new(
+        session.uri_of(&location.path)?,
+        lsp::Range::new(start, end),
+    ))
 }
 
 /// A finding in a file with this text. In a state or an unreadable file, it is at the start.

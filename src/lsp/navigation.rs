@@ -1,5 +1,6 @@
 //! Definitions, references and document links.
 
+use gantrycd_base::text::Span;
 use gantrycd_views::ide::{self, NavigationTarget};
 use tower_lsp::ls_types as lsp;
 
@@ -38,11 +39,17 @@ pub(super) fn references(
         targets.extend(all.filter(|it| !it.location.path.starts_with(&file.snapshot.root)));
     }
     for (snapshot, findings) in file.workspace.current_sets() {
-        targets.extend(ide::victims_at(
-            snapshot,
-            findings.with_relocated(&file.path),
-            offset,
-        ));
+        let Some(cursor) = file.span_in(snapshot, Span::empty_at(offset as usize)) else {
+            continue;
+        };
+        for mut victim in
+            ide::victims_at(snapshot, findings.with_relocated(&file.path), cursor.start)
+        {
+            if let Some(span) = snapshot.span_in_checkout(&victim.location) {
+                victim.location.span = span;
+                targets.push(victim);
+            }
+        }
     }
     targets.sort();
     targets.dedup();

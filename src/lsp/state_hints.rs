@@ -147,6 +147,7 @@ pub(super) fn describe_states(file: &OpenFile, span: Span) -> Option<String> {
     if lines.is_empty() || !file.session.state_fetcher.is_trusted() {
         return None;
     }
+    lines.extend(file.workspace.gaps.iter().cloned());
     let is_outdated = list_outdated(snapshot).iter().any(|id| own.contains(id));
     let title = if is_outdated {
         REPLACE_TITLE

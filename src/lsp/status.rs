@@ -3,6 +3,7 @@
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use gantrycd_analysis::{Coverage, Snapshot, count_coverage};
+use gantrycd_base::files::file_name;
 use gantrycd_views::setup::{Advisor, CoverageReport};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -38,6 +39,8 @@ struct WorkspaceStatus {
     fetches: FetchStatus,
     stacks: usize,
     coverage: CoverageStatus,
+    /// One for each workspace that has a base.
+    bases: Vec<BaseStatus>,
     duplicates: usize,
     /// When the oldest stored state was written, in seconds since 1970.
     oldest_state: Option<u64>,
@@ -61,6 +64,15 @@ struct CoverageStatus {
     stacks_without_state: usize,
     /// The largest gaps in words, each with its remedy.
     gaps: Vec<String>,
+}
+
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, Debug)]
+#[serde(rename_all = "camelCase")]
+struct BaseStatus {
+    /// The name of the workspace's directory.
+    workspace: String,
+    revision: String,
+    commits_behind: usize,
 }
 
 #[derive(Clone, PartialEq, Eq, Default, Serialize, Deserialize, Debug)]
@@ -135,8 +147,13 @@ impl StatusReporter {
         if result.stacks_changed || result.all_files_changed {
             self.update_coverage(&result.view);
         }
+        let mut coverage = self.coverage.1.clone();
+        let workspaces = result.view.workspaces.iter();
+        coverage
+            .gaps
+            .splice(..0, workspaces.flat_map(|it| it.gaps.clone()));
         let status = WorkspaceStatus {
-            coverage: self.coverage.1.clone(),
+            coverage,
             harm: totals.harm_summary(),
             failure: result.failure.clone(),
             fetches: FetchStatus::new(session, &result.view),
@@ -194,6 +211,13 @@ impl WorkspaceStatus {
         let mut oldest = None;
         for workspace in &view.workspaces {
             let snapshot = &workspace.snapshot;
+            status
+                .bases
+                .extend(workspace.base.as_ref().map(|base| BaseStatus {
+                    workspace: file_name(&snapshot.root).to_owned(),
+                    revision: base.name.clone(),
+                    commits_behind: base.change.commits_behind,
+                }));
             status.stacks += snapshot.stacks.len();
             status.duplicates += snapshot.duplicate_count();
             status.unreadable += snapshot

@@ -164,6 +164,11 @@ impl<'a> OpenFile<'a> {
         convert::location(self.session, with_file.unwrap_or(self.snapshot), location)
     }
 
+    /// A span of this file in the snapshot of some findings. `None` if the tip has changed that text.
+    pub(super) fn span_in(&self, snapshot: &Snapshot, span: Span) -> Option<Span> {
+        snapshot.span_in_merge(&Location::new(&self.path.as_path().into(), span))
+    }
+
     /// A URI that opens a location in an editor. The fragment is the line, counted from 1.
     pub(super) fn link(&self, target: &Location) -> Option<Uri> {
         let lsp::Location { uri, range } = self.location(target)?;

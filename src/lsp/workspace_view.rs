@@ -10,11 +10,12 @@ use gantrycd_analysis::{Snapshot, locate_edit};
 use gantrycd_base::text::{Source, Span, TextChange, join_briefly};
 use gantrycd_checks::{Check, Finding, Findings, FindingsByFile, join_findings};
 use gantrycd_inputs::project::{StackId, is_same_arc};
+use gantrycd_language::eval::Location;
 use gantrycd_network::fetch::is_remote;
 use gantrycd_network::git::Base;
 use gantrycd_plan::LazyStack;
 
-use super::comparison::{AddedFindings, Comparison};
+use super::comparison::{AddedFindings, Comparison, Review};
 use super::open_workspaces::AnalysisResult;
 
 /// A large duplicate has hundreds of stacks, each with a finding that lists all others.
@@ -25,7 +26,12 @@ pub(super) struct WorkspaceView {
     pub(super) snapshot: Snapshot,
     pub(super) findings: FindingsByFile,
     pub(super) base: Option<Arc<Base>>,
-    added: Option<Arc<AddedFindings>>,
+    review: Option<Arc<Review>>,
+    /// The part of `findings` that the review does not replace.
+    pub(super) unreplaced: FindingsByFile,
+    /// See [`Comparison::list_gaps`].
+    pub(super) gaps: Vec<String>,
+    may_be_behind: bool,
     /// The findings of the window without a base, and then with one. Empty for a single repository.
     pub(super) from_window: Vec<Arc<AddedFindings>>,
     /// Whether the added findings belong to this snapshot.
@@ -76,9 +82,12 @@ impl WorkspaceView {
     pub(super) fn new(snapshot: &Snapshot, findings: FindingsByFile) -> Self {
         Self {
             snapshot: snapshot.clone(),
+            unreplaced: findings.clone(),
             findings,
             base: None,
-            added: None,
+            review: None,
+            gaps: Vec::new(),
+            may_be_behind: false,
             from_window: Vec::new(),
             is_compared: true,
             old_states: Arc::default(),
@@ -90,16 +99,43 @@ impl WorkspaceView {
         Self {
             snapshot: snapshot.clone(),
             findings: findings.by_file().clone(),
+            unreplaced: self.select_unreplaced(findings.by_file()),
             ..self.clone()
         }
+    }
+
+    fn select_unreplaced(&self, findings: &FindingsByFile) -> FindingsByFile {
+        match &self.review {
+            Some(review) if review.is_of_merge => findings.filtered(|it| !it.is_cross_stack()),
+            _ => findings.clone(),
+        }
+    }
+
+    fn added_sets(&self) -> impl Iterator<Item = &Arc<AddedFindings>> {
+        self.review
+            .iter()
+            .flat_map(|it| &it.sets)
+            .chain(&self.from_window)
     }
 
     /// Takes the state of the comparison, and adds its effect on the client to the result.
     pub(super) fn show_comparison(&mut self, comparison: &Comparison, result: &mut AnalysisResult) {
         self.is_compared = comparison.is_current();
-        if !is_same_arc(self.added.as_ref(), comparison.added.as_ref()) {
-            note_replacement([self.added.as_slice(), comparison.added.as_slice()], result);
-            self.added.clone_from(&comparison.added);
+        self.may_be_behind = comparison.may_be_behind();
+        self.gaps = Vec::from_iter(comparison.list_gaps().into_iter().map(|it| it.message));
+        if !is_same_arc(self.review.as_ref(), comparison.review.as_ref()) {
+            let none = Review::default();
+            let [old, new] =
+                [&self.review, &comparison.review].map(|it| it.as_deref().unwrap_or(&none));
+            note_replacement([&old.sets, &new.sets], result);
+            if (old.is_of_merge, &old.old_losses) != (new.is_of_merge, &new.old_losses) {
+                result
+                    .changed_files
+                    .extend(self.findings.files().map(|(path, _)| path.clone()));
+                result.stale_decorations.lenses = true;
+            }
+            self.review.clone_from(&comparison.review);
+            self.unreplaced = self.select_unreplaced(&self.findings);
         }
         let has_new_base = !is_same_arc(self.base.as_ref(), comparison.base.as_ref());
         if has_new_base || result.has_file_changes {
@@ -136,12 +172,10 @@ impl WorkspaceView {
 
     /// The findings of `check`, and then the added ones, each with their snapshot.
     pub(super) fn finding_sets(&self) -> impl Iterator<Item = (&Snapshot, &FindingsByFile)> {
-        let added = self
-            .added
-            .iter()
-            .chain(&self.from_window)
-            .map(|it| (&it.snapshot, &it.findings));
-        [(&self.snapshot, &self.findings)].into_iter().chain(added)
+        let added = self.added_sets().map(|it| (&it.snapshot, &it.findings));
+        [(&self.snapshot, &self.unreplaced)]
+            .into_iter()
+            .chain(added)
     }
 
     /// The same without added findings whose offsets belong to an older text.
@@ -150,10 +184,18 @@ impl WorkspaceView {
             .take(if self.is_compared { usize::MAX } else { 1 })
     }
 
-    /// Whether a file shows added findings that are older than the latest edit.
+    /// Whether a file shows findings that the next review may move or replace.
     pub(super) fn awaits_comparison(&self, path: &Path) -> bool {
-        let mut added = self.added.iter().chain(&self.from_window);
-        !self.is_compared && added.any(|it| it.findings.with_relocated(path).next().is_some())
+        let mut own = self.findings.with_relocated(path);
+        let has_added = self
+            .added_sets()
+            .any(|it| it.findings.with_relocated(path).next().is_some());
+        !self.is_compared && has_added || own.any(|it| self.may_be_replaced(it))
+    }
+
+    /// Until the review is there, the fix of such a finding may undo the work of a colleague.
+    pub(super) fn may_be_replaced(&self, finding: &Finding) -> bool {
+        !self.is_compared && self.may_be_behind && finding.is_cross_stack()
     }
 
     /// The findings of a file whose new text `fresh` has checked in one stack. That stack gives the findings
@@ -187,10 +229,16 @@ impl WorkspaceView {
     }
 
     pub(super) fn shown_findings<'a>(&'a self, path: &Path) -> Vec<ShownFinding<'a>> {
-        let mut shown = ShownFinding::join(&self.snapshot, self.findings.with_relocated(path));
-        shown.iter_mut().for_each(|it| self.note_old_states(it));
-        for set in self.added.iter().chain(&self.from_window) {
+        let mut shown = ShownFinding::join(&self.snapshot, self.unreplaced.with_relocated(path));
+        for set in self.added_sets() {
             self.add_shown(&mut shown, set, path);
+        }
+        for shown in &mut shown {
+            // A finding with an assumption has its own note, and a window has other names for the stacks.
+            if shown.snapshot.revision.is_none() && shown.snapshot.root == self.snapshot.root {
+                self.note_old_states(shown);
+                self.advise_pull(shown);
+            }
         }
         shown
     }
@@ -205,7 +253,14 @@ impl WorkspaceView {
         let line = |it: &ShownFinding| source.map(|source| source.line_start(it.span.start));
         let mut additions = Vec::new();
         for mut added in ShownFinding::join(snapshot, findings.with_relocated(path)) {
-            if let Some((old, new)) = snapshot.source(path).zip(source) {
+            if let Some(note) = added.finding.describe_newer_text(snapshot) {
+                added.finding.to_mut().add_note(note);
+            }
+            let merged = Location::new(&added.finding.location.path, added.span);
+            added.span = snapshot
+                .nearest_span_in_checkout(&merged)
+                .unwrap_or(Span::empty_at(0));
+            if let Some((old, new)) = snapshot.checkout().source(path).zip(source) {
                 added.move_between(old, new);
             }
             shown.retain(|own| !added.finding.ends_uses_of(&own.finding));
@@ -222,6 +277,18 @@ impl WorkspaceView {
         }
         shown.append(&mut additions);
         shown.sort_by_key(|it| it.span.start);
+    }
+
+    /// A state can have an apply of commits that the clone has not fetched yet.
+    fn advise_pull(&self, shown: &mut ShownFinding) {
+        if let Some(review) = &self.review
+            && review.old_losses.contains(&shown.finding.subject())
+            && let Some(help) = &mut shown.finding.to_mut().help
+        {
+            *help = format!(
+                "pull first, because a colleague may have applied newer code. If this stays, {help}"
+            );
+        }
     }
 
     fn note_old_states(&self, shown: &mut ShownFinding) {

@@ -3,6 +3,8 @@
 //! Commands that must start no program use [`gantrycd_base::files::GitDirectory`].
 
 mod base;
+mod blobs;
+mod branches;
 mod change;
 mod filters;
 
@@ -97,6 +99,36 @@ impl Git {
 
     pub fn read_line(&self, arguments: &[&str]) -> Result<String, GitFailure> {
         Ok(self.read_text(arguments)?.trim_end().to_owned())
+    }
+
+    /// The commits that the files on disk come from. An unfinished merge has brought its files already.
+    fn parents(&self) -> &'static [&'static str] {
+        if self
+            .read_text(&["rev-parse", "--verify", "--quiet", "MERGE_HEAD"])
+            .is_ok()
+        {
+            &["HEAD", "MERGE_HEAD"]
+        } else {
+            &["HEAD"]
+        }
+    }
+
+    fn count_commits(&self, range: &[&str]) -> Result<usize, GitFailure> {
+        let count = self.read_line(&[&["rev-list", "--count"], range, &["--"]].concat())?;
+        count
+            .parse()
+            .map_err(|error| GitFailure::Io(io::Error::other(error)))
+    }
+
+    /// The paths of git's own files. A linked worktree shares some of them.
+    fn locate_files(
+        &self,
+        names: impl IntoIterator<Item = String>,
+    ) -> Result<Vec<PathBuf>, GitFailure> {
+        let (names, mut arguments) = (Vec::from_iter(names), vec!["rev-parse"]);
+        arguments.extend(names.iter().flat_map(|name| ["--git-path", name]));
+        let paths = self.read_text(&arguments)?;
+        Ok(paths.lines().map(|it| self.directory.join(it)).collect())
     }
 
     /// The name and the URL of each remote, as written. So all machines get the same URLs, whatever

@@ -1,6 +1,8 @@
 //! The option `--since`, in real git repositories.
 
 mod assumed_states;
+mod bases;
+mod behind;
 mod brevity;
 mod defaults;
 mod deployed;
@@ -23,6 +25,7 @@ mod reports;
 mod retirements;
 mod root_stack;
 mod touched;
+mod two_clones;
 mod used_files;
 mod workspaces;
 

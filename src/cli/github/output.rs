@@ -124,8 +124,7 @@ impl PlanPrinter<'_> {
 
     pub(super) fn plan_json(&self) -> Value {
         let file = &self.file.file;
-        let source =
-            |span| json!({ "path": *file.path, "range": range_json(Some(file.source()), span) });
+        let source = |span| json!({ "path": *file.path, "range": range_json(file.source(), span) });
         let changes = self.plan.changes.iter().map(|change| {
             json!({
                 "kind": change.kind.as_str(),

@@ -10,9 +10,7 @@ use super::summary;
 pub(super) fn render(report: &CheckReport) -> String {
     let lines = report.findings.iter().map(|finding| {
         let location = &finding.location;
-        let source = report.snapshot.source(&location.path);
-        let start = source.map(|source| source.position(location.span.start, Encoding::Utf32));
-        let start = start.unwrap_or_default();
+        let [start, _] = report.snapshot.positions(location, Encoding::Utf32);
         let line = format!(
             "{}:{}:{}: {}[{}]: {}",
             report.snapshot.relative(&location.path),

@@ -79,7 +79,7 @@ fn test_case(
         finding.severity.as_str(),
         finding.message() + &paths.related_lines(finding)
     );
-    if finding.severity < failing {
+    if finding.severity < failing || !finding.may_fail_check() {
         let mut case = TestCase::new(replace_controls(&name), TestCaseStatus::success());
         case.set_system_out(replace_controls(&details));
         return case;

@@ -46,7 +46,7 @@ impl<'a> CheckReport<'a> {
         );
         let change = ChangeReach::find(snapshot);
         let coverage = CoverageReport::for_review(&advisor, snapshot, None);
-        let (gap_lines, has_gaps) = match &change {
+        let (mut gap_lines, mut has_gaps) = match &change {
             Some(change) if workspace.review.is_some() => {
                 let concerning = CoverageReport::for_review(&advisor, snapshot, Some(change));
                 let lines = if has_details {
@@ -58,6 +58,10 @@ impl<'a> CheckReport<'a> {
             }
             _ => (coverage.summary_lines(), !coverage.gaps.is_empty()),
         };
+        if let Some(review) = &workspace.review {
+            gap_lines.splice(..0, review.summary.gaps.iter().cloned());
+            has_gaps |= !review.summary.gaps.is_empty();
+        }
         Self {
             workspace,
             snapshot,
@@ -99,6 +103,9 @@ impl<'a> CheckReport<'a> {
         }
         let mut all = listed.by_finding;
         remove_sensitive_fixes(self.snapshot, self.findings, &mut all);
+        for fixes in &mut all {
+            fixes.retain(|fix| fix.to_checkout(self.snapshot).is_some());
+        }
         (all, listed.untried_count)
     }
 }

@@ -43,14 +43,9 @@ impl<'a> RepositoryPaths<'a> {
     }
 
     pub(super) fn region(&self, location: &Location) -> LineRegion {
-        let source = self.snapshot.source(&location.path);
-        let at = |offset| {
-            let position = source.map(|it| it.position(offset, Encoding::Utf16));
-            let Position { line, character } = position.unwrap_or_default();
-            (line + 1, character + 1)
-        };
-        let (start_line, start_column) = at(location.span.start);
-        let (end_line, end_column) = at(location.span.end);
+        let positions = self.snapshot.positions(location, Encoding::Utf16);
+        let [(start_line, start_column), (end_line, end_column)] =
+            positions.map(|Position { line, character }| (line + 1, character + 1));
         LineRegion {
             start_line,
             start_column,

@@ -247,20 +247,20 @@ fn snippet<'a>(
     label: Option<&str>,
 ) -> Vec<Element<'a>> {
     let path = escape_control_characters(&snapshot.relative(&location.path));
+    let [start, _] = snapshot.positions(location, Encoding::Utf32);
+    let line = start.line as usize + 1;
     match snapshot.source(&location.path) {
         // The line of a deleted block has other code now.
-        Some(source) if location.span.is_empty() && snapshot.revision_name().is_some() => {
-            let line = source.position(location.span.start, Encoding::Utf32).line as usize + 1;
+        Some(_) if location.span.is_empty() && snapshot.revision_name().is_some() => {
             let label = label.map(|label| footer(Level::NOTE, label));
             [Origin::path(path).line(line).into()]
                 .into_iter()
                 .chain(label)
                 .collect()
         }
-        Some(source) if !may_quote(snapshot, location) => {
-            let start = source.position(location.span.start, Encoding::Utf32);
+        Some(_) if !may_quote(snapshot, location) => {
             let origin = Origin::path(path)
-                .line(start.line as usize + 1)
+                .line(line)
                 .char_column(start.character as usize + 1);
             let variable =
                 find_variable_name(snapshot, location).map(|name| format!("in `{name}`"));
@@ -272,8 +272,6 @@ fn snippet<'a>(
             // the renderer is slow with long files: give it only the shown lines
             let excerpt = Excerpt::around(source.text(), location.span);
             let (from, span) = (excerpt.span.range().start, location.span.range());
-            let start = source.position(location.span.start, Encoding::Utf32);
-            let line = start.line as usize + 1;
             let underline = kind.span(span.start - from..span.end - from);
             let snippet = Snippet::source(source.slice(excerpt.span))
                 .line_start(line)

@@ -12,11 +12,11 @@ use crate::{print, print_message, progress};
 
 use super::{RefreshArgs, RefreshEnd, resolve_argument, run_until_interrupted};
 
-/// `older` is the workspace at another revision, whose modules are downloaded too.
+/// `older` is the workspace at other commits, whose modules are downloaded too.
 pub(super) fn refresh_modules(
     arguments: &RefreshArgs,
     snapshot: Snapshot,
-    older: Option<Snapshot>,
+    older: Vec<Snapshot>,
 ) -> Result<RefreshEnd, String> {
     let settings = snapshot.merged_settings(&Settings::default()).states;
     let stacks = select_stacks(arguments, &snapshot)?;

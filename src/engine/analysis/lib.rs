@@ -2,6 +2,7 @@
 //! edit, and the difference between two of them.
 
 mod harm;
+mod merge;
 mod revision;
 mod snapshot;
 
@@ -29,6 +30,7 @@ pub use harm::uses::{
     configured_uses, find_configured_losses, find_holder, has_new_configured_uses,
     is_needed_by_others, known_configured_losses, prepare_users, row_coverage,
 };
+pub use merge::{Branch, Merge};
 pub use revision::former_objects::FormerObject;
 pub use revision::touched::{ChangeReach, TouchedObject};
 pub use revision::{MergedStack, OlderSnapshot, find_merged_stacks};

@@ -11,7 +11,7 @@ pub(crate) mod former_objects;
 mod former_outputs;
 mod heirs;
 mod merges;
-mod missing_modules;
+pub(crate) mod missing_modules;
 mod orphans;
 mod pasted_blocks;
 mod readers;
@@ -100,14 +100,11 @@ impl Analyzer {
     ) -> OlderSnapshot {
         let (current, _) = self.update(workspace);
         self.start_review();
-        let stacks = current.stacks.iter_lazy();
-        let readers = stacks.filter(|stack| stack.reads_from(&overlay));
-        let readers = readers.map(|stack| stack.id);
-        workspace.pending_changes.stacks.extend(readers);
-        workspace.use_overlay(overlay);
+        current.outdate_readers(workspace, &overlay);
+        workspace.use_overlay(&overlay);
         let mut analyzer = self.clone();
         let (mut snapshot, mut diff) = analyzer.update(workspace);
-        let mut revision = Revision::new(name, [&snapshot, &current], &diff, &workspace.overlay);
+        let mut revision = Revision::new(name, [&snapshot, &current], &diff, &overlay);
         let confirmed = confirm_older_defaults(&revision, &current);
         if !confirmed.is_empty() {
             workspace.set_assumptions(confirmed.clone());
@@ -115,7 +112,7 @@ impl Analyzer {
             workspace.set_assumptions(BTreeMap::new());
             snapshot = planned;
             diff.shared.extend(further.shared);
-            revision = Revision::new(name, [&snapshot, &current], &diff, &workspace.overlay);
+            revision = Revision::new(name, [&snapshot, &current], &diff, &overlay);
         }
         let reads = find_reviewed_reads(&current, &revision.edited);
         review_reads(&mut snapshot, reads.into(), &mut diff);
@@ -129,7 +126,7 @@ impl Analyzer {
         }
     }
 
-    /// Returns to the files on disk, and assumes that the older revision was applied.
+    /// Returns to today's files, and assumes that the older revision was applied.
     pub fn assume_applied(
         &mut self,
         workspace: &mut Workspace,
@@ -268,6 +265,15 @@ impl Revision {
 }
 
 impl Snapshot {
+    /// A stack notices by itself only if the disk changes a file that it reads.
+    pub(crate) fn outdate_readers(&self, workspace: &mut Workspace, overlay: &Overlay) {
+        let readers = self.stacks.iter_lazy().filter(|it| it.reads_from(overlay));
+        workspace
+            .pending_changes
+            .stacks
+            .extend(readers.map(|it| it.id));
+    }
+
     /// The revision with which the workspace is compared, as the user has named it.
     pub fn revision_name(&self) -> Option<&str> {
         Some(&self.revision.as_ref()?.name)

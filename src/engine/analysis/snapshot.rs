@@ -51,6 +51,7 @@ use smallvec::SmallVec;
 
 use crate::harm::elsewhere::Elsewhere;
 use crate::harm::outputs::SharedOutputs;
+use crate::merge::Merge;
 use crate::revision::Revision;
 use crate::snapshot::edits::Edits;
 use crate::snapshot::overview::Overview;
@@ -82,6 +83,8 @@ pub struct Snapshot {
     pub(super) elsewhere: Option<Arc<Elsewhere>>,
     /// The older revision that counts as applied.
     pub revision: Option<Arc<Revision>>,
+    /// Set if its files are those of a merge, which the user has not made yet.
+    pub merge: Option<Arc<Merge>>,
     pub(super) files: PathMap<Arc<ConfigFile>>,
     pub(super) edits: Edits,
     /// The data files of all stacks.

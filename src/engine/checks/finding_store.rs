@@ -48,12 +48,27 @@ impl FindingsByFile {
     }
 
     /// The findings for which `is_wanted` is true.
-    pub(super) fn filtered(&self, is_wanted: impl Fn(&Finding) -> bool) -> Self {
+    pub fn filtered(&self, is_wanted: impl Fn(&Finding) -> bool) -> Self {
         let files = self.0.iter().map(|(path, findings)| {
             let wanted = findings.iter().filter(|it| is_wanted(it));
             (path.clone(), wanted.cloned().collect::<Arc<[_]>>())
         });
-        Self(files.collect())
+        Self(files.filter(|(_, wanted)| !wanted.is_empty()).collect())
+    }
+
+    /// Moves the findings of a merge into the files that the user edits under their older names.
+    pub(super) fn with_own_paths(mut self, snapshot: &Snapshot) -> Self {
+        for (own, renamed) in snapshot.merge.iter().flat_map(|it| &it.renamed) {
+            let Some(findings) = self.0.remove(renamed) else {
+                continue;
+            };
+            let mut moved = findings.to_vec();
+            for finding in &mut moved {
+                Arc::make_mut(finding).location.path = own.clone();
+            }
+            self.0.insert(own.clone(), moved.into());
+        }
+        self
     }
 
     /// The findings below a directory that need a stack outside of it.

@@ -245,7 +245,7 @@ impl Findings {
         commit_with_shared_files(&mut self.store, snapshot, &dependent);
     }
 
-    pub(super) fn snapshot(&self) -> &Snapshot {
+    pub fn snapshot(&self) -> &Snapshot {
         &self.snapshot
     }
 
@@ -424,7 +424,11 @@ impl Findings {
         self.apply_settings(snapshot, findings.collect())
     }
 
-    fn apply_settings(&self, snapshot: &Snapshot, mut findings: Vec<Finding>) -> Vec<Finding> {
+    pub(super) fn apply_settings(
+        &self,
+        snapshot: &Snapshot,
+        mut findings: Vec<Finding>,
+    ) -> Vec<Finding> {
         for finding in &mut findings {
             finding.move_to_written_text(snapshot);
         }

@@ -47,7 +47,7 @@ pub use fixes::{
     ignore_comment_fix, list_fixes, scope_fix,
 };
 pub use ignored_calls::calls_download;
-pub use review::{Review, Reviewer};
+pub use review::{Additions, ComparisonGap, Review, Reviewer, Subject};
 pub use rules::stacks::apply_order::SPLIT_THE_CHANGE;
 pub use rules::{ALL, UnreachedTag, describe_malformed_realm, find_cycles, unreached_tag};
 pub use settings::{CHECK_CODES, has_settings_errors, read_editor_settings};

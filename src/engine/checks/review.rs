@@ -2,21 +2,25 @@
 
 mod additions;
 pub(crate) mod assumptions;
+mod gaps;
+mod merged_branch;
 mod unversioned_files;
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeSet, HashSet};
 use std::path::PathBuf;
 use std::time::SystemTime;
 
 use gantrycd_analysis::{Analyzer, OlderSnapshot, Snapshot, SnapshotDiff};
-use gantrycd_base::files::FileVersion;
-use gantrycd_claims::Timing;
-use gantrycd_inputs::project::{WORKSPACE_FILE, Workspace};
+use gantrycd_claims::{ConflictSubject, Timing};
+use gantrycd_inputs::project::{FileVersions, WORKSPACE_FILE, Workspace};
 use gantrycd_inputs::settings::Settings;
 
 use crate::baseline::{Baseline, OlderFindings};
-use crate::{Finding, Findings, dedup_symlinks};
+use crate::{Finding, Findings, FindingsByFile, dedup_symlinks};
 
+pub use additions::Additions;
+pub use gaps::ComparisonGap;
+pub use merged_branch::Subject;
 pub use unversioned_files::UnversionedFiles;
 
 /// The inputs of a review. It leaves its assumptions in the workspace and in the analyzer.
@@ -28,7 +32,11 @@ pub struct Reviewer<'a> {
     /// The revision as the user knows it.
     pub revision: &'a str,
     /// The older version of each file that differs.
-    pub files: &'a BTreeMap<PathBuf, FileVersion>,
+    pub files: &'a FileVersions,
+    /// The further files that may differ, but whose other version only a filter of git can restore.
+    pub filtered: &'a BTreeSet<PathBuf>,
+    /// The findings of the files as the user has them. The workspace can have their merge with the tip.
+    pub checkout: &'a FindingsByFile,
     /// See [`OlderSnapshot::arrived_at`].
     pub arrived_at: Option<SystemTime>,
 }
@@ -42,8 +50,7 @@ pub struct Review {
     pub new: Vec<Finding>,
     /// Those that the revision has too.
     pub old: Vec<Finding>,
-    /// The number of stacks whose older modules are not installed.
-    pub stacks_with_missing_modules: usize,
+    pub gaps: Vec<ComparisonGap>,
 }
 
 /// All findings under the assumption that the older revision was applied.
@@ -90,12 +97,26 @@ impl Reviewer<'_> {
         let mut is_known = is_known.into_iter();
         let is_old =
             |it: &mut Finding| is_old(&older, &snapshot, it, is_known.next() == Some(true));
-        let old = Vec::from_iter(findings.extract_if(.., is_old));
+        let mut old = Vec::from_iter(findings.extract_if(.., is_old));
+        if snapshot.merge.is_some() {
+            old.retain(|it| !it.rests_on_partial_merge(&snapshot));
+            for finding in &mut findings {
+                if let Some(note) = finding.describe_newer_text(&snapshot) {
+                    finding.add_note(note);
+                }
+            }
+            let proven = all
+                .by_file()
+                .all()
+                .filter(|it| !it.rests_on_partial_merge(&snapshot));
+            let kept = proven.chain(&findings).map(Finding::subject).collect();
+            findings.extend(self.advise_merge(&snapshot, &all, &kept));
+        }
         Review {
+            gaps: ComparisonGap::list(&older, &snapshot, self.filtered),
             snapshot,
             new: findings,
             old,
-            stacks_with_missing_modules: older.stacks_with_missing_modules().count(),
         }
     }
 
@@ -160,6 +181,11 @@ impl Reviewer<'_> {
 /// `is_known` says whether the older revision has an equal finding.
 fn is_old(older: &OlderSnapshot, snapshot: &Snapshot, finding: &Finding, is_known: bool) -> bool {
     let was_shared = |conflict| older.was_shared(snapshot, conflict);
+    let mut conflict = finding.conflict.iter();
+    // Only the change can give such a finding. An older one at its block is another problem.
+    if conflict.any(|it| it.subject == ConflictSubject::FormerObject) {
+        return false;
+    }
     (is_known || finding.conflict.as_deref().is_some_and(was_shared))
         && !finding.stops_apply()
         && !is_harm_of_plan(snapshot, finding)
@@ -173,6 +199,11 @@ fn list_findings(all: &Findings) -> Vec<Finding> {
 
 /// Whether a real plan does the harm. Stacks that already overwrite each other do so without it.
 fn is_harm_of_plan(snapshot: &Snapshot, finding: &Finding) -> bool {
+    if finding.is_data_loss() {
+        return finding
+            .involved_stacks()
+            .any(|id| snapshot.stacks.lazy(id).plan.is_some());
+    }
     let Some(conflict) = finding.conflict.as_ref().filter(|it| it.harm.is_some()) else {
         return false;
     };

@@ -48,6 +48,7 @@ pub use gantrycd_base::files::{normalize, relative};
 pub use loading::disk::real_path;
 pub use loading::file_patterns::PatternMatcher;
 pub use loading::missing_content::MissingContent;
+pub use loading::overlay::FileVersions;
 pub use loading::paths::{is_editable, is_module_file};
 pub use loading::pending_changes::PendingChanges;
 pub use loading::progress::{Phase, Progress};
@@ -122,8 +123,10 @@ pub struct Workspace {
     external_files: ExternalFiles,
     plans: Vec<Arc<GivenPlan>>,
     published_states: BTreeMap<Box<str>, Arc<PublishedState>>,
-    /// The files of an older revision, while that is analysed.
+    /// The files of an older revision while that is analysed, on top of `merged_files`.
     pub overlay: Overlay,
+    /// The files that a merge of the base's branch would change.
+    merged_files: Arc<FileVersions>,
     assumptions: BTreeMap<StackId, Assumptions>,
     /// Values of root variables from the editor's settings.
     pub(crate) editor_variables: Arc<[ValueEntry]>,
@@ -228,6 +231,7 @@ impl Workspace {
             plans: Vec::new(),
             published_states: BTreeMap::new(),
             overlay: Overlay::default(),
+            merged_files: Arc::default(),
             assumptions: BTreeMap::new(),
             editor_variables: Arc::default(),
             progress,
@@ -341,9 +345,12 @@ impl Workspace {
                 .is_ok_and(loading::disk::is_walked)
     }
 
-    /// Chooses the text of a file, in this order: its open document, the open document of its link
-    /// target, the file on disk.
+    /// Chooses the text of a file, in this order: the overlay, its open document, the open document of
+    /// its link target, the file on disk.
     fn choose_text(&mut self, path: Arc<Path>) {
+        if self.overlay.has_version(&path) {
+            return;
+        }
         let target_text = || self.documents.get(&**self.listing.symlinks.get(&*path)?);
         let source = self.documents.get(&path).or_else(target_text).cloned();
         let is_read =

@@ -256,7 +256,7 @@ static TABLE: &[SettingsKey] = &[
             Globs).only_in(File),
     ])),
     key("since", "The revision with which the editor compares your files, as `check --since` does. \
-        The default is the default branch of the remote, or else `HEAD`. `off` turns the comparison \
+        The default is the nearest shared branch, such as `origin/main`. `off` turns the comparison \
         off.", Text).only_in(Editor),
     key("codeLens", "The lines above a block.", Block(None, &[
         key("enable", "Whether lines above a block show which stacks read its resources, which \

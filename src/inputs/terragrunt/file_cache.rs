@@ -109,6 +109,29 @@ impl PathEntry {
         Some(builder.build())
     }
 
+    /// Both have the same path, and each was read through one of the overlays.
+    pub(super) fn has_same_content(
+        &self,
+        other: &Self,
+        [own_overlay, other_overlay]: [&Overlay; 2],
+    ) -> bool {
+        use PathKind::{Directory, File, Missing, TrackedDirectory, TrackedFile};
+        let content = |file: &Option<Arc<ConfigFile>>| file.as_ref().map(|it| it.digest());
+        match (&self.kind, &other.kind) {
+            (TrackedFile(own), TrackedFile(other)) => content(own) == content(other),
+            (TrackedDirectory(own), TrackedDirectory(other)) => {
+                let [own, other] = [own, other]
+                    .map(|files| files.iter().map(|it| (&it.path, content(&it.content))));
+                own.eq(other)
+            }
+            (File(own), File(other)) | (Directory(own), Directory(other)) => {
+                own == other && own_overlay.agrees_with(other_overlay, &self.path)
+            }
+            (Missing, Missing) => true,
+            _ => false,
+        }
+    }
+
     fn has_changed_on_disk(&self) -> bool {
         let known = match self.kind {
             PathKind::TrackedFile(_) | PathKind::TrackedDirectory(_) => return false,
@@ -181,11 +204,13 @@ impl FileCache {
         });
     }
 
-    /// Marks the entries that the last or the new overlay affects.
+    /// Marks the entries in which the last and the new overlay differ.
     pub(super) fn use_overlay(&mut self, overlay: &Overlay) {
         let previous = mem::replace(&mut self.overlay, overlay.clone());
         for path in previous.paths().chain(overlay.paths()) {
-            if let Some((_, entry)) = self.entries.remove(path.as_os_str()) {
+            if !previous.agrees_with(overlay, path)
+                && let Some((_, entry)) = self.entries.remove(path.as_os_str())
+            {
                 self.outdated.insert(entry);
             }
         }

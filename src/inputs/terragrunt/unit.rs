@@ -318,6 +318,20 @@ impl Unit {
         Some(Digest::new((&self.directory, &self.location, reads)))
     }
 
+    /// Whether two evaluations have read the same, each through one of the overlays.
+    pub(crate) fn has_same_content(&self, other: &Self, overlays: [&Overlay; 2]) -> bool {
+        let is_read_by_other = |own: &Arc<PathEntry>| {
+            let mut entries = other.reads.iter();
+            entries.any(|it| {
+                it.path.as_os_str() == own.path.as_os_str() && own.has_same_content(it, overlays)
+            })
+        };
+        (self.gap, self.current_at, &self.environment)
+            == (other.gap, other.current_at, &other.environment)
+            && self.reads.len() == other.reads.len()
+            && self.reads.iter().all(is_read_by_other)
+    }
+
     /// The files among these paths.
     pub fn read_files(&self) -> impl Iterator<Item = &Arc<Path>> {
         let files = self.reads.iter().filter(|entry| entry.is_file());

@@ -75,6 +75,9 @@ impl OpenWorkspace {
         let has_new_listing = changes.files.reload(&mut self.workspace);
         let status = find_base_status(session, changes, &self.workspace);
         self.comparison.note_change_on_disk(status);
+        if changes.files != FileChanges::None || changes.editor_settings.is_some() {
+            self.comparison.forget_merge();
+        }
         has_new_listing
     }
 
@@ -192,6 +195,7 @@ impl OpenWorkspace {
             let applied = facts.clone().unwrap_or_default();
             applied.apply(&mut self.workspace, &mut self.analyzer);
             self.index_facts = facts;
+            self.comparison.forget_merge();
         }
     }
 
@@ -215,6 +219,10 @@ impl OpenWorkspace {
         };
         let (comparison, findings) = (&mut self.comparison, (!is_typing).then_some(findings));
         comparison.start_next(session, editor, (&self.workspace, &self.analyzer), findings);
+        // The members of a window report their own gaps.
+        if !self.workspace.repositories().extent.is_window() {
+            comparison.report_gaps(session, &view.snapshot);
+        }
         Arc::make_mut(view).show_comparison(comparison, result);
     }
 

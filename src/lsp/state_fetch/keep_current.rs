@@ -60,7 +60,7 @@ pub(crate) async fn keep_current(session: Arc<Session>) {
         }
         for workspace in view.workspaces.iter().filter(|it| it.is_compared) {
             let root = &workspace.snapshot.root;
-            let base = workspace.base.as_ref().map(|base| base.commit.clone());
+            let base = workspace.base.as_ref().map(|base| base.change.tip.clone());
             let is_for_all = match last_rounds.get(root) {
                 None => {
                     ask_at_start(&session, &view, &workspace.snapshot);

@@ -1,18 +1,16 @@
 //! Finds the commit with which an editor compares the files.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
-use gantrycd_base::files::{self, FileStamp, FileVersion};
+use gantrycd_base::files::{self, FileStamp};
 
+use super::branches::{Candidates, shorten};
 use super::{Git, GitChange, GitError};
 
-/// The names that the default branch of a remote can have, the most certain first.
-const DEFAULT_BRANCHES: [&str; 3] = ["HEAD", "main", "master"];
-
 /// Git writes one of these, or the file of a branch, if a commit, a fetch or a checkout moves a name.
-const MOVING_FILES: [&str; 5] = [
+const MOVING_FILES: [&str; 6] = [
+    "MERGE_HEAD",
     "HEAD",
     "logs/HEAD",
     "FETCH_HEAD",
@@ -24,70 +22,121 @@ const MOVING_FILES: [&str; 5] = [
 pub struct Base {
     /// The revision, such as `origin/main`.
     pub name: String,
-    pub commit: String,
-    /// When the commit has reached this clone. It may have been applied since then.
+    /// Whether other people can push to it.
+    pub is_remote: bool,
+    /// When its tip has reached this clone. It may have been applied since then.
     pub arrived_at: Option<SystemTime>,
-    /// The version of each file that differs from the disk.
-    pub files: BTreeMap<PathBuf, FileVersion>,
-    stamps: Vec<(PathBuf, Option<FileStamp>)>,
+    pub change: GitChange,
+    stamps: Stamps,
 }
 
+type Stamps = Vec<(PathBuf, Option<FileStamp>)>;
+
 impl Base {
-    /// Joins the bases of some repositories. It fails only if none of them has one.
+    /// Joins the bases of some repositories. `None` if none has a commit.
+    ///
+    /// # Errors
+    /// No base can be read. Otherwise each failure is a gap.
     pub fn read_all(
         directories: &[PathBuf],
         revision: Option<&str>,
-    ) -> Option<Result<Self, GitError>> {
-        let bases = directories.iter().map(|it| Self::read(it, revision));
-        bases.reduce(|first, second| match (first, second) {
-            (Ok(first), Ok(second)) => Ok(first.join(second)),
-            (first, second) => first.or(second),
-        })
+    ) -> Result<Option<Self>, GitError> {
+        let (mut bases, mut failures) = (Vec::new(), Vec::new());
+        for directory in directories {
+            match Self::read(directory, revision) {
+                Ok(base) => bases.push(base),
+                // The repository has no commit yet.
+                Err(GitError::UnknownRevision { .. }) if revision.is_none() => {}
+                Err(error) => failures.push((directory, error)),
+            }
+        }
+        let Some(mut base) = bases.into_iter().reduce(Self::join) else {
+            return failures
+                .into_iter()
+                .next()
+                .map_or(Ok(None), |(_, error)| Err(error));
+        };
+        for (directory, error) in failures {
+            let name = files::file_name(directory);
+            base.change
+                .gaps
+                .push(format!("the edits in {name} are not compared: {error}"));
+        }
+        Ok(Some(base))
     }
 
     fn join(mut self, mut other: Self) -> Self {
         if self.name != other.name {
             self.name = "the base of each repository".to_owned();
         }
-        self.commit += &other.commit;
+        self.is_remote |= other.is_remote;
         self.arrived_at = self.arrived_at.max(other.arrived_at);
-        self.files.append(&mut other.files);
+        self.change.tip += &other.change.tip;
+        self.change = self.change.join(other.change);
         self.stamps.append(&mut other.stamps);
         self
     }
 
-    /// Without a revision, it takes the default branch of the remote, or else `HEAD`.
+    /// Without a revision, it takes the nearest branch of the team.
     pub fn read(directory: &Path, revision: Option<&str>) -> Result<Self, GitError> {
         let git = Git::new(directory);
         if let Some(revision) = revision {
-            return Self::read_revision(&git, revision);
+            let reference = find_reference(&git, revision);
+            let stamps = read_stamps(&git, reference.clone())?;
+            return Self::read_revision(&git, revision, reference.as_deref(), stamps);
         }
-        // A shallow clone can lack the merge base.
-        match find_default_branch(&git).map(|name| Self::read_revision(&git, &name)) {
-            Some(Ok(base)) => Ok(base),
-            _ => Self::read_revision(&git, "HEAD"),
-        }
+        Self::read_nearest(&git).or_else(|error| {
+            let mut base = Self::read(directory, Some("HEAD"))?;
+            base.change
+                .gaps
+                .push(format!("your commits are not compared: {error}"));
+            Ok(base)
+        })
     }
 
-    fn read_revision(git: &Git, name: &str) -> Result<Self, GitError> {
-        let references = ["HEAD", name].map(|name| find_reference(git, name));
-        let references = Vec::from_iter(references.into_iter().flatten());
-        let names = MOVING_FILES.map(String::from).into_iter();
-        let paths = locate_files(git, names.chain(references.iter().cloned()))?;
-        // The stamps come first, so that a move during the other calls is noticed.
-        let stamps = paths.into_iter().map(|path| {
-            let stamp = FileStamp::from_path(&path);
-            (path, stamp)
-        });
-        let stamps = stamps.collect();
-        let GitChange { commit, files, .. } = GitChange::read(git.directory(), name)?;
+    fn read_nearest(git: &Git) -> Result<Self, GitError> {
+        let candidates = Candidates::list(git)?;
+        let stamps = read_stamps(git, candidates.references())?;
+        let reference = candidates.find_nearest(git)?;
+        Self::read_revision(git, reference.map_or("HEAD", shorten), reference, stamps)
+    }
+
+    /// The stamps come first, so that a move during the other calls is noticed.
+    fn read_revision(
+        git: &Git,
+        name: &str,
+        reference: Option<&str>,
+        stamps: Stamps,
+    ) -> Result<Self, GitError> {
+        let change = GitChange::read(git.directory(), name)?;
         Ok(Self {
             name: name.to_owned(),
-            arrived_at: find_arrival(git, &commit, &references),
-            commit,
-            files,
+            is_remote: reference.is_some_and(|it| it.starts_with("refs/remotes/")),
+            arrived_at: find_arrival(git, &change.tip, reference),
+            change,
             stamps,
         })
+    }
+
+    /// Whether both give the same review.
+    pub fn has_same_files(&self, other: &Self) -> bool {
+        let [own, others] = [self, other].map(
+            |Self {
+                 name,
+                 arrived_at,
+                 change,
+                 ..
+             }| {
+                (
+                    name,
+                    arrived_at,
+                    &change.files,
+                    &change.newer,
+                    &change.filtered,
+                )
+            },
+        );
+        own == others
     }
 
     /// Whether git may have moved a branch since it was read. It starts no program.
@@ -97,24 +146,17 @@ impl Base {
     }
 }
 
-/// Prefers the remote `origin`.
-fn find_default_branch(git: &Git) -> Option<String> {
-    let patterns = DEFAULT_BRANCHES.map(|name| format!("refs/remotes/*/{name}"));
-    let mut arguments = vec!["for-each-ref", "--format=%(refname) %(symref)"];
-    arguments.extend(patterns.iter().map(String::as_str));
-    let lines = git.read_text(&arguments).ok()?;
-    let branches = lines.lines().filter_map(|line| {
-        let (name, target) = line.split_once(' ')?;
-        let (remote, branch) = name.strip_prefix("refs/remotes/")?.split_once('/')?;
-        let rank = DEFAULT_BRANCHES.iter().position(|it| *it == branch)?;
-        let name = if target.is_empty() { name } else { target };
-        Some((
-            remote != "origin",
-            rank,
-            name.strip_prefix("refs/remotes/")?,
-        ))
+fn read_stamps(
+    git: &Git,
+    references: impl IntoIterator<Item = String>,
+) -> Result<Stamps, GitError> {
+    let names = MOVING_FILES.map(String::from).into_iter().chain(references);
+    let paths = git.locate_files(names.chain(find_reference(git, "HEAD")))?;
+    let stamps = paths.into_iter().map(|path| {
+        let stamp = FileStamp::from_path(&path);
+        (path, stamp)
     });
-    Some(branches.min()?.2.to_owned())
+    Ok(stamps.collect())
 }
 
 /// The whole name of a branch, such as `refs/heads/main`.
@@ -127,18 +169,12 @@ fn find_reference(git: &Git, revision: &str) -> Option<String> {
     name.ok().filter(|name| name.starts_with("refs/"))
 }
 
-/// The paths of git's own files. A linked worktree shares some of them.
-fn locate_files(git: &Git, names: impl Iterator<Item = String>) -> Result<Vec<PathBuf>, GitError> {
-    let (names, mut arguments) = (Vec::from_iter(names), vec!["rev-parse"]);
-    arguments.extend(names.iter().flat_map(|name| ["--git-path", name]));
-    let paths = git.read_text(&arguments)?;
-    Ok(paths.lines().map(|it| git.directory().join(it)).collect())
-}
-
 /// A colleague can push a commit long after its date, so the logs of this clone come first.
-fn find_arrival(git: &Git, commit: &str, references: &[String]) -> Option<SystemTime> {
-    let names = references.iter().map(String::as_str).chain(["HEAD"]);
-    let logs = locate_files(git, names.map(|name| format!("logs/{name}"))).ok()?;
+fn find_arrival(git: &Git, commit: &str, reference: Option<&str>) -> Option<SystemTime> {
+    let names = reference.into_iter().chain(["HEAD"]);
+    let logs = git
+        .locate_files(names.map(|name| format!("logs/{name}")))
+        .ok()?;
     let logs = logs.iter().filter_map(|path| files::read_text(path).ok());
     let seconds = match logs.filter_map(|log| find_in_log(&log, commit)).min() {
         Some(seconds) => seconds,

@@ -1,21 +1,18 @@
-//! Asks `git` for the files that differ from an older commit. It only reads, and uses no network.
+//! Asks `git` for the files that differ from the merge base, on disk and in the tip of the other branch.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::{self, BufRead, BufReader, Read, Write};
 use std::path::{Path, PathBuf};
-use std::process::Stdio;
-use std::{fs, thread};
+use std::{fs, io};
 
 use gantrycd_base::files::{self, FileVersion, normalize};
-use gantrycd_base::limits::Limit;
 use gantrycd_base::pool::RefusedThread;
 use gantrycd_base::text::with_unix_line_ends;
-use gantrycd_inputs::project::is_module_file;
+use gantrycd_inputs::project::FileVersions;
 
+use super::blobs::{Blob, DiffEntry, parse_diff};
 use super::filters::{FilteredFile, is_readable};
 use super::{Git, GitFailure};
 
-const LINK_MODE: &str = "120000";
 const SUBMODULE_MODE: &str = "160000";
 const ABSENT_MODE: &str = "000000";
 
@@ -24,21 +21,29 @@ pub struct GitChange {
     /// The merge base.
     pub commit: String,
     /// The older version of each file that differs.
-    pub files: BTreeMap<PathBuf, FileVersion>,
-    /// The further files that may differ, but whose older text only a filter of git can restore.
+    pub files: FileVersions,
+    /// The commit of the revision.
+    pub tip: String,
+    /// The number of its commits that the checkout lacks.
+    pub commits_behind: usize,
+    /// Its version of each file that these commits change.
+    pub newer: FileVersions,
+    /// The parts that could not be read, each with its reason and remedy.
+    pub gaps: Vec<String>,
+    /// The further files that may differ, but whose other text only a filter of git can restore.
     pub filtered: BTreeSet<PathBuf>,
     repositories: Vec<GitRepository>,
 }
 
 #[derive(Debug, thiserror::Error)]
 pub enum GitError {
-    #[error("--since needs `git`, which is not on the path")]
+    #[error("the comparison needs `git`, which is not on the path")]
     NotInstalled,
-    #[error("--since cannot run `git`: {0}")]
+    #[error("the comparison cannot run `git`: {0}")]
     Io(#[from] io::Error),
     #[error(transparent)]
     Thread(#[from] RefusedThread),
-    #[error("--since needs `git {command}`, which failed: {message}")]
+    #[error("the comparison needs `git {command}`, which failed: {message}")]
     Failed { command: String, message: String },
     #[error("this clone has no commit {revision}. Fetch it with `{command}`")]
     UnknownRevision { revision: String, command: String },
@@ -55,10 +60,13 @@ pub enum GitError {
         "the submodule {path} lacks its older commit. Fetch it with `git -C {path} fetch origin {commit}`"
     )]
     MissingSubmoduleCommit { path: String, commit: String },
-    #[error(
-        "this clone is partial, and lacks files of the commit {0}. Fetch them with `git diff --stat {0}`"
-    )]
+    #[error("this clone is partial, and lacks files of {0}. Fetch them with `git diff --stat {0}`")]
     MissingFiles(String),
+    #[error(
+        "this clone has no default branch of {0}. Fetch it with `git remote set-branches --add {0} '*' \
+         && git fetch {0} && git remote set-head {0} --auto`, or set `since`"
+    )]
+    NoDefaultBranch(String),
 }
 
 impl From<GitFailure> for GitError {
@@ -76,20 +84,78 @@ impl GitChange {
     pub fn read(directory: &Path, revision: &str) -> Result<Self, GitError> {
         let way_up = Git::new(directory).read_line(&["rev-parse", "--show-cdup"])?;
         let repository = GitRepository::new(&normalize(&directory.join(way_up)));
-        let commit = repository.find_merge_base(revision)?;
+        let tip = repository.find_tip(revision)?;
+        let commit = repository.find_merge_base(revision, &tip)?;
         let mut filtered = BTreeSet::new();
-        let files = repository.read_older_files(Some(&commit), &mut filtered)?;
-        Ok(Self {
+        let mut change = Self {
+            files: repository.read_older_files(Some(&commit), &mut filtered)?,
             commit,
-            files,
+            tip,
+            commits_behind: 0,
+            newer: FileVersions::new(),
+            gaps: Vec::new(),
             filtered,
-            repositories: vec![repository],
-        })
+            repositories: Vec::new(),
+        };
+        // The user's own edits can be compared without the tip, so a colleague's commit fails no command.
+        if change.tip != change.commit
+            && let Err(error) = change.read_tip(&repository)
+        {
+            change.gaps.push(format!(
+                "the newer commits of {revision} are not compared: {error}"
+            ));
+        }
+        change.repositories.push(repository);
+        Ok(change)
     }
 
-    /// Adds the change of a further repository. The commit stays that of the first one.
+    fn read_tip(&mut self, repository: &GitRepository) -> Result<(), GitError> {
+        let (git, range) = (&repository.git, format!("{}..{}", self.commit, self.tip));
+        self.commits_behind = git.count_commits(&[&range])?;
+        let missing = || GitError::MissingFiles(range.clone());
+        let diff = git.read_text(&[
+            "diff-tree",
+            "-z",
+            "-r",
+            "--raw",
+            "--no-renames",
+            &self.commit,
+            &self.tip,
+        ]);
+        let diff = diff.map_err(|failure| repository.explain(failure, &range))?;
+        let (mut newer, mut blobs) = (FileVersions::new(), Vec::new());
+        for DiffEntry {
+            name,
+            modes,
+            ids: [_, id],
+        } in parse_diff(&diff)
+        {
+            let path = normalize(&repository.root().join(name));
+            let is_left_out = path.symlink_metadata().is_err() && !self.files.contains_key(&path);
+            match modes {
+                [SUBMODULE_MODE, _] | [_, SUBMODULE_MODE] => self.gaps.push(format!(
+                    "the newer commit of the submodule {name} is not compared: merge, and update it"
+                )),
+                // This is a sparse checkout.
+                [old, _] if old != ABSENT_MODE && is_left_out => {}
+                [_, ABSENT_MODE] => _ = newer.insert(path, FileVersion::Missing),
+                [_, mode] => blobs.push(Blob::new(path, id, mode)),
+            }
+        }
+        let insert = |blob: &Blob, version| _ = newer.insert(blob.path.clone(), version);
+        git.read_blobs(&blobs, insert)?.ok_or_else(missing)?;
+        self.filtered
+            .extend(repository.remove_filtered(&blobs, &mut newer)?);
+        self.newer = newer;
+        Ok(())
+    }
+
+    /// Adds the change of a further repository. The commits stay those of the first one.
     pub fn join(mut self, mut other: Self) -> Self {
         self.files.append(&mut other.files);
+        self.newer.append(&mut other.newer);
+        self.commits_behind += other.commits_behind;
+        self.gaps.append(&mut other.gaps);
         self.filtered.append(&mut other.filtered);
         self.repositories.append(&mut other.repositories);
         self
@@ -125,16 +191,9 @@ struct GitRepository {
     git: Git,
 }
 
-/// A file of the older commit that may differ.
-struct OlderBlob {
-    path: PathBuf,
-    id: String,
-    is_link: bool,
-}
-
 enum UnwatchedEntry {
     /// A file with `assume-unchanged` or `skip-worktree`.
-    File(OlderBlob),
+    File(Blob),
     Submodule,
 }
 
@@ -149,15 +208,17 @@ impl GitRepository {
         self.git.directory()
     }
 
-    fn find_merge_base(&self, revision: &str) -> Result<String, GitError> {
-        let Some(commit) = self.resolve(revision) else {
-            return Err(GitError::UnknownRevision {
+    fn find_tip(&self, revision: &str) -> Result<String, GitError> {
+        self.resolve(revision)
+            .ok_or_else(|| GitError::UnknownRevision {
                 revision: revision.to_owned(),
                 command: self.suggest_fetch(revision),
-            });
-        };
+            })
+    }
+
+    fn find_merge_base(&self, revision: &str, tip: &str) -> Result<String, GitError> {
         self.git
-            .read_line(&["merge-base", &commit, "HEAD"])
+            .read_line(&[&["merge-base", tip], self.git.parents()].concat())
             .map_err(|_| {
                 if self.is_shallow() {
                     GitError::Shallow(revision.to_owned())
@@ -211,7 +272,7 @@ impl GitRepository {
         &self,
         commit: Option<&str>,
         filtered: &mut BTreeSet<PathBuf>,
-    ) -> Result<BTreeMap<PathBuf, FileVersion>, GitError> {
+    ) -> Result<FileVersions, GitError> {
         let mut files = BTreeMap::new();
         let mut listing = vec!["ls-files", "-z", "--others", "--exclude-standard"];
         listing.extend(commit.is_none().then_some("--cached"));
@@ -226,16 +287,16 @@ impl GitRepository {
         };
         let index = self.git.read_text(&["ls-files", "-z", "-v", "--stage"])?;
         let (diff, mut unwatched) = (self.read_diff(commit)?, self.list_unwatched_files(&index));
-        let (mut fields, mut blobs) = (diff.split_terminator('\0'), Vec::new());
-        while let Some((entry, name)) = fields.next().zip(fields.next()) {
-            let entry = Vec::from_iter(entry.trim_start_matches(':').split(' '));
-            let ([old_mode, new_mode, id, ..], path) =
-                (&entry[..], normalize(&self.root().join(name)))
-            else {
-                continue;
-            };
+        let mut blobs = Vec::new();
+        for DiffEntry {
+            name,
+            modes: [old_mode, new_mode],
+            ids: [id, _],
+        } in parse_diff(&diff)
+        {
+            let path = normalize(&self.root().join(name));
             unwatched.remove(name);
-            match (*old_mode, *new_mode) {
+            match (old_mode, new_mode) {
                 (SUBMODULE_MODE, _) => {
                     files.extend(self.read_submodule(name, Some(id), filtered)?)
                 }
@@ -243,11 +304,7 @@ impl GitRepository {
                 (ABSENT_MODE, _) => _ = files.insert(path, FileVersion::Missing),
                 // A sparse checkout leaves the file out.
                 (_, mode) if mode != ABSENT_MODE && path.symlink_metadata().is_err() => {}
-                (mode, _) => blobs.push(OlderBlob {
-                    path,
-                    id: (*id).to_owned(),
-                    is_link: mode == LINK_MODE,
-                }),
+                (mode, _) => blobs.push(Blob::new(path, id, mode)),
             }
         }
         for (name, entry) in unwatched {
@@ -259,7 +316,14 @@ impl GitRepository {
             }
         }
         let missing = || GitError::MissingFiles(commit.to_owned());
-        self.read_blobs(&blobs, &mut files)?.ok_or_else(missing)?;
+        let insert = |blob: &Blob, version| {
+            if is_on_disk(&blob.path, &version) {
+                files.remove(&blob.path);
+            } else {
+                files.insert(blob.path.clone(), version);
+            }
+        };
+        self.git.read_blobs(&blobs, insert)?.ok_or_else(missing)?;
         filtered.extend(self.remove_filtered(&blobs, &mut files)?);
         Ok(files)
     }
@@ -268,8 +332,8 @@ impl GitRepository {
     /// them. Returns those of these files that may have changed.
     fn remove_filtered(
         &self,
-        blobs: &[OlderBlob],
-        files: &mut BTreeMap<PathBuf, FileVersion>,
+        blobs: &[Blob],
+        files: &mut FileVersions,
     ) -> Result<Vec<PathBuf>, GitError> {
         // This saves a process in a checkout without edits.
         if blobs.is_empty() {
@@ -277,7 +341,7 @@ impl GitRepository {
         }
         let entries = FilteredFile::list(&self.git)?;
         let mut changed = Vec::new();
-        for OlderBlob { path, id, .. } in blobs {
+        for Blob { path, id, .. } in blobs {
             if let Some(entry) = entries.get(path)
                 && path.is_file()
                 && files
@@ -299,11 +363,16 @@ impl GitRepository {
         let options = "diff-index -z --raw --no-renames --ignore-submodules=dirty";
         let arguments = Vec::from_iter(options.split(' ').chain([commit, "--"]));
         let diff = self.git.without_filters()?.read_text(&arguments);
+        diff.map_err(|failure| self.explain(failure, commit))
+    }
+
+    /// The error of a diff. In a partial clone, git has tried to download what it lacks.
+    fn explain(&self, failure: GitFailure, commits: &str) -> GitError {
         let find_filter = ["config", "--get-regexp", r"^remote\..*\.promisor$"];
-        if diff.is_err() && self.git.read_text(&find_filter).is_ok() {
-            return Err(GitError::MissingFiles(commit.to_owned()));
+        match self.git.read_text(&find_filter) {
+            Ok(_) => GitError::MissingFiles(commits.to_owned()),
+            Err(_) => failure.into(),
         }
-        Ok(diff?)
     }
 
     /// The entries of the index whose edits no diff shows, by name.
@@ -320,8 +389,7 @@ impl GitRepository {
                 let path = normalize(&self.root().join(name));
                 let is_sparse = tag != "h" && path.symlink_metadata().is_err();
                 if !is_sparse {
-                    let (id, is_link) = (id.to_owned(), mode == LINK_MODE);
-                    unwatched.insert(name, UnwatchedEntry::File(OlderBlob { path, id, is_link }));
+                    unwatched.insert(name, UnwatchedEntry::File(Blob::new(path, id, mode)));
                 }
             }
         }
@@ -333,7 +401,7 @@ impl GitRepository {
         name: &str,
         commit: Option<&str>,
         filtered: &mut BTreeSet<PathBuf>,
-    ) -> Result<BTreeMap<PathBuf, FileVersion>, GitError> {
+    ) -> Result<FileVersions, GitError> {
         let submodule = Self::new(&normalize(&self.root().join(name)));
         match commit {
             _ if !submodule.root().join(".git").exists() => Ok(BTreeMap::new()),
@@ -345,74 +413,6 @@ impl GitRepository {
             }
             _ => submodule.read_older_files(commit, filtered),
         }
-    }
-
-    /// Adds the blobs that differ from their files. `None` if the clone lacks one.
-    fn read_blobs(
-        &self,
-        blobs: &[OlderBlob],
-        files: &mut BTreeMap<PathBuf, FileVersion>,
-    ) -> Result<Option<()>, GitError> {
-        if blobs.is_empty() {
-            return Ok(Some(()));
-        }
-        let mut command = self.git.command(&["cat-file", "--batch", "--buffer"])?;
-        command.stdin(Stdio::piped()).stdout(Stdio::piped());
-        let mut child = command.stderr(Stdio::null()).spawn()?;
-        let pipes = child.stdin.take().zip(child.stdout.take());
-        let (mut input, output) = pipes.ok_or(io::Error::from(io::ErrorKind::BrokenPipe))?;
-        let ids = String::from_iter(blobs.iter().flat_map(|blob| [&blob.id, "\n"]));
-        let result = thread::scope(|scope| {
-            // If git ends early, its answers show that.
-            let write = move || input.write_all(ids.as_bytes());
-            thread::Builder::new()
-                .spawn_scoped(scope, write)
-                .map_err(RefusedThread)?;
-            let mut output = BufReader::new(output);
-            for blob in blobs {
-                let Some(version) = blob.read_version(&mut output)? else {
-                    return Ok(None);
-                };
-                if is_on_disk(&blob.path, &version) {
-                    files.remove(&blob.path);
-                } else {
-                    files.insert(blob.path.clone(), version);
-                }
-            }
-            Ok(Some(()))
-        });
-        child.wait()?;
-        result
-    }
-}
-
-impl OlderBlob {
-    /// Reads one answer of `cat-file --batch`. `None` if git lacks the blob.
-    fn read_version(&self, output: &mut impl BufRead) -> io::Result<Option<FileVersion>> {
-        let mut header = String::new();
-        output.read_line(&mut header)?;
-        let size = header.split_whitespace().nth(2);
-        let Some(size) = size.and_then(|size| size.parse::<u64>().ok()) else {
-            return Ok(None);
-        };
-        let (mut content, mut bytes) = (output.by_ref().take(size), Vec::new());
-        let is_read = size <= Limit::FileSize.maximum() as u64 || is_module_file(&self.path);
-        if is_read {
-            content.read_to_end(&mut bytes)?;
-        } else {
-            io::copy(&mut content, &mut io::sink())?;
-        }
-        // A line end follows the content.
-        output.read_exact(&mut [0])?;
-        Ok(Some(if !is_read {
-            // The value of a missing file is unknown, like that of a large one.
-            FileVersion::Missing
-        } else if self.is_link {
-            let target = self.path.with_file_name(&*String::from_utf8_lossy(&bytes));
-            FileVersion::Link(normalize(&target))
-        } else {
-            FileVersion::Content(bytes.into())
-        }))
     }
 }
 

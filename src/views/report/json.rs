@@ -42,19 +42,15 @@ impl JsonLocation {
         let location = snapshot.written_location(location.clone());
         Self {
             path: snapshot.relative(&location.path),
-            range: JsonRange::new(snapshot.source(&location.path), location.span),
+            range: JsonRange::new(snapshot.positions(&location, Encoding::Utf16)),
         }
     }
 }
 
 impl JsonRange {
-    /// Without a text, it is the start of the file.
-    fn new(source: Option<&Source>, span: Span) -> Self {
-        let [start, end] = [span.start, span.end].map(|offset| {
-            let position = source.map(|it| it.position(offset, Encoding::Utf16));
-            let Position { line, character } = position.unwrap_or_default();
-            JsonPosition { character, line }
-        });
+    fn new(positions: [Position; 2]) -> Self {
+        let [start, end] =
+            positions.map(|Position { line, character }| JsonPosition { character, line });
         Self { end, start }
     }
 }
@@ -63,8 +59,10 @@ pub fn location_json(snapshot: &Snapshot, location: &Location) -> Value {
     json!(JsonLocation::new(snapshot, location))
 }
 
-pub fn range_json(source: Option<&Source>, span: Span) -> Value {
-    json!(JsonRange::new(source, span))
+pub fn range_json(source: &Source, span: Span) -> Value {
+    json!(JsonRange::new(
+        [span.start, span.end].map(|at| source.position(at, Encoding::Utf16))
+    ))
 }
 
 /// The name of a row. The address of a whole stack is null.

@@ -245,6 +245,26 @@ fn two_prefixes_give_one_key_two_states() {
     assert_eq!(repository.new_findings(), WARNING);
 }
 
+pub(super) fn start_with_log(repository: &Repository) -> Client {
+    let mut server = client::server();
+    server.arg("--log").arg(repository.path(".git/log"));
+    let mut client = Client::run(&mut server, repository.root());
+    client.initialize(json!({}));
+    client.notify("initialized", json!({}));
+    client
+}
+
+pub(super) fn count_plans(repository: &Repository, client: &mut Client) -> usize {
+    client.all_diagnostics();
+    // The log has the count after the answer to a request.
+    client.all_diagnostics();
+    let log = repository.read(".git/log");
+    let mut counts = log
+        .lines()
+        .filter_map(|it| it.strip_suffix(" plans so far")?.rsplit(' ').next());
+    counts.next_back().unwrap().parse().unwrap()
+}
+
 #[test]
 fn a_key_press_plans_only_its_own_stack_on_any_branch() {
     let repository = Repository::new(&[
@@ -261,25 +281,36 @@ fn a_key_press_plans_only_its_own_stack_on_any_branch() {
     }
     repository.commit();
     repository.edit("m/main.tf", "var.name", "\"new-${var.name}\"");
-    let mut server = client::server();
-    server.arg("--log").arg(repository.path(".git/log"));
-    let mut client = Client::run(&mut server, repository.root());
-    client.initialize(json!({}));
-    client.notify("initialized", json!({}));
+    let mut client = start_with_log(&repository);
     let mut type_text = |file, text: &str, problems| {
         client.open_with(file, text);
         assert_eq!(editor::list_problems(&mut client).len(), problems);
-        // The log has the count after the answer to a request.
-        client.all_diagnostics();
-        let log = repository.read(".git/log");
-        let mut counts = log
-            .lines()
-            .filter_map(|it| it.strip_suffix(" plans so far")?.rsplit(' ').next());
-        counts.next_back().unwrap().parse::<usize>().unwrap()
+        count_plans(&repository, &mut client)
     };
     let first = type_text("own/main.tf", "# a\n", 1);
     let second = type_text("own/main.tf", "# ab\n", 1);
     // Once as it is, and once with its assumed state.
     assert_eq!(second - first, 2);
     assert_eq!(type_text("m/main.tf", &topic, 0), second);
+}
+
+#[test]
+fn a_return_to_the_base_plans_no_unit() {
+    let repository = Repository::new(&[("reader", READER)]);
+    let (root, unit) = (
+        "inputs = { name = \"sales\" }\n",
+        "include { path = \"../root.hcl\" }\n",
+    );
+    let topic = TOPIC.replace("= \"sales\"", "= var.name") + "variable \"name\" {}\n";
+    repository.add_stack("a", &topic);
+    repository.write("a/terragrunt.hcl", unit);
+    repository.write("root.hcl", root);
+    repository.commit();
+    repository.edit("root.hcl", "sales", "orders");
+    let mut client = start_with_log(&repository);
+    assert_eq!(editor::list_problems(&mut client).len(), 1);
+    let before = count_plans(&repository, &mut client);
+    client.open_with("root.hcl", root);
+    assert_eq!(editor::list_problems(&mut client), NOTHING);
+    assert_eq!(count_plans(&repository, &mut client), before);
 }

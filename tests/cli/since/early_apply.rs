@@ -187,3 +187,20 @@ fn an_edited_value_counts_beside_a_sample_file_if_the_old_one_fits_the_state() {
         assert_eq!(repository.new_findings(), expected);
     }
 }
+
+#[test]
+fn a_search_has_a_note_until_its_state_has_the_new_id() {
+    let repository = Repository::new(&[("a", NETWORK), ("b", SEARCH)]);
+    repository.edit("a/main.tf", "10.1.1.0", "10.1.2.0");
+    apply_network(&repository, subnet("subnet-4e5f6a7b", "10.1.2.0/24", "db"));
+    for (id, expected) in [
+        ("subnet-0a1b2c3d", &NOTE[..]),
+        ("subnet-4e5f6a7b", &NOTHING),
+    ] {
+        repository.import_state(
+            "b",
+            &[("data.aws_subnet.db", subnet(id, "10.1.1.0/24", "db"))],
+        );
+        assert_eq!(repository.new_findings(), expected);
+    }
+}

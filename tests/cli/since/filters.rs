@@ -34,7 +34,7 @@ fn an_unchanged_file_has_its_values_in_both_revisions() {
         repository.findings("--since=HEAD^"),
         ["warning breaks-reader a"]
     );
-    assert!(!repository.run("check --since=HEAD^").err.contains(WARNING));
+    assert!(!repository.run("check --since=HEAD^").out.contains(WARNING));
 }
 
 #[test]
@@ -51,6 +51,16 @@ fn a_changed_file_is_named_and_its_harm_is_new() {
         repository.findings("--since=HEAD^"),
         ["error breaks-reader a"]
     );
-    assert!(repository.run("check --since=HEAD^").err.contains(WARNING));
+    assert!(repository.run("check --since=HEAD^").out.contains(WARNING));
     assert_eq!(repository.new_findings(), NOTHING);
+}
+
+#[test]
+fn the_editor_says_why_a_save_ends_the_comparison() {
+    let repository = with_encoded_name();
+    let mut client = editor::start(&repository, json!(null));
+    client.open_with(VARIABLES, "name = \"other\"\n");
+    assert_eq!(editor::list_problems(&mut client).len(), 1);
+    client.save(VARIABLES, "name = \"other\"\n");
+    assert!(client.receive_warning().contains(WARNING));
 }

@@ -56,7 +56,7 @@ fn a_revision_is_never_an_option_and_needs_a_repository() {
     repository.write(".git", "");
     let failed = repository.run("affected --since=main");
     assert_eq!(failed.code, Some(2));
-    assert!(failed.err.contains("--since needs `git"), "{failed:?}");
+    assert!(failed.err.contains("needs `git"), "{failed:?}");
 }
 
 #[test]

@@ -67,7 +67,7 @@ fn moved_files_and_stacks_keep_their_findings_old() {
 }
 
 #[test]
-fn the_merge_base_counts_and_not_the_tip() {
+fn a_problem_that_the_tip_has_is_old() {
     let repository = Repository::new(&[("a", BUCKET), ("reader", READER)]);
     repository.git("branch change");
     repository.add_stack("events", TOPIC);
@@ -76,6 +76,8 @@ fn the_merge_base_counts_and_not_the_tip() {
     repository.git("checkout change");
     assert_eq!(repository.findings("--since=main"), NOTHING);
     repository.add_stack("b", BUCKET);
+    assert_eq!(repository.findings("--since=main"), NOTHING);
+    repository.add_stack("c", BUCKET);
     assert_eq!(repository.run("check --since=main").code, Some(1));
 }
 

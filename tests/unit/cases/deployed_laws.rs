@@ -1,6 +1,7 @@
-//! The verdict on an edit must not depend on the states, or on the moment of the owner's apply.
+//! The verdict on an edit must not depend on the states, on the moment of the owner's apply, or on the
+//! commit at which its branch has started.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
@@ -17,7 +18,7 @@ use gantrycd_plan::{Action, Stack};
 use serde_json::Value;
 
 use super::case::{ALL_CASES, Case, append, list_files, list_instances, read_state};
-use super::edits::{OlderFiles, list_older_texts, review};
+use super::edits::{OlderFiles, list_older_texts, review, review_branch};
 use super::evidence_laws::write_scope;
 use super::law::assert_law_for;
 
@@ -127,6 +128,48 @@ impl Edit {
         unnamed
     }
 
+    /// Takes two of three unedited blocks out of the checkout and its base. Returns the files of the tip,
+    /// which adds these blocks.
+    fn fall_behind(&mut self) -> OlderFiles {
+        let (snapshot, mut newer, mut count) = (self.fixture.snapshot(), OlderFiles::new(), 0);
+        let files = BTreeMap::from_iter(
+            snapshot
+                .editable_files()
+                .map(|it| (it.path.to_path_buf(), it)),
+        );
+        let to_version = |text: &str| FileVersion::Content(text.as_bytes().into());
+        for (path, file) in files {
+            if path.is_symlink() || !path.exists() || path.extension() != Some("tf".as_ref()) {
+                continue;
+            }
+            let mut own = file.source().text().to_owned();
+            let tip = match self.older.get(&path) {
+                Some(FileVersion::Content(bytes)) => String::from_utf8_lossy(bytes).into_owned(),
+                Some(_) => continue,
+                None => own.clone(),
+            };
+            let mut base = tip.clone();
+            for block in file
+                .blocks()
+                .filter(|it| it.resource().is_some() || it.keyword == "output")
+            {
+                let text = format!("{}\n", file.source().slice(block.span));
+                count += 1;
+                if count % 3 != 0 && base.contains(&text) {
+                    [base, own] = [base, own].map(|it| it.replacen(&text, "", 1));
+                }
+            }
+            if base != tip {
+                fs::write(&path, own).unwrap();
+                self.older
+                    .entry(path.clone())
+                    .and_modify(|it| *it = to_version(&base));
+                newer.insert(path, to_version(&tip));
+            }
+        }
+        newer
+    }
+
     fn analyse_base(&self) -> Snapshot {
         let mut workspace = self.fixture.workspace();
         let overlay = workspace.build_overlay(self.older.clone());
@@ -171,6 +214,33 @@ fn an_edit_that_warns_with_states_names_its_victim_without_them() {
             });
         }
         (!pairs.is_empty()).then(|| describe(edit.list_unnamed(&pairs)))
+    });
+}
+
+fn to_verdict(findings: &[Finding]) -> BTreeSet<String> {
+    let findings = findings.iter().filter(|it| it.code != "branch-behind");
+    BTreeSet::from_iter(findings.map(|it| {
+        let stacks = BTreeSet::from_iter(it.involved_stacks());
+        format!("{:?} {} {:?} {stacks:?}", it.severity, it.code, it.address)
+    }))
+}
+
+#[test]
+fn a_branch_that_is_behind_has_the_verdict_of_its_merge() {
+    assert_law_for(&*ALL_CASES, "behind", 100, |case| {
+        let mut differences = Vec::new();
+        for mut edit in [Edit::new(case)?, Edit::new(case)?.without_states()] {
+            let merged = to_verdict(&review(&edit.fixture, &edit.older));
+            let newer = Some(edit.fall_behind()).filter(|it| !it.is_empty())?;
+            let behind = to_verdict(&review_branch(&edit.fixture, &edit.older, &newer));
+            differences.extend(
+                merged
+                    .difference(&behind)
+                    .map(|it| format!("it lacks {it}")),
+            );
+            differences.extend(behind.difference(&merged).map(|it| format!("it adds {it}")));
+        }
+        Some(differences)
     });
 }
 

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use gantrycd_analysis::{Analyzer, Snapshot};
+use gantrycd_analysis::{Analyzer, Branch, Snapshot};
 use gantrycd_base::files::FileVersion;
 use gantrycd_checks::{Finding, Findings, Reviewer};
 use gantrycd_fixture::Fixture;
@@ -35,21 +35,37 @@ pub type OlderFiles = BTreeMap<PathBuf, FileVersion>;
 
 /// The findings of `check --since`.
 pub fn review(fixture: &Fixture, files: &OlderFiles) -> Vec<Finding> {
-    let mut workspace = fixture.workspace();
-    let mut analyzer = Analyzer::default();
-    let (snapshot, _) = analyzer.update(&mut workspace);
-    let settings = Settings::default();
+    review_branch(fixture, files, &OlderFiles::new())
+}
+
+/// The same if the revision has `newer` files than the merge base.
+pub fn review_branch(fixture: &Fixture, older: &OlderFiles, newer: &OlderFiles) -> Vec<Finding> {
+    let (workspace, analyzer) = (&mut fixture.workspace(), &mut Analyzer::default());
+    let (snapshot, _) = analyzer.update(workspace);
+    let (editor, revision) = (&Settings::default(), "origin/main");
+    let mut all = Findings::new(&snapshot, editor);
+    let checkout = &all.by_file().clone();
+    if !newer.is_empty() {
+        let branch = Branch {
+            checkout: &snapshot,
+            revision,
+            older,
+            newer,
+        };
+        all.update_for_merge((workspace, analyzer), branch, editor);
+    }
+    let merge = all.snapshot().merge.clone();
     let reviewer = Reviewer {
-        workspace: &mut workspace,
-        analyzer: &mut analyzer,
-        editor: &settings,
-        revision: "HEAD",
-        files,
+        workspace,
+        analyzer,
+        editor,
+        revision,
+        files: merge.as_ref().map_or(older, |it| &it.older),
+        filtered: &Default::default(),
+        checkout,
         arrived_at: None,
     };
-    reviewer
-        .review(Findings::new(&snapshot, &settings), None, |_| {})
-        .new
+    reviewer.review(all, None, |_| {}).new
 }
 
 /// Each file of a root module that differs from its state, with a text that agrees with the state.

@@ -1,6 +1,7 @@
-//! The remote modules that only the older revision lacks. Today's coverage does not count them.
+//! The remote modules that only another revision lacks. Today's coverage does not count them.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 
 use gantrycd_inputs::project::{StackId, StackInput};
 use gantrycd_plan::GapReason;
@@ -10,25 +11,46 @@ use super::OlderSnapshot;
 /// The source and the version of a module.
 type SourceAndVersion<'a> = (&'a str, Option<&'a str>);
 
+/// The directory and the name of a module call. `None` stands for the source of a unit.
+type Call<'a> = Option<(&'a Path, &'a str)>;
+
 impl OlderSnapshot {
     /// The older stacks with a module that is not downloaded, and that today's stack does not lack.
     pub fn stacks_with_missing_modules(&self) -> impl Iterator<Item = StackId> {
         self.diff.stacks.iter().copied().filter(|id| {
             let successor = self.revision.successor(*id);
             let new = successor.and_then(|it| self.current.stacks.get_lazy(it));
-            let counted = new.map(|it| find_missing_modules(it)).unwrap_or_default();
+            let counted = new.map(|it| list_missing_modules(it)).unwrap_or_default();
             let old = self.snapshot.stacks.get_lazy(*id);
-            old.is_some_and(|it| !find_missing_modules(it).is_subset(&counted))
+            old.is_some_and(|it| !list_missing_modules(it).is_subset(&counted))
         })
     }
 }
 
-fn find_missing_modules(stack: &StackInput) -> BTreeSet<SourceAndVersion<'_>> {
-    let mut missing = BTreeSet::new();
+/// Whether the first version of a stack has a remote module that the second calls, but lacks.
+pub(crate) fn loses_module([old, new]: [&StackInput; 2]) -> bool {
+    let lacked = find_missing_modules(old);
+    find_missing_modules(new).into_keys().any(|call| {
+        let mut nodes = old.tree.iter().flat_map(|tree| tree.current_nodes());
+        !lacked.contains_key(&call)
+            && call.is_none_or(|(directory, name)| {
+                nodes.any(|(_, it)| {
+                    *it.module.directory == *directory && it.module.calls.get(name).is_some()
+                })
+            })
+    })
+}
+
+fn list_missing_modules(stack: &StackInput) -> BTreeSet<SourceAndVersion<'_>> {
+    find_missing_modules(stack).into_values().collect()
+}
+
+fn find_missing_modules(stack: &StackInput) -> BTreeMap<Call<'_>, SourceAndVersion<'_>> {
+    let mut missing = BTreeMap::new();
     if let Some(unit) = &stack.unit
         && unit.gap.map(GapReason::from) == Some(GapReason::ModuleNotInstalled)
     {
-        missing.extend(unit.source.as_deref().map(|source| (source, None)));
+        missing.extend(unit.source.as_deref().map(|source| (None, (source, None))));
     }
     let Some(tree) = &stack.tree else {
         return missing;
@@ -38,11 +60,12 @@ fn find_missing_modules(stack: &StackInput) -> BTreeSet<SourceAndVersion<'_>> {
             let is_read = (tree.child(id, name)).is_some_and(|it| !tree.nodes()[it].is_outdated);
             if !is_read && tree.is_remote_call(id, name) {
                 let version = node.module.call_version(name).map(|it| it.as_str());
-                missing.extend(
-                    node.module
-                        .call_source(name)
-                        .map(|it| (it.as_str(), version)),
-                );
+                missing.extend(node.module.call_source(name).map(|it| {
+                    (
+                        Some((&*node.module.directory, name)),
+                        (it.as_str(), version),
+                    )
+                }));
             }
         }
     }

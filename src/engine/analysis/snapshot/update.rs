@@ -30,6 +30,7 @@ use rustc_hash::FxHashMap;
 use super::diff::SnapshotDiff;
 use super::skipped_files::find_skipped_files;
 use super::units::UnitIndex;
+use crate::merge::Merge;
 use crate::snapshot::Snapshot;
 
 use discovery::{DiscoveredStack, StackUpdates};
@@ -81,9 +82,36 @@ impl Analyzer {
     /// an object has one id in all revisions.
     pub(crate) fn start_review(&mut self) {
         if let Some(cache) = &mut self.cache {
-            cache.is_in_review = true;
-            cache.reviewed_plans.start_review();
+            cache.purpose = Purpose::Review;
+            cache.reviewed_plans.drop_unused();
         }
+    }
+
+    pub(crate) fn last_snapshot(&self) -> Option<&Snapshot> {
+        Some(&self.cache.as_ref()?.snapshot)
+    }
+
+    /// `is_first` is set if the analyzer comes from the checkout, so that the whole tip is new to it.
+    pub(crate) fn update_merge(
+        &mut self,
+        workspace: &mut Workspace,
+        merge: &Arc<Merge>,
+        is_first: bool,
+    ) -> (Snapshot, SnapshotDiff) {
+        let cache = self
+            .cache
+            .get_or_insert_with(|| AnalysisCache::new(workspace));
+        if cache.snapshot.merge.replace(merge.clone()).is_none() {
+            cache.merged_plans.drop_unused();
+        }
+        if is_first {
+            cache.purpose = Purpose::Merge;
+        }
+        let result = self.update(workspace);
+        if let Some(cache) = &mut self.cache {
+            cache.purpose = Purpose::Edit;
+        }
+        result
     }
 
     /// Analyses what changed since the last call. Returns the new snapshot, and how it differs from
@@ -167,6 +195,14 @@ impl Analyzer {
 /// Unwinds an update from any thread of the pool.
 struct Outdated;
 
+/// Why stacks are planned. The plans of an edit are not needed again.
+#[derive(Clone, Copy, PartialEq)]
+enum Purpose {
+    Edit,
+    Merge,
+    Review,
+}
+
 /// The last snapshot and its inputs.
 #[derive(Clone)]
 struct AnalysisCache {
@@ -183,7 +219,8 @@ struct AnalysisCache {
     /// The stacks of the last edit. Their parsed bodies are kept.
     active_stacks: Vec<Arc<LazyStack>>,
     label_ids: LabelIds,
-    is_in_review: bool,
+    purpose: Purpose,
+    merged_plans: ReviewedPlans,
     reviewed_plans: ReviewedPlans,
     /// See [`Snapshot::has_imported_labels`].
     has_imported_labels: bool,
@@ -204,6 +241,7 @@ impl AnalysisCache {
                 claims: ClaimIndex::default(),
                 elsewhere: None,
                 revision: None,
+                merge: None,
                 files: Default::default(),
                 edits: Default::default(),
                 data_files: Arc::default(),
@@ -228,7 +266,8 @@ impl AnalysisCache {
             is_outdated: None,
             active_stacks: Vec::new(),
             label_ids: LabelIds::new(),
-            is_in_review: false,
+            purpose: Purpose::Edit,
+            merged_plans: ReviewedPlans::default(),
             reviewed_plans: ReviewedPlans::default(),
             has_imported_labels: false,
             has_tofu_files: false,
@@ -318,7 +357,7 @@ impl AnalysisCache {
         if registry != *self.snapshot.registry {
             self.snapshot.registry = Arc::new(registry);
             self.snapshot.stacks = Stacks::default();
-            self.reviewed_plans = ReviewedPlans::default();
+            (self.merged_plans, self.reviewed_plans) = Default::default();
             self.is_new = true;
         }
     }

@@ -30,6 +30,7 @@ pub static ALL: &[Check] = &[
     stacks::unfinished_move::CHECK,
     stacks::data_loss::CHECK,
     stacks::apply_order::CHECK,
+    stacks::branch_behind::CHECK,
     stacks::unknown_scope::CHECK,
     tags::untaggable_type::CHECK,
     tags::declaration_does_not_reach::CHECK,

@@ -23,7 +23,7 @@ impl Workspace {
 
 impl StackInput {
     /// Like `==`, but a module that was parsed again still counts as the same. The caller must compare
-    /// the units and the overlays.
+    /// the files that expressions read.
     pub fn has_same_content(&self, other: &Self) -> bool {
         let mut alike = Self {
             tree: self.tree.clone(),
@@ -31,7 +31,11 @@ impl StackInput {
             ..other.clone()
         };
         let definition = Arc::make_mut(&mut alike.definition);
-        definition.unit.clone_from(&self.unit);
+        if let Some((own, unit)) = self.unit.as_ref().zip(other.unit.as_ref())
+            && own.has_same_content(unit, [&self.overlay, &other.overlay])
+        {
+            definition.unit = Some(own.clone());
+        }
         if definition.assumed.is_some() {
             // That state follows from the assumptions.
             definition.state.clone_from(&self.state);

@@ -9,7 +9,7 @@ pub(super) mod layout;
 pub(super) mod load;
 pub(super) mod manifest;
 pub(super) mod missing_content;
-mod overlay;
+pub(super) mod overlay;
 pub(super) mod paths;
 pub(super) mod pending_changes;
 pub(super) mod progress;

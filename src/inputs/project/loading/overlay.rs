@@ -16,16 +16,13 @@ use super::layout::PassedFiles;
 use super::load::parse_config_file;
 use super::paths::{is_editable, is_module_file};
 
+/// Other versions of some files, by their absolute paths.
+pub type FileVersions = BTreeMap<PathBuf, FileVersion>;
+
 impl Workspace {
-    /// Builds the overlay with the older versions of the user's files. States, installed modules and
-    /// `.gantrycd` stay as they are.
-    pub fn build_overlay(&self, mut files: BTreeMap<PathBuf, FileVersion>) -> Overlay {
-        files.retain(|path, _| {
-            let below = path.strip_prefix(&self.root).unwrap_or(path);
-            let is_nested_settings =
-                path.ends_with(WORKSPACE_FILE) && below != Path::new(WORKSPACE_FILE);
-            is_editable(path) && !is_skipped(below) && !is_nested_settings
-        });
+    /// Builds the overlay with the older versions of the user's files.
+    pub fn build_overlay(&self, files: FileVersions) -> Overlay {
+        let mut files = self.select_versions(files);
         // New settings only reveal more of both versions. But they may no longer name a directory
         // that was moved.
         let settings = self.root.join(WORKSPACE_FILE);
@@ -33,19 +30,65 @@ impl Workspace {
         if files.get(&settings) == Some(&FileVersion::Missing) || !files.keys().any(is_gone) {
             files.remove(&settings);
         }
-        for (link, target) in &self.listing.symlinks {
+        Overlay::new(files)
+    }
+
+    /// States, installed modules and `.gantrycd` stay as they are. A link follows its target.
+    pub fn select_versions(&self, mut files: FileVersions) -> FileVersions {
+        files.retain(|path, _| {
+            let below = path.strip_prefix(&self.root).unwrap_or(path);
+            let is_nested_settings =
+                path.ends_with(WORKSPACE_FILE) && below != Path::new(WORKSPACE_FILE);
+            is_editable(path) && !is_skipped(below) && !is_nested_settings
+        });
+        let merged_links = self
+            .merged_files
+            .iter()
+            .filter_map(|(path, version)| match version {
+                FileVersion::Link(target) => Some((path, target)),
+                _ => None,
+            });
+        let links = self.listing.symlinks.iter();
+        let links = links.filter(|(link, _)| !self.merged_files.contains_key(*link));
+        for (link, target) in links.chain(merged_links) {
             if files.contains_key(target) && !files.contains_key(link) {
                 files.insert(link.clone(), FileVersion::Link(target.clone()));
             }
         }
-        Overlay::new(files)
+        files
     }
 
-    /// Reads the files of an overlay in place of those on disk. An empty one returns to the disk.
-    pub fn use_overlay(&mut self, overlay: Overlay) {
+    /// From now on, these versions take the place of the disk and of open documents.
+    pub fn use_merged_files(&mut self, files: FileVersions) {
+        self.merged_files = files.into();
+        self.use_overlay(&Overlay::default());
+    }
+
+    /// Takes the open documents of the workspace that this one is a copy of. Returns `false` for other
+    /// settings, because these would reload the disk.
+    pub fn follow_documents(&mut self, original: &Self) -> bool {
+        let paths = self.documents.keys().chain(original.documents.keys());
+        for path in BTreeSet::from_iter(paths.cloned()) {
+            match (self.documents.get(&path), original.documents.get(&path)) {
+                (Some(old), Some(new)) if old.is_same(new) => {}
+                _ if path.ends_with(WORKSPACE_FILE) => return false,
+                (_, Some(new)) => _ = self.open_document(&path, new.clone()),
+                (_, None) => self.close_document(&path),
+            }
+        }
+        true
+    }
+
+    /// Reads the files of an overlay in place of today's. An empty one returns to these.
+    pub fn use_overlay(&mut self, overlay: &Overlay) {
+        let overlay = overlay.with_versions(FileVersions::clone(&self.merged_files));
         let previous = std::mem::replace(&mut self.overlay, overlay);
         let paths = previous.paths().chain(self.overlay.paths());
         let mut paths = BTreeSet::from_iter(paths.map(Path::to_path_buf));
+        paths.retain(|path| match self.merged_files.get(path) {
+            Some(FileVersion::Link(target)) if !previous.agrees_with(&self.overlay, target) => true,
+            _ => !previous.agrees_with(&self.overlay, path),
+        });
         // A plan describes only the files on disk.
         self.pending_changes.states_or_listing |= !self.plans.is_empty();
         self.listing.uses_terragrunt |= paths.iter().any(|it| is_entry_file(file_name(it)));
@@ -67,15 +110,15 @@ impl Workspace {
         }
     }
 
-    /// Returns to the files on disk, for an analyzer that has never seen the overlay.
+    /// Returns to today's files, for an analyzer that has never seen the overlay.
     pub fn drop_overlay(&mut self) {
-        self.use_overlay(Overlay::default());
+        self.use_overlay(&Overlay::default());
         self.update_units();
         self.pending_changes = PendingChanges::default();
     }
 
     /// Adds the saved text of each unsaved document that has no older version yet.
-    pub fn add_saved_versions(&self, files: &mut BTreeMap<PathBuf, FileVersion>) {
+    pub fn add_saved_versions(&self, files: &mut FileVersions) {
         for path in self.documents.keys().filter(|it| self.has_unsaved_edit(it)) {
             let saved = match &self.config_files[path].on_disk {
                 Some(file) => FileVersion::Content(file.source().text().as_bytes().into()),
@@ -123,10 +166,8 @@ impl Workspace {
                 }
                 None => self.config_files.remove(&path).is_some(),
             };
-            if !self.overlay.has_version(&path) {
-                // An open document counts again.
-                self.choose_text(path.clone());
-            }
+            // An open document may count again.
+            self.choose_text(path.clone());
             if is_changed {
                 self.pending_changes.files.insert(path);
             }

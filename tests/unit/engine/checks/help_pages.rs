@@ -12,9 +12,12 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use gantrycd_base::files::FileVersion;
 use gantrycd_checks::{ALL, Check, Finding};
 use gantrycd_fixture as fixture;
 use gantrycd_fixture::{Fixture, REPOSITORY, check_without_data_loss};
+
+use crate::cases::edits::review_branch;
 
 /// The folders of the checks, and their titles in the manual.
 const GROUPS: [(&str, &str); 4] = [
@@ -73,6 +76,21 @@ impl CheckDoc {
             example,
             fixed,
         }
+    }
+
+    fn find_all(&self, check: &Check, example: &Fixture) -> Vec<Finding> {
+        if check.code != "branch-behind" {
+            return gantrycd_checks::run(&example.snapshot(), &Default::default());
+        }
+        // The tip has the fixed files.
+        let files = self.fixed.files.iter();
+        let tip = files.map(|(path, text)| {
+            (
+                example.path(path),
+                FileVersion::Content(text.as_bytes().into()),
+            )
+        });
+        review_branch(example, &Default::default(), &tip.collect())
     }
 
     fn example_fixture(&self) -> String {
@@ -143,7 +161,7 @@ fn replace_marks(text: &str, mark: impl Fn(&str) -> Option<String>) -> String {
 fn render_page(check: &Check, doc: &CheckDoc) -> String {
     let fixture = Fixture::new(&doc.example_fixture());
     let snapshot = fixture.snapshot();
-    let findings = gantrycd_checks::run(&snapshot, &Default::default());
+    let findings = doc.find_all(check, &fixture);
     let quoted_findings = |path: &str| {
         let path = path.trim_end_matches(fixture::UTF16_SUFFIX);
         let in_file = findings
@@ -295,7 +313,7 @@ fn examples_match_their_marks() {
         let doc = CheckDoc::from_check(check);
         let (before, after) = (doc.example_fixture(), doc.fixed_fixture());
         println!("{}", check.code); // printed only if the test fails
-        let findings = gantrycd_checks::run(&Fixture::new(&before).snapshot(), &Default::default());
+        let findings = doc.find_all(check, &Fixture::new(&before));
         let codes: BTreeSet<_> = findings.iter().map(|it| it.code).collect();
         assert!(codes.contains(check.code), "{codes:?}");
         // Some examples destroy a bucket, but a page shows only the findings of its own check.

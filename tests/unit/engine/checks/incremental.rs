@@ -386,7 +386,8 @@ fn incremental_findings_equal_a_full_run() {
     let unseen: Vec<_> = ALL
         .iter()
         .map(|it| it.code)
-        .filter(|it| !seen.contains(it))
+        // Only a review reports this one.
+        .filter(|it| !seen.contains(it) && *it != "branch-behind")
         .collect();
     // The short form has too few edits to reach each check.
     assert!(unseen.is_empty() || !are_slow_tests_on(), "{unseen:?}");

@@ -47,7 +47,7 @@ impl Snapshot {
         }
         copy.update_readable_states(&mut updates);
 
-        let overlay = build_overlay(files);
+        let overlay = build_overlay(files).with_versions(self.merged_files());
         let is_bulk_change = updates.stacks.len() > MAX_ACTIVE_STACKS;
         let planned = updates.map(|mut input| {
             input.readable_states = copy.outputs.states.clone();

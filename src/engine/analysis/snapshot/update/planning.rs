@@ -15,7 +15,8 @@ use crate::snapshot::stack_cache::{AnalysedStack, StackCache};
 
 use super::discovery::{DiscoveredStack, StackUpdates};
 use super::inputs::InputChanges;
-use super::{AnalysisCache, MAX_ACTIVE_STACKS};
+use super::reviewed_plans::reuse_plan;
+use super::{AnalysisCache, MAX_ACTIVE_STACKS, Purpose};
 
 impl AnalysisCache {
     pub(super) fn resolve_inputs(
@@ -58,7 +59,7 @@ impl AnalysisCache {
         let may_change_labels = has_new_settings
             || self.has_imported_labels
             || facts.iter().any(|it| shows_other_scopes(it.id));
-        if !may_change_labels || self.is_in_review {
+        if !may_change_labels || self.purpose == Purpose::Review {
             return facts;
         }
         self.has_imported_labels = has_imported_labels(&self.snapshot);
@@ -89,6 +90,10 @@ impl AnalysisCache {
         let snapshot = &self.snapshot;
         let are_many = stacks.stacks.len() > MAX_ACTIVE_STACKS;
         let cache = StackCache::new(workspace, snapshot);
+        let kept = match self.purpose {
+            Purpose::Merge => &self.merged_plans,
+            Purpose::Edit | Purpose::Review => &self.reviewed_plans,
+        };
 
         let planned = stacks.map(|mut input| {
             self.stop_if_outdated();
@@ -105,8 +110,11 @@ impl AnalysisCache {
             }
             input.readable_states = states.clone();
             input.overlay = workspace.overlay.clone();
-            if let Some(plan) = self.reviewed_plans.find(&input, current) {
+            if let Some(plan) = kept.find(&input) {
                 return (plan.stack, Some(plan.facts));
+            }
+            if let Some(stack) = snapshot.reuse_plan_of_checkout(&input) {
+                return (stack, snapshot.checkout().claims.shared_facts(input.id));
             }
             let (stack, facts) = analyse(
                 input,
@@ -115,8 +123,8 @@ impl AnalysisCache {
                 cache.as_ref(),
                 are_many,
             );
-            if self.is_in_review {
-                self.reviewed_plans.insert(&stack, &facts, current);
+            if self.purpose != Purpose::Edit {
+                kept.insert(&stack, &facts);
             }
             (stack, Some(facts))
         });
@@ -163,6 +171,14 @@ fn analyse(
 }
 
 impl Snapshot {
+    /// For a merge: the checkout has planned the user's edit already, unless the tip changes that stack too.
+    fn reuse_plan_of_checkout(&self, input: &StackInput) -> Option<Arc<LazyStack>> {
+        self.merge.as_ref()?;
+        let own = self.checkout().stacks.get_lazy(input.id)?;
+        // A later query may read a file that the plan has not needed.
+        reuse_plan(own, input).filter(|_| !own.reads_from(&input.overlay))
+    }
+
     /// Lists the readable states again if a stack has a new state. Its readers then count as changed.
     pub(super) fn update_readable_states(&mut self, updates: &mut StackUpdates<StackInput>) {
         let previous = &self.stacks;

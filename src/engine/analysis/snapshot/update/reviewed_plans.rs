@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use gantrycd_claims::StackFacts;
 use gantrycd_inputs::project::{StackId, StackInput};
-use gantrycd_inputs::terragrunt::Unit;
 use gantrycd_plan::LazyStack;
 use parking_lot::Mutex;
 use rustc_hash::FxHashMap;
@@ -17,26 +16,18 @@ pub(super) struct ReviewedPlans(Arc<Mutex<FxHashMap<StackId, Vec<ReviewedPlan>>>
 pub(super) struct ReviewedPlan {
     pub stack: Arc<LazyStack>,
     pub facts: Arc<StackFacts>,
-    /// The unit that the stack had in the files on disk.
-    current_unit: Option<Arc<Unit>>,
     /// Whether the latest review has needed it.
     is_used: bool,
 }
 
 impl ReviewedPlans {
-    pub(super) fn start_review(&self) {
+    pub(super) fn drop_unused(&self) {
         for plans in self.0.lock().values_mut() {
             plans.retain_mut(|plan| std::mem::take(&mut plan.is_used));
         }
     }
 
-    /// `current` is the version of the stack in the files on disk.
-    pub(super) fn insert(
-        &self,
-        stack: &Arc<LazyStack>,
-        facts: &Arc<StackFacts>,
-        current: Option<&Arc<LazyStack>>,
-    ) {
+    pub(super) fn insert(&self, stack: &Arc<LazyStack>, facts: &Arc<StackFacts>) {
         self.0
             .lock()
             .entry(stack.id)
@@ -44,47 +35,30 @@ impl ReviewedPlans {
             .push(ReviewedPlan {
                 stack: stack.clone(),
                 facts: facts.clone(),
-                current_unit: current.and_then(|it| it.unit.clone()),
                 is_used: true,
             });
     }
 
-    /// The plan that these inputs would give. They have all readable states.
-    pub(super) fn find(
-        &self,
-        input: &StackInput,
-        current: Option<&Arc<LazyStack>>,
-    ) -> Option<ReviewedPlan> {
+    /// The plan that these inputs would give.
+    pub(super) fn find(&self, input: &StackInput) -> Option<ReviewedPlan> {
         // The comparison reads the disk, so it must not hold the lock.
         let mut plans = self.0.lock().remove(&input.id)?;
         let found = plans.iter_mut().find_map(|plan| {
-            let mut input = input.clone();
-            input.readable_states = input
-                .readable_states
-                .select(&plan.stack.outline.read_states);
-            plan.fits(&input, current).then(|| {
-                (plan.stack, plan.is_used) = (plan.stack.with_input(input), true);
-                plan.clone()
-            })
+            (plan.stack, plan.is_used) = (reuse_plan(&plan.stack, input)?, true);
+            Some(plan.clone())
         });
         self.0.lock().entry(input.id).or_default().extend(plans);
         found
     }
 }
 
-impl ReviewedPlan {
-    fn fits(&self, input: &StackInput, current: Option<&Arc<LazyStack>>) -> bool {
-        let stack = &self.stack;
-        // Each review evaluates the older units again. Their files on disk are those of the current ones.
-        let has_same_unit = stack.unit == input.unit
-            || !input.overlay.is_empty()
-                && !stack.overlay.is_empty()
-                && self.current_unit.as_ref() == current.and_then(|it| it.unit.as_ref());
-        has_same_unit
-            && stack.has_same_content(input)
-            && stack
-                .read_paths()
-                .all(|path| stack.overlay.agrees_with(&input.overlay, &path))
-            && stack.file_dependencies_unchanged()
-    }
+/// The stack with other inputs, if these give the same plan. They have all readable states.
+pub(super) fn reuse_plan(stack: &LazyStack, input: &StackInput) -> Option<Arc<LazyStack>> {
+    let mut input = input.clone();
+    input.readable_states = input.readable_states.select(&stack.outline.read_states);
+    let mut read_paths = stack.read_log.stamps().into_keys();
+    let fits = stack.has_same_content(&input)
+        && read_paths.all(|path| stack.overlay.agrees_with(&input.overlay, &path))
+        && stack.file_dependencies_unchanged();
+    fits.then(|| stack.with_input(input))
 }

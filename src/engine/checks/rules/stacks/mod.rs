@@ -2,6 +2,7 @@
 
 pub(crate) mod abandoned_state;
 pub(crate) mod apply_order;
+pub(crate) mod branch_behind;
 pub(crate) mod breaks_reader;
 pub(crate) mod data_loss;
 pub(crate) mod dependency_cycle;

@@ -1,0 +1,150 @@
+//! Decides which version of each file the merge has.
+
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use gantrycd_base::files::{self, FileVersion, normalize};
+use gantrycd_base::text::with_unix_line_ends;
+use gantrycd_inputs::project::{FileVersions, Workspace};
+
+use super::texts::merge_texts;
+use super::{Branch, Merge};
+
+impl Merge {
+    pub(super) fn new(workspace: &Workspace, branch: Branch, upgrades: BTreeSet<PathBuf>) -> Self {
+        let mut newer = branch.newer.clone();
+        newer.retain(|path, _| !upgrades.contains(path));
+        let mut merge = Self {
+            revision: branch.revision.into(),
+            checkout: branch.checkout.clone(),
+            files: newer.clone(),
+            older: branch.older.clone(),
+            renamed: BTreeMap::new(),
+            conflicts: BTreeSet::new(),
+            upgrades,
+        };
+        for (path, base) in branch.older {
+            if let Some(tip) = newer.get(path) {
+                merge.merge_file(path, base, tip);
+            }
+        }
+        merge.files = workspace.select_versions(merge.files);
+        merge
+    }
+
+    /// Both sides have changed the file.
+    fn merge_file(&mut self, path: &Path, base: &FileVersion, tip: &FileVersion) {
+        let own = self.read_own(path);
+        self.files.remove(path);
+        if own == *tip {
+            self.older.remove(path);
+            return;
+        }
+        // Both sides may have added it.
+        let base = to_text(base).unwrap_or_default();
+        let merged = match (to_text(&own), to_text(tip)) {
+            (Some(own), Some(tip)) => {
+                self.insert([path, path], [&base, &own, &tip]);
+                Some(())
+            }
+            (None, Some(tip)) if own == FileVersion::Missing => {
+                self.follow_own_rename(path, &base, &tip)
+            }
+            (Some(own), None) if *tip == FileVersion::Missing => {
+                self.follow_tips_rename(path, &base, &own)
+            }
+            _ => None,
+        };
+        if merged.is_none() {
+            self.conflicts.insert(path.to_owned());
+        }
+    }
+
+    fn follow_own_rename(&mut self, path: &Path, base: &str, tip: &str) -> Option<()> {
+        let added = self
+            .older
+            .iter()
+            .filter(|(_, old)| **old == FileVersion::Missing);
+        let added = added.filter(|(new, _)| new.extension() == path.extension());
+        let added = added.map(|(new, _)| (new.clone(), self.read_own(new)));
+        let (renamed, own) = find_most_similar(path, base, added.collect())?;
+        self.insert([&renamed, path], [base, &own, tip]);
+        Some(())
+    }
+
+    fn follow_tips_rename(&mut self, path: &Path, base: &str, own: &str) -> Option<()> {
+        let mut added = self.files.clone();
+        added.retain(|new, _| {
+            new.extension() == path.extension() && !self.older.contains_key(new) && !new.exists()
+        });
+        let (renamed, tip) = find_most_similar(path, base, added)?;
+        if renamed.parent() == path.parent() && path.extension() == Some("tf".as_ref()) {
+            // Terraform ignores this name. With the user's one, the findings stay in the edited file.
+            self.files.remove(&renamed);
+            self.insert([path, path], [base, own, &tip]);
+        } else {
+            self.older.remove(path);
+            self.files.insert(path.to_owned(), FileVersion::Missing);
+            self.insert([&renamed, &renamed], [base, own, &tip]);
+            self.renamed.insert(path.into(), renamed.into());
+        }
+        Some(())
+    }
+
+    fn insert(&mut self, [path, path_in_tip]: [&Path; 2], texts: [&str; 3]) {
+        let result = merge_texts(path, texts);
+        if result.has_conflict {
+            self.conflicts.insert(path.to_owned());
+        }
+        self.files
+            .insert(path.to_owned(), to_version(&result.merged));
+        self.older
+            .insert(path_in_tip.to_owned(), to_version(&result.older));
+    }
+
+    fn read_own(&self, path: &Path) -> FileVersion {
+        if let Ok(target) = fs::read_link(path) {
+            return FileVersion::Link(normalize(&path.with_file_name(target)));
+        }
+        match self.checkout.file(path) {
+            Some(file) => to_version(file.source().text()),
+            None => {
+                files::read(path).map_or(FileVersion::Missing, |it| FileVersion::Content(it.into()))
+            }
+        }
+    }
+}
+
+/// As in git, a renamed file keeps at least half of its lines. Of equal ones, the longest common end of
+/// the path wins.
+fn find_most_similar(
+    path: &Path,
+    old: &str,
+    candidates: FileVersions,
+) -> Option<(PathBuf, String)> {
+    let old = HashSet::<_>::from_iter(old.lines());
+    let ranked = candidates.into_iter().filter_map(|(candidate, version)| {
+        let text = to_text(&version)?;
+        let new = HashSet::from_iter(text.lines());
+        let percent =
+            (100 * old.intersection(&new).count()).checked_div(old.len().max(new.len()))?;
+        let names = path.iter().rev().zip(candidate.iter().rev());
+        let common_names = names.take_while(|(old, new)| old == new).count();
+        (percent >= 50).then_some((percent, common_names, candidate, text))
+    });
+    ranked.max().map(|(.., path, text)| (path, text))
+}
+
+/// Git can convert the line ends of a checkout.
+fn to_text(version: &FileVersion) -> Option<String> {
+    let FileVersion::Content(bytes) = version else {
+        return None;
+    };
+    let text = str::from_utf8(bytes).ok()?.trim_start_matches('\u{feff}');
+    Some(with_unix_line_ends(text).into_owned())
+}
+
+fn to_version(text: &str) -> FileVersion {
+    FileVersion::Content(text.as_bytes().into())
+}

@@ -1,0 +1,136 @@
+//! Translates between the merged text of a file and the text that the user has.
+//!
+//! Without a merge, both are the same.
+
+use std::path::Path;
+
+use gantrycd_base::text::{Encoding, Position, Source, Span};
+use gantrycd_language::eval::Location;
+
+use crate::Snapshot;
+use crate::snapshot::line_diff::find_changed_lines;
+
+/// A span in another version of its file.
+struct MovedSpan {
+    span: Span,
+    /// Otherwise that version lacks the text, and the span is on the nearest line.
+    is_exact: bool,
+}
+
+impl Snapshot {
+    /// The snapshot with the files as the user has them.
+    pub fn checkout(&self) -> &Self {
+        self.merge.as_ref().map_or(self, |merge| &merge.checkout)
+    }
+
+    /// Whether a file has edits of the tip.
+    pub fn is_merged(&self, path: &Path) -> bool {
+        self.merge
+            .as_ref()
+            .is_some_and(|it| it.files.contains_key(path))
+    }
+
+    /// `None` if only the tip has this text.
+    pub fn span_in_checkout(&self, location: &Location) -> Option<Span> {
+        let moved = self.move_span([self, self.checkout()], location)?;
+        moved.is_exact.then_some(moved.span)
+    }
+
+    /// `None` if only the tip has the file.
+    pub fn nearest_span_in_checkout(&self, location: &Location) -> Option<Span> {
+        Some(self.move_span([self, self.checkout()], location)?.span)
+    }
+
+    /// The reverse of [`Self::span_in_checkout`].
+    pub fn span_in_merge(&self, location: &Location) -> Option<Span> {
+        let moved = self.move_span([self.checkout(), self], location)?;
+        moved.is_exact.then_some(moved.span)
+    }
+
+    /// The start and the end of a location in the user's text. Without a text, as in a state, both are the
+    /// start of the file.
+    pub fn positions(&self, location: &Location, encoding: Encoding) -> [Position; 2] {
+        let (snapshot, span) = match self.nearest_span_in_checkout(location) {
+            Some(span) => (self.checkout(), span),
+            None => (self, location.span),
+        };
+        // The merge can read a data file that the checkout does not.
+        let source = snapshot
+            .source(&location.path)
+            .or_else(|| self.source(&location.path));
+        [span.start, span.end].map(|at| {
+            source
+                .map(|it| it.position(at, encoding))
+                .unwrap_or_default()
+        })
+    }
+
+    fn move_span(
+        &self,
+        [from, to]: [&Self; 2],
+        Location { path, span }: &Location,
+    ) -> Option<MovedSpan> {
+        if !self.is_merged(path) {
+            return Some(MovedSpan {
+                span: *span,
+                is_exact: true,
+            });
+        }
+        let (old, new) = (
+            from.source(from.follow_rename(path))?,
+            to.source(to.follow_rename(path))?,
+        );
+        let mut moved = move_with_lines([old, new], *span);
+        // Blocks have many equal lines, so a diff can pair those of two different ones.
+        moved.is_exact &=
+            from.header_around(path, span.start) == to.header_around(path, moved.span.start);
+        Some(moved)
+    }
+
+    fn follow_rename<'a>(&'a self, path: &'a Path) -> &'a Path {
+        let renamed = self.merge.as_ref().and_then(|it| it.renamed.get(path));
+        renamed.map_or(path, |it| it)
+    }
+
+    fn header_around(&self, path: &Path, offset: u32) -> Option<&str> {
+        let file = self.file(self.follow_rename(path))?;
+        let block = file.block_at(offset).filter(|it| it.span.start < offset)?;
+        Some(file.source().slice(block.header))
+    }
+}
+
+fn move_with_lines([old, new]: [&Source; 2], span: Span) -> MovedSpan {
+    let [old_lines, new_lines] =
+        [old, new].map(|it| Vec::from_iter(it.text().lines().map(String::from)));
+    let changes = find_changed_lines(&old_lines, &new_lines);
+    let [start, end] = [span.start, span.end].map(|offset| old.position(offset, Encoding::Utf32));
+    let first = start.line as usize;
+    // A span of whole lines ends at the start of the next one.
+    let last = end.line as usize - usize::from(end.character == 0 && end.line > start.line);
+    let nearest = changes.iter().rfind(|[old, _]| old.start <= last);
+    let (line, is_exact) = match nearest {
+        None => (first, true),
+        Some([old, new]) if old.end <= first => (first - old.end + new.end, true),
+        Some([old, new]) => (
+            (first.min(old.start) + new.start).saturating_sub(old.start),
+            false,
+        ),
+    };
+    let offset = |line: usize, character| {
+        new.offset(
+            Position {
+                line: line as u32,
+                character,
+            },
+            Encoding::Utf32,
+        )
+    };
+    let span = if is_exact {
+        (offset(line, start.character)..offset(line + end.line as usize - first, end.character))
+            .into()
+    } else {
+        // Neither Neovim nor a forge has a line after the last line end.
+        Span::empty_at(offset(line.min(new_lines.len().saturating_sub(1)), 0) as usize)
+    };
+    MovedSpan { span, is_exact }
+}

@@ -1,0 +1,94 @@
+//! Merges two edits of one file.
+//!
+//! Git stops at edits of neighbouring lines, as when both sides append a block. The order of blocks means
+//! nothing to Terraform, so such a file is merged block by block.
+
+use std::collections::{HashMap, HashSet};
+use std::path::Path;
+
+use gantrycd_base::text::Source;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::project::is_module_file;
+
+#[derive(Default)]
+pub(super) struct MergedText {
+    /// In a conflict, it has the user's text.
+    pub merged: String,
+    /// The text of the tip. In a conflict, it has that of the base, so that the user undoes nothing.
+    pub older: String,
+    pub has_conflict: bool,
+}
+
+/// The name of a block, and the number of earlier blocks with that name.
+type BlockKey<'a> = (&'a str, usize);
+
+/// `texts` are those of the base, of the user, and of the tip.
+pub(super) fn merge_texts(path: &Path, texts: [&str; 3]) -> MergedText {
+    let mut by_lines = MergedText::default();
+    by_lines.append(texts);
+    if !by_lines.has_conflict || !is_module_file(path) || path.extension() == Some("json".as_ref())
+    {
+        return by_lines;
+    }
+    let files = texts.map(|text| {
+        // Another block may follow the last one.
+        let text = format!("{}\n", text.strip_suffix('\n').unwrap_or(text));
+        ConfigFile::parse(path.into(), Source::new(&text))
+    });
+    let blocks = files.each_ref().map(split_blocks);
+    let by_key = blocks
+        .each_ref()
+        .map(|it| HashMap::<_, _>::from_iter(it.iter().copied()));
+    let [base, own, tip] = &blocks;
+    let (mut result, mut seen) = (MergedText::default(), HashSet::new());
+    let mut older_blocks = HashMap::new();
+    for (key, _) in own.iter().chain(tip).filter(|(key, _)| seen.insert(*key)) {
+        result.append(
+            by_key
+                .each_ref()
+                .map(|it| it.get(key).copied().unwrap_or_default()),
+        );
+        older_blocks.insert(key, std::mem::take(&mut result.older));
+    }
+    // In this order, a deleted block keeps its place among the user's blocks.
+    for (key, _) in base.iter().chain(own).chain(tip) {
+        result.older.extend(older_blocks.remove(key));
+    }
+    result
+}
+
+impl MergedText {
+    fn append(&mut self, texts @ [base, own, tip]: [&str; 3]) {
+        // The empty lines around a block depend on its neighbours.
+        let [bare_base, bare_own, bare_tip] = texts.map(str::trim);
+        let merged = if bare_tip == bare_base || bare_tip == bare_own {
+            Some(own.to_owned())
+        } else if bare_own == bare_base {
+            Some(tip.to_owned())
+        } else {
+            diffy::merge(base, own, tip).ok()
+        };
+        self.has_conflict |= merged.is_none();
+        self.older += if merged.is_some() { tip } else { base };
+        self.merged += merged.as_deref().unwrap_or(own);
+    }
+}
+
+/// Each block has the comments above it. The rest of the file follows with an empty name.
+fn split_blocks(file: &ConfigFile) -> Vec<(BlockKey<'_>, &str)> {
+    let (text, mut start) = (file.source().text(), 0);
+    let (mut blocks, mut counts) = (Vec::new(), HashMap::new());
+    for block in file.blocks() {
+        let name = match block.keyword {
+            "import" | "moved" | "removed" => file.source().slice(block.span),
+            _ => file.source().slice(block.header),
+        };
+        let end = block.span.range().end;
+        let end = text[end..].find('\n').map_or(text.len(), |at| end + at + 1);
+        let count = counts.entry(name).or_insert(0);
+        blocks.push(((name, *count), &text[start..end]));
+        (start, *count) = (end, *count + 1);
+    }
+    blocks.push((("", 0), &text[start..]));
+    blocks
+}

@@ -1,0 +1,112 @@
+//! Your branch lacks commits that change a stack, so an apply from this checkout would undo them.
+//!
+//! The editor and [`check --since`](../reference/since.md#a-branch-that-is-behind) judge your change
+//! as if you had merged. This finding replaces all those that the merge ends, and appears only if
+//! there are such findings. In the editor, it is a warning for a stack that you edit.
+//!
+//! It fails no pipeline, unless you set its severity.
+//!
+//! # Example
+//!
+//! A colleague has added a bucket on `main`, and applied it. Your older branch has no block for it.
+//!
+//! ```hcl
+//! #- live/data/main.tf
+//! provider "aws" {}
+//! #- live/data/terraform.tfstate
+//! aws_s3_bucket.reports arn=arn:aws:s3:::shop-reports
+//! ```
+//!
+//! # Fixed
+//!
+//! Run `git merge origin/main`.
+//!
+//! ```hcl
+//! #- live/data/main.tf
+//! provider "aws" {}
+//! resource "aws_s3_bucket" "reports" {
+//!   bucket = "shop-reports"
+//! }
+//! ```
+
+use gantrycd_analysis::{Merge, Snapshot};
+use gantrycd_base::text::Span;
+use gantrycd_claims::RowOrStack;
+use gantrycd_inputs::project::StackId;
+use gantrycd_language::eval::Location;
+
+use crate::{Check, CheckScope, Finding, Severity, no_fixes};
+
+pub(crate) const CHECK: Check = Check {
+    code: "branch-behind",
+    page: include_str!("../../../../../docs/checks/branch-behind.md"),
+    severity: Severity::Information,
+    // It needs the findings of two snapshots, so the review reports it.
+    scope: CheckScope::Workspace(|_| Vec::new()),
+    fixes: no_fixes,
+};
+
+/// One finding for each stack. `replaced` are findings of the checkout.
+pub(crate) fn advise_merge<'a>(
+    snapshot: &Snapshot,
+    merge: &Merge,
+    replaced: impl Iterator<Item = &'a Finding>,
+) -> Vec<Finding> {
+    let replaced = Vec::from_iter(replaced);
+    let changed = merge.select_changed(replaced.iter().flat_map(|it| it.involved_stacks()));
+    let mut stacks = changed.clone();
+    for finding in &replaced {
+        // The tip can also add the stack that another one needs.
+        if !finding.involved_stacks().any(|id| changed.contains(&id)) {
+            stacks.extend(finding.stack());
+        }
+    }
+    let findings = stacks.into_iter().filter_map(|stack| {
+        let verb = if changed.contains(&stack) {
+            "change"
+        } else {
+            "concern"
+        };
+        let revision = &merge.revision;
+        let title = format!("Your branch lacks commits of {revision} that {verb} {stack}");
+        let mut finding = CHECK
+            .finding(locate(snapshot, merge, stack)?, title)
+            .with_note("an apply from this checkout can undo their work")
+            .with_help(format!("merge {revision} before you apply"));
+        // The tip may have deleted the stack.
+        finding.parties.extend(
+            snapshot
+                .stacks
+                .get_lazy(stack)
+                .map(|_| RowOrStack::from(stack)),
+        );
+        Some(finding)
+    });
+    findings.collect()
+}
+
+/// The first block of a file that the user edits, or else the backend.
+fn locate(snapshot: &Snapshot, merge: &Merge, id: StackId) -> Option<Location> {
+    let stack = snapshot.checkout().stacks.get_lazy(id)?;
+    let edited = merge
+        .older
+        .keys()
+        .filter(|path| path.parent() == Some(&stack.directory));
+    let mut files = edited.filter_map(|path| snapshot.checkout().file(path));
+    let first_block =
+        files.find_map(|it| Some(Location::new(&it.path, it.blocks().next()?.header)));
+    let own = first_block.or_else(|| stack.backend_location())?;
+    let span = snapshot.span_in_merge(&own).unwrap_or(Span::empty_at(0));
+    Some(Location::new(&own.path, span))
+}
+
+impl Finding {
+    pub(crate) fn is_merge_advice(&self) -> bool {
+        self.code == CHECK.code
+    }
+
+    /// Being behind is normal, and a colleague's merge must not fail a pipeline.
+    pub fn may_fail_check(&self) -> bool {
+        !self.is_merge_advice() || self.has_custom_severity
+    }
+}
