@@ -23,6 +23,8 @@ export interface Status {
     /** The largest gaps in words, each with its remedy. */
     gaps: string[];
   };
+  /** The branch with which each workspace is compared. Older servers omit it. */
+  bases?: { workspace: string; revision: string; commitsBehind: number }[];
   /** Objects that several resources claim. */
   duplicates: number;
   /** When the oldest state was written, in seconds since 1970. */

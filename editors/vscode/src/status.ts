@@ -107,6 +107,10 @@ export function formatText(state: ServerState, status: Status | undefined, now: 
   if (!status.loading && status.coverage !== undefined && status.coverage.compared < status.coverage.total) {
     parts.push(`$(eye) ${status.coverage.compared} of ${status.coverage.total} compared`);
   }
+  const behind = status.bases?.find(base => base.commitsBehind > 0);
+  if (behind !== undefined) {
+    parts.push(`$(git-merge) ${behind.commitsBehind} behind ${behind.revision}`);
+  }
   if (status.oldestState !== null) {
     parts.push(`$(history) ${formatAge(status.oldestState, now)}`);
   }
@@ -151,6 +155,10 @@ function formatTooltip(state: ServerState, status: Status | undefined, now: numb
     if (problem !== undefined) {
       page.appendMarkdown('\n\n').appendText(problem);
     }
+  }
+  for (const { workspace, revision, commitsBehind } of status?.bases ?? []) {
+    const behind = commitsBehind > 0 ? `, and lacks ${count(commitsBehind, 'commit')} of it` : '';
+    page.appendMarkdown('\n\n').appendText(`${workspace} is compared with ${revision}${behind}`);
   }
   if (status?.coverage !== undefined && !status.loading) {
     page.appendMarkdown(`\n\nCompared ${status.coverage.compared} of ${count(status.coverage.total, 'resource')}`);

@@ -51,6 +51,9 @@ local function check_clients()
     health.error('The analysis failed, so findings may be outdated or missing: ' .. server.status.failure)
   elseif server.status then
     health.info(require('gantrycd').status())
+    for _, base in ipairs(server.status.bases or {}) do
+      health.info(('%s is compared with %s'):format(base.workspace, base.revision))
+    end
     if server.status.fetchFailure then
       health.warn(server.status.fetchFailure, 'Run :GantrycdRetry')
     end

@@ -58,6 +58,11 @@ function M.status()
   if coverage.compared < coverage.total then
     table.insert(parts, ('%d of %d compared'):format(coverage.compared, coverage.total))
   end
+  for _, base in ipairs(status.bases or {}) do
+    if base.commitsBehind > 0 then
+      table.insert(parts, ('%d behind %s'):format(base.commitsBehind, base.revision))
+    end
+  end
   if type(status.oldestState) == 'number' then
     table.insert(parts, 'oldest state ' .. format_age(status.oldestState))
   end
