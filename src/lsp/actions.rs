@@ -1,6 +1,7 @@
 //! Code actions. If the client supports it, an edit is computed only when the user selects the
 //! action.
 
+use std::collections::BTreeSet;
 use std::hash::{DefaultHasher, Hash, Hasher as _};
 
 use gantrycd_analysis::Snapshot;
@@ -16,7 +17,7 @@ use super::state_hints::{describe_states, fetch_commands, may_change_with_fetch}
 use super::view::{AnalysisView, OpenFile};
 use super::web_links::open_command;
 use super::workspace_edit::{can_apply, workspace_edit};
-use super::workspace_view::MAX_SEARCHED_STATES;
+use super::workspace_view::{MAX_SEARCHED_STATES, ShownFinding};
 
 /// Applies all safe fixes of a file. Only offered if the client requests this kind.
 pub(super) const FIX_ALL: CodeActionKind = CodeActionKind::new("source.fixAll.gantrycd");
@@ -40,6 +41,7 @@ pub(super) fn code_actions(
 ) -> Option<lsp::CodeActionResponse> {
     let span = file.span(range);
     let named = named_spans(file, &context.diagnostics);
+    let shown = &file.workspace.shown_findings(&file.path);
     let actions = offered_actions(file, span, &named, context.only.as_deref()).into_iter();
     let to_action = |(kind, action): (CodeActionKind, OfferedFix)| {
         let (edit, data) = if file.session.capabilities().resolves_edits {
@@ -61,14 +63,14 @@ pub(super) fn code_actions(
             title: action.fix.title,
             kind: Some(kind),
             diagnostics: finding
-                .and_then(|it| matching_diagnostics(file, it, &context.diagnostics)),
+                .and_then(|it| matching_diagnostics(file, shown, it, &context.diagnostics)),
             edit,
             is_preferred: is_preferred.then_some(true),
             data,
             ..Default::default()
         }))
     };
-    let commands = command_actions(file, span, &named, context);
+    let commands = command_actions(file, shown, span, &named, context);
     Some(actions.filter_map(to_action).chain(commands).collect())
 }
 
@@ -85,16 +87,15 @@ fn find_selected<'a>(
     named: &[Span],
 ) -> Vec<&'a Finding> {
     let is_meant = |span: Span| touch(span, cursor) || named.contains(&span);
-    let mut shown = file.workspace.shown_findings(&file.path);
-    shown.retain(|it| is_meant(it.span));
-    let selected = findings.with_relocated(&file.path).filter(|finding| {
-        snapshot
-            .span_in_checkout(&finding.location)
-            .is_some_and(is_meant)
-            || shown
-                .iter()
-                .any(|it| it.finding.location.span == finding.location.span)
-    });
+    let shown = file.workspace.shown_findings(&file.path).into_iter();
+    let meant = shown.filter(|it| is_meant(it.span));
+    let meant = BTreeSet::from_iter(meant.map(|it| it.finding.location.span));
+    let selected = findings
+        .with_relocated(&file.path)
+        .filter(|Finding { location, .. }| {
+            meant.contains(&location.span)
+                || snapshot.span_in_checkout(location).is_some_and(is_meant)
+        });
     selected.collect()
 }
 
@@ -112,6 +113,7 @@ fn named_spans(file: &OpenFile, diagnostics: &[lsp::Diagnostic]) -> Vec<Span> {
 /// The actions that edit nothing: they open the other repository of a finding, or fetch the states.
 fn command_actions(
     file: &OpenFile,
+    shown: &[ShownFinding],
     span: Span,
     named: &[Span],
     context: &lsp::CodeActionContext,
@@ -147,7 +149,7 @@ fn command_actions(
             command: Some(command),
             kind: Some(kind.clone()),
             diagnostics: finding
-                .and_then(|it| matching_diagnostics(file, it, &context.diagnostics)),
+                .and_then(|it| matching_diagnostics(file, shown, it, &context.diagnostics)),
             ..Default::default()
         });
     actions.map(lsp::CodeActionOrCommand::CodeAction).collect()
@@ -264,16 +266,14 @@ fn includes_kind(requested: &CodeActionKind, kind: &CodeActionKind) -> bool {
 /// fields.
 fn matching_diagnostics(
     file: &OpenFile,
+    shown: &[ShownFinding],
     finding: &Finding,
     sent: &[lsp::Diagnostic],
 ) -> Option<Vec<lsp::Diagnostic>> {
-    let shown = file.workspace.shown_findings(&file.path);
-    let range = file.range(
-        shown
-            .iter()
-            .find(|it| it.finding.location == finding.location)?
-            .span,
-    );
+    let own = shown
+        .iter()
+        .find(|it| it.finding.location == finding.location)?;
+    let range = file.range(own.span);
     let code = Some(lsp::NumberOrString::String(finding.code.into()));
     let matching = sent
         .iter()

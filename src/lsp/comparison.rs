@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_base::durations::adjustable;
+use gantrycd_base::files::FileVersion;
 use gantrycd_checks::{Additions, ComparisonGap, Finding, Findings, FindingsByFile, Subject};
 use gantrycd_inputs::project::Workspace;
 use gantrycd_inputs::settings::Settings;
@@ -278,6 +279,11 @@ impl Comparison {
         self.is_review_due = false;
         let (change, mut older) = (&base.change, base.change.files.clone());
         workspace.add_saved_versions(&mut older);
+        // Git knows only the disk, but an unsaved edit can return to the base.
+        older.retain(|path, old| match (old, findings.snapshot().file(path)) {
+            (FileVersion::Content(old), Some(new)) => **old != *new.source().text().as_bytes(),
+            _ => true,
+        });
         let is_unchanged =
             older.is_empty() && change.newer.is_empty() && change.filtered.is_empty();
         if is_unchanged

@@ -40,6 +40,7 @@ struct WorkspaceStatus {
     stacks: usize,
     coverage: CoverageStatus,
     /// One for each workspace that has a base.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     bases: Vec<BaseStatus>,
     duplicates: usize,
     /// When the oldest stored state was written, in seconds since 1970.

@@ -208,7 +208,7 @@ fn the_edits_of_a_clone_inside_of_a_repository_count() {
     );
     let checked = run(parent.root(), &["check", "--since=outer"]);
     assert!(
-        checked.code == Some(0) && checked.err.contains("not compared: platform"),
+        checked.code == Some(0) && checked.out.contains("not compared: platform"),
         "{checked:?}"
     );
 }

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use gantrycd_base::files::{self, FileStamp};
+use gantrycd_inputs::github::paths::find_repository_root;
 
 use super::branches::{Candidates, shorten};
 use super::{Git, GitChange, GitError};
@@ -42,7 +43,7 @@ impl Base {
         revision: Option<&str>,
     ) -> Result<Option<Self>, GitError> {
         let (mut bases, mut failures) = (Vec::new(), Vec::new());
-        for directory in directories {
+        for directory in directories.iter().filter(|it| may_have_commits(it)) {
             match Self::read(directory, revision) {
                 Ok(base) => bases.push(base),
                 // The repository has no commit yet.
@@ -144,6 +145,15 @@ impl Base {
         let mut stamps = self.stamps.iter();
         stamps.any(|(path, stamp)| FileStamp::from_path(path) != *stamp)
     }
+}
+
+/// An empty `.git` can mark a root. That of a worktree is a file, and git must say what it lacks.
+fn may_have_commits(directory: &Path) -> bool {
+    find_repository_root(directory).is_some_and(|root| {
+        let git = root.join(".git");
+        // Another user's directory can be closed.
+        git.is_file() || git.join("objects").try_exists().unwrap_or(true)
+    })
 }
 
 fn read_stamps(

@@ -74,10 +74,10 @@ fn an_upgrade_is_compared_with_the_older_version_of_the_module() {
     edit_owner(&shop, "v1", "v2");
     shop.refresh("1 module package downloaded");
     let advice = "run `gantrycd-ls refresh --modules --since HEAD`";
-    assert!(shop.run("check --since HEAD").err.contains(advice));
+    assert!(shop.run("check --since HEAD").out.contains(advice));
     let run = shop.run("refresh --modules --since HEAD");
     assert_eq!(run.out, "1 module package downloaded, 1 already stored\n");
-    assert_eq!(shop.run("check --since HEAD").err, "");
+    assert!(!shop.run("check --since HEAD").out.contains(advice));
     assert_breaks_billing(&shop, false);
 
     // A version that is not downloaded deletes nothing.
