@@ -5,7 +5,7 @@ use std::cell::LazyCell;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
-use gantrycd_base::cache::Digest;
+use gantrycd_base::cache::{Cache, Digest};
 use gantrycd_base::files::file_name;
 use gantrycd_base::text::{Source, Span, without_hash_comments};
 use gantrycd_identity::comment::{IgnoreDirective, parse_directives};
@@ -129,6 +129,21 @@ impl ConfigFile {
     pub fn digest(&self) -> Digest {
         let digest = || Digest::new((self.path.as_os_str(), self.source()));
         *self.digest.get_or_init(digest)
+    }
+
+    /// Saves the search for syntax errors if an earlier run found none in this text.
+    pub fn restore_syntax_errors(&self, cache: &Cache) {
+        if cache.get_bytes(self.digest()).is_some() {
+            _ = self.syntax_errors.set(Box::default());
+        }
+    }
+
+    /// The counterpart of [`Self::restore_syntax_errors`].
+    pub fn store_syntax_errors(&self, cache: &Cache) {
+        let is_valid = self.syntax_errors.get().is_some_and(|it| it.is_empty());
+        if is_valid && cache.get_bytes(self.digest()).is_none() {
+            cache.insert_bytes(self.digest(), &[]);
+        }
     }
 
     /// The syntax errors to report: one for each block, because one typo can cause many. Each has

@@ -70,6 +70,9 @@ impl Snapshot {
     /// Saves the cache after the first checks.
     pub fn save_cache(&self) {
         if let Some(cache) = &self.cache {
+            for file in self.files.values() {
+                file.store_syntax_errors(cache);
+            }
             cache.save();
         }
     }

@@ -7,6 +7,7 @@ use gantrycd_claims::StackFacts;
 use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::project::{PendingChanges, ReadableStates, StackInput, Workspace};
 use gantrycd_plan::{LazyStack, StackSummary, Stacks, plan_stack, with_address_outputs};
+use rayon::prelude::*;
 use rustc_hash::FxHashSet;
 
 use crate::Snapshot;
@@ -46,6 +47,11 @@ impl AnalysisCache {
         let mut stacks = stacks.map(with_address_outputs);
         self.snapshot.update_readable_states(&mut stacks);
         if let Some(cache) = &workspace.cache {
+            let files = changes
+                .files
+                .par_iter()
+                .filter_map(|path| self.snapshot.files.get(path));
+            files.for_each(|file| file.restore_syntax_errors(cache));
             self.snapshot.cache = Some(cache.clone());
         }
         let has_new_settings = stacks.are_all || matches!(inputs, InputChanges::All);
