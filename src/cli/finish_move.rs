@@ -63,11 +63,14 @@ pub(super) fn run(arguments: &FinishMoveArgs) -> Result<ExitCode, String> {
         return Ok(ExitCode::FAILURE);
     };
     if let Some(merge) = &before.merge
-        && let Some(path) = files.iter().find(|path| before.is_merged(path))
+        && let Some(path) = files.iter().find(|path| {
+            before.is_merged(path)
+                || merge.is_partial_for(before.stacks_affected_by(path).into_iter())
+        })
     {
         let (revision, name) = (&merge.revision, before.relative(path));
         print_error(&format!(
-            "{revision} has changed {name}: merge it first. No file was changed"
+            "{revision} has changed the stack of {name}: merge it first. No file was changed"
         ));
         return Ok(ExitCode::FAILURE);
     }

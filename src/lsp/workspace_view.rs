@@ -280,13 +280,18 @@ impl WorkspaceView {
     }
 
     /// A state can have an apply of commits that the clone has not fetched yet.
+    pub(super) fn may_need_pull(&self, finding: &Finding) -> bool {
+        self.review
+            .as_ref()
+            .is_some_and(|it| it.old_losses.contains(&finding.subject()))
+    }
+
     fn advise_pull(&self, shown: &mut ShownFinding) {
-        if let Some(review) = &self.review
-            && review.old_losses.contains(&shown.finding.subject())
+        if self.may_need_pull(&shown.finding)
             && let Some(help) = &mut shown.finding.to_mut().help
         {
             *help = format!(
-                "pull first, because a colleague may have applied newer code. If this stays, {help}"
+                "pull first, because a colleague may have applied newer code. If this stays: {help}"
             );
         }
     }

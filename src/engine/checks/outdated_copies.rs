@@ -73,12 +73,12 @@ fn describe_merge(snapshot: &Snapshot, finding: &Finding) -> Option<String> {
     if !old.has_only_state() {
         return None;
     }
-    let name = old.id;
+    let (name, tip) = (old.id, snapshot.merge.as_ref().map(|it| &*it.revision));
     let step = match (snapshot.row(cause).change.action, old.orphaned_copy()) {
         (Action::Create, _) => format!(
             "write the imports with `gantrycd-ls finish-move --since {}`; otherwise give the new \
              resource another name",
-            snapshot.revision_name().unwrap_or("HEAD")
+            snapshot.revision_name().or(tip).unwrap_or("HEAD")
         ),
         (Action::Import, Some(_)) => format!(
             "delete its stored state with `gantrycd-ls refresh --force {}`, and never destroy {name}",

@@ -105,6 +105,35 @@ fn a_finished_move_is_never_moved_back() {
 }
 
 #[test]
+fn the_own_move_leaves_the_one_of_the_tip_alone() {
+    let repository = behind(&[("a", BUCKET), ("z", "")], |it| {
+        it.rename("a/main.tf", "z/logs.tf")
+    });
+    repository.import_state("a", &[]);
+    let rows = [
+        ("aws_s3_bucket.logs", bucket("logs")),
+        ("aws_s3_bucket.reports", bucket("reports")),
+    ];
+    repository.import_state("z", &rows);
+    repository.write("a/reports.tf", REPORTS);
+    assert!(
+        check(&repository, "--format=text")
+            .out
+            .contains("merge origin/main, and run")
+    );
+    let mut client = start(&repository);
+    client.all_diagnostics();
+    let fixes = client.code_actions("a/reports.tf", [0; 4], None);
+    let diff = repository.run("finish-move --since=origin/main").out;
+    for edits in [fixes[0]["edit"].to_string(), diff] {
+        assert!(
+            edits.contains("bucket.reports") && !edits.contains("bucket.logs"),
+            "{edits}"
+        );
+    }
+}
+
+#[test]
 fn a_name_that_the_tip_has_taken_is_a_duplicate() {
     let repository = behind(&[("a", "")], |it| it.add_stack("b", BUCKET));
     repository.import_state("a", &[]);
@@ -259,6 +288,15 @@ fn a_state_can_be_ahead_of_the_tip() {
     assert!(
         shown.len() == 1 && shown[0].contains("help: pull first"),
         "{shown:?}"
+    );
+
+    let fixes = start(&repository).code_actions("c/setup.tf", [0, 0, 9, 0], None);
+    assert!(
+        fixes[0]["title"]
+            .as_str()
+            .unwrap()
+            .ends_with("(pull first)"),
+        "{fixes:?}"
     );
 
     repository.import_state("c", &rows[..1]);

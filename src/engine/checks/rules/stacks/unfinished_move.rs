@@ -236,6 +236,13 @@ impl MoveReport<'_> {
 
     /// Names no blocks, because a `removed` block without its `lifecycle` would destroy the object.
     fn describe_fix(&self) -> String {
+        // Before the merge, the command would also undo the moves of colleagues.
+        if let Some(merge) = &self.snapshot.merge {
+            let revision = &merge.revision;
+            return format!(
+                "to keep the object, merge {revision}, and run `gantrycd-ls finish-move --since {revision}`"
+            );
+        }
         match self.snapshot.revision_name() {
             // The plain command lacks the older text, and may not see this move.
             Some(revision) if !self.snapshot.has_base() => {
