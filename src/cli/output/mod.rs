@@ -76,7 +76,9 @@ pub(super) fn print(report: &CheckReport, options: &OutputOptions) -> Result<(),
             Some(_) => super::print_gaps(coverage, report.gap_lines.iter().map(String::as_str)),
             None => super::print_coverage(coverage),
         }
-    } else if options.format != CheckFormat::Text || options.is_quiet {
+    } else if options.is_quiet
+        || !matches!(options.format, CheckFormat::Text | CheckFormat::Concise)
+    {
         // The log of a pipeline must show a partial comparison, wherever the report goes.
         for gap in report.summary.since.iter().flat_map(|it| &it.gaps) {
             super::print_message(format!("warning: {gap}"));
