@@ -88,12 +88,11 @@ impl UnplannedEdits {
             }
         }
         edits.objects = list_retagged(snapshot, [old, new]);
-        let renamed = new.likely_renamed().iter();
-        edits.objects.extend(
-            renamed
-                .filter(|it| !old.likely_renamed().contains(it))
-                .cloned(),
-        );
+        let [before, after] =
+            [old, new].map(|it| snapshot.query("renamed", it, || it.list_likely_renamed()));
+        edits
+            .objects
+            .extend(after.into_iter().filter(|it| !before.contains(it)));
         edits
     }
 

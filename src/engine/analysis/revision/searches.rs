@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use gantrycd_claims::RowRef;
 use gantrycd_identity::mention::opaque_id;
 use gantrycd_identity::search::SearchType;
 use gantrycd_identity::{Address, IdHash};
@@ -83,6 +84,16 @@ pub(super) fn list_own_objects<'a>(
 
 /// The objects that a search of another stack finds in only one version of their stack.
 pub(super) fn list_retagged(snapshot: &Snapshot, [old, new]: [&LazyStack; 2]) -> BTreeSet<Address> {
+    let mut rows = (0..new.record_count()).map(|row| RowRef {
+        stack: new.id,
+        row: row.into(),
+    });
+    // No search has found an object of most stacks, and the evaluation of their tags is slow.
+    if !snapshot.claims.has_stack(new.id)
+        || !rows.any(|row| snapshot.claims.searches_of(row).next().is_some())
+    {
+        return BTreeSet::new();
+    }
     let edited = BTreeMap::from_iter(list_own_objects(new, old).map(|it| (&it.address, it)));
     let pairs = list_own_objects(old, new).filter_map(|it| Some([it, edited.get(&it.address)?]));
     let pairs = Vec::from_iter(pairs);

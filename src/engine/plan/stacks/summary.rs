@@ -96,8 +96,8 @@ impl LazyStack {
     }
 
     /// See [`list_likely_renamed`].
-    pub fn likely_renamed(&self) -> &[Address] {
-        self.evaluate_once::<Vec<_>>(list_likely_renamed)
+    pub fn list_likely_renamed(&self) -> Vec<Address> {
+        with_evaluations(&self.evaluation_context(), list_likely_renamed).unwrap_or_default()
     }
 
     /// See [`find_result_references`].

@@ -93,7 +93,9 @@ pub(crate) fn list_likely_renamed(evaluations: &Evaluations) -> Vec<Address> {
     for record in evaluations.stack.records() {
         let (address, names) = (&record.row.address, list_written_names(&record.row));
         if address.mode == Mode::Managed
-            && !names.is_empty()
+            && names.iter().any(|name| name.form != NameForm::Generated)
+            // The plan shows its doubt about a name in an id.
+            && ResourceType::find(&address.resource_type).recorded_names(&record.row).is_empty()
             && let Some(id) = evaluations.find_resource(address)
         {
             let new = evaluations.configured_names(&guesses, address, evaluations.resource(id));
