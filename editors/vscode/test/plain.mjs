@@ -20,6 +20,8 @@ await runScenario(async () => {
     await page.keyboard.press('Escape');
 
     fs.writeFileSync(path.join(workspace, 'main.tf'), 'provider "aws" {}\n');
+    // The watcher of VS Code may start only after the write, and then never reports the file.
+    await runCommand(page, 'Refresh Explorer');
     await page.locator('.explorer-item', { hasText: 'main.tf' }).click();
     await status.waitFor();
   });
