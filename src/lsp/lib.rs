@@ -4,59 +4,20 @@
 //!
 //! 1. [`transport`] reads `didChange` and handles messages in their order.
 //! 2. [`session`] applies the edit to the document.
-//! 3. [`analysis_loop`] takes all changes since its last run, and analyses the changed workspaces.
+//! 3. [`main_loop`] takes all changes since its last run, and analyses the changed workspaces.
 //! 4. [`publish`] sends the lists of diagnostics that differ.
 //!
 //! A request waits until the analysis has seen the latest edit, unless a [`draft`] can answer it.
 
-mod actions;
-mod analysis_loop;
-mod analysis_thread;
-mod call_hierarchy;
-mod capabilities;
-mod code_lens;
-mod codec;
-mod command_error;
-mod commands;
-mod comparison;
-mod convert;
-mod decorations;
-mod document;
-mod draft;
-mod editor_settings;
-mod explain;
-mod failure;
-mod file_watcher;
-mod finding_totals;
-mod graph;
-mod help_pages;
-mod init_notice;
-mod loading;
-mod navigation;
-mod notice;
-mod open_workspaces;
-mod organization_index;
-mod parent_process;
+mod analysis;
+mod main_loop;
+mod protocol;
 mod publish;
-mod pull_diagnostics;
-mod redact;
-mod rename;
 mod replay;
+mod requests;
 mod session;
-mod session_log;
-mod spellings;
-mod state_fetch;
-mod state_hints;
-mod status;
-mod symbols;
+mod sources;
 mod transport;
-mod tree;
-mod unsaved_edits;
-mod uri;
-mod view;
-mod web_links;
-mod workspace_edit;
-mod workspace_view;
 
 use std::io::Write as _;
 use std::panic::resume_unwind;
@@ -73,11 +34,28 @@ use tower_lsp::LanguageServer;
 use tower_lsp::jsonrpc::{Error, ErrorCode, Result};
 use tower_lsp::ls_types as lsp;
 
-pub use codec::MessageReader;
+use analysis::comparison;
+use analysis::draft;
+use analysis::view::{AnalysisView, OpenFile};
+pub use protocol::codec::MessageReader;
+pub use protocol::log::LogOptions;
+use protocol::log::SessionLog;
+use publish::convert;
+use publish::loading;
+use publish::unsaved_edits;
+use requests::actions;
+use requests::call_hierarchy;
+use requests::code_lens;
+use requests::commands;
+use requests::navigation;
+use requests::pull_diagnostics;
+use requests::rename;
+use requests::symbols;
+use requests::tree;
 use session::Session;
-pub use session_log::LogOptions;
-use session_log::SessionLog;
-use view::{AnalysisView, OpenFile};
+use sources::file_watcher;
+use sources::organization_index;
+use sources::state_fetch;
 
 /// Serves one client on standard input and output until it sends `exit`, closes a pipe or ends. The
 /// exit code is 0 if the client sent `shutdown` before, otherwise 1.
@@ -212,7 +190,7 @@ impl LanguageServer for LspHandler {
         tokio::spawn(state_fetch::keep_current(self.session.clone()));
         tokio::spawn(comparison::follow_branches(self.session.clone()));
         tokio::spawn(organization_index::run(self.session.clone()));
-        tokio::spawn(analysis_loop::run(self.session.clone()));
+        tokio::spawn(main_loop::run(self.session.clone()));
     }
 
     async fn shutdown(&self) -> Result<()> {

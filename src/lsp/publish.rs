@@ -1,5 +1,12 @@
 //! Sends the results of the analysis to the client, but only what differs from what the client has.
 
+pub(crate) mod convert;
+pub(crate) mod init_notice;
+pub(crate) mod loading;
+pub(crate) mod status;
+pub(crate) mod totals;
+pub(crate) mod unsaved_edits;
+
 use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 use std::sync::Arc;
@@ -11,16 +18,16 @@ use tower_lsp::ls_types::request::{
 };
 use tower_lsp::ls_types::{Diagnostic, MessageType, Uri};
 
-use super::document::Document;
-use super::finding_totals::FindingTotals;
-use super::open_workspaces::AnalysisResult;
-use super::session::Session;
-use super::spellings::is_same_spelling;
-use super::status::StatusReporter;
-use super::uri::uri_of;
-use super::view::AnalysisView;
+use crate::analysis::view::AnalysisView;
+use crate::analysis::workspaces::AnalysisResult;
+use crate::protocol::uri::uri_of;
+use crate::publish::status::StatusReporter;
+use crate::publish::totals::FindingTotals;
+use crate::session::Session;
+use crate::session::document::Document;
+use crate::session::spellings::is_same_spelling;
 
-pub(super) struct Publisher {
+pub(crate) struct Publisher {
     /// The lists of diagnostics that the client has, by file.
     published: HashMap<Arc<Path>, PublishedList>,
     diagnostic_refresh: RefreshRequest,
@@ -43,7 +50,7 @@ struct PublishedList {
 
 impl Publisher {
     /// Must be called within tokio.
-    pub(super) fn new(session: &Session) -> Self {
+    pub(crate) fn new(session: &Session) -> Self {
         Self {
             published: HashMap::new(),
             diagnostic_refresh: RefreshRequest::new::<WorkspaceDiagnosticRefresh>(&session.client),
@@ -55,7 +62,7 @@ impl Publisher {
         }
     }
 
-    pub(super) async fn publish(&mut self, session: &Session, result: &AnalysisResult) {
+    pub(crate) async fn publish(&mut self, session: &Session, result: &AnalysisResult) {
         let (view, capabilities) = (&result.view, session.capabilities());
         let mut files = result.changed_files.clone();
         if result.all_files_changed {
@@ -91,7 +98,7 @@ impl Publisher {
         self.publish_status(session, result).await;
     }
 
-    pub(super) async fn publish_status(&mut self, session: &Session, result: &AnalysisResult) {
+    pub(crate) async fn publish_status(&mut self, session: &Session, result: &AnalysisResult) {
         self.status.report(session, result, &self.totals).await;
     }
 
@@ -112,7 +119,7 @@ impl Publisher {
     }
 
     /// Sends a list unless the client has it.
-    pub(super) async fn send(
+    pub(crate) async fn send(
         &mut self,
         session: &Session,
         path: &Arc<Path>,

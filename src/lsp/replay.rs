@@ -9,9 +9,9 @@ use tokio::io::{AsyncWrite, AsyncWriteExt as _, BufReader, duplex};
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
-use super::codec;
-use super::session_log::{LogOptions, RecordedContent, RecordedMessage, SessionLog};
-use super::transport;
+use crate::protocol::codec;
+use crate::protocol::log::{LogOptions, RecordedContent, RecordedMessage, SessionLog};
+use crate::transport;
 
 /// A server that sends nothing for this long has answered everything.
 const QUIET_PERIOD: Duration = Duration::from_secs(1);
@@ -20,7 +20,7 @@ const QUIET_PERIOD: Duration = Duration::from_secs(1);
 ///
 /// # Errors
 /// If the file is no recording.
-pub(super) async fn replay(file: &Path, longest_pause: Duration) -> io::Result<()> {
+pub(crate) async fn replay(file: &Path, longest_pause: Duration) -> io::Result<()> {
     let text = std::fs::read_to_string(file)
         .map_err(|error| io::Error::other(format!("{}: {error}", file.display())))?;
     let lines = text.lines().enumerate().map(|(at, line)| {

@@ -4,6 +4,11 @@
 //! If an edit does not fit the text that the server has, the document is out of sync. The server
 //! then uses the file on disk until the client sends the whole text again.
 
+pub(crate) mod document;
+pub(crate) mod notice;
+pub(crate) mod settings;
+pub(crate) mod spellings;
+
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -20,45 +25,45 @@ use tokio::time::timeout;
 use tower_lsp::Client;
 use tower_lsp::ls_types::{self as lsp, MessageType, Uri};
 
-use super::capabilities::{ClientCapabilities, server_capabilities};
-use super::document::Document;
-use super::draft::SharedDraft;
-use super::editor_settings::ReceivedSettings;
-use super::file_watcher::{FileChanges, FileEventDebouncer};
-use super::loading::LoadingStatus;
-use super::organization_index::IndexChannel;
-use super::spellings::Spellings;
-use super::state_fetch::StateFetcher;
-use super::unsaved_edits::UnsavedEdits;
-use super::uri::{path_of, uri_of};
-use super::view::AnalysisView;
+use crate::analysis::draft::SharedDraft;
+use crate::analysis::view::AnalysisView;
+use crate::protocol::capabilities::{ClientCapabilities, server_capabilities};
+use crate::protocol::uri::{path_of, uri_of};
+use crate::publish::loading::LoadingStatus;
+use crate::publish::unsaved_edits::UnsavedEdits;
+use crate::session::document::Document;
+use crate::session::settings::ReceivedSettings;
+use crate::session::spellings::Spellings;
+use crate::sources::file_watcher::{FileChanges, FileEventDebouncer};
+use crate::sources::organization_index::IndexChannel;
+use crate::sources::state_fetch::StateFetcher;
 
 /// How many lines are kept for the client's log while the client does not read.
 const MAX_LOG_LINES: usize = 64;
 
 /// How long a response waits for the first load of all stacks. After that, it uses the loaded
 /// stacks.
-pub(super) const LOADING_TIMEOUT: Duration = Duration::from_secs(1);
+pub(crate) const LOADING_TIMEOUT: Duration = Duration::from_secs(1);
 
-pub(super) struct Session {
-    pub(super) client: Client,
+pub(crate) struct Session {
+    pub(crate) client: Client,
     capabilities: OnceLock<ClientCapabilities>,
-    pub(super) received_settings: Mutex<ReceivedSettings>,
-    pub(super) documents: DashMap<Arc<Path>, Document>,
+    pub(crate) received_settings: Mutex<ReceivedSettings>,
+    pub(crate) documents: DashMap<Arc<Path>, Document>,
     /// Open documents that are out of sync.
     desynced_documents: DashMap<Arc<Path>, Document>,
-    pub(super) spellings: Mutex<Spellings>,
+    pub(crate) spellings: Mutex<Spellings>,
     pending_changes: Mutex<SessionChanges>,
-    pub(super) file_events: FileEventDebouncer,
+    pub(crate) file_events: FileEventDebouncer,
     wake: Notify,
     revision: AtomicU64,
-    pub(super) view: watch::Sender<Arc<AnalysisView>>,
+    pub(crate) view: watch::Sender<Arc<AnalysisView>>,
     /// The drafts of the running step of the analysis. The first one with a file counts.
-    pub(super) drafts: watch::Sender<Vec<Arc<SharedDraft>>>,
-    pub(super) loading: LoadingStatus,
-    pub(super) state_fetcher: StateFetcher,
-    pub(super) index: IndexChannel,
-    pub(super) unsaved_edits: UnsavedEdits,
+    pub(crate) drafts: watch::Sender<Vec<Arc<SharedDraft>>>,
+    pub(crate) loading: LoadingStatus,
+    pub(crate) state_fetcher: StateFetcher,
+    pub(crate) index: IndexChannel,
+    pub(crate) unsaved_edits: UnsavedEdits,
     log_lines: mpsc::Sender<(MessageType, String)>,
     is_started: AtomicBool,
     is_shut_down: AtomicBool,
@@ -66,29 +71,29 @@ pub(super) struct Session {
 
 /// Changes since the last analysis.
 #[derive(Default, Debug)]
-pub(super) struct SessionChanges {
+pub(crate) struct SessionChanges {
     /// The revision of the session after these changes.
-    pub(super) revision: u64,
+    pub(crate) revision: u64,
     /// Documents that were opened, edited or closed.
-    pub(super) documents: BTreeSet<Arc<Path>>,
+    pub(crate) documents: BTreeSet<Arc<Path>>,
     /// Documents that became outdated, or current again, through a change on disk.
-    pub(super) compared_documents: BTreeSet<Arc<Path>>,
+    pub(crate) compared_documents: BTreeSet<Arc<Path>>,
     /// Files that changed on disk.
-    pub(super) files: FileChanges,
-    pub(super) added_folders: Vec<PathBuf>,
-    pub(super) removed_folders: Vec<PathBuf>,
-    pub(super) editor_settings: Option<Arc<Settings>>,
+    pub(crate) files: FileChanges,
+    pub(crate) added_folders: Vec<PathBuf>,
+    pub(crate) removed_folders: Vec<PathBuf>,
+    pub(crate) editor_settings: Option<Arc<Settings>>,
     /// A request for diagnostics got those of a draft, so the client must ask again.
-    pub(super) has_sent_draft: bool,
+    pub(crate) has_sent_draft: bool,
     /// Git may have moved the base.
-    pub(super) has_moved_branch: bool,
+    pub(crate) has_moved_branch: bool,
     /// The workspaces must be opened again. See [`LostRows`](gantrycd_inputs::state::LostRows).
-    pub(super) has_lost_rows: bool,
+    pub(crate) has_lost_rows: bool,
 }
 
 impl Session {
     /// Must be called within tokio.
-    pub(super) fn new(client: Client) -> Self {
+    pub(crate) fn new(client: Client) -> Self {
         let (log_lines, mut queue) = mpsc::channel(MAX_LOG_LINES);
         let log_client = client.clone();
         tokio::spawn(async move {
@@ -119,7 +124,7 @@ impl Session {
         }
     }
 
-    pub(super) fn initialize(&self, params: &lsp::InitializeParams) -> lsp::ServerCapabilities {
+    pub(crate) fn initialize(&self, params: &lsp::InitializeParams) -> lsp::ServerCapabilities {
         let new_capabilities = || ClientCapabilities::new(&params.capabilities);
         let capabilities = *self.capabilities.get_or_init(new_capabilities);
         let folders = params.workspace_folders.as_deref().unwrap_or_default();
@@ -137,18 +142,18 @@ impl Session {
         server_capabilities(capabilities)
     }
 
-    pub(super) fn capabilities(&self) -> ClientCapabilities {
+    pub(crate) fn capabilities(&self) -> ClientCapabilities {
         self.capabilities.get().copied().unwrap_or_default()
     }
 
-    pub(super) fn open_document(&self, document: lsp::TextDocumentItem) {
+    pub(crate) fn open_document(&self, document: lsp::TextDocumentItem) {
         if let Some((path, active)) = self.add_spelling(Document::new(document, self.revision())) {
             self.set_document(path.into(), active);
         }
     }
 
     /// Applies the edits of `didChange` to the document.
-    pub(super) fn change_document(&self, params: &lsp::DidChangeTextDocumentParams) {
+    pub(crate) fn change_document(&self, params: &lsp::DidChangeTextDocumentParams) {
         let Some(path) = self.activate(&params.text_document.uri) else {
             return;
         };
@@ -181,7 +186,7 @@ impl Session {
         self.record_change(|changes| _ = changes.documents.insert(path));
     }
 
-    pub(super) fn close_document(&self, uri: &Uri) {
+    pub(crate) fn close_document(&self, uri: &Uri) {
         let Some((path, next)) = self.remove_spelling(uri) else {
             return;
         };
@@ -195,7 +200,7 @@ impl Session {
     }
 
     /// Uses the file on disk in place of a document whose text is no longer known.
-    pub(super) fn mark_desynced(&self, path: &Path) {
+    pub(crate) fn mark_desynced(&self, path: &Path) {
         let Some((path, document)) = self.documents.remove(path) else {
             return;
         };
@@ -211,17 +216,17 @@ impl Session {
     }
 
     /// Marks all open documents as out of sync, after an edit whose document is unknown.
-    pub(super) fn mark_all_desynced(&self) {
+    pub(crate) fn mark_all_desynced(&self) {
         for path in self.open_paths() {
             self.mark_desynced(&path);
         }
     }
 
-    pub(super) fn open_paths(&self) -> BTreeSet<Arc<Path>> {
+    pub(crate) fn open_paths(&self) -> BTreeSet<Arc<Path>> {
         self.documents.iter().map(|it| it.key().clone()).collect()
     }
 
-    pub(super) fn open_directories(&self) -> BTreeSet<PathBuf> {
+    pub(crate) fn open_directories(&self) -> BTreeSet<PathBuf> {
         let documents = self.documents.iter();
         documents
             .filter_map(|it| Some(it.key().parent()?.to_path_buf()))
@@ -229,13 +234,13 @@ impl Session {
     }
 
     /// The URI of a path. Open files have the URI that the client uses.
-    pub(super) fn uri_of(&self, path: &Path) -> Option<Uri> {
+    pub(crate) fn uri_of(&self, path: &Path) -> Option<Uri> {
         let client_uri = self.documents.get(path).map(|it| it.uri.clone());
         client_uri.or_else(|| uri_of(path))
     }
 
     /// Records files that changed on disk, according to the client.
-    pub(super) fn add_client_file_changes<'a>(&self, uris: impl Iterator<Item = &'a Uri>) {
+    pub(crate) fn add_client_file_changes<'a>(&self, uris: impl Iterator<Item = &'a Uri>) {
         // A state can be known by its path through a link.
         let paths = uris
             .flat_map(|uri| [path_of(uri), self.path_of(uri)])
@@ -252,7 +257,7 @@ impl Session {
         }
     }
 
-    pub(super) fn add_file_changes(&self, files: FileChanges) {
+    pub(crate) fn add_file_changes(&self, files: FileChanges) {
         let mut compared = BTreeSet::new();
         // The changed path can also be a directory, or the target of a link.
         for mut entry in self.documents.iter_mut() {
@@ -270,7 +275,7 @@ impl Session {
         });
     }
 
-    pub(super) fn change_folders(&self, event: &lsp::WorkspaceFoldersChangeEvent) {
+    pub(crate) fn change_folders(&self, event: &lsp::WorkspaceFoldersChangeEvent) {
         let [added, removed] = [&event.added, &event.removed].map(|it| self.folder_paths(it));
         self.record_change(|changes| {
             for folder in removed {
@@ -290,18 +295,18 @@ impl Session {
     }
 
     /// Increases with each change.
-    pub(super) fn revision(&self) -> u64 {
+    pub(crate) fn revision(&self) -> u64 {
         self.revision.load(Ordering::SeqCst)
     }
 
     /// Writes a line to the client's log, without waiting for the client. Drops the line if too
     /// many are queued.
-    pub(super) fn log_to_client(&self, kind: MessageType, message: String) {
+    pub(crate) fn log_to_client(&self, kind: MessageType, message: String) {
         _ = self.log_lines.try_send((kind, message));
     }
 
     /// Asks the client to send a notification from now on.
-    pub(super) fn register(&self, id: &str, method: &str, options: Option<lsp::LSPAny>) {
+    pub(crate) fn register(&self, id: &str, method: &str, options: Option<lsp::LSPAny>) {
         let registration = lsp::Registration {
             id: id.into(),
             method: method.into(),
@@ -312,7 +317,7 @@ impl Session {
         tokio::spawn(async move { client.register_capability(vec![registration]).await });
     }
 
-    pub(super) fn record_change(&self, change: impl FnOnce(&mut SessionChanges)) {
+    pub(crate) fn record_change(&self, change: impl FnOnce(&mut SessionChanges)) {
         let mut pending = self.pending_changes.lock();
         change(&mut pending);
         pending.revision = self.revision.fetch_add(1, Ordering::SeqCst) + 1;
@@ -320,7 +325,7 @@ impl Session {
         self.wake.notify_one();
     }
 
-    pub(super) async fn wait_for_change_after(&self, revision: u64) {
+    pub(crate) async fn wait_for_change_after(&self, revision: u64) {
         // the notification can belong to a change that was already taken
         while self.revision() <= revision {
             self.wake.notified().await;
@@ -328,7 +333,7 @@ impl Session {
     }
 
     /// Lets requests use a draft until this step of the analysis ends.
-    pub(super) fn offer_draft(&self, mut draft: SharedDraft) {
+    pub(crate) fn offer_draft(&self, mut draft: SharedDraft) {
         // The lock is held to the end, so that the draft misses no change.
         let pending = self.pending_changes.lock();
         draft.files.get_mut().clone_from(&pending.files);
@@ -339,13 +344,13 @@ impl Session {
     }
 
     /// Takes all changes since the last call.
-    pub(super) fn take_changes(&self) -> SessionChanges {
+    pub(crate) fn take_changes(&self) -> SessionChanges {
         std::mem::take(&mut self.pending_changes.lock())
     }
 
     /// Waits for an analysis that has seen all changes until now. While stacks are loaded for the
     /// first time, returns a partial result after [`LOADING_TIMEOUT`].
-    pub(super) async fn view(&self) -> Arc<AnalysisView> {
+    pub(crate) async fn view(&self) -> Arc<AnalysisView> {
         self.file_events.wait_until_delivered().await;
         let revision = self.revision();
         let limit = adjustable("LOADING", LOADING_TIMEOUT);
@@ -358,7 +363,7 @@ impl Session {
     }
 
     /// Like [`Self::view`], unless `early` has a result before the analysis is complete.
-    pub(super) async fn view_or<T>(
+    pub(crate) async fn view_or<T>(
         &self,
         early: impl Future<Output = Option<T>>,
     ) -> Either<Arc<AnalysisView>, T> {
@@ -372,7 +377,7 @@ impl Session {
     }
 
     /// Waits for an analysis that has seen all changes until now, and all stacks.
-    pub(super) async fn complete_view(&self) -> Arc<AnalysisView> {
+    pub(crate) async fn complete_view(&self) -> Arc<AnalysisView> {
         self.file_events.wait_until_delivered().await;
         let revision = self.revision();
         let mut views = self.view.subscribe();
@@ -383,7 +388,7 @@ impl Session {
     }
 
     /// Like [`Self::view`], but also waits for the comparison with the base, up to [`LOADING_TIMEOUT`].
-    pub(super) async fn compared_view(&self) -> Arc<AnalysisView> {
+    pub(crate) async fn compared_view(&self) -> Arc<AnalysisView> {
         let view = self.view().await;
         let mut views = self.view.subscribe();
         let compared = views.wait_for(|view| view.workspaces.iter().all(|it| it.is_compared));
@@ -394,15 +399,15 @@ impl Session {
     }
 
     /// Returns whether this is the first `initialized` notification.
-    pub(super) fn mark_started(&self) -> bool {
+    pub(crate) fn mark_started(&self) -> bool {
         !self.is_started.swap(true, Ordering::SeqCst)
     }
 
-    pub(super) fn mark_shut_down(&self) {
+    pub(crate) fn mark_shut_down(&self) {
         self.is_shut_down.store(true, Ordering::SeqCst);
     }
 
-    pub(super) fn is_shut_down(&self) -> bool {
+    pub(crate) fn is_shut_down(&self) -> bool {
         self.is_shut_down.load(Ordering::SeqCst)
     }
 }

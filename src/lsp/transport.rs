@@ -27,11 +27,13 @@ use tower_lsp::ls_types::{DidChangeTextDocumentParams, MessageType, Uri};
 use tower_lsp::{ClientSocket, Loopback, LspService};
 use tower_service::Service as _;
 
-use super::codec::{self, InvalidMessage, Message};
-use super::session::Session;
-use super::session_log::SessionLog;
-use super::uri::{DID_OPEN, URI_MEMBERS, UriNormalizer};
-use super::{LspHandler, parent_process, tree};
+use crate::LspHandler;
+use crate::protocol::codec::{self, InvalidMessage, Message};
+use crate::protocol::log::SessionLog;
+use crate::protocol::parent_process;
+use crate::protocol::uri::{DID_OPEN, URI_MEMBERS, UriNormalizer};
+use crate::requests::tree;
+use crate::session::Session;
 
 /// How long the last responses and the end of child processes may take.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(500);
@@ -42,7 +44,7 @@ const OUTPUT_BUFFER_SIZE: usize = 64 * 1024;
 
 /// For tests: the method whose handler panics. With `analysis`, the analysis panics while an open
 /// document contains the word `panic`.
-pub(super) const PANIC_VARIABLE: &str = "GANTRYCD_LS_PANIC";
+pub(crate) const PANIC_VARIABLE: &str = "GANTRYCD_LS_PANIC";
 
 const CANCEL_PROGRESS: &str = "window/workDoneProgress/cancel";
 
@@ -56,7 +58,7 @@ type ClientResponses = <ClientSocket as Loopback>::ResponseSink;
 
 /// Serves one client until it sends `exit`, closes a pipe or ends. Returns whether it sent
 /// `shutdown`.
-pub(super) async fn serve(
+pub(crate) async fn serve(
     input: impl AsyncRead + Unpin,
     output: impl AsyncWrite + Unpin + Send + 'static,
     log: SessionLog,

@@ -1,0 +1,10 @@
+//! Bytes, URIs, capabilities and the log. Nothing here knows a document.
+
+pub(crate) mod capabilities;
+pub(crate) mod codec;
+pub(crate) mod command_error;
+pub(crate) mod help_pages;
+pub(crate) mod log;
+pub(crate) mod parent_process;
+pub(crate) mod redact;
+pub(crate) mod uri;

@@ -1,0 +1,191 @@
+//! Features that the client supports, and those that the server offers.
+
+use gantrycd_base::text::Encoding;
+use serde_json::{Value, json};
+use tower_lsp::ls_types as lsp;
+
+use crate::requests::actions::FIX_ALL;
+use crate::requests::commands;
+
+/// Features that the client supports.
+#[derive(Clone, Copy, Default, Debug)]
+pub(crate) struct ClientCapabilities {
+    pub(crate) encoding: Encoding,
+    /// Edits can name the version of their document.
+    pub(crate) document_changes: bool,
+    /// Edits can create a file.
+    pub(crate) creates_files: bool,
+    pub(crate) related_information: bool,
+    /// Diagnostics can link to a help page.
+    pub(crate) code_descriptions: bool,
+    pub(crate) unnecessary_tag: bool,
+    pub(crate) snippets: bool,
+    pub(crate) insert_replace_edits: bool,
+    /// The client requests the edit of a code action when the user selects the action.
+    pub(crate) resolves_edits: bool,
+    pub(crate) watches_files: bool,
+    /// The client answers `workspace/configuration`.
+    pub(crate) provides_settings: bool,
+    /// The client only requests diagnostics, and requests them again if the server asks for it.
+    pub(crate) pull_diagnostics: bool,
+    pub(crate) definition_links: bool,
+    pub(crate) refreshes_lenses: bool,
+    pub(crate) refreshes_hints: bool,
+    pub(crate) shows_progress: bool,
+    /// The client reports changed settings if the server registers for them.
+    pub(crate) registers_settings: bool,
+    pub(crate) shows_documents: bool,
+    /// The client shows `gantrycd/status`.
+    pub(crate) shows_status: bool,
+    /// The client shows the `headline` of a diagnostic itself, so it needs no lens for it.
+    pub(crate) shows_headlines: bool,
+    /// The client saves the files of `gantrycd/saveFiles`.
+    pub(crate) saves_files: bool,
+    /// The client can lose the answer to `codeLens/resolve`, so each lens has its text at once.
+    pub(crate) needs_resolved_lenses: bool,
+    /// The client shows a message with buttons.
+    pub(crate) shows_buttons: bool,
+}
+
+impl ClientCapabilities {
+    pub(crate) fn new(capabilities: &lsp::ClientCapabilities) -> Self {
+        let capabilities = serde_json::to_value(capabilities).unwrap_or_default();
+        let has = |path: &str| capabilities.pointer(path) == Some(&Value::Bool(true));
+        let declares = |path: &str| capabilities.pointer(path).is_some();
+        let lists = |path: &str, item: Value| {
+            let items = capabilities.pointer(path).and_then(Value::as_array);
+            items.is_some_and(|items| items.contains(&item))
+        };
+        // offsets are bytes everywhere in this crate, so UTF-8 is the cheapest
+        let encoding = if lists("/general/positionEncodings", json!("utf-8")) {
+            Encoding::Utf8
+        } else {
+            Encoding::Utf16
+        };
+        // An edit causes findings later and in other files. Neovim 0.12 would not pull those,
+        // and VS Code would poll for them. A client that got both would show each one twice.
+        let pull_diagnostics = !declares("/textDocument/publishDiagnostics")
+            && declares("/textDocument/diagnostic")
+            && has("/workspace/diagnostics/refreshSupport");
+        let diagnostics = if pull_diagnostics {
+            "/textDocument/diagnostic"
+        } else {
+            "/textDocument/publishDiagnostics"
+        };
+        Self {
+            encoding,
+            document_changes: has("/workspace/workspaceEdit/documentChanges"),
+            creates_files: lists(
+                "/workspace/workspaceEdit/resourceOperations",
+                "create".into(),
+            ),
+            related_information: has(&format!("{diagnostics}/relatedInformation")),
+            code_descriptions: has(&format!("{diagnostics}/codeDescriptionSupport")),
+            unnecessary_tag: lists(
+                &format!("{diagnostics}/tagSupport/valueSet"),
+                json!(lsp::DiagnosticTag::UNNECESSARY),
+            ),
+            snippets: has("/textDocument/completion/completionItem/snippetSupport"),
+            insert_replace_edits: has(
+                "/textDocument/completion/completionItem/insertReplaceSupport",
+            ),
+            resolves_edits: has("/textDocument/codeAction/dataSupport")
+                && lists(
+                    "/textDocument/codeAction/resolveSupport/properties",
+                    json!("edit"),
+                ),
+            watches_files: has("/workspace/didChangeWatchedFiles/dynamicRegistration"),
+            provides_settings: has("/workspace/configuration"),
+            pull_diagnostics,
+            definition_links: has("/textDocument/definition/linkSupport"),
+            refreshes_lenses: has("/workspace/codeLens/refreshSupport"),
+            refreshes_hints: has("/workspace/inlayHint/refreshSupport"),
+            shows_progress: has("/window/workDoneProgress"),
+            registers_settings: has("/workspace/didChangeConfiguration/dynamicRegistration"),
+            shows_documents: has("/window/showDocument/support"),
+            shows_status: has("/experimental/gantrycd/status"),
+            shows_headlines: has("/experimental/gantrycd/headlines"),
+            saves_files: has("/experimental/gantrycd/saveFiles"),
+            needs_resolved_lenses: has("/experimental/gantrycd/resolvedLenses"),
+            shows_buttons: declares("/window/showMessage"),
+        }
+    }
+}
+
+/// Features that the server offers to this client.
+pub(crate) fn server_capabilities(client: ClientCapabilities) -> lsp::ServerCapabilities {
+    lsp::ServerCapabilities {
+        position_encoding: Some(match client.encoding {
+            Encoding::Utf8 => lsp::PositionEncodingKind::UTF8,
+            Encoding::Utf16 => lsp::PositionEncodingKind::UTF16,
+            Encoding::Utf32 => lsp::PositionEncodingKind::UTF32,
+        }),
+        text_document_sync: Some(lsp::TextDocumentSyncCapability::Options(
+            lsp::TextDocumentSyncOptions {
+                open_close: Some(true),
+                change: Some(lsp::TextDocumentSyncKind::INCREMENTAL),
+                save: Some(lsp::TextDocumentSyncSaveOptions::SaveOptions(
+                    lsp::SaveOptions {
+                        include_text: Some(false),
+                    },
+                )),
+                ..Default::default()
+            },
+        )),
+        diagnostic_provider: client.pull_diagnostics.then(|| {
+            lsp::DiagnosticServerCapabilities::Options(lsp::DiagnosticOptions {
+                identifier: Some("gantrycd".to_owned()),
+                inter_file_dependencies: true,
+                workspace_diagnostics: true,
+                ..Default::default()
+            })
+        }),
+        hover_provider: Some(lsp::HoverProviderCapability::Simple(true)),
+        definition_provider: Some(lsp::OneOf::Left(true)),
+        references_provider: Some(lsp::OneOf::Left(true)),
+        rename_provider: Some(lsp::OneOf::Right(lsp::RenameOptions {
+            prepare_provider: Some(true),
+            work_done_progress_options: Default::default(),
+        })),
+        document_link_provider: Some(lsp::DocumentLinkOptions {
+            resolve_provider: None,
+            work_done_progress_options: Default::default(),
+        }),
+        call_hierarchy_provider: Some(true.into()),
+        code_lens_provider: Some(lsp::CodeLensOptions {
+            resolve_provider: Some(true),
+        }),
+        inlay_hint_provider: Some(lsp::OneOf::Left(true)),
+        workspace_symbol_provider: Some(lsp::OneOf::Left(true)),
+        completion_provider: Some(lsp::CompletionOptions {
+            // editors request completions only within words, unless a trigger character is typed
+            trigger_characters: Some(["\"", ":", "-", "."].map(str::to_owned).into()),
+            ..Default::default()
+        }),
+        code_action_provider: Some(lsp::CodeActionProviderCapability::Options(
+            lsp::CodeActionOptions {
+                code_action_kinds: Some(vec![
+                    lsp::CodeActionKind::QUICKFIX,
+                    lsp::CodeActionKind::REFACTOR_REWRITE,
+                    FIX_ALL,
+                ]),
+                resolve_provider: client.resolves_edits.then_some(true),
+                ..Default::default()
+            },
+        )),
+        execute_command_provider: Some(lsp::ExecuteCommandOptions {
+            commands: commands::ALL.iter().map(ToString::to_string).collect(),
+            work_done_progress_options: lsp::WorkDoneProgressOptions {
+                work_done_progress: Some(true),
+            },
+        }),
+        workspace: Some(lsp::WorkspaceServerCapabilities {
+            workspace_folders: Some(lsp::WorkspaceFoldersServerCapabilities {
+                supported: Some(true),
+                change_notifications: Some(lsp::OneOf::Left(true)),
+            }),
+            ..Default::default()
+        }),
+        ..Default::default()
+    }
+}

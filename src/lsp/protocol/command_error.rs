@@ -1,0 +1,42 @@
+//! The errors of the commands that a client can execute.
+
+use gantrycd_network::fetch::TargetError;
+use gantrycd_views::graph::SelectionError;
+use gantrycd_views::report::QueryError;
+
+/// Why a command has no result.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum CommandError {
+    #[error("no workspace is open")]
+    NoWorkspace,
+    #[error("this file does not belong to an open workspace")]
+    ForeignFile,
+    #[error("{0} is in no open workspace")]
+    ForeignUri(String),
+    #[error("this workspace is not trusted, so gantrycd-ls does not run programs in it")]
+    NotTrusted,
+    #[error("`stacks` must be \"all\", \"changed\", \"failed\", \"outdated\" or a list of names")]
+    InvalidStacks,
+    #[error("`workspaces` must be \"all\" or a list of names")]
+    InvalidWorkspaces,
+    #[error("`answer` must be \"keep\", \"once\" or \"never\"")]
+    InvalidAnswer,
+    #[error(
+        "several repositories are open, and an answer is for one: give it in a file of that repository"
+    )]
+    UnclearRepository,
+    #[error("there is no cache directory")]
+    NoCacheDirectory,
+    #[error("{0} could not be written: {1}")]
+    Write(String, std::io::Error),
+    #[error("the server is shutting down")]
+    ShuttingDown,
+    #[error(transparent)]
+    Query(#[from] QueryError),
+    #[error(transparent)]
+    Selection(#[from] SelectionError),
+    #[error(transparent)]
+    Target(#[from] TargetError),
+    #[error(transparent)]
+    Task(#[from] tokio::task::JoinError),
+}

@@ -1,0 +1,204 @@
+//! The files of `--log` and `--record`: a log of messages and their durations, and a recording that
+//! can be replayed.
+//!
+//! The log contains no file contents, values or paths. A recording never has the URL of the
+//! organization index.
+
+use std::fmt;
+use std::fs::File;
+use std::io::{self, Write as _};
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Instant;
+
+use gantrycd_base::files::canonical_path;
+use gantrycd_base::work::Work;
+use gantrycd_network::organization_index::hide_server_urls;
+use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use tower_lsp::jsonrpc::Response;
+
+use crate::protocol::codec::InvalidMessage;
+use crate::protocol::redact;
+use crate::protocol::uri::path_of;
+
+/// The files to write during a session.
+#[derive(Default)]
+pub struct LogOptions {
+    /// The file for the names and durations of messages.
+    pub log: Option<PathBuf>,
+    /// The file for the client's messages.
+    pub record: Option<PathBuf>,
+    /// Whether contents are removed from the recorded messages.
+    pub redact: bool,
+}
+
+/// One line of a recording.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct RecordedMessage {
+    /// Since the start of the session.
+    #[serde(rename = "at")]
+    pub(crate) elapsed_ms: u64,
+    #[serde(flatten)]
+    pub(crate) content: RecordedContent,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) enum RecordedContent {
+    Message(Value),
+    Undecodable(String),
+}
+
+pub(crate) struct SessionLog {
+    start: Instant,
+    log: Option<Mutex<File>>,
+    recording: Option<Mutex<File>>,
+    /// The real paths of both files.
+    paths: Vec<PathBuf>,
+    logged_plans: AtomicU64,
+    redact: bool,
+}
+
+impl SessionLog {
+    /// # Errors
+    /// If a file cannot be created.
+    pub(crate) fn new(options: &LogOptions) -> io::Result<Self> {
+        let create = |path: &Option<PathBuf>| path.as_deref().map(create_file).transpose();
+        let log = Self {
+            start: Instant::now(),
+            log: create(&options.log)?,
+            recording: create(&options.record)?,
+            paths: options
+                .log
+                .iter()
+                .chain(&options.record)
+                .filter_map(|path| canonical_path(path).ok())
+                .collect(),
+            logged_plans: AtomicU64::new(0),
+            redact: options.redact,
+        };
+        let (name, version) = ("gantrycd-ls", env!("CARGO_PKG_VERSION"));
+        let process = std::process::id();
+        log.write_log(format_args!("started {name} {version}, process {process}"));
+        Ok(log)
+    }
+
+    /// Whether the client only reports that these files have changed. Logging that would never end.
+    pub(crate) fn is_echo(&self, message: &Value) -> bool {
+        let real_path =
+            |change: &Value| canonical_path(path_of(&change["uri"].as_str()?.parse().ok()?)?).ok();
+        let is_own = |change| real_path(change).is_some_and(|path| self.paths.contains(&path));
+        let changes = message["params"]["changes"].as_array();
+        !self.paths.is_empty()
+            && message["method"] == "workspace/didChangeWatchedFiles"
+            && changes.is_some_and(|changes| changes.iter().all(is_own))
+    }
+
+    fn write_log(&self, message: fmt::Arguments) {
+        if let Some(log) = &self.log {
+            let elapsed = self.start.elapsed().as_secs_f64();
+            write_line(log, &format!("{elapsed:11.4} {message}"));
+        }
+    }
+
+    pub(crate) fn record_received(&self, message: &Result<Value, InvalidMessage>) {
+        match message {
+            Ok(message) => {
+                let id = message.get("id").map(Value::to_string).unwrap_or_default();
+                match message.get("method") {
+                    Some(Value::String(method)) => {
+                        self.write_log(format_args!("received {method} {id}"));
+                    }
+                    _ => self.write_log(format_args!("received the answer to {id}")),
+                }
+            }
+            Err(invalid) => {
+                let length = invalid.body.len();
+                self.write_log(format_args!("received {length} bytes that are no message"));
+            }
+        }
+        if let Some(recording) = &self.recording {
+            let message = RecordedMessage {
+                elapsed_ms: u64::try_from(self.start.elapsed().as_millis()).unwrap_or(u64::MAX),
+                content: self.recorded_content(message),
+            };
+            write_line(
+                recording,
+                &serde_json::to_string(&message).unwrap_or_default(),
+            );
+        }
+    }
+
+    fn recorded_content(&self, message: &Result<Value, InvalidMessage>) -> RecordedContent {
+        match message {
+            Ok(message) => {
+                let text = message.to_string();
+                let mut message =
+                    serde_json::from_str(&hide_server_urls(&text)).unwrap_or_default();
+                if self.redact {
+                    redact::redact_message(&mut message);
+                }
+                RecordedContent::Message(message)
+            }
+            Err(invalid) => {
+                let body = String::from_utf8_lossy(&invalid.body);
+                let body = hide_server_urls(&body);
+                RecordedContent::Undecodable(if self.redact {
+                    redact::redact_text(&body)
+                } else {
+                    body.into_owned()
+                })
+            }
+        }
+    }
+
+    /// Logs how a message of the client was handled.
+    pub(crate) fn record_handled(
+        &self,
+        method: &str,
+        response: Option<&Response>,
+        started: Instant,
+    ) {
+        let plans = Work::Plans.count();
+        if self.logged_plans.swap(plans, Ordering::Relaxed) != plans {
+            self.write_log(format_args!("made {plans} plans so far"));
+        }
+        let took = started.elapsed().as_secs_f64() * 1e3;
+        let id = response.map(Response::id);
+        match (id, response.and_then(Response::error)) {
+            (None, _) => self.write_log(format_args!("handled {method} in {took:.3} ms")),
+            (Some(id), None) => {
+                self.write_log(format_args!("answered {method} {id} in {took:.3} ms"));
+            }
+            (Some(id), Some(error)) => {
+                let code = error.code.code();
+                self.write_log(format_args!(
+                    "refused {method} {id} in {took:.3} ms: {code}"
+                ));
+            }
+        }
+    }
+
+    /// Logs a message to the client that is no response.
+    pub(crate) fn record_sent(&self, method: &str) {
+        self.write_log(format_args!("sent {method}"));
+    }
+}
+
+/// Only the user can read a new file, because a recording has the texts of open documents.
+fn create_file(path: &Path) -> io::Result<Mutex<File>> {
+    let mut options = File::options();
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    let file = options.write(true).create(true).truncate(true).open(path);
+    file.map(Mutex::new)
+        .map_err(|error| io::Error::other(format!("{}: {error}", path.display())))
+}
+
+/// Ignores errors, because a full disk must not end the session.
+fn write_line(file: &Mutex<File>, line: &str) {
+    let mut file = file.lock();
+    _ = file.write_all(format!("{line}\n").as_bytes());
+}

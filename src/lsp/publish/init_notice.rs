@@ -1,0 +1,38 @@
+//! Recommends `gantrycd-ls init` in the editor.
+
+use std::collections::HashSet;
+use std::path::Path;
+use std::sync::Arc;
+
+use gantrycd_views::setup::Proposal;
+use tower_lsp::ls_types::MessageType;
+
+use crate::analysis::view::AnalysisView;
+use crate::session::Session;
+use crate::session::notice::show_notice;
+
+/// Searches each workspace once, after it is loaded.
+#[derive(Default)]
+pub(crate) struct InitNotice {
+    searched_roots: HashSet<Arc<Path>>,
+}
+
+impl InitNotice {
+    pub(crate) fn show_if_helpful(&mut self, session: &Session, view: &AnalysisView) {
+        if view.is_partial {
+            return;
+        }
+        for snapshot in view.snapshots() {
+            if !self.searched_roots.insert(snapshot.root.clone()) {
+                continue;
+            }
+            let (snapshot, client) = (snapshot.clone(), session.client.clone());
+            tokio::spawn(async move {
+                let search = tokio::task::spawn_blocking(move || Proposal::if_helpful(&snapshot));
+                if let Ok(Some(proposal)) = search.await {
+                    show_notice(&client, MessageType::INFO, &proposal.recommendation()).await;
+                }
+            });
+        }
+    }
+}

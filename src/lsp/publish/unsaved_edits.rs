@@ -1,0 +1,209 @@
+//! Tells the user about the files that a fix or a rename has changed out of sight.
+//!
+//! Editors such as Neovim apply an edit to hidden buffers. The findings then disappear, although one
+//! half of a move is not on disk. The protocol does not say that a client has applied an edit, so the
+//! server recognises the resulting text.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use gantrycd_base::durations::adjustable;
+use gantrycd_base::files;
+use gantrycd_base::text::{Source, join_briefly};
+use gantrycd_checks::Edit;
+use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
+use tower_lsp::ls_types::notification::Notification;
+use tower_lsp::ls_types::{MessageType, Uri};
+
+use crate::analysis::view::OpenFile;
+use crate::session::Session;
+use crate::session::notice::show_notice;
+
+/// A client that cannot resolve actions gets the edits of all actions at each cursor position.
+const MAX_OFFERS: usize = 16;
+
+/// The time in which an editor saves further files by itself, as VS Code does after a fix.
+const SAVE_PAUSE: Duration = Duration::from_secs(1);
+
+/// Sent to clients with the capability `experimental: {gantrycd: {saveFiles: true}}`.
+enum SaveFilesNotification {}
+
+impl Notification for SaveFilesNotification {
+    type Params = SaveFilesParams;
+    const METHOD: &'static str = "gantrycd/saveFiles";
+}
+
+#[derive(Serialize, Deserialize)]
+struct SaveFilesParams {
+    uris: Vec<Uri>,
+}
+
+/// The edits that reach beyond the file in which the user has asked for them.
+#[derive(Default)]
+pub(crate) struct UnsavedEdits {
+    /// The newest comes first.
+    offered: Mutex<VecDeque<SpreadEdit>>,
+    /// Each stays until all of its files are saved.
+    applied: Mutex<Vec<SpreadEdit>>,
+}
+
+struct SpreadEdit {
+    /// The file that the user sees.
+    origin: Arc<Path>,
+    files: BTreeMap<Arc<Path>, EditedFile>,
+    /// False after the first save, and after an undo: a save must not complete what the user took back.
+    may_save_files: bool,
+}
+
+struct EditedFile {
+    /// The path from the root of the workspace.
+    name: Box<str>,
+    /// Empty for a new file.
+    before: Source,
+    after: Source,
+    /// Whether its document has had the text `after`.
+    is_applied: bool,
+}
+
+impl EditedFile {
+    fn is_unsaved(&self, session: &Session, path: &Path) -> bool {
+        let saved = files::read_text(path).unwrap_or_default();
+        match session.documents.get(path) {
+            Some(document) => !document.is_outdated && !document.source.is_saved_as(&saved),
+            // A client need not open each file that it edits.
+            None => self.before.is_saved_as(&saved),
+        }
+    }
+}
+
+impl SpreadEdit {
+    fn new(file: &OpenFile, edits: &[Edit]) -> Option<Self> {
+        let mut by_file: BTreeMap<_, Vec<&Edit>> = BTreeMap::new();
+        for edit in edits {
+            by_file.entry(&edit.location.path).or_default().push(edit);
+        }
+        let files = by_file.into_iter().map(|(path, edits)| {
+            let before = file.snapshot.source(path).cloned();
+            let before = before.unwrap_or_else(|| Source::new(""));
+            let after = Edit::apply_all(before.text().as_bytes(), edits)?;
+            let edited = EditedFile {
+                name: file.snapshot.relative(path),
+                before,
+                after: Source::new(str::from_utf8(&after).ok()?),
+                is_applied: false,
+            };
+            Some((path.clone(), edited))
+        });
+        Some(Self {
+            origin: file.path.as_path().into(),
+            files: files.collect::<Option<_>>()?,
+            may_save_files: true,
+        })
+    }
+
+    fn concerns(&self, path: &Path) -> bool {
+        *self.origin == *path || self.files.contains_key(path)
+    }
+}
+
+/// Remembers edits that the client may apply.
+pub(crate) fn note_offer(file: &OpenFile, edits: &[Edit]) {
+    if edits.iter().all(|edit| *edit.location.path == *file.path) {
+        return;
+    }
+    if let Some(edit) = SpreadEdit::new(file, edits) {
+        let mut offered = file.session.unsaved_edits.offered.lock();
+        offered.push_front(edit);
+        offered.truncate(MAX_OFFERS);
+    }
+}
+
+/// Compares the new text of a document with the results of the known edits.
+pub(crate) fn note_text(session: &Arc<Session>, path: &Path) {
+    let Some(source) = session.documents.get(path).map(|it| it.source.clone()) else {
+        return;
+    };
+    let has_text = |other: &Source| source.is_saved_as(other.text());
+    let mut offered = session.unsaved_edits.offered.lock();
+    let mut applied = session.unsaved_edits.applied.lock();
+    let is_result = |edit: &SpreadEdit| edit.files.get(path).is_some_and(|it| has_text(&it.after));
+    let position = offered.iter().position(is_result);
+    if let Some(edit) = position.and_then(|it| offered.remove(it)) {
+        // The others were made for the older text.
+        offered.clear();
+        tokio::spawn(warn_of_unsaved_files(session.clone(), edit.origin.clone()));
+        applied.push(edit);
+    }
+    for edit in applied.iter_mut() {
+        if let Some(file) = edit.files.get_mut(path) {
+            edit.may_save_files &= !(file.is_applied && has_text(&file.before));
+            file.is_applied |= has_text(&file.after);
+        }
+    }
+}
+
+/// The user has saved one file of an edit, so the others must follow.
+pub(crate) fn note_save(session: &Arc<Session>, path: &Path) {
+    let (mut uris, mut is_concerned) = (Vec::new(), false);
+    let mut applied = session.unsaved_edits.applied.lock();
+    for edit in applied.iter_mut().filter(|edit| edit.concerns(path)) {
+        is_concerned = true;
+        if std::mem::take(&mut edit.may_save_files) && session.capabilities().saves_files {
+            let others = edit.files.keys().filter(|other| ***other != *path);
+            uris.extend(others.filter_map(|other| session.uri_of(other)));
+        }
+    }
+    if !is_concerned {
+        return;
+    }
+    let (session, path) = (session.clone(), Arc::from(path));
+    // a handler must not wait for the client
+    tokio::spawn(async move {
+        if !uris.is_empty() {
+            let (client, params) = (&session.client, SaveFilesParams { uris });
+            client
+                .send_notification::<SaveFilesNotification>(params)
+                .await;
+        }
+        warn_of_unsaved_files(session, path).await;
+    });
+}
+
+/// Names the unsaved files of the edits that concern `seen`, except that file.
+async fn warn_of_unsaved_files(session: Arc<Session>, seen: Arc<Path>) {
+    tokio::time::sleep(adjustable("SAVE", SAVE_PAUSE)).await;
+    let names = list_unsaved_files(&session, &seen);
+    let (verb, them) = match names.len() {
+        0 => return,
+        1 => ("is", "it"),
+        _ => ("are", "them"),
+    };
+    let message = format!(
+        "gantrycd: {} {verb} changed too, but not saved. Save {them} before any apply.",
+        join_briefly(names.len(), names.values())
+    );
+    show_notice(&session.client, MessageType::WARNING, &message).await;
+}
+
+fn list_unsaved_files(session: &Session, seen: &Path) -> BTreeMap<Arc<Path>, Box<str>> {
+    let mut names = BTreeMap::new();
+    session.unsaved_edits.applied.lock().retain(|edit| {
+        if !edit.concerns(seen) {
+            return true;
+        }
+        let mut is_pending = false;
+        for (path, file) in &edit.files {
+            if file.is_unsaved(session, path) {
+                // The user may have discarded a file that is not open, so one save reminds of it.
+                is_pending |= edit.may_save_files || session.documents.contains_key(path);
+                names.insert(path.clone(), file.name.clone());
+            }
+        }
+        is_pending
+    });
+    names.remove(seen);
+    names
+}

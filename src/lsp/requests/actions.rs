@@ -1,0 +1,304 @@
+//! Code actions. If the client supports it, an edit is computed only when the user selects the
+//! action.
+
+use std::collections::BTreeSet;
+use std::hash::{DefaultHasher, Hash, Hasher as _};
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{Source, Span};
+use gantrycd_checks::{CHECK_CODES, Finding, FindingsByFile, describe_old_state};
+use gantrycd_views::ide::{self, OfferedFix};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use tower_lsp::ls_types::{self as lsp, CodeActionKind, Uri};
+
+use crate::analysis::view::{AnalysisView, OpenFile};
+use crate::analysis::workspace_view::{MAX_SEARCHED_STATES, ShownFinding};
+use crate::requests::state_hints::{describe_states, fetch_commands, may_change_with_fetch};
+use crate::requests::web_links::open_command;
+use crate::requests::workspace_edit::{can_apply, workspace_edit};
+use crate::session::Session;
+
+/// Applies all safe fixes of a file. Only offered if the client requests this kind.
+pub(crate) const FIX_ALL: CodeActionKind = CodeActionKind::new("source.fixAll.gantrycd");
+
+/// The data that the client sends back to request the edit of an action.
+#[derive(Serialize, Deserialize)]
+struct CodeActionData {
+    uri: Uri,
+    text_hash: String,
+    start: u32,
+    end: u32,
+    #[serde(default)]
+    named: Vec<Span>,
+    title: String,
+}
+
+pub(crate) fn code_actions(
+    file: &OpenFile,
+    range: lsp::Range,
+    context: &lsp::CodeActionContext,
+) -> Option<lsp::CodeActionResponse> {
+    let span = file.span(range);
+    let named = named_spans(file, &context.diagnostics);
+    let shown = &file.workspace.shown_findings(&file.path);
+    let actions = offered_actions(file, span, &named, context.only.as_deref()).into_iter();
+    let to_action = |(kind, action): (CodeActionKind, OfferedFix)| {
+        let (edit, data) = if file.session.capabilities().resolves_edits {
+            let data = CodeActionData {
+                uri: file.uri.clone(),
+                text_hash: text_hash(file.source),
+                start: span.start,
+                end: span.end,
+                named: named.clone(),
+                title: action.fix.title.clone(),
+            };
+            (None, Some(json!(data)))
+        } else {
+            (Some(workspace_edit(file, &action.fix.edits)?), None)
+        };
+        let is_preferred = kind == CodeActionKind::QUICKFIX && action.fix.is_safe;
+        let finding = action.finding;
+        Some(lsp::CodeActionOrCommand::CodeAction(lsp::CodeAction {
+            title: action.fix.title,
+            kind: Some(kind),
+            diagnostics: finding
+                .and_then(|it| matching_diagnostics(file, shown, it, &context.diagnostics)),
+            edit,
+            is_preferred: is_preferred.then_some(true),
+            data,
+            ..Default::default()
+        }))
+    };
+    let commands = command_actions(file, shown, span, &named, context);
+    Some(actions.filter_map(to_action).chain(commands).collect())
+}
+
+fn touch(a: Span, b: Span) -> bool {
+    a.start <= b.end && b.start <= a.end
+}
+
+/// The findings of one set that the user means. A finding can be shown at an edited line of its block,
+/// and that of a merge has other offsets.
+fn find_selected<'a>(
+    file: &OpenFile,
+    (snapshot, findings): (&Snapshot, &'a FindingsByFile),
+    cursor: Span,
+    named: &[Span],
+) -> Vec<&'a Finding> {
+    let is_meant = |span: Span| touch(span, cursor) || named.contains(&span);
+    let shown = file.workspace.shown_findings(&file.path).into_iter();
+    let meant = shown.filter(|it| is_meant(it.span));
+    let meant = BTreeSet::from_iter(meant.map(|it| it.finding.location.span));
+    let selected = findings
+        .with_relocated(&file.path)
+        .filter(|Finding { location, .. }| {
+            meant.contains(&location.span)
+                || snapshot.span_in_checkout(location).is_some_and(is_meant)
+        });
+    selected.collect()
+}
+
+/// The spans of our diagnostics in a request. Neovim sends those of the whole line, wherever the
+/// cursor is.
+fn named_spans(file: &OpenFile, diagnostics: &[lsp::Diagnostic]) -> Vec<Span> {
+    let is_ours = |diagnostic: &&lsp::Diagnostic| match &diagnostic.code {
+        Some(lsp::NumberOrString::String(code)) => CHECK_CODES.contains(&code.as_str()),
+        _ => false,
+    };
+    let ours = diagnostics.iter().filter(is_ours);
+    ours.map(|diagnostic| file.span(diagnostic.range)).collect()
+}
+
+/// The actions that edit nothing: they open the other repository of a finding, or fetch the states.
+fn command_actions(
+    file: &OpenFile,
+    shown: &[ShownFinding],
+    span: Span,
+    named: &[Span],
+    context: &lsp::CodeActionContext,
+) -> Vec<lsp::CodeActionOrCommand> {
+    let (only, kind) = (context.only.as_ref(), CodeActionKind::QUICKFIX);
+    if only.is_some_and(|only| !only.iter().any(|it| includes_kind(it, &kind))) {
+        return Vec::new();
+    }
+    let sets = file.workspace.current_sets();
+    let findings = Vec::from_iter(sets.flat_map(|set| find_selected(file, set, span, named)));
+
+    let mut commands = Vec::new();
+    if file.session.capabilities().shows_documents
+        && let Some((finding, url)) = findings
+            .iter()
+            .find_map(|it| Some((it, it.link_elsewhere()?)))
+    {
+        let title = "Open the other stack in the browser".to_owned();
+        commands.push((open_command(title, &url), Some(finding)));
+    }
+    let finding = findings.iter().find(|it| may_change_with_fetch(file, it));
+    if finding.is_some() || describe_states(file, span).is_some() {
+        commands.extend(
+            fetch_commands(file)
+                .into_iter()
+                .map(|command| (command, finding)),
+        );
+    }
+    let actions = commands
+        .into_iter()
+        .map(|(command, finding)| lsp::CodeAction {
+            title: command.title.clone(),
+            command: Some(command),
+            kind: Some(kind.clone()),
+            diagnostics: finding
+                .and_then(|it| matching_diagnostics(file, shown, it, &context.diagnostics)),
+            ..Default::default()
+        });
+    actions.map(lsp::CodeActionOrCommand::CodeAction).collect()
+}
+
+/// Adds the edit of an action. `None` if the file changed or the problem is solved.
+pub(crate) fn resolve_action(
+    session: &Session,
+    view: &AnalysisView,
+    mut action: lsp::CodeAction,
+) -> Option<lsp::CodeAction> {
+    let data = CodeActionData::deserialize(action.data.as_ref()?).ok()?;
+    let file = OpenFile::new(session, view, &data.uri)?;
+    if text_hash(file.source) != data.text_hash {
+        return None;
+    }
+    let span: Span = (data.start..data.end).into();
+    let kind = action.kind.as_ref()?;
+    let mut offered =
+        offered_actions(&file, span, &data.named, Some(std::slice::from_ref(kind))).into_iter();
+    let (_, found) = offered.find(|(_, offered)| offered.fix.title == data.title)?;
+    action.edit = Some(workspace_edit(&file, &found.fix.edits)?);
+    Some(action)
+}
+
+/// The actions for a span. `only` has the kinds that the client requests; without it, all kinds.
+fn offered_actions<'a>(
+    file: &OpenFile<'a>,
+    span: Span,
+    named: &[Span],
+    only: Option<&[CodeActionKind]>,
+) -> Vec<(CodeActionKind, OfferedFix<'a>)> {
+    let is_requested = |kind: &CodeActionKind| {
+        only.is_some_and(|only| only.iter().any(|requested| includes_kind(requested, kind)))
+    };
+    let mut actions: Vec<OfferedFix> = Vec::new();
+    for set @ (snapshot, findings) in file.workspace.current_sets() {
+        let selected = Vec::from_iter(
+            find_selected(file, set, span, named)
+                .iter()
+                .map(|it| it.location.span),
+        );
+        let Some(cursor) = file.span_in(snapshot, span).or(selected.first().copied()) else {
+            continue;
+        };
+        let findings = findings
+            .with_relocated(&file.path)
+            .filter(|it| !file.workspace.may_be_replaced(it));
+        let found = ide::actions(snapshot, findings, &file.path, cursor, &selected).into_iter();
+        let mut found = Vec::from_iter(found.filter_map(|OfferedFix { fix, finding }| {
+            Some(OfferedFix {
+                fix: fix.to_checkout(snapshot)?,
+                finding,
+            })
+        }));
+        found.retain(|new| {
+            // An assumed row is no reason to offer an opt-out. And no commit spans two repositories.
+            (new.finding.is_some() || std::ptr::eq(snapshot, file.snapshot))
+                && (snapshot.root == file.snapshot.root
+                    || new
+                        .fix
+                        .edits
+                        .iter()
+                        .all(|it| it.location.path.starts_with(&file.snapshot.root)))
+                && !actions.iter().any(|it| it.fix.title == new.fix.title)
+        });
+        actions.append(&mut found);
+    }
+    // At a deleted block, the opt-out belongs to its neighbour. So all fixes come first.
+    actions.sort_by_key(|action| action.finding.is_none());
+    let actions = actions.into_iter().map(|action| match action.finding {
+        Some(_) => (CodeActionKind::QUICKFIX, with_state_warning(file, action)),
+        None => (CodeActionKind::REFACTOR_REWRITE, action),
+    });
+    let mut offered: Vec<_> = actions
+        .filter(|(kind, _)| only.is_none() || is_requested(kind))
+        .collect();
+    if is_requested(&FIX_ALL) {
+        let findings = file.workspace.unreplaced.with_relocated(&file.path);
+        let fix = ide::fix_all(file.snapshot, findings, &file.path);
+        offered.extend(fix.map(|fix| (FIX_ALL, OfferedFix { fix, finding: None })));
+    }
+    offered.retain(|(_, action)| can_apply(file, &action.fix.edits));
+    offered
+}
+
+/// The fix of a conflict comes from states. The user decides on its title, so that warns if a state or
+/// the code may be old.
+fn with_state_warning<'a>(file: &OpenFile, mut action: OfferedFix<'a>) -> OfferedFix<'a> {
+    if action
+        .finding
+        .is_some_and(|it| file.workspace.may_need_pull(it))
+    {
+        action.fix.title += " (pull first)";
+        return action;
+    }
+    let Some(finding) = action.finding.filter(|it| it.conflict.is_some()) else {
+        return action;
+    };
+    let snapshot = file.snapshot;
+    let settings = snapshot.merged_settings(&file.view.editor_settings).states;
+    let mut stacks = finding
+        .source_stacks()
+        .take(MAX_SEARCHED_STATES)
+        .filter_map(|id| file.workspace.find_stack(id));
+    if let Some(cause) =
+        stacks.find_map(|(snapshot, it)| describe_old_state(snapshot, it, &settings))
+    {
+        action.fix.title += &format!(" (fetch the states first: {cause})");
+    }
+    action
+}
+
+/// Whether a requested kind includes another: `refactor` includes `refactor.rewrite`.
+fn includes_kind(requested: &CodeActionKind, kind: &CodeActionKind) -> bool {
+    let requested = requested.as_str();
+    let rest = kind.as_str().strip_prefix(requested);
+    rest.is_some_and(|rest| requested.is_empty() || rest.is_empty() || rest.starts_with('.'))
+}
+
+/// The diagnostics of a finding, as the client sent them: some clients send only some of their
+/// fields.
+fn matching_diagnostics(
+    file: &OpenFile,
+    shown: &[ShownFinding],
+    finding: &Finding,
+    sent: &[lsp::Diagnostic],
+) -> Option<Vec<lsp::Diagnostic>> {
+    let own = shown
+        .iter()
+        .find(|it| it.finding.location == finding.location)?;
+    let range = file.range(own.span);
+    let code = Some(lsp::NumberOrString::String(finding.code.into()));
+    let matching = sent
+        .iter()
+        .filter(|diagnostic| diagnostic.range == range && diagnostic.code == code);
+    let matching: Vec<_> = matching.cloned().collect();
+    (!matching.is_empty()).then_some(matching)
+}
+
+/// A hash as text, because some clients store numbers with less precision.
+pub(crate) fn hash_text(value: impl Hash) -> String {
+    let mut hasher = DefaultHasher::new();
+    value.hash(&mut hasher);
+    format!("{:016x}", hasher.finish())
+}
+
+/// Identifies the text that a lens or action was computed for. A document version is not enough:
+/// closed files have none, and versions restart when a file is opened.
+pub(crate) fn text_hash(source: &Source) -> String {
+    hash_text(source.text())
+}

@@ -1,0 +1,119 @@
+//! The dependencies between stacks as a call hierarchy: readers call owners.
+
+use std::path::{Path, PathBuf};
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::Span;
+use gantrycd_inputs::project::StackId;
+use gantrycd_views::ide::{self, NavigationTarget, RelatedStack};
+use serde::{Deserialize, Serialize};
+use tower_lsp::ls_types as lsp;
+
+use crate::publish::convert::{location, range};
+use crate::session::Session;
+
+use crate::analysis::view::{AnalysisView, OpenFile};
+
+/// Identifies the stack of an item.
+#[derive(Serialize, Deserialize)]
+struct HierarchyItemData {
+    root: PathBuf,
+    stack: String,
+}
+
+pub(crate) fn prepare(file: &OpenFile, offset: u32) -> Option<Vec<lsp::CallHierarchyItem>> {
+    let (stacks, target) = ide::stacks_at(file.snapshot, &file.path, offset)?;
+    let items: Vec<_> = stacks
+        .iter()
+        .filter_map(|stack| to_hierarchy_item(file.session, file.snapshot, *stack, &target))
+        .collect();
+    (!items.is_empty()).then_some(items)
+}
+
+pub(crate) fn incoming_calls(
+    session: &Session,
+    view: &AnalysisView,
+    item: &lsp::CallHierarchyItem,
+) -> Option<Vec<lsp::CallHierarchyIncomingCall>> {
+    let (snapshot, stack) = find_stack(view, item)?;
+    let readers = ide::reader_stacks(snapshot, stack).into_iter();
+    let calls = readers.filter_map(|reader| {
+        let (from, from_ranges) =
+            to_call(session, snapshot, &reader.target.location.path, &reader)?;
+        Some(lsp::CallHierarchyIncomingCall { from, from_ranges })
+    });
+    Some(calls.collect())
+}
+
+pub(crate) fn outgoing_calls(
+    session: &Session,
+    view: &AnalysisView,
+    item: &lsp::CallHierarchyItem,
+) -> Option<Vec<lsp::CallHierarchyOutgoingCall>> {
+    let (snapshot, stack) = find_stack(view, item)?;
+    let path = session.path_of(&item.uri)?;
+    let file = OpenFile::new(session, view, &item.uri);
+    let item_span = file.map_or(Span::empty_at(0), |file| file.span(item.selection_range));
+    let owners = ide::owner_stacks(snapshot, stack, &path, item_span).into_iter();
+    let calls = owners.filter_map(|owner| {
+        let (to, from_ranges) = to_call(session, snapshot, &path, &owner)?;
+        Some(lsp::CallHierarchyOutgoingCall { to, from_ranges })
+    });
+    Some(calls.collect())
+}
+
+/// The stack of an item. `None` if it was removed.
+fn find_stack<'a>(
+    view: &'a AnalysisView,
+    item: &lsp::CallHierarchyItem,
+) -> Option<(&'a Snapshot, StackId)> {
+    let data = HierarchyItemData::deserialize(item.data.as_ref()?).ok()?;
+    let snapshot = view
+        .snapshots()
+        .find(|snapshot| *snapshot.root == *data.root)?;
+    Some((snapshot, snapshot.stack_id(&data.stack)?))
+}
+
+/// The item of a related stack, and the ranges of the data sources in a file that cause the
+/// dependency.
+fn to_call(
+    session: &Session,
+    snapshot: &Snapshot,
+    path: &Path,
+    related: &RelatedStack,
+) -> Option<(lsp::CallHierarchyItem, Vec<lsp::Range>)> {
+    let mut item = to_hierarchy_item(session, snapshot, related.stack, &related.target)?;
+    if related.is_declared {
+        item.detail.get_or_insert_default().push_str(" (declared)");
+    }
+    let Some(source) = snapshot.source(path) else {
+        return Some((item, vec![lsp::Range::default()]));
+    };
+    let to_range = |span: &Span| range(source, *span, session.capabilities().encoding);
+    Some((item, related.data_sources.iter().map(to_range).collect()))
+}
+
+fn to_hierarchy_item(
+    session: &Session,
+    snapshot: &Snapshot,
+    stack: StackId,
+    target: &NavigationTarget,
+) -> Option<lsp::CallHierarchyItem> {
+    let stack = &snapshot.stacks[stack];
+    let header = location(session, snapshot, &target.location)?;
+    let block = target.block_location();
+    let data = HierarchyItemData {
+        root: snapshot.root.to_path_buf(),
+        stack: stack.name.to_string(),
+    };
+    Some(lsp::CallHierarchyItem {
+        name: stack.name.to_string(),
+        kind: lsp::SymbolKind::MODULE,
+        tags: None,
+        detail: Some(snapshot.relative(&block.path).into()),
+        uri: header.uri,
+        range: location(session, snapshot, &block)?.range,
+        selection_range: header.range,
+        data: Some(serde_json::to_value(data).ok()?),
+    })
+}

@@ -1,0 +1,57 @@
+//! `workspace/executeCommand`.
+
+use std::sync::Arc;
+
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+use tower_lsp::jsonrpc::{Error, Result};
+use tower_lsp::ls_types::ExecuteCommandParams;
+
+use crate::requests::explain;
+use crate::requests::graph;
+use crate::requests::web_links;
+use crate::session::Session;
+use crate::session::notice::notice_text;
+use crate::sources::state_fetch;
+
+pub(crate) const ALL: &[&str] = &[
+    explain::COMMAND,
+    graph::COMMAND,
+    state_fetch::REFRESH_COMMAND,
+    state_fetch::STATUS_COMMAND,
+    web_links::COMMAND,
+];
+
+/// Editors show the error of a command in a notification.
+pub(crate) async fn execute(session: Arc<Session>, params: ExecuteCommandParams) -> Result<Value> {
+    run_command(session, params).await.map_err(|error| Error {
+        message: notice_text(&error.message).into(),
+        ..error
+    })
+}
+
+async fn run_command(session: Arc<Session>, params: ExecuteCommandParams) -> Result<Value> {
+    let token = params.work_done_progress_params.work_done_token;
+    let argument = params
+        .arguments
+        .into_iter()
+        .next()
+        .unwrap_or_else(|| json!({}));
+    match &*params.command {
+        explain::COMMAND => explain::execute(session, parse(argument)?).await,
+        graph::COMMAND => graph::execute(session, parse(argument)?).await,
+        state_fetch::REFRESH_COMMAND => {
+            let result = state_fetch::execute_refresh(session, argument, token).await;
+            result.map_err(|error| Error::invalid_params(error.to_string()))
+        }
+        state_fetch::STATUS_COMMAND => Ok(state_fetch::execute_status(session).await),
+        web_links::COMMAND => web_links::execute(session, parse(argument)?),
+        other => Err(Error::invalid_params(format!(
+            "there is no command {other}"
+        ))),
+    }
+}
+
+fn parse<T: DeserializeOwned>(argument: Value) -> Result<T> {
+    serde_json::from_value(argument).map_err(|error| Error::invalid_params(error.to_string()))
+}

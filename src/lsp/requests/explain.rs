@@ -1,0 +1,92 @@
+//! `gantrycd.explain`: everything known about a resource, as text.
+//!
+//! The argument is `{uri, position}` or `{subject}`, which is an argument of the command `explain`.
+//! The result is `{title, text, root}`, where paths in `text` are relative to `root`, or `{why}` if
+//! there is nothing to explain.
+
+use std::sync::Arc;
+
+use gantrycd_base::text::Encoding;
+use gantrycd_views::report::{Explanation, ValueReport, find_resources, render_text};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use tower_lsp::jsonrpc;
+use tower_lsp::ls_types::{Position, Uri};
+
+use crate::analysis::view::{AnalysisView, OpenFile};
+use crate::analysis::workspace_view::WorkspaceView;
+use crate::protocol::command_error::CommandError;
+use crate::protocol::uri::uri_of;
+use crate::run_blocking;
+use crate::session::Session;
+use crate::session::notice::notice_text;
+
+pub(crate) const COMMAND: &str = "gantrycd.explain";
+
+#[derive(Deserialize)]
+#[serde(untagged)]
+pub(crate) enum ExplainParams {
+    Cursor { uri: Uri, position: Position },
+    Subject { subject: String },
+}
+
+pub(crate) async fn execute(
+    session: Arc<Session>,
+    params: ExplainParams,
+) -> jsonrpc::Result<Value> {
+    let view = session.view().await;
+    let response = run_blocking(move || {
+        let result = explain(&session, &view, &params);
+        Some(result.unwrap_or_else(|reason| json!({ "why": notice_text(&reason.to_string()) })))
+    });
+    Ok(response.await.unwrap_or_default())
+}
+
+fn explain(
+    session: &Session,
+    view: &AnalysisView,
+    params: &ExplainParams,
+) -> Result<Value, CommandError> {
+    match params {
+        ExplainParams::Cursor { uri, position } => {
+            let file = OpenFile::new(session, view, uri).ok_or(CommandError::ForeignFile)?;
+            let at = file
+                .source
+                .position(file.offset(*position), Encoding::Utf32);
+            let path = file.snapshot.relative(&file.path);
+            let subject = format!("{path}:{}:{}", at.line + 1, at.character + 1);
+            explain_subject(file.workspace, &subject)
+        }
+        ExplainParams::Subject { subject } => {
+            let mut first_error = None;
+            for workspace in &view.workspaces {
+                match explain_subject(workspace, subject) {
+                    Ok(found) => return Ok(found),
+                    Err(error) => _ = first_error.get_or_insert(error),
+                }
+            }
+            Err(first_error.unwrap_or(CommandError::NoWorkspace))
+        }
+    }
+}
+
+fn explain_subject(workspace: &WorkspaceView, subject: &str) -> Result<Value, CommandError> {
+    let snapshot = &workspace.snapshot;
+    if let Some(report) = ValueReport::find(snapshot, subject, None) {
+        return Ok(
+            json!({ "title": subject, "text": report.to_text(), "root": uri_of(&snapshot.root) }),
+        );
+    }
+    let found = find_resources(snapshot, subject, &snapshot.root, None)?;
+    let findings: Vec<_> = workspace.findings.all().cloned().collect();
+    let matches = found.matches.iter();
+    let reports: Vec<_> = matches
+        .map(|it| Explanation::new(snapshot, &findings, it))
+        .collect();
+    let title = match &reports[..] {
+        [report] => report.address.to_string(),
+        _ => subject.to_owned(),
+    };
+    let text = render_text(snapshot, subject, &found, &reports, false);
+    Ok(json!({ "title": title, "text": text, "root": uri_of(&snapshot.root) }))
+}

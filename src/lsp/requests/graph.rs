@@ -1,0 +1,117 @@
+//! `gantrycd.showGraph`: the dependency graph of the stacks.
+//!
+//! The argument is `{format, open, stack, depth, realm, uri}`, all optional. The result is
+//! `{format, text}`; with `open`, the client shows the graph, and the result is the `{path}` of its
+//! file.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_views::graph::{DEFAULT_DEPTH, DEFAULT_LINKS, Graph, GraphFormat, Selection};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use tower_lsp::jsonrpc::{Error, ErrorCode};
+use tower_lsp::ls_types::Uri;
+
+use crate::analysis::view::AnalysisView;
+use crate::protocol::command_error::CommandError;
+use crate::protocol::help_pages;
+use crate::protocol::uri::uri_of;
+use crate::requests::actions::hash_text;
+use crate::run_blocking;
+use crate::session::Session;
+use crate::session::notice::open_externally;
+
+pub(crate) const COMMAND: &str = "gantrycd.showGraph";
+
+/// The protocol's `RequestFailed`: the request is valid, but has no result.
+const REQUEST_FAILED: i64 = -32803;
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct ShowGraphParams {
+    #[serde(default = "html")]
+    format: GraphFormat,
+    /// Whether the client shows the graph. Otherwise it receives the text.
+    #[serde(default)]
+    open: bool,
+    /// A glob for the names of stacks.
+    stack: Option<String>,
+    depth: Option<usize>,
+    realm: Option<String>,
+    /// A file or folder of the workspace. Default: the first workspace with stacks.
+    uri: Option<Uri>,
+}
+
+fn html() -> GraphFormat {
+    GraphFormat::Html
+}
+
+pub(crate) async fn execute(
+    session: Arc<Session>,
+    params: ShowGraphParams,
+) -> Result<Value, Error> {
+    let globs: Vec<_> = params.stack.iter().cloned().collect();
+    let depth = params.depth.unwrap_or(DEFAULT_DEPTH);
+    let selection = Selection::new(&globs, depth, params.realm.as_deref())
+        .map_err(|error| Error::invalid_params(error.to_string()))?;
+    let view = session.complete_view().await;
+    let path = params
+        .uri
+        .as_ref()
+        .and_then(|it| session.path_of(it))
+        .unwrap_or_default();
+    let render = move || {
+        let snapshot = select_snapshot(&view, params.uri.as_ref().zip(Some(&path)));
+        Some(snapshot.and_then(|it| render_graph(it, &selection, params.format, params.open)))
+    };
+    let result = run_blocking(render).await;
+    let result = result.unwrap_or(Err(CommandError::ShuttingDown));
+    let response = result.map_err(|error| Error {
+        code: ErrorCode::ServerError(REQUEST_FAILED),
+        message: error.to_string().into(),
+        data: None,
+    })?;
+    if let Some(path) = response["path"].as_str() {
+        let message = format!("The graph of the stacks is in {path}");
+        tokio::spawn(open_externally(session, uri_of(Path::new(path)), message));
+    }
+    Ok(response)
+}
+
+fn select_snapshot<'a>(
+    view: &'a AnalysisView,
+    file: Option<(&Uri, &PathBuf)>,
+) -> Result<&'a Snapshot, CommandError> {
+    let Some((uri, path)) = file else {
+        let with_stacks = view
+            .snapshots()
+            .find(|snapshot| !snapshot.stacks.is_empty());
+        let snapshot = with_stacks.or_else(|| view.snapshots().next());
+        return snapshot.ok_or(CommandError::NoWorkspace);
+    };
+    view.find_snapshot(path)
+        .ok_or_else(|| CommandError::ForeignUri(uri.as_str().into()))
+}
+
+fn render_graph(
+    snapshot: &Snapshot,
+    selection: &Selection,
+    format: GraphFormat,
+    open: bool,
+) -> Result<Value, CommandError> {
+    let graph = Graph::new(snapshot, selection)?;
+    let text = snapshot
+        .stacks
+        .redaction()
+        .apply(graph.render(format, DEFAULT_LINKS));
+    if !open {
+        return Ok(json!({ "format": format, "text": text, "root": uri_of(&snapshot.root) }));
+    }
+    let directory = help_pages::cache_directory().ok_or(CommandError::NoCacheDirectory)?;
+    let name = format!("graph-{}.{}", hash_text(&snapshot.root), format.extension());
+    let path = help_pages::write_file(&directory, &name, &text)
+        .map_err(|error| CommandError::Write(name, error))?;
+    Ok(json!({ "path": path }))
+}

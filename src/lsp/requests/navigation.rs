@@ -1,0 +1,70 @@
+//! Definitions, references and document links.
+
+use gantrycd_base::text::Span;
+use gantrycd_views::ide::{self, NavigationTarget};
+use tower_lsp::ls_types as lsp;
+
+use crate::analysis::view::OpenFile;
+
+pub(crate) fn definition(file: &OpenFile, offset: u32) -> Option<lsp::GotoDefinitionResponse> {
+    let find = |file: &OpenFile| ide::definition(file.snapshot, &file.path, offset);
+    let definition = find(file).or_else(|| find(&file.in_window()?))?;
+    let targets = definition.targets.iter();
+    if !file.session.capabilities().definition_links {
+        let locations = targets.filter_map(|target| file.location(&target.location));
+        return Some(lsp::GotoDefinitionResponse::Array(locations.collect()));
+    }
+    let to_link = |target: &NavigationTarget| {
+        let header = file.location(&target.location)?;
+        Some(lsp::LocationLink {
+            origin_selection_range: Some(file.range(definition.span)),
+            target_uri: header.uri,
+            target_range: file.location(&target.block_location())?.range,
+            target_selection_range: header.range,
+        })
+    };
+    let links = targets.filter_map(to_link).collect();
+    Some(lsp::GotoDefinitionResponse::Link(links))
+}
+
+pub(crate) fn references(
+    file: &OpenFile,
+    offset: u32,
+    with_declaration: bool,
+) -> Option<Vec<lsp::Location>> {
+    let mut targets = ide::references(file.snapshot, &file.path, offset, with_declaration);
+    if let Some(window) = file.in_window() {
+        let all =
+            ide::references(window.snapshot, &file.path, offset, with_declaration).into_iter();
+        targets.extend(all.filter(|it| !it.location.path.starts_with(&file.snapshot.root)));
+    }
+    for (snapshot, findings) in file.workspace.current_sets() {
+        let Some(cursor) = file.span_in(snapshot, Span::empty_at(offset as usize)) else {
+            continue;
+        };
+        for mut victim in
+            ide::victims_at(snapshot, findings.with_relocated(&file.path), cursor.start)
+        {
+            if let Some(span) = snapshot.span_in_checkout(&victim.location) {
+                victim.location.span = span;
+                targets.push(victim);
+            }
+        }
+    }
+    targets.sort();
+    targets.dedup();
+    let locations = Vec::from_iter(targets.iter().filter_map(|it| file.location(&it.location)));
+    (!locations.is_empty()).then_some(locations)
+}
+
+pub(crate) fn document_links(file: &OpenFile) -> Option<Vec<lsp::DocumentLink>> {
+    let links = ide::links(file.snapshot, &file.path)
+        .into_iter()
+        .map(|found| lsp::DocumentLink {
+            range: file.range(found.span),
+            target: file.link(&found.target.location),
+            tooltip: Some(found.tooltip),
+            data: None,
+        });
+    Some(links.filter(|link| link.target.is_some()).collect())
+}

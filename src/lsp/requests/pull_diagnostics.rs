@@ -1,0 +1,109 @@
+//! Responses to requests for diagnostics, of one document or of all files.
+//!
+//! Each list has an id, the hash of its content. If the client already has the list, the response
+//! is only that nothing changed.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use futures::future::Either;
+use tower_lsp::ls_types::{self as lsp, Uri};
+
+use crate::analysis::draft;
+use crate::requests::actions::hash_text;
+use crate::session::Session;
+
+use crate::analysis::view::AnalysisView;
+
+pub(crate) async fn document_report(
+    session: &Arc<Session>,
+    params: &lsp::DocumentDiagnosticParams,
+) -> lsp::DocumentDiagnosticReportResult {
+    let path = session
+        .path_of(&params.text_document.uri)
+        .unwrap_or_default();
+    let early = draft::diagnostics(session, path.as_path().into());
+    let items = match session.view_or(early).await {
+        Either::Left(view) => view.diagnostics(session, &path),
+        Either::Right((_, diagnostics)) => {
+            session.record_change(|changes| changes.has_sent_draft = true);
+            diagnostics
+        }
+    };
+    let id = result_id(&items);
+    let report = if params.previous_result_id.as_ref() == Some(&id) {
+        lsp::RelatedUnchangedDocumentDiagnosticReport {
+            related_documents: None,
+            unchanged_document_diagnostic_report: unchanged(id),
+        }
+        .into()
+    } else {
+        lsp::RelatedFullDocumentDiagnosticReport {
+            related_documents: None,
+            full_document_diagnostic_report: full(id, items),
+        }
+        .into()
+    };
+    lsp::DocumentDiagnosticReportResult::Report(report)
+}
+
+/// The diagnostics of all files that have some, and empty lists for files whose problems are
+/// solved.
+pub(crate) fn workspace_report(
+    session: &Session,
+    view: &AnalysisView,
+    params: &lsp::WorkspaceDiagnosticParams,
+) -> lsp::WorkspaceDiagnosticReportResult {
+    // The key is the path, because the client may spell a URI in another way.
+    let mut files: BTreeMap<PathBuf, (Uri, Option<&String>)> = BTreeMap::new();
+    for path in view.files_with_findings() {
+        if let Some(uri) = session.uri_of(path) {
+            files.insert(path.to_path_buf(), (uri, None));
+        }
+    }
+    for previous in &params.previous_result_ids {
+        if let Some(path) = session.path_of(&previous.uri) {
+            files.insert(path, (previous.uri.clone(), Some(&previous.value)));
+        }
+    }
+    let reports = files.into_iter().map(|(path, (uri, previous_id))| {
+        let items = view.diagnostics(session, &path);
+        let id = result_id(&items);
+        let version = view.document_versions.get(&*path).copied().map(i64::from);
+        if previous_id == Some(&id) {
+            lsp::WorkspaceUnchangedDocumentDiagnosticReport {
+                uri,
+                version,
+                unchanged_document_diagnostic_report: unchanged(id),
+            }
+            .into()
+        } else {
+            lsp::WorkspaceFullDocumentDiagnosticReport {
+                uri,
+                version,
+                full_document_diagnostic_report: full(id, items),
+            }
+            .into()
+        }
+    });
+    lsp::WorkspaceDiagnosticReportResult::Report(lsp::WorkspaceDiagnosticReport {
+        items: reports.collect(),
+    })
+}
+
+/// The id of a list of diagnostics.
+fn result_id(diagnostics: &[lsp::Diagnostic]) -> String {
+    hash_text(serde_json::to_string(diagnostics).unwrap_or_default())
+}
+
+fn unchanged(result_id: String) -> lsp::UnchangedDocumentDiagnosticReport {
+    lsp::UnchangedDocumentDiagnosticReport { result_id }
+}
+
+fn full(id: String, items: Vec<lsp::Diagnostic>) -> lsp::FullDocumentDiagnosticReport {
+    lsp::FullDocumentDiagnosticReport {
+        result_id: Some(id),
+        items,
+    }
+}

@@ -1,0 +1,110 @@
+//! `textDocument/prepareRename` and `textDocument/rename`.
+//!
+//! A refusal is an error, because editors show its message. Without a name at the cursor, the result
+//! is null, so that an editor can ask another server.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use gantrycd_views::ide;
+use tower_lsp::jsonrpc::{Error, ErrorCode, Result};
+use tower_lsp::ls_types as lsp;
+
+use crate::run_blocking;
+use crate::session::Session;
+use crate::session::notice::{notice_text, show_notice};
+
+use crate::analysis::view::{AnalysisView, OpenFile};
+use crate::requests::workspace_edit::workspace_edit;
+
+/// The protocol's code for a valid request that has failed.
+const REQUEST_FAILED: ErrorCode = ErrorCode::ServerError(-32803);
+
+const NO_INDEX: &str = "Readers in other repositories are unknown without an organization index.";
+const NO_ANSWER: &str = "Cannot rename the output: the organization index does not answer, \
+                         so its readers in other repositories are unknown.";
+
+pub(crate) async fn prepare(
+    session: Arc<Session>,
+    at: lsp::TextDocumentPositionParams,
+) -> Result<Option<lsp::PrepareRenameResponse>> {
+    respond(session, at, |file, offset| {
+        let span = ide::prepare_rename(file.snapshot, &file.path, offset).map_err(refusal)?;
+        Ok(span.map(|span| lsp::PrepareRenameResponse::Range(file.range(span))))
+    })
+    .await
+}
+
+pub(crate) async fn rename(
+    session: Arc<Session>,
+    params: lsp::RenameParams,
+) -> Result<Option<lsp::WorkspaceEdit>> {
+    let compute = || {
+        let (at, name) = (
+            params.text_document_position.clone(),
+            params.new_name.clone(),
+        );
+        respond(session.clone(), at, move |file, offset| {
+            let rename = ide::rename(file.snapshot, &file.path, offset, &name).map_err(refusal)?;
+            for edit in rename.iter().flat_map(|rename| &rename.edits) {
+                check_current(file.view, &edit.location.path)?;
+            }
+            Ok(rename.and_then(|it| Some((workspace_edit(file, &it.edits)?, it))))
+        })
+    };
+    let mut renamed = compute().await?;
+    if let Some((_, rename)) = renamed.as_mut().filter(|(_, it)| !it.owners.is_empty()) {
+        if !session.index.has_server() {
+            rename.notes.push(NO_INDEX.to_owned());
+        } else if session.index.ask_for(&rename.owners).await {
+            renamed = compute().await?;
+        } else {
+            return Err(refusal(NO_ANSWER));
+        }
+    }
+    let Some((edit, rename)) = renamed else {
+        return Ok(None);
+    };
+    if !rename.notes.is_empty() {
+        let message = format!("gantrycd: {}", rename.notes.join(" "));
+        show_notice(&session.client, lsp::MessageType::INFO, &message).await;
+    }
+    Ok(Some(edit))
+}
+
+/// Waits until all stacks are loaded, because any of them can have a reference.
+async fn respond<T: Send + 'static>(
+    session: Arc<Session>,
+    at: lsp::TextDocumentPositionParams,
+    answer: impl FnOnce(&OpenFile, u32) -> Result<Option<T>> + Send + 'static,
+) -> Result<Option<T>> {
+    let view = session.complete_view().await;
+    check_current(
+        &view,
+        &session.path_of(&at.text_document.uri).unwrap_or_default(),
+    )?;
+    let result = run_blocking(move || {
+        let file = OpenFile::new(&session, &view, &at.text_document.uri)?;
+        answer(&file, file.offset(at.position)).transpose()
+    });
+    result.await.transpose()
+}
+
+/// The client would apply the edits of the file to the older text of its document.
+fn check_current(view: &AnalysisView, path: &Path) -> Result<()> {
+    if view.outdated_documents.contains(path) {
+        return Err(refusal(format!(
+            "Cannot rename: {} has changed on disk. Reload or close it in the editor.",
+            path.display()
+        )));
+    }
+    Ok(())
+}
+
+fn refusal(message: impl ToString) -> Error {
+    Error {
+        code: REQUEST_FAILED,
+        message: notice_text(&message.to_string()).into(),
+        data: None,
+    }
+}

@@ -1,0 +1,41 @@
+//! Search for resources and stacks in all workspaces.
+
+use gantrycd_base::text::escape_control_characters;
+use gantrycd_network::fetch::CancelToken;
+use gantrycd_views::ide::{self, FoundSymbol, MAX_SYMBOLS};
+use tower_lsp::ls_types as lsp;
+
+use crate::analysis::view::AnalysisView;
+use crate::publish::convert::location;
+use crate::session::Session;
+
+pub(crate) fn symbols(
+    session: &Session,
+    view: &AnalysisView,
+    query: &str,
+    cancel: &CancelToken,
+) -> Vec<lsp::WorkspaceSymbol> {
+    let mut found = Vec::new();
+    for snapshot in view.snapshots() {
+        let symbols = ide::symbols(snapshot, query, &|| cancel.is_cancelled()).into_iter();
+        found.extend(symbols.map(|symbol| (snapshot, symbol)));
+    }
+    found.sort_by_key(|(_, symbol)| symbol.rank);
+    found.truncate(MAX_SYMBOLS);
+    let to_symbol = |(snapshot, symbol): (_, FoundSymbol)| {
+        Some(lsp::WorkspaceSymbol {
+            location: lsp::OneOf::Left(location(session, snapshot, &symbol.location)?),
+            name: escape_control_characters(&symbol.name),
+            // kinds that every client knows
+            kind: match symbol.kind {
+                ide::SymbolKind::Stack => lsp::SymbolKind::MODULE,
+                ide::SymbolKind::Resource => lsp::SymbolKind::CLASS,
+                ide::SymbolKind::DataSource => lsp::SymbolKind::VARIABLE,
+            },
+            tags: None,
+            container_name: symbol.container.as_deref().map(escape_control_characters),
+            data: None,
+        })
+    };
+    found.into_iter().filter_map(to_symbol).collect()
+}

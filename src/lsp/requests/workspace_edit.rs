@@ -1,0 +1,88 @@
+//! Converts edits to the form of the protocol that the client supports.
+
+use std::collections::HashMap;
+use std::path::Path;
+
+use gantrycd_checks::{Edit, align_edits};
+use tower_lsp::ls_types::{self as lsp, Uri};
+
+use crate::analysis::view::OpenFile;
+use crate::publish::convert;
+use crate::publish::unsaved_edits::note_offer;
+
+/// Whether the client can create all new files, and has the text that the edits were made for.
+pub(crate) fn can_apply(file: &OpenFile, edits: &[Edit]) -> bool {
+    let capabilities = file.session.capabilities();
+    let creates_files = capabilities.creates_files && capabilities.document_changes;
+    edits.iter().map(|edit| &edit.location.path).all(|path| {
+        !file.view.outdated_documents.contains(path)
+            && (creates_files || file.snapshot.source(path).is_some())
+    })
+}
+
+/// `None` unless the client [can apply](can_apply) the edits.
+pub(crate) fn workspace_edit(file: &OpenFile, edits: &[Edit]) -> Option<lsp::WorkspaceEdit> {
+    if !can_apply(file, edits) {
+        return None;
+    }
+    let edits = &align_edits(file.snapshot, edits);
+    note_offer(file, edits);
+    let (session, capabilities) = (file.session, file.session.capabilities());
+    let mut files: Vec<(&Path, Vec<lsp::TextEdit>)> = Vec::new();
+    let mut positions = HashMap::new();
+    let mut new_files = Vec::new();
+    for edit in edits {
+        let path = &*edit.location.path;
+        let range = match file.snapshot.source(path) {
+            Some(source) => convert::range(source, edit.location.span, capabilities.encoding),
+            None => {
+                new_files.push(create_file(session.uri_of(path)?));
+                lsp::Range::default()
+            }
+        };
+        let text_edit = lsp::TextEdit::new(range, edit.new_text.clone());
+        let position = *positions.entry(path).or_insert_with(|| {
+            files.push((path, Vec::new()));
+            files.len() - 1
+        });
+        files[position].1.push(text_edit);
+    }
+    // The protocol allows any order, but simple clients apply the edits from the last to the first.
+    for (_, edits) in &mut files {
+        edits.sort_by_key(|edit| edit.range.start);
+    }
+    let files = files.into_iter();
+    if !capabilities.document_changes {
+        let changes = files.map(|(path, edits)| Some((session.uri_of(path)?, edits)));
+        return Some(lsp::WorkspaceEdit::new(changes.collect::<Option<_>>()?));
+    }
+    let edits = files.map(|(path, edits)| {
+        Some(lsp::TextDocumentEdit {
+            text_document: lsp::OptionalVersionedTextDocumentIdentifier {
+                uri: session.uri_of(path)?,
+                version: file.view.document_versions.get(path).copied(),
+            },
+            edits: edits.into_iter().map(lsp::OneOf::Left).collect(),
+        })
+    });
+    let edits: Vec<_> = edits.collect::<Option<_>>()?;
+    let changes = if new_files.is_empty() {
+        lsp::DocumentChanges::Edits(edits)
+    } else {
+        let edits = edits.into_iter().map(lsp::DocumentChangeOperation::Edit);
+        lsp::DocumentChanges::Operations(new_files.into_iter().chain(edits).collect())
+    };
+    Some(lsp::WorkspaceEdit {
+        document_changes: Some(changes),
+        ..Default::default()
+    })
+}
+
+/// Without options, the client refuses to overwrite a file that exists by now.
+fn create_file(uri: Uri) -> lsp::DocumentChangeOperation {
+    lsp::DocumentChangeOperation::Op(lsp::ResourceOp::Create(lsp::CreateFile {
+        uri,
+        options: None,
+        annotation_id: None,
+    }))
+}

@@ -1,0 +1,159 @@
+//! Receives the settings of the editor: with `initialize`, with `workspace/didChangeConfiguration`,
+//! and in answer to `workspace/configuration`.
+
+use std::sync::Arc;
+
+use gantrycd_checks::read_editor_settings;
+use gantrycd_inputs::settings::Settings;
+use serde_json::Value;
+use tower_lsp::ls_types::{ConfigurationItem, MessageType};
+
+use crate::session::Session;
+use crate::session::notice::show_notice;
+
+/// The section of the editor's settings that belongs to gantrycd.
+const SECTION: &str = "gantrycd";
+
+/// The settings that the client sent.
+#[derive(Default)]
+pub(crate) struct ReceivedSettings {
+    /// The settings from `initialize`. They apply if the client sends no others.
+    initial: Value,
+    /// The settings that apply.
+    current: Value,
+    /// Increases with each change and each request. Only the answer to the latest request applies.
+    revision: u64,
+}
+
+/// The settings for gantrycd: those in our section, or all if the client sends them without it.
+fn own_settings(sent: &Value) -> Option<&Value> {
+    match sent.get(SECTION) {
+        Some(section) => Some(section).filter(|it| !it.is_null()),
+        None => Some(sent).filter(|it| Settings::are_meant(it)),
+    }
+}
+
+impl Session {
+    /// Stores the settings from `initialize`.
+    pub(crate) fn set_initial_settings(&self, options: Option<&Value>) {
+        let mut options = options.cloned().unwrap_or_default();
+        self.state_fetcher.take_trust(&mut options);
+        let section = options.get(SECTION).unwrap_or(&options);
+        self.received_settings.lock().initial = section.clone();
+    }
+
+    /// Applies the settings from `initialize`, and asks the client for changes.
+    pub(crate) fn load_settings(self: &Arc<Self>) {
+        self.update_settings(Value::Null, None);
+        if self.capabilities().registers_settings {
+            let method = "workspace/didChangeConfiguration";
+            // a client that refuses can still send settings
+            self.register("gantrycd-settings", method, None);
+        }
+        if self.capabilities().provides_settings {
+            self.request_configuration();
+        }
+    }
+
+    /// Handles `workspace/didChangeConfiguration`. If it has no settings, requests them.
+    pub(crate) fn change_settings(self: &Arc<Self>, sent: &Value) {
+        match own_settings(sent) {
+            Some(settings) => self.update_settings(settings.clone(), None),
+            None if self.capabilities().provides_settings => self.request_configuration(),
+            None => self.update_settings(Value::Null, None),
+        }
+    }
+
+    fn request_configuration(self: &Arc<Self>) {
+        let revision = {
+            let mut configuration = self.received_settings.lock();
+            configuration.revision += 1;
+            configuration.revision
+        };
+        let session = self.clone();
+        // a handler must not wait for the client
+        tokio::spawn(async move {
+            let item = ConfigurationItem {
+                scope_uri: None,
+                section: Some(SECTION.into()),
+            };
+            if let Ok(answer) = session.client.configuration(vec![item]).await {
+                let settings = answer.into_iter().next().unwrap_or_default();
+                session.update_settings(settings, Some(revision));
+            }
+        });
+    }
+
+    /// Applies settings; null stands for those from `initialize`. `requested` is the revision of
+    /// the request that they answer.
+    fn update_settings(&self, mut settings: Value, requested: Option<u64>) {
+        let mut received = self.received_settings.lock();
+        if requested.is_some_and(|revision| revision != received.revision) {
+            return;
+        }
+        received.revision += 1;
+        if settings.is_null() {
+            settings.clone_from(&received.initial);
+        }
+        let was_trusted = self.state_fetcher.is_trusted();
+        self.state_fetcher.take_trust(&mut settings);
+        self.index.take_server(&mut settings);
+        if received.current == settings && self.state_fetcher.is_trusted() == was_trusted {
+            return;
+        }
+        let (editor_settings, mistakes) = match &settings {
+            Value::Null => Default::default(),
+            settings => read_editor_settings(settings),
+        };
+        received.current = settings;
+        // recorded while the lock is held, so that settings apply in order
+        self.record_change(|changes| {
+            let settings = changes.editor_settings.insert(Arc::new(editor_settings));
+            for draft in &*self.drafts.borrow() {
+                draft.editor_settings.lock().clone_from(settings);
+            }
+        });
+        drop(received);
+        if !mistakes.is_empty() {
+            let client = self.client.clone();
+            let message = format!("gantrycd settings: {}", mistakes.join(" "));
+            tokio::spawn(async move { show_notice(&client, MessageType::WARNING, &message).await });
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn settings_in_our_section_or_without_one() {
+        let checks = json!({ "checks": { "syntax": "off" } });
+        let among_others = json!({ "gantrycd": checks, "other": { "checks": 1 } });
+        assert_eq!(own_settings(&among_others), Some(&checks));
+        assert_eq!(own_settings(&checks), Some(&checks));
+        let misspelt = json!({ "cheks": {} });
+        assert_eq!(own_settings(&misspelt), Some(&misspelt));
+        let empty = json!({ "gantrycd": {} });
+        assert_eq!(
+            own_settings(&empty),
+            Some(&json!({})),
+            "an empty section counts"
+        );
+    }
+
+    #[test]
+    fn none_of_own_settings() {
+        for sent in [
+            json!(null),
+            json!({}),
+            json!({ "gantrycd": null }),
+            json!({ "editor": { "tabSize": 2 } }),
+            json!([]),
+        ] {
+            assert_eq!(own_settings(&sent), None, "{sent}");
+        }
+    }
+}

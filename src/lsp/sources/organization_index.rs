@@ -1,0 +1,239 @@
+//! Asks the organization index for the stacks of the open files.
+//!
+//! This is a task of its own, so only the rename of an output waits for the database. An answer
+//! reaches the analysis like a changed state.
+
+mod link;
+mod workspace_answers;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::durations::adjustable;
+use gantrycd_inputs::project::StackId;
+use gantrycd_network::elsewhere::IndexFacts;
+use gantrycd_network::organization_index::{IndexServer, ServerUrlError};
+use parking_lot::Mutex;
+use serde_json::Value;
+use tokio::sync::{oneshot, watch};
+use tokio::time::{Instant, sleep_until, timeout};
+use tower_lsp::ls_types::MessageType;
+
+use crate::session::Session;
+use crate::session::notice::show_notice;
+use link::IndexLink;
+pub(crate) use link::IndexStatus;
+use workspace_answers::WorkspaceAnswers;
+
+/// The keys of an edit are asked for after this time, so that not each letter causes a query.
+const EDIT_DELAY: Duration = Duration::from_secs(2);
+
+/// While the user works, older answers are asked for again.
+const MAX_ANSWER_AGE: Duration = Duration::from_secs(10 * 60);
+
+/// The longest time that a request waits for an answer.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
+
+/// `None` if the user has set no server.
+type ServerChoice = Option<Result<IndexServer, ServerUrlError>>;
+
+/// The input and the results of the task.
+#[derive(Default)]
+pub(crate) struct IndexChannel {
+    server: watch::Sender<ServerChoice>,
+    /// By the root of the workspace.
+    facts: Mutex<BTreeMap<Arc<Path>, Arc<IndexFacts>>>,
+    status: Mutex<IndexStatus>,
+    requests: watch::Sender<StackRequests>,
+}
+
+/// The stacks without an open file that requests have needed in this session.
+#[derive(Default)]
+struct StackRequests {
+    stacks: BTreeSet<StackId>,
+    /// The waiting requests. Each gets `true` if the index has answered.
+    waiting: Vec<oneshot::Sender<bool>>,
+}
+
+impl IndexChannel {
+    /// Removes `index.server` from the editor's settings, so that no message can show its password.
+    /// Without that setting, the environment counts.
+    pub(crate) fn take_server(&self, settings: &mut Value) {
+        let section = settings.get_mut("index").and_then(Value::as_object_mut);
+        let chosen = match section.and_then(|section| section.remove("server")) {
+            Some(Value::String(url)) => IndexServer::parse(&url),
+            Some(Value::Null) | None => IndexServer::from_environment(),
+            Some(_) => Err(ServerUrlError::Scheme),
+        };
+        let chosen = chosen.transpose();
+        self.server
+            .send_if_modified(|current| std::mem::replace(current, chosen.clone()) != chosen);
+    }
+
+    pub(crate) fn has_server(&self) -> bool {
+        self.server.borrow().is_some()
+    }
+
+    /// Asks for some stacks. Returns whether the next analysis has the answers.
+    pub(crate) async fn ask_for(&self, stacks: &BTreeSet<StackId>) -> bool {
+        let (sender, has_answers) = oneshot::channel();
+        self.requests.send_modify(|requests| {
+            requests.stacks.extend(stacks);
+            requests.waiting.push(sender);
+        });
+        let limit = adjustable("INDEX_REQUEST", REQUEST_TIMEOUT);
+        timeout(limit, has_answers).await == Ok(Ok(true))
+    }
+
+    pub(crate) fn facts(&self, root: &Path) -> Option<Arc<IndexFacts>> {
+        self.facts.lock().get(root).cloned()
+    }
+
+    pub(crate) fn status(&self) -> IndexStatus {
+        self.status.lock().clone()
+    }
+}
+
+/// Follows the setting for the server until the process ends.
+pub(crate) async fn run(session: Arc<Session>) {
+    let mut choices = session.index.server.subscribe();
+    loop {
+        let choice = choices.borrow_and_update().clone();
+        let work = async {
+            match choice {
+                Some(Ok(server)) => IndexTask::new(&session, server).run().await,
+                None => {}
+                Some(Err(error)) => {
+                    let message =
+                        format!("The URL of the organization index is not valid: {error}.");
+                    show_notice(&session.client, MessageType::WARNING, &message).await;
+                }
+            }
+            std::future::pending().await
+        };
+        tokio::select! {
+            () = work => {}
+            _ = choices.changed() => {}
+        }
+        session.index.facts.lock().clear();
+        session.set_index_status(IndexStatus::default());
+    }
+}
+
+impl Session {
+    fn set_index_status(&self, status: IndexStatus) {
+        *self.index.status.lock() = status;
+        self.record_change(|_| {});
+    }
+
+    /// Returns whether the published rows of own stacks have changed.
+    fn set_index_facts(&self, root: &Arc<Path>, facts: IndexFacts) -> bool {
+        let previous = self.index.facts(root).unwrap_or_default();
+        let has_other_rows = previous.own_rows != facts.own_rows;
+        if *previous != facts {
+            self.index.facts.lock().insert(root.clone(), facts.into());
+            self.record_change(|_| {});
+        }
+        has_other_rows
+    }
+}
+
+/// The work for one server.
+struct IndexTask<'a> {
+    session: &'a Session,
+    link: IndexLink<'a>,
+    workspaces: BTreeMap<Arc<Path>, WorkspaceAnswers>,
+    /// Answers of an earlier session are shown at once, and asked for again.
+    started: SystemTime,
+}
+
+impl<'a> IndexTask<'a> {
+    fn new(session: &'a Session, server: IndexServer) -> Self {
+        Self {
+            session,
+            link: IndexLink::new(session, server),
+            workspaces: BTreeMap::new(),
+            started: SystemTime::now(),
+        }
+    }
+
+    async fn run(mut self) {
+        let mut waiting = Vec::new();
+        loop {
+            (self.session.index.requests).send_modify(|it| waiting.append(&mut it.waiting));
+            let paths = self.session.open_paths();
+            let view = self.session.complete_view().await;
+            let (revision, snapshots) = (view.revision, Vec::from_iter(view.snapshots().cloned()));
+            drop(view);
+            let mut has_new_keys = false;
+            for snapshot in snapshots {
+                has_new_keys |= self.update(snapshot, &paths).await.unwrap_or_default();
+            }
+            if !has_new_keys {
+                for request in waiting.drain(..) {
+                    _ = request.send(!self.link.is_failing());
+                }
+                self.wait(revision, &paths).await;
+            }
+        }
+    }
+
+    /// Passes on the known answers, and asks for the missing ones. Returns whether a stack got other
+    /// rows, and so other keys. `None` if the server is shutting down.
+    async fn update(&mut self, snapshot: Snapshot, paths: &BTreeSet<Arc<Path>>) -> Option<bool> {
+        let root = snapshot.root.clone();
+        let mut known = match self.workspaces.remove(&root) {
+            Some(known) => known,
+            None => WorkspaceAnswers::load(self.link.server(), &root).await?,
+        };
+        self.link.remember_answer(known.answered_at());
+        let requested = self.session.index.requests.borrow().stacks.clone();
+        let question = known.question(snapshot, paths.clone(), requested).await?;
+        let facts = known.facts(&question, self.link.is_failing()).await?;
+        let mut has_new_keys = self.session.set_index_facts(&root, facts);
+
+        let oldest = self.started.max(SystemTime::now() - MAX_ANSWER_AGE);
+        while self.link.may_ask() {
+            // If the clock is set back, a new answer must still count.
+            let query = known.open_query(&question, oldest.min(SystemTime::now()));
+            if query.is_empty() && !self.link.is_failing() {
+                break;
+            }
+            if let Some(answers) = self.link.ask(&query).await {
+                known.add(answers).await;
+            }
+            let facts = known.facts(&question, self.link.is_failing()).await?;
+            has_new_keys |= self.session.set_index_facts(&root, facts);
+        }
+        self.workspaces.insert(root, known);
+        Some(has_new_keys)
+    }
+
+    /// Waits until the user opens a file, a request needs a stack, an edit is old enough, or the next
+    /// attempt is due.
+    async fn wait(&mut self, revision: u64, paths: &BTreeSet<Arc<Path>>) {
+        let mut views = self.session.view.subscribe();
+        let mut requests = self.session.index.requests.subscribe();
+        let (mut due, mut has_edit) = (self.link.retry_at(), false);
+        loop {
+            if !has_edit && views.borrow_and_update().revision > revision {
+                let after_edit = Instant::now() + EDIT_DELAY;
+                (due, has_edit) = (due.into_iter().chain([after_edit]).min(), true);
+            }
+            if !self.session.open_paths().is_subset(paths)
+                || !requests.borrow_and_update().waiting.is_empty()
+            {
+                return;
+            }
+            tokio::select! {
+                _ = views.changed() => {}
+                _ = requests.changed() => {}
+                () = self.link.close_when_idle() => {}
+                () = sleep_until(due.unwrap_or_else(Instant::now)), if due.is_some() => return,
+            }
+        }
+    }
+}

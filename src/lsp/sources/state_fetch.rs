@@ -1,0 +1,415 @@
+//! Fetches states and modules for the editor: by command, after a save, regularly, or to keep them
+//! current.
+//!
+//! Only one fetch runs at a time. If the editor does not trust the workspace, no program runs in
+//! it. All programs end with the server.
+
+mod consent;
+mod history;
+mod keep_current;
+mod messages;
+mod request;
+mod settings;
+mod summary;
+
+use std::collections::{BTreeSet, HashMap};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicI32, Ordering};
+use std::time::{Duration, SystemTime};
+
+use gantrycd_base::files::file_name;
+use gantrycd_network::fetch::{
+    CancelToken, FailureKind, FetchOutcome, FetchProgress, FetchRun, FetchSummary, FetchTarget,
+    Logins, PackageRun, stack_states_json,
+};
+use parking_lot::{MappedMutexGuard, Mutex, MutexGuard};
+use serde_json::{Value, json};
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep, timeout};
+use tower_lsp::ls_types::{MessageType, ProgressToken};
+
+use crate::protocol::command_error::CommandError;
+use crate::session::Session;
+use crate::session::notice::show_notice;
+use crate::sources::file_watcher::FileChanges;
+use consent::{Answer, Consents};
+use history::FetchHistory;
+pub(crate) use keep_current::keep_current;
+use request::{FetchRequest, WorkspaceTargets};
+pub(crate) use settings::run_periodic_fetch;
+use summary::RefreshSummary;
+
+/// Fetches states and modules. [`FetchRequest`] is its argument.
+pub(crate) const REFRESH_COMMAND: &str = "gantrycd.refresh";
+
+/// Returns the state file of each stack, and its age.
+pub(crate) const STATUS_COMMAND: &str = "gantrycd.status";
+
+const REPORT_INTERVAL: Duration = Duration::from_millis(100);
+
+type RunningFetches = Vec<(ProgressToken, CancelToken)>;
+
+#[derive(Default)]
+pub(crate) struct StateFetcher {
+    /// Locked during a fetch.
+    fetch_lock: tokio::sync::Mutex<()>,
+    running_fetches: watch::Sender<RunningFetches>,
+    /// Files that were saved since the last fetch.
+    saved_files: Mutex<BTreeSet<Arc<Path>>>,
+    /// False at first: most editors do not distinguish trusted workspaces.
+    is_untrusted: AtomicBool,
+    /// Cancels all fetches when the server ends.
+    shutdown: CancelToken,
+    consents: Consents,
+    logins: Logins,
+    /// By the root of the workspace.
+    histories: Mutex<HashMap<Arc<Path>, FetchHistory>>,
+    /// The file of the last edit or request.
+    active_path: Mutex<Option<PathBuf>>,
+    /// The time of the last edit or request, or else of the first question for it.
+    last_activity: Mutex<Option<Instant>>,
+}
+
+impl StateFetcher {
+    /// Removes `trusted` from the editor's settings: editors send it there, but it is no setting.
+    pub(crate) fn take_trust(&self, settings: &mut Value) {
+        let trusted = settings
+            .as_object_mut()
+            .and_then(|members| members.remove("trusted"));
+        if let Some(Value::Bool(trusted)) = trusted {
+            self.is_untrusted.store(!trusted, Ordering::SeqCst);
+        }
+    }
+
+    pub(crate) fn note_activity(&self, path: Option<PathBuf>) {
+        *self.last_activity.lock() = Some(Instant::now());
+        *self.active_path.lock() = path;
+    }
+
+    fn active_path(&self) -> Option<PathBuf> {
+        self.active_path.lock().clone()
+    }
+
+    pub(crate) fn history(&self, root: &Arc<Path>) -> MappedMutexGuard<'_, FetchHistory> {
+        MutexGuard::map(self.histories.lock(), |all| {
+            all.entry(root.clone()).or_default()
+        })
+    }
+
+    /// Reads the stored answer for a workspace. Returns whether its states are to stay current.
+    fn follow_answer(&self, root: &Arc<Path>) -> bool {
+        let is_kept_current = self.consents.read(root).answer == Some(Answer::Keep);
+        self.history(root).is_kept_current = is_kept_current;
+        is_kept_current
+    }
+
+    fn idle_time(&self) -> Duration {
+        self.last_activity
+            .lock()
+            .get_or_insert_with(Instant::now)
+            .elapsed()
+    }
+
+    pub(crate) fn is_trusted(&self) -> bool {
+        !self.is_untrusted.load(Ordering::SeqCst)
+    }
+
+    /// Cancels the fetch whose progress the client shows under this token.
+    pub(crate) fn cancel(&self, token: &ProgressToken) {
+        for (running, cancel) in &*self.running_fetches.borrow() {
+            if running == token {
+                cancel.cancel();
+            }
+        }
+    }
+
+    /// Cancels everything, and waits until all programs have ended.
+    pub(crate) async fn shut_down(&self, max_wait: Duration) {
+        self.shutdown.cancel();
+        let mut running = self.running_fetches.subscribe();
+        _ = timeout(max_wait, running.wait_for(Vec::is_empty)).await;
+    }
+}
+
+/// Registers a fetch while it runs.
+struct RunningFetch<'a> {
+    fetcher: &'a StateFetcher,
+    token: ProgressToken,
+}
+
+impl<'a> RunningFetch<'a> {
+    fn new(fetcher: &'a StateFetcher, token: ProgressToken, cancel: &CancelToken) -> Self {
+        let entry = (token.clone(), cancel.clone());
+        fetcher
+            .running_fetches
+            .send_modify(|running| running.push(entry));
+        Self { fetcher, token }
+    }
+}
+
+impl Drop for RunningFetch<'_> {
+    fn drop(&mut self) {
+        let remove =
+            |running: &mut RunningFetches| running.retain(|running| running.0 != self.token);
+        self.fetcher.running_fetches.send_modify(remove);
+    }
+}
+
+/// Executes `gantrycd.refresh`.
+pub(crate) async fn execute_refresh(
+    session: Arc<Session>,
+    argument: Value,
+    token: Option<ProgressToken>,
+) -> Result<Value, CommandError> {
+    let request = FetchRequest::from_argument(&argument, |uri| session.path_of(uri))?;
+    fetch_for_user(session, request, token).await
+}
+
+async fn fetch_for_user(
+    session: Arc<Session>,
+    mut request: FetchRequest,
+    token: Option<ProgressToken>,
+) -> Result<Value, CommandError> {
+    if !session.state_fetcher.is_trusted() {
+        return Err(CommandError::NotTrusted);
+    }
+    // A refusal must not wait for a running fetch.
+    if let Some(answer) = request.answer {
+        store_answer(&session, &mut request, answer).await?;
+        if answer == Answer::Never {
+            return Ok(Value::Null);
+        }
+    }
+    let cancel = session.state_fetcher.shutdown.child_token();
+    // ends the fetch if the client cancels the command
+    let _guard = cancel.clone().drop_guard();
+    tokio::spawn(fetch_and_report(session, request, cancel, token)).await?
+}
+
+/// Also limits the request to the repository that the answer is for.
+async fn store_answer(
+    session: &Session,
+    request: &mut FetchRequest,
+    answer: Answer,
+) -> Result<(), CommandError> {
+    let fetcher = &session.state_fetcher;
+    let view = session.complete_view().await;
+    let snapshots = request.select_workspaces(fetcher, &view)?;
+    let root = &snapshots.first().ok_or(CommandError::NoWorkspace)?.root;
+    let repository = request.limit_to_answered(fetcher, root);
+    let stored = fetcher
+        .consents
+        .update(&repository, |consent| consent.answer = Some(answer));
+    // The problems of an earlier answer end with it, also in the status.
+    *fetcher.history(root) = FetchHistory::default();
+    fetcher.follow_answer(root);
+    session.record_change(|_| {});
+    if let Err(error) = stored {
+        let message = format!(
+            "gantrycd cannot store your answer, so it holds only until the server ends: {error}"
+        );
+        show_notice(&session.client, MessageType::WARNING, &message).await;
+    } else if answer == Answer::Never && (view.workspaces.len() > 1 || repository != **root) {
+        let message = format!("gantrycd: {} will not be fetched", file_name(&repository));
+        show_notice(&session.client, MessageType::INFO, &message).await;
+    }
+    Ok(())
+}
+
+async fn fetch_and_report(
+    session: Arc<Session>,
+    request: FetchRequest,
+    cancel: CancelToken,
+    token: Option<ProgressToken>,
+) -> Result<Value, CommandError> {
+    let fetcher = &session.state_fetcher;
+    let _lock = fetcher.fetch_lock.lock().await;
+    let view = session.complete_view().await;
+    let mut targets = request.targets(fetcher, &view)?;
+    // With one open workspace, a command of the user can only mean that one.
+    let is_overruled = view.workspaces.len() == 1;
+    let mut refused = BTreeSet::new();
+    for workspace in &mut targets {
+        refused.append(&mut workspace.remove_refused(fetcher, is_overruled));
+    }
+    if let [only] = &targets[..]
+        && only.is_empty()
+        && refused
+            .iter()
+            .any(|repository| only.snapshot.root.starts_with(repository))
+    {
+        messages::ask_again(&session, &only.snapshot.root);
+        return Ok(RefreshSummary {
+            refused,
+            ..RefreshSummary::default()
+        }
+        .to_json());
+    }
+    targets.retain(|workspace| !workspace.is_empty());
+    for workspace in &targets {
+        let backends = workspace
+            .states
+            .iter()
+            .filter_map(FetchTarget::digest_backend);
+        // If they cannot be stored, the status of the next server names these backends as new.
+        _ = fetcher
+            .consents
+            .update(&workspace.snapshot.root, |consent| {
+                consent.backends.extend(backends)
+            });
+    }
+    let summary = RefreshSummary {
+        refused,
+        ..fetch(&session, targets, request.force, &cancel, token).await
+    };
+    messages::report(&session, &request, &summary).await;
+    Ok(summary.to_json())
+}
+
+/// Executes `gantrycd.status`.
+pub(crate) async fn execute_status(session: Arc<Session>) -> Value {
+    let view = session.view().await;
+    let now = SystemTime::now();
+    let stacks = view.snapshots().flat_map(|snapshot| {
+        let settings = snapshot.merged_settings(&view.editor_settings);
+        stack_states_json(snapshot, &settings.states, now)
+    });
+    json!({ "version": 1, "stacks": stacks.collect::<Vec<_>>() })
+}
+
+/// Fetches states and then modules, shows the progress, and reloads the files that were written. With
+/// `force`, it may replace a stored state that its backend contradicts.
+async fn fetch(
+    session: &Arc<Session>,
+    workspace_targets: Vec<WorkspaceTargets>,
+    force: bool,
+    cancel: &CancelToken,
+    client_token: Option<ProgressToken>,
+) -> RefreshSummary {
+    let is_own_token = client_token.is_none();
+    let token = client_token.unwrap_or_else(next_token);
+    let _running = RunningFetch::new(&session.state_fetcher, token.clone(), cancel);
+    let counts = watch::Sender::new((0, 0));
+    let progress = show_progress(session.clone(), token, is_own_token, counts.subscribe());
+    let progress_task = tokio::spawn(progress);
+    let mut summary = RefreshSummary::default();
+    for workspace in workspace_targets {
+        let (done, total) = *counts.borrow();
+        let run = FetchRun {
+            snapshot: workspace.snapshot.clone(),
+            targets: workspace.states,
+            settings: workspace.settings.clone(),
+            force,
+            always_init: false,
+            // The analysis writes the cache meanwhile, and the later writer would win.
+            cache: None,
+            logins: session.state_fetcher.logins.clone(),
+            cancel: cancel.clone(),
+        };
+        let report = |progress: FetchProgress| {
+            if !progress.is_listing {
+                counts.send_replace((done + progress.done, total + progress.total));
+            }
+        };
+        let mut states = run.run(report).await;
+        if force {
+            accept_deletions(&mut states);
+        }
+        let run = PackageRun {
+            snapshot: workspace.snapshot.clone(),
+            requests: workspace.modules,
+            settings: workspace.settings,
+            force,
+            cancel: cancel.clone(),
+        };
+        let modules = run.run(|_, _| {}).await;
+        let mut history = session.state_fetcher.history(&workspace.snapshot.root);
+        summary.add(&workspace.snapshot, &mut history, states, modules);
+    }
+    drop(counts);
+    let written = summary
+        .modules
+        .written_files()
+        .cloned()
+        .chain(summary.states.changed_files());
+    session.add_file_changes(FileChanges::from_paths(written));
+    _ = progress_task.await;
+    if let Some(log) = summary.log() {
+        session.log_to_client(MessageType::WARNING, log);
+    }
+    summary
+}
+
+/// `force` deletes the stored state of a Terraform workspace that is gone. The user has asked for that,
+/// so it is no failure.
+fn accept_deletions(states: &mut FetchSummary) {
+    for result in &mut states.results {
+        if let FetchOutcome::Failed(failure) = &result.outcome
+            && failure.kind == FailureKind::NoWorkspace
+            && result.changed_files.iter().any(|path| !path.exists())
+        {
+            result.outcome = FetchOutcome::NoState;
+        }
+    }
+}
+
+fn next_token() -> ProgressToken {
+    static TOKENS: AtomicI32 = AtomicI32::new(0);
+    let token = TOKENS.fetch_add(1, Ordering::Relaxed);
+    ProgressToken::String(format!("gantrycd-refreshing-{token}"))
+}
+
+/// Shows how many stacks are done until the sender of `counts` is dropped.
+async fn show_progress(
+    session: Arc<Session>,
+    token: ProgressToken,
+    is_own_token: bool,
+    mut counts: watch::Receiver<(usize, usize)>,
+) {
+    let client = &session.client;
+    if is_own_token
+        && (!session.capabilities().shows_progress
+            || client
+                .create_work_done_progress(token.clone())
+                .await
+                .is_err())
+    {
+        return;
+    }
+    let progress = client.progress(token, "gantrycd: refreshing states");
+    let progress = progress
+        .with_percentage(0)
+        .with_cancel_button()
+        .begin()
+        .await;
+    while counts.changed().await.is_ok() {
+        let (done, total) = *counts.borrow_and_update();
+        let percent = (done * 100).checked_div(total).unwrap_or(0).min(100);
+        let message = format!("{done} of {total} stacks");
+        progress
+            .report_with_message(message, percent as u32, Some(true))
+            .await;
+        sleep(REPORT_INTERVAL).await;
+    }
+    progress.finish().await;
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn trust_is_not_a_setting() {
+        let fetcher = StateFetcher::default();
+        let mut settings = json!({ "checks": {}, "trusted": false });
+        fetcher.take_trust(&mut settings);
+        assert_eq!(settings, json!({ "checks": {} }));
+        assert!(!fetcher.is_trusted());
+        fetcher.take_trust(&mut json!({ "checks": {} }));
+        assert!(!fetcher.is_trusted(), "without `trusted`, nothing changes");
+        fetcher.take_trust(&mut json!({ "trusted": true }));
+        assert!(fetcher.is_trusted());
+        fetcher.take_trust(&mut json!(null));
+    }
+}

@@ -1,0 +1,172 @@
+//! Remembers the last fetch of each state of one workspace, and tells the user about its problems.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::end_sentence;
+use gantrycd_inputs::project::StackId;
+use gantrycd_network::fetch::{
+    FailureKind, FetchFailure, FetchOutcome, FetchSummary, Obstacle, is_remote,
+};
+use tokio::time::Instant;
+
+use crate::requests::state_hints::describe_outdated;
+
+/// The pause before a further try in the background doubles at most this often.
+const MAX_DOUBLINGS: u32 = 6;
+
+/// The name of the login, by the type of the backend.
+const LOGINS: [(&str, &str); 5] = [
+    ("s3", "AWS"),
+    ("gcs", "Google Cloud"),
+    ("azurerm", "Azure"),
+    ("cloud", "HCP Terraform"),
+    ("remote", "HCP Terraform"),
+];
+
+#[derive(Default)]
+pub(crate) struct FetchHistory {
+    /// By the name of the state. A Terraform workspace is no stack before its state is stored.
+    pub(super) attempts: BTreeMap<StackId, Attempt>,
+    /// One stack for each module that the last download has failed to get.
+    pub(super) failed_modules: Vec<String>,
+    /// Whether the user expects the states to stay current. Only then is an obstacle a problem.
+    pub(super) is_kept_current: bool,
+    /// Whether a message has named the obstacles.
+    pub(super) has_reported_obstacles: bool,
+}
+
+pub(super) struct Attempt {
+    /// The stack of the state, or one with the same backend.
+    stack: StackId,
+    pub(super) time: Instant,
+    failure: Option<FetchFailure>,
+    obstacle: Option<Obstacle>,
+    /// How many attempts have wasted a request before this one, without a success in between.
+    repeats: u32,
+}
+
+impl Attempt {
+    pub(super) fn has_problem(&self) -> bool {
+        self.failure.is_some() || self.obstacle.is_some()
+    }
+
+    fn has_wasted_request(&self) -> bool {
+        match &self.obstacle {
+            Some(obstacle) => obstacle.costs_request,
+            None => self.failure.is_some(),
+        }
+    }
+
+    /// Whether a round may try again. A cloud logs each refusal, so the tries get rare.
+    pub(super) fn is_repeatable(&self, pause: Duration) -> bool {
+        !self.has_wasted_request()
+            || self.time.elapsed() >= pause * (1 << self.repeats.min(MAX_DOUBLINGS))
+    }
+}
+
+impl FetchHistory {
+    pub(super) fn record(&mut self, summary: &FetchSummary) {
+        for result in &summary.results {
+            let name = StackId::new(&result.name);
+            let last = self.attempts.get(&name);
+            let failure = match &result.outcome {
+                FetchOutcome::Cancelled => continue,
+                FetchOutcome::Failed(failure) => Some(failure.clone()),
+                // A round cannot tell whether the tool would still fail.
+                FetchOutcome::Skipped => last.and_then(|last| last.failure.clone()),
+                FetchOutcome::Fetched { .. } | FetchOutcome::NoState => None,
+            };
+            let wasted = last.filter(|last| last.has_wasted_request());
+            let attempt = Attempt {
+                stack: result.stack,
+                time: Instant::now(),
+                failure,
+                obstacle: result.obstacle.clone(),
+                repeats: wasted.map_or(0, |last| last.repeats + 1),
+            };
+            self.attempts.insert(name, attempt);
+        }
+    }
+
+    /// Leaves out the stacks of other branches, and the states that are local now.
+    fn current_attempts(&self, snapshot: &Snapshot) -> impl Iterator<Item = (StackId, &Attempt)> {
+        let attempts = self.attempts.iter().map(|(name, attempt)| (*name, attempt));
+        attempts.filter(|(_, attempt)| {
+            snapshot
+                .stacks
+                .get_lazy(attempt.stack)
+                .is_some_and(|stack| is_remote(stack))
+        })
+    }
+
+    /// The name, the stack and the failure of each failed state.
+    fn failures(
+        &self,
+        snapshot: &Snapshot,
+    ) -> impl Iterator<Item = (StackId, StackId, &FetchFailure)> {
+        self.current_attempts(snapshot)
+            .filter_map(|(name, attempt)| {
+                let failure = attempt.failure.as_ref()?;
+                // Neither the backend nor the workspace has this name, so nothing is missing.
+                if failure.kind == FailureKind::NoWorkspace
+                    && snapshot.stacks.get_lazy(name).is_none()
+                {
+                    return None;
+                }
+                Some((name, attempt.stack, failure))
+            })
+    }
+
+    pub(super) fn list_failed(&self, snapshot: &Snapshot) -> BTreeSet<StackId> {
+        self.failures(snapshot).map(|(name, ..)| name).collect()
+    }
+
+    /// The states that no round can read, although the user expects that. A failure says more.
+    pub(crate) fn obstacles(&self, snapshot: &Snapshot) -> Vec<(StackId, &Obstacle)> {
+        if !self.is_kept_current {
+            return Vec::new();
+        }
+        let attempts = self
+            .current_attempts(snapshot)
+            .filter(|(_, attempt)| attempt.failure.is_none());
+        attempts
+            .filter_map(|(name, attempt)| Some((name, attempt.obstacle.as_ref()?)))
+            .collect()
+    }
+
+    /// The advice for the most urgent failure among some stacks.
+    pub(crate) fn describe_failure(
+        &self,
+        snapshot: &Snapshot,
+        is_wanted: impl Fn(StackId) -> bool,
+    ) -> Option<String> {
+        let wanted = self
+            .failures(snapshot)
+            .filter(|(_, stack, _)| is_wanted(*stack));
+        let (name, stack, failure) = wanted.min_by_key(|(.., failure)| {
+            (
+                failure.kind != FailureKind::NoCredentials,
+                failure.kind.needs_force(),
+            )
+        })?;
+        if failure.kind.needs_force() {
+            return Some(describe_outdated(&[name]));
+        }
+        let backend = &snapshot.stacks.lazy(stack).backend;
+        let kind = backend.as_ref().map_or("", |backend| &backend.kind);
+        let advice = match LOGINS.iter().find(|(known, _)| *known == kind) {
+            Some((_, login)) if failure.kind == FailureKind::NoCredentials => {
+                if failure.to_string().to_lowercase().contains("expired") {
+                    format!("Your {login} login has expired. Log in, then try again")
+                } else {
+                    // The login may work for other states, so only the failure gives advice.
+                    format!("Your {login} login cannot read a state. {name}: {failure}")
+                }
+            }
+            _ => format!("A state was not fetched. {name}: {failure}"),
+        };
+        Some(end_sentence(advice))
+    }
+}

@@ -1,0 +1,316 @@
+//! The argument of `gantrycd.refresh`, and the stacks that it selects.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_inputs::github::paths::find_repository_root;
+use gantrycd_inputs::project::{StackId, normalize};
+use gantrycd_inputs::settings::StateSettings;
+use gantrycd_network::fetch::{
+    FetchTarget, PackageRequest, StackFilter, TargetError, TargetSelection, WorkspaceFilter,
+    find_package_requests, select_targets,
+};
+use serde::Deserialize as _;
+use serde_json::Value;
+use tower_lsp::ls_types::Uri;
+
+use super::StateFetcher;
+use super::consent::Answer;
+use crate::analysis::view::AnalysisView;
+use crate::protocol::command_error::CommandError;
+use crate::requests::state_hints::{count_remote_stacks, list_outdated};
+
+#[derive(Clone)]
+pub(super) struct FetchRequest {
+    /// A file or a folder of the workspace. `None` stands for all open workspaces.
+    path: Option<PathBuf>,
+    stacks: RequestedStacks,
+    /// `None` uses the workspace's setting.
+    workspaces: Option<WorkspaceFilter>,
+    pub(super) force: bool,
+    /// The answer to the question whether to fetch the states.
+    pub(super) answer: Option<Answer>,
+}
+
+#[derive(Clone, Debug)]
+enum RequestedStacks {
+    Matching(StackFilter),
+    /// The states and modules whose last fetch has failed.
+    Failed,
+    /// The stored states that their backends contradict.
+    Outdated,
+}
+
+/// The states and modules of the selected stacks of one workspace.
+pub(super) struct WorkspaceTargets {
+    pub(super) snapshot: Snapshot,
+    pub(super) settings: StateSettings,
+    pub(super) states: Vec<FetchTarget>,
+    pub(super) modules: Vec<PackageRequest>,
+}
+
+impl FetchRequest {
+    pub(super) fn all() -> Self {
+        Self {
+            path: None,
+            stacks: RequestedStacks::Matching(StackFilter::All),
+            workspaces: None,
+            force: false,
+            answer: None,
+        }
+    }
+
+    /// Everything in one workspace.
+    pub(super) fn with_answer(root: &Path, answer: Answer) -> Self {
+        Self {
+            path: Some(root.to_owned()),
+            workspaces: Some(WorkspaceFilter::All),
+            answer: Some(answer),
+            ..Self::all()
+        }
+    }
+
+    pub(super) fn for_outdated(root: &Path) -> Self {
+        Self {
+            path: Some(root.to_owned()),
+            stacks: RequestedStacks::Outdated,
+            force: true,
+            ..Self::all()
+        }
+    }
+
+    /// A button can be old, so it neither stores an answer again nor forces.
+    pub(super) fn repeated(&self) -> Self {
+        Self {
+            answer: None,
+            force: false,
+            ..self.clone()
+        }
+    }
+
+    pub(super) fn for_failed(&self) -> Self {
+        Self {
+            stacks: RequestedStacks::Failed,
+            ..self.repeated()
+        }
+    }
+
+    pub(super) fn from_argument(
+        argument: &Value,
+        to_path: impl Fn(&Uri) -> Option<PathBuf>,
+    ) -> Result<Self, CommandError> {
+        use RequestedStacks::{Failed, Matching, Outdated};
+        let names = |value: &Value| Vec::<String>::deserialize(value).ok();
+        let stacks = match &argument["stacks"] {
+            Value::Null => Matching(StackFilter::All),
+            word if word == "all" => Matching(StackFilter::All),
+            word if word == "changed" => Matching(StackFilter::Changed),
+            word if word == "failed" => Failed,
+            word if word == "outdated" => Outdated,
+            other => Matching(StackFilter::Named(
+                names(other).ok_or(CommandError::InvalidStacks)?,
+            )),
+        };
+        let workspaces = match &argument["workspaces"] {
+            Value::Null => None,
+            Value::String(all) if all == "all" => Some(WorkspaceFilter::All),
+            other => Some(WorkspaceFilter::Named(
+                names(other).ok_or(CommandError::InvalidWorkspaces)?,
+            )),
+        };
+        let path = match &argument["uri"] {
+            Value::Null => None,
+            uri => {
+                let path = Uri::deserialize(uri).ok().as_ref().and_then(to_path);
+                Some(path.ok_or_else(|| CommandError::ForeignUri(uri.to_string()))?)
+            }
+        };
+        Ok(Self {
+            path,
+            stacks,
+            workspaces,
+            force: argument["force"].as_bool().unwrap_or(false),
+            answer: Option::deserialize(&argument["answer"])
+                .map_err(|_| CommandError::InvalidAnswer)?,
+        })
+    }
+
+    /// The workspaces that the user means. An answer is for exactly one.
+    pub(super) fn select_workspaces<'a>(
+        &self,
+        fetcher: &StateFetcher,
+        view: &'a AnalysisView,
+    ) -> Result<Vec<&'a Snapshot>, CommandError> {
+        if let Some(path) = &self.path {
+            let foreign = || CommandError::ForeignUri(path.display().to_string());
+            return Ok(vec![view.find_snapshot(path).ok_or_else(foreign)?]);
+        }
+        let mut snapshots = Vec::from_iter(view.snapshots());
+        if self.answer.is_none() || snapshots.len() < 2 {
+            return Ok(snapshots);
+        }
+        // The plugins of 0.4.0 do not name the workspace. Such an answer must not end a refusal.
+        snapshots.retain(|snapshot| count_remote_stacks(snapshot) > 0);
+        if self.answer != Some(Answer::Never) {
+            snapshots.retain(|snapshot| !fetcher.consents.is_refused(&snapshot.root));
+        }
+        if snapshots.len() > 1 {
+            let active = fetcher
+                .active_path()
+                .and_then(|path| view.find_snapshot(&path));
+            snapshots.retain(|snapshot| active.is_some_and(|active| active.root == snapshot.root));
+        }
+        if snapshots.is_empty() {
+            return Err(CommandError::UnclearRepository);
+        }
+        Ok(snapshots)
+    }
+
+    /// Limits the request to the repository that its answer is for, and returns the root of that. The
+    /// question is about a whole workspace, but the user can refuse a nested repository, and allow it again.
+    pub(super) fn limit_to_answered(&mut self, fetcher: &StateFetcher, root: &Path) -> PathBuf {
+        let path = self.path.replace(root.to_owned());
+        if let Some(nested) = path.as_deref().and_then(find_repository_root)
+            && !root.starts_with(nested)
+            && [self.answer, fetcher.consents.read(nested).answer].contains(&Some(Answer::Never))
+        {
+            let directories = vec![nested.display().to_string()];
+            self.stacks = RequestedStacks::Matching(StackFilter::Named(directories));
+            return nested.to_owned();
+        }
+        root.to_owned()
+    }
+
+    /// The selected stacks of each workspace. Workspaces without a named stack are left out.
+    ///
+    /// # Errors
+    /// If no workspace has a named stack.
+    pub(super) fn targets(
+        &self,
+        fetcher: &StateFetcher,
+        view: &AnalysisView,
+    ) -> Result<Vec<WorkspaceTargets>, CommandError> {
+        let mut workspace_targets = Vec::new();
+        let mut last_error = None;
+        for snapshot in self.select_workspaces(fetcher, view)? {
+            let settings = snapshot.merged_settings(&view.editor_settings).states;
+            match self.targets_in(fetcher, snapshot, settings) {
+                Ok(targets) => workspace_targets.push(targets),
+                Err(error) => last_error = Some(error),
+            }
+        }
+        match last_error {
+            Some(error) if workspace_targets.is_empty() => Err(error.into()),
+            _ => Ok(workspace_targets),
+        }
+    }
+
+    fn targets_in(
+        &self,
+        fetcher: &StateFetcher,
+        snapshot: &Snapshot,
+        settings: StateSettings,
+    ) -> Result<WorkspaceTargets, TargetError> {
+        let workspaces = match &self.workspaces {
+            Some(chosen) => chosen.clone(),
+            None if settings.all_workspaces => WorkspaceFilter::All,
+            None => WorkspaceFilter::Known,
+        };
+        let select = |stacks, workspaces| {
+            select_targets(snapshot, &settings, &TargetSelection { stacks, workspaces })
+        };
+        let select_exactly = |ids: BTreeSet<StackId>, workspaces| {
+            let names = ids.iter().map(|id| id.name().to_owned()).collect();
+            let mut targets = select(StackFilter::Named(names), workspaces)?;
+            // A name can also select the stacks below its directory.
+            targets.retain(|target| ids.contains(&StackId::new(&target.name)));
+            Ok::<_, TargetError>(targets)
+        };
+        let (states, callers) = match &self.stacks {
+            RequestedStacks::Matching(filter) => {
+                (select(filter.clone(), workspaces)?, filter.clone())
+            }
+            RequestedStacks::Failed => {
+                let history = fetcher.history(&snapshot.root);
+                let states = select_exactly(history.list_failed(snapshot), workspaces)?;
+                (states, StackFilter::Named(history.failed_modules.clone()))
+            }
+            RequestedStacks::Outdated => {
+                let states = select_exactly(
+                    BTreeSet::from_iter(list_outdated(snapshot)),
+                    WorkspaceFilter::Known,
+                )?;
+                (states, StackFilter::Named(Vec::new()))
+            }
+        };
+        Ok(WorkspaceTargets {
+            snapshot: snapshot.clone(),
+            states,
+            modules: find_package_requests(snapshot, &settings, &callers),
+            settings,
+        })
+    }
+}
+
+impl WorkspaceTargets {
+    /// Leaves out each repository that the user has refused, and returns their roots. `is_overruled` says
+    /// that the user asks for this workspace despite a refusal. That never covers a nested repository.
+    pub(super) fn remove_refused(
+        &mut self,
+        fetcher: &StateFetcher,
+        is_overruled: bool,
+    ) -> BTreeSet<PathBuf> {
+        let root = &self.snapshot.root;
+        let mut refused = BTreeSet::new();
+        let mut is_allowed = |directory: &Path| match fetcher.consents.find_refusal(root, directory)
+        {
+            None => true,
+            Some(repository) if is_overruled && root.starts_with(repository) => true,
+            Some(repository) => {
+                refused.insert(repository.to_owned());
+                false
+            }
+        };
+        self.states.retain(|target| is_allowed(&target.directory));
+        self.modules
+            .retain(|request| is_allowed(&normalize(&root.join(&*request.directory))));
+        refused
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.states.is_empty() && self.modules.is_empty()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn parses_arguments() {
+        let which = |argument| {
+            FetchRequest::from_argument(&argument, |_| None).map(|it| format!("{:?}", it.stacks))
+        };
+        assert_eq!(which(json!(null)).unwrap(), "Matching(All)");
+        assert_eq!(which(json!({ "stacks": "all" })).unwrap(), "Matching(All)");
+        assert_eq!(
+            which(json!({ "stacks": "changed" })).unwrap(),
+            "Matching(Changed)"
+        );
+        let named = which(json!({ "stacks": ["a", "b/*"] })).unwrap();
+        assert_eq!(named, r#"Matching(Named(["a", "b/*"]))"#);
+        for wrong in [
+            json!({ "stacks": "some" }),
+            json!({ "stacks": [1] }),
+            json!({ "stacks": 1 }),
+            json!({ "workspaces": "some" }),
+            json!({ "answer": "yes" }),
+            json!({ "uri": "untitled:1" }),
+        ] {
+            assert!(which(wrong).is_err());
+        }
+    }
+}
