@@ -1,7 +1,7 @@
 //! The limits of the analysis. They bound its time, its memory and the depth of its recursion.
 //!
-//! Everything beyond a limit is unknown, and the user gets a note. `docs/reference/limits.md` has the
-//! same table; a test compares them.
+//! Everything beyond a limit is unknown, and the user gets a note.
+//! `docs/contributing/rules/limits.md` has the same table; a test compares them.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -188,7 +188,7 @@ mod tests {
     fn the_page_has_the_same_table() {
         let page = std::fs::read_to_string(concat!(
             env!("CARGO_MANIFEST_DIR"),
-            "/../../docs/reference/limits.md"
+            "/../../docs/contributing/rules/limits.md"
         ))
         .unwrap();
         let rows = page.lines().skip_while(|it| !it.starts_with("| limit |"));

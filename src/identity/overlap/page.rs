@@ -19,7 +19,7 @@ const INTRODUCTION: &str = "\
 <!-- Generated from the tables in src/identity. CONTRIBUTING.md has the command. -->
 
 This page lists the types for which gantrycd-ls knows more than a recorded [identity](identity.md). \
-[Overlaps](harm.md#shared-settings-lists-and-parents) explains slots, lists and parents.
+[Overlaps](../contributing/rules/harm.md#shared-settings-lists-and-parents) explains slots, lists and parents.
 
 - **New id**: the identity of a new resource is [known before its first apply](../guide/next-apply.md).
 - **Slot**: the attributes that name the slot, and the result of a second resource.
@@ -180,7 +180,7 @@ const IMPORT_EFFECTS: &str = "
 ## Arguments that an import does not read
 
 After an import, these arguments replace the object or overwrite its secret, unless \
-[`ignore_changes` has them](moves.md#an-import-is-not-a-copy). A ? marks those that only may.
+[`ignore_changes` has them](../contributing/rules/moves.md#an-import-is-not-a-copy). A ? marks those that only may.
 
 Each AWS type with a ✓ after its import id is confirmed: the fix has moved it with the real provider and \
 moto, and the plans kept the object and its secrets. A ✓ in this table means that the run also had optional \

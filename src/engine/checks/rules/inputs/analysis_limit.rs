@@ -1,6 +1,6 @@
 //! A stack is beyond a limit of the analysis.
 //!
-//! gantrycd-ls [limits](../reference/limits.md) the time and the memory for one stack. Values
+//! gantrycd-ls [limits](../contributing/rules/limits.md) the time and the memory for one stack. Values
 //! beyond a limit are unknown, so findings that depend on them are missing. The resources in the
 //! state are still compared.
 //!

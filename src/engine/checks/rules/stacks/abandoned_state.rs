@@ -12,7 +12,7 @@
 //! stack, destroy or move its objects before you remove its backend. These two changes are only
 //! information, unless a stored state shows that resources stay behind.
 //!
-//! The check knows the old address only from [`--since`](../reference/since.md), or from a stored state. It misses these changes:
+//! The check knows the old address only from [`--since`](../contributing/rules/since.md), or from a stored state. It misses these changes:
 //!
 //! - One of the addresses is unknown.
 //! - The new state has some resources. After a split, one such state is enough.

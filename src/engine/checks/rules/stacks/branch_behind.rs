@@ -1,6 +1,6 @@
 //! Your branch lacks commits that change a stack, so an apply from this checkout would undo them.
 //!
-//! The editor and [`check --since`](../reference/since.md#a-branch-that-is-behind) judge your change
+//! The editor and [`check --since`](../contributing/rules/since.md#a-branch-that-is-behind) judge your change
 //! as if you had merged. This finding replaces all those that the merge ends, and appears only if
 //! there are such findings. In the editor, it is a warning for a stack that you edit.
 //!

@@ -6,20 +6,20 @@
 //! [retire an output](../guide/retire-an-output.md).
 //!
 //! It is an error if the reader's plan certainly fails: a data source loses its object, or an
-//! output [is removed](../reference/harm.md#a-removed-output) or gets
-//! [another shape](../reference/harm.md#a-new-shape). It is a warning if the other stack:
+//! output [is removed](../contributing/rules/harm.md#a-removed-output) or gets
+//! [another shape](../contributing/rules/harm.md#a-new-shape). It is a warning if the other stack:
 //!
-//! - has [the id](../reference/harm.md#an-id-that-another-stack-uses) or
-//!   [the name](../reference/links.md) of the object in a resource, so that no plan fails
-//! - [searches](../reference/harm.md#a-search-by-tags-or-filters) by tags or filters, and will find
+//! - has [the id](../contributing/rules/harm.md#an-id-that-another-stack-uses) or
+//!   [the name](../contributing/rules/links.md) of the object in a resource, so that no plan fails
+//! - [searches](../contributing/rules/harm.md#a-search-by-tags-or-filters) by tags or filters, and will find
 //!   nothing, or a second object
 //! - needs the data or the grants of an object that is
-//!   [created again with the same id](../reference/harm.md#a-new-object-with-the-same-id)
-//! - destroys its own data because of [the new value](../reference/harm.md#a-new-value) of an
+//!   [created again with the same id](../contributing/rules/harm.md#a-new-object-with-the-same-id)
+//! - destroys its own data because of [the new value](../contributing/rules/harm.md#a-new-value) of an
 //!   output or a parameter
 //! - has a data source that then gives empty values, as for a Kubernetes secret
 //!
-//! In an editor and with `--since`, the warning [outlasts the owner's apply](../reference/since.md#after-an-early-apply).
+//! In an editor and with `--since`, the warning [outlasts the owner's apply](../contributing/rules/since.md#after-an-early-apply).
 //!
 //! A reader counts until its configuration proves that it is gone or asks for something else. If
 //! that is unknown, or if the owner may create another object with the same name, the finding is a

@@ -7,7 +7,7 @@
 //!   fails, or applies the units in the wrong order.
 //! - A `terraform_remote_state` or `tfe_outputs` block reads an address that no stack has any more.
 //!   It gets outdated outputs, or fails once the old state is deleted.
-//! - With [`--since`](../reference/since.md), a block needs an object of a deleted stack.
+//! - With [`--since`](../contributing/rules/since.md), a block needs an object of a deleted stack.
 //!
 //! The second case needs proof that a stack had the address: a stored state, or
 //! `--since`. So a state of another repository is never reported. The finding is only information
