@@ -19,16 +19,16 @@ static PAGES: LazyLock<HashMap<&str, String>> = LazyLock::new(|| {
 static DESCRIPTIONS: LazyLock<HashMap<&str, String>> = LazyLock::new(|| {
     let descriptions = ALL.iter().map(|check| {
         let paragraphs = check.standalone_page().split("\n\n");
-        let details = paragraphs.skip_while(|it| *it != "## Details").skip(1);
+        let reasons = paragraphs.skip_while(|it| *it != "## Why it matters");
         let mut parts = vec![check.summary()];
-        parts.extend(details.take_while(|it| !it.starts_with("Its severity is")));
+        parts.extend(reasons.skip(1).take_while(|it| *it != "## Example"));
         (check.code, parts.join("\n\n"))
     });
     descriptions.collect()
 });
 
 impl Check {
-    /// The summary and the details of the help page, in Markdown, without the example between them.
+    /// The start of the help page, in Markdown: what the check finds, and why that matters.
     pub fn description(&self) -> &'static str {
         DESCRIPTIONS[self.code].as_str()
     }

@@ -2,8 +2,9 @@
 //! examples.
 //!
 //! The doc comment starts with one sentence that says what the check finds. More paragraphs say why
-//! it matters and what to do. `# Example` has a fixture with findings. `# Fixed` has the files that
-//! must change so that nothing is found. The page shows both directly after the first sentence.
+//! it matters. `# Example` has a fixture with findings. `# Fixed` says what to do, and has the files
+//! that must change so that nothing is found. The page leaves out the states of the fixtures, so the
+//! prose must say what is applied.
 //!
 //! `GANTRYCD_REGENERATE=1 cargo test --test unit help_pages` writes the pages and the tables of codes.
 //! Before a new check compiles, create its page: `touch docs/checks/CODE.md`.
@@ -14,7 +15,6 @@ use std::path::{Path, PathBuf};
 
 use gantrycd_base::files::FileVersion;
 use gantrycd_checks::{ALL, Check, Finding};
-use gantrycd_fixture as fixture;
 use gantrycd_fixture::{Fixture, REPOSITORY, check_without_data_loss};
 
 use crate::cases::edits::review_branch;
@@ -161,73 +161,53 @@ fn replace_marks(text: &str, mark: impl Fn(&str) -> Option<String>) -> String {
 fn render_page(check: &Check, doc: &CheckDoc) -> String {
     let fixture = Fixture::new(&doc.example_fixture());
     let snapshot = fixture.snapshot();
-    let findings = doc.find_all(check, &fixture);
-    let quoted_findings = |path: &str| {
-        let path = path.trim_end_matches(fixture::UTF16_SUFFIX);
-        let in_file = findings
-            .iter()
-            .filter(|finding| &*snapshot.relative(&finding.location.path) == path);
-        let quote = |finding: &Finding| {
-            let message = finding.message().replace('<', "\\<");
-            format!(
-                "> `{}[{}]`: {message}",
-                finding.severity.as_str(),
-                finding.code
-            )
-        };
-        in_file.map(quote).collect()
-    };
-    let (summary, details) = doc.meaning.split_first().unwrap();
+    let mut findings = doc.find_all(check, &fixture);
+    findings.retain(|finding| finding.code == check.code);
+    let finding = findings.iter().min_by_key(|finding| &finding.location.path);
+    let finding = finding.expect(check.code);
+    let (summary, reasons) = doc.meaning.split_first().unwrap();
     let mut parts = vec![format!("# {}", check.code), summary.clone()];
+    parts.push("## Why it matters".into());
+    parts.extend_from_slice(reasons);
     parts.push("## Example".into());
-    parts.extend(render_section(&doc.example, quoted_findings));
-    parts.push("## Fixed".into());
-    parts.extend(render_section(&doc.fixed, |_| Vec::new()));
-    let mut titles = BTreeSet::new();
-    for finding in findings.iter().filter(|finding| finding.code == check.code) {
-        let fixes = finding.fixes(&snapshot).into_iter();
-        titles.extend(fixes.map(|fix| {
-            let note = if fix.is_safe {
-                " (safe: also applied by `check --fix` and by \"Fix all\" in editors)"
-            } else {
-                ""
-            };
-            format!("- {}{note}", fix.title)
-        }));
+    parts.extend(render_section(&doc.example));
+    parts.push(render_message(finding));
+    parts.push("## Repair".into());
+    parts.extend(render_section(&doc.fixed));
+    if finding.fixes(&snapshot).into_iter().any(|fix| fix.is_safe) {
+        parts.push("`gantrycd-ls check --fix` repairs this example.".into());
     }
-    if !titles.is_empty() {
-        parts.push("## Quick fixes".into());
-        parts.push("In the example:".into());
-        parts.push(Vec::from_iter(titles).join("\n"));
-    }
-    parts.push("## Details".into());
-    parts.extend_from_slice(details);
     parts.push(format!(
-        "Its severity is {} by default. You can \
+        "Default severity: {}. You can \
          [change that, or accept a finding](../checks.md#accept-a-finding).",
         describe_severity(check)
     ));
     parts.join("\n\n") + "\n"
 }
 
-/// Writes the prose of a section and its files, each with its findings below.
-fn render_section(
-    section: &DocSection,
-    quoted_findings: impl Fn(&str) -> Vec<String>,
-) -> Vec<String> {
+/// Writes the title and the label of a finding. Its notes and its help would repeat the page.
+fn render_message(finding: &Finding) -> String {
+    let severity = finding.severity.as_str();
+    let mut lines = vec![format!("{severity}[{}]: {}", finding.code, finding.title)];
+    lines.extend(finding.label.clone());
+    format!("```text\n{}\n```", lines.join("\n  "))
+}
+
+/// Writes the prose of a section and its files, without the states in our own notations.
+fn render_section(section: &DocSection) -> Vec<String> {
     let mut parts = section.prose.clone();
     for (path, text) in &section.files {
+        let language = match path.rsplit_once('.') {
+            _ if path.starts_with(".gantrycd/") => continue,
+            Some((_, "tfstate" | "json")) if text.starts_with('{') => "json",
+            Some((_, "tfstate")) => continue,
+            _ => "hcl",
+        };
         let underlined = replace_marks(text, |mark| {
             Some(mark.trim_end_matches(|c| c != '^').to_owned())
         });
-        let (language, suffix) = match path.rsplit_once('.') {
-            Some((_, "tfstate" | "json")) if text.starts_with('{') => ("json", ""),
-            Some((_, "tfstate")) => ("text", ", its resources"),
-            _ => ("hcl", ""),
-        };
-        parts.push(format!("### `{path}`{suffix}"));
+        parts.push(format!("`{path}`"));
         parts.push(format!("```{language}\n{}\n```", underlined.trim_end()));
-        parts.extend(quoted_findings(path));
     }
     parts
 }

@@ -1,7 +1,6 @@
 //! A `gantrycd-ls: allow` comment names no check, or an unknown one.
 //!
-//! An unknown code hides nothing. The other codes of the comment still apply. The form is
-//! `# gantrycd-ls: allow CODE[, CODE] [-- reason]`.
+//! An unknown code hides nothing. The other codes of the comment still apply.
 //!
 //! # Example
 //!
@@ -13,6 +12,8 @@
 //! ```
 //!
 //! # Fixed
+//!
+//! The form is `# gantrycd-ls: allow CODE[, CODE] [-- reason]`:
 //!
 //! ```hcl
 //! #- main.tf

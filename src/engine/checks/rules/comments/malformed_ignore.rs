@@ -1,8 +1,6 @@
 //! An ignore comment has a typo.
 //!
-//! It has no effect, so the resource keeps its identity. The only valid form is
-//! `gantrycd:resource-identity: ignore=true`. Short forms such as `gantrycd: ignore` do not work.
-//! The quick fix corrects the comment if its meaning is clear.
+//! The comment has no effect, so the resource is still compared with other stacks.
 //!
 //! # Example
 //!
@@ -16,6 +14,8 @@
 //! ```
 //!
 //! # Fixed
+//!
+//! Only this form is valid:
 //!
 //! ```hcl
 //! #- main.tf

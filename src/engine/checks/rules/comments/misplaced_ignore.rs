@@ -1,9 +1,8 @@
 //! An ignore comment is in a place where it has no effect.
 //!
-//! The comment excludes one `resource` or `data` block. It must be directly above the block, at the
-//! end of its first line, or directly in its body. At a `module` block, it works only if the module
-//! is [downloaded](../reference/identity.md#downloaded-modules). In your own module, write it at
-//! the resource.
+//! The comment belongs to no `resource` or `data` block, so the resource is still compared with
+//! other stacks. At a `module` block, it works only if the module is
+//! [downloaded](../reference/identity.md#downloaded-modules).
 //!
 //! # Example
 //!
@@ -18,6 +17,8 @@
 //! ```
 //!
 //! # Fixed
+//!
+//! Write it directly above the resource, at the end of its first line, or directly in its body:
 //!
 //! ```hcl
 //! #- main.tf

@@ -1,9 +1,10 @@
 //! An ignore comment is not needed, because the resource has no identity anyway.
 //!
-//! You can remove it. Keep it if the resource should stay excluded when a later version of the
-//! provider adds an ARN to its type.
+//! The comment suggests a duplicate where none can be found.
 //!
 //! # Example
+//!
+//! The rule is applied, and has no ARN in the state:
 //!
 //! ```hcl
 //! #- main.tf
@@ -16,6 +17,9 @@
 //! ```
 //!
 //! # Fixed
+//!
+//! You can remove the comment. Keep it if the resource should stay excluded when a later version of
+//! the provider gives it an ARN.
 //!
 //! ```hcl
 //! #- main.tf

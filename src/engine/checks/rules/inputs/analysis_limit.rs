@@ -1,15 +1,8 @@
 //! A stack is beyond a limit of the analysis.
 //!
-//! gantrycd-ls [limits](../contributing/rules/limits.md) the time and the memory for one stack. Values
-//! beyond a limit are unknown, so findings that depend on them are missing. The resources in the
-//! state are still compared.
-//!
-//! Make the marked value smaller, split the stack, or
-//! [check its real plan](../guide/next-apply.md#check-a-real-plan).
-//!
-//! The search for moved resources has limits too. If it ends early for a stack that destroys data,
-//! the finding is a warning, because it may stand for an `unfinished-move`.
-//! Split the change into smaller ones.
+//! gantrycd-ls [limits](../contributing/rules/limits.md) the time and the memory for one stack.
+//! Values beyond a limit are unknown, so findings may be missing. The resources in the state are
+//! still compared.
 //!
 //! # Example
 //!
@@ -25,6 +18,9 @@
 //! ```
 //!
 //! # Fixed
+//!
+//! Split the stack or the change, [check its real plan](../guide/next-apply.md#check-a-real-plan),
+//! or make the marked value smaller:
 //!
 //! ```hcl
 //! #- main.tf

@@ -4,9 +4,6 @@
 //! You get a warning if the variables are too large for workflows, or if a workflow uses an
 //! environment that pruning deletes.
 //!
-//! The check skips a `.github/settings.yml` that belongs to another tool: one without
-//! `environments` and `variables`, or with a key such as `_extends`.
-//!
 //! # Example
 //!
 //! ```hcl

@@ -1,8 +1,7 @@
 //! A file has a syntax error.
 //!
-//! gantrycd-ls analyses the rest of the file, but values that depend on the broken code are
-//! unknown. In an editor this is only a hint, because Terraform's own language server reports the
-//! error too. It is also a hint in stacks that ask for Terraform 0.11, which has another syntax.
+//! Values that depend on the broken code are unknown, so findings may be missing. gantrycd-ls still
+//! analyses the rest of the file.
 //!
 //! # Example
 //!

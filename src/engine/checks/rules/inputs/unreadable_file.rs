@@ -1,8 +1,7 @@
 //! A file or a directory cannot be read.
 //!
 //! Its resources, stacks or values are unknown, so findings may be missing. The message names the
-//! cause, such as a denied permission, a broken link or UTF-16. If a directory has no stacks, add
-//! it to `exclude` in `gantrycd.hcl`.
+//! cause, such as a denied permission or a broken link.
 //!
 //! # Example
 //!
@@ -14,7 +13,8 @@
 //!
 //! # Fixed
 //!
-//! Save it as UTF-8.
+//! If an unreadable directory has no stacks, add it to `exclude` in `gantrycd.hcl`. Here, save the
+//! file as UTF-8:
 //!
 //! ```hcl
 //! #- network/main.tf

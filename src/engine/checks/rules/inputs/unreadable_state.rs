@@ -3,16 +3,6 @@
 //! The resources in it are unknown, so their duplicates and dependencies are not found. An editor
 //! keeps using the last state that it could read.
 //!
-//! The message says what is wrong with the file:
-//!
-//! - If the file is incomplete, or only a pointer of Git LFS, download it again.
-//! - If OpenTofu encrypted the state, run `tofu show -json | gantrycd-ls import-state STACK -` in
-//!   the directory of the stack. This leaves no unencrypted copy on the disk.
-//! - If git-crypt encrypted the file, run `git-crypt unlock` before the check.
-//! - If resources are malformed in a stored state that you wrote, compare them with
-//!   [the format](../reference/json.md#inventories).
-//! - If the state is in a remote backend, run `gantrycd-ls refresh STACK`.
-//!
 //! # Example
 //!
 //! ```hcl
@@ -27,7 +17,14 @@
 //!
 //! # Fixed
 //!
-//! `terraform apply -refresh-only` writes the state in format 4.
+//! - If the file is incomplete, or only a pointer of Git LFS, download it again.
+//! - If OpenTofu encrypted the state, run `tofu show -json | gantrycd-ls import-state STACK -` in
+//!   the directory of the stack. This leaves no unencrypted copy on the disk.
+//! - If git-crypt encrypted the file, run `git-crypt unlock` before the check.
+//! - If you wrote the file, compare it with [the format](../reference/json.md#inventories).
+//! - If the state is in a remote backend, run `gantrycd-ls refresh STACK`.
+//!
+//! Here, `terraform apply -refresh-only` writes the state in format 4:
 //!
 //! ```hcl
 //! #- network/terraform.tfstate

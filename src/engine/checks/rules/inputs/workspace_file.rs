@@ -1,12 +1,10 @@
 //! `gantrycd.hcl` has an unknown setting or an invalid value.
 //!
-//! gantrycd-ls ignores the setting, or after a syntax error its block. All other settings apply. A
-//! mistake in a [provider file](../reference/provider-files.md) turns off all rules of that file.
+//! gantrycd-ls ignores the setting, or after a syntax error its block. All other settings apply.
 //!
 //! You get a warning for `scopes` that a provider block or a state contradicts, and for values that
-//! reach no stack, because
-//! [another `stack` block counts](../guide/repository.md#accounts-and-variables). A block that
-//! matches a directory, but none of its stacks, gets a note.
+//! reach no stack because
+//! [another `stack` block counts](../guide/repository.md#accounts-and-variables).
 //!
 //! # Example
 //!

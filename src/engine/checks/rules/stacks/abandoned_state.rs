@@ -1,29 +1,14 @@
 //! A stack has a new state address, but its state is still at the old one.
 //!
-//! This happens if you change the `key`, the bucket or the type of a backend, split a stack into
-//! backend files, or move a Terragrunt unit whose key comes from its path. In a fresh clone, `init`
-//! then starts with an empty state and gives no warning. The apply creates everything a second time,
-//! or fails at the first name that exists.
+//! In a fresh clone, `init` starts with an empty state and gives no warning. The apply then creates
+//! everything a second time, or fails at the first name that exists.
 //!
-//! [Move the state](../guide/states.md#move-a-state) before the next apply. If the stack should
-//! start empty, accept the finding; the old objects then stay without a stack.
-//!
-//! If you rename a workspace of `cloud` or `remote`, rename it in the service too. To retire a
-//! stack, destroy or move its objects before you remove its backend. These two changes are only
-//! information, unless a stored state shows that resources stay behind.
-//!
-//! The check knows the old address only from [`--since`](../contributing/rules/since.md), or from a stored state. It misses these changes:
-//!
-//! - One of the addresses is unknown.
-//! - The new state has some resources. After a split, one such state is enough.
-//! - A directory is deleted, and its blocks go into a stack that has a state. Move them in a change
-//!   of its own first.
-//! - A directory is moved, and all its objects get other names. Without `--since`, the same holds
-//!   if their names are unknown.
-//! - A directory gets one backend file, and its `backend` block still has the old address.
-//! - Only `backend_config` in `gantrycd.hcl` changes, and there is no stored state.
+//! The cause can be a new `key`, bucket or type of the backend, a split into backend files, or a
+//! moved Terragrunt unit.
 //!
 //! # Example
+//!
+//! The stack was applied with the key `jobs`. You change the key:
 //!
 //! ```hcl
 //! #- jobs/main.tf
@@ -43,7 +28,11 @@
 //!
 //! # Fixed
 //!
-//! The stack keeps its old key.
+//! [Move the state](../guide/states.md#move-a-state) before the next apply. If you rename a
+//! workspace of `cloud` or `remote`, rename it in the service too. To retire a stack, destroy or
+//! move its objects before you remove its backend.
+//!
+//! Or restore the old key:
 //!
 //! ```hcl
 //! #- jobs/main.tf

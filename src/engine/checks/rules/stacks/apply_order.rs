@@ -1,21 +1,12 @@
 //! The next apply is safe only after the apply of another stack.
 //!
-//! One change often edits two stacks. The finding is in the stack that must wait, and ends when the
-//! state of the other stack shows its part. A stack must wait if its next apply:
-//!
-//! - deletes an object or a list entry that another stack still uses, but is about to give up
-//! - creates an object that another stack is about to destroy
-//! - forgets an object that another stack is about to import
-//! - needs an object or an output that another stack is about to create. A state also lacks each
-//!   output whose value is null.
-//!
-//! [`affected --order`](../reference/command-line.md#the-order-of-applies) prints the order, and
-//! [`check --before-apply`](../guide/ci.md#before-each-apply) fails if the planned stack must wait.
-//!
-//! If stacks must wait for each other, the finding is a warning. Split the change: first add the
-//! new objects and move their users, then remove the old ones.
+//! One change often edits two stacks. In the wrong order, an apply deletes an object that is still
+//! in use, or needs one that does not exist yet.
 //!
 //! # Example
+//!
+//! The applied record of `live/web` is in the zone `old`. You move the record to another zone, and
+//! delete the old one:
 //!
 //! ```hcl
 //! #- live/network/main.tf
@@ -36,7 +27,11 @@
 //!
 //! # Fixed
 //!
-//! The stack `live/web` is applied.
+//! Apply `live/web` first, and run `gantrycd-ls refresh --all`. For a larger change,
+//! [`affected --order`](../reference/command-line.md#the-order-of-applies) prints the order.
+//!
+//! If stacks must wait for each other, split the change. First add the new objects and move their
+//! users, then remove the old objects.
 //!
 //! ```hcl
 //! #- live/web/terraform.tfstate

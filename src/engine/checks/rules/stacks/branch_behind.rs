@@ -1,10 +1,7 @@
 //! Your branch lacks commits that change a stack, so an apply from this checkout would undo them.
 //!
-//! The editor and [`check --since`](../contributing/rules/since.md#a-branch-that-is-behind) judge your change
-//! as if you had merged. This finding replaces all those that the merge ends, and appears only if
-//! there are such findings. In the editor, it is a warning for a stack that you edit.
-//!
-//! It fails no pipeline, unless you set its severity.
+//! The states already have the work of your colleagues. An apply of your older code can destroy
+//! their new objects.
 //!
 //! # Example
 //!
@@ -19,7 +16,7 @@
 //!
 //! # Fixed
 //!
-//! Run `git merge origin/main`.
+//! Run `git merge origin/main` before you apply:
 //!
 //! ```hcl
 //! #- live/data/main.tf

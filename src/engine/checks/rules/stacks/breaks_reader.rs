@@ -1,35 +1,11 @@
 //! The next apply removes an object or an output that another stack reads or uses.
 //!
-//! The apply succeeds, and then each plan of the other stack fails. Change the reader first, or
-//! [keep the object](../guide/next-apply.md#the-fix-keep-the-object).
-//! The guide has the steps to [replace an object](../guide/replace-a-shared-object.md) and to
-//! [retire an output](../guide/retire-an-output.md).
-//!
-//! It is an error if the reader's plan certainly fails: a data source loses its object, or an
-//! output [is removed](../contributing/rules/harm.md#a-removed-output) or gets
-//! [another shape](../contributing/rules/harm.md#a-new-shape). It is a warning if the other stack:
-//!
-//! - has [the id](../contributing/rules/harm.md#an-id-that-another-stack-uses) or
-//!   [the name](../contributing/rules/links.md) of the object in a resource, so that no plan fails
-//! - [searches](../contributing/rules/harm.md#a-search-by-tags-or-filters) by tags or filters, and will find
-//!   nothing, or a second object
-//! - needs the data or the grants of an object that is
-//!   [created again with the same id](../contributing/rules/harm.md#a-new-object-with-the-same-id)
-//! - destroys its own data because of [the new value](../contributing/rules/harm.md#a-new-value) of an
-//!   output or a parameter
-//! - has a data source that then gives empty values, as for a Kubernetes secret
-//!
-//! In an editor and with `--since`, the warning [outlasts the owner's apply](../contributing/rules/since.md#after-an-early-apply).
-//!
-//! A reader counts until its configuration proves that it is gone or asks for something else. If
-//! that is unknown, or if the owner may create another object with the same name, the finding is a
-//! warning with the reason. It is only information if the reader's state is empty, as after
-//! `destroy`.
-//!
-//! A `terraform_remote_state` inside a module that is not installed gives no finding, because
-//! only its code shows which outputs it needs.
+//! Your own plan does not show the other stack. After your apply, its plans fail, or its resources
+//! refer to an object that is gone.
 //!
 //! # Example
+//!
+//! Both stacks are applied. You turn the topic off with `count = 0`:
 //!
 //! ```hcl
 //! #- live/events/main.tf
@@ -50,7 +26,12 @@
 //!
 //! # Fixed
 //!
-//! The stack `live/orders` reads another topic.
+//! Undo the edit, or [keep the object](../guide/next-apply.md#the-fix-keep-the-object) with a
+//! `removed` block. The guide has the steps to
+//! [replace an object](../guide/replace-a-shared-object.md) and to
+//! [retire an output](../guide/retire-an-output.md).
+//!
+//! If the topic must go, change the other stack first:
 //!
 //! ```hcl
 //! #- live/orders/main.tf

@@ -1,13 +1,11 @@
 //! The next apply destroys an object that holds data.
 //!
-//! This check needs no second stack. It also reports encryption keys, and other lasting losses,
-//! such as the messages of a queue. A deletion is often intended, so raise the
-//! [severity](../reference/settings.md#checks) if it should fail `check`. For a block that you cut
-//! from one stack, [finish the move](../guide/move-a-resource.md).
-//!
-//! There is no finding if the destruction is uncertain.
+//! A new table or bucket is empty, and a new key cannot decrypt old data. This check needs no
+//! second stack.
 //!
 //! # Example
+//!
+//! The table was applied with the name `orders`. You change its name:
 //!
 //! ```hcl
 //! #- live/shop/main.tf
@@ -21,7 +19,8 @@
 //!
 //! # Fixed
 //!
-//! The table keeps its name.
+//! If you have cut the block for another stack, [finish the move](../guide/move-a-resource.md).
+//! Here, restore the name:
 //!
 //! ```hcl
 //! #- live/shop/main.tf

@@ -1,14 +1,11 @@
 //! Stacks depend on each other in a cycle.
 //!
-//! A stack must be applied after the stacks whose objects or states it reads. A cycle has no such
-//! order, so you cannot create its stacks in a new account. Remove one of the data sources, or
-//! [move its object](../guide/move-a-resource.md) to another stack. Do not just cut and paste the
-//! block, because that destroys the object.
-//!
-//! Before its first apply, a data source counts only if its `arn` argument is known. If your edit
-//! removes a cycle, the finding is information until you apply.
+//! A stack must be applied after the stacks that it reads from. A cycle has no such order, so you
+//! cannot create its stacks in a new account.
 //!
 //! # Example
+//!
+//! Both stacks are applied, and each reads an object of the other:
 //!
 //! ```hcl
 //! #- network/main.tf
@@ -33,6 +30,9 @@
 //! ```
 //!
 //! # Fixed
+//!
+//! Remove one of the data sources and apply, or [move its object](../guide/move-a-resource.md) to
+//! another stack. Do not just cut and paste the block, because that destroys the object.
 //!
 //! ```hcl
 //! #- network/main.tf

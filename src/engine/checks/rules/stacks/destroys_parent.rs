@@ -1,14 +1,12 @@
 //! The next apply destroys an object that contains a resource of another stack.
 //!
 //! Azure deletes a resource group with everything in it, and AWS deletes a security group with its
-//! rules. The plan shows only the parent. For other parents, the cloud or the provider refuses, and
-//! the apply fails halfway. The message says which, or names both. If no state has the contents yet,
-//! the finding is a warning.
-//!
-//! [Keep the parent](../guide/next-apply.md#the-fix-keep-the-object), or delete the contents first.
-//! If you give them another parent, read the plan: most types are then replaced, and lose their data.
+//! rules. Your plan does not show these contents. For other objects, the cloud refuses, and the
+//! apply fails halfway.
 //!
 //! # Example
+//!
+//! Both stacks are applied, and the record is in the zone. You turn the zone off with `count = 0`:
 //!
 //! ```hcl
 //! #- live/network/main.tf
@@ -29,7 +27,10 @@
 //!
 //! # Fixed
 //!
-//! The stack `live/network` forgets the zone instead.
+//! Delete the contents first. If you give them another parent instead, read the plan: most types
+//! are then replaced, and lose their data.
+//!
+//! Or take the quick fix "Keep the object". The zone then leaves the state, but stays in the cloud:
 //!
 //! ```hcl
 //! #- live/network/main.tf

@@ -1,15 +1,11 @@
 //! A stack of another repository manages the same object.
 //!
-//! This is `duplicate-identity` between repositories, and needs the
-//! [organization index](../guide/organization-index.md). It is a warning if your next apply creates
-//! the duplicate or destroys the object, and information if both states have it already.
-//!
-//! A note links to the other repository, and says whom to ask. Agree on one owner, and
-//! [end the duplicate](../guide/end-a-duplicate.md).
+//! Each apply overwrites the changes of the other team, and a deletion destroys the object for
+//! both. This check needs the [organization index](../guide/organization-index.md).
 //!
 //! # Example
 //!
-//! The folder `github.com/acme/payments` stands for a repository that has published its stack.
+//! Your stack has applied this queue. So has a stack in the repository `acme/payments`:
 //!
 //! ```hcl
 //! #- live/web/main.tf
@@ -25,8 +21,8 @@
 //!
 //! # Fixed
 //!
-//! The stack `live/web` has applied this code. Without the `removed` block, that apply would
-//! destroy the queue.
+//! Agree on one owner, and [end the duplicate](../guide/end-a-duplicate.md). The other stack
+//! applies this code. Without the `removed` block, that apply would destroy the queue.
 //!
 //! ```hcl
 //! #- live/web/main.tf

@@ -1,21 +1,11 @@
 //! Several stacks manage the same object.
 //!
 //! Each apply in one stack overwrites the changes of the other. If one stack deletes the block or
-//! changes the name, the object is gone for both, and the finding says so before the apply. It also
-//! reports a new resource with the name of an existing object.
-//!
-//! [End the duplicate](../guide/end-a-duplicate.md): keep the resource in one stack, and replace it
-//! in the others by a data source and a `removed` block with `lifecycle { destroy = false }`. The finding is then
-//! information until you apply. If the objects only look the same, as on two emulators,
-//! [give them different realms](../guide/keep-emulators-apart.md).
-//!
-//! An [ignore comment](../reference/identity.md#ignore-comment) ends the duplicate. If the other stack
-//! then destroys or renames the object, that stack gets a warning.
-//!
-//! Two directories with the same `backend` settings and the same state lineage count as one stack,
-//! so their resources are no duplicates.
+//! changes the name, the object is gone for both.
 //!
 //! # Example
+//!
+//! The states of both stacks have this bucket:
 //!
 //! ```hcl
 //! #- live/account/main.tf
@@ -36,8 +26,11 @@
 //!
 //! # Fixed
 //!
-//! The stack `live/legacy` has applied this code. Without the `removed` block, that apply would
-//! destroy the bucket.
+//! If these are two objects with equal ids, as on two emulators,
+//! [keep them apart with a tag](../guide/keep-emulators-apart.md).
+//!
+//! Otherwise [keep the resource in one stack](../guide/end-a-duplicate.md), and apply this code in
+//! the other. Without the `removed` block, that apply would destroy the bucket.
 //!
 //! ```hcl
 //! #- live/legacy/main.tf

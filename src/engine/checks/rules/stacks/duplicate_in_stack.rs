@@ -1,11 +1,12 @@
 //! Two resources of one stack are the same object.
 //!
-//! The object was imported twice, a block was copied with its name, or `count` or `for_each`
-//! repeats one id. If they are two objects, give each its own name or identity tag. Otherwise
-//! replace one by a `removed` block with `lifecycle { destroy = false }`. Deleting an applied block, or changing
-//! its name, destroys the object for both.
+//! If you delete one of the applied blocks, or change its name, the apply destroys the object for
+//! both. The cause can be a second import, a copied block, or an id that `count` or `for_each`
+//! repeats.
 //!
 //! # Example
+//!
+//! Both subnets are applied with the same identity tag:
 //!
 //! ```hcl
 //! #- network/main.tf
@@ -23,7 +24,9 @@
 //!
 //! # Fixed
 //!
-//! After the next apply, each instance has its own id.
+//! If they are one object, replace one block by a `removed` block with
+//! `lifecycle { destroy = false }`. If they are two objects, give each its own name or identity
+//! tag, and apply:
 //!
 //! ```hcl
 //! #- network/main.tf

@@ -1,18 +1,12 @@
 //! A list in one stack removes a resource of another stack.
 //!
-//! Some arguments own all children of an object, such as the `route` blocks of a route table or the
-//! members of a Google IAM binding. Each apply deletes the children that the list lacks, even
-//! without an edit.
-//!
-//! Add the child to the list, put the argument of an applied resource into `ignore_changes`, or switch to resources that
-//! add one child each. If the resource with the list then goes away, replace it by a `removed`
-//! block with `lifecycle { destroy = false }`: destroying it removes the children of all stacks.
-//!
-//! With `ignore_changes`, an entry that you delete from the list stays in effect.
-//!
-//! There is no finding if an unknown entry may be the child.
+//! Some arguments must list everything, such as the `route` blocks of a route table or the members
+//! of a Google IAM binding. Each apply deletes the entries that the list lacks, even without an
+//! edit.
 //!
 //! # Example
+//!
+//! `live/orders` has applied its grant. The binding in `live/access` does not list that member:
 //!
 //! ```hcl
 //! #- live/access/main.tf
@@ -37,7 +31,11 @@
 //!
 //! # Fixed
 //!
-//! Each stack adds only its own member, and `live/access` forgets the binding.
+//! Add the entry to the list. For an applied resource, you can also put the list into
+//! `ignore_changes`; later edits of the list then have no effect.
+//!
+//! Or let each stack add only its own entry. The `removed` block is needed, because destroying the
+//! binding would remove the members of all stacks:
 //!
 //! ```hcl
 //! #- live/access/main.tf

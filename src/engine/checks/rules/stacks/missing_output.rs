@@ -1,18 +1,7 @@
 //! A stack reads an output that the other stack does not declare.
 //!
-//! `validate` accepts such a reference, but the reader's plan fails. The check needs no state. It
-//! follows `terraform_remote_state`, `tfe_outputs` and Terragrunt's `dependency` through locals,
-//! loops and modules. If the owner's state still has the output, the owner also gets the error
-//! `breaks-reader`.
-//!
-//! It is only information if the reader's state is empty, as after `destroy`. There is no finding:
-//!
-//! - if the reader has a fallback, such as `try` or `defaults`
-//! - in a branch, loop or block that Terraform may skip
-//! - in a provisioner, an `import` block or an unused `provider` block
-//! - if a file of the owner cannot be read, or
-//!   [is unknown in Terragrunt](../guide/terragrunt.md#outputs-of-units-that-are-known-in-part)
-//! - if the output is declared, but its value is null
+//! `validate` accepts such a reference, but the plan fails. The check follows
+//! `terraform_remote_state`, `tfe_outputs` and Terragrunt's `dependency`, and needs no state.
 //!
 //! # Example
 //!
@@ -42,6 +31,8 @@
 //! ```
 //!
 //! # Fixed
+//!
+//! Declare the output, or correct its name:
 //!
 //! ```hcl
 //! #- web/groups.tf

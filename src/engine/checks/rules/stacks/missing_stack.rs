@@ -1,19 +1,12 @@
 //! A stack depends on a unit or a state that no stack has.
 //!
-//! This happens when you delete or rename a directory, or change the key of a backend, and forget a
-//! reader:
-//!
-//! - A Terragrunt dependency names a directory of the workspace without a unit. Terragrunt then
-//!   fails, or applies the units in the wrong order.
-//! - A `terraform_remote_state` or `tfe_outputs` block reads an address that no stack has any more.
-//!   It gets outdated outputs, or fails once the old state is deleted.
-//! - With [`--since`](../contributing/rules/since.md), a block needs an object of a deleted stack.
-//!
-//! The second case needs proof that a stack had the address: a stored state, or
-//! `--since`. So a state of another repository is never reported. The finding is only information
-//! if the reader's state is empty, as after `destroy`.
+//! This happens after you delete or rename a directory, or change the key of a backend. Terragrunt
+//! then fails, or applies the units in the wrong order. A `terraform_remote_state` block gets
+//! outdated outputs, and fails once the old state is deleted.
 //!
 //! # Example
+//!
+//! You have renamed the directory `ecr` to `registry`:
 //!
 //! ```hcl
 //! #- live/registry/main.tf
@@ -30,6 +23,8 @@
 //! ```
 //!
 //! # Fixed
+//!
+//! Remove the dependency, or correct its address:
 //!
 //! ```hcl
 //! #- live/web/terragrunt.hcl

@@ -1,19 +1,15 @@
 //! Several stacks fill a place that holds only one thing.
 //!
-//! A slot is a unique name, the range of a subnet, or a setting of an object or an account. For
-//! example, a bucket has one notification configuration. A second resource makes the apply fail, or
-//! overwrites the first one, although its plan shows only a creation.
+//! A bucket has only one notification configuration, and a name or the range of a subnet can be
+//! taken only once. A second resource overwrites the first one, or makes the apply fail. Its plan
+//! shows only a creation.
 //!
-//! Manage the slot in one stack, and remove it from the other with a `removed` block and
-//! `lifecycle { destroy = false }`.
-//!
-//! If the stacks share one block, as the callers of a module do, another fixed name collides again.
-//! Build the name from a variable or `terraform.workspace`. Move a setting without a name into one stack.
-//!
-//! Stacks can share some slots, such as a grant of Google Cloud. These are reported when one stack
-//! destroys its resource, because the other stack loses the grant too.
+//! Stacks can share a few such things, like a grant of Google Cloud. But if one stack destroys the
+//! grant, the other loses it too.
 //!
 //! # Example
+//!
+//! `live/images` is applied. You add the block in `live/invoices`:
 //!
 //! ```hcl
 //! #- live/images/main.tf
@@ -34,7 +30,11 @@
 //!
 //! # Fixed
 //!
-//! The stack `live/invoices` uses another bucket before its first apply. After an apply, this edit
+//! Merge the settings into one stack. If the other block was applied, replace it by a `removed`
+//! block with `lifecycle { destroy = false }`. If a shared module repeats a name, build that name
+//! from a variable or `terraform.workspace`.
+//!
+//! Before its first apply, `live/invoices` can also take another bucket. After an apply, this edit
 //! would delete the notifications of the first bucket.
 //!
 //! ```hcl

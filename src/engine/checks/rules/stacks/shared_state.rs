@@ -1,22 +1,11 @@
 //! Two directories with different configurations write the same state.
 //!
 //! This happens if you copy a directory and keep its backend `key`. The first apply of the copy
-//! loads the state of the original, and destroys each resource that the copy does not declare. It
-//! is an error if a state has such a resource, and otherwise a warning. The
-//! [organization index](../guide/organization-index.md#a-state-that-two-repositories-write) also
-//! finds a copy in another repository.
-//!
-//! These cases have no finding:
-//!
-//! - Both directories have the same resources and values, or are two checkouts of one directory.
-//! - Their states have different lineages.
-//! - The backend is partial, has a placeholder, or gets arguments from a workflow. Set
-//!   `backend_files` or `backend_config` to have such stacks compared.
-//! - They select different Terraform workspaces. The same holds if a directory seems to be made for
-//!   workspaces, as with `terraform.workspace`, and no state shows that `default` is in use.
-//! - A directory has no resources, or a stack calls it as a module.
+//! loads the state of the original, and destroys each resource that the copy does not declare.
 //!
 //! # Example
+//!
+//! `orders` is applied, and `search` is a new copy of it:
 //!
 //! ```hcl
 //! #- orders/main.tf

@@ -1,17 +1,15 @@
 //! A resource moves to another stack, but its object does not.
 //!
 //! If you cut a block from one stack and paste it into another, the old stack destroys the object,
-//! and the new stack creates an empty one. The quick fix "Finish the move" and
-//! `gantrycd-ls finish-move` write the blocks that keep it.
-//! [Move a resource](../guide/move-a-resource.md) has all steps.
+//! and the new stack creates an empty one.
 //!
-//! The check also reports an import that would replace the object or overwrite its secret, because
-//! it does not read an argument such as `snapshot_identifier`. The fix adds that argument to
-//! `ignore_changes`.
-//!
-//! To accept a loss, write `# gantrycd-ls: allow unfinished-move` above the new block.
+//! An import can also replace the object or overwrite its secret, because it does not read
+//! arguments such as `snapshot_identifier`.
 //!
 //! # Example
+//!
+//! `live/shop` has applied the bucket. You move its block to `live/files`. The old stack gets an
+//! error, and the new one a warning:
 //!
 //! ```hcl
 //! #- live/shop/main.tf
@@ -30,7 +28,9 @@
 //!
 //! # Fixed
 //!
-//! Both stacks have their blocks, and are applied: first `live/files`, then `live/shop`.
+//! Take the quick fix "Finish the move", or run `gantrycd-ls finish-move --write`. Both write the
+//! blocks below, and `ignore_changes` where an import needs it. Apply `live/files`, and then
+//! `live/shop`. [Move a resource](../guide/move-a-resource.md) has all steps.
 //!
 //! ```hcl
 //! #- live/shop/main.tf

@@ -1,13 +1,12 @@
 //! New resources would collide with another stack if both stacks had one scope.
 //!
 //! A scope is an account, a project, a subscription, a cluster or a server. Most provider blocks do
-//! not name it. So in a stack without a state, a copied name looks like the same name in another
-//! account. Set [`scopes`](../reference/scopes.md) in `gantrycd.hcl`. With the same scope, each
-//! collision becomes an error.
-//!
-//! There is no finding if the provider blocks differ in their profile or role.
+//! not name it. So without a state, gantrycd-ls cannot tell a copied name from the same name in
+//! another account.
 //!
 //! # Example
+//!
+//! `live/prod` is applied, and `live/test` has no state:
 //!
 //! ```hcl
 //! #- live/prod/main.tf
@@ -28,7 +27,8 @@
 //!
 //! # Fixed
 //!
-//! The stack `live/test` has its own account.
+//! Name the account in [`scopes`](../reference/scopes.md). If both stacks have the same one, each
+//! collision becomes an error. Here, `live/test` has its own:
 //!
 //! ```hcl
 //! #- gantrycd.hcl

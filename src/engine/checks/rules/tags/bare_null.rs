@@ -1,7 +1,6 @@
 //! A gantrycd tag or label has the value `null`.
 //!
-//! Terraform ignores a tag whose value is null, so the tag sets nothing. To opt a resource out,
-//! write `"null"` in quotes. A realm must be a name; without one, remove the line.
+//! Terraform ignores a tag whose value is null, so the tag sets nothing.
 //!
 //! # Example
 //!
@@ -16,6 +15,9 @@
 //! ```
 //!
 //! # Fixed
+//!
+//! For a realm, write a name or remove the line. To take the resource out of the comparison, write
+//! `"null"` in quotes:
 //!
 //! ```hcl
 //! #- main.tf

@@ -1,11 +1,8 @@
 //! This type takes no tags, so it does not get your realm.
 //!
-//! The same holds for an opt-out, for labels, and for a shared map in place of `default_tags`.
-//! The resource keeps its id, without a realm. So the resources of two emulators can look like one
-//! object. To exclude the resource, add an ignore comment. For a
-//! [downloaded module](../reference/identity.md#downloaded-modules), write it above the call.
-//!
-//! The note appears before the first apply. If the resource is a duplicate, that finding replaces it.
+//! A realm is a tag that keeps equal ids apart. Without it, the resources of two emulators can look
+//! like one object. The tag that takes resources out of the comparison does not reach this type
+//! either.
 //!
 //! # Example
 //!
@@ -28,6 +25,9 @@
 //! ```
 //!
 //! # Fixed
+//!
+//! If you get a false duplicate, add an ignore comment. For a
+//! [downloaded module](../reference/identity.md#downloaded-modules), write it above the call.
 //!
 //! ```hcl
 //! #- emulators/alice/main.tf

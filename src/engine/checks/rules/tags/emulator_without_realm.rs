@@ -1,12 +1,9 @@
 //! The resources of an emulator have no realm.
 //!
-//! Emulators give their objects the same ARNs. Without a realm, the objects in your emulator and in
-//! that of a colleague look like duplicates. Set a realm in `default_tags`, or for Google in
-//! `default_labels`. [Keep emulators apart](../guide/keep-emulators-apart.md) has all steps.
+//! Emulators give their objects the same ARNs, so your objects and those of a colleague look like
+//! duplicates. A realm is a tag that keeps them apart.
 //!
 //! # Example
-//!
-//! The directory is a stack; its resources are left out.
 //!
 //! ```hcl
 //! #- emulators/alice/main.tf
@@ -21,6 +18,9 @@
 //! ```
 //!
 //! # Fixed
+//!
+//! [Set a realm](../guide/keep-emulators-apart.md) in `default_tags`, or for Google in
+//! `default_labels`:
 //!
 //! ```hcl
 //! #- emulators/alice/main.tf

@@ -1,8 +1,7 @@
 //! The `default_tags` or `default_labels` of a provider set an id.
 //!
-//! The id would be that of every resource of the provider, so gantrycd ignores it: no resource that
-//! inherits it has an identity. Set the id in the `tags` or `labels` of one resource. As a default,
-//! only a realm is useful, or `"null"` to opt out the whole stack.
+//! One id cannot name every resource of the provider. So the resources that inherit it get no
+//! identity, and their duplicates are not found.
 //!
 //! # Example
 //!
@@ -23,6 +22,8 @@
 //! ```
 //!
 //! # Fixed
+//!
+//! Set the id on one resource:
 //!
 //! ```hcl
 //! #- network/main.tf

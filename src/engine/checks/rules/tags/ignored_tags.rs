@@ -1,8 +1,8 @@
 //! `ignore_tags` or `ignore_changes` hide a gantrycd tag or label.
 //!
 //! A tag in the `ignore_tags` of a provider never reaches the state. A tag in the `ignore_changes`
-//! of a resource keeps its old value there. Remove the tag from these lists. For Google, ignoring
-//! `effective_labels` also keeps the old labels.
+//! of a resource keeps its old value there. For Google, ignoring `effective_labels` also keeps the
+//! old labels.
 //!
 //! # Example
 //!
@@ -25,6 +25,8 @@
 //! ```
 //!
 //! # Fixed
+//!
+//! Remove the tag from these lists:
 //!
 //! ```hcl
 //! #- main.tf

@@ -1,11 +1,8 @@
 //! Only one stack uses this realm, and other stacks use one that is nearly the same.
 //!
-//! This may be a typo. For gantrycd, these are two different realms: it finds no duplicates and no
-//! dependencies between them.
+//! This may be a typo. No duplicates and no dependencies are found between different realms.
 //!
 //! # Example
-//!
-//! Each directory is a stack; its resources are left out.
 //!
 //! ```hcl
 //! #- a/main.tf

@@ -1,14 +1,7 @@
 //! A realm is not valid.
 //!
-//! A realm has 1 to 64 characters of `A-Z a-z 0-9 . _ -`, or in a label of Google at most 63 of
-//! `a-z 0-9 _ -`. Resources with any other realm have no identity, so neither their duplicates nor
-//! their dependencies are found. gantrycd does not correct the realm, because the result could be
-//! that of other resources.
-//!
-//! `"team/${var.who}"` is reported even if `who` is unknown. So is each branch of a condition, and
-//! the realm key in the tags of any `.tfvars` file. A realm is not reported if unknown tags after it
-//! in a `merge` may replace it. A plain variable such as `realm = "a/b"` in a file for `-var-file`
-//! is checked only if [`var_files`](../reference/settings.md) names that file.
+//! A realm is a tag that keeps equal ids apart, such as those of two emulators. If it is not valid,
+//! the duplicates and dependencies of its resources are not found.
 //!
 //! # Example
 //!
@@ -29,6 +22,9 @@
 //! ```
 //!
 //! # Fixed
+//!
+//! Use 1 to 64 characters of `A-Z a-z 0-9 . _ -`. A label of Google takes at most 63 of
+//! `a-z 0-9 _ -`.
 //!
 //! ```hcl
 //! #- emulators/bob/main.tf

@@ -1,10 +1,7 @@
 //! The value of a gantrycd tag or label is sensitive.
 //!
 //! Terraform hides sensitive values, so gantrycd only sees `(sensitive value)`. All resources with
-//! a sensitive id look like one object. Resources with a sensitive realm have no identity. Use a
-//! value that is not sensitive.
-//!
-//! A sensitive value in `default_tags` is no problem: the state has it as plain text.
+//! a sensitive id look like one object. Resources with a sensitive realm have no identity.
 //!
 //! # Example
 //!
@@ -24,6 +21,8 @@
 //! ```
 //!
 //! # Fixed
+//!
+//! Use a value that is not sensitive:
 //!
 //! ```hcl
 //! #- main.tf

@@ -1,8 +1,8 @@
 //! A resource has a gantrycd tag or label, but gantrycd does not support its provider.
 //!
-//! gantrycd supports hashicorp/aws, google, google-beta and azurerm from the registries of
-//! Terraform and OpenTofu. A copy in another registry counts as a different provider. The block
-//! `identity` of `gantrycd.hcl` can also turn a provider off.
+//! The tag has no effect. gantrycd supports hashicorp/aws, google, google-beta and azurerm from the
+//! registries of Terraform and OpenTofu. A copy in another registry counts as a different provider.
+//! The block `identity` of `gantrycd.hcl` can also turn a provider off.
 //!
 //! # Example
 //!
@@ -25,6 +25,8 @@
 //! ```
 //!
 //! # Fixed
+//!
+//! Remove the tag, or use the public provider:
 //!
 //! ```hcl
 //! #- main.tf

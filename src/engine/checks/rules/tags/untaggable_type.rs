@@ -1,11 +1,7 @@
 //! A resource has a gantrycd tag or label, but its type takes none.
 //!
-//! This type takes no tags that gantrycd can read, so the tag has no effect. To exclude the
-//! resource, use an ignore comment. If the type has no argument `tags` at all, the plan fails too,
-//! and the quick fixes delete that argument.
-//!
-//! The state or the schema of the installed provider shows whether a type takes tags. Otherwise a built-in table decides, and `explain` names its provider version. A tag in a shared map that also reaches other resources gives `declaration-does-not-reach`
-//! instead.
+//! gantrycd cannot read the tag, so it has no effect. If the type has no argument `tags` at all,
+//! the plan fails too.
 //!
 //! # Example
 //!
@@ -25,6 +21,8 @@
 //! ```
 //!
 //! # Fixed
+//!
+//! Delete the tag. To take the resource out of the comparison, write an ignore comment:
 //!
 //! ```hcl
 //! #- main.tf
