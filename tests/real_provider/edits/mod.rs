@@ -27,7 +27,7 @@ const FEATURE: &str = "edits with the real provider";
 /// The stacks share objects of at least this many types.
 const SHARED_TYPES: usize = 40;
 
-/// The cases in which the prediction misses an effect. `docs/accuracy.md` counts them.
+/// The cases in which the prediction misses an effect. `docs/contributing/trials.md` counts them.
 const SILENT: &[&str] = &[
     "deleted-key-in-default",
     "destroy-option",
