@@ -29,17 +29,18 @@ use crate::support::{client::PATIENCE, example::Example, states::StateServer, to
 /// Longer than any scenario takes, on the slowest machine.
 const TIMEOUT: Duration = Duration::from_secs(600);
 
-/// The code blocks of `docs/guide/editors.md` in one language.
+/// The code blocks in one language, from the page that sets the editor up.
 fn configuration(language: &str) -> String {
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/guide/editors.md");
+    let path = match language {
+        "lua" => "editors/neovim/without-plugin.md",
+        _ => "docs/guide/editors.md",
+    };
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join(path);
     let page = fs::read_to_string(page).unwrap();
     let start = format!("```{language}\n");
     let blocks = page.split(&start).skip(1);
     let blocks: Vec<_> = blocks.filter_map(|it| it.split("```").next()).collect();
-    assert!(
-        !blocks.is_empty(),
-        "docs/guide/editors.md has no code for {language}"
-    );
+    assert!(!blocks.is_empty(), "{path} has no code for {language}");
     blocks.concat()
 }
 
