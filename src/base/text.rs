@@ -1,6 +1,7 @@
 //! Source text, spans in bytes, and positions as lines and characters.
 
 mod change;
+mod fetch_call;
 mod file_encoding;
 mod key_hash;
 mod lists;
@@ -18,6 +19,7 @@ use regex::{Captures, Regex};
 use serde::{Deserialize, Serialize};
 
 pub use change::TextChange;
+pub use fetch_call::{FETCH_ACTION, fetch_call, write_for_editor, writes_for_editor};
 pub use file_encoding::{FileEncoding, to_utf8, with_unix_line_ends};
 pub use key_hash::KeyHash;
 pub use lists::{
@@ -25,7 +27,7 @@ pub use lists::{
     with_article,
 };
 pub use split::{find_substring, split_at_byte, split_words};
-pub use stack_names::{describe_root_stack, describe_stack};
+pub use stack_names::{describe_root_stack, describe_stack, qualify_stack};
 
 /// A range of **bytes** in a text.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

@@ -75,7 +75,7 @@ pub(super) fn run(arguments: &InitArgs) -> Result<ExitCode, String> {
 
 /// An edit of a file with a syntax error, or with bytes that are no text, could lose a part of it.
 fn require_readable_settings(snapshot: &Snapshot) -> Result<(), InitError> {
-    if !snapshot.has_common_settings() && snapshot.workspace_file().is_none() {
+    if !snapshot.has_common_settings(&snapshot.root) && snapshot.workspace_file().is_none() {
         return Err(InitError::NestedSettings);
     }
     let is_readable = match snapshot.workspace_file() {

@@ -186,7 +186,7 @@ impl ChangeSince {
             files: self.older_files(&loaded.snapshot),
             filtered: &self.git.filtered,
             checkout,
-            arrived_at: None,
+            arrived_at: Default::default(),
         };
         let unversioned = reviewer
             .find_unversioned_files(&all, |files| self.git.retain_unversioned(files))

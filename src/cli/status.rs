@@ -47,8 +47,8 @@ pub(super) fn run(arguments: &WorkspaceArgs) -> Result<ExitCode, String> {
         .map(|line| escape_control_characters(line) + "\n");
     super::print(&String::from_iter(lines))?;
     let step = coverage.recommend(&advisor);
+    super::print_gaps(&coverage, coverage.messages_above(step.as_ref()));
     let step = step.map(|step| step.to_string()).unwrap_or_default();
-    super::print_gaps(&coverage, coverage.messages_above(&step));
     if !copies.is_empty() {
         let names = join_briefly(copies.len(), &copies);
         super::print_message(format!(

@@ -12,7 +12,6 @@ pub mod terragrunt;
 /// Items that only `tests/unit` uses.
 #[doc(hidden)]
 pub mod internals {
-    pub use crate::project::loading::first_stacks::MIN_FILES;
     pub use crate::settings::YEAR;
     pub use crate::terragrunt::context::{SharedContext, UnitContext};
     pub use crate::terragrunt::download::hash_text;

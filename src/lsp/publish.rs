@@ -1,11 +1,10 @@
 //! Sends the results of the analysis to the client, but only what differs from what the client has.
 
-pub(crate) mod convert;
+pub(crate) mod diagnostics;
 pub(crate) mod init_notice;
 pub(crate) mod loading;
 pub(crate) mod status;
 pub(crate) mod totals;
-pub(crate) mod unsaved_edits;
 
 use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
@@ -50,7 +49,7 @@ struct PublishedList {
 
 impl Publisher {
     /// Must be called within tokio.
-    pub(crate) fn new(session: &Session) -> Self {
+    pub(crate) fn new(session: &Session, status: StatusReporter) -> Self {
         Self {
             published: HashMap::new(),
             diagnostic_refresh: RefreshRequest::new::<WorkspaceDiagnosticRefresh>(&session.client),
@@ -58,12 +57,13 @@ impl Publisher {
             hint_refresh: RefreshRequest::new::<InlayHintRefreshRequest>(&session.client),
             totals: FindingTotals::default(),
             logged_warnings: BTreeSet::new(),
-            status: StatusReporter::default(),
+            status,
         }
     }
 
     pub(crate) async fn publish(&mut self, session: &Session, result: &AnalysisResult) {
-        let (view, capabilities) = (&result.view, session.capabilities());
+        let view = &result.view;
+        let capabilities = session.capabilities();
         let mut files = result.changed_files.clone();
         if result.all_files_changed {
             let paths = view.files_with_findings().chain(self.published.keys());
@@ -85,10 +85,10 @@ impl Publisher {
             // the client itself requests the diagnostics of documents that it edits
             self.diagnostic_refresh.send();
         }
-        if result.stale_decorations.lenses && capabilities.refreshes_lenses {
+        if result.has_stale_decorations && capabilities.refreshes_lenses {
             self.lens_refresh.send();
         }
-        if result.stale_decorations.hints && capabilities.refreshes_hints {
+        if result.has_stale_decorations && capabilities.refreshes_hints {
             self.hint_refresh.send();
         }
         self.totals.update(result);
@@ -114,7 +114,7 @@ impl Publisher {
             // the text is newer than the analysis; the next run publishes its diagnostics
             return;
         }
-        let diagnostics = view.diagnostics(session, path);
+        let diagnostics = diagnostics::list(session, view, path);
         self.send(session, path, document, diagnostics).await;
     }
 
@@ -154,7 +154,7 @@ impl Publisher {
             }
         }
         for (position, uri) in uris.iter().enumerate() {
-            let version = version.filter(|_| position == 0);
+            let version = if position == 0 { version } else { None };
             client
                 .publish_diagnostics(uri.clone(), diagnostics.clone(), version)
                 .await;

@@ -5,45 +5,42 @@
 //! then uses the file on disk until the client sends the whole text again.
 
 pub(crate) mod document;
+pub(crate) mod file_events;
+pub(crate) mod locations;
 pub(crate) mod notice;
 pub(crate) mod settings;
 pub(crate) mod spellings;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
-use std::time::Duration;
+use std::time::Instant;
 
 use dashmap::DashMap;
-use futures::future::Either;
-use gantrycd_base::durations::adjustable;
 use gantrycd_inputs::settings::Settings;
+use gantrycd_network::elsewhere::IndexFacts;
+use gantrycd_network::git::Base;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, mpsc, watch};
-use tokio::time::timeout;
 use tower_lsp::Client;
 use tower_lsp::ls_types::{self as lsp, MessageType, Uri};
 
-use crate::analysis::draft::SharedDraft;
-use crate::analysis::view::AnalysisView;
-use crate::protocol::capabilities::{ClientCapabilities, server_capabilities};
+use crate::protocol::capabilities::ClientCapabilities;
 use crate::protocol::uri::{path_of, uri_of};
-use crate::publish::loading::LoadingStatus;
-use crate::publish::unsaved_edits::UnsavedEdits;
 use crate::session::document::Document;
-use crate::session::settings::ReceivedSettings;
+use crate::session::file_events::{FileChanges, FileEventDebouncer};
+use crate::session::settings::{ReceivedSettings, ServerChoice};
 use crate::session::spellings::Spellings;
-use crate::sources::file_watcher::{FileChanges, FileEventDebouncer};
-use crate::sources::organization_index::IndexChannel;
-use crate::sources::state_fetch::StateFetcher;
 
 /// How many lines are kept for the client's log while the client does not read.
 const MAX_LOG_LINES: usize = 64;
 
-/// How long a response waits for the first load of all stacks. After that, it uses the loaded
-/// stacks.
-pub(crate) const LOADING_TIMEOUT: Duration = Duration::from_secs(1);
+/// The answers of the organization index, by the root of the workspace.
+pub(crate) type FactsByRoot = BTreeMap<Arc<Path>, Arc<IndexFacts>>;
+
+/// `None` if the repository has no commit.
+pub(crate) type BaseResult = Result<Option<Arc<Base>>, String>;
 
 pub(crate) struct Session {
     pub(crate) client: Client,
@@ -53,24 +50,22 @@ pub(crate) struct Session {
     /// Open documents that are out of sync.
     desynced_documents: DashMap<Arc<Path>, Document>,
     pub(crate) spellings: Mutex<Spellings>,
-    pending_changes: Mutex<SessionChanges>,
+    pub(crate) pending_changes: Mutex<SessionChanges>,
     pub(crate) file_events: FileEventDebouncer,
     wake: Notify,
     revision: AtomicU64,
-    pub(crate) view: watch::Sender<Arc<AnalysisView>>,
-    /// The drafts of the running step of the analysis. The first one with a file counts.
-    pub(crate) drafts: watch::Sender<Vec<Arc<SharedDraft>>>,
-    pub(crate) loading: LoadingStatus,
-    pub(crate) state_fetcher: StateFetcher,
-    pub(crate) index: IndexChannel,
-    pub(crate) unsaved_edits: UnsavedEdits,
+    /// True at first, because most editors do not distinguish trusted workspaces.
+    is_trusted: AtomicBool,
+    pub(crate) index_server: watch::Sender<ServerChoice>,
+    /// The time and the file of the last edit or request.
+    pub(crate) activity: Mutex<(Instant, Option<PathBuf>)>,
     log_lines: mpsc::Sender<(MessageType, String)>,
     is_started: AtomicBool,
     is_shut_down: AtomicBool,
 }
 
 /// Changes since the last analysis.
-#[derive(Default, Debug)]
+#[derive(Default)]
 pub(crate) struct SessionChanges {
     /// The revision of the session after these changes.
     pub(crate) revision: u64,
@@ -80,13 +75,16 @@ pub(crate) struct SessionChanges {
     pub(crate) compared_documents: BTreeSet<Arc<Path>>,
     /// Files that changed on disk.
     pub(crate) files: FileChanges,
+    /// How many events these come from.
+    pub(crate) file_event_count: usize,
     pub(crate) added_folders: Vec<PathBuf>,
     pub(crate) removed_folders: Vec<PathBuf>,
     pub(crate) editor_settings: Option<Arc<Settings>>,
     /// A request for diagnostics got those of a draft, so the client must ask again.
     pub(crate) has_sent_draft: bool,
-    /// Git may have moved the base.
-    pub(crate) has_moved_branch: bool,
+    /// The answers of git, by the id of their request.
+    pub(crate) bases: BTreeMap<u64, BaseResult>,
+    pub(crate) index_facts: Option<FactsByRoot>,
     /// The workspaces must be opened again. See [`LostRows`](gantrycd_inputs::state::LostRows).
     pub(crate) has_lost_rows: bool,
 }
@@ -112,21 +110,17 @@ impl Session {
             file_events: FileEventDebouncer::default(),
             wake: Notify::new(),
             revision: AtomicU64::new(0),
-            view: watch::Sender::new(Arc::default()),
-            drafts: watch::Sender::default(),
-            loading: LoadingStatus::default(),
-            state_fetcher: StateFetcher::default(),
-            index: IndexChannel::default(),
-            unsaved_edits: UnsavedEdits::default(),
+            is_trusted: AtomicBool::new(true),
+            index_server: watch::Sender::default(),
+            activity: Mutex::new((Instant::now(), None)),
             log_lines,
             is_started: AtomicBool::new(false),
             is_shut_down: AtomicBool::new(false),
         }
     }
 
-    pub(crate) fn initialize(&self, params: &lsp::InitializeParams) -> lsp::ServerCapabilities {
-        let new_capabilities = || ClientCapabilities::new(&params.capabilities);
-        let capabilities = *self.capabilities.get_or_init(new_capabilities);
+    pub(crate) fn initialize(&self, params: &lsp::InitializeParams) {
+        _ = self.capabilities.set(ClientCapabilities::new(params));
         let folders = params.workspace_folders.as_deref().unwrap_or_default();
         let mut folders = self.folder_paths(folders);
         if folders.is_empty() {
@@ -139,7 +133,14 @@ impl Session {
         }
         self.record_change(|changes| changes.added_folders.extend(folders));
         self.set_initial_settings(params.initialization_options.as_ref());
-        server_capabilities(capabilities)
+    }
+
+    pub(crate) fn is_trusted(&self) -> bool {
+        self.is_trusted.load(Ordering::SeqCst)
+    }
+
+    pub(crate) fn note_activity(&self, path: Option<PathBuf>) {
+        *self.activity.lock() = (Instant::now(), path);
     }
 
     pub(crate) fn capabilities(&self) -> ClientCapabilities {
@@ -176,7 +177,7 @@ impl Session {
     }
 
     fn set_document(&self, path: Arc<Path>, document: Document) {
-        self.state_fetcher.note_activity(Some(path.to_path_buf()));
+        self.note_activity(Some(path.to_path_buf()));
         self.desynced_documents.remove(&path);
         // The entry stays locked, so that this comparison cannot replace a newer one.
         self.documents
@@ -267,9 +268,7 @@ impl Session {
             }
         }
         self.record_change(|changes| {
-            for draft in &*self.drafts.borrow() {
-                draft.files.lock().merge(files.clone());
-            }
+            changes.file_event_count += 1;
             changes.files.merge(files);
             changes.compared_documents.append(&mut compared);
         });
@@ -325,6 +324,11 @@ impl Session {
         self.wake.notify_one();
     }
 
+    /// Starts a step without a change, which takes finished jobs and sends the status.
+    pub(crate) fn wake_analysis(&self) {
+        self.record_change(|_| {});
+    }
+
     pub(crate) async fn wait_for_change_after(&self, revision: u64) {
         // the notification can belong to a change that was already taken
         while self.revision() <= revision {
@@ -332,70 +336,9 @@ impl Session {
         }
     }
 
-    /// Lets requests use a draft until this step of the analysis ends.
-    pub(crate) fn offer_draft(&self, mut draft: SharedDraft) {
-        // The lock is held to the end, so that the draft misses no change.
-        let pending = self.pending_changes.lock();
-        draft.files.get_mut().clone_from(&pending.files);
-        if let Some(settings) = &pending.editor_settings {
-            draft.editor_settings.get_mut().clone_from(settings);
-        }
-        self.drafts.send_modify(|all| all.push(Arc::new(draft)));
-    }
-
     /// Takes all changes since the last call.
     pub(crate) fn take_changes(&self) -> SessionChanges {
         std::mem::take(&mut self.pending_changes.lock())
-    }
-
-    /// Waits for an analysis that has seen all changes until now. While stacks are loaded for the
-    /// first time, returns a partial result after [`LOADING_TIMEOUT`].
-    pub(crate) async fn view(&self) -> Arc<AnalysisView> {
-        self.file_events.wait_until_delivered().await;
-        let revision = self.revision();
-        let limit = adjustable("LOADING", LOADING_TIMEOUT);
-        if let Ok(view) = timeout(limit, self.complete_view()).await {
-            return view;
-        }
-        let mut views = self.view.subscribe();
-        let current = views.wait_for(|view| view.revision >= revision).await;
-        current.map_or_else(|_| Arc::default(), |view| view.clone())
-    }
-
-    /// Like [`Self::view`], unless `early` has a result before the analysis is complete.
-    pub(crate) async fn view_or<T>(
-        &self,
-        early: impl Future<Output = Option<T>>,
-    ) -> Either<Arc<AnalysisView>, T> {
-        // A partial view has fewer files than a draft, so it only counts if `early` has no result.
-        tokio::select! {
-            biased;
-            view = self.complete_view() => return Either::Left(view),
-            answer = early => if let Some(answer) = answer { return Either::Right(answer) },
-        }
-        Either::Left(self.view().await)
-    }
-
-    /// Waits for an analysis that has seen all changes until now, and all stacks.
-    pub(crate) async fn complete_view(&self) -> Arc<AnalysisView> {
-        self.file_events.wait_until_delivered().await;
-        let revision = self.revision();
-        let mut views = self.view.subscribe();
-        let complete = views
-            .wait_for(|view| view.revision >= revision && !view.is_partial)
-            .await;
-        complete.map_or_else(|_| Arc::default(), |view| view.clone())
-    }
-
-    /// Like [`Self::view`], but also waits for the comparison with the base, up to [`LOADING_TIMEOUT`].
-    pub(crate) async fn compared_view(&self) -> Arc<AnalysisView> {
-        let view = self.view().await;
-        let mut views = self.view.subscribe();
-        let compared = views.wait_for(|view| view.workspaces.iter().all(|it| it.is_compared));
-        match timeout(adjustable("LOADING", LOADING_TIMEOUT), compared).await {
-            Ok(Ok(compared)) => compared.clone(),
-            _ => view,
-        }
     }
 
     /// Returns whether this is the first `initialized` notification.

@@ -27,11 +27,14 @@ use tower_lsp::ls_types::{DidChangeTextDocumentParams, MessageType, Uri};
 use tower_lsp::{ClientSocket, Loopback, LspService};
 use tower_service::Service as _;
 
-use crate::LspHandler;
+use crate::analysis::Analysis;
+use crate::handler::LspHandler;
+use crate::protocol::PANIC_VARIABLE;
 use crate::protocol::codec::{self, InvalidMessage, Message};
 use crate::protocol::log::SessionLog;
 use crate::protocol::parent_process;
 use crate::protocol::uri::{DID_OPEN, URI_MEMBERS, UriNormalizer};
+use crate::requests::Server;
 use crate::requests::tree;
 use crate::session::Session;
 
@@ -41,10 +44,6 @@ const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(500);
 /// Messages gather here while the previous ones are written. Each write passes through another
 /// thread, so one write for each file would delay the first diagnostics of a large workspace.
 const OUTPUT_BUFFER_SIZE: usize = 64 * 1024;
-
-/// For tests: the method whose handler panics. With `analysis`, the analysis panics while an open
-/// document contains the word `panic`.
-pub(crate) const PANIC_VARIABLE: &str = "GANTRYCD_LS_PANIC";
 
 const CANCEL_PROGRESS: &str = "window/workDoneProgress/cancel";
 
@@ -63,20 +62,25 @@ pub(crate) async fn serve(
     output: impl AsyncWrite + Unpin + Send + 'static,
     log: SessionLog,
 ) -> bool {
-    let (service, socket) = LspService::build(|client| LspHandler {
-        session: Arc::new(Session::new(client)),
+    let (service, socket) = LspService::build(|client| {
+        let server = Arc::new(Server::new(client));
+        LspHandler {
+            session: server.session.clone(),
+            server,
+        }
     })
     .custom_method(tree::METHOD, LspHandler::tree)
     // tower-lsp does not know this notification
     .custom_method(CANCEL_PROGRESS, LspHandler::work_done_progress_cancel)
     .finish();
-    let session = service.inner().session.clone();
+    let server = service.inner().server.clone();
+    let session = &server.session;
     let (client_requests, client_responses) = socket.split();
     let (responses, queued_responses) = mpsc::unbounded_channel();
     let (uri_normalizer, log) = (Arc::new(UriNormalizer::default()), Arc::new(log));
     let writer = MessageWriter {
         output: BufWriter::with_capacity(OUTPUT_BUFFER_SIZE, output),
-        session: session.clone(),
+        analysis: server.analysis.clone(),
         uri_normalizer: uri_normalizer.clone(),
         log: log.clone(),
     };
@@ -106,7 +110,7 @@ pub(crate) async fn serve(
         _ = &mut writer_task => {}
         () = parent_exited => {}
     }
-    session.state_fetcher.shut_down(SHUTDOWN_TIMEOUT).await;
+    server.fetcher.shut_down(SHUTDOWN_TIMEOUT).await;
     writer_task.abort();
     session.is_shut_down()
 }
@@ -247,7 +251,7 @@ fn document_path(session: &Session, params: &Value) -> Option<PathBuf> {
 /// Writes messages to the client.
 struct MessageWriter<W> {
     output: BufWriter<W>,
-    session: Arc<Session>,
+    analysis: Arc<Analysis>,
     uri_normalizer: Arc<UriNormalizer>,
     log: Arc<SessionLog>,
 }
@@ -288,7 +292,7 @@ impl<W: AsyncWrite + Unpin> MessageWriter<W> {
     }
 
     async fn send(&mut self, message: &impl Serialize) -> io::Result<()> {
-        let redactions = self.session.view.borrow().redactions.clone();
+        let redactions = self.analysis.view.borrow().redactions.clone();
         let body = if self.uri_normalizer.is_empty() && redactions.is_empty() {
             serde_json::to_vec(message)?
         } else {

@@ -19,6 +19,17 @@ pub fn describe_stack(name: &str) -> String {
     describe_root_stack(name).unwrap_or_else(|| name.to_owned())
 }
 
+/// The name of a repository's stack in a workspace that has this repository in the directory `base`.
+pub fn qualify_stack(base: &str, name: &str) -> String {
+    match (base, name.strip_prefix('.')) {
+        (".", _) => name.to_owned(),
+        (_, Some(rest)) if rest.is_empty() || rest.starts_with(['@', ':']) => {
+            format!("{base}{rest}")
+        }
+        _ => format!("{base}/{name}"),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::describe_stack;

@@ -127,7 +127,8 @@ impl IndexLookup {
         let (mut answers, mut applied) = (self.ask(IndexQuery::default())?, IndexFacts::default());
         // A stack that gets its published rows has more keys, so it asks again.
         loop {
-            let question = IndexQuestion::new(&loaded.snapshot, checkout, &selected);
+            let question =
+                IndexQuestion::new(&loaded.snapshot, std::slice::from_ref(checkout), &selected);
             let mut query = question.open_query(&answers, UNIX_EPOCH);
             while !query.is_empty() {
                 answers.merge(self.ask(query)?);

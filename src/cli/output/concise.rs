@@ -1,8 +1,9 @@
 //! One line for each finding, as compilers print them, for `grep` and the error lists of editors.
 
 use gantrycd_base::text::{Encoding, escape_control_characters};
+use gantrycd_checks::FindingGroup;
 
-use super::finding_group::{ProblemCounts, group_for_reading};
+use super::problem_counts::ProblemCounts;
 use super::report::CheckReport;
 use super::summary;
 
@@ -25,6 +26,6 @@ pub(super) fn render(report: &CheckReport) -> String {
     String::from_iter(lines)
         + &summary::render(
             report,
-            ProblemCounts::from_groups(&group_for_reading(report.snapshot, report.findings)),
+            ProblemCounts::from_groups(&FindingGroup::by_subject(report.snapshot, report.findings)),
         )
 }

@@ -16,10 +16,7 @@ pub(super) fn render(checked: &CheckReport) -> String {
     let mut out = String::new();
     // GitHub shows only the first 10 annotations of a step, so each problem gets one of those
     let first = checked.problems.iter().map(|problem| &*problem.shown);
-    let without_cause = checked
-        .problems
-        .iter()
-        .filter(|it| it.shown.cause_id().is_none());
+    let without_cause = checked.problems.iter().filter(|it| !it.shown.has_cause());
     let others = Vec::from_iter(without_cause.flat_map(|problem| {
         problem
             .findings()

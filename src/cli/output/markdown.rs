@@ -8,14 +8,14 @@ use std::fmt::Write as _;
 use gantrycd_analysis::TouchedObject;
 use gantrycd_base::text::{MAX_NAMES, count_noun, join_names, shorten};
 use gantrycd_checks::Finding;
+use gantrycd_checks::{FindingGroup, Problem};
 use gantrycd_language::eval::Location;
 use gantrycd_plan::Redaction;
 use gantrycd_views::report::{ApplyOrder, OutputSyntax, escape_output, markdown};
 
 use crate::plans::find_notes;
 
-use super::finding_group::FindingGroup;
-use super::problem::Problem;
+use super::ProblemCounts;
 use super::report::CheckReport;
 use super::repository_paths::RepositoryPaths;
 use super::source_links::SourceLinks;
@@ -41,7 +41,7 @@ pub(super) fn render(report: &CheckReport, redaction: &Redaction) -> String {
     let mut problems = Vec::from_iter(&report.problems);
     problems.sort_by_key(|problem| Reverse((problem.shown.severity, problem.shown.harm())));
     let touched = touched::list_unreported(report);
-    let summary = summary_line(report, Problem::count(&report.problems));
+    let summary = summary_line(report, ProblemCounts::from_problems(&report.problems));
     // The name of the revision is a text of the user.
     let summary = markdown::prose(summary.trim_end()) + "\n";
     let start = format!(

@@ -2,13 +2,12 @@
 
 mod concise;
 mod excerpt;
-mod finding_group;
 mod github_annotations;
 mod gitlab;
 mod json;
 mod junit;
 mod markdown;
-mod problem;
+mod problem_counts;
 mod report;
 mod report_file;
 mod repository_paths;
@@ -23,7 +22,7 @@ use gantrycd_checks::Severity;
 use gantrycd_views::report::json::format_json;
 use gantrycd_views::report::{OutputSyntax, escape_output};
 
-pub(super) use finding_group::ProblemCounts;
+pub(super) use problem_counts::ProblemCounts;
 pub(super) use report::CheckReport;
 pub(super) use report_file::ReportFile;
 

@@ -2,7 +2,7 @@
 
 use gantrycd_analysis::{ChangeReach, Snapshot, TouchedObject};
 use gantrycd_base::text::count_noun;
-use gantrycd_checks::{Finding, Fix, list_fixes};
+use gantrycd_checks::{Finding, Fix, Medium, Problem, list_fixes};
 use gantrycd_views::setup::{Advisor, CoverageReport, Recommendation};
 use serde::Serialize;
 
@@ -11,8 +11,7 @@ use crate::plans::remove_sensitive_fixes;
 use crate::since::SinceSummary;
 use crate::{LoadedWorkspace, print_message};
 
-use super::finding_group::ProblemCounts;
-use super::problem::Problem;
+use super::problem_counts::ProblemCounts;
 
 /// The result of a check.
 pub(crate) struct CheckReport<'a> {
@@ -66,7 +65,7 @@ impl<'a> CheckReport<'a> {
             workspace,
             snapshot,
             findings,
-            problems: Problem::list(snapshot, findings),
+            problems: Problem::list(snapshot, findings, Medium::Report),
             gap_lines,
             has_gaps,
             has_details,

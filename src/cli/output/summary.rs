@@ -2,7 +2,7 @@
 
 use gantrycd_base::text::{count_noun, escape_control_characters};
 
-use super::finding_group::ProblemCounts;
+use super::problem_counts::ProblemCounts;
 use super::report::CheckReport;
 
 /// The summary line, and its notes below it.

@@ -5,14 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use annotate_snippets::{AnnotationKind, Element, Group, Level, Origin, Renderer, Snippet};
 use gantrycd_analysis::{Snapshot, TouchedObject};
 use gantrycd_base::text::{Encoding, count_noun, escape_control_characters, join_names};
+use gantrycd_checks::FindingGroup;
 use gantrycd_checks::{Finding, Severity, locate_claim};
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 use rayon::prelude::*;
 
+use super::ProblemCounts;
 use super::excerpt::{Excerpt, find_variable_name, may_quote};
-use super::finding_group::FindingGroup;
-use super::problem::Problem;
 use super::report::CheckReport;
 use super::touched::{self, MAX_UNFOLDED};
 use super::{OutputOptions, summary};
@@ -63,7 +63,7 @@ pub(super) fn render(report: &CheckReport, options: &OutputOptions) -> String {
     };
     rendered.collect::<String>()
         + &render_touched(&touched, report.has_details)
-        + &summary::render(report, Problem::count(&report.problems))
+        + &summary::render(report, ProblemCounts::from_problems(&report.problems))
         + hint
 }
 
@@ -94,7 +94,7 @@ pub(super) fn render_summary(report: &CheckReport) -> String {
     if report.findings.is_empty() {
         return String::new();
     }
-    summary::summary_line(report, Problem::count(&report.problems))
+    summary::summary_line(report, ProblemCounts::from_problems(&report.problems))
 }
 
 /// `finding` stands for the main finding of `problem`.
@@ -212,7 +212,7 @@ fn problem_locations(
     let others = problem
         .others
         .iter()
-        .filter(|it| it.cycle.is_none() && it.equal_names.is_none());
+        .filter(|it| it.cycle.is_none() && it.problem_id.is_none());
     let findings = others.copied().chain([shown]);
     let findings = findings.map(|finding| (finding.location.clone(), BTreeSet::new()));
     let mut locations: BTreeMap<_, _> = findings.collect();

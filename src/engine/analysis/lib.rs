@@ -2,6 +2,7 @@
 //! edit, and the difference between two of them.
 
 mod harm;
+mod interrupt;
 mod merge;
 mod revision;
 mod snapshot;
@@ -27,15 +28,16 @@ pub use harm::stack_moves::{
 };
 pub use harm::state_gap::{StateGap, find_state_gap};
 pub use harm::uses::{
-    configured_uses, find_configured_losses, find_holder, has_new_configured_uses,
-    is_needed_by_others, known_configured_losses, prepare_users, row_coverage,
+    configured_uses, find_configured_losses, find_holder, is_needed_by_others,
+    known_configured_losses, prepare_users, row_coverage,
 };
+pub use interrupt::Interrupt;
 pub use merge::{Branch, Merge};
 pub use revision::former_objects::FormerObject;
 pub use revision::touched::{ChangeReach, TouchedObject};
 pub use revision::{MergedStack, OlderSnapshot, find_merged_stacks};
 pub use snapshot::diff::SnapshotDiff;
-pub use snapshot::edits::{locate_deletion, locate_edit};
+pub use snapshot::edits::{list_edits, locate_deletion, locate_edit};
 pub use snapshot::labels::{ScopeContradiction, find_scope_contradictions, list_set_scopes};
 pub use snapshot::skipped_files::is_skipped;
 pub use snapshot::tag_destination::{TagDestination, find_tag_destination, supports_block};

@@ -23,6 +23,7 @@ pub(crate) mod touched;
 mod unwritten_readers;
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::SystemTime;
 
@@ -83,7 +84,8 @@ pub struct OlderSnapshot {
     pub revision: Arc<Revision>,
     /// When the revision has reached this clone. If it is set, a state that was stored earlier may lack
     /// the objects of the revision.
-    pub arrived_at: Option<SystemTime>,
+    /// It has one time for the root of each repository.
+    pub arrived_at: BTreeMap<PathBuf, SystemTime>,
     current: Snapshot,
     /// See [`confirm_older_defaults`].
     confirmed: BTreeMap<StackId, Assumptions>,
@@ -120,7 +122,7 @@ impl Analyzer {
             snapshot,
             diff,
             revision: revision.into(),
-            arrived_at: None,
+            arrived_at: BTreeMap::new(),
             current,
             confirmed,
         }

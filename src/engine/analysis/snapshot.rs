@@ -11,6 +11,7 @@ pub(crate) mod line_diff;
 mod module_nodes;
 pub(crate) mod overview;
 mod pinned_files;
+mod repositories;
 pub(crate) mod skipped_files;
 mod stack_cache;
 pub(crate) mod tag_destination;
@@ -285,10 +286,10 @@ impl Snapshot {
         file.filter(|file| *file.path == *path)
     }
 
-    /// Whether a `gantrycd.hcl` at the root counts for all stacks.
-    pub fn has_common_settings(&self) -> bool {
-        self.settings_files().nested.is_empty()
-            && !self.sources.layout.repositories.extent.is_window()
+    /// Whether a `gantrycd.hcl` in a directory counts for all stacks below it.
+    pub fn has_common_settings(&self, top: &Path) -> bool {
+        let mut nested = self.settings_files().nested.keys();
+        nested.all(|root| **root == *top || !root.starts_with(top))
     }
 
     /// The files in the directories that the analysis reads, sorted.
@@ -651,8 +652,14 @@ impl Snapshot {
 
     /// The settings of `gantrycd.hcl`, with those of an editor on top.
     pub fn merged_settings(&self, editor: &Settings) -> Settings {
-        match self.workspace_file() {
-            Some(_) => self.settings().clone().with_editor(editor),
+        self.merged_settings_at(&self.root, editor)
+    }
+
+    /// The same for the repository of a window that has a path.
+    pub fn merged_settings_at(&self, path: &Path, editor: &Settings) -> Settings {
+        let own = self.settings_files().at(self.top_of(path));
+        match own.file {
+            Some(_) => Settings::clone(&own.settings).with_editor(editor),
             None => editor.clone(),
         }
     }

@@ -14,6 +14,7 @@ use gantrycd_identity::overlap::{OverlapRelation, OverlapRole};
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::published::IndexRow;
 use gantrycd_language::eval::Location;
+use gantrycd_plan::Doubt;
 
 use super::causes::find_unread_call;
 use super::finding::{Audience, FindingNote};
@@ -182,9 +183,10 @@ impl Finding {
         let notes = self.elsewhere.iter().take(MAX_NOTES);
         let sources = Vec::from_iter(notes.map(|row| describe_source(row)));
         let outdated = snapshot.index_outdated_by();
-        self.with_caveats(sources).with_caveats(
-            outdated.map(|age| format!("the index does not answer. Its last answer is {age} old")),
-        )
+        self.with_caveats(sources).with_caveats(outdated.map(|age| {
+            FindingNote::from("the index does not answer")
+                .followed_by(format!("Its last answer is {age} old"))
+        }))
     }
 
     /// Its location, or the header of the block if it is at an argument that replaces the object.
@@ -339,29 +341,39 @@ pub fn published_age(row: &IndexRow) -> Duration {
 /// The reason why a victim may suffer no harm, and the step that decides it.
 fn describe_doubt(snapshot: &Snapshot, victim: &Victim, cause: StackId) -> Option<FindingNote> {
     let stack = victim.party.stack;
-    let (note, remedy) = match victim.doubt.as_ref()? {
-        HarmDoubt::Use(doubt) => (
-            format!("it is unknown whether {stack} still needs it: {doubt}"),
-            doubt.remedy(stack),
-        ),
-        HarmDoubt::Successor(doubt) => (
-            format!("{cause} may create an object with the same name: {doubt}"),
-            doubt.remedy(cause),
-        ),
-        HarmDoubt::Ignored => (describe_ignored_victim(snapshot, victim)?, None),
-        HarmDoubt::EmptyState => (
-            format!("the state of {stack} is empty, so this matters only if it is applied again"),
-            None,
-        ),
-        HarmDoubt::Weak(weak @ WeakUse::Possible(Uncertainty::UnknownScope)) => {
-            let doubt = describe_weak_use(*weak, stack)?;
-            return Some(FindingNote::for_unknown_scope(&doubt));
+    let explain = |text: String, doubt: &Doubt, stack| {
+        let note = FindingNote::from(text).because(doubt);
+        match doubt.remedy(stack) {
+            Some(remedy) => note.followed_by(format!("To be sure, {remedy}")),
+            None => note,
         }
-        HarmDoubt::Weak(weak) => (describe_weak_use(*weak, stack)?, None),
     };
-    Some(match remedy {
-        Some(remedy) => format!("{note}. To be sure, {remedy}").into(),
-        None => note.into(),
+    Some(match victim.doubt.as_ref()? {
+        HarmDoubt::Use(doubt) => explain(
+            format!("it is unknown whether {stack} still needs it"),
+            doubt,
+            stack,
+        ),
+        HarmDoubt::Successor(doubt) => explain(
+            format!("{cause} may create an object with the same name"),
+            doubt,
+            cause,
+        ),
+        HarmDoubt::Ignored => describe_ignored_victim(snapshot, victim)?.into(),
+        HarmDoubt::EmptyState => {
+            format!("the state of {stack} is empty, so this matters only if it is applied again")
+                .into()
+        }
+        HarmDoubt::Weak(weak) => {
+            let doubt = describe_weak_use(*weak, stack)?;
+            match weak {
+                WeakUse::Possible(Uncertainty::UnknownScope) => {
+                    FindingNote::for_unknown_scope(&doubt)
+                }
+                WeakUse::Edited => FindingNote::from(doubt).because("check its plan"),
+                _ => doubt.into(),
+            }
+        }
     })
 }
 
@@ -377,7 +389,7 @@ fn describe_weak_use(weak: WeakUse, stack: StackId) -> Option<String> {
         }
         WeakUse::Edited => {
             format!(
-                "this change gives the argument in {stack} another source, which may end the use: check its plan"
+                "this change gives the argument in {stack} another source, which may end the use"
             )
         }
         WeakUse::NeedsApply => format!("the next apply of {stack} gets the new id"),
@@ -415,16 +427,17 @@ fn describe_weak_use(weak: WeakUse, stack: StackId) -> Option<String> {
 }
 
 /// `live/a in github.com/acme/a was published 3 days ago (ask #team): <https://…>`
-fn describe_source(row: &IndexRow) -> String {
+fn describe_source(row: &IndexRow) -> FindingNote {
     let age = format_age(published_age(row));
     let mut note = format!("{} was published {age} ago", row.stack.describe());
     if let Some(person) = row.stack.person_to_ask() {
         note += &format!(" (ask {person})");
     }
+    let note = FindingNote::from(note);
     // The brackets keep the full stop of a message out of the link.
     match (row.url(), row.position()) {
-        (Some(url), _) => format!("{note}: <{url}>"),
-        (None, Some(position)) => format!("{note}: {position}"),
+        (Some(url), _) => note.because(format!("<{url}>")),
+        (None, Some(position)) => note.because(position),
         (None, None) => note,
     }
 }

@@ -37,9 +37,9 @@ impl Finding {
             notes.map(|note| note.text.as_str())
         };
         let mut seen = HashSet::new();
-        let distinct = notes(Audience::Caveat).filter(|note| seen.insert(shorten_caveat(note)));
-        let full_caveats = Vec::from_iter(distinct);
-        let mut caveats = Vec::from_iter(full_caveats.iter().copied().map(shorten_caveat));
+        let mut full_caveats = Vec::from_iter(&self.notes);
+        full_caveats.retain(|note| note.is_caveat() && seen.insert(note.short()));
+        let mut caveats = Vec::from_iter(full_caveats.iter().map(|note| note.short()));
         // The first ones have a doubt for each victim. Those about assumed and old states come last.
         while caveats.len() > MAX_CAVEATS {
             caveats.remove(1);
@@ -59,6 +59,7 @@ impl Finding {
         }
         let shortened = full_caveats
             .into_iter()
+            .map(|note| note.text.as_str())
             .filter(|note| !caveats.contains(note));
         let details = others.chain(shortened).map(|note| format!("note: {note}"));
         let details = details.collect();
@@ -73,10 +74,4 @@ impl Finding {
 
 fn fits_line(lists: &[&[&str]]) -> bool {
     lists.concat().join(SEPARATOR).chars().count() <= LINE_WIDTH
-}
-
-/// A caveat starts with the doubt. Its reason follows a colon, and its remedy a full stop.
-pub(super) fn shorten_caveat(caveat: &str) -> &str {
-    let ends = [": ", ". "].into_iter().filter_map(|it| caveat.find(it));
-    &caveat[..ends.min().unwrap_or(caveat.len())]
 }

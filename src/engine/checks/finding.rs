@@ -1,5 +1,6 @@
 //! A finding, its builder and its texts.
 
+use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::iter::once;
 use std::path::Path;
@@ -15,11 +16,11 @@ use gantrycd_language::eval::Location;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::causes::{CallSite, Cause, CauseSite, ChangingParty, Impact};
+use super::causes::{CallSite, CauseSite, ChangingParty, Impact, Place};
 use super::{Check, Fix};
 
 /// How serious a finding is.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[allow(missing_docs)] // the four severities of the language server protocol
 pub enum Severity {
     Hint,
@@ -70,8 +71,8 @@ pub struct Finding {
     pub address: Option<String>,
     /// The sorted stacks that depend on each other. Text output joins the findings of one cycle.
     pub cycle: Option<Arc<[StackId]>>,
-    /// Stands for new names without known ids that collide. Text output joins their findings.
-    pub equal_names: Option<Digest>,
+    /// Equal for findings that say the same about several resources or stacks. Text output joins them.
+    pub problem_id: Option<Digest>,
     /// Other locations that explain the problem.
     pub related: Vec<RelatedLocation>,
     /// The resources of other repositories that explain the problem.
@@ -101,7 +102,10 @@ pub struct Finding {
     pub(super) call_sites: Vec<CallSite>,
     /// The edit that a report blames. See [`choose_causes`](super::choose_causes).
     #[serde(skip)]
-    pub(super) cause: Option<Box<Cause>>,
+    pub(super) cause: Option<Box<Place>>,
+    /// The edit that has added the problem, if no cause site shows it. A comment there has no effect.
+    #[serde(skip)]
+    pub(super) edit: Option<Location>,
     /// For a copy at a cause site or a call: the finding at the resource.
     #[serde(skip)]
     pub(super) original: Option<Arc<Finding>>,
@@ -135,14 +139,18 @@ pub(super) enum FixData {
     PassedRealm,
     /// The duplicate exists because a realm or an opt-out does not reach its type.
     UnreachedTag,
+    /// These stacks have such a duplicate or note in the same file.
+    UnreachedIn(BTreeSet<StackId>),
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct FindingNote {
     pub text: String,
     pub(super) audience: Audience,
-    /// The text without its advice about `scopes`, which a fetch of the states makes needless.
-    pub(super) without_scope_advice: Option<Box<str>>,
+    /// The start of the text, if a reason or a remedy follows it.
+    short: Option<Box<str>>,
+    /// Whether the rest is advice about `scopes`, which a fetch of the states makes needless.
+    pub(super) advises_scopes: bool,
 }
 
 impl<Text: Into<String>> From<Text> for FindingNote {
@@ -150,7 +158,8 @@ impl<Text: Into<String>> From<Text> for FindingNote {
         Self {
             text: text.into(),
             audience: Audience::All,
-            without_scope_advice: None,
+            short: None,
+            advises_scopes: false,
         }
     }
 }
@@ -159,9 +168,28 @@ impl FindingNote {
     /// A doubt that the setting `scopes` decides.
     pub(super) fn for_unknown_scope(doubt: &str) -> Self {
         Self {
-            without_scope_advice: Some(doubt.into()),
-            ..format!("{doubt}. To be sure, set `scopes` in gantrycd.hcl").into()
+            advises_scopes: true,
+            ..Self::from(doubt).followed_by("To be sure, set `scopes` in gantrycd.hcl")
         }
+    }
+
+    pub(super) fn because(self, reason: impl Display) -> Self {
+        self.extended(": ", reason)
+    }
+
+    pub(super) fn followed_by(self, sentence: impl Display) -> Self {
+        self.extended(". ", sentence)
+    }
+
+    /// Adds words that the [short form](Self::short) leaves out.
+    pub(super) fn extended(mut self, separator: &str, words: impl Display) -> Self {
+        self.short.get_or_insert_with(|| self.text.as_str().into());
+        self.text += &format!("{separator}{words}");
+        self
+    }
+
+    pub(super) fn short(&self) -> &str {
+        self.short.as_deref().unwrap_or(&self.text)
     }
 
     pub(super) fn is_caveat(&self) -> bool {
@@ -207,23 +235,25 @@ pub struct RelatedLocation {
     pub message: String,
     /// The location.
     pub location: Location,
+    /// Whether it is the block of a resource whose finding is shown elsewhere.
+    pub(super) is_declaration: bool,
 }
-
-const DECLARATION: &str = " is declared here";
 
 impl RelatedLocation {
     pub(super) fn new(message: impl Into<String>, location: Location) -> Self {
         let message = message.into();
-        Self { message, location }
+        Self {
+            message,
+            location,
+            is_declaration: false,
+        }
     }
 
-    /// The block of a resource whose finding is shown elsewhere.
     pub(super) fn declaration(address: impl Display, location: Location) -> Self {
-        Self::new(format!("{address}{DECLARATION}"), location)
-    }
-
-    pub(super) fn is_declaration(&self) -> bool {
-        self.message.ends_with(DECLARATION)
+        Self {
+            is_declaration: true,
+            ..Self::new(format!("{address} is declared here"), location)
+        }
     }
 }
 
@@ -243,7 +273,7 @@ impl Check {
             address: None,
 
             cycle: None,
-            equal_names: None,
+            problem_id: None,
             related: Vec::new(),
             elsewhere: Box::default(),
             further_sources: Vec::new(),
@@ -259,6 +289,7 @@ impl Check {
             cause_sites: Vec::new(),
             call_sites: Vec::new(),
             cause: None,
+            edit: None,
             original: None,
         }
     }
@@ -320,6 +351,7 @@ impl Finding {
         finding
             .call_sites
             .retain_mut(|site| move_location(&mut site.location).is_some());
+        finding.edit.take_if(|edit| move_location(edit).is_none());
         if let Some(original) = &mut finding.original {
             *original = Arc::new(original.moved(path, change)?);
         }
@@ -332,7 +364,8 @@ impl Finding {
 
     /// The quick fixes, the most likely first. `snapshot` is the one with the finding.
     pub fn fixes(&self, snapshot: &Snapshot) -> Vec<Fix> {
-        let (mut fixes, mut trial) = (self.untried_fixes(snapshot), super::Trial::new(snapshot));
+        let mut fixes = self.untried_fixes(snapshot);
+        let mut trial = super::Trial::new(snapshot);
         fixes.retain(|fix| trial.passes(fix));
         fixes
     }

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use gantrycd_analysis::{Snapshot, output_owners_digest};
 use gantrycd_base::cache::{Cache, Digest, DigestBuilder};
 use gantrycd_base::files::read_ignore_patterns;
+use gantrycd_base::text::writes_for_editor;
 use gantrycd_claims::{Conflict, SharedKey};
 use gantrycd_inputs::project::StackId;
 use rustc_hash::FxHashMap;
@@ -89,7 +90,7 @@ impl<'a> SharedKeys<'a> {
                 .iter()
                 .map(|id| snapshot.stacks.get_lazy(*id)?.digest);
             let members: Option<Vec<_>> = members.collect();
-            let part = members.map(|members| Digest::new((digest, members)));
+            let part = members.map(|members| Digest::new((digest, members, writes_for_editor())));
             for stack in &stacks {
                 parts.entry(*stack).or_default().push(part);
             }

@@ -14,7 +14,6 @@ use rayon::prelude::*;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::Finding;
-use super::rules::stacks::missing_stack;
 use super::rules::tags::declaration_does_not_reach::drop_notes_at_duplicates;
 use super::shared_files::commit_with_shared_files;
 use super::stack_findings::FindingKey;
@@ -69,30 +68,6 @@ impl FindingsByFile {
             self.0.insert(own.clone(), moved.into());
         }
         self
-    }
-
-    /// The findings below a directory that need a stack outside of it.
-    pub fn reaching_beyond(&self, snapshot: &Snapshot, directory: &Arc<Path>) -> Self {
-        let is_outside = |stack| {
-            let stack = snapshot.stacks.get_lazy(stack);
-            stack.is_some_and(|it| !it.directory.starts_with(directory))
-        };
-        let name = snapshot.relative(directory);
-        let mut deleted = snapshot.revision.iter().flat_map(|it| it.deleted_stacks());
-        let has_lost_stack = deleted.any(|it| !Path::new(it.name()).starts_with(&*name));
-        let reaches_beyond = |finding: &&Arc<Finding>| {
-            // No finding has a deleted stack among its own.
-            finding.involved_stacks().any(is_outside)
-                || has_lost_stack && finding.code == missing_stack::CHECK.code
-        };
-        let following = self.0.range::<_, Arc<Path>>(directory..);
-        let files = following
-            .take_while(|(path, _)| path.starts_with(directory))
-            .filter_map(|(path, all)| {
-                let wanted = Arc::<[_]>::from_iter(all.iter().filter(reaches_beyond).cloned());
-                (!wanted.is_empty()).then(|| (path.clone(), wanted))
-            });
-        Self(files.collect())
     }
 
     /// The findings of one file.

@@ -9,7 +9,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use gantrycd_analysis::{
-    MAX_ACTIVE_STACKS, Snapshot, SnapshotDiff, UNFINISHED_MOVE, find_configured_losses,
+    Interrupt, MAX_ACTIVE_STACKS, Snapshot, SnapshotDiff, UNFINISHED_MOVE, find_configured_losses,
     find_conflicts, is_skipped, known_configured_losses, prepare_users,
 };
 use gantrycd_base::files::file_name;
@@ -26,7 +26,7 @@ use super::finding_store::{FindingSource, FindingStore, FindingsByFile};
 use super::outdated_copies::{append_outdated_copies, find_former_owner};
 use super::rules::inputs::{syntax, unreadable_file};
 use super::rules::stacks::breaks_reader;
-use super::settings::{MergedSettings, apply_severity};
+use super::settings::{MergedSettings, apply_severity, is_provider_off};
 use super::shared_files::commit_with_shared_files;
 use super::stack_findings::{MergedFindings, Reporter, StackFindings};
 use super::{Check, CheckScope, Finding, state_age};
@@ -49,6 +49,8 @@ pub struct Findings {
     pending_stacks: BTreeSet<StackId>,
     /// The snapshot of the last update.
     snapshot: Snapshot,
+    /// After it has stopped an update, the findings are useless.
+    pub interrupt: Interrupt,
 }
 
 impl Findings {
@@ -113,6 +115,7 @@ impl Findings {
             pending_keys: BTreeSet::new(),
             pending_stacks: BTreeSet::new(),
             snapshot: snapshot.clone(),
+            interrupt: Interrupt::default(),
         }
     }
 
@@ -316,6 +319,7 @@ impl Findings {
     fn check_stacks(&mut self, snapshot: &Snapshot, stacks: Vec<StackId>) {
         let is_bulk_change = stacks.len() > MAX_ACTIVE_STACKS;
         let check_stack = |stack: StackId| {
+            self.interrupt.stop_if_outdated();
             let mut findings = StackFindings::new(Some(stack));
             let snapshot = &snapshot.with_temporary(stack);
             let Some(planned) = snapshot.stacks.get(stack) else {
@@ -372,6 +376,7 @@ impl Findings {
     ) {
         prepare_users(snapshot, &keys);
         let check_key = |key: SharedKey| {
+            self.interrupt.stop_if_outdated();
             let run_all = || {
                 let conflicts = find_conflicts(snapshot, &key);
                 let findings = self.scopes().flat_map(|(_, scope)| match scope {
@@ -432,7 +437,7 @@ impl Findings {
         for finding in &mut findings {
             finding.move_to_written_text(snapshot);
         }
-        findings.retain(|it| !self.settings.excludes(it));
+        findings.retain(|it| !self.settings.excludes(it) && !is_provider_off(snapshot, it));
         // The search for a cause evaluates the stack again.
         findings
             .par_iter_mut()

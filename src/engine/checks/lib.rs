@@ -29,10 +29,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 pub use baseline::{Baseline, fingerprints, with_harm};
-pub use causes::{
-    OutputBlockKey, choose_causes, group_by_key, join_findings, joined_harms, locate_claim,
-    tell_at_cause,
-};
+pub use causes::{FindingGroup, Medium, Problem, choose_causes, group_by_key, locate_claim};
 pub use conflict::published_age;
 pub use diagnostic_text::DiagnosticText;
 pub(crate) use finding::RelatedLocation;
@@ -47,7 +44,7 @@ pub use fixes::{
     ignore_comment_fix, list_fixes, scope_fix,
 };
 pub use ignored_calls::calls_download;
-pub use review::{Additions, ComparisonGap, Review, Reviewer, Subject};
+pub use review::{Additions, ComparisonGap, FindingLayer, Review, Reviewer, Subject};
 pub use rules::stacks::apply_order::SPLIT_THE_CHANGE;
 pub use rules::{ALL, UnreachedTag, describe_malformed_realm, find_cycles, unreached_tag};
 pub use settings::{CHECK_CODES, has_settings_errors, read_editor_settings};

@@ -4,10 +4,12 @@
 use std::collections::BTreeSet;
 
 use gantrycd_analysis::{Snapshot, UNFINISHED_MOVE};
+use gantrycd_base::text::fetch_call;
 use gantrycd_claims::Harm;
 use gantrycd_inputs::project::{StackId, StateAddress};
 use gantrycd_plan::{Action, LazyStack};
 
+use super::finding::FindingNote;
 use super::{Finding, UnsoundState};
 
 /// The maximum number of parties to search. In a large duplicate, each party has a finding that
@@ -30,25 +32,27 @@ pub(super) fn append_outdated_copies(snapshot: &Snapshot, finding: &mut Finding)
             .iter()
             .filter_map(|id| UnsoundState::find(snapshot, *id))
         {
-            finding.add_note(state.to_string());
+            finding.add_note(state.to_note());
         }
     }
     let stacks = sources.into_iter().map(|id| snapshot.stacks.lazy(id));
     for stack in stacks.filter(|stack| stack.orphaned_copy().is_some()) {
-        let (id, name) = (stack.id, &stack.name);
-        finding.add_note(format!(
-            "the directory of {id} is gone or has no configuration. If {id} was destroyed, \
-             delete its stored state with `gantrycd-ls refresh --force {name}`"
-        ));
+        let id = stack.id;
+        let doubt = format!("the directory of {id} is gone or has no configuration");
+        finding.add_note(FindingNote::from(doubt).followed_by(format!(
+            "If {id} was destroyed, delete its stored state with `gantrycd-ls refresh --force {}`",
+            snapshot.name_in_repository(stack)
+        )));
     }
     if let Some(help) = describe_merge(snapshot, finding) {
         finding.help = Some(help);
     }
     if let Some(stack) = find_former_owner(snapshot, finding) {
         let advice = format!(
-            "if {} has already given it up, run `gantrycd-ls refresh {}`: its stored state is \
+            "if {} has already given it up, run {}: its stored state is \
              the older one",
-            stack.id, stack.name
+            stack.id,
+            fetch_call(format!("refresh {}", stack.name))
         );
         finding.help = Some(match finding.help.take() {
             Some(help) => format!("{help}; {advice}"),
@@ -82,7 +86,7 @@ fn describe_merge(snapshot: &Snapshot, finding: &Finding) -> Option<String> {
         ),
         (Action::Import, Some(_)) => format!(
             "delete its stored state with `gantrycd-ls refresh --force {}`, and never destroy {name}",
-            old.name
+            snapshot.name_in_repository(old)
         ),
         (Action::Import, None) => {
             format!("move its state file out of the repository, and never destroy {name}")

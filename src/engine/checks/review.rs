@@ -6,7 +6,7 @@ mod gaps;
 mod merged_branch;
 mod unversioned_files;
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::path::PathBuf;
 use std::time::SystemTime;
 
@@ -16,9 +16,10 @@ use gantrycd_inputs::project::{FileVersions, WORKSPACE_FILE, Workspace};
 use gantrycd_inputs::settings::Settings;
 
 use crate::baseline::{Baseline, OlderFindings};
+use crate::causes::place_at_edits;
 use crate::{Finding, Findings, FindingsByFile, dedup_symlinks};
 
-pub use additions::Additions;
+pub use additions::{Additions, FindingLayer};
 pub use gaps::ComparisonGap;
 pub use merged_branch::Subject;
 pub use unversioned_files::UnversionedFiles;
@@ -38,7 +39,7 @@ pub struct Reviewer<'a> {
     /// The findings of the files as the user has them. The workspace can have their merge with the tip.
     pub checkout: &'a FindingsByFile,
     /// See [`OlderSnapshot::arrived_at`].
-    pub arrived_at: Option<SystemTime>,
+    pub arrived_at: BTreeMap<PathBuf, SystemTime>,
 }
 
 /// The findings of a workspace whose older revision counts as applied.
@@ -98,6 +99,7 @@ impl Reviewer<'_> {
         let is_old =
             |it: &mut Finding| is_old(&older, &snapshot, it, is_known.next() == Some(true));
         let mut old = Vec::from_iter(findings.extract_if(.., is_old));
+        place_at_edits(&snapshot, &mut findings, |_| true);
         if snapshot.merge.is_some() {
             old.retain(|it| !it.rests_on_partial_merge(&snapshot));
             for finding in &mut findings {
@@ -123,7 +125,7 @@ impl Reviewer<'_> {
     fn assume_applied(&mut self, all: &Findings) -> AssumedFindings {
         let overlay = self.workspace.build_overlay(self.files.clone());
         let mut older = (self.analyzer).analyse_revision(self.workspace, self.revision, overlay);
-        older.arrived_at = self.arrived_at;
+        older.arrived_at = self.arrived_at.clone();
         let (snapshot, diff) = self.analyzer.assume_applied(self.workspace, &older);
         let found = self.update_findings(all.clone(), &snapshot, &diff);
         let proven =

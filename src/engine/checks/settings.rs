@@ -6,6 +6,7 @@ use std::time::SystemTime;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::relative;
+use gantrycd_identity::{Address, ProviderRules};
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::project::StackDefinition;
 use gantrycd_inputs::settings::{
@@ -110,6 +111,18 @@ impl MergedSettings {
         });
         is_excluded == Some(true) || self.severity(finding) == Some(SeveritySetting::Off)
     }
+}
+
+/// A window plans with each provider that any of its repositories leaves on.
+pub(super) fn is_provider_off(snapshot: &Snapshot, finding: &Finding) -> bool {
+    let top = snapshot.top_of(&finding.location.path);
+    if *top != *snapshot.root
+        && let Some(address) = finding.address.as_deref().and_then(Address::parse)
+    {
+        let provider = ProviderRules::for_type(&address.resource_type);
+        return snapshot.settings_at(top).identity.is_off(provider.name);
+    }
+    false
 }
 
 /// Whether `gantrycd.hcl` cannot be read, or has a mistake. The name of a stack that this checkout

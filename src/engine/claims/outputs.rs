@@ -70,10 +70,6 @@ pub(super) fn possible_reads(stack: &Stack) -> Box<[PossibleRead]> {
 }
 
 impl StackFacts {
-    pub fn reads_same_outputs(&self, other: &Self) -> bool {
-        self.output_uses == other.output_uses
-    }
-
     /// The states whose outputs the stack uses as one value.
     pub(super) fn escaping_states(&self) -> impl Iterator<Item = &StateAddress> {
         let escaping = self.possible_reads.iter().filter(|it| it.doubt.is_none());

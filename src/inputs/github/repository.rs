@@ -60,7 +60,7 @@ impl GithubRepositories {
     pub fn updated<'a>(
         &self,
         files: impl Iterator<Item = &'a Arc<ConfigFile>>,
-        cache: Option<&Arc<GithubCache>>,
+        caches: &BTreeMap<PathBuf, Arc<GithubCache>>,
     ) -> Self {
         let mut by_root: BTreeMap<PathBuf, GithubRepository> = BTreeMap::new();
         let mut paths = BTreeSet::new();
@@ -82,9 +82,14 @@ impl GithubRepositories {
                 repository.set_settings(SettingsFile::read(file));
             }
         }
-        // the cache does not say to which of several directories it belongs
-        if let [only] = &mut Vec::from_iter(by_root.values_mut())[..] {
-            only.cache = cache.cloned();
+        for (top, cache) in caches {
+            // The cache does not say to which of several directories it belongs.
+            let below = by_root
+                .values_mut()
+                .filter(|it| it.root.starts_with(top) || top.starts_with(&it.root));
+            if let [only] = &mut Vec::from_iter(below)[..] {
+                only.cache = Some(cache.clone());
+            }
         }
         Self { by_root, paths }
     }

@@ -110,14 +110,13 @@ pub struct Workspace {
     unread_states: Vec<(Arc<Path>, Option<StateFile>)>,
     /// Stacks in these directories are loaded first.
     pub priority_directories: BTreeSet<PathBuf>,
-    /// While this is set, only the modules in these directories are read.
-    first_modules: Option<BTreeSet<PathBuf>>,
     /// State files that `local` backends name.
     local_backend_files: BTreeSet<PathBuf>,
     pub(crate) manifests: BTreeMap<PathBuf, (Option<FileStamp>, Arc<Manifest>)>,
     pub packages: Arc<PackageStore>,
     pub(crate) schemas: SchemaCache,
-    pub github_cache: Option<Arc<GithubCache>>,
+    /// By each of [`Self::tops`].
+    pub github_caches: BTreeMap<PathBuf, Arc<GithubCache>>,
     /// `None` until the workspace has a file of Terragrunt.
     pub units: Option<Units>,
     external_files: ExternalFiles,
@@ -198,11 +197,11 @@ impl Workspace {
         progress: Arc<Progress>,
     ) -> Self {
         let mut workspace = Self::list(root, WorkspaceExtent::Tree, registry, progress);
-        workspace.read_configuration_for(BTreeSet::new());
+        workspace.read_configuration();
         workspace
     }
 
-    /// Only lists the files. [`Self::read_configuration_for`] must follow.
+    /// Only lists the files. [`Self::read_configuration`] must follow.
     pub fn list(
         root: &Path,
         extent: WorkspaceExtent,
@@ -220,12 +219,11 @@ impl Workspace {
             states: BTreeMap::new(),
             unread_states: Vec::new(),
             priority_directories: BTreeSet::new(),
-            first_modules: None,
             local_backend_files: BTreeSet::new(),
             manifests: BTreeMap::new(),
             packages: Arc::default(),
             schemas: SchemaCache::default(),
-            github_cache: None,
+            github_caches: BTreeMap::new(),
             units: None,
             external_files: ExternalFiles::default(),
             plans: Vec::new(),
@@ -291,7 +289,8 @@ impl Workspace {
 
     /// The directories to watch: those of the workspace, and those of files that it reads elsewhere.
     pub fn watched_directories(&self) -> impl Iterator<Item = &Path> {
-        let walked = self.listing.relevant_directories();
+        let data = self.listing.data_directories.iter().map(PathBuf::as_path);
+        let walked = self.listing.relevant_directories().chain(data);
         let state_directories = self.states.keys().filter_map(|it| it.parent());
         let elsewhere = self.external_files.directories.iter().map(|it| &**it);
         let named = self.named_files().filter_map(|it| it.parent());
@@ -341,7 +340,7 @@ impl Workspace {
         self.listing.uses_terragrunt
             && may_be_terragrunt_file(file_name(path))
             && path
-                .strip_prefix(&self.root)
+                .strip_prefix(self.top_of(path))
                 .is_ok_and(loading::disk::is_walked)
     }
 
@@ -418,13 +417,19 @@ impl Workspace {
 
     /// Whether it has neither configuration nor states. It need not be loaded.
     pub fn is_empty(&self) -> bool {
-        let Listing {
-            config_files,
-            states,
-            inventories,
-            ..
-        } = &self.listing;
-        config_files.iter().all(|it| is_workflow(it)) && states.is_empty() && inventories.is_empty()
+        self.is_empty_below(&self.root)
+    }
+
+    pub fn is_empty_below(&self, directory: &Path) -> bool {
+        let listing = &self.listing;
+        [&listing.config_files, &listing.states, &listing.inventories]
+            .iter()
+            .all(|files| {
+                let following = files.range::<Path, _>((Included(directory), Unbounded));
+                following
+                    .take_while(|it| it.starts_with(directory))
+                    .all(|it| is_workflow(it))
+            })
     }
 
     pub fn state_count(&self) -> usize {

@@ -19,7 +19,7 @@ pub enum WorkspaceExtent {
 }
 
 impl WorkspaceExtent {
-    pub(crate) fn contains(&self, root: &Path, directory: &Path) -> bool {
+    pub fn contains(&self, root: &Path, directory: &Path) -> bool {
         match self {
             Self::Tree => true,
             Self::Directory => {
@@ -33,7 +33,7 @@ impl WorkspaceExtent {
     }
 
     /// The directories at which the search for files starts.
-    pub(crate) fn tops<'a>(&'a self, root: &'a Path) -> Vec<&'a Path> {
+    pub fn tops<'a>(&'a self, root: &'a Path) -> Vec<&'a Path> {
         match self {
             Self::Tree | Self::Directory => vec![root],
             Self::Window(members) => members.iter().map(Arc::as_ref).collect(),
@@ -41,7 +41,7 @@ impl WorkspaceExtent {
     }
 
     /// The one of these that has a path. Its stacks may read no file of another one.
-    pub(crate) fn top_of<'a>(&'a self, root: &'a Path, path: &Path) -> &'a Path {
+    pub fn top_of<'a>(&'a self, root: &'a Path, path: &Path) -> &'a Path {
         let mut tops = self.tops(root).into_iter();
         tops.find(|top| path.starts_with(top)).unwrap_or(root)
     }

@@ -148,12 +148,6 @@ impl Settings {
         self.values.get("checks")?.as_object()?.get(code)
     }
 
-    /// Whether both settings lead to the same code lenses and inlay hints.
-    pub fn has_same_decorations(&self, other: &Settings) -> bool {
-        self.shows_code_lenses() == other.shows_code_lenses()
-            && self.shows_inlay_hints() == other.shows_inlay_hints()
-    }
-
     /// Whether editors show code lenses: lines above blocks.
     pub fn shows_code_lenses(&self) -> bool {
         self.code_lens.enable.unwrap_or(keys::CODE_LENS)

@@ -55,16 +55,21 @@ impl Settings {
         for (label, values) in self.stack.matching_scopes(names) {
             scopes.add(values, &ScopeSource::Block(label.into()));
         }
-        if let Some(base) = &self.stack.base {
-            // Two repositories can use one label for different accounts.
-            for setting in scopes.by_key.values_mut().filter(|it| it.is_label()) {
-                setting.value = setting
-                    .value
-                    .take()
-                    .map(|it| format!("{it} of {base}").into());
-            }
+        for setting in scopes.by_key.values_mut().filter(|it| it.is_label()) {
+            setting.value = setting
+                .value
+                .as_ref()
+                .map(|it| self.qualify_label(it).into());
         }
         scopes
+    }
+
+    /// Two repositories can use one label for different accounts.
+    pub fn qualify_label(&self, label: &str) -> String {
+        match &self.stack.base {
+            Some(base) => format!("{label} of {base}"),
+            None => label.to_owned(),
+        }
     }
 
     pub(crate) fn has_scope_labels(&self) -> bool {
@@ -90,11 +95,6 @@ impl StackScopes {
             };
             self.by_key.insert(setting.key.clone(), setting);
         }
-    }
-
-    /// Makes each scope unknown that has only a label.
-    pub(crate) fn remove_labels(&mut self) {
-        self.by_key.retain(|_, setting| !setting.is_label());
     }
 
     pub fn is_empty(&self) -> bool {

@@ -1,6 +1,7 @@
 //! The reasons why the root module of a unit is not completely known.
 
 use gantrycd_base::limits::Limit;
+use gantrycd_base::text::fetch_call;
 use serde::{Deserialize, Serialize};
 
 /// Why a unit may have more blocks or values than were found. Its recorded resources are still
@@ -21,12 +22,16 @@ use serde::{Deserialize, Serialize};
     thiserror::Error,
 )]
 pub enum UnitGap {
-    #[error("the remote module is not downloaded; `gantrycd-ls refresh --modules` does it")]
+    #[error(
+        "the remote module is not downloaded; {} does it",
+        fetch_call("refresh --modules")
+    )]
     NotDownloaded,
     #[error("`download_dir` or `TG_DOWNLOAD_DIR` is unknown, or outside of the repository")]
     UnknownDownloadDirectory,
     #[error(
-        "the downloaded module may be another version; `gantrycd-ls refresh --modules` updates it"
+        "the downloaded module may be another version; {} updates it",
+        fetch_call("refresh --modules")
     )]
     OutdatedDownload,
     #[error("`source` is unknown")]

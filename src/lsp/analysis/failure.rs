@@ -43,48 +43,17 @@ impl Failure {
             session.log_to_client(MessageType::ERROR, message);
         }
         AnalysisResult {
-            view: keep_view(session, &last.view, revision, false),
+            view: keep_view(session, &last.view, revision),
             failure: Some(self.0),
             ..AnalysisResult::default()
         }
     }
 }
 
-/// The result to publish for a step that has succeeded. After a failure, the workspaces are loaded
-/// again, and a partial view would drop the findings between stacks.
-pub(crate) fn recover(
-    session: &Session,
-    last: &AnalysisResult,
-    result: AnalysisResult,
-) -> AnalysisResult {
-    if last.failure.is_none() {
-        return result;
-    }
-    if result.view.is_partial {
-        return AnalysisResult {
-            view: keep_view(session, &last.view, result.view.revision, true),
-            failure: last.failure.clone(),
-            watch_targets: result.watch_targets,
-            ..AnalysisResult::default()
-        };
-    }
-    AnalysisResult {
-        all_files_changed: true,
-        stacks_changed: true,
-        ..result
-    }
-}
-
 /// An old view for a newer revision. It answers no requests about documents that were edited since.
-fn keep_view(
-    session: &Session,
-    old: &AnalysisView,
-    revision: u64,
-    is_partial: bool,
-) -> Arc<AnalysisView> {
+fn keep_view(session: &Session, old: &AnalysisView, revision: u64) -> Arc<AnalysisView> {
     let mut view = AnalysisView {
         revision,
-        is_partial,
         ..old.clone()
     };
     for document in &session.documents {

@@ -10,17 +10,16 @@ use gantrycd_inputs::state::LostRows;
 use tokio::runtime::Handle;
 use tokio::sync::{mpsc, oneshot};
 
+use crate::analysis::Analysis;
 use crate::analysis::failure::Failure;
 use crate::analysis::workspaces::{AnalysisResult, OpenWorkspaces};
+use crate::protocol::PANIC_VARIABLE;
 use crate::session::{Session, SessionChanges};
-use crate::transport::PANIC_VARIABLE;
 
 /// Why the analysis runs.
 pub(crate) enum Event {
     /// The client changed something, or files changed on disk. Has all changes since the last run.
-    Changed(SessionChanges),
-    /// Some stacks are not loaded yet.
-    Loading,
+    Changed(Box<SessionChanges>),
     /// The user stopped typing, or the longest delay is over.
     Paused,
 }
@@ -36,7 +35,7 @@ pub(crate) struct AnalysisThread {
 
 impl AnalysisThread {
     /// Must be called within tokio.
-    pub(crate) fn start(session: Arc<Session>) -> Self {
+    pub(crate) fn start(analysis: Arc<Analysis>) -> Self {
         let (events, mut queue) = mpsc::unbounded_channel::<(_, oneshot::Sender<_>)>();
         let runtime = Handle::current();
         // If the system refuses a thread for `spawn_blocking`, tokio waits without an error.
@@ -44,7 +43,7 @@ impl AnalysisThread {
             let _context = runtime.enter();
             let mut workspaces = OpenWorkspaces::default();
             while let Some((event, reply)) = queue.blocking_recv() {
-                _ = reply.send(run_or_reset(&session, &mut workspaces, event));
+                _ = reply.send(run_or_reset(&analysis, &mut workspaces, event));
             }
         });
         Self {
@@ -66,35 +65,29 @@ impl AnalysisThread {
 
 /// Runs one step. After a panic, all workspaces are loaded again with the next change, because an
 /// immediate retry would fail again.
-fn run_or_reset(
-    session: &Arc<Session>,
-    workspaces: &mut OpenWorkspaces,
-    event: Event,
-) -> StepResult {
-    let result = catch_unwind(AssertUnwindSafe(|| run_step(session, workspaces, event)));
+fn run_or_reset(analysis: &Analysis, workspaces: &mut OpenWorkspaces, event: Event) -> StepResult {
+    let result = catch_unwind(AssertUnwindSafe(|| run_step(analysis, workspaces, event)));
     result.map_err(|panic| {
         workspaces.reset();
         Failure::from_panic(panic)
     })
 }
 
-fn run_step(
-    session: &Arc<Session>,
-    workspaces: &mut OpenWorkspaces,
-    event: Event,
-) -> AnalysisResult {
+fn run_step(analysis: &Analysis, workspaces: &mut OpenWorkspaces, event: Event) -> AnalysisResult {
     let result = LostRows::catch(|| match event {
-        Event::Changed(changes) => workspaces.update(session, changes),
-        Event::Loading => workspaces.update(session, SessionChanges::default()),
-        Event::Paused => workspaces.run_cross_stack_checks(session),
+        Event::Changed(changes) => workspaces.update(analysis, *changes),
+        Event::Paused => workspaces.pause(&analysis.session),
     });
-    assert!(!must_panic(session), "{PANIC_VARIABLE} names the analysis");
+    assert!(
+        !must_panic(&analysis.session),
+        "{PANIC_VARIABLE} names the analysis"
+    );
     result.unwrap_or_else(|LostRows| {
         let changes = SessionChanges {
             has_lost_rows: true,
             ..SessionChanges::default()
         };
-        workspaces.update(session, changes)
+        workspaces.update(analysis, changes)
     })
 }
 

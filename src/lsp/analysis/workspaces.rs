@@ -1,9 +1,4 @@
-//! The workspaces that the client has open, and their analysis.
-
-mod cache_writer;
-mod open_workspace;
-mod roots;
-mod window;
+//! One step of the analysis: it applies the changes of a session to all workspaces.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -13,13 +8,16 @@ use gantrycd_inputs::project::Workspace;
 use tokio::time::Instant;
 use tower_lsp::ls_types::MessageType;
 
-use crate::analysis::decorations::StaleDecorations;
-use crate::analysis::view::AnalysisView;
+use super::Analysis;
+use super::open_workspace::OpenWorkspace;
+use super::roots::Roots;
+use super::view::AnalysisView;
 use crate::protocol::help_pages;
-use crate::session::{Session, SessionChanges};
-use crate::sources::file_watcher::FileChanges;
-use open_workspace::OpenWorkspace;
-use window::Window;
+use crate::session::file_events::FileChanges;
+use crate::session::{FactsByRoot, Session, SessionChanges};
+
+/// The value of the setting `since` that turns the comparison off.
+const OFF: &str = "off";
 
 /// The result of one step of the analysis.
 #[derive(Default)]
@@ -29,16 +27,16 @@ pub(crate) struct AnalysisResult {
     pub(crate) changed_files: BTreeSet<Arc<Path>>,
     /// The findings of all files may have changed.
     pub(crate) all_files_changed: bool,
-    /// Some files have changed on disk.
-    pub(crate) has_file_changes: bool,
+    pub(super) has_new_directories: bool,
     /// Documents that the client opened, edited or closed.
     pub(crate) edited_documents: BTreeSet<Arc<Path>>,
     /// The client has requested diagnostics and got those of a draft.
     pub(crate) replaces_draft: bool,
-    pub(crate) stale_decorations: StaleDecorations,
+    /// The client must request lenses and hints again.
+    pub(crate) has_stale_decorations: bool,
     /// Stacks, claims or dependencies may have changed.
     pub(crate) stacks_changed: bool,
-    /// When the checks that compare stacks became due. `None` if they are not due.
+    /// Since when a job waits for a pause in typing.
     pub(crate) deferred_since: Option<Instant>,
     /// Files that could not be read. `None` if that did not change.
     pub(crate) warnings: Option<BTreeSet<String>>,
@@ -49,32 +47,100 @@ pub(crate) struct AnalysisResult {
 }
 
 #[derive(Default)]
-pub(crate) struct OpenWorkspaces {
-    /// The client's folders. Several can belong to one workspace.
+pub(super) struct OpenWorkspaces {
+    /// The client's folders.
     folders: BTreeSet<PathBuf>,
+    roots: Roots,
+    /// Usually one.
     workspaces: Vec<OpenWorkspace>,
-    /// Empty with fewer than two repositories.
-    windows: Vec<Window>,
+    index_facts: FactsByRoot,
     view: AnalysisView,
     deferred_since: Option<Instant>,
 }
 
 impl OpenWorkspaces {
-    /// Applies changes, and analyses what changed.
-    pub(crate) fn update(
+    pub(super) fn update(
         &mut self,
-        session: &Arc<Session>,
-        changes: SessionChanges,
+        analysis: &Analysis,
+        mut changes: SessionChanges,
     ) -> AnalysisResult {
-        // first, so that a panic is not repeated with the same changes
-        self.view.revision = self.view.revision.max(changes.revision);
-        let mut result = AnalysisResult::default();
-        if let Some(settings) = &changes.editor_settings {
-            let is_same = self.view.editor_settings.has_same_decorations(settings);
-            if !is_same && !self.workspaces.is_empty() {
-                result.stale_decorations = StaleDecorations::ALL;
+        let session = &analysis.session;
+        // first, so that a panic neither loses nor repeats these changes
+        self.remember(session, &mut changes);
+        let mut result = AnalysisResult {
+            changed_files: &changes.documents | &changes.compared_documents,
+            edited_documents: changes.documents,
+            replaces_draft: changes.has_sent_draft,
+            ..AnalysisResult::default()
+        };
+        let documents = result.changed_files.clone();
+        for open in &mut self.workspaces {
+            open.take_outcomes(&mut result);
+            open.workspace
+                .set_variables(&self.view.editor_settings.variables);
+            let changed = open.reload(&changes.files, &mut result);
+            self.view.bases.note_changes(changed);
+        }
+        for path in &documents {
+            let workspaces = self.workspaces.iter_mut().map(|it| &mut it.workspace);
+            self.view.update_document(session, path, workspaces);
+        }
+        if self.roots.update(
+            analysis,
+            &self.folders,
+            &mut self.workspaces,
+            &mut self.view,
+        ) {
+            result.all_files_changed = true;
+            result.stacks_changed = true;
+            result.has_stale_decorations = true;
+            result.has_new_directories = true;
+        }
+        self.update_bases(session, &mut result);
+        for open in &mut self.workspaces {
+            // An unsaved edit of gantrycd.hcl can add directories.
+            result.has_new_directories |= open.workspace.pending_changes.layout;
+            open.set_index_facts(self.index_facts.get(&open.workspace.root));
+            open.offer_draft_if_slow(analysis, &self.view);
+        }
+        for open in &mut self.workspaces {
+            if open.update(session, &mut self.view, &mut result) && !documents.is_empty() {
+                self.deferred_since.get_or_insert_with(Instant::now);
             }
-            self.view.editor_settings = settings.clone();
+        }
+        let workspaces = self.workspaces.iter().map(|it| &it.workspace);
+        if result.has_new_directories {
+            let directories = workspaces.clone().flat_map(Workspace::watched_directories);
+            result.watch_targets =
+                Some((directories.map(Into::into).collect(), self.folders.clone()));
+        }
+        if result.all_files_changed || changes.files != FileChanges::None {
+            result.warnings = Some(workspaces.flat_map(Workspace::warnings).collect());
+        }
+        self.finish(session, result)
+    }
+
+    /// The user has stopped typing.
+    pub(super) fn pause(&mut self, session: &Arc<Session>) -> AnalysisResult {
+        self.deferred_since = None;
+        self.finish(session, AnalysisResult::default())
+    }
+
+    /// Takes the changes that outlast a workspace.
+    fn remember(&mut self, session: &Session, changes: &mut SessionChanges) {
+        self.view.revision = self.view.revision.max(changes.revision);
+        self.view.bases.receive(std::mem::take(&mut changes.bases));
+        self.folders
+            .retain(|it| !changes.removed_folders.contains(it));
+        self.folders.extend(changes.added_folders.drain(..));
+        if let Some(facts) = changes.index_facts.take() {
+            self.index_facts = facts;
+        }
+        if let Some(settings) = changes.editor_settings.take() {
+            self.view.editor_settings = settings;
+            self.workspaces
+                .iter_mut()
+                .for_each(OpenWorkspace::outdate_review);
         }
         if changes.has_lost_rows {
             let message =
@@ -82,117 +148,37 @@ impl OpenWorkspaces {
             session.log_to_client(MessageType::WARNING, message.to_owned());
             self.reset();
         }
-        let folders_changed = self.update_folders(session, &changes);
-        let mut directories_changed = folders_changed;
-        for workspace in &mut self.workspaces {
-            (workspace.workspace).set_variables(&self.view.editor_settings.variables);
-            // first, because a reload reads all states
-            workspace.read_remaining_modules(session, &self.view);
-            directories_changed |= workspace.reload(session, &changes);
-        }
-        if directories_changed {
-            self.windows = Window::list(&self.workspaces, std::mem::take(&mut self.windows));
-        }
-        for window in &mut self.windows {
-            window.take_changes(session, &changes, &self.view.editor_settings);
-        }
-        result.changed_files = &changes.documents | &changes.compared_documents;
-        for path in &result.changed_files {
-            self.update_document(session, path);
-        }
-        result.edited_documents = changes.documents;
-        result.replaces_draft = changes.has_sent_draft;
-        result.all_files_changed = folders_changed;
-        result.stacks_changed = folders_changed;
-        self.view.is_partial = false;
-        for workspace in &mut self.workspaces {
-            // An unsaved edit of gantrycd.hcl can add directories.
-            directories_changed |= workspace.workspace.pending_changes.layout;
-            workspace.update_index_facts(session);
-            workspace.update_comparison(session, &self.view.editor_settings);
-            if changes.editor_settings.is_some() {
-                workspace.comparison.note_new_snapshot();
-            }
-            if workspace.has_slow_update() {
-                session.offer_draft(workspace.build_draft(&self.view));
-            }
-        }
-        for workspace in &mut self.workspaces {
-            let is_loading = workspace.findings.is_none();
-            workspace.update(
-                session,
-                &mut self.view,
-                &mut self.deferred_since,
-                &mut result,
-            );
-            if is_loading {
-                workspace.update_comparison(session, &self.view.editor_settings);
-            }
-        }
-        if self.windows.iter().any(Window::is_due) {
-            self.deferred_since.get_or_insert_with(Instant::now);
-        }
-        result.deferred_since = self.deferred_since;
-        let workspaces = self.workspaces.iter().map(|it| &it.workspace);
-        if directories_changed {
-            let directories = workspaces.clone().flat_map(Workspace::watched_directories);
-            let directories = directories.map(Into::into).collect();
-            result.watch_targets = Some((directories, self.folders.clone()));
-        }
-        result.has_file_changes = changes.files != FileChanges::None;
-        if !self.view.is_partial && (result.all_files_changed || result.has_file_changes) {
-            result.warnings = Some(workspaces.flat_map(Workspace::warnings).collect());
-        }
-        self.finish(session, result)
     }
 
-    /// Runs the checks that compare stacks.
-    pub(crate) fn run_cross_stack_checks(&mut self, session: &Arc<Session>) -> AnalysisResult {
-        let mut result = AnalysisResult::default();
-        self.deferred_since = None;
-        for workspace in &self.workspaces {
-            if workspace.large_snapshot().is_some() || self.windows.iter().any(Window::is_slow) {
-                session.offer_draft(workspace.build_draft(&self.view));
-            }
-        }
-        for workspace in &mut self.workspaces {
-            workspace.run_cross_stack_checks(&mut result);
-        }
-        for window in self.windows.iter_mut().filter(|it| it.is_due()) {
-            result
-                .stale_decorations
-                .merge(window.analyse(session, &self.view));
-        }
-        self.finish(session, result)
-    }
-
-    /// Continues the comparisons, and adds the view of all workspaces to a result.
-    fn finish(&mut self, session: &Arc<Session>, mut result: AnalysisResult) -> AnalysisResult {
-        let is_typing = self.deferred_since.is_some();
-        for workspace in &mut self.workspaces {
-            workspace.compare(session, &self.view.editor_settings, is_typing, &mut result);
-        }
-        for window in &mut self.windows {
-            window.compare(session, &self.view.editor_settings, is_typing);
-            window.share(&mut self.workspaces, &mut result);
-        }
-        for view in self.workspaces.iter_mut().flat_map(|it| &mut it.view) {
-            if !self
-                .windows
+    fn update_bases(&mut self, session: &Session, result: &mut AnalysisResult) {
+        let since = &self.view.editor_settings.since;
+        let mut roots = Vec::from_iter(
+            self.workspaces
                 .iter()
-                .any(|it| it.receivers.contains(&view.snapshot.root))
-            {
-                Arc::make_mut(view).show_window(Vec::new(), &mut result);
-            }
+                .map(|it| it.workspace.versioned_roots()),
+        );
+        if !session.is_trusted() || since == OFF {
+            roots.fill(Vec::new());
         }
+        self.view
+            .bases
+            .follow(BTreeSet::from_iter(roots.concat()), since);
+        for (open, roots) in self.workspaces.iter_mut().zip(roots) {
+            open.set_bases(self.view.bases.select(&roots), result);
+        }
+    }
+
+    fn finish(&mut self, session: &Arc<Session>, result: AnalysisResult) -> AnalysisResult {
         if session.capabilities().code_descriptions {
             help_pages::write();
         }
-        let views = self
-            .workspaces
-            .iter()
-            .filter_map(|workspace| workspace.view.clone());
-        self.view.workspaces = views.collect();
+        self.view.workspaces.clear();
+        for open in &mut self.workspaces {
+            if self.deferred_since.is_none() {
+                open.start_due_job(session, &self.view.editor_settings);
+            }
+            self.view.workspaces.push(Arc::new(open.finish(session)));
+        }
         let redactions = self
             .view
             .snapshots()
@@ -200,46 +186,17 @@ impl OpenWorkspaces {
         self.view.redactions = redactions.filter(|it| !it.is_empty()).cloned().collect();
         AnalysisResult {
             view: Arc::new(self.view.clone()),
+            deferred_since: self.deferred_since,
             ..result
         }
     }
 
-    /// Opens and closes workspaces to match the client's folders and files. Returns whether any were opened
-    /// or closed.
-    fn update_folders(&mut self, session: &Session, changes: &SessionChanges) -> bool {
-        for folder in &changes.removed_folders {
-            self.folders.remove(folder);
-        }
-        self.folders.extend(changes.added_folders.iter().cloned());
-        if !roots::update(session, &self.folders, &mut self.workspaces) {
-            return false;
-        }
-        for path in session.open_paths() {
-            self.update_document(session, &path);
-        }
-        true
-    }
-
-    fn update_document(&mut self, session: &Session, path: &Arc<Path>) {
-        let of_windows = self.windows.iter_mut().flat_map(|it| &mut it.analysis);
-        let workspaces = self
-            .workspaces
-            .iter_mut()
-            .chain(of_windows)
-            .map(|it| &mut it.workspace);
-        self.view.update_document(session, path, workspaces);
-    }
-
     /// Closes all workspaces after a failure. The next update opens them again.
-    pub(crate) fn reset(&mut self) {
-        *self = Self {
-            folders: std::mem::take(&mut self.folders),
-            view: AnalysisView {
-                revision: self.view.revision,
-                editor_settings: self.view.editor_settings.clone(),
-                ..AnalysisView::default()
-            },
-            ..Self::default()
-        };
+    pub(super) fn reset(&mut self) {
+        self.roots = Roots::default();
+        self.workspaces.clear();
+        self.view.bases.by_root.clear();
+        self.view.document_versions.clear();
+        self.view.outdated_documents.clear();
     }
 }

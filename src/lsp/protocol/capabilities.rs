@@ -1,11 +1,8 @@
-//! Features that the client supports, and those that the server offers.
+//! Features that the client supports.
 
 use gantrycd_base::text::Encoding;
 use serde_json::{Value, json};
 use tower_lsp::ls_types as lsp;
-
-use crate::requests::actions::FIX_ALL;
-use crate::requests::commands;
 
 /// Features that the client supports.
 #[derive(Clone, Copy, Default, Debug)]
@@ -45,11 +42,17 @@ pub(crate) struct ClientCapabilities {
     pub(crate) needs_resolved_lenses: bool,
     /// The client shows a message with buttons.
     pub(crate) shows_buttons: bool,
+    /// A question takes the keys that the user is typing, as in Neovim without our plugin.
+    pub(crate) blocks_on_questions: bool,
 }
 
 impl ClientCapabilities {
-    pub(crate) fn new(capabilities: &lsp::ClientCapabilities) -> Self {
-        let capabilities = serde_json::to_value(capabilities).unwrap_or_default();
+    pub(crate) fn new(params: &lsp::InitializeParams) -> Self {
+        let is_neovim = params
+            .client_info
+            .as_ref()
+            .is_some_and(|it| it.name == "Neovim");
+        let capabilities = serde_json::to_value(&params.capabilities).unwrap_or_default();
         let has = |path: &str| capabilities.pointer(path) == Some(&Value::Bool(true));
         let declares = |path: &str| capabilities.pointer(path).is_some();
         let lists = |path: &str, item: Value| {
@@ -108,84 +111,7 @@ impl ClientCapabilities {
             saves_files: has("/experimental/gantrycd/saveFiles"),
             needs_resolved_lenses: has("/experimental/gantrycd/resolvedLenses"),
             shows_buttons: declares("/window/showMessage"),
+            blocks_on_questions: is_neovim && !declares("/experimental/gantrycd/status"),
         }
-    }
-}
-
-/// Features that the server offers to this client.
-pub(crate) fn server_capabilities(client: ClientCapabilities) -> lsp::ServerCapabilities {
-    lsp::ServerCapabilities {
-        position_encoding: Some(match client.encoding {
-            Encoding::Utf8 => lsp::PositionEncodingKind::UTF8,
-            Encoding::Utf16 => lsp::PositionEncodingKind::UTF16,
-            Encoding::Utf32 => lsp::PositionEncodingKind::UTF32,
-        }),
-        text_document_sync: Some(lsp::TextDocumentSyncCapability::Options(
-            lsp::TextDocumentSyncOptions {
-                open_close: Some(true),
-                change: Some(lsp::TextDocumentSyncKind::INCREMENTAL),
-                save: Some(lsp::TextDocumentSyncSaveOptions::SaveOptions(
-                    lsp::SaveOptions {
-                        include_text: Some(false),
-                    },
-                )),
-                ..Default::default()
-            },
-        )),
-        diagnostic_provider: client.pull_diagnostics.then(|| {
-            lsp::DiagnosticServerCapabilities::Options(lsp::DiagnosticOptions {
-                identifier: Some("gantrycd".to_owned()),
-                inter_file_dependencies: true,
-                workspace_diagnostics: true,
-                ..Default::default()
-            })
-        }),
-        hover_provider: Some(lsp::HoverProviderCapability::Simple(true)),
-        definition_provider: Some(lsp::OneOf::Left(true)),
-        references_provider: Some(lsp::OneOf::Left(true)),
-        rename_provider: Some(lsp::OneOf::Right(lsp::RenameOptions {
-            prepare_provider: Some(true),
-            work_done_progress_options: Default::default(),
-        })),
-        document_link_provider: Some(lsp::DocumentLinkOptions {
-            resolve_provider: None,
-            work_done_progress_options: Default::default(),
-        }),
-        call_hierarchy_provider: Some(true.into()),
-        code_lens_provider: Some(lsp::CodeLensOptions {
-            resolve_provider: Some(true),
-        }),
-        inlay_hint_provider: Some(lsp::OneOf::Left(true)),
-        workspace_symbol_provider: Some(lsp::OneOf::Left(true)),
-        completion_provider: Some(lsp::CompletionOptions {
-            // editors request completions only within words, unless a trigger character is typed
-            trigger_characters: Some(["\"", ":", "-", "."].map(str::to_owned).into()),
-            ..Default::default()
-        }),
-        code_action_provider: Some(lsp::CodeActionProviderCapability::Options(
-            lsp::CodeActionOptions {
-                code_action_kinds: Some(vec![
-                    lsp::CodeActionKind::QUICKFIX,
-                    lsp::CodeActionKind::REFACTOR_REWRITE,
-                    FIX_ALL,
-                ]),
-                resolve_provider: client.resolves_edits.then_some(true),
-                ..Default::default()
-            },
-        )),
-        execute_command_provider: Some(lsp::ExecuteCommandOptions {
-            commands: commands::ALL.iter().map(ToString::to_string).collect(),
-            work_done_progress_options: lsp::WorkDoneProgressOptions {
-                work_done_progress: Some(true),
-            },
-        }),
-        workspace: Some(lsp::WorkspaceServerCapabilities {
-            workspace_folders: Some(lsp::WorkspaceFoldersServerCapabilities {
-                supported: Some(true),
-                change_notifications: Some(lsp::OneOf::Left(true)),
-            }),
-            ..Default::default()
-        }),
-        ..Default::default()
     }
 }

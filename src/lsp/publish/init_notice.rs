@@ -19,9 +19,6 @@ pub(crate) struct InitNotice {
 
 impl InitNotice {
     pub(crate) fn show_if_helpful(&mut self, session: &Session, view: &AnalysisView) {
-        if view.is_partial {
-            return;
-        }
         for snapshot in view.snapshots() {
             if !self.searched_roots.insert(snapshot.root.clone()) {
                 continue;

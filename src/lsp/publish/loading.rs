@@ -5,35 +5,21 @@ use std::sync::atomic::{AtomicI32, Ordering};
 use std::time::Duration;
 
 use gantrycd_base::durations::adjustable;
-use gantrycd_inputs::project::Progress;
-use tokio::sync::watch;
 use tower_lsp::ls_types::ProgressToken;
 
-use crate::session::Session;
+use crate::analysis::Analysis;
 
 /// Shorter loads show no progress.
 const SHOW_DELAY: Duration = Duration::from_millis(300);
 
 const REPORT_INTERVAL: Duration = Duration::from_millis(200);
 
-#[derive(Default)]
-pub(crate) struct LoadingStatus {
-    is_active: watch::Sender<bool>,
-    pub(crate) progress: Arc<Progress>,
-}
-
-impl LoadingStatus {
-    pub(crate) fn set_active(&self, is_active: bool) {
-        self.is_active
-            .send_if_modified(|active| std::mem::replace(active, is_active) != is_active);
-    }
-}
-
 /// Reports the progress of each load until the process ends.
-pub(crate) async fn report_progress(session: Arc<Session>) {
+pub(crate) async fn report_progress(analysis: Arc<Analysis>) {
     static TOKENS: AtomicI32 = AtomicI32::new(0);
-    let (client, loading) = (&session.client, &session.loading);
-    let mut is_active = loading.is_active.subscribe();
+    let session = &analysis.session;
+    let client = &session.client;
+    let mut is_active = analysis.is_loading.subscribe();
     while session.capabilities().shows_progress && is_active.wait_for(|it| *it).await.is_ok() {
         tokio::time::sleep(adjustable("PROGRESS", SHOW_DELAY)).await;
         if !*is_active.borrow_and_update() {
@@ -51,7 +37,7 @@ pub(crate) async fn report_progress(session: Arc<Session>) {
         let progress = client.progress(token, "gantrycd: reading stacks");
         let progress = progress.with_percentage(0).begin().await;
         while *is_active.borrow_and_update() {
-            let (read, found) = loading.progress.counts();
+            let (read, found) = analysis.progress.counts();
             let percent = (read * 100).checked_div(found).unwrap_or(0).min(100);
             let message = format!("{read} of {found} files");
             progress.report_with_message(message, percent as u32).await;

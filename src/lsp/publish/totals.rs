@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use gantrycd_checks::{Severity, joined_harms};
+use gantrycd_checks::Severity;
 use gantrycd_claims::Harm;
 use gantrycd_views::report::summarise_harms;
 
@@ -16,9 +16,9 @@ pub(crate) struct FindingTotals {
     /// The sum of `by_file`.
     pub(crate) counts: FindingCounts,
     by_file: HashMap<Arc<Path>, FindingCounts>,
-    /// The harm that each file causes, with its title. Few files cause any.
-    harms: HashMap<Arc<Path>, Vec<(Harm, String)>>,
-    /// Whether the last update changed `harms`.
+    /// The harm that each file causes. Few files cause any.
+    harms: HashMap<Arc<Path>, Vec<Harm>>,
+    /// Whether the last update has read a file with harm.
     pub(crate) has_new_harm: bool,
 }
 
@@ -49,31 +49,19 @@ impl FindingTotals {
     }
 
     pub(crate) fn harm_summary(&self) -> Option<String> {
-        summarise_harms(self.harms.values().flatten().map(|(harm, _)| *harm))
+        summarise_harms(self.harms.values().flatten().copied())
     }
 
     fn update_file(&mut self, view: &AnalysisView, path: &Arc<Path>) {
         let mut new = FindingCounts::default();
-        for workspace in &view.workspaces {
-            for shown in workspace.shown_findings(path) {
-                let severity = shown.finding.severity_in_editor();
-                new.errors += usize::from(severity == Severity::Error);
-                new.warnings += usize::from(severity == Severity::Warning);
-            }
+        let mut harms = Vec::new();
+        for shown in view.workspaces.iter().flat_map(|it| it.list_problems(path)) {
+            let severity = shown.finding().severity_in_editor();
+            new.errors += usize::from(severity == Severity::Error);
+            new.warnings += usize::from(severity == Severity::Warning);
+            harms.extend(shown.problem.counted_harm());
         }
-        let (mut harms, mut locations) = (Vec::new(), Vec::new());
-        for (snapshot, findings) in view.workspaces.iter().flat_map(|it| it.finding_sets()) {
-            let mut joined = joined_harms(snapshot, findings, path);
-            // The comparison can know further victims of the same edit.
-            joined.retain(|it| !locations.contains(&it.location.span));
-            locations.extend(joined.iter().map(|it| it.location.span));
-            harms.extend(
-                joined
-                    .iter()
-                    .filter_map(|it| Some((it.harm()?, it.title.clone()))),
-            );
-        }
-        self.has_new_harm |= self.harms.remove(path).unwrap_or_default() != harms;
+        self.has_new_harm |= self.harms.remove(path).is_some() || !harms.is_empty();
         if !harms.is_empty() {
             self.harms.insert(path.clone(), harms);
         }

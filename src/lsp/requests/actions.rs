@@ -6,18 +6,19 @@ use std::hash::{DefaultHasher, Hash, Hasher as _};
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{Source, Span};
-use gantrycd_checks::{CHECK_CODES, Finding, FindingsByFile, describe_old_state};
+use gantrycd_checks::{CHECK_CODES, Finding, describe_old_state};
 use gantrycd_views::ide::{self, OfferedFix};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tower_lsp::ls_types::{self as lsp, CodeActionKind, Uri};
 
-use crate::analysis::view::{AnalysisView, OpenFile};
-use crate::analysis::workspace_view::{MAX_SEARCHED_STATES, ShownFinding};
-use crate::requests::state_hints::{describe_states, fetch_commands, may_change_with_fetch};
-use crate::requests::web_links::open_command;
-use crate::requests::workspace_edit::{can_apply, workspace_edit};
-use crate::session::Session;
+use super::OpenFile;
+use super::Server;
+use super::state_hints::{describe_states, fetch_commands, list_fetchable};
+use super::web_links::open_command;
+use super::workspace_edit::{can_apply, workspace_edit};
+use crate::analysis::problems::{ShownProblem, list_state_sources};
+use crate::analysis::view::AnalysisView;
 
 /// Applies all safe fixes of a file. Only offered if the client requests this kind.
 pub(crate) const FIX_ALL: CodeActionKind = CodeActionKind::new("source.fixAll.gantrycd");
@@ -31,7 +32,7 @@ struct CodeActionData {
     end: u32,
     #[serde(default)]
     named: Vec<Span>,
-    title: String,
+    edits_hash: String,
 }
 
 pub(crate) fn code_actions(
@@ -41,7 +42,7 @@ pub(crate) fn code_actions(
 ) -> Option<lsp::CodeActionResponse> {
     let span = file.span(range);
     let named = named_spans(file, &context.diagnostics);
-    let shown = &file.workspace.shown_findings(&file.path);
+    let shown = &file.workspace.list_problems(&file.path);
     let actions = offered_actions(file, span, &named, context.only.as_deref()).into_iter();
     let to_action = |(kind, action): (CodeActionKind, OfferedFix)| {
         let (edit, data) = if file.session.capabilities().resolves_edits {
@@ -51,7 +52,7 @@ pub(crate) fn code_actions(
                 start: span.start,
                 end: span.end,
                 named: named.clone(),
-                title: action.fix.title.clone(),
+                edits_hash: hash_text(&action.fix.edits),
             };
             (None, Some(json!(data)))
         } else {
@@ -78,25 +79,29 @@ fn touch(a: Span, b: Span) -> bool {
     a.start <= b.end && b.start <= a.end
 }
 
-/// The findings of one set that the user means. A finding can be shown at an edited line of its block,
-/// and that of a merge has other offsets.
+/// The findings of one snapshot that the user means. A problem can be shown at an edited line of its
+/// block, and a merge has other offsets.
 fn find_selected<'a>(
     file: &OpenFile,
-    (snapshot, findings): (&Snapshot, &'a FindingsByFile),
+    shown: &[ShownProblem],
+    (snapshot, findings): &(&Snapshot, Vec<&'a Finding>),
     cursor: Span,
     named: &[Span],
 ) -> Vec<&'a Finding> {
-    let is_meant = |span: Span| touch(span, cursor) || named.contains(&span);
-    let shown = file.workspace.shown_findings(&file.path).into_iter();
-    let meant = shown.filter(|it| is_meant(it.span));
-    let meant = BTreeSet::from_iter(meant.map(|it| it.finding.location.span));
-    let selected = findings
-        .with_relocated(&file.path)
-        .filter(|Finding { location, .. }| {
-            meant.contains(&location.span)
-                || snapshot.span_in_checkout(location).is_some_and(is_meant)
-        });
-    selected.collect()
+    let is_meant = |span: Span| {
+        // The mark of a deleted block has no width, so it stands for its whole line.
+        let is_on_line = span.is_empty() && span.start == file.source.line_start(cursor.start);
+        is_on_line || touch(span, cursor) || named.contains(&span)
+    };
+    let meant = shown
+        .iter()
+        .filter(|it| is_meant(it.span))
+        .flat_map(|it| it.problem.findings());
+    let meant = BTreeSet::from_iter(meant.map(|it| it.location.span));
+    let selected = findings.iter().filter(|Finding { location, .. }| {
+        meant.contains(&location.span) || snapshot.span_in_checkout(location).is_some_and(is_meant)
+    });
+    selected.copied().collect()
 }
 
 /// The spans of our diagnostics in a request. Neovim sends those of the whole line, wherever the
@@ -113,17 +118,22 @@ fn named_spans(file: &OpenFile, diagnostics: &[lsp::Diagnostic]) -> Vec<Span> {
 /// The actions that edit nothing: they open the other repository of a finding, or fetch the states.
 fn command_actions(
     file: &OpenFile,
-    shown: &[ShownFinding],
+    shown: &[ShownProblem],
     span: Span,
     named: &[Span],
     context: &lsp::CodeActionContext,
 ) -> Vec<lsp::CodeActionOrCommand> {
-    let (only, kind) = (context.only.as_ref(), CodeActionKind::QUICKFIX);
+    let only = context.only.as_ref();
+    let kind = CodeActionKind::QUICKFIX;
     if only.is_some_and(|only| !only.iter().any(|it| includes_kind(it, &kind))) {
         return Vec::new();
     }
-    let sets = file.workspace.current_sets();
-    let findings = Vec::from_iter(sets.flat_map(|set| find_selected(file, set, span, named)));
+    let lists = file.workspace.list_current_findings(&file.path);
+    let findings = Vec::from_iter(
+        lists
+            .iter()
+            .flat_map(|list| find_selected(file, shown, list, span, named)),
+    );
 
     let mut commands = Vec::new();
     if file.session.capabilities().shows_documents
@@ -134,13 +144,32 @@ fn command_actions(
         let title = "Open the other stack in the browser".to_owned();
         commands.push((open_command(title, &url), Some(finding)));
     }
-    let finding = findings.iter().find(|it| may_change_with_fetch(file, it));
-    if finding.is_some() || describe_states(file, span).is_some() {
-        commands.extend(
-            fetch_commands(file)
+    let mut wanted = Vec::new();
+    for finding in &findings {
+        wanted.extend(
+            list_fetchable(file, finding)
                 .into_iter()
-                .map(|command| (command, finding)),
+                .map(|it| (it, Some(finding))),
         );
+    }
+    if describe_states(file, span).is_some() {
+        wanted.push((&file.path, None));
+    }
+    for repository in file.view.repositories() {
+        let is_own = |path| {
+            file.view
+                .find_repository(path)
+                .is_some_and(|it| it.root == repository.root)
+        };
+        if file.session.is_trusted()
+            && let Some((_, finding)) = wanted.iter().find(|(path, _)| is_own(path))
+        {
+            commands.extend(
+                fetch_commands(file, repository)
+                    .into_iter()
+                    .map(|it| (it, *finding)),
+            );
+        }
     }
     let actions = commands
         .into_iter()
@@ -157,12 +186,12 @@ fn command_actions(
 
 /// Adds the edit of an action. `None` if the file changed or the problem is solved.
 pub(crate) fn resolve_action(
-    session: &Session,
+    server: &Server,
     view: &AnalysisView,
     mut action: lsp::CodeAction,
 ) -> Option<lsp::CodeAction> {
     let data = CodeActionData::deserialize(action.data.as_ref()?).ok()?;
-    let file = OpenFile::new(session, view, &data.uri)?;
+    let file = OpenFile::new(server, view, &data.uri)?;
     if text_hash(file.source) != data.text_hash {
         return None;
     }
@@ -170,7 +199,8 @@ pub(crate) fn resolve_action(
     let kind = action.kind.as_ref()?;
     let mut offered =
         offered_actions(&file, span, &data.named, Some(std::slice::from_ref(kind))).into_iter();
-    let (_, found) = offered.find(|(_, offered)| offered.fix.title == data.title)?;
+    let (_, found) =
+        offered.find(|(_, offered)| hash_text(&offered.fix.edits) == data.edits_hash)?;
     action.edit = Some(workspace_edit(&file, &found.fix.edits)?);
     Some(action)
 }
@@ -186,37 +216,30 @@ fn offered_actions<'a>(
         only.is_some_and(|only| only.iter().any(|requested| includes_kind(requested, kind)))
     };
     let mut actions: Vec<OfferedFix> = Vec::new();
-    for set @ (snapshot, findings) in file.workspace.current_sets() {
-        let selected = Vec::from_iter(
-            find_selected(file, set, span, named)
-                .iter()
-                .map(|it| it.location.span),
-        );
+    let shown = file.workspace.list_problems(&file.path);
+    let lists = file.workspace.list_current_findings(&file.path);
+    for list @ (snapshot, findings) in &lists {
+        let selected = find_selected(file, &shown, list, span, named);
+        let selected = Vec::from_iter(selected.iter().map(|it| it.location.span));
         let Some(cursor) = file.span_in(snapshot, span).or(selected.first().copied()) else {
             continue;
         };
-        let findings = findings
-            .with_relocated(&file.path)
-            .filter(|it| !file.workspace.may_be_replaced(it));
-        let found = ide::actions(snapshot, findings, &file.path, cursor, &selected).into_iter();
-        let mut found = Vec::from_iter(found.filter_map(|OfferedFix { fix, finding }| {
-            Some(OfferedFix {
-                fix: fix.to_checkout(snapshot)?,
-                finding,
-            })
-        }));
-        found.retain(|new| {
-            // An assumed row is no reason to offer an opt-out. And no commit spans two repositories.
-            (new.finding.is_some() || std::ptr::eq(snapshot, file.snapshot))
-                && (snapshot.root == file.snapshot.root
-                    || new
-                        .fix
-                        .edits
-                        .iter()
-                        .all(|it| it.location.path.starts_with(&file.snapshot.root)))
-                && !actions.iter().any(|it| it.fix.title == new.fix.title)
-        });
-        actions.append(&mut found);
+        let found = ide::actions(
+            snapshot,
+            findings.iter().copied(),
+            &file.path,
+            cursor,
+            &selected,
+        );
+        for OfferedFix { fix, finding } in found {
+            // An assumed row is no reason to offer an opt-out.
+            if (finding.is_some() || std::ptr::eq(*snapshot, file.snapshot))
+                && let Some(fix) = fix.to_checkout(snapshot)
+                && !actions.iter().any(|it| it.fix.edits == fix.edits)
+            {
+                actions.push(OfferedFix { fix, finding });
+            }
+        }
     }
     // At a deleted block, the opt-out belongs to its neighbour. So all fixes come first.
     actions.sort_by_key(|action| action.finding.is_none());
@@ -228,7 +251,7 @@ fn offered_actions<'a>(
         .filter(|(kind, _)| only.is_none() || is_requested(kind))
         .collect();
     if is_requested(&FIX_ALL) {
-        let findings = file.workspace.unreplaced.with_relocated(&file.path);
+        let findings = lists[0].1.iter().copied();
         let fix = ide::fix_all(file.snapshot, findings, &file.path);
         offered.extend(fix.map(|fix| (FIX_ALL, OfferedFix { fix, finding: None })));
     }
@@ -250,14 +273,11 @@ fn with_state_warning<'a>(file: &OpenFile, mut action: OfferedFix<'a>) -> Offere
         return action;
     };
     let snapshot = file.snapshot;
-    let settings = snapshot.merged_settings(&file.view.editor_settings).states;
-    let mut stacks = finding
-        .source_stacks()
-        .take(MAX_SEARCHED_STATES)
-        .filter_map(|id| file.workspace.find_stack(id));
-    if let Some(cause) =
-        stacks.find_map(|(snapshot, it)| describe_old_state(snapshot, it, &settings))
-    {
+    let settings = snapshot
+        .merged_settings_at(&file.path, &file.view.editor_settings)
+        .states;
+    let mut stacks = list_state_sources(finding).filter_map(|id| snapshot.stacks.get_lazy(id));
+    if let Some(cause) = stacks.find_map(|it| describe_old_state(snapshot, it, &settings)) {
         action.fix.title += &format!(" (fetch the states first: {cause})");
     }
     action
@@ -274,13 +294,15 @@ fn includes_kind(requested: &CodeActionKind, kind: &CodeActionKind) -> bool {
 /// fields.
 fn matching_diagnostics(
     file: &OpenFile,
-    shown: &[ShownFinding],
+    shown: &[ShownProblem],
     finding: &Finding,
     sent: &[lsp::Diagnostic],
 ) -> Option<Vec<lsp::Diagnostic>> {
-    let own = shown
-        .iter()
-        .find(|it| it.finding.location == finding.location)?;
+    let own = shown.iter().find(|it| {
+        it.problem
+            .findings()
+            .any(|own| own.location == finding.location)
+    })?;
     let range = file.range(own.span);
     let code = Some(lsp::NumberOrString::String(finding.code.into()));
     let matching = sent

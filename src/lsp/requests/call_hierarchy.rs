@@ -4,15 +4,17 @@ use std::path::{Path, PathBuf};
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::Span;
+use gantrycd_base::text::qualify_stack;
 use gantrycd_inputs::project::StackId;
 use gantrycd_views::ide::{self, NavigationTarget, RelatedStack};
 use serde::{Deserialize, Serialize};
 use tower_lsp::ls_types as lsp;
 
-use crate::publish::convert::{location, range};
 use crate::session::Session;
+use crate::session::locations::{location, range};
 
-use crate::analysis::view::{AnalysisView, OpenFile};
+use super::{OpenFile, Server};
+use crate::analysis::view::AnalysisView;
 
 /// Identifies the stack of an item.
 #[derive(Serialize, Deserialize)]
@@ -46,13 +48,14 @@ pub(crate) fn incoming_calls(
 }
 
 pub(crate) fn outgoing_calls(
-    session: &Session,
+    server: &Server,
     view: &AnalysisView,
     item: &lsp::CallHierarchyItem,
 ) -> Option<Vec<lsp::CallHierarchyOutgoingCall>> {
     let (snapshot, stack) = find_stack(view, item)?;
+    let session = &server.session;
     let path = session.path_of(&item.uri)?;
-    let file = OpenFile::new(session, view, &item.uri);
+    let file = OpenFile::new(server, view, &item.uri);
     let item_span = file.map_or(Span::empty_at(0), |file| file.span(item.selection_range));
     let owners = ide::owner_stacks(snapshot, stack, &path, item_span).into_iter();
     let calls = owners.filter_map(|owner| {
@@ -68,10 +71,9 @@ fn find_stack<'a>(
     item: &lsp::CallHierarchyItem,
 ) -> Option<(&'a Snapshot, StackId)> {
     let data = HierarchyItemData::deserialize(item.data.as_ref()?).ok()?;
-    let snapshot = view
-        .snapshots()
-        .find(|snapshot| *snapshot.root == *data.root)?;
-    Some((snapshot, snapshot.stack_id(&data.stack)?))
+    let snapshot = &view.find_workspace(&data.root)?.snapshot;
+    let name = qualify_stack(&snapshot.relative(&data.root), &data.stack);
+    Some((snapshot, snapshot.stack_id(&name)?))
 }
 
 /// The item of a related stack, and the ranges of the data sources in a file that cause the
@@ -103,8 +105,8 @@ fn to_hierarchy_item(
     let header = location(session, snapshot, &target.location)?;
     let block = target.block_location();
     let data = HierarchyItemData {
-        root: snapshot.root.to_path_buf(),
-        stack: stack.name.to_string(),
+        root: stack.root.to_path_buf(),
+        stack: snapshot.name_in_repository(stack),
     };
     Some(lsp::CallHierarchyItem {
         name: stack.name.to_string(),

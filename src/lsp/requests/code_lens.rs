@@ -3,7 +3,6 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashSet};
 
-use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{Span, escape_control_characters};
 use gantrycd_views::ide;
 use gantrycd_views::report::RowRelation;
@@ -11,12 +10,13 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tower_lsp::ls_types::{self as lsp, Uri};
 
-use crate::analysis::view::{AnalysisView, OpenFile};
-use crate::analysis::workspace_view::ShownFinding;
-use crate::publish::convert;
-use crate::requests::actions::text_hash;
-use crate::requests::web_links::open_command;
-use crate::session::Session;
+use super::OpenFile;
+use super::Server;
+use super::actions::text_hash;
+use super::web_links::open_command;
+use crate::analysis::problems::ShownProblem;
+use crate::analysis::view::AnalysisView;
+use crate::session::locations;
 
 /// A command of the client that lists locations. Its arguments are a URI, a position and locations.
 const SHOW_REFERENCES: &str = "gantrycd.showReferences";
@@ -47,13 +47,14 @@ pub(crate) fn lenses(file: &OpenFile) -> Option<Vec<lsp::CodeLens>> {
         })),
     };
     let mut blocks: BTreeMap<Span, Vec<RowRelation>> = BTreeMap::new();
-    for (span, relation) in list_spans(file) {
+    for (span, relation) in ide::lens_spans(file.snapshot, &file.path) {
         blocks.entry(span).or_default().push(relation);
     }
-    let (capabilities, mut lenses) = (file.session.capabilities(), Vec::new());
-    let findings = file.workspace.shown_findings(&file.path);
+    let capabilities = file.session.capabilities();
+    let mut lenses = Vec::new();
+    let findings = file.workspace.list_problems(&file.path);
     let mut worst_first = Vec::from_iter(findings.iter());
-    worst_first.sort_by_key(|shown| Reverse(shown.finding.severity));
+    worst_first.sort_by_key(|shown| Reverse(shown.finding().severity));
     let mut lines = HashSet::new();
     for shown in worst_first {
         let Some(lens) = harm_lens(file, shown) else {
@@ -84,42 +85,15 @@ pub(crate) fn lenses(file: &OpenFile) -> Option<Vec<lsp::CodeLens>> {
     Some(lenses)
 }
 
-fn list_spans(file: &OpenFile) -> Vec<(Span, RowRelation)> {
-    let mut spans = ide::lens_spans(file.snapshot, &file.path);
-    let in_window = file
-        .in_window()
-        .map(|it| ide::lens_spans(it.snapshot, &it.path));
-    for lens @ (span, relation) in in_window.into_iter().flatten() {
-        if !spans.contains(&lens) && find_window_of_lens(file, span.start, relation).is_some() {
-            spans.push(lens);
-        }
-    }
-    spans
-}
-
-/// The snapshot of the window, if a lens leads to another repository there.
-fn find_window_of_lens<'a>(
-    file: &OpenFile<'a>,
-    start: u32,
-    relation: RowRelation,
-) -> Option<&'a Snapshot> {
-    let window = file.in_window()?.snapshot;
-    let mut targets = ide::lens(window, &file.path, start, relation)?
-        .targets
-        .into_iter();
-    targets
-        .any(|it| !it.location.path.starts_with(&file.snapshot.root))
-        .then_some(window)
-}
-
 /// Names the harm of the next apply, also where a block was deleted. It leads to the other stack.
-fn harm_lens(file: &OpenFile, shown: &ShownFinding) -> Option<lsp::CodeLens> {
-    let finding = &shown.finding;
-    let (title, link) = (finding.headline()?, finding.link_elsewhere());
+fn harm_lens(file: &OpenFile, shown: &ShownProblem) -> Option<lsp::CodeLens> {
+    let finding = shown.finding();
+    let title = finding.headline()?;
+    let link = finding.link_elsewhere();
     let range = file.range(shown.span);
     let related = finding.related.iter();
     let locations = Vec::from_iter(
-        related.filter_map(|it| convert::location(file.session, shown.snapshot, &it.location)),
+        related.filter_map(|it| locations::location(file.session, shown.snapshot, &it.location)),
     );
     Some(lsp::CodeLens {
         range,
@@ -146,12 +120,12 @@ fn lens_command(
 
 /// Adds the text and the locations of a lens. `None` if the file changed.
 pub(crate) fn resolve_lens(
-    session: &Session,
+    server: &Server,
     view: &AnalysisView,
     mut lens: lsp::CodeLens,
 ) -> Option<lsp::CodeLens> {
     let data = CodeLensData::deserialize(lens.data.as_ref()?).ok()?;
-    let file = OpenFile::new(session, view, &data.uri)?;
+    let file = OpenFile::new(server, view, &data.uri)?;
     if text_hash(file.source) != data.text_hash {
         return None;
     }
@@ -161,17 +135,18 @@ pub(crate) fn resolve_lens(
 
 /// One command for all relations of a block.
 fn find_command(file: &OpenFile, start: u32, relations: &[RowRelation]) -> Option<lsp::Command> {
-    let parts = Vec::from_iter(relations.iter().filter_map(|&relation| {
-        let snapshot = find_window_of_lens(file, start, relation).unwrap_or(file.snapshot);
-        ide::lens(snapshot, &file.path, start, relation)
-    }));
+    let parts = Vec::from_iter(
+        relations
+            .iter()
+            .filter_map(|&relation| ide::lens(file.snapshot, &file.path, start, relation)),
+    );
     let position = file.range(parts.first()?.span).start;
     let mut seen = HashSet::new();
     let targets = parts.iter().flat_map(|part| &part.targets);
     let targets = targets.filter(|target| seen.insert(&target.location));
     let locations = Vec::from_iter(targets.filter_map(|it| file.location(&it.location)));
     let link = parts.iter().find_map(|part| part.link.clone());
-    let link = link.filter(|_| locations.is_empty());
+    let link = if locations.is_empty() { link } else { None };
     let title = ide::join_lens_titles(&parts);
     Some(lens_command(file, &title, link, position, &locations))
 }

@@ -7,10 +7,10 @@ use serde_json::{Value, json};
 use tower_lsp::jsonrpc::{Error, Result};
 use tower_lsp::ls_types::ExecuteCommandParams;
 
-use crate::requests::explain;
-use crate::requests::graph;
-use crate::requests::web_links;
-use crate::session::Session;
+use super::Server;
+use super::explain;
+use super::graph;
+use super::web_links;
 use crate::session::notice::notice_text;
 use crate::sources::state_fetch;
 
@@ -23,14 +23,14 @@ pub(crate) const ALL: &[&str] = &[
 ];
 
 /// Editors show the error of a command in a notification.
-pub(crate) async fn execute(session: Arc<Session>, params: ExecuteCommandParams) -> Result<Value> {
-    run_command(session, params).await.map_err(|error| Error {
+pub(crate) async fn execute(server: Arc<Server>, params: ExecuteCommandParams) -> Result<Value> {
+    run_command(server, params).await.map_err(|error| Error {
         message: notice_text(&error.message).into(),
         ..error
     })
 }
 
-async fn run_command(session: Arc<Session>, params: ExecuteCommandParams) -> Result<Value> {
+async fn run_command(server: Arc<Server>, params: ExecuteCommandParams) -> Result<Value> {
     let token = params.work_done_progress_params.work_done_token;
     let argument = params
         .arguments
@@ -38,14 +38,17 @@ async fn run_command(session: Arc<Session>, params: ExecuteCommandParams) -> Res
         .next()
         .unwrap_or_else(|| json!({}));
     match &*params.command {
-        explain::COMMAND => explain::execute(session, parse(argument)?).await,
-        graph::COMMAND => graph::execute(session, parse(argument)?).await,
+        explain::COMMAND => explain::execute(server, parse(argument)?).await,
+        graph::COMMAND => graph::execute(server, parse(argument)?).await,
         state_fetch::REFRESH_COMMAND => {
-            let result = state_fetch::execute_refresh(session, argument, token).await;
+            let result =
+                state_fetch::execute_refresh(server.fetcher.clone(), argument, token).await;
             result.map_err(|error| Error::invalid_params(error.to_string()))
         }
-        state_fetch::STATUS_COMMAND => Ok(state_fetch::execute_status(session).await),
-        web_links::COMMAND => web_links::execute(session, parse(argument)?),
+        state_fetch::STATUS_COMMAND => {
+            Ok(state_fetch::execute_status(server.fetcher.clone()).await)
+        }
+        web_links::COMMAND => web_links::execute(server.session.clone(), parse(argument)?),
         other => Err(Error::invalid_params(format!(
             "there is no command {other}"
         ))),

@@ -7,18 +7,20 @@
 use std::sync::Arc;
 
 use gantrycd_base::text::Encoding;
+use gantrycd_base::text::qualify_stack;
 use gantrycd_views::report::{Explanation, ValueReport, find_resources, render_text};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use tower_lsp::jsonrpc;
 use tower_lsp::ls_types::{Position, Uri};
 
-use crate::analysis::view::{AnalysisView, OpenFile};
+use super::OpenFile;
+use super::Server;
+use crate::analysis::run_blocking;
+use crate::analysis::view::AnalysisView;
 use crate::analysis::workspace_view::WorkspaceView;
 use crate::protocol::command_error::CommandError;
 use crate::protocol::uri::uri_of;
-use crate::run_blocking;
-use crate::session::Session;
 use crate::session::notice::notice_text;
 
 pub(crate) const COMMAND: &str = "gantrycd.explain";
@@ -30,26 +32,23 @@ pub(crate) enum ExplainParams {
     Subject { subject: String },
 }
 
-pub(crate) async fn execute(
-    session: Arc<Session>,
-    params: ExplainParams,
-) -> jsonrpc::Result<Value> {
-    let view = session.view().await;
+pub(crate) async fn execute(server: Arc<Server>, params: ExplainParams) -> jsonrpc::Result<Value> {
+    let view = server.analysis.view().await;
     let response = run_blocking(move || {
-        let result = explain(&session, &view, &params);
+        let result = explain(&server, &view, &params);
         Some(result.unwrap_or_else(|reason| json!({ "why": notice_text(&reason.to_string()) })))
     });
     Ok(response.await.unwrap_or_default())
 }
 
 fn explain(
-    session: &Session,
+    server: &Server,
     view: &AnalysisView,
     params: &ExplainParams,
 ) -> Result<Value, CommandError> {
     match params {
         ExplainParams::Cursor { uri, position } => {
-            let file = OpenFile::new(session, view, uri).ok_or(CommandError::ForeignFile)?;
+            let file = OpenFile::new(server, view, uri).ok_or(CommandError::ForeignFile)?;
             let at = file
                 .source
                 .position(file.offset(*position), Encoding::Utf32);
@@ -60,9 +59,15 @@ fn explain(
         ExplainParams::Subject { subject } => {
             let mut first_error = None;
             for workspace in &view.workspaces {
-                match explain_subject(workspace, subject) {
-                    Ok(found) => return Ok(found),
-                    Err(error) => _ = first_error.get_or_insert(error),
+                // The subject can have the name that a stack has in its own repository.
+                let roots = workspace.shown_roots.iter();
+                let qualified =
+                    roots.map(|it| qualify_stack(&workspace.snapshot.relative(it), subject));
+                for subject in [subject.clone()].into_iter().chain(qualified) {
+                    match explain_subject(workspace, &subject) {
+                        Ok(found) => return Ok(found),
+                        Err(error) => _ = first_error.get_or_insert(error),
+                    }
                 }
             }
             Err(first_error.unwrap_or(CommandError::NoWorkspace))

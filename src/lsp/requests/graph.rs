@@ -8,19 +8,20 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::qualify_stack;
 use gantrycd_views::graph::{DEFAULT_DEPTH, DEFAULT_LINKS, Graph, GraphFormat, Selection};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use tower_lsp::jsonrpc::{Error, ErrorCode};
 use tower_lsp::ls_types::Uri;
 
+use super::Server;
+use super::actions::hash_text;
+use crate::analysis::run_blocking;
 use crate::analysis::view::AnalysisView;
 use crate::protocol::command_error::CommandError;
 use crate::protocol::help_pages;
 use crate::protocol::uri::uri_of;
-use crate::requests::actions::hash_text;
-use crate::run_blocking;
-use crate::session::Session;
 use crate::session::notice::open_externally;
 
 pub(crate) const COMMAND: &str = "gantrycd.showGraph";
@@ -48,20 +49,32 @@ fn html() -> GraphFormat {
     GraphFormat::Html
 }
 
-pub(crate) async fn execute(
-    session: Arc<Session>,
-    params: ShowGraphParams,
-) -> Result<Value, Error> {
-    let globs: Vec<_> = params.stack.iter().cloned().collect();
-    let depth = params.depth.unwrap_or(DEFAULT_DEPTH);
-    let selection = Selection::new(&globs, depth, params.realm.as_deref())
-        .map_err(|error| Error::invalid_params(error.to_string()))?;
-    let view = session.complete_view().await;
+pub(crate) async fn execute(server: Arc<Server>, params: ShowGraphParams) -> Result<Value, Error> {
+    let view = server.analysis.view().await;
     let path = params
         .uri
         .as_ref()
-        .and_then(|it| session.path_of(it))
+        .and_then(|it| server.session.path_of(it))
         .unwrap_or_default();
+    let mut globs = Vec::from_iter(params.stack.clone());
+    let repository = view
+        .find_repository(&path)
+        .or(view.repositories().find(|it| !it.stacks.is_empty()));
+    if let Some(glob) = globs.first_mut()
+        && let Some(Snapshot { root, .. }) = repository
+        && let Some(window) = view.find_workspace(root)
+        && !window
+            .snapshot
+            .tops()
+            .iter()
+            .any(|top| window.snapshot.root.join(&*glob).starts_with(top))
+    {
+        // The client knows the name that the stack has in its own repository.
+        *glob = qualify_stack(&window.snapshot.relative(root), glob);
+    }
+    let depth = params.depth.unwrap_or(DEFAULT_DEPTH);
+    let selection = Selection::new(&globs, depth, params.realm.as_deref())
+        .map_err(|error| Error::invalid_params(error.to_string()))?;
     let render = move || {
         let snapshot = select_snapshot(&view, params.uri.as_ref().zip(Some(&path)));
         Some(snapshot.and_then(|it| render_graph(it, &selection, params.format, params.open)))
@@ -75,7 +88,11 @@ pub(crate) async fn execute(
     })?;
     if let Some(path) = response["path"].as_str() {
         let message = format!("The graph of the stacks is in {path}");
-        tokio::spawn(open_externally(session, uri_of(Path::new(path)), message));
+        tokio::spawn(open_externally(
+            server.session.clone(),
+            uri_of(Path::new(path)),
+            message,
+        ));
     }
     Ok(response)
 }
@@ -91,7 +108,8 @@ fn select_snapshot<'a>(
         let snapshot = with_stacks.or_else(|| view.snapshots().next());
         return snapshot.ok_or(CommandError::NoWorkspace);
     };
-    view.find_snapshot(path)
+    view.find_workspace(path)
+        .map(|it| &it.snapshot)
         .ok_or_else(|| CommandError::ForeignUri(uri.as_str().into()))
 }
 

@@ -4,11 +4,10 @@ use gantrycd_base::text::Span;
 use gantrycd_views::ide::{self, NavigationTarget};
 use tower_lsp::ls_types as lsp;
 
-use crate::analysis::view::OpenFile;
+use super::OpenFile;
 
 pub(crate) fn definition(file: &OpenFile, offset: u32) -> Option<lsp::GotoDefinitionResponse> {
-    let find = |file: &OpenFile| ide::definition(file.snapshot, &file.path, offset);
-    let definition = find(file).or_else(|| find(&file.in_window()?))?;
+    let definition = ide::definition(file.snapshot, &file.path, offset)?;
     let targets = definition.targets.iter();
     if !file.session.capabilities().definition_links {
         let locations = targets.filter_map(|target| file.location(&target.location));
@@ -33,18 +32,11 @@ pub(crate) fn references(
     with_declaration: bool,
 ) -> Option<Vec<lsp::Location>> {
     let mut targets = ide::references(file.snapshot, &file.path, offset, with_declaration);
-    if let Some(window) = file.in_window() {
-        let all =
-            ide::references(window.snapshot, &file.path, offset, with_declaration).into_iter();
-        targets.extend(all.filter(|it| !it.location.path.starts_with(&file.snapshot.root)));
-    }
-    for (snapshot, findings) in file.workspace.current_sets() {
+    for (snapshot, findings) in file.workspace.list_current_findings(&file.path) {
         let Some(cursor) = file.span_in(snapshot, Span::empty_at(offset as usize)) else {
             continue;
         };
-        for mut victim in
-            ide::victims_at(snapshot, findings.with_relocated(&file.path), cursor.start)
-        {
+        for mut victim in ide::victims_at(snapshot, findings.into_iter(), cursor.start) {
             if let Some(span) = snapshot.span_in_checkout(&victim.location) {
                 victim.location.span = span;
                 targets.push(victim);

@@ -5,27 +5,28 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::Arc;
 
 use futures::future::Either;
 use tower_lsp::ls_types::{self as lsp, Uri};
 
-use crate::analysis::draft;
-use crate::requests::actions::hash_text;
+use super::actions::hash_text;
+use crate::analysis::Analysis;
+use crate::publish::diagnostics;
 use crate::session::Session;
 
 use crate::analysis::view::AnalysisView;
 
 pub(crate) async fn document_report(
-    session: &Arc<Session>,
+    analysis: &Analysis,
     params: &lsp::DocumentDiagnosticParams,
 ) -> lsp::DocumentDiagnosticReportResult {
+    let session = &analysis.session;
     let path = session
         .path_of(&params.text_document.uri)
         .unwrap_or_default();
-    let early = draft::diagnostics(session, path.as_path().into());
-    let items = match session.view_or(early).await {
-        Either::Left(view) => view.diagnostics(session, &path),
+    let early = diagnostics::list_early(analysis, path.as_path().into());
+    let items = match analysis.view_or(early).await {
+        Either::Left(view) => diagnostics::list(session, &view, &path),
         Either::Right((_, diagnostics)) => {
             session.record_change(|changes| changes.has_sent_draft = true);
             diagnostics
@@ -68,7 +69,7 @@ pub(crate) fn workspace_report(
         }
     }
     let reports = files.into_iter().map(|(path, (uri, previous_id))| {
-        let items = view.diagnostics(session, &path);
+        let items = diagnostics::list(session, view, &path);
         let id = result_id(&items);
         let version = view.document_versions.get(&*path).copied().map(i64::from);
         if previous_id == Some(&id) {

@@ -10,12 +10,13 @@ use gantrycd_views::ide;
 use tower_lsp::jsonrpc::{Error, ErrorCode, Result};
 use tower_lsp::ls_types as lsp;
 
-use crate::run_blocking;
-use crate::session::Session;
+use super::Server;
+use crate::analysis::run_blocking;
 use crate::session::notice::{notice_text, show_notice};
 
-use crate::analysis::view::{AnalysisView, OpenFile};
-use crate::requests::workspace_edit::workspace_edit;
+use super::OpenFile;
+use super::workspace_edit::workspace_edit;
+use crate::analysis::view::AnalysisView;
 
 /// The protocol's code for a valid request that has failed.
 const REQUEST_FAILED: ErrorCode = ErrorCode::ServerError(-32803);
@@ -25,10 +26,10 @@ const NO_ANSWER: &str = "Cannot rename the output: the organization index does n
                          so its readers in other repositories are unknown.";
 
 pub(crate) async fn prepare(
-    session: Arc<Session>,
+    server: Arc<Server>,
     at: lsp::TextDocumentPositionParams,
 ) -> Result<Option<lsp::PrepareRenameResponse>> {
-    respond(session, at, |file, offset| {
+    respond(server, at, |file, offset| {
         let span = ide::prepare_rename(file.snapshot, &file.path, offset).map_err(refusal)?;
         Ok(span.map(|span| lsp::PrepareRenameResponse::Range(file.range(span))))
     })
@@ -36,7 +37,7 @@ pub(crate) async fn prepare(
 }
 
 pub(crate) async fn rename(
-    session: Arc<Session>,
+    server: Arc<Server>,
     params: lsp::RenameParams,
 ) -> Result<Option<lsp::WorkspaceEdit>> {
     let compute = || {
@@ -44,7 +45,7 @@ pub(crate) async fn rename(
             params.text_document_position.clone(),
             params.new_name.clone(),
         );
-        respond(session.clone(), at, move |file, offset| {
+        respond(server.clone(), at, move |file, offset| {
             let rename = ide::rename(file.snapshot, &file.path, offset, &name).map_err(refusal)?;
             for edit in rename.iter().flat_map(|rename| &rename.edits) {
                 check_current(file.view, &edit.location.path)?;
@@ -54,9 +55,9 @@ pub(crate) async fn rename(
     };
     let mut renamed = compute().await?;
     if let Some((_, rename)) = renamed.as_mut().filter(|(_, it)| !it.owners.is_empty()) {
-        if !session.index.has_server() {
+        if server.session.index_server.borrow().is_none() {
             rename.notes.push(NO_INDEX.to_owned());
-        } else if session.index.ask_for(&rename.owners).await {
+        } else if server.index.ask_for(&rename.owners).await {
             renamed = compute().await?;
         } else {
             return Err(refusal(NO_ANSWER));
@@ -67,24 +68,27 @@ pub(crate) async fn rename(
     };
     if !rename.notes.is_empty() {
         let message = format!("gantrycd: {}", rename.notes.join(" "));
-        show_notice(&session.client, lsp::MessageType::INFO, &message).await;
+        show_notice(&server.session.client, lsp::MessageType::INFO, &message).await;
     }
     Ok(Some(edit))
 }
 
 /// Waits until all stacks are loaded, because any of them can have a reference.
 async fn respond<T: Send + 'static>(
-    session: Arc<Session>,
+    server: Arc<Server>,
     at: lsp::TextDocumentPositionParams,
     answer: impl FnOnce(&OpenFile, u32) -> Result<Option<T>> + Send + 'static,
 ) -> Result<Option<T>> {
-    let view = session.complete_view().await;
+    let view = server.analysis.view().await;
     check_current(
         &view,
-        &session.path_of(&at.text_document.uri).unwrap_or_default(),
+        &server
+            .session
+            .path_of(&at.text_document.uri)
+            .unwrap_or_default(),
     )?;
     let result = run_blocking(move || {
-        let file = OpenFile::new(&session, &view, &at.text_document.uri)?;
+        let file = OpenFile::new(&server, &view, &at.text_document.uri)?;
         answer(&file, file.offset(at.position)).transpose()
     });
     result.await.transpose()

@@ -1,121 +1,79 @@
 //! Says where a missing state, an old state or a failed fetch matters, and names the action for it.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 use std::time::SystemTime;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{Span, count_noun, join_briefly};
+use gantrycd_base::files::file_name;
+use gantrycd_base::text::{FETCH_ACTION, Span, count_noun, join_briefly};
 use gantrycd_checks::{Finding, format_age};
 use gantrycd_inputs::project::StackId;
-use gantrycd_network::fetch::{Obstacle, is_remote};
+use gantrycd_inputs::terragrunt::UnitGap;
+use gantrycd_network::fetch::is_remote;
+use gantrycd_plan::GapReason;
 use gantrycd_plan::LazyStack;
 use gantrycd_views::report::markdown::prose;
-use serde_json::{Value, json};
+use serde_json::json;
 use tower_lsp::ls_types::Command;
 
-use crate::analysis::view::OpenFile;
-use crate::analysis::workspace_view::list_state_sources;
+use super::OpenFile;
+use crate::analysis::coverage::lacks_remote_state;
+use crate::analysis::problems::list_state_sources;
 use crate::protocol::uri::uri_of;
 use crate::sources::state_fetch::REFRESH_COMMAND;
+use crate::sources::state_fetch::wording::{REPLACE_TITLE, fetch_argument, list_outdated};
 
-const FETCH_TITLE: &str = "Fetch the states";
+/// The directories of those stacks of a finding that have a remote state, or need a download.
+pub(super) fn list_fetchable<'a>(file: &OpenFile<'a>, finding: &Finding) -> Vec<&'a Path> {
+    let parties = finding
+        .conflict
+        .iter()
+        .flat_map(|it| it.parties())
+        .map(|party| party.stack);
+    let own = if finding.is_cross_stack() {
+        finding.stack()
+    } else {
+        None
+    };
+    let stacks = list_state_sources(finding).chain(parties).chain(own);
+    let stacks = stacks.filter_map(|id| file.snapshot.stacks.get_lazy(id));
+    let fetchable = stacks.filter(|it| is_remote(it) || lacks_modules(it));
+    fetchable.map(|it| &*it.directory).collect()
+}
 
-pub(crate) const REPLACE_TITLE: &str = "Replace the outdated states";
+fn lacks_modules(stack: &LazyStack) -> bool {
+    let mut gaps = stack.outline.coverage.gaps.keys();
+    gaps.any(|it| {
+        matches!(
+            it,
+            GapReason::ModuleNotInstalled
+                | GapReason::UnitFiles(UnitGap::NotDownloaded | UnitGap::OutdatedDownload)
+        )
+    })
+}
 
-pub(crate) const RISK: &str =
-    "Fetching uses your login, and can run this repository's tools, as a plan does.";
-
-const REFRESH_CALL: &str = "`gantrycd-ls refresh";
-
-/// Replaces each call of `refresh` in a text with the title of the editor's action.
-pub(crate) fn name_fetch_action(text: &str) -> String {
-    // The action never forces, because that can delete a stored state.
-    if text.contains("--force") {
-        return text.to_owned();
+/// The quick fixes that fetch the states of one repository.
+pub(super) fn fetch_commands(file: &OpenFile, repository: &Snapshot) -> Vec<Command> {
+    let mut suffix = String::new();
+    if !file.path.starts_with(&repository.root) {
+        suffix = format!(" of {}", file_name(&repository.root));
     }
-    let (mut named, mut rest) = (String::new(), text);
-    while let Some((before, call)) = rest.split_once(REFRESH_CALL)
-        && let Some((_, after)) = call.split_once('`')
-    {
-        named += &format!("{before}\"{FETCH_TITLE}\"");
-        rest = after;
-    }
-    named + rest
-}
-
-/// Whether the backend may have a state that this machine lacks.
-pub(crate) fn lacks_remote_state(stack: &LazyStack) -> bool {
-    stack.state.is_none() && !stack.is_never_applied() && is_remote(stack)
-}
-
-pub(crate) fn count_remote_stacks(snapshot: &Snapshot) -> usize {
-    let stacks = snapshot.stacks.iter_lazy();
-    stacks.filter(|stack| is_remote(stack)).count()
-}
-
-/// Whether a finding rests on a remote state, or on its absence, or asks for a download.
-pub(crate) fn may_change_with_fetch(file: &OpenFile, finding: &Finding) -> bool {
-    let parties = finding.conflict.iter().flat_map(|it| it.parties());
-    let stacks = list_state_sources(finding).chain(parties.map(|party| party.stack));
-    let mut stacks = stacks.filter_map(|id| file.workspace.find_stack(id));
-    file.session.state_fetcher.is_trusted()
-        && (stacks.any(|(_, stack)| is_remote(stack)) || asks_for_fetch(finding))
-}
-
-fn asks_for_fetch(finding: &Finding) -> bool {
-    let text = finding.diagnostic_text();
-    let mut lines = text.lines.iter().chain(&text.details);
-    lines.any(|line| name_fetch_action(line) != *line)
-}
-
-/// The stacks whose backends contradict their stored states.
-pub(crate) fn list_outdated(snapshot: &Snapshot) -> Vec<StackId> {
-    let stacks = snapshot.stacks.iter_lazy();
-    let outdated = stacks
-        .filter(|stack| stack.state.is_some() && stack.has_outdated_copy() && is_remote(stack));
-    outdated.map(|stack| stack.id).collect()
-}
-
-pub(crate) fn describe_outdated(stacks: &[StackId]) -> String {
-    format!(
-        "The stored state of {} is outdated. Its backend has an older state, another one or none. \
-         Replace it only if the backend is right.",
-        join_briefly(stacks.len(), stacks)
-    )
-}
-
-/// `None` if there is no obstacle.
-pub(crate) fn describe_obstacles(obstacles: &[(StackId, &Obstacle)]) -> Option<String> {
-    let (name, first) = obstacles.first()?;
-    Some(format!(
-        "{} cannot be kept current. An apply shows up only after your next fetch ({name}: {}).",
-        count_noun(obstacles.len(), "stack"),
-        first.reason
-    ))
-}
-
-/// The argument of `gantrycd.refresh` that fetches everything in one workspace.
-pub(crate) fn fetch_argument(snapshot: &Snapshot) -> Value {
-    json!({ "uri": uri_of(&snapshot.root), "workspaces": "all" })
-}
-
-/// The quick fixes that fetch the states of a file's workspace.
-pub(crate) fn fetch_commands(file: &OpenFile) -> Vec<Command> {
     let command = |title: &str, argument| {
         Command::new(
-            title.to_owned(),
+            format!("{title}{suffix}"),
             REFRESH_COMMAND.to_owned(),
             Some(vec![argument]),
         )
     };
-    let mut commands = vec![command(FETCH_TITLE, fetch_argument(file.snapshot))];
-    let outdated = list_outdated(file.snapshot);
+    let mut commands = vec![command(FETCH_ACTION, fetch_argument(repository))];
+    let outdated = list_outdated(repository);
     if !outdated.is_empty() {
         let title = format!(
             "{REPLACE_TITLE} ({})",
             join_briefly(outdated.len(), &outdated)
         );
-        let root = uri_of(&file.snapshot.root);
+        let root = uri_of(&repository.root);
         commands.push(command(
             &title,
             json!({ "uri": root, "stacks": "outdated", "force": true }),
@@ -144,7 +102,7 @@ pub(crate) fn describe_states(file: &OpenFile, span: Span) -> Option<String> {
     }
     let own = snapshot.stacks_of(config);
     lines.extend(describe_own_states(file, &own));
-    if lines.is_empty() || !file.session.state_fetcher.is_trusted() {
+    if lines.is_empty() || !file.session.is_trusted() {
         return None;
     }
     lines.extend(file.workspace.gaps.iter().cloned());
@@ -152,7 +110,7 @@ pub(crate) fn describe_states(file: &OpenFile, span: Span) -> Option<String> {
     let title = if is_outdated {
         REPLACE_TITLE
     } else {
-        FETCH_TITLE
+        FETCH_ACTION
     };
     lines.push(format!("Quick fix: \"{title}\""));
     Some(Vec::from_iter(lines.iter().map(|line| prose(line))).join("  \n"))
@@ -161,12 +119,20 @@ pub(crate) fn describe_states(file: &OpenFile, span: Span) -> Option<String> {
 /// The reasons why the stored states of a file's stacks may lack an apply.
 fn describe_own_states(file: &OpenFile, own: &BTreeSet<StackId>) -> Vec<String> {
     let snapshot = file.snapshot;
-    let history = file.session.state_fetcher.history(&snapshot.root);
     let mut lines = Vec::new();
     let old = Vec::from_iter(own.intersection(&file.workspace.old_states).copied());
-    if let Some((age, base)) = describe_age(snapshot, &old).zip(file.workspace.base.as_ref()) {
+    if let Some((age, base)) =
+        describe_age(snapshot, &old).zip(file.workspace.bases.find(&file.path))
+    {
         lines.push(format!("{age}, and older than {}", base.name));
     }
+    // A fetch knows a stack by its name in its own repository.
+    let names = own
+        .iter()
+        .map(|id| snapshot.name_in_repository(snapshot.stacks.lazy(*id)));
+    let own = BTreeSet::from_iter(names.map(|it| StackId::new(&it)));
+    let snapshot = file.view.find_repository(&file.path).unwrap_or(snapshot);
+    let history = file.server.fetcher.history(&snapshot.root);
     if let Some((id, obstacle)) = history
         .obstacles(snapshot)
         .iter()
@@ -197,24 +163,4 @@ fn describe_age(snapshot: &Snapshot, stacks: &[StackId]) -> Option<String> {
     );
     let names = join_briefly(stacks.len(), stacks);
     Some(format!("The stored state of {names} is {age} old"))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::name_fetch_action;
-
-    #[test]
-    fn only_a_call_that_the_action_can_replace_is_renamed() {
-        assert_eq!(
-            name_fetch_action("run `gantrycd-ls refresh a`, then `gantrycd-ls refresh --all`."),
-            "run \"Fetch the states\", then \"Fetch the states\"."
-        );
-        for text in [
-            "delete it with `gantrycd-ls refresh --force a`",
-            "run `gantrycd-ls init`",
-            "`gantrycd-ls refresh without an end",
-        ] {
-            assert_eq!(name_fetch_action(text), text);
-        }
-    }
 }

@@ -6,8 +6,8 @@ use gantrycd_views::ide::{self, FoundSymbol, MAX_SYMBOLS};
 use tower_lsp::ls_types as lsp;
 
 use crate::analysis::view::AnalysisView;
-use crate::publish::convert::location;
 use crate::session::Session;
+use crate::session::locations::location;
 
 pub(crate) fn symbols(
     session: &Session,
@@ -16,9 +16,11 @@ pub(crate) fn symbols(
     cancel: &CancelToken,
 ) -> Vec<lsp::WorkspaceSymbol> {
     let mut found = Vec::new();
-    for snapshot in view.snapshots() {
+    for workspace in &view.workspaces {
+        let snapshot = &workspace.snapshot;
         let symbols = ide::symbols(snapshot, query, &|| cancel.is_cancelled()).into_iter();
-        found.extend(symbols.map(|symbol| (snapshot, symbol)));
+        let shown = symbols.filter(|it| workspace.shows(&it.location.path));
+        found.extend(shown.map(|symbol| (snapshot, symbol)));
     }
     found.sort_by_key(|(_, symbol)| symbol.rank);
     found.truncate(MAX_SYMBOLS);

@@ -5,8 +5,8 @@
 
 use std::path::PathBuf;
 
-use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::escape_control_characters;
+use gantrycd_base::files::file_name;
+use gantrycd_base::text::{escape_control_characters, qualify_stack};
 use gantrycd_views::ide::tree::{TreeNode, children};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -15,9 +15,8 @@ use tower_lsp::jsonrpc::{Error, Result};
 use crate::analysis::view::AnalysisView;
 use crate::analysis::workspace_view::WorkspaceView;
 use crate::protocol::uri::uri_of;
-use crate::publish::convert::location;
-use crate::requests::state_hints::name_fetch_action;
 use crate::session::Session;
+use crate::session::locations::location;
 
 pub(crate) const METHOD: &str = "gantrycd/tree";
 
@@ -29,7 +28,11 @@ pub(crate) struct TreeParams {
 
 #[derive(Serialize, Deserialize)]
 pub(crate) struct WorkspaceTreeNode {
+    /// The first repository of the workspace.
     root: PathBuf,
+    /// The directory at which the names start, if it is another one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    window: Option<PathBuf>,
     /// `None` for the workspace itself.
     node: Option<TreeNode>,
 }
@@ -49,26 +52,35 @@ pub(crate) fn items(
     parent: Option<&WorkspaceTreeNode>,
 ) -> Vec<Value> {
     if let Some(parent) = parent {
-        let mut workspaces = view.workspaces.iter();
-        let workspace = workspaces.find(|it| *it.snapshot.root == *parent.root);
-        return workspace.map_or(Vec::new(), |it| {
-            child_items(session, it, parent.node.as_ref())
-        });
+        let Some(workspace) = view.find_workspace(&parent.root) else {
+            return Vec::new();
+        };
+        let mut node = parent.node.clone();
+        if parent.window.is_none() {
+            // The id is from a time when its repository was open alone.
+            for name in node.iter_mut().flat_map(TreeNode::names_mut) {
+                *name = qualify_stack(&workspace.snapshot.relative(&parent.root), name);
+            }
+        }
+        return child_items(session, workspace, node.as_ref());
     }
     match &view.workspaces[..] {
         [workspace] => child_items(session, workspace, None),
-        _ => view.snapshots().map(workspace_item).collect(),
+        _ => view
+            .workspaces
+            .iter()
+            .map(|it| workspace_item(it))
+            .collect(),
     }
 }
 
-fn workspace_item(snapshot: &Snapshot) -> Value {
-    let root = &snapshot.root;
-    let name = root.file_name().unwrap_or(root.as_os_str());
+fn workspace_item(view: &WorkspaceView) -> Value {
+    let names = Vec::from_iter(view.shown_roots.iter().map(|it| file_name(it)));
     json!({
-        "id": node_id(snapshot, None),
-        "label": name.to_string_lossy(),
+        "id": node_id(view, None),
+        "label": names.join(", "),
         "description": "",
-        "tooltip": root.display().to_string(),
+        "tooltip": view.snapshot.root.display().to_string(),
         "kind": "workspace",
         "location": null,
         "hasChildren": true,
@@ -78,17 +90,17 @@ fn workspace_item(snapshot: &Snapshot) -> Value {
 
 fn child_items(session: &Session, view: &WorkspaceView, node: Option<&TreeNode>) -> Vec<Value> {
     let snapshot = &view.snapshot;
-    let items = children(snapshot, &view.findings, node)
+    let items = children(snapshot, &view.list_harms(), node)
         .into_iter()
         .map(|line| {
             let shown_at = line.location;
             let mut item = json!({
                 "location": shown_at.and_then(|it| location(session, snapshot, &it)),
                 "hasChildren": line.node.is_some(),
-                "id": line.node.and_then(|node| node_id(snapshot, Some(node))),
+                "id": line.node.and_then(|node| node_id(view, Some(node))),
                 "label": escape_control_characters(&line.label),
-                "description": escape_control_characters(&name_fetch_action(&line.description)),
-                "tooltip": name_fetch_action(&line.tooltip),
+                "description": escape_control_characters(&line.description),
+                "tooltip": line.tooltip,
                 "kind": line.kind,
                 "isOpen": line.is_open,
             });
@@ -101,7 +113,8 @@ fn child_items(session: &Session, view: &WorkspaceView, node: Option<&TreeNode>)
     items.collect()
 }
 
-fn node_id(snapshot: &Snapshot, node: Option<TreeNode>) -> Option<String> {
-    let root = snapshot.root.to_path_buf();
-    serde_json::to_string(&WorkspaceTreeNode { root, node }).ok()
+fn node_id(view: &WorkspaceView, node: Option<TreeNode>) -> Option<String> {
+    let root = view.shown_roots.first()?.to_path_buf();
+    let window = Some(view.snapshot.root.to_path_buf()).filter(|it| *it != root);
+    serde_json::to_string(&WorkspaceTreeNode { root, window, node }).ok()
 }

@@ -6,9 +6,9 @@ use std::path::Path;
 use gantrycd_checks::{Edit, align_edits};
 use tower_lsp::ls_types::{self as lsp, Uri};
 
-use crate::analysis::view::OpenFile;
-use crate::publish::convert;
-use crate::publish::unsaved_edits::note_offer;
+use super::OpenFile;
+use super::unsaved_edits::note_offer;
+use crate::session::locations;
 
 /// Whether the client can create all new files, and has the text that the edits were made for.
 pub(crate) fn can_apply(file: &OpenFile, edits: &[Edit]) -> bool {
@@ -34,7 +34,7 @@ pub(crate) fn workspace_edit(file: &OpenFile, edits: &[Edit]) -> Option<lsp::Wor
     for edit in edits {
         let path = &*edit.location.path;
         let range = match file.snapshot.source(path) {
-            Some(source) => convert::range(source, edit.location.span, capabilities.encoding),
+            Some(source) => locations::range(source, edit.location.span, capabilities.encoding),
             None => {
                 new_files.push(create_file(session.uri_of(path)?));
                 lsp::Range::default()

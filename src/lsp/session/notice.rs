@@ -7,11 +7,18 @@ use gantrycd_base::text::escape_control_characters;
 use tower_lsp::Client;
 use tower_lsp::ls_types::{MessageActionItem, MessageType, ShowDocumentParams, Uri};
 
-use crate::requests::state_hints::name_fetch_action;
 use crate::session::Session;
 
 pub(crate) async fn show_notice(client: &Client, kind: MessageType, message: &str) {
     client.show_message(kind, notice_text(message)).await;
+}
+
+impl Session {
+    /// Shows a message without waiting for the client.
+    pub(crate) fn notify(&self, kind: MessageType, message: String) {
+        let client = self.client.clone();
+        tokio::spawn(async move { show_notice(&client, kind, &message).await });
+    }
 }
 
 /// Shows a message with buttons, and returns the one that the user chooses. A client without buttons
@@ -56,5 +63,5 @@ pub(crate) async fn open_externally(session: Arc<Session>, uri: Option<Uri>, mes
 /// VS Code turns `[label](address)` in a notification into a link, which can run any command of the
 /// editor. It has no escape for this, so a space separates the brackets.
 pub(crate) fn notice_text(message: &str) -> String {
-    escape_control_characters(&name_fetch_action(message)).replace("](", "] (")
+    escape_control_characters(message).replace("](", "] (")
 }

@@ -2,17 +2,21 @@
 //! and in answer to `workspace/configuration`.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use gantrycd_checks::read_editor_settings;
 use gantrycd_inputs::settings::Settings;
+use gantrycd_network::organization_index::{IndexServer, ServerUrlError};
 use serde_json::Value;
 use tower_lsp::ls_types::{ConfigurationItem, MessageType};
 
 use crate::session::Session;
-use crate::session::notice::show_notice;
 
 /// The section of the editor's settings that belongs to gantrycd.
 const SECTION: &str = "gantrycd";
+
+/// `None` if the user has set no server.
+pub(crate) type ServerChoice = Option<Result<IndexServer, ServerUrlError>>;
 
 /// The settings that the client sent.
 #[derive(Default)]
@@ -34,10 +38,34 @@ fn own_settings(sent: &Value) -> Option<&Value> {
 }
 
 impl Session {
+    /// Removes `trusted` from the editor's settings: editors send it there, but it is no setting.
+    fn take_trust(&self, settings: &mut Value) {
+        let trusted = settings
+            .as_object_mut()
+            .and_then(|members| members.remove("trusted"));
+        if let Some(Value::Bool(trusted)) = trusted {
+            self.is_trusted.store(trusted, Ordering::SeqCst);
+        }
+    }
+
+    /// Removes `index.server` from the editor's settings, so that no message can show its password.
+    /// Without that setting, the environment counts.
+    fn take_server(&self, settings: &mut Value) {
+        let section = settings.get_mut("index").and_then(Value::as_object_mut);
+        let chosen = match section.and_then(|section| section.remove("server")) {
+            Some(Value::String(url)) => IndexServer::parse(&url),
+            Some(Value::Null) | None => IndexServer::from_environment(),
+            Some(_) => Err(ServerUrlError::Scheme),
+        };
+        let chosen = chosen.transpose();
+        self.index_server
+            .send_if_modified(|current| std::mem::replace(current, chosen.clone()) != chosen);
+    }
+
     /// Stores the settings from `initialize`.
     pub(crate) fn set_initial_settings(&self, options: Option<&Value>) {
         let mut options = options.cloned().unwrap_or_default();
-        self.state_fetcher.take_trust(&mut options);
+        self.take_trust(&mut options);
         let section = options.get(SECTION).unwrap_or(&options);
         self.received_settings.lock().initial = section.clone();
     }
@@ -95,10 +123,10 @@ impl Session {
         if settings.is_null() {
             settings.clone_from(&received.initial);
         }
-        let was_trusted = self.state_fetcher.is_trusted();
-        self.state_fetcher.take_trust(&mut settings);
-        self.index.take_server(&mut settings);
-        if received.current == settings && self.state_fetcher.is_trusted() == was_trusted {
+        let was_trusted = self.is_trusted();
+        self.take_trust(&mut settings);
+        self.take_server(&mut settings);
+        if received.current == settings && self.is_trusted() == was_trusted {
             return;
         }
         let (editor_settings, mistakes) = match &settings {
@@ -107,17 +135,13 @@ impl Session {
         };
         received.current = settings;
         // recorded while the lock is held, so that settings apply in order
-        self.record_change(|changes| {
-            let settings = changes.editor_settings.insert(Arc::new(editor_settings));
-            for draft in &*self.drafts.borrow() {
-                draft.editor_settings.lock().clone_from(settings);
-            }
-        });
+        self.record_change(|changes| changes.editor_settings = Some(Arc::new(editor_settings)));
         drop(received);
         if !mistakes.is_empty() {
-            let client = self.client.clone();
-            let message = format!("gantrycd settings: {}", mistakes.join(" "));
-            tokio::spawn(async move { show_notice(&client, MessageType::WARNING, &message).await });
+            self.notify(
+                MessageType::WARNING,
+                format!("gantrycd settings: {}", mistakes.join(" ")),
+            );
         }
     }
 }

@@ -74,6 +74,11 @@ impl Session {
         Some(self.spellings.lock().resolve(path_of(uri)?))
     }
 
+    /// The same for a real path.
+    pub(crate) fn respell(&self, real: &Path) -> PathBuf {
+        self.spellings.lock().respell(real.to_owned())
+    }
+
     /// Records a document that the client opens. Returns its path, and the document that counts there.
     pub(crate) fn add_spelling(&self, new: Document) -> Option<(PathBuf, Document)> {
         let path = self.activate(&new.uri)?;

@@ -1,156 +1,29 @@
-//! Collects files that change on disk.
-//!
-//! Most clients watch their folders and report changes. Directories outside of these folders, and
-//! those of other clients, are watched here. Changes are collected until no more arrive for a
-//! moment, so that a branch switch is read once.
+//! Watches the directories outside of the client's folders, and all those of a client that watches none.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
+use std::sync::atomic::Ordering;
 
 use gantrycd_base::files::canonical_path;
 use gantrycd_base::pool::require_threads;
-use gantrycd_inputs::project::Workspace;
 use gantrycd_inputs::project::normalize;
 use notify::{EventKind, RecommendedWatcher, RecursiveMode, Watcher as _};
 use parking_lot::Mutex;
 use rustc_hash::FxHashSet;
-use tokio::sync::{Notify, watch};
-use tokio::time::{Instant, timeout};
 use tower_lsp::ls_types::{self as lsp, MessageType};
 
 use crate::analysis::view::AnalysisView;
 use crate::session::Session;
-use crate::session::notice::show_notice;
+use crate::session::file_events::FileChanges;
 
-/// How long no change must arrive before the collected changes are delivered.
-const QUIET_PERIOD: Duration = Duration::from_millis(60);
-
-/// The longest delay of a change if more changes arrive all the time.
-const MAX_DELAY: Duration = Duration::from_millis(500);
-
-/// If more paths than this change, it is faster to check all files.
-const MAX_PATHS: usize = 1_000;
-
-#[derive(Clone, Default, PartialEq, Eq, Debug)]
-pub(crate) enum FileChanges {
-    #[default]
-    None,
-    /// Files and directories that were created, written, renamed or removed.
-    Paths(BTreeSet<PathBuf>),
-    /// Any file can have changed.
-    All,
-}
-
-impl FileChanges {
-    pub(crate) fn from_paths(paths: impl IntoIterator<Item = PathBuf>) -> Self {
-        let paths: BTreeSet<_> = paths.into_iter().collect();
-        match paths.len() {
-            0 => Self::None,
-            1..=MAX_PATHS => Self::Paths(paths),
-            _ => Self::All,
-        }
-    }
-
-    /// Reads the files again. Returns whether the watched directories may have changed.
-    pub(crate) fn reload(&self, workspace: &mut Workspace) -> bool {
-        match self {
-            Self::None => false,
-            Self::Paths(paths) => workspace.reload_paths(paths),
-            Self::All => {
-                workspace.reload();
-                true
-            }
-        }
-    }
-
-    pub(crate) fn merge(&mut self, later: Self) {
-        *self = match (std::mem::take(self), later) {
-            (changes, Self::None) | (Self::None, changes) => changes,
-            (Self::Paths(paths), Self::Paths(later)) => {
-                Self::from_paths(paths.into_iter().chain(later))
-            }
-            (Self::All, _) | (_, Self::All) => Self::All,
-        };
-    }
-}
-
-/// Changes on disk that the session does not have yet.
-#[derive(Default)]
-pub(crate) struct FileEventDebouncer {
-    pending: Mutex<PendingFileEvents>,
-    wake: Notify,
-    /// How many events of the client the session has.
-    delivered_count: watch::Sender<u64>,
-    /// Whether the system has refused to watch a directory.
-    misses_events: AtomicBool,
-}
-
-#[derive(Default)]
-struct PendingFileEvents {
-    changes: FileChanges,
-    /// How many events the client sent.
-    client_event_count: u64,
-}
-
-impl FileEventDebouncer {
-    pub(crate) fn add_client_event(&self, changes: FileChanges) {
-        let mut pending = self.pending.lock();
-        pending.client_event_count += 1;
-        pending.changes.merge(changes);
-        drop(pending);
-        self.wake.notify_one();
-    }
-
-    /// Compares all files with the disk, if some directories have no watcher.
-    pub(crate) fn catch_up(&self) {
-        if self.misses_events.load(Ordering::SeqCst) {
-            self.add_client_event(FileChanges::All);
-        }
-    }
-
-    fn add_watcher_event(&self, changes: FileChanges) {
-        self.pending.lock().changes.merge(changes);
-        self.wake.notify_one();
-    }
-
-    /// Waits until the session has all changes that the client has reported.
-    pub(crate) async fn wait_until_delivered(&self) {
-        let count = self.pending.lock().client_event_count;
-        let mut delivered_count = self.delivered_count.subscribe();
-        _ = delivered_count
-            .wait_for(|delivered| *delivered >= count)
-            .await;
-    }
-
-    /// Waits for the next changes. Also returns how many events of the client they include.
-    async fn next_batch(&self) -> (FileChanges, u64) {
-        self.wake.notified().await;
-        let latest = Instant::now() + MAX_DELAY;
-        loop {
-            let left = latest.saturating_duration_since(Instant::now());
-            let next_event = timeout(QUIET_PERIOD.min(left), self.wake.notified()).await;
-            if next_event.is_err() || left.is_zero() {
-                let mut pending = self.pending.lock();
-                let changes = std::mem::take(&mut pending.changes);
-                return (changes, pending.client_event_count);
-            }
-        }
-    }
-}
-
-/// Passes changes on disk to the session until the process ends.
-pub(crate) async fn deliver_file_events(session: Arc<Session>) {
-    loop {
-        let (changes, count) = session.file_events.next_batch().await;
-        if changes != FileChanges::None {
-            session.add_file_changes(changes);
-        }
-        session.file_events.delivered_count.send_replace(count);
-    }
-}
+/// Linux needs a watch for each directory. On macOS, each further one restarts the stream of events, and
+/// hundreds make the system close our input.
+const MODE: RecursiveMode = if cfg!(target_os = "linux") {
+    RecursiveMode::NonRecursive
+} else {
+    RecursiveMode::Recursive
+};
 
 /// Asks the client to watch its folders.
 pub(crate) fn register(session: &Session) {
@@ -202,7 +75,8 @@ impl DirectoryWatcher {
         directories: BTreeSet<PathBuf>,
         folders: BTreeSet<PathBuf>,
     ) {
-        (self.listed, self.folders) = (FxHashSet::from_iter(directories), folders);
+        self.listed = FxHashSet::from_iter(directories);
+        self.folders = folders;
         self.update();
     }
 
@@ -227,11 +101,14 @@ impl DirectoryWatcher {
         }
     }
 
-    /// Watches each directory without its subdirectories, unless the client watches it.
+    /// Watches each directory, unless the client watches it.
     fn update(&mut self) {
         let mut directories = BTreeSet::from_iter(self.listed.iter().chain(&self.read).cloned());
         if self.session.capabilities().watches_files {
             directories.retain(|path| !path.ancestors().any(|above| self.folders.contains(above)));
+        }
+        if MODE == RecursiveMode::Recursive {
+            directories = list_outermost(directories);
         }
         if self.watcher.is_none() && !directories.is_empty() {
             match self.create_watcher() {
@@ -254,7 +131,7 @@ impl DirectoryWatcher {
             if self.watched.contains(new) && !removed.contains(new) {
                 continue;
             }
-            match watcher.watch(new, RecursiveMode::NonRecursive) {
+            match watcher.watch(new, MODE) {
                 // its files may have changed since they were read
                 Ok(()) => _ = unread.insert(new.clone()),
                 // it was removed; the watcher of its parent reports that
@@ -278,13 +155,18 @@ impl DirectoryWatcher {
         if events.misses_events.swap(true, Ordering::SeqCst) {
             return;
         }
-        let (client, message) = (self.session.client.clone(), describe_failure(error));
-        tokio::spawn(async move { show_notice(&client, MessageType::WARNING, &message).await });
+        self.session
+            .notify(MessageType::WARNING, describe_failure(error));
     }
 
     fn create_watcher(&self) -> notify::Result<RecommendedWatcher> {
         let (session, removed) = (self.session.clone(), self.removed.clone());
-        let on_event = move |event: notify::Result<notify::Event>| {
+        let on_event = move |mut event: notify::Result<notify::Event>| {
+            if let Ok(event) = &mut event {
+                // macOS reports real paths, also below a root that is a link.
+                let respelled = Vec::from_iter(event.paths.iter().map(|it| session.respell(it)));
+                event.paths.extend(respelled);
+            }
             let changes = changes_from_event(event);
             if let FileChanges::Paths(paths) = &changes {
                 let mut removed = removed.lock();
@@ -300,6 +182,12 @@ impl DirectoryWatcher {
     }
 }
 
+fn list_outermost(directories: BTreeSet<PathBuf>) -> BTreeSet<PathBuf> {
+    let mut sorted = Vec::from_iter(directories);
+    sorted.dedup_by(|inner, outer| inner.starts_with(outer));
+    BTreeSet::from_iter(sorted)
+}
+
 fn describe_failure(error: &notify::Error) -> String {
     /// "Too many open files", which Linux also answers if the user has too many watchers.
     const EMFILE: i32 = 24;
@@ -312,11 +200,11 @@ fn describe_failure(error: &notify::Error) -> String {
         }
         _ => None,
     };
-    match limit.filter(|_| cfg!(target_os = "linux")) {
-        Some(limit) => {
+    match limit {
+        Some(limit) if cfg!(target_os = "linux") => {
             format!("{problem}. Raise `fs.inotify.{limit}` with sysctl, and restart the server.")
         }
-        None => format!("{problem}: {error}"),
+        _ => format!("{problem}: {error}"),
     }
 }
 
@@ -336,102 +224,13 @@ fn changes_from_event(event: notify::Result<notify::Event>) -> FileChanges {
 mod tests {
     use super::*;
 
-    fn numbered_paths(from: usize, to: usize) -> FileChanges {
-        FileChanges::from_paths((from..to).map(|number| format!("/{number}").into()))
-    }
-
     #[test]
-    fn merges_changes() {
-        let joined = |mut first: FileChanges, later| {
-            first.merge(later);
-            first
-        };
-        assert_eq!(numbered_paths(0, 0), FileChanges::None);
+    fn one_recursive_watch_covers_a_tree() {
+        let all = ["/a", "/a/b", "/a/b/c", "/a-b", "/a/d", "/e/f"].map(PathBuf::from);
         assert_eq!(
-            joined(FileChanges::None, FileChanges::None),
-            FileChanges::None
+            list_outermost(all.into()),
+            ["/a", "/a-b", "/e/f"].map(PathBuf::from).into()
         );
-        assert_eq!(
-            joined(FileChanges::None, numbered_paths(0, 2)),
-            numbered_paths(0, 2)
-        );
-        assert_eq!(
-            joined(numbered_paths(0, 2), FileChanges::None),
-            numbered_paths(0, 2)
-        );
-        assert_eq!(
-            joined(numbered_paths(0, 2), numbered_paths(1, 3)),
-            numbered_paths(0, 3)
-        );
-        assert_eq!(
-            joined(numbered_paths(0, 2), FileChanges::All),
-            FileChanges::All
-        );
-        assert_eq!(
-            joined(FileChanges::All, numbered_paths(0, 2)),
-            FileChanges::All
-        );
-    }
-
-    #[test]
-    fn too_many_paths_become_all() {
-        let mut changes = numbered_paths(0, MAX_PATHS);
-        assert_ne!(changes, FileChanges::All);
-        changes.merge(numbered_paths(0, MAX_PATHS));
-        assert_ne!(changes, FileChanges::All, "the paths are the same");
-        changes.merge(numbered_paths(MAX_PATHS, MAX_PATHS + 1));
-        assert_eq!(changes, FileChanges::All);
-    }
-
-    /// The batches that are delivered for regular changes, and their times.
-    async fn delivered_batches(every: Duration, changes: usize) -> Vec<(Duration, FileChanges)> {
-        let debouncer = FileEventDebouncer::default();
-        let start = Instant::now();
-        let change = async {
-            for number in 0..changes {
-                debouncer.add_client_event(numbered_paths(number, number + 1));
-                tokio::time::sleep(every).await;
-            }
-        };
-        let mut batches = Vec::new();
-        let collect = async {
-            loop {
-                let (changes, _) = debouncer.next_batch().await;
-                batches.push((start.elapsed(), changes));
-            }
-        };
-        _ = timeout(every * changes as u32 + QUIET_PERIOD * 2, async {
-            tokio::join!(change, collect)
-        })
-        .await;
-        batches
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn delivers_batches_after_a_pause() {
-        let batch_at = |at: u64, changes| (Duration::from_millis(at), changes);
-        let batch = delivered_batches(Duration::from_millis(10), 5).await;
-        assert_eq!(batch, [batch_at(100, numbered_paths(0, 5))]);
-        let apart = delivered_batches(Duration::from_millis(100), 2).await;
-        assert_eq!(
-            apart,
-            [
-                batch_at(60, numbered_paths(0, 1)),
-                batch_at(160, numbered_paths(1, 2))
-            ]
-        );
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn delivers_during_endless_changes() {
-        let batches = delivered_batches(Duration::from_millis(10), 1_000).await;
-        assert!(batches.len() > 15, "{}", batches.len());
-        let mut at = Duration::ZERO;
-        for (next, changes) in batches {
-            assert!(next - at < MAX_DELAY + QUIET_PERIOD, "{next:?}");
-            assert_ne!(changes, FileChanges::None);
-            at = next;
-        }
     }
 
     #[test]

@@ -15,14 +15,14 @@ use gantrycd_analysis::Snapshot;
 use gantrycd_base::durations::adjustable;
 use gantrycd_inputs::project::StackId;
 use gantrycd_network::elsewhere::IndexFacts;
-use gantrycd_network::organization_index::{IndexServer, ServerUrlError};
+use gantrycd_network::organization_index::IndexServer;
 use parking_lot::Mutex;
-use serde_json::Value;
 use tokio::sync::{oneshot, watch};
 use tokio::time::{Instant, sleep_until, timeout};
 use tower_lsp::ls_types::MessageType;
 
-use crate::session::Session;
+use crate::analysis::Analysis;
+use crate::session::FactsByRoot;
 use crate::session::notice::show_notice;
 use link::IndexLink;
 pub(crate) use link::IndexStatus;
@@ -37,15 +37,10 @@ const MAX_ANSWER_AGE: Duration = Duration::from_secs(10 * 60);
 /// The longest time that a request waits for an answer.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// `None` if the user has set no server.
-type ServerChoice = Option<Result<IndexServer, ServerUrlError>>;
-
 /// The input and the results of the task.
-#[derive(Default)]
-pub(crate) struct IndexChannel {
-    server: watch::Sender<ServerChoice>,
-    /// By the root of the workspace.
-    facts: Mutex<BTreeMap<Arc<Path>, Arc<IndexFacts>>>,
+pub(crate) struct OrganizationIndex {
+    analysis: Arc<Analysis>,
+    facts: Mutex<FactsByRoot>,
     status: Mutex<IndexStatus>,
     requests: watch::Sender<StackRequests>,
 }
@@ -58,23 +53,14 @@ struct StackRequests {
     waiting: Vec<oneshot::Sender<bool>>,
 }
 
-impl IndexChannel {
-    /// Removes `index.server` from the editor's settings, so that no message can show its password.
-    /// Without that setting, the environment counts.
-    pub(crate) fn take_server(&self, settings: &mut Value) {
-        let section = settings.get_mut("index").and_then(Value::as_object_mut);
-        let chosen = match section.and_then(|section| section.remove("server")) {
-            Some(Value::String(url)) => IndexServer::parse(&url),
-            Some(Value::Null) | None => IndexServer::from_environment(),
-            Some(_) => Err(ServerUrlError::Scheme),
-        };
-        let chosen = chosen.transpose();
-        self.server
-            .send_if_modified(|current| std::mem::replace(current, chosen.clone()) != chosen);
-    }
-
-    pub(crate) fn has_server(&self) -> bool {
-        self.server.borrow().is_some()
+impl OrganizationIndex {
+    pub(crate) fn new(analysis: &Arc<Analysis>) -> Self {
+        Self {
+            analysis: analysis.clone(),
+            facts: Mutex::default(),
+            status: Mutex::default(),
+            requests: watch::Sender::default(),
+        }
     }
 
     /// Asks for some stacks. Returns whether the next analysis has the answers.
@@ -88,23 +74,39 @@ impl IndexChannel {
         timeout(limit, has_answers).await == Ok(Ok(true))
     }
 
-    pub(crate) fn facts(&self, root: &Path) -> Option<Arc<IndexFacts>> {
-        self.facts.lock().get(root).cloned()
-    }
-
     pub(crate) fn status(&self) -> IndexStatus {
         self.status.lock().clone()
+    }
+
+    fn set_status(&self, status: IndexStatus) {
+        *self.status.lock() = status;
+        self.analysis.session.wake_analysis();
+    }
+
+    /// Returns whether the published rows of own stacks have changed.
+    fn set_facts(&self, root: &Arc<Path>, facts: IndexFacts) -> bool {
+        let mut all = self.facts.lock();
+        let previous = all.get(root).cloned().unwrap_or_default();
+        let has_other_rows = previous.own_rows != facts.own_rows;
+        if *previous != facts {
+            all.insert(root.clone(), facts.into());
+            self.analysis
+                .session
+                .record_change(|changes| changes.index_facts = Some(all.clone()));
+        }
+        has_other_rows
     }
 }
 
 /// Follows the setting for the server until the process ends.
-pub(crate) async fn run(session: Arc<Session>) {
-    let mut choices = session.index.server.subscribe();
+pub(crate) async fn run(index: Arc<OrganizationIndex>) {
+    let session = &index.analysis.session;
+    let mut choices = session.index_server.subscribe();
     loop {
         let choice = choices.borrow_and_update().clone();
         let work = async {
             match choice {
-                Some(Ok(server)) => IndexTask::new(&session, server).run().await,
+                Some(Ok(server)) => IndexTask::new(&index, server).run().await,
                 None => {}
                 Some(Err(error)) => {
                     let message =
@@ -118,32 +120,15 @@ pub(crate) async fn run(session: Arc<Session>) {
             () = work => {}
             _ = choices.changed() => {}
         }
-        session.index.facts.lock().clear();
-        session.set_index_status(IndexStatus::default());
-    }
-}
-
-impl Session {
-    fn set_index_status(&self, status: IndexStatus) {
-        *self.index.status.lock() = status;
-        self.record_change(|_| {});
-    }
-
-    /// Returns whether the published rows of own stacks have changed.
-    fn set_index_facts(&self, root: &Arc<Path>, facts: IndexFacts) -> bool {
-        let previous = self.index.facts(root).unwrap_or_default();
-        let has_other_rows = previous.own_rows != facts.own_rows;
-        if *previous != facts {
-            self.index.facts.lock().insert(root.clone(), facts.into());
-            self.record_change(|_| {});
-        }
-        has_other_rows
+        index.facts.lock().clear();
+        session.record_change(|changes| changes.index_facts = Some(FactsByRoot::new()));
+        index.set_status(IndexStatus::default());
     }
 }
 
 /// The work for one server.
 struct IndexTask<'a> {
-    session: &'a Session,
+    index: &'a OrganizationIndex,
     link: IndexLink<'a>,
     workspaces: BTreeMap<Arc<Path>, WorkspaceAnswers>,
     /// Answers of an earlier session are shown at once, and asked for again.
@@ -151,10 +136,10 @@ struct IndexTask<'a> {
 }
 
 impl<'a> IndexTask<'a> {
-    fn new(session: &'a Session, server: IndexServer) -> Self {
+    fn new(index: &'a OrganizationIndex, server: IndexServer) -> Self {
         Self {
-            session,
-            link: IndexLink::new(session, server),
+            index,
+            link: IndexLink::new(index, server),
             workspaces: BTreeMap::new(),
             started: SystemTime::now(),
         }
@@ -163,9 +148,9 @@ impl<'a> IndexTask<'a> {
     async fn run(mut self) {
         let mut waiting = Vec::new();
         loop {
-            (self.session.index.requests).send_modify(|it| waiting.append(&mut it.waiting));
-            let paths = self.session.open_paths();
-            let view = self.session.complete_view().await;
+            (self.index.requests).send_modify(|it| waiting.append(&mut it.waiting));
+            let paths = self.index.analysis.session.open_paths();
+            let view = self.index.analysis.view().await;
             let (revision, snapshots) = (view.revision, Vec::from_iter(view.snapshots().cloned()));
             drop(view);
             let mut has_new_keys = false;
@@ -186,14 +171,14 @@ impl<'a> IndexTask<'a> {
     async fn update(&mut self, snapshot: Snapshot, paths: &BTreeSet<Arc<Path>>) -> Option<bool> {
         let root = snapshot.root.clone();
         let mut known = match self.workspaces.remove(&root) {
-            Some(known) => known,
-            None => WorkspaceAnswers::load(self.link.server(), &root).await?,
+            Some(known) if known.tops == snapshot.tops() => known,
+            _ => WorkspaceAnswers::load(self.link.server(), snapshot.clone()).await?,
         };
         self.link.remember_answer(known.answered_at());
-        let requested = self.session.index.requests.borrow().stacks.clone();
+        let requested = self.index.requests.borrow().stacks.clone();
         let question = known.question(snapshot, paths.clone(), requested).await?;
         let facts = known.facts(&question, self.link.is_failing()).await?;
-        let mut has_new_keys = self.session.set_index_facts(&root, facts);
+        let mut has_new_keys = self.index.set_facts(&root, facts);
 
         let oldest = self.started.max(SystemTime::now() - MAX_ANSWER_AGE);
         while self.link.may_ask() {
@@ -206,7 +191,7 @@ impl<'a> IndexTask<'a> {
                 known.add(answers).await;
             }
             let facts = known.facts(&question, self.link.is_failing()).await?;
-            has_new_keys |= self.session.set_index_facts(&root, facts);
+            has_new_keys |= self.index.set_facts(&root, facts);
         }
         self.workspaces.insert(root, known);
         Some(has_new_keys)
@@ -215,15 +200,15 @@ impl<'a> IndexTask<'a> {
     /// Waits until the user opens a file, a request needs a stack, an edit is old enough, or the next
     /// attempt is due.
     async fn wait(&mut self, revision: u64, paths: &BTreeSet<Arc<Path>>) {
-        let mut views = self.session.view.subscribe();
-        let mut requests = self.session.index.requests.subscribe();
+        let mut views = self.index.analysis.view.subscribe();
+        let mut requests = self.index.requests.subscribe();
         let (mut due, mut has_edit) = (self.link.retry_at(), false);
         loop {
             if !has_edit && views.borrow_and_update().revision > revision {
                 let after_edit = Instant::now() + EDIT_DELAY;
                 (due, has_edit) = (due.into_iter().chain([after_edit]).min(), true);
             }
-            if !self.session.open_paths().is_subset(paths)
+            if !self.index.analysis.session.open_paths().is_subset(paths)
                 || !requests.borrow_and_update().waiting.is_empty()
             {
                 return;

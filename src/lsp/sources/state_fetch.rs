@@ -11,11 +11,12 @@ mod messages;
 mod request;
 mod settings;
 mod summary;
+pub(crate) mod wording;
 
 use std::collections::{BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicI32, Ordering};
+use std::sync::atomic::{AtomicI32, Ordering};
 use std::time::{Duration, SystemTime};
 
 use gantrycd_base::files::file_name;
@@ -26,13 +27,14 @@ use gantrycd_network::fetch::{
 use parking_lot::{MappedMutexGuard, Mutex, MutexGuard};
 use serde_json::{Value, json};
 use tokio::sync::watch;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{sleep, timeout};
 use tower_lsp::ls_types::{MessageType, ProgressToken};
 
+use crate::analysis::Analysis;
 use crate::protocol::command_error::CommandError;
 use crate::session::Session;
+use crate::session::file_events::FileChanges;
 use crate::session::notice::show_notice;
-use crate::sources::file_watcher::FileChanges;
 use consent::{Answer, Consents};
 use history::FetchHistory;
 pub(crate) use keep_current::keep_current;
@@ -50,45 +52,39 @@ const REPORT_INTERVAL: Duration = Duration::from_millis(100);
 
 type RunningFetches = Vec<(ProgressToken, CancelToken)>;
 
-#[derive(Default)]
 pub(crate) struct StateFetcher {
+    session: Arc<Session>,
+    pub(crate) analysis: Arc<Analysis>,
     /// Locked during a fetch.
     fetch_lock: tokio::sync::Mutex<()>,
     running_fetches: watch::Sender<RunningFetches>,
     /// Files that were saved since the last fetch.
     saved_files: Mutex<BTreeSet<Arc<Path>>>,
-    /// False at first: most editors do not distinguish trusted workspaces.
-    is_untrusted: AtomicBool,
     /// Cancels all fetches when the server ends.
     shutdown: CancelToken,
     consents: Consents,
     logins: Logins,
     /// By the root of the workspace.
     histories: Mutex<HashMap<Arc<Path>, FetchHistory>>,
-    /// The file of the last edit or request.
-    active_path: Mutex<Option<PathBuf>>,
-    /// The time of the last edit or request, or else of the first question for it.
-    last_activity: Mutex<Option<Instant>>,
 }
 
 impl StateFetcher {
-    /// Removes `trusted` from the editor's settings: editors send it there, but it is no setting.
-    pub(crate) fn take_trust(&self, settings: &mut Value) {
-        let trusted = settings
-            .as_object_mut()
-            .and_then(|members| members.remove("trusted"));
-        if let Some(Value::Bool(trusted)) = trusted {
-            self.is_untrusted.store(!trusted, Ordering::SeqCst);
+    pub(crate) fn new(analysis: &Arc<Analysis>) -> Self {
+        Self {
+            session: analysis.session.clone(),
+            analysis: analysis.clone(),
+            fetch_lock: Default::default(),
+            running_fetches: Default::default(),
+            saved_files: Default::default(),
+            shutdown: CancelToken::new(),
+            consents: Consents::default(),
+            logins: Logins::default(),
+            histories: Default::default(),
         }
     }
 
-    pub(crate) fn note_activity(&self, path: Option<PathBuf>) {
-        *self.last_activity.lock() = Some(Instant::now());
-        *self.active_path.lock() = path;
-    }
-
     fn active_path(&self) -> Option<PathBuf> {
-        self.active_path.lock().clone()
+        self.session.activity.lock().1.clone()
     }
 
     pub(crate) fn history(&self, root: &Arc<Path>) -> MappedMutexGuard<'_, FetchHistory> {
@@ -102,17 +98,6 @@ impl StateFetcher {
         let is_kept_current = self.consents.read(root).answer == Some(Answer::Keep);
         self.history(root).is_kept_current = is_kept_current;
         is_kept_current
-    }
-
-    fn idle_time(&self) -> Duration {
-        self.last_activity
-            .lock()
-            .get_or_insert_with(Instant::now)
-            .elapsed()
-    }
-
-    pub(crate) fn is_trusted(&self) -> bool {
-        !self.is_untrusted.load(Ordering::SeqCst)
     }
 
     /// Cancels the fetch whose progress the client shows under this token.
@@ -158,43 +143,42 @@ impl Drop for RunningFetch<'_> {
 
 /// Executes `gantrycd.refresh`.
 pub(crate) async fn execute_refresh(
-    session: Arc<Session>,
+    fetcher: Arc<StateFetcher>,
     argument: Value,
     token: Option<ProgressToken>,
 ) -> Result<Value, CommandError> {
-    let request = FetchRequest::from_argument(&argument, |uri| session.path_of(uri))?;
-    fetch_for_user(session, request, token).await
+    let request = FetchRequest::from_argument(&argument, |uri| fetcher.session.path_of(uri))?;
+    fetch_for_user(fetcher, request, token).await
 }
 
 async fn fetch_for_user(
-    session: Arc<Session>,
+    fetcher: Arc<StateFetcher>,
     mut request: FetchRequest,
     token: Option<ProgressToken>,
 ) -> Result<Value, CommandError> {
-    if !session.state_fetcher.is_trusted() {
+    if !fetcher.session.is_trusted() {
         return Err(CommandError::NotTrusted);
     }
     // A refusal must not wait for a running fetch.
     if let Some(answer) = request.answer {
-        store_answer(&session, &mut request, answer).await?;
+        store_answer(&fetcher, &mut request, answer).await?;
         if answer == Answer::Never {
             return Ok(Value::Null);
         }
     }
-    let cancel = session.state_fetcher.shutdown.child_token();
+    let cancel = fetcher.shutdown.child_token();
     // ends the fetch if the client cancels the command
     let _guard = cancel.clone().drop_guard();
-    tokio::spawn(fetch_and_report(session, request, cancel, token)).await?
+    tokio::spawn(fetch_and_report(fetcher, request, cancel, token)).await?
 }
 
 /// Also limits the request to the repository that the answer is for.
 async fn store_answer(
-    session: &Session,
+    fetcher: &StateFetcher,
     request: &mut FetchRequest,
     answer: Answer,
 ) -> Result<(), CommandError> {
-    let fetcher = &session.state_fetcher;
-    let view = session.complete_view().await;
+    let view = fetcher.analysis.view().await;
     let snapshots = request.select_workspaces(fetcher, &view)?;
     let root = &snapshots.first().ok_or(CommandError::NoWorkspace)?.root;
     let repository = request.limit_to_answered(fetcher, root);
@@ -204,34 +188,33 @@ async fn store_answer(
     // The problems of an earlier answer end with it, also in the status.
     *fetcher.history(root) = FetchHistory::default();
     fetcher.follow_answer(root);
-    session.record_change(|_| {});
+    fetcher.session.wake_analysis();
     if let Err(error) = stored {
         let message = format!(
             "gantrycd cannot store your answer, so it holds only until the server ends: {error}"
         );
-        show_notice(&session.client, MessageType::WARNING, &message).await;
-    } else if answer == Answer::Never && (view.workspaces.len() > 1 || repository != **root) {
+        show_notice(&fetcher.session.client, MessageType::WARNING, &message).await;
+    } else if answer == Answer::Never && (view.repositories().count() > 1 || repository != **root) {
         let message = format!("gantrycd: {} will not be fetched", file_name(&repository));
-        show_notice(&session.client, MessageType::INFO, &message).await;
+        show_notice(&fetcher.session.client, MessageType::INFO, &message).await;
     }
     Ok(())
 }
 
 async fn fetch_and_report(
-    session: Arc<Session>,
+    fetcher: Arc<StateFetcher>,
     request: FetchRequest,
     cancel: CancelToken,
     token: Option<ProgressToken>,
 ) -> Result<Value, CommandError> {
-    let fetcher = &session.state_fetcher;
     let _lock = fetcher.fetch_lock.lock().await;
-    let view = session.complete_view().await;
-    let mut targets = request.targets(fetcher, &view)?;
+    let view = fetcher.analysis.view().await;
+    let mut targets = request.targets(&fetcher, &view)?;
     // With one open workspace, a command of the user can only mean that one.
-    let is_overruled = view.workspaces.len() == 1;
+    let is_overruled = view.repositories().count() == 1;
     let mut refused = BTreeSet::new();
     for workspace in &mut targets {
-        refused.append(&mut workspace.remove_refused(fetcher, is_overruled));
+        refused.append(&mut workspace.remove_refused(&fetcher, is_overruled));
     }
     if let [only] = &targets[..]
         && only.is_empty()
@@ -239,7 +222,7 @@ async fn fetch_and_report(
             .iter()
             .any(|repository| only.snapshot.root.starts_with(repository))
     {
-        messages::ask_again(&session, &only.snapshot.root);
+        messages::ask_again(&fetcher, &only.snapshot.root);
         return Ok(RefreshSummary {
             refused,
             ..RefreshSummary::default()
@@ -261,17 +244,17 @@ async fn fetch_and_report(
     }
     let summary = RefreshSummary {
         refused,
-        ..fetch(&session, targets, request.force, &cancel, token).await
+        ..fetch(&fetcher, targets, request.force, &cancel, token).await
     };
-    messages::report(&session, &request, &summary).await;
+    messages::report(&fetcher, &request, &summary).await;
     Ok(summary.to_json())
 }
 
 /// Executes `gantrycd.status`.
-pub(crate) async fn execute_status(session: Arc<Session>) -> Value {
-    let view = session.view().await;
+pub(crate) async fn execute_status(fetcher: Arc<StateFetcher>) -> Value {
+    let view = fetcher.analysis.view().await;
     let now = SystemTime::now();
-    let stacks = view.snapshots().flat_map(|snapshot| {
+    let stacks = view.repositories().flat_map(|snapshot| {
         let settings = snapshot.merged_settings(&view.editor_settings);
         stack_states_json(snapshot, &settings.states, now)
     });
@@ -281,7 +264,7 @@ pub(crate) async fn execute_status(session: Arc<Session>) -> Value {
 /// Fetches states and then modules, shows the progress, and reloads the files that were written. With
 /// `force`, it may replace a stored state that its backend contradicts.
 async fn fetch(
-    session: &Arc<Session>,
+    fetcher: &Arc<StateFetcher>,
     workspace_targets: Vec<WorkspaceTargets>,
     force: bool,
     cancel: &CancelToken,
@@ -289,9 +272,9 @@ async fn fetch(
 ) -> RefreshSummary {
     let is_own_token = client_token.is_none();
     let token = client_token.unwrap_or_else(next_token);
-    let _running = RunningFetch::new(&session.state_fetcher, token.clone(), cancel);
+    let _running = RunningFetch::new(fetcher, token.clone(), cancel);
     let counts = watch::Sender::new((0, 0));
-    let progress = show_progress(session.clone(), token, is_own_token, counts.subscribe());
+    let progress = show_progress(fetcher.clone(), token, is_own_token, counts.subscribe());
     let progress_task = tokio::spawn(progress);
     let mut summary = RefreshSummary::default();
     for workspace in workspace_targets {
@@ -304,7 +287,7 @@ async fn fetch(
             always_init: false,
             // The analysis writes the cache meanwhile, and the later writer would win.
             cache: None,
-            logins: session.state_fetcher.logins.clone(),
+            logins: fetcher.logins.clone(),
             cancel: cancel.clone(),
         };
         let report = |progress: FetchProgress| {
@@ -324,7 +307,7 @@ async fn fetch(
             cancel: cancel.clone(),
         };
         let modules = run.run(|_, _| {}).await;
-        let mut history = session.state_fetcher.history(&workspace.snapshot.root);
+        let mut history = fetcher.history(&workspace.snapshot.root);
         summary.add(&workspace.snapshot, &mut history, states, modules);
     }
     drop(counts);
@@ -333,10 +316,12 @@ async fn fetch(
         .written_files()
         .cloned()
         .chain(summary.states.changed_files());
-    session.add_file_changes(FileChanges::from_paths(written));
+    fetcher
+        .session
+        .add_file_changes(FileChanges::from_paths(written));
     _ = progress_task.await;
     if let Some(log) = summary.log() {
-        session.log_to_client(MessageType::WARNING, log);
+        fetcher.session.log_to_client(MessageType::WARNING, log);
     }
     summary
 }
@@ -362,14 +347,14 @@ fn next_token() -> ProgressToken {
 
 /// Shows how many stacks are done until the sender of `counts` is dropped.
 async fn show_progress(
-    session: Arc<Session>,
+    fetcher: Arc<StateFetcher>,
     token: ProgressToken,
     is_own_token: bool,
     mut counts: watch::Receiver<(usize, usize)>,
 ) {
-    let client = &session.client;
+    let client = &fetcher.session.client;
     if is_own_token
-        && (!session.capabilities().shows_progress
+        && (!fetcher.session.capabilities().shows_progress
             || client
                 .create_work_done_progress(token.clone())
                 .await
@@ -393,23 +378,4 @@ async fn show_progress(
         sleep(REPORT_INTERVAL).await;
     }
     progress.finish().await;
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn trust_is_not_a_setting() {
-        let fetcher = StateFetcher::default();
-        let mut settings = json!({ "checks": {}, "trusted": false });
-        fetcher.take_trust(&mut settings);
-        assert_eq!(settings, json!({ "checks": {} }));
-        assert!(!fetcher.is_trusted());
-        fetcher.take_trust(&mut json!({ "checks": {} }));
-        assert!(!fetcher.is_trusted(), "without `trusted`, nothing changes");
-        fetcher.take_trust(&mut json!({ "trusted": true }));
-        assert!(fetcher.is_trusted());
-        fetcher.take_trust(&mut json!(null));
-    }
 }

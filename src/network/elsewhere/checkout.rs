@@ -17,6 +17,8 @@ use crate::organization_index::Commit;
 #[derive(Clone)]
 pub struct IndexedCheckout {
     workspace: Arc<Path>,
+    /// The workspace, or one repository of a window.
+    pub(super) top: PathBuf,
     /// The root of the repository. Without Git, it is the workspace.
     root: PathBuf,
     /// The name of the remote `origin`.
@@ -29,13 +31,28 @@ pub struct IndexedCheckout {
 
 impl IndexedCheckout {
     pub fn find(workspace: &Arc<Path>) -> Self {
-        let root = find_repository_root(workspace);
+        Self::find_at(workspace, workspace)
+    }
+
+    /// One for each repository of a window.
+    pub fn list(snapshot: &Snapshot) -> Vec<Self> {
+        Vec::from_iter(
+            snapshot
+                .tops()
+                .iter()
+                .map(|top| Self::find_at(&snapshot.root, top)),
+        )
+    }
+
+    fn find_at(workspace: &Arc<Path>, top: &Path) -> Self {
+        let root = find_repository_root(top);
         let urls = root.map(|root| Git::new(root).written_remotes());
         let urls = urls.unwrap_or_default();
         let origin = urls.iter().rfind(|(name, _)| name == "origin");
         Self {
             workspace: workspace.clone(),
-            root: root.unwrap_or(workspace).to_owned(),
+            top: top.to_owned(),
+            root: root.unwrap_or(top).to_owned(),
             origin: origin.and_then(|(_, url)| name_of_remote(url)),
             remotes: urls
                 .iter()
@@ -47,7 +64,7 @@ impl IndexedCheckout {
 
     /// The name of the repository: the setting, else the remote.
     pub fn repository(&self, snapshot: &Snapshot) -> Option<String> {
-        let setting = snapshot.settings().index.repository.as_deref();
+        let setting = snapshot.settings_at(&self.top).index.repository.as_deref();
         let setting = setting.map(normalize_repository_name);
         setting.filter(|it| !it.is_empty()).or(self.origin.clone())
     }

@@ -25,13 +25,12 @@ use super::{IndexedCheckout, is_comparable};
 
 /// Everything that the selected stacks of one snapshot want to know.
 pub struct IndexQuestion {
-    repository: Option<String>,
-    /// The names of its Git remotes.
+    /// The root of each open repository, by its name.
+    repositories: BTreeMap<Option<String>, PathBuf>,
+    /// The names of their Git remotes.
     remotes: Vec<String>,
     is_hidden: bool,
     subjects: BTreeMap<IndexKey, IndexSubject>,
-    /// The root of the repository.
-    root: PathBuf,
     /// The published stacks that are those of this workspace, and whether each has a state here.
     own_stacks: BTreeMap<IndexKey, bool>,
     /// The keys of the names that the stacks of this workspace have in the repository.
@@ -65,7 +64,7 @@ impl IndexFacts {
 impl IndexQuestion {
     pub fn new(
         snapshot: &Snapshot,
-        checkout: &IndexedCheckout,
+        checkouts: &[IndexedCheckout],
         selected: &BTreeSet<StackId>,
     ) -> Self {
         let subjects = selected.par_iter().flat_map_iter(|id| {
@@ -77,19 +76,25 @@ impl IndexQuestion {
         // Of two subjects with one key, the last one counts.
         subjects.sort_by_key(|(_, subject)| !has_hidden_id(subject));
         let mut question = Self {
-            repository: checkout.repository(snapshot),
+            repositories: checkouts
+                .iter()
+                .map(|it| (it.repository(snapshot), it.root().to_owned()))
+                .collect(),
             subjects: subjects.into_iter().collect(),
-            root: checkout.root().to_owned(),
             own_stacks: BTreeMap::new(),
             own_states: BTreeMap::new(),
             own_backends: BTreeMap::new(),
             own_names: BTreeSet::new(),
-            remotes: checkout.remotes.clone(),
-            is_hidden: snapshot.settings().index.hidden,
+            remotes: checkouts.iter().flat_map(|it| it.remotes.clone()).collect(),
+            is_hidden: checkouts
+                .iter()
+                .any(|it| snapshot.settings_at(&it.top).index.hidden),
             stateless_stacks: Vec::new(),
             stateless_names: BTreeSet::new(),
         };
         for stack in snapshot.stacks.iter_lazy() {
+            let own = checkouts.iter().find(|it| *it.top == *stack.root);
+            let checkout = own.unwrap_or(&checkouts[0]);
             question.add_own_stack(snapshot, checkout, stack, selected.contains(&stack.id));
         }
         question
@@ -102,7 +107,12 @@ impl IndexQuestion {
         stack: &LazyStack,
         is_selected: bool,
     ) {
-        let keys = OwnStackKeys::new(snapshot, checkout, self.repository.as_deref(), stack);
+        let keys = OwnStackKeys::new(
+            snapshot,
+            checkout,
+            checkout.repository(snapshot).as_deref(),
+            stack,
+        );
         let source = stack.published.as_ref().map(|it| it.source.stack_key);
         for key in keys.stack.into_iter().chain(source) {
             *self.own_stacks.entry(key).or_default() |= stack.stored_state().is_some();
@@ -292,8 +302,8 @@ impl IndexQuestion {
             || self.has_own_lineage(stack)
         {
             SameState::Same
-        } else if self.repository.is_none()
-            || stack.repository.as_deref() == self.repository.as_deref()
+        } else if self.repositories.contains_key(&None)
+            || self.find_root(stack).is_some()
             || name.is_some_and(|name| self.stateless_names.contains(name))
         {
             // A stack without a state may be the published one, in a fork or in another directory.
@@ -314,11 +324,16 @@ impl IndexQuestion {
 
     /// Whether a stack of this repository has lost its directory. Its state often moves with it.
     fn has_moved(&self, stack: &IndexStack) -> bool {
-        let (Some(repository), Some(name)) = (&stack.repository, &stack.name) else {
+        let (Some(root), Some(name)) = (self.find_root(stack), &stack.name) else {
             return false;
         };
-        self.repository.as_deref() == Some(repository)
-            && !self.root.join(label_directory(name)).exists()
+        !root.join(label_directory(name)).exists()
+    }
+
+    /// `None` unless an open repository has published the stack.
+    fn find_root(&self, stack: &IndexStack) -> Option<&PathBuf> {
+        self.repositories
+            .get(&Some(stack.repository.as_deref()?.to_owned()))
     }
 }
 

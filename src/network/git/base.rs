@@ -20,6 +20,7 @@ const MOVING_FILES: [&str; 6] = [
 ];
 
 /// The merge base of `HEAD` and a revision.
+#[derive(Clone)]
 pub struct Base {
     /// The revision, such as `origin/main`.
     pub name: String,
@@ -34,52 +35,26 @@ pub struct Base {
 type Stamps = Vec<(PathBuf, Option<FileStamp>)>;
 
 impl Base {
-    /// Joins the bases of some repositories. `None` if none has a commit.
-    ///
-    /// # Errors
-    /// No base can be read. Otherwise each failure is a gap.
-    pub fn read_all(
-        directories: &[PathBuf],
-        revision: Option<&str>,
-    ) -> Result<Option<Self>, GitError> {
-        let (mut bases, mut failures) = (Vec::new(), Vec::new());
-        for directory in directories.iter().filter(|it| may_have_commits(it)) {
-            match Self::read(directory, revision) {
-                Ok(base) => bases.push(base),
-                // The repository has no commit yet.
-                Err(GitError::UnknownRevision { .. }) if revision.is_none() => {}
-                Err(error) => failures.push((directory, error)),
-            }
+    /// `None` if the repository has no commit.
+    pub fn find(directory: &Path, revision: Option<&str>) -> Result<Option<Self>, GitError> {
+        if !may_have_commits(directory) {
+            return Ok(None);
         }
-        let Some(mut base) = bases.into_iter().reduce(Self::join) else {
-            return failures
-                .into_iter()
-                .next()
-                .map_or(Ok(None), |(_, error)| Err(error));
-        };
-        for (directory, error) in failures {
-            let name = files::file_name(directory);
-            base.change
-                .gaps
-                .push(format!("the edits in {name} are not compared: {error}"));
+        match Self::read(directory, revision) {
+            Err(GitError::UnknownRevision { .. }) if revision.is_none() => Ok(None),
+            result => result.map(Some),
         }
-        Ok(Some(base))
     }
 
-    fn join(mut self, mut other: Self) -> Self {
-        if self.name != other.name {
-            self.name = "the base of each repository".to_owned();
-        }
-        self.is_remote |= other.is_remote;
-        self.arrived_at = self.arrived_at.max(other.arrived_at);
-        self.change.tip += &other.change.tip;
-        self.change = self.change.join(other.change);
-        self.stamps.append(&mut other.stamps);
-        self
+    /// The same commits, compared with today's files.
+    pub fn with_current_files(&self) -> Result<Self, GitError> {
+        let mut base = self.clone();
+        base.change.reload_files()?;
+        Ok(base)
     }
 
     /// Without a revision, it takes the nearest branch of the team.
-    pub fn read(directory: &Path, revision: Option<&str>) -> Result<Self, GitError> {
+    fn read(directory: &Path, revision: Option<&str>) -> Result<Self, GitError> {
         let git = Git::new(directory);
         if let Some(revision) = revision {
             let reference = find_reference(&git, revision);
@@ -121,23 +96,11 @@ impl Base {
 
     /// Whether both give the same review.
     pub fn has_same_files(&self, other: &Self) -> bool {
-        let [own, others] = [self, other].map(
-            |Self {
-                 name,
-                 arrived_at,
-                 change,
-                 ..
-             }| {
-                (
-                    name,
-                    arrived_at,
-                    &change.files,
-                    &change.newer,
-                    &change.filtered,
-                )
-            },
-        );
-        own == others
+        self.name == other.name
+            && self.arrived_at == other.arrived_at
+            && self.change.files == other.change.files
+            && self.change.newer == other.change.newer
+            && self.change.filtered == other.change.filtered
     }
 
     /// Whether git may have moved a branch since it was read. It starts no program.

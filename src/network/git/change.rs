@@ -17,6 +17,7 @@ const SUBMODULE_MODE: &str = "160000";
 const ABSENT_MODE: &str = "000000";
 
 /// The difference between a commit and the working tree, with the files that git does not track yet.
+#[derive(Clone)]
 pub struct GitChange {
     /// The merge base.
     pub commit: String,
@@ -32,7 +33,8 @@ pub struct GitChange {
     pub gaps: Vec<String>,
     /// The further files that may differ, but whose other text only a filter of git can restore.
     pub filtered: BTreeSet<PathBuf>,
-    repositories: Vec<GitRepository>,
+    /// The root of each repository.
+    repositories: Vec<PathBuf>,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -105,8 +107,22 @@ impl GitChange {
                 "the newer commits of {revision} are not compared: {error}"
             ));
         }
-        change.repositories.push(repository);
+        change.repositories.push(repository.root().to_owned());
         Ok(change)
+    }
+
+    /// Compares the files of its only repository with the same commit again.
+    pub(super) fn reload_files(&mut self) -> Result<(), GitError> {
+        let repository = GitRepository::new(&self.repositories[0]);
+        self.files = repository.read_older_files(Some(&self.commit), &mut self.filtered)?;
+        Ok(())
+    }
+
+    /// Whether a file has differed before, and still does. Git then has nothing new to say about it.
+    pub fn still_differs(&self, path: &Path) -> bool {
+        self.files
+            .get(path)
+            .is_some_and(|old| path.is_file() && !is_on_disk(path, old))
     }
 
     fn read_tip(&mut self, repository: &GitRepository) -> Result<(), GitError> {
@@ -164,7 +180,8 @@ impl GitChange {
     /// Keeps the files of which git has no version: ignored ones, those of a nested clone, and
     /// [`Self::filtered`].
     pub fn retain_unversioned(&self, files: &mut BTreeSet<PathBuf>) -> Result<(), GitError> {
-        for GitRepository { git } in &self.repositories {
+        for root in &self.repositories {
+            let git = Git::new(root);
             let tracked = git.read_text(&["ls-files", "-z", "--recurse-submodules"])?;
             for name in tracked.split_terminator('\0') {
                 let path = git.directory().join(name);
@@ -175,9 +192,7 @@ impl GitChange {
         }
         // Git knows a file in a linked directory only by its real path.
         files.retain(|path| {
-            self.repositories
-                .iter()
-                .any(|it| path.starts_with(it.root()))
+            self.repositories.iter().any(|it| path.starts_with(it))
                 && !self.files.contains_key(path)
                 && path.is_file()
                 && files::resolve_directories(path) == *path

@@ -6,7 +6,7 @@ use std::path::Path;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{Encoding, Span};
 use gantrycd_checks::{
-    Edit, Finding, Fix, FixKind, FixLister, Trial, ignore_comment_fix, join_findings,
+    Edit, Finding, Fix, FixKind, FixLister, Medium, Problem, Trial, ignore_comment_fix,
 };
 use gantrycd_inputs::config::BlockRef;
 use gantrycd_inputs::project::is_editable;
@@ -44,7 +44,7 @@ pub fn actions<'a>(
         .iter()
         .copied()
         .filter(|finding| touches(finding.location.span) || named.contains(&finding.location.span));
-    let mut lister = FixLister::new(snapshot);
+    let mut lister = FixLister::for_file(snapshot, in_file.iter().copied());
     for finding in touching.clone() {
         if finding.is_copy_at_call() {
             let mut fixes = lister.fixes(finding);
@@ -58,13 +58,19 @@ pub fn actions<'a>(
         for fix in lister.fixes(finding.original()) {
             // At a call, a fix for the block would silently change the module of other stacks.
             let edits_file = fix.edits.iter().any(|edit| *edit.location.path == *path);
-            if edits_file || !finding.is_relocated() || finding.original().lacks_block(snapshot) {
+            if edits_file
+                || finding.is_copy_at_edit()
+                || !finding.is_relocated()
+                || finding.original().lacks_block(snapshot)
+            {
                 offer(fix, Some(finding));
             }
         }
     }
     if touching.clone().any(|finding| finding.headline().is_some()) {
-        for story in join_findings(snapshot, in_file.iter().copied()) {
+        for Problem { shown: story, .. } in
+            Problem::list(snapshot, in_file.iter().copied(), Medium::Editor)
+        {
             let is_main = |it: &&Finding| it.location == story.location && it.code == story.code;
             if let Some(main) = touching.clone().find(is_main)
                 && let Some(fix) = story.acceptance_fix(snapshot)

@@ -62,7 +62,7 @@ pub fn hover(
     link: LinkBuilder,
 ) -> Option<Hover> {
     let file = snapshot.file(snapshot.used_path(path))?;
-    let printer = HoverPrinter::new(snapshot, editor, link);
+    let printer = HoverPrinter::new(snapshot, editor, path, link);
     let name = || printer.name(file, offset);
     let identity = || find_hover(&printer, editor, file, offset);
     // The search for an identity plans all stacks that use the file, but a value needs no plan.
@@ -84,7 +84,7 @@ pub fn value_hover(
 ) -> Option<Hover> {
     let file = snapshot.file(snapshot.used_path(path));
     let file = file.filter(|file| !may_declare_identity(file, offset))?;
-    let hover = HoverPrinter::new(snapshot, editor, link).plain_value(file, offset)?;
+    let hover = HoverPrinter::new(snapshot, editor, path, link).plain_value(file, offset)?;
     Some(hover.with_generator(snapshot, path))
 }
 
@@ -214,11 +214,11 @@ struct HoverPrinter<'a> {
 }
 
 impl<'a> HoverPrinter<'a> {
-    fn new(snapshot: &'a Snapshot, editor: &Settings, link: LinkBuilder<'a>) -> Self {
+    fn new(snapshot: &'a Snapshot, editor: &Settings, path: &Path, link: LinkBuilder<'a>) -> Self {
         Self {
             snapshot,
             link,
-            states: snapshot.merged_settings(editor).states,
+            states: snapshot.merged_settings_at(path, editor).states,
         }
     }
 

@@ -6,6 +6,7 @@ use std::path::Path;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{Span, count_noun};
 use gantrycd_claims::RowRef;
+use gantrycd_claims::Timing;
 use gantrycd_inputs::config::{BlockHeader, ConfigFile};
 use gantrycd_inputs::project::StackId;
 
@@ -27,6 +28,8 @@ pub struct Lens {
     pub relation: RowRelation,
     /// The text of the lens.
     pub title: String,
+    /// The only other stack, if all relations to it are certain and have this timing.
+    only_stack: Option<(StackId, Timing)>,
     /// The related resources, sorted.
     pub targets: Vec<NavigationTarget>,
     /// The link to the first related resource in another repository.
@@ -81,6 +84,7 @@ pub fn lens(snapshot: &Snapshot, path: &Path, start: u32, relation: RowRelation)
     Some(Lens {
         span: block.header,
         relation,
+        only_stack: None,
         title: elsewhere::lens_title(&related, count_stacks(snapshot, file, &block, relation)),
         targets: here.map(|lens| lens.targets).unwrap_or_default(),
         link: related.iter().find_map(|it| it.row.url()),
@@ -91,12 +95,14 @@ pub fn lens(snapshot: &Snapshot, path: &Path, start: u32, relation: RowRelation)
 pub fn join_lens_titles(parts: &[Lens]) -> String {
     let mut titles = Vec::from_iter(parts.iter().map(|part| part.title.clone()));
     if let [first, second, ..] = parts
-        && let Some(readers) = first.title.strip_prefix(RowRelation::Reader.phrase())
-        && second.title.strip_prefix(RowRelation::User.phrase()) == Some(readers)
-        // Two equal counts can stand for different stacks.
-        && !readers.contains(" stacks")
+        && (first.relation, second.relation) == (RowRelation::Reader, RowRelation::User)
+        && first.only_stack == second.only_stack
+        && let Some((stack, timing)) = first.only_stack
     {
-        titles.splice(..2, [format!("read and {}", second.title)]);
+        titles.splice(
+            ..2,
+            [format!("{}read and used by {stack}", timing_prefix(timing))],
+        );
     }
     titles.join("; ")
 }
@@ -129,6 +135,7 @@ fn lens_within_workspace(
     relation: RowRelation,
 ) -> Option<Lens> {
     let objects = BlockObjects::new(snapshot, file, block);
+    let mut only_stack = None;
     let (title, targets) = if block.keyword == "output" {
         output_readers::lens(snapshot, file, block)?
     } else if let Some(states) = ReadStates::new(snapshot, &objects.rows) {
@@ -136,6 +143,13 @@ fn lens_within_workspace(
         (title, targets(snapshot, states.0.into_keys()))
     } else {
         let rows = find_shown_rows(snapshot, &objects, relation)?;
+        let first = (rows[0].end.stack(), rows[0].shown_timing());
+        if rows
+            .iter()
+            .all(|it| (it.end.stack(), it.shown_timing()) == first && !it.grade.is_possible())
+        {
+            only_stack = Some(first);
+        }
         let title = title(snapshot, &objects.rows, relation, &rows);
         (title, related_targets(snapshot, &rows))
     };
@@ -143,6 +157,7 @@ fn lens_within_workspace(
         span: block.header,
         relation,
         title,
+        only_stack,
         targets,
         link: None,
     })

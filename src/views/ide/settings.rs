@@ -43,7 +43,11 @@ pub(super) fn hover(
     let (cursor, position) = find_cursor(file, offset)?;
     let markdown = match position {
         SettingsPosition::Key(keys) if keys.find(cursor.text())?.name == CHECK_CODE => {
-            describe_check(snapshot, editor, Check::by_code(cursor.text())?, link)
+            describe_check(
+                &snapshot.merged_settings_at(&file.path, editor),
+                Check::by_code(cursor.text())?,
+                link,
+            )
         }
         _ => cursor.describe(position)?.to_owned(),
     };
@@ -52,13 +56,7 @@ pub(super) fn hover(
 }
 
 /// The settings of a check, where they are set, and what the check finds.
-fn describe_check(
-    snapshot: &Snapshot,
-    editor: &Settings,
-    check: &Check,
-    link: LinkBuilder,
-) -> String {
-    let settings = snapshot.merged_settings(editor);
+fn describe_check(settings: &Settings, check: &Check, link: LinkBuilder) -> String {
     let source = |name: &str| match settings.location(&format!("checks.{}.{name}", check.code)) {
         Some(location) => format!("set {}", markdown::link("here", &link(location))),
         None => "set by the editor".to_owned(),

@@ -7,12 +7,10 @@ mod item;
 mod links;
 mod stacks;
 
-use std::borrow::Cow;
-use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_checks::{Finding, FindingsByFile, joined_harms};
+use gantrycd_checks::Finding;
 use gantrycd_claims::{Duplicate, ObjectKey, RowRef};
 use gantrycd_identity::{Mode, Realm};
 use gantrycd_inputs::project::StackId;
@@ -88,6 +86,23 @@ pub enum TreeNode {
     Page(Box<TreeNode>, usize),
 }
 
+impl TreeNode {
+    /// The names of its stacks.
+    pub fn names_mut(&mut self) -> Vec<&mut String> {
+        use TreeNode::*;
+        match self {
+            Harms | Gaps | Duplicates | Duplicate { .. } => Vec::new(),
+            Stacks(name) | Stack(name) | DuplicatesOf(name) | Claims(name) | Others(name) => {
+                vec![name]
+            }
+            ReadsFrom(name) | ReadBy(name) | Uses(name) | UsedBy(name) => vec![name],
+            Reads { reader, owner, .. } => vec![reader, owner],
+            Links { user, owner } => vec![user, owner],
+            Page(list, _) => list.names_mut(),
+        }
+    }
+}
+
 /// A line of the tree.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TreeLine {
@@ -152,19 +167,16 @@ pub enum TreeLineKind {
 }
 
 /// The children of a node, or the top of the tree. A node that does not exist any more has none.
-pub fn children(
-    snapshot: &Snapshot,
-    findings: &FindingsByFile,
-    node: Option<&TreeNode>,
-) -> Vec<TreeLine> {
+/// `harms` has one finding for each harmful edit, the worst first.
+pub fn children(snapshot: &Snapshot, harms: &[Finding], node: Option<&TreeNode>) -> Vec<TreeLine> {
     let Some(node) = node else {
-        return top_lines(snapshot, findings);
+        return top_lines(snapshot, harms);
     };
     if let TreeNode::Page(list, from) = node {
-        let lines = lines_below(snapshot, findings, list).unwrap_or_default();
+        let lines = lines_below(snapshot, harms, list).unwrap_or_default();
         return lines.into_iter().skip(*from).take(PAGE_SIZE).collect();
     }
-    let lines = lines_below(snapshot, findings, node).unwrap_or_default();
+    let lines = lines_below(snapshot, harms, node).unwrap_or_default();
     if lines.len() <= PAGE_SIZE {
         return lines;
     }
@@ -174,43 +186,25 @@ pub fn children(
         .collect()
 }
 
-fn top_lines(snapshot: &Snapshot, findings: &FindingsByFile) -> Vec<TreeLine> {
+fn top_lines(snapshot: &Snapshot, harms: &[Finding]) -> Vec<TreeLine> {
     let stacks = line_of_directory(snapshot.stacks.len(), "");
     let mut lines = vec![line_of_duplicates(snapshot), stacks];
     if let Some(gaps) = line_of_gaps(&coverage_report(snapshot)) {
         // Large gaps come first, because they explain why the other lists are short.
         lines.insert(if gaps.is_open { 0 } else { lines.len() }, gaps);
     }
-    lines.splice(..0, line_of_harms(&list_harms(snapshot, findings)));
+    lines.splice(..0, line_of_harms(harms));
     lines
 }
 
-/// One finding for each cause, the worst first.
-fn list_harms<'a>(snapshot: &'a Snapshot, findings: &'a FindingsByFile) -> Vec<Cow<'a, Finding>> {
-    let mut harms = Vec::from_iter(
-        findings
-            .files()
-            .flat_map(|(path, _)| joined_harms(snapshot, findings, path)),
-    );
-    harms.sort_by_key(|finding| Reverse(finding.harm()));
-    harms
-}
-
 /// All lines below a node. `None` if the node does not exist any more.
-fn lines_below(
-    snapshot: &Snapshot,
-    findings: &FindingsByFile,
-    node: &TreeNode,
-) -> Option<Vec<TreeLine>> {
+fn lines_below(snapshot: &Snapshot, harms: &[Finding], node: &TreeNode) -> Option<Vec<TreeLine>> {
     let rows = |name, is_included| -> Option<Vec<TreeLine>> {
         let rows = managed_rows(snapshot, snapshot.stack_id(name)?, is_included);
         Some(rows.map(|row| line_of_row(snapshot, row)).collect())
     };
     Some(match node {
-        TreeNode::Harms => list_harms(snapshot, findings)
-            .iter()
-            .map(|it| line_of_harm(it))
-            .collect(),
+        TreeNode::Harms => harms.iter().map(line_of_harm).collect(),
         TreeNode::Gaps => coverage_report(snapshot)
             .gaps
             .iter()

@@ -1,6 +1,7 @@
 //! The coverage in words, with the remedy for each gap. All outputs print this.
 
 use std::collections::BTreeSet;
+use std::mem::{Discriminant, discriminant};
 use std::time::SystemTime;
 
 use gantrycd_analysis::{
@@ -11,6 +12,7 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_plan::GapReason;
 use serde::Serialize;
 
+use super::remedy::Remedy;
 use crate::report::name_missing_part;
 
 use super::{Advisor, Recommendation, RefreshScope};
@@ -48,6 +50,8 @@ pub struct GapReport {
     pub(crate) message: String,
     #[serde(skip)]
     without_remedy: String,
+    #[serde(skip)]
+    only_remedy: Option<Discriminant<Remedy>>,
     /// Its causes, or else its stacks.
     #[serde(skip)]
     subjects: Vec<String>,
@@ -86,6 +90,7 @@ impl CoverageReport {
                 refresh: None,
                 message: format!("Stacks are missing: {}", proposal.remedy()),
                 without_remedy: "Stacks are missing".to_owned(),
+                only_remedy: Some(discriminant(&proposal.remedy())),
                 subjects: Vec::new(),
             });
         }
@@ -137,11 +142,13 @@ impl CoverageReport {
         self.gaps.iter().map(|gap| &*gap.message)
     }
 
-    /// The same without the remedies that the text of a following `step` has.
-    pub fn messages_above(&self, step: &str) -> impl Iterator<Item = &str> {
+    /// The same without the remedies that a following `step` has.
+    pub fn messages_above(&self, step: Option<&Recommendation>) -> impl Iterator<Item = &str> {
         self.gaps.iter().map(move |gap| {
-            let remedy = gap.message.trim_start_matches(&gap.without_remedy);
-            if step.contains(remedy) {
+            if step
+                .zip(gap.only_remedy)
+                .is_some_and(|(step, remedy)| step.has_remedy(remedy))
+            {
                 &*gap.without_remedy
             } else {
                 &*gap.message
@@ -231,6 +238,10 @@ impl GapReport {
             command: remedy.and_then(|remedy| remedy.command()),
             message,
             without_remedy,
+            only_remedy: advice
+                .as_ref()
+                .filter(|it| it.is_single())
+                .map(|it| discriminant(it.first())),
             // The name of a limit tells less than its stack.
             subjects: if gap.main_causes.is_empty() || gap.reason == GapReason::Limit {
                 gap.stacks.iter().map(ToString::to_string).collect()

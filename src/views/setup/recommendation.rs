@@ -3,6 +3,7 @@
 
 use std::cmp::Reverse;
 use std::fmt;
+use std::mem::{Discriminant, discriminant};
 
 use gantrycd_analysis::{Coverage, Gap};
 use gantrycd_base::text::{count_noun, escape_control_characters};
@@ -23,6 +24,8 @@ pub struct Recommendation {
 struct SetupStep {
     /// A clause in the imperative.
     advice: String,
+    /// The kind of the remedy that it repeats.
+    remedy: Option<Discriminant<Remedy>>,
     /// The lines to paste into `gantrycd.hcl`.
     blocks: Vec<String>,
     /// An estimate of the resources that it adds to the compared ones.
@@ -31,12 +34,17 @@ struct SetupStep {
 }
 
 impl Recommendation {
+    pub(super) fn has_remedy(&self, remedy: Discriminant<Remedy>) -> bool {
+        let mut steps = self.without_credentials.iter().chain([&self.best]);
+        steps.any(|step| step.remedy == Some(remedy))
+    }
+
     /// `None` if only a plan can close a gap.
     pub(super) fn find(advisor: &Advisor, coverage: &Coverage) -> Option<Self> {
         // `init` changes which stacks exist, so all other numbers change with it.
         if let Some(proposal) = &advisor.proposal {
             return Some(Self {
-                best: SetupStep::new(proposal.remedy(), 0),
+                best: SetupStep::new(&proposal.remedy(), 0),
                 without_credentials: None,
             });
         }
@@ -55,7 +63,7 @@ impl Recommendation {
                 .iter_lazy()
                 .filter(|it| it.state.is_none());
             without_credentials = environment_advice(stacks.map(|it| &**it))
-                .map(|remedy| SetupStep::new(remedy, 0))
+                .map(|remedy| SetupStep::new(&remedy, 0))
                 .or_else(|| steps.find(|step| !step.needs_credentials));
         }
         Some(Self {
@@ -70,30 +78,29 @@ fn find_step(advisor: &Advisor, coverage: &Coverage, gap: &Gap) -> Option<SetupS
     let resources = gap.extent.resources;
     let remedy = advice.largest();
     // For a remedy that says "it" or "them". The summary may leave out the line of its gap.
-    let with_subject = || format!("{}: {remedy}", describe_extent(gap));
+    let with_subject = |gain| SetupStep {
+        advice: format!("{}: {remedy}", describe_extent(gap)),
+        ..SetupStep::new(remedy, gain)
+    };
     Some(match remedy {
         Remedy::Plan => return None,
         // A further stack without a state compares nothing, and neither does a deleted one.
-        Remedy::AddStacks | Remedy::NameOrExclude(_) | Remedy::DeleteCopy => {
-            SetupStep::new(with_subject(), 0)
-        }
+        Remedy::AddStacks | Remedy::NameOrExclude(_) | Remedy::DeleteCopy => with_subject(0),
         Remedy::SetEndpoint(_)
         | Remedy::SetEndpointInProvider
         | Remedy::CorrectSource
-        | Remedy::UpgradeState => SetupStep::new(with_subject(), resources),
+        | Remedy::UpgradeState => with_subject(resources),
         Remedy::SetScope(_) => match propose_scope_blocks(advisor.snapshot, gap) {
-            Some((blocks, gain)) => SetupStep {
-                blocks,
-                ..SetupStep::new(PASTE_SCOPES, gain)
-            },
+            Some((blocks, gain)) => SetupStep::pasting(PASTE_SCOPES, blocks, gain),
             // A weaker block cannot override the one that the stack has.
-            None => SetupStep::new(Remedy::SetScopeInProvider, 0),
+            None => SetupStep::new(&Remedy::SetScopeInProvider, 0),
         },
         Remedy::SetVariables => match propose_variable_block(advisor.snapshot, gap) {
-            Some(block) => SetupStep {
-                blocks: block.lines().map(str::to_owned).collect(),
-                ..SetupStep::new(PASTE_VARIABLES, resources)
-            },
+            Some(block) => SetupStep::pasting(
+                PASTE_VARIABLES,
+                block.lines().map(str::to_owned).collect(),
+                resources,
+            ),
             None => SetupStep::new(remedy, resources),
         },
         _ if gap.reason.needs_state() || matches!(remedy, Remedy::RefreshWorkspaces) => SetupStep {
@@ -125,9 +132,20 @@ fn count_state_gain(advisor: &Advisor, coverage: &Coverage, states: &Gap) -> usi
 }
 
 impl SetupStep {
-    fn new(advice: impl ToString, gain: usize) -> Self {
+    fn pasting(advice: &str, blocks: Vec<String>, gain: usize) -> Self {
         Self {
-            advice: advice.to_string(),
+            advice: advice.to_owned(),
+            remedy: None,
+            blocks,
+            gain,
+            needs_credentials: false,
+        }
+    }
+
+    fn new(remedy: &Remedy, gain: usize) -> Self {
+        Self {
+            advice: remedy.to_string(),
+            remedy: Some(discriminant(remedy)),
             blocks: Vec::new(),
             gain,
             needs_credentials: false,

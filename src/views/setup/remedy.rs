@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::fmt;
 
 use gantrycd_base::text::count_noun;
+use gantrycd_base::text::{FETCH_ACTION, writes_for_editor};
 use gantrycd_checks::scope_fix::format_key;
 use gantrycd_inputs::github::inputs::SiblingStacks;
 use gantrycd_inputs::project::StackDefinition;
@@ -199,6 +200,14 @@ impl Remedy {
         Some(command.to_owned())
     }
 
+    /// The clause for the reader of this process.
+    fn describe(&self) -> String {
+        match self.refresh_scope() {
+            Some(_) if writes_for_editor() => format!("run \"{FETCH_ACTION}\""),
+            _ => self.to_string(),
+        }
+    }
+
     /// `Some` if an editor can run the command.
     pub(super) fn refresh_scope(&self) -> Option<RefreshScope> {
         match self {
@@ -254,6 +263,10 @@ impl Advice {
         (!groups.is_empty()).then_some(Self(groups))
     }
 
+    pub(super) fn is_single(&self) -> bool {
+        self.0.len() == 1
+    }
+
     pub(super) fn first(&self) -> &Remedy {
         &self.0[0].0
     }
@@ -274,11 +287,12 @@ impl From<Remedy> for Advice {
 impl fmt::Display for Advice {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         if let [(remedy, _)] = &self.0[..] {
-            return remedy.fmt(out);
+            return out.write_str(&remedy.describe());
         }
         let clauses = self.0.iter();
-        let clauses =
-            clauses.map(|(remedy, count)| format!("for {}, {remedy}", count_noun(*count, "stack")));
+        let clauses = clauses.map(|(remedy, count)| {
+            format!("for {}, {}", count_noun(*count, "stack"), remedy.describe())
+        });
         out.write_str(&Vec::from_iter(clauses).join("; "))
     }
 }

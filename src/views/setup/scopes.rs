@@ -158,7 +158,7 @@ fn write_guesses(
         blocks.push(format!("# {stacks}, from {}\n{block}", guess.evidence));
         scopes.entry(label).or_default().extend(entries);
     }
-    let mut edits = add_scopes(snapshot, &scopes)?;
+    let mut edits = add_scopes(snapshot, &snapshot.root, &scopes)?;
     edits.sort_by_key(|edit| Reverse(edit.location.span));
     let old = snapshot.workspace_file().map(|file| file.source().text());
     let mut text = old.unwrap_or_default().to_owned();

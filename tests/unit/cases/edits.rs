@@ -63,7 +63,7 @@ pub fn review_branch(fixture: &Fixture, older: &OlderFiles, newer: &OlderFiles) 
         files: merge.as_ref().map_or(older, |it| &it.older),
         filtered: &Default::default(),
         checkout,
-        arrived_at: None,
+        arrived_at: Default::default(),
     };
     reviewer.review(all, None, |_| {}).new
 }

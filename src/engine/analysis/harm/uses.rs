@@ -10,8 +10,7 @@ mod second_matches;
 
 pub(crate) use configured_ids::find_unknown_uses;
 pub use configured_ids::{
-    configured_uses, find_configured_losses, has_new_configured_uses, known_configured_losses,
-    prepare_users,
+    configured_uses, find_configured_losses, known_configured_losses, prepare_users,
 };
 pub(crate) use harm::find_harmed_users;
 pub(crate) use id_users::IdUsers;

@@ -261,7 +261,11 @@ impl OlderSnapshot {
     pub(super) fn lacks_state(&self, [old, new]: [&LazyStack; 2]) -> bool {
         let may_lack_rows = |stack: &StackInput| {
             let is_unknown = stack.state.is_none() && !stack.is_never_applied();
-            (is_unknown || (self.arrived_at).is_some_and(|time| stack.has_copy_older_than(time)))
+            let arrival = self
+                .arrived_at
+                .iter()
+                .rfind(|(root, _)| stack.directory.starts_with(root));
+            (is_unknown || arrival.is_some_and(|(_, time)| stack.has_copy_older_than(*time)))
                 && stack.unreadable.is_empty()
                 && stack.completeness.is_deployed()
                 && stack.completeness.is_root_module()

@@ -8,7 +8,7 @@ use std::collections::HashMap;
 use arcstr::ArcStr;
 use gantrycd_claims::{ManagedId, ObjectKey, RowRef, User};
 use gantrycd_identity::Address;
-use gantrycd_identity::stand_in::{find_unknown_part, last_name};
+use gantrycd_identity::stand_in::{find_unknown_part, is_stand_in, last_name};
 use gantrycd_inputs::project::{RowId, StackId};
 use gantrycd_plan::predict::unscoped_id;
 use gantrycd_plan::{LazyStack, NewRead, ScopeKey, Stack, UniqueName};
@@ -139,7 +139,9 @@ impl<'a> ReaderSearch<'a> {
         });
         let reads = reads.filter_map(|&(stack, read)| {
             let is_scope_assumed = !read.asks_for(&object.key.resource_type, &object.key.id);
-            let has_other_scope = read.id.is_some() && object.missing_scope.is_none();
+            let has_other_scope = read.id.as_ref().is_some_and(|id| {
+                object.missing_scope.is_none() && !differ_only_in_labels(id, &object.key.id)
+            });
             let is_only_match = || self.is_only_match((stack, read), object, successor);
             (!is_scope_assumed || !has_other_scope && is_only_match() == Some(true)).then_some(
                 ObjectRead {
@@ -178,7 +180,10 @@ impl<'a> ReaderSearch<'a> {
                     find_unknown_part(other, &id).is_some()
                         && owner.has_same_login(key, reader, None)
                 }
-                (None, None) => is_equal,
+                // A label says nothing about the accounts of another repository.
+                (None, None) => {
+                    is_equal || reader.root != owner.root && differ_only_in_labels(&id, other)
+                }
             }
         };
         let versions = [(self.older, Some(object.owner)), (self.current, successor)];
@@ -196,6 +201,11 @@ impl<'a> ReaderSearch<'a> {
         let owner = self.older.stacks.lazy(object.owner);
         Some(may_find(owner, &object.key.id, object.missing_scope) && !has_other_match)
     }
+}
+
+fn differ_only_in_labels(a: &str, b: &str) -> bool {
+    let mut parts = a.split([':', '/']).zip(b.split([':', '/']));
+    parts.all(|(a, b)| a == b || is_stand_in(a) || is_stand_in(b))
 }
 
 fn look_up<'m, T>(map: &'m HashMap<ShortName<'m>, Vec<T>>, key: &'m ObjectKey) -> &'m [T] {

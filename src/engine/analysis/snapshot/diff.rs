@@ -44,14 +44,4 @@ impl SnapshotDiff {
             }
         }
     }
-
-    /// Adds a later diff to this one.
-    pub fn merge(&mut self, later: SnapshotDiff) {
-        self.stack_list_changed |= later.stack_list_changed;
-        self.stacks.extend(later.stacks);
-        self.renewed.extend(later.renewed);
-        self.files.extend(later.files);
-        self.shared.extend(later.shared);
-        self.dependencies_changed |= later.dependencies_changed;
-    }
 }

@@ -163,6 +163,39 @@ impl EditedText {
             _ => Some(location.clone()),
         }
     }
+
+    /// The first line of each edit. It is empty for a deletion. Comments and empty lines do not count.
+    pub(super) fn list_edits(&self) -> Vec<Span> {
+        let [old, new] = self.texts();
+        let edits = self.hunks().iter().filter_map(|hunk| {
+            let start = self
+                .new
+                .as_ref()?
+                .source()
+                .line_start(hunk.new.start.min(new.len().saturating_sub(1) as u32));
+            let deletion = find_code(old, hunk.old).map(|_| Span::empty_at(start as usize));
+            find_code(new, hunk.new).or(deletion)
+        });
+        edits.collect()
+    }
+}
+
+/// The first of some lines that has more than a comment or closing brackets.
+fn find_code(text: &str, lines: Span) -> Option<Span> {
+    let mut start = lines.range().start;
+    for line in text[lines.range()].split_inclusive('\n') {
+        if line
+            .trim_start()
+            .starts_with(|first| !"#/}]".contains(first))
+        {
+            return Some(Span::new(
+                start + line.len() - line.trim_start().len(),
+                start + line.trim_end().len(),
+            ));
+        }
+        start += line.len();
+    }
+    None
 }
 
 impl Hunk {

@@ -197,3 +197,17 @@ pub fn locate_deletion(
     let mut files = snapshot.changed_texts()?.in_directory(directory);
     files.find_map(|(path, edited)| Some(Location::new(path, edited.locate_deletion(&header)?)))
 }
+
+/// The first line of each edit since a revision, in the wanted files.
+pub fn list_edits(snapshot: &Snapshot, is_wanted: impl Fn(&Path) -> bool) -> Vec<Location> {
+    let files = snapshot.changed_texts().into_iter().flat_map(|it| &it.0);
+    let edits = files
+        .filter(|(path, _)| is_wanted(path))
+        .flat_map(|(path, edited)| {
+            edited
+                .list_edits()
+                .into_iter()
+                .map(|span| Location::new(path, span))
+        });
+    edits.collect()
+}

@@ -64,7 +64,7 @@ fn occurs_without_label(
     let shown = list_shown_scopes(snapshot).filter(|(_, shown)| lacks_label(shown));
     let mut ids = shown
         .map(|(_, shown)| &*shown.id)
-        .chain(snapshot.settings().all_scopes());
+        .chain(list_set_scopes(snapshot));
     let new_facts = FxHashMap::from_iter(new_facts.iter().map(|facts| (facts.id, facts)));
     let others = snapshot
         .stacks
@@ -100,7 +100,8 @@ pub fn find_scope_contradictions(snapshot: &Snapshot) -> Vec<ScopeContradiction<
 
 /// All values of `scopes` in the settings.
 pub fn list_set_scopes(snapshot: &Snapshot) -> BTreeSet<&str> {
-    snapshot.settings().all_scopes().collect()
+    let files = snapshot.settings_files().with_nested();
+    files.flat_map(|it| it.settings.all_scopes()).collect()
 }
 
 /// The scopes that provider blocks and states show.

@@ -14,7 +14,6 @@ mod planning;
 mod reviewed_plans;
 
 use std::collections::{HashMap, HashSet};
-use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -30,6 +29,7 @@ use rustc_hash::FxHashMap;
 use super::diff::SnapshotDiff;
 use super::skipped_files::find_skipped_files;
 use super::units::UnitIndex;
+use crate::Interrupt;
 use crate::merge::Merge;
 use crate::snapshot::Snapshot;
 
@@ -83,6 +83,12 @@ impl Analyzer {
     pub(crate) fn start_review(&mut self) {
         if let Some(cache) = &mut self.cache {
             cache.purpose = Purpose::Review;
+        }
+    }
+
+    /// Drops the kept plans that a review has not needed. A stopped review must not call it.
+    pub fn end_review(&self) {
+        if let Some(cache) = &self.cache {
             cache.reviewed_plans.drop_unused();
         }
     }
@@ -166,34 +172,31 @@ impl Analyzer {
         (snapshot, diff)
     }
 
-    /// Like [`Self::update`] after a first one, but asks `is_outdated` before each stack. If that
-    /// stops the update, its changes stay pending.
+    /// Lets an interrupt stop the following updates. The analyzer is then useless.
+    pub fn set_interrupt(&mut self, interrupt: &Interrupt) {
+        if let Some(cache) = &mut self.cache {
+            cache.interrupt = interrupt.clone();
+        }
+    }
+
+    /// Like [`Self::update`] after a first one. If it is stopped, its changes stay pending.
     pub fn try_update(
         &mut self,
         workspace: &mut Workspace,
-        is_outdated: impl Fn() -> bool + Send + Sync + 'static,
+        interrupt: &Interrupt,
     ) -> Option<(Snapshot, SnapshotDiff)> {
         // The units report each of their changes only once.
         workspace.update_units();
         let before = (self.clone(), workspace.pending_changes.clone());
-        if let Some(cache) = &mut self.cache {
-            cache.is_outdated = Some(Arc::new(is_outdated));
-        }
-        let result = catch_unwind(AssertUnwindSafe(|| self.update(workspace)));
-        if let Some(cache) = &mut self.cache {
-            cache.is_outdated = None;
-        }
+        self.set_interrupt(interrupt);
+        let result = Interrupt::catch(|| self.update(workspace));
         match result {
-            Ok(result) => return Some(result),
-            Err(reason) if reason.is::<Outdated>() => (*self, workspace.pending_changes) = before,
-            Err(panic) => resume_unwind(panic),
+            Some(_) => self.set_interrupt(&Interrupt::default()),
+            None => (*self, workspace.pending_changes) = before,
         }
-        None
+        result
     }
 }
-
-/// Unwinds an update from any thread of the pool.
-struct Outdated;
 
 /// Why stacks are planned. The plans of an edit are not needed again.
 #[derive(Clone, Copy, PartialEq)]
@@ -214,8 +217,7 @@ struct AnalysisCache {
     terragrunt_modules: HashSet<Arc<Path>>,
     /// No update has finished yet.
     is_new: bool,
-    /// Set during [`Analyzer::try_update`].
-    is_outdated: Option<Arc<dyn Fn() -> bool + Send + Sync>>,
+    interrupt: Interrupt,
     /// The stacks of the last edit. Their parsed bodies are kept.
     active_stacks: Vec<Arc<LazyStack>>,
     label_ids: LabelIds,
@@ -263,7 +265,7 @@ impl AnalysisCache {
             files_by_module: FxHashMap::default(),
             terragrunt_modules: HashSet::new(),
             is_new: true,
-            is_outdated: None,
+            interrupt: Interrupt::default(),
             active_stacks: Vec::new(),
             label_ids: LabelIds::new(),
             purpose: Purpose::Edit,
@@ -271,12 +273,6 @@ impl AnalysisCache {
             reviewed_plans: ReviewedPlans::default(),
             has_imported_labels: false,
             has_tofu_files: false,
-        }
-    }
-
-    fn stop_if_outdated(&self) {
-        if self.is_outdated.as_ref().is_some_and(|test| test()) {
-            resume_unwind(Box::new(Outdated));
         }
     }
 
@@ -342,17 +338,13 @@ impl AnalysisCache {
 
     /// Turns providers on or off. After such a change, no stack can be reused.
     fn update_registry(&mut self, workspace: &Workspace) {
-        // One repository must not hide the findings of another. A window has only those between them.
-        let is_window = workspace.repositories().extent.is_window();
-        let files =
-            workspace
-                .workspace_file
-                .with_nested()
-                .take(if is_window { usize::MAX } else { 1 });
+        // One repository must not hide the findings of another.
+        let tops = workspace.tops();
+        let files = tops.iter().map(|top| workspace.workspace_file.at(top));
         let registry = workspace.registry.without(|provider| {
             files
                 .clone()
-                .any(|it| it.settings.identity.is_off(provider))
+                .all(|it| it.settings.identity.is_off(provider))
         });
         if registry != *self.snapshot.registry {
             self.snapshot.registry = Arc::new(registry);

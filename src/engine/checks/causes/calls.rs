@@ -70,7 +70,7 @@ impl Finding {
     /// Whether an editor needs no hint beside these copies, because the finding is at no resource.
     pub(super) fn is_replaced_by_calls(&self) -> bool {
         let mut related = self.call_sites.iter().flat_map(|site| &site.related);
-        self.is_shown_at_calls() && !related.any(RelatedLocation::is_declaration)
+        self.is_shown_at_calls() && !related.any(|it| it.is_declaration)
     }
 
     pub fn is_copy_at_call(&self) -> bool {
@@ -84,7 +84,7 @@ impl Finding {
 
     /// Whether the original of a copy is at the copy's own resource, and not at that of another stack.
     pub fn is_declared_at_original(&self) -> bool {
-        let mut blocks = self.related.iter().filter(|it| it.is_declaration());
+        let mut blocks = self.related.iter().filter(|it| it.is_declaration);
         blocks.any(|block| block.location == self.original().location)
     }
 

@@ -97,7 +97,7 @@ pub(super) enum ObjectName<'a> {
 
 impl<'a> ObjectList<'a> {
     pub(super) fn add_change(&mut self, stack: StackId, change: &'a NamedChange) {
-        let name = if change.is_output() {
+        let name = if change.is_output {
             ObjectName::Output(&change.name, change.verb == ChangeVerb::Change)
         } else {
             ObjectName::Resource(stack, &change.name)

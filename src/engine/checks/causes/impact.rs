@@ -47,6 +47,7 @@ pub(super) struct NamedChange {
     pub(super) deleted: Option<DeletedBlock>,
     /// Whether a `moved` block keeps its object.
     pub(super) is_kept_by_move: bool,
+    pub(super) is_output: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
@@ -125,6 +126,7 @@ impl NamedChange {
             argument: argument
                 .map(|it| snapshot.written_location(it))
                 .filter(|it| is_editable(&it.path)),
+            is_output: false,
             is_kept_by_move: is_kept_by_move(snapshot, row),
             deleted: if is_deleted {
                 DeletedBlock::find(stack, resolved.planned_address())
@@ -155,11 +157,8 @@ impl NamedChange {
             argument: None,
             deleted,
             is_kept_by_move: false,
+            is_output: true,
         }
-    }
-
-    pub(super) fn is_output(&self) -> bool {
-        self.name.starts_with("the output ")
     }
 }
 

@@ -161,9 +161,8 @@ impl Finding {
         snapshot: &Snapshot,
         party: RowOrStack,
     ) -> Option<(Impact, Vec<ChangeSource>)> {
-        let (stack, files) = (snapshot.stacks.get(party.stack)?, |path: &_| {
-            snapshot.file(path).cloned()
-        });
+        let stack = snapshot.stacks.get(party.stack)?;
+        let files = |path: &_| snapshot.file(path).cloned();
         let output = self.conflict.as_ref().and_then(|it| it.output_name());
         let (own, row) = match (party.row(), output) {
             (Some(row), _) => (NamedChange::for_row(snapshot, row), Some(row.row)),
@@ -241,6 +240,16 @@ impl Finding {
             .filter(|site| site.location != self.location)
     }
 
+    /// The texts at which an editor may show it as a part of a story.
+    pub(crate) fn locate_causes(&self) -> impl Iterator<Item = &Location> {
+        let likely = self.cause_sites.iter().filter(|site| site.is_likely());
+        let own = self.impact.as_ref().and(Some(&self.location));
+        likely
+            .map(|site| &site.location)
+            .chain(own)
+            .chain(&self.edit)
+    }
+
     /// Makes an edit the cause for the party of a site, unless that party has one.
     pub(super) fn confirm_site(&mut self, position: usize, edit: Location) {
         let party = self.cause_sites[position].party;
@@ -253,6 +262,9 @@ impl Finding {
 
     /// One copy for each call and each likely cause site.
     pub(crate) fn relocate(&self) -> Vec<Self> {
+        if let Some(copy) = self.copy_at_edit() {
+            return vec![copy];
+        }
         let mut copies = self.copies_at_calls();
         let likely = self.distant_sites().filter(|site| site.is_likely());
         copies.extend(likely.map(|site| self.copy_at(site)));
@@ -332,6 +344,9 @@ impl Finding {
 
     /// Whether the same resource has a finding at a likelier cause. Totals count only that one.
     pub(crate) fn is_repeated_at_cause(&self) -> bool {
+        if self.edit.is_some() {
+            return false;
+        }
         let original = self.original();
         let mut sites = original.cause_sites.iter();
         match sites.find(|site| site.is_likely() && self.parties[0] == site.party) {
@@ -350,13 +365,17 @@ impl Finding {
             && likely.all(|site| site.location != self.location)
     }
 
-    /// Whether the copies at the user's edits say everything, so that its own block shows nothing.
-    pub(super) fn is_replaced_by_edits(&self) -> bool {
-        self.distant_sites().any(|site| site.is_edited) && self.is_caused_elsewhere()
+    /// Whether its copies say everything, so that an editor shows nothing at its own block.
+    pub(super) fn is_replaced_by_copies(&self, snapshot: &Snapshot) -> bool {
+        self.edit.is_some() && !self.is_relocated()
+            || self.distant_sites().any(|site| site.is_edited) && self.is_caused_elsewhere()
+            || self.is_replaced_by_calls()
+            || self.is_hidden_by_leader()
+            || self.is_caused_nearby(snapshot)
     }
 
     /// Whether the same file shows it better, as in the call of an installed module.
-    pub(super) fn is_caused_nearby(&self, snapshot: &Snapshot) -> bool {
+    fn is_caused_nearby(&self, snapshot: &Snapshot) -> bool {
         let mut sites = self.cause_sites.iter().filter(|site| site.is_likely());
         if self.is_caused_elsewhere() {
             return sites.all(|site| site.location.path == self.location.path);

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
+use gantrycd_base::text::fetch_call;
 use gantrycd_base::text::{count_noun, join_briefly, name_stacks};
 use gantrycd_claims::Harm;
 use gantrycd_identity::overlap::OverlapRelation;
@@ -10,7 +11,6 @@ use gantrycd_inputs::config::ALLOW;
 use gantrycd_inputs::project::StackId;
 
 use crate::conflict::MAX_NOTES;
-use crate::diagnostic_text::shorten_caveat;
 use crate::finding::FindingNote;
 use crate::fixes::keep_fix::MOVE_REMEDY;
 use crate::{Finding, RelatedLocation, limit_related};
@@ -62,7 +62,7 @@ pub(super) fn tell(findings: &[&Finding], comment_place: &str) -> Option<Finding
         [&(only, _)] => !has_many_victims(only) && std::ptr::eq(only, main),
         _ => false,
     };
-    let of_object = harms.iter().min_by_key(|(_, harm)| harm.own.is_output());
+    let of_object = harms.iter().min_by_key(|(_, harm)| harm.own.is_output);
     let loss_note = of_object.and_then(|(_, harm)| describe_losses(&losses, harm));
     // Beside the risk of the wrong order, the loss would seem avoidable.
     let loss_note = loss_note.map(|note| {
@@ -243,7 +243,8 @@ impl<'a> Story<'a> {
     }
 
     fn label(&self) -> String {
-        let (stacks, reason) = (self.causing_stacks(), &self.first().reason);
+        let stacks = self.causing_stacks();
+        let reason = &self.first().reason;
         let names = BTreeSet::from_iter(self.leaders.iter().map(|(_, leader)| &leader.name));
         let change = format!(
             "{} {} {}",
@@ -251,21 +252,18 @@ impl<'a> Story<'a> {
             self.verb(),
             join_briefly(names.len(), &names)
         );
+        let mut leaders = self.leaders.iter().map(|(_, leader)| leader);
+        let is_common = leaders.clone().all(|it| it.reason == *reason);
         match reason {
             Some(reason)
-                if self
-                    .leaders
-                    .iter()
-                    .all(|(_, it)| it.reason.as_ref() == Some(reason)) =>
+                if is_common && (names.len() == 1 || self.first().verb != ChangeVerb::Destroy) =>
             {
-                let reason = match names.len() {
-                    1 => reason.clone(),
-                    _ => reason
-                        .replace("its block is", "their blocks are")
-                        .replace("its key", "their keys"),
-                };
                 format!("{change}, because {reason}")
             }
+            Some(_) if leaders.all(|it| it.deleted.is_some()) => {
+                format!("{change}, because their blocks are gone")
+            }
+            Some(reason) if is_common => format!("{change}, each because {reason}"),
             _ => change,
         }
     }
@@ -317,8 +315,7 @@ impl<'a> Story<'a> {
         let findings = findings.filter(|it| !is_proven || !has_only_weak_uses(it));
         let notes = findings.flat_map(|finding| &finding.notes);
         let mut seen = HashSet::new();
-        let caveats =
-            notes.filter(|note| note.is_caveat() && seen.insert(shorten_caveat(&note.text)));
+        let caveats = notes.filter(|note| note.is_caveat() && seen.insert(note.short()));
         // The worst finding keeps all, because those about its states come last.
         let of_worst = self.parts[0].0.notes.iter().filter(|it| it.is_caveat());
         caveats
@@ -357,7 +354,7 @@ impl<'a> Story<'a> {
             // No other stack is harmed, so the help for one loss fits the others.
             (None, _) => self.parts[0].0.help.clone().unwrap_or_default(),
             (Some(Effect::ComesFirst), _) => {
-                format!("apply {who}, and then run `gantrycd-ls refresh`")
+                format!("apply {who}, and then run {}", fetch_call("refresh"))
             }
             (_, ChangeVerb::Create) if self.effects.contains(Effect::AlsoManages) => {
                 "give the resources that are not applied yet other names".to_owned()
@@ -402,6 +399,7 @@ impl<'a> Story<'a> {
 
     fn list_acceptable_codes(&self) -> Option<Box<str>> {
         let is_acceptable = !self.has_shared_object()
+            && self.parts[0].0.edit.is_none()
             && self.first().deleted.is_none()
             && self.first().verb != ChangeVerb::Create
             && self.effects.worst() != Some(Effect::ComesFirst);
@@ -420,7 +418,7 @@ impl<'a> Story<'a> {
             .iter()
             .map(|(finding, _)| finding.related.iter().enumerate());
         let mut all = Vec::from_iter(lists.flatten());
-        all.sort_by_key(|(position, related)| (related.is_declaration(), *position));
+        all.sort_by_key(|(position, related)| (related.is_declaration, *position));
         let mut seen = HashSet::new();
         let distinct = all
             .into_iter()

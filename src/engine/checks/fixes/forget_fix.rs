@@ -276,7 +276,7 @@ pub(crate) fn takes_blocks(snapshot: &Snapshot, file: &ConfigFile) -> bool {
         && !is_override(&name)
         && snapshot.generator(&file.path).is_none()
         && !snapshot.has_other_names(&file.path)
-        && !is_ignored_by_git(&snapshot.root, &file.path)
+        && !is_ignored_by_git(snapshot.top_of(&file.path), &file.path)
 }
 
 /// Replaces a span with lines, which get the line ends of the file.
@@ -336,7 +336,7 @@ fn turn_off_destroy(snapshot: &Snapshot, removed: &BlockRef) -> Option<Edit> {
     let (file, body) = (&removed.file, removed.body());
     let is_lasting = is_editable(&file.path)
         && snapshot.generator(&file.path).is_none()
-        && !is_ignored_by_git(&snapshot.root, &file.path);
+        && !is_ignored_by_git(snapshot.top_of(&file.path), &file.path);
     if !is_lasting {
         return None;
     }

@@ -1,5 +1,6 @@
 //! The reasons why no `removed` block can keep an object, each with a way out.
 
+use gantrycd_base::text::fetch_call;
 use gantrycd_identity::{Address, InstanceKey};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Stack;
@@ -25,7 +26,8 @@ pub(super) enum ForgetObstacle {
     )]
     BlockInUse(StackId),
     #[error(
-        "a new module call of {0} is not installed, and may be the old one under another name. Run `gantrycd-ls refresh --modules {name}`", name = .0.name()
+        "a new module call of {0} is not installed, and may be the old one under another name. Run {fetch}",
+        fetch = fetch_call(format!("refresh --modules {}", .0.name()))
     )]
     UnreadCall(StackId),
     /// Holds the path, and the edit that it needs.

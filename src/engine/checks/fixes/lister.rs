@@ -3,12 +3,14 @@
 //! Many findings can have one fix that concerns them all: the instances of a block, the resources of a
 //! file, or the readers of an output. Such a fix is computed once.
 
+use std::collections::BTreeSet;
 use std::collections::{HashMap, HashSet};
 use std::path::Path;
 use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::Span;
+use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 use rayon::prelude::*;
 
@@ -43,6 +45,8 @@ pub struct FixLister<'a> {
     snapshot: &'a Snapshot,
     repeated: HashMap<FixSource, Vec<Fix>>,
     trial: Trial<'a>,
+    /// One stack for each resource of the file that a tag does not reach.
+    unreached: BTreeSet<StackId>,
 }
 
 impl<'a> FixLister<'a> {
@@ -51,6 +55,21 @@ impl<'a> FixLister<'a> {
             snapshot,
             repeated: HashMap::new(),
             trial: Trial::new(snapshot),
+            unreached: BTreeSet::new(),
+        }
+    }
+
+    /// Also lists the fixes that cover all these findings of one file.
+    pub fn for_file<'f>(
+        snapshot: &'a Snapshot,
+        findings: impl Iterator<Item = &'f Finding>,
+    ) -> Self {
+        Self {
+            unreached: findings
+                .filter(|it| has_unreached_tag(it))
+                .filter_map(Finding::stack)
+                .collect(),
+            ..Self::new(snapshot)
         }
     }
 
@@ -71,12 +90,12 @@ impl<'a> FixLister<'a> {
         if is_further_reader(finding) {
             return self.own_fixes(finding);
         }
-        if finding.code == declaration_does_not_reach::CHECK.code
-            || finding.fix_data == FixData::UnreachedTag
-        {
+        if has_unreached_tag(finding) {
             let own = self.own_fixes(finding);
             let file = Location::new(&finding.location.path, Span::empty_at(0));
-            let shared = self.shared_fixes(finding, file, own.len());
+            let mut for_all = finding.clone();
+            for_all.fix_data = FixData::UnreachedIn(self.unreached.clone());
+            let shared = self.shared_fixes(&for_all, file, own.len());
             return [own, shared].concat();
         }
         let group = finding.duplicate(self.snapshot);
@@ -120,6 +139,11 @@ impl<'a> FixLister<'a> {
     }
 }
 
+fn has_unreached_tag(finding: &Finding) -> bool {
+    finding.code == declaration_does_not_reach::CHECK.code
+        || finding.fix_data == FixData::UnreachedTag
+}
+
 /// The fixes of a report.
 pub struct ListedFixes {
     /// One list for each finding.
@@ -158,7 +182,7 @@ fn list_in_file(snapshot: &Snapshot, findings: &[Finding]) -> Vec<MarkedFixes> {
         .stack()
         .map(|stack| snapshot.with_temporary(stack));
     let snapshot = temporary.as_ref().unwrap_or(snapshot);
-    let mut lister = FixLister::new(snapshot);
+    let mut lister = FixLister::for_file(snapshot, findings.iter());
     let fixes = findings.iter().map(|it| lister.untried_fixes(it));
     let marked = mark_contained(snapshot, fixes);
     snapshot.file(path).inspect(|file| file.drop_bodies());

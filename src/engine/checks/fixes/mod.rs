@@ -103,7 +103,7 @@ impl Fix {
                 && snapshot.generator(path).is_none()
                 && !snapshot.is_generated_in_memory(path)
                 // A cached finding can have a fix from before an edit of `.gitignore`.
-                && !(edit.adds_refactoring() && is_ignored_by_git(&snapshot.root, path))
+                && !(edit.adds_refactoring() && is_ignored_by_git(snapshot.top_of(path), path))
         })
     }
 

@@ -23,10 +23,11 @@ pub type NewScopes<'a> = BTreeMap<&'a str, BTreeMap<&'a ScopeKey, &'a str>>;
 
 /// The edits that add the scopes. `None` if the file has a mistake that an edit could make worse, or
 /// does not count for all stacks.
-pub fn add_scopes(snapshot: &Snapshot, scopes: &NewScopes) -> Option<Vec<Edit>> {
-    let file = snapshot.workspace_file();
-    if !snapshot.has_common_settings()
-        || snapshot.unread_workspace_file().is_some()
+pub fn add_scopes(snapshot: &Snapshot, top: &Path, scopes: &NewScopes) -> Option<Vec<Edit>> {
+    let settings = snapshot.settings_files().at(top);
+    let file = settings.file.as_ref();
+    if !snapshot.has_common_settings(top)
+        || settings.problem.is_some()
         || file.is_some_and(|it| !it.is_complete())
     {
         return None;
@@ -46,7 +47,7 @@ pub fn add_scopes(snapshot: &Snapshot, scopes: &NewScopes) -> Option<Vec<Edit>> 
             Some('\n') => "\n",
             Some(_) => "\n\n",
         };
-        let path: Arc<Path> = snapshot.root.join(WORKSPACE_FILE).into();
+        let path: Arc<Path> = top.join(WORKSPACE_FILE).into();
         let end = Location::new(&path, Span::empty_at(text.len()));
         let new_text = format!("{gap}{}", blocks.join("\n"));
         edits.push(Edit::new(end, new_text.replace('\n', line_ending)));

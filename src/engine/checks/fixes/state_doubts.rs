@@ -4,9 +4,12 @@
 use std::time::SystemTime;
 
 use gantrycd_analysis::{Snapshot, StateGap, find_state_gap};
+use gantrycd_base::text::fetch_call;
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::settings::StateSettings;
 use gantrycd_plan::LazyStack;
+
+use crate::finding::FindingNote;
 
 /// A state that is known to be wrong or incomplete. Blocks that come from it can miss an object, which
 /// the apply then destroys.
@@ -33,13 +36,20 @@ impl UnsoundState {
         Some(Self { stack: id, gap })
     }
 
+    pub(crate) fn to_note(&self) -> FindingNote {
+        FindingNote::from(self.gap.describe(self.stack.name())).extended("; ", self.remedy())
+    }
+
     fn remedy(&self) -> String {
         let stack = self.stack.name();
         match self.gap {
             StateGap::Outdated => {
                 format!("run `gantrycd-ls refresh {stack}`, with `--force` if the backend is right")
             }
-            _ => format!("repair the state, or fetch it again with `gantrycd-ls refresh {stack}`"),
+            _ => format!(
+                "repair the state, or fetch it again with {}",
+                fetch_call(format!("refresh {stack}"))
+            ),
         }
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::fetch_call;
 use gantrycd_base::text::join_briefly;
 use gantrycd_claims::{Conflict, Harm, RowOrStack};
 use gantrycd_inputs::project::{AssumedRead, FoundObjects};
@@ -12,8 +13,8 @@ use crate::rules::inputs::analysis_limit;
 use crate::rules::stacks::missing_stack;
 use crate::{Finding, Severity};
 
-pub(crate) fn describe_assumed_apply(revision: &str) -> String {
-    format!("this assumes that {revision} is deployed")
+pub(crate) fn describe_assumed_apply(revision: &str) -> FindingNote {
+    format!("this assumes that {revision} is deployed").into()
 }
 
 pub(crate) fn describe_assumed_scope() -> FindingNote {
@@ -58,7 +59,10 @@ impl Finding {
                 "this change destroys the object only if the stack that drops it has created it"
                     .to_owned(),
             );
-            self.help = Some("run `gantrycd-ls refresh` to see which state has it".to_owned());
+            self.help = Some(format!(
+                "run {} to see which state has it",
+                fetch_call("refresh")
+            ));
             return true;
         }
         if !self.has_custom_severity {
@@ -75,10 +79,7 @@ impl Finding {
         } else {
             format!("no state of {stacks} is known")
         };
-        self.add_note(format!(
-            "{}: {reason}",
-            describe_assumed_apply(&revision.name)
-        ));
+        self.add_note(describe_assumed_apply(&revision.name).because(reason));
         if self
             .list_assumed_reads(snapshot)
             .iter()

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use gantrycd_analysis::{OlderSnapshot, Snapshot};
+use gantrycd_base::text::fetch_call;
 use gantrycd_base::text::{count_noun, join_briefly};
 
 #[derive(Clone, PartialEq)]
@@ -28,7 +29,10 @@ impl ComparisonGap {
                 hides_edits,
             })
         };
-        let download = format!("run `gantrycd-ls refresh --modules --since {revision}`");
+        let download = format!(
+            "run {}",
+            fetch_call(format!("refresh --modules --since {revision}"))
+        );
         if let Some(names) = name_used_files(snapshot, filtered) {
             add(
                 format!(

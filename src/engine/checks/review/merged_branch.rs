@@ -8,6 +8,7 @@ use gantrycd_inputs::project::{StackId, Workspace};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_language::eval::Location;
 
+use crate::finding::FindingNote;
 use crate::rules::stacks::branch_behind::advise_merge;
 use crate::{Check, Finding, Findings, Fix};
 
@@ -84,11 +85,8 @@ impl Finding {
     }
 
     /// The note for a finding that leads to text which only the tip has.
-    pub fn describe_newer_text(&self, snapshot: &Snapshot) -> Option<String> {
-        let merge = snapshot
-            .merge
-            .as_ref()
-            .filter(|_| !self.is_merge_advice())?;
+    pub fn describe_newer_text(&self, snapshot: &Snapshot) -> Option<FindingNote> {
+        let merge = snapshot.merge.as_ref()?;
         let locations = self
             .related
             .iter()
@@ -96,13 +94,12 @@ impl Finding {
             .chain([&self.location]);
         let newer = locations.filter(|it| !is_in_checkout(snapshot, it));
         let paths = BTreeSet::from_iter(newer.map(|it| snapshot.relative(&it.path)));
+        if paths.is_empty() || self.is_merge_advice() {
+            return None;
+        }
         let names = join_briefly(paths.len(), &paths);
-        (!paths.is_empty()).then(|| {
-            format!(
-                "only {} has this code in {names}: merge it first",
-                merge.revision
-            )
-        })
+        let doubt = format!("only {} has this code in {names}", merge.revision);
+        Some(FindingNote::from(doubt).because("merge it first"))
     }
 }
 

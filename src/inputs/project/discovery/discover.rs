@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use gantrycd_base::files::{normalize, relative};
+use gantrycd_base::text::qualify_stack;
 use rayon::prelude::*;
 
 use crate::config::{BackendConfig, Module};
@@ -416,13 +417,7 @@ fn name_inventory(workspace: &Workspace, path: &Path, state: Option<&StackState>
     let name = state
         .and_then(|it| it.file.name.clone())
         .unwrap_or_else(by_path);
-    match (&*relative(&workspace.root, root), name.strip_prefix('.')) {
-        (".", _) => name,
-        (base, Some(rest)) if rest.is_empty() || rest.starts_with('@') => {
-            format!("{base}{rest}").into()
-        }
-        (base, _) => format!("{base}/{name}").into(),
-    }
+    qualify_stack(&relative(&workspace.root, root), &name).into()
 }
 
 /// Whether an inventory replaces a state from the stack's own directory.

@@ -92,7 +92,7 @@ fn has_path_of_copy(
         let suffix = file_name(&stack.directory).strip_prefix(file_name(&other.directory));
         suffix.is_some_and(|suffix| !suffix.starts_with(char::is_alphanumeric))
     };
-    let path = relative(&workspace.root, &stack.directory);
+    let path = relative(workspace.top_of(&stack.directory), &stack.directory);
     path.split('/').any(|step| step.starts_with('.')) || others.iter().any(is_original)
 }
 

@@ -53,8 +53,8 @@ impl RootEvidence {
 pub(super) struct RootModules<'a> {
     workspace: &'a Workspace,
     called: HashSet<PathBuf>,
-    /// In a repository with backends or units, a directory without one is usually an unused module.
-    uses_backends: bool,
+    /// The repositories with backends or units. There, a directory without one is usually an unused module.
+    with_backends: HashSet<&'a Path>,
     /// The directories with a file to which another directory links.
     linked: HashSet<&'a Path>,
     /// The directories that collect called modules.
@@ -69,8 +69,12 @@ impl<'a> RootModules<'a> {
         workspace: &'a Workspace,
         modules: &'a HashMap<Arc<Path>, Arc<Module>>,
     ) -> Self {
-        let has_backend =
-            |module: &Arc<Module>| module.backend().is_some() && is_editable(&module.directory);
+        let applied = modules
+            .values()
+            .filter(|it| it.backend().is_some() && is_editable(&it.directory));
+        let applied = applied
+            .map(|it| &it.directory)
+            .chain(workspace.all_units().map(|it| &it.directory));
         let called = called_directories(modules);
         let links = workspace.listing.symlinks.iter();
         let links = links.filter(|(link, target)| link.parent() != target.parent());
@@ -79,10 +83,9 @@ impl<'a> RootModules<'a> {
             modules,
             backend_labels: OnceCell::new(),
             linked: links.filter_map(|(_, target)| target.parent()).collect(),
-            libraries: find_libraries(&workspace.root, modules, &called),
+            libraries: find_libraries(&workspace.tops(), modules, &called),
             called,
-            uses_backends: modules.values().any(has_backend)
-                || workspace.all_units().next().is_some(),
+            with_backends: applied.map(|it| workspace.top_of(it)).collect(),
         }
     }
 
@@ -120,12 +123,15 @@ impl<'a> RootModules<'a> {
         }
         // The rest is a guess, because a script may copy a backend into each directory. A lock file
         // or a matching glob outweighs the signs of a module.
+        let top = self.workspace.top_of(&module.directory);
+        let path = relative(top, &module.directory);
+        let uses_backends = self.with_backends.contains(top);
         let may_be_source = module.missing_files == Some(MissingFiles::Terragrunt);
-        let may_be_applied = (!self.uses_backends || evidence.has_provider && !may_be_source)
+        let may_be_applied = (!uses_backends || evidence.has_provider && !may_be_source)
             && !self.is_shared(&module.directory)
-            && !self.is_reusable(module, &name, &evidence)
+            && !self.is_reusable(module, &path, &evidence)
             || evidence.has_missing_files
-            || is_locked && !(self.uses_backends && is_in_library(&name))
+            || is_locked && !(uses_backends && is_in_library(&path))
             || has_glob;
         blocks.has_scopes_for(&name)
             || !find_labelled(self.workspace, &module.directory).is_empty()
@@ -177,13 +183,16 @@ fn is_in_library(name: &str) -> bool {
 /// Finds the directories such as `modules`. At least half of their modules are called. The others
 /// call none of these, and no module has a backend.
 fn find_libraries(
-    root: &Path,
+    tops: &[&Path],
     modules: &HashMap<Arc<Path>, Arc<Module>>,
     called: &HashSet<PathBuf>,
 ) -> HashSet<PathBuf> {
     let mut by_parent: HashMap<&Path, Vec<&Module>> = HashMap::new();
     for module in modules.values() {
-        if let Some(parent) = module.directory.parent().filter(|it| *it != root) {
+        if let Some(parent) = module.directory.parent()
+            && !tops.contains(&parent)
+            && !tops.contains(&&*module.directory)
+        {
             by_parent.entry(parent).or_default().push(module);
         }
     }

@@ -64,6 +64,22 @@ impl StackOrigin {
         }
     }
 
+    /// The same stack for a workspace whose root is the directory `base`. `None` if it is outside.
+    pub fn below(&self, base: &str) -> Option<Self> {
+        let mut origin = self.clone();
+        match &mut origin {
+            Self::Directory(directory)
+            | Self::StateOnly(directory)
+            | Self::Workspace { directory, .. }
+            | Self::BackendFile { directory, .. } => match directory.strip_prefix(base)? {
+                "" => *directory = ".".into(),
+                rest => *directory = rest.strip_prefix('/')?.into(),
+            },
+            Self::External { .. } => return None,
+        }
+        Some(origin)
+    }
+
     /// The `NAME` of `DIRECTORY@NAME`.
     pub fn suffix(&self) -> Option<&str> {
         match self {

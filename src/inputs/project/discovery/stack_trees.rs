@@ -93,7 +93,11 @@ impl<'a> StackTrees<'a> {
         if tree.has_tofu_files {
             let setting =
                 stack.tool_setting(&self.workspace.workspace_file.at(&stack.directory).settings);
-            let tool = StackTool::find(setting, &self.workspace.root, &stack.directory);
+            let tool = StackTool::find(
+                setting,
+                self.workspace.top_of(&stack.directory),
+                &stack.directory,
+            );
             let tool = tool.map_or(Tool::Tofu, |it| it.tool);
             if tool != tree.tool {
                 tree = self.build(stack, tool)?;

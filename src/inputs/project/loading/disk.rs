@@ -47,6 +47,8 @@ pub struct Listing {
     pub(crate) states: BTreeSet<PathBuf>,
     /// The symbolic links with such a name. They are not in `states`.
     pub(crate) state_links: StateLinks,
+    /// Each `.terraform` and `.terraform/modules`.
+    pub(crate) data_directories: BTreeSet<PathBuf>,
     /// Inventories in `.gantrycd/state`.
     pub(crate) inventories: BTreeSet<PathBuf>,
     /// Provider schemas in `.gantrycd/schemas`.
@@ -213,6 +215,9 @@ impl Listing {
         if !data.is_dir() {
             return;
         }
+        let watched = [data.clone(), data.join("modules")];
+        self.data_directories
+            .extend(watched.into_iter().filter(|it| it.is_dir()));
         self.manifests
             .extend(Some(data.join("modules/modules.json")).filter(|it| it.is_file()));
         if let Ok(name) = files::read_text(&data.join("environment"))

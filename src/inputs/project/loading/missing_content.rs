@@ -72,9 +72,13 @@ impl Workspace {
             unread_formats: self.listing.unread_formats.clone(),
             ..MissingContent::default()
         };
-        if let Some(repository) = find_repository_root(&self.root) {
-            missing.empty_submodules = find_empty_submodules(repository, &self.root);
-            missing.is_sparse = is_sparse(repository, &self.root) == Some(true);
+        for top in self.tops() {
+            if let Some(repository) = find_repository_root(top) {
+                missing
+                    .empty_submodules
+                    .extend(find_empty_submodules(repository, top));
+                missing.is_sparse |= is_sparse(repository, top) == Some(true);
+            }
         }
         missing
     }

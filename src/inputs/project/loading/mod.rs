@@ -3,7 +3,7 @@
 pub(super) mod disk;
 pub(super) mod downloaded_modules;
 pub(super) mod file_patterns;
-pub(crate) mod first_stacks;
+mod first_stacks;
 mod inventory_headers;
 pub(super) mod layout;
 pub(super) mod load;

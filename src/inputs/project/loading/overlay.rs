@@ -25,10 +25,14 @@ impl Workspace {
         let mut files = self.select_versions(files);
         // New settings only reveal more of both versions. But they may no longer name a directory
         // that was moved.
-        let settings = self.root.join(WORKSPACE_FILE);
-        let is_gone = |path: &PathBuf| path.parent().is_some_and(|it| !it.exists());
-        if files.get(&settings) == Some(&FileVersion::Missing) || !files.keys().any(is_gone) {
-            files.remove(&settings);
+        for top in self.tops() {
+            let settings = top.join(WORKSPACE_FILE);
+            let is_gone = |path: &PathBuf| {
+                path.starts_with(top) && path.parent().is_some_and(|it| !it.exists())
+            };
+            if files.get(&settings) == Some(&FileVersion::Missing) || !files.keys().any(is_gone) {
+                files.remove(&settings);
+            }
         }
         Overlay::new(files)
     }
@@ -36,7 +40,7 @@ impl Workspace {
     /// States, installed modules and `.gantrycd` stay as they are. A link follows its target.
     pub fn select_versions(&self, mut files: FileVersions) -> FileVersions {
         files.retain(|path, _| {
-            let below = path.strip_prefix(&self.root).unwrap_or(path);
+            let below = path.strip_prefix(self.top_of(path)).unwrap_or(path);
             let is_nested_settings =
                 path.ends_with(WORKSPACE_FILE) && below != Path::new(WORKSPACE_FILE);
             is_editable(path) && !is_skipped(below) && !is_nested_settings
@@ -92,8 +96,11 @@ impl Workspace {
         // A plan describes only the files on disk.
         self.pending_changes.states_or_listing |= !self.plans.is_empty();
         self.listing.uses_terragrunt |= paths.iter().any(|it| is_entry_file(file_name(it)));
-        if let Some(settings) = paths.take(&self.root.join(WORKSPACE_FILE)) {
-            self.load_from_overlay(&BTreeSet::from([settings]));
+        let tops = self.tops().into_iter();
+        let settings =
+            BTreeSet::from_iter(tops.filter_map(|top| paths.take(&top.join(WORKSPACE_FILE))));
+        if !settings.is_empty() {
+            self.load_from_overlay(&settings);
             self.update_settings();
             self.update_layout();
         }

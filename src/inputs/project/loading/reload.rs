@@ -1,5 +1,6 @@
 //! Reads changed files of a workspace again.
 
+use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -101,7 +102,7 @@ impl Workspace {
         {
             return true;
         }
-        let Ok(below) = path.strip_prefix(&self.root) else {
+        let Ok(below) = path.strip_prefix(self.top_of(path)) else {
             return false;
         };
         let name = path.file_name().unwrap_or_default().to_string_lossy();
@@ -126,6 +127,7 @@ impl Workspace {
             && (!is_excluded || self.layout.may_be_passed(&name))
             && (is_read
                 || self.listing.directories.contains(path)
+                || self.listing.data_directories.contains(path)
                 || self.repositories().copies.contains(path)
                 || path.is_dir())
     }
@@ -151,9 +153,14 @@ impl Workspace {
             .reload_with_nested(&self.root, &self.repositories().nested_roots);
         self.pending_changes.manifests |= !Arc::ptr_eq(&packages, &self.packages);
         self.packages = packages;
-        let github_cache = GithubCache::read(&GithubCache::path(&self.root)).map(Arc::new);
-        self.pending_changes.github |= github_cache != self.github_cache;
-        self.github_cache = github_cache;
+        let mut github_caches = BTreeMap::new();
+        for root in self.tops() {
+            if let Some(cache) = GithubCache::read(&GithubCache::path(root)) {
+                github_caches.insert(root.to_owned(), Arc::new(cache));
+            }
+        }
+        self.pending_changes.github |= github_caches != self.github_caches;
+        self.github_caches = github_caches;
         self.pending_changes.states_or_listing |= self.schemas.reload(&self.listing);
         self.progress.add_time(Phase::Listing, start);
     }
@@ -186,7 +193,6 @@ impl Workspace {
             .listing
             .config_files
             .iter()
-            .filter(|path| !self.is_deferred(path))
             .map(|path| {
                 let old = old_entries.remove(&**path);
                 (Arc::<Path>::from(&**path), old)
@@ -275,24 +281,15 @@ impl Workspace {
         self.progress.add_time(Phase::Listing, start);
     }
 
-    /// Whether all modules and all states are loaded.
+    /// Whether all states are loaded.
     pub fn is_loaded(&self) -> bool {
-        self.first_modules.is_none() && self.unread_states.is_empty()
+        self.unread_states.is_empty()
     }
 
-    /// Loads all remaining modules and states.
+    /// Loads all remaining states.
     pub fn load_all(&mut self) {
-        self.load_modules();
         let states = std::mem::take(&mut self.unread_states);
         self.load_states(states);
-    }
-
-    /// Reads the remaining modules, and lists their states.
-    pub fn load_modules(&mut self) {
-        if self.first_modules.take().is_some() {
-            self.reload_config_files();
-            self.list_states();
-        }
     }
 
     pub(super) fn load_states(&mut self, states: Vec<(Arc<Path>, Option<StateFile>)>) {
@@ -339,7 +336,7 @@ impl Workspace {
         paths
     }
 
-    pub(super) fn read_module(&self, directory: &Path) -> Module {
+    fn read_module(&self, directory: &Path) -> Module {
         let below = self.config_files.range(Arc::<Path>::from(directory)..);
         let files = below
             .take_while(|(path, _)| path.starts_with(directory))

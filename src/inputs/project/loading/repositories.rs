@@ -124,6 +124,16 @@ impl Workspace {
         &self.layout.repositories
     }
 
+    /// The root, or in a window the root of each repository.
+    pub fn tops(&self) -> Vec<&Path> {
+        self.repositories().extent.tops(&self.root)
+    }
+
+    /// The one of these that has a path.
+    pub fn top_of(&self, path: &Path) -> &Path {
+        self.repositories().extent.top_of(&self.root, path)
+    }
+
     /// A directory of each repository with configuration, the outer ones first. A submodule has its
     /// versions from the repository around it.
     pub fn versioned_roots(&self) -> Vec<PathBuf> {

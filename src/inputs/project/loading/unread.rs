@@ -85,16 +85,23 @@ impl Workspace {
         for (path, reason) in self.unreadable_directories() {
             warnings.push(line(path, &format!("{reason}: nothing in it was read")));
         }
-        let github_cache = GithubCache::path(&self.root);
-        let github_cache =
-            Some(&*github_cache).filter(|it| self.github_cache.is_none() && it.exists());
+        let without_cache = self
+            .tops()
+            .into_iter()
+            .filter(|it| !self.github_caches.contains_key(*it));
+        let damaged = Vec::from_iter(
+            without_cache
+                .map(GithubCache::path)
+                .filter(|it| it.exists()),
+        );
+        let github_cache = damaged.iter().map(|it| &**it);
         let records = self.packages.unreadable_records();
         for path in self.schemas.unreadable().chain(github_cache).chain(records) {
             let reason = "it is damaged or from a newer gantrycd-ls, so it is not used";
             warnings.push(line(path, reason));
         }
         for (root, file) in &self.workspace_file.nested {
-            if file.settings.identity.has_any_off() {
+            if file.settings.identity.has_any_off() && self.top_of(root) != &**root {
                 warnings.push(line(
                     &root.join(WORKSPACE_FILE),
                     "`identity` counts only at the root of the workspace",

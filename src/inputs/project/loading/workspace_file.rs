@@ -12,6 +12,15 @@ use super::load::load_config_file;
 use crate::project::{TrackedConfigFile, WORKSPACE_FILE, Workspace};
 
 impl WorkspaceFile {
+    /// The settings of a nested repository, as they are in a workspace of its own.
+    pub fn unnested(&self) -> Self {
+        let own = self.file.as_deref().map(Settings::read_file);
+        Self {
+            settings: Arc::new(own.unwrap_or_default()),
+            ..self.clone()
+        }
+    }
+
     /// The next version, without nested files. It shares the settings if the text and the `outer`
     /// settings are the same.
     fn updated(

@@ -98,14 +98,9 @@ impl ExternalBlock {
 impl Workspace {
     fn external_blocks(&self) -> Vec<ExternalBlock> {
         let file = &self.workspace_file;
-        // Each workspace of a window compares its own external states.
-        let nested = file
-            .nested
-            .iter()
-            .filter(|_| !self.repositories().extent.is_window());
         let blocks = [(&self.root, file)]
             .into_iter()
-            .chain(nested)
+            .chain(&file.nested)
             .flat_map(|(root, file)| {
                 let paths = file.settings.states.external_paths();
                 paths.filter_map(|(name, path)| ExternalBlock::new(root, name, path))

@@ -104,9 +104,7 @@ impl InputSources {
     ) -> StackInput {
         let settings = &self.workspace_file.at(&stack.directory).settings;
         let repositories = workspace.repositories();
-        let root = repositories
-            .extent
-            .top_of(&workspace.root, &stack.directory);
+        let root = workspace.top_of(&stack.directory);
         let module = tree.as_ref().map(|tree| &**tree.root_module());
         let backend = module.and_then(|it| self.backend(&stack, it));
         let stack = stack
@@ -115,11 +113,7 @@ impl InputSources {
         let variables = module.map(|it| self.variables(&stack, it, backend.as_deref()));
         let variables = variables.unwrap_or_default();
         let github = self.github.applying(&stack.directory);
-        let mut scopes = stack.scopes(settings);
-        if repositories.extent.is_window() {
-            // A label would set the stack apart from all stacks of the other repositories.
-            scopes.remove_labels();
-        }
+        let scopes = stack.scopes(settings);
         StackInput {
             state_selection: StateSelection::new(workspace, github, &stack, backend.as_deref()),
             completeness: Completeness::new(

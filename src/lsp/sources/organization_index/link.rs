@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep_until};
 use tower_lsp::ls_types::MessageType;
 
-use crate::session::Session;
+use super::OrganizationIndex;
 
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -39,7 +39,7 @@ impl Default for IndexStatus {
 }
 
 pub(super) struct IndexLink<'a> {
-    session: &'a Session,
+    index: &'a OrganizationIndex,
     server: IndexServer,
     /// With the time of its last use.
     connection: Option<(IndexConnection, Instant)>,
@@ -48,14 +48,14 @@ pub(super) struct IndexLink<'a> {
 }
 
 impl<'a> IndexLink<'a> {
-    pub(super) fn new(session: &'a Session, server: IndexServer) -> Self {
-        session.set_index_status(IndexStatus {
+    pub(super) fn new(index: &'a OrganizationIndex, server: IndexServer) -> Self {
+        index.set_status(IndexStatus {
             state: "waiting".into(),
             since: seconds(SystemTime::now()),
             answered_at: None,
         });
         Self {
-            session,
+            index,
             server,
             connection: None,
             failures: None,
@@ -82,9 +82,9 @@ impl<'a> IndexLink<'a> {
 
     /// Shows the time of an answer in the status, if it is the latest one.
     pub(super) fn remember_answer(&self, time: Option<SystemTime>) {
-        let (status, answered_at) = (self.session.index.status(), time.and_then(seconds));
+        let (status, answered_at) = (self.index.status(), time.and_then(seconds));
         if answered_at > status.answered_at {
-            self.session.set_index_status(IndexStatus {
+            self.index.set_status(IndexStatus {
                 answered_at,
                 ..status
             });
@@ -124,11 +124,11 @@ impl<'a> IndexLink<'a> {
 
     /// Logs one line if the state changes.
     fn enter_state(&self, state: &str, kind: MessageType, message: &str) {
-        let status = self.session.index.status();
+        let status = self.index.status();
         if *status.state != *state {
             let message = format!("The organization index {message}.");
-            self.session.log_to_client(kind, message);
-            self.session.set_index_status(IndexStatus {
+            self.index.analysis.session.log_to_client(kind, message);
+            self.index.set_status(IndexStatus {
                 state: state.into(),
                 since: seconds(SystemTime::now()),
                 ..status

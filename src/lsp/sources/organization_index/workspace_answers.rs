@@ -2,7 +2,7 @@
 //! return `None` if the server is shutting down.
 
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::SystemTime;
 
@@ -12,23 +12,26 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_network::elsewhere::{IndexFacts, IndexQuestion, IndexedCheckout};
 use gantrycd_network::organization_index::{AnswerFile, IndexAnswers, IndexQuery, IndexServer};
 
-use crate::run_blocking;
+use crate::analysis::run_blocking;
 
 pub(super) struct WorkspaceAnswers {
-    checkout: IndexedCheckout,
+    /// The roots of its repositories.
+    pub(super) tops: Vec<PathBuf>,
+    checkouts: Arc<[IndexedCheckout]>,
     answers: Arc<IndexAnswers>,
     file: Option<AnswerFile>,
 }
 
 impl WorkspaceAnswers {
     /// Starts with the answers of the last session.
-    pub(super) async fn load(server: &IndexServer, root: &Arc<Path>) -> Option<Self> {
-        let (file, root) = (AnswerFile::new(server, root), root.clone());
+    pub(super) async fn load(server: &IndexServer, snapshot: Snapshot) -> Option<Self> {
+        let file = AnswerFile::new(server, &snapshot.root);
         run_blocking(move || {
             let mut answers = file.as_ref().and_then(AnswerFile::read).unwrap_or_default();
             answers.drop_old();
             Some(Self {
-                checkout: IndexedCheckout::find(&root),
+                tops: snapshot.tops().into_iter().map(PathBuf::from).collect(),
+                checkouts: IndexedCheckout::list(&snapshot).into(),
                 answers: answers.into(),
                 file,
             })
@@ -48,7 +51,7 @@ impl WorkspaceAnswers {
         open_paths: BTreeSet<Arc<Path>>,
         requested: BTreeSet<StackId>,
     ) -> Option<Arc<IndexQuestion>> {
-        let checkout = self.checkout.clone();
+        let checkouts = self.checkouts.clone();
         run_blocking(move || {
             let files = open_paths.iter().filter_map(|path| snapshot.file(path));
             let stacks = files.flat_map(|file| {
@@ -58,7 +61,7 @@ impl WorkspaceAnswers {
                     .take(MAX_ACTIVE_STACKS)
             });
             let stacks = stacks.chain(snapshot.stacks.ids().filter(|it| requested.contains(it)));
-            Some(IndexQuestion::new(&snapshot, &checkout, &stacks.collect()).into())
+            Some(IndexQuestion::new(&snapshot, &checkouts, &stacks.collect()).into())
         })
         .await
     }

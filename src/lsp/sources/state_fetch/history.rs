@@ -11,7 +11,7 @@ use gantrycd_network::fetch::{
 };
 use tokio::time::Instant;
 
-use crate::requests::state_hints::describe_outdated;
+use super::wording::describe_outdated;
 
 /// The pause before a further try in the background doubles at most this often.
 const MAX_DOUBLINGS: u32 = 6;

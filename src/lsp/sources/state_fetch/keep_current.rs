@@ -14,15 +14,15 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_network::fetch::{Round, find_target, is_remote};
 use tokio::time::{Instant, sleep};
 
+use super::StateFetcher;
 use super::consent::Answer;
 use super::history::FetchHistory;
 use super::messages::ask_at_start;
 use super::{RunningFetch, next_token};
+use crate::analysis::coverage::lacks_remote_state;
+use crate::analysis::problems::list_state_sources;
 use crate::analysis::view::AnalysisView;
-use crate::analysis::workspace_view::list_state_sources;
-use crate::requests::state_hints::lacks_remote_state;
-use crate::session::Session;
-use crate::sources::file_watcher::FileChanges;
+use crate::session::file_events::FileChanges;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
@@ -43,27 +43,28 @@ const MAX_TURNS: usize = 32;
 
 struct LastRound {
     time: Instant,
-    /// The commit of the base.
-    base: Option<String>,
+    /// The commits of the bases.
+    base: String,
 }
 
 /// Runs until the process ends.
-pub(crate) async fn keep_current(session: Arc<Session>) {
+pub(crate) async fn keep_current(fetcher: Arc<StateFetcher>) {
     let mut last_rounds: HashMap<Arc<Path>, LastRound> = HashMap::new();
-    let fetcher = &session.state_fetcher;
     loop {
         sleep(POLL_INTERVAL).await;
-        let view = session.view.borrow().clone();
-        let is_away = fetcher.idle_time() > adjustable("AWAY", AWAY_AFTER);
-        if view.is_partial || is_away || !fetcher.is_trusted() {
+        let view = fetcher.analysis.view.borrow().clone();
+        let is_away = fetcher.session.activity.lock().0.elapsed() > adjustable("AWAY", AWAY_AFTER);
+        if is_away || !fetcher.session.is_trusted() {
             continue;
         }
-        for workspace in view.workspaces.iter().filter(|it| it.is_compared) {
-            let root = &workspace.snapshot.root;
-            let base = workspace.base.as_ref().map(|base| base.change.tip.clone());
+        let compared = view.workspaces.iter().filter(|it| it.is_compared);
+        for repository in compared.flat_map(|it| it.repositories()) {
+            let root = &repository.root;
+            let below = view.bases.iter().filter(|(it, _)| it.starts_with(root));
+            let base = String::from_iter(below.map(|(_, base)| &*base.change.tip));
             let is_for_all = match last_rounds.get(root) {
                 None => {
-                    ask_at_start(&session, &view, &workspace.snapshot);
+                    ask_at_start(&fetcher, &view, repository);
                     true
                 }
                 Some(last) if last.time.elapsed() >= round_pause() => last.base != base,
@@ -71,7 +72,7 @@ pub(crate) async fn keep_current(session: Arc<Session>) {
                 Some(_) => continue,
             };
             if fetcher.follow_answer(root) {
-                run_round(&session, root, is_for_all).await;
+                run_round(&fetcher, root, is_for_all).await;
             }
             let time = Instant::now();
             last_rounds.insert(root.clone(), LastRound { time, base });
@@ -83,12 +84,11 @@ fn round_pause() -> Duration {
     adjustable("ROUND", ROUND_PAUSE)
 }
 
-async fn run_round(session: &Session, root: &Arc<Path>, is_for_all: bool) {
-    let fetcher = &session.state_fetcher;
+async fn run_round(fetcher: &StateFetcher, root: &Arc<Path>, is_for_all: bool) {
     // During this wait, the user can fetch, close the workspace, or give another answer.
     let _lock = fetcher.fetch_lock.lock().await;
-    let view = session.complete_view().await;
-    let Some(snapshot) = view.snapshots().find(|snapshot| snapshot.root == *root) else {
+    let view = fetcher.analysis.view().await;
+    let Some(snapshot) = view.repositories().find(|snapshot| snapshot.root == *root) else {
         return;
     };
     let consent = fetcher.consents.read(root);
@@ -99,7 +99,7 @@ async fn run_round(session: &Session, root: &Arc<Path>, is_for_all: bool) {
     let remote = snapshot.stacks.iter_lazy().filter(|stack| is_remote(stack));
     let mut names: BTreeSet<_> = remote.map(|stack| stack.id).chain(failed.clone()).collect();
     if !is_for_all {
-        let watched = list_watched_directories(session, &view);
+        let watched = list_watched_directories(fetcher, &view);
         names = choose_due(names, snapshot, &fetcher.history(root), &watched);
     }
     let mut targets = Vec::from_iter(
@@ -129,7 +129,9 @@ async fn run_round(session: &Session, root: &Arc<Path>, is_for_all: bool) {
     let summary = round.run().await;
     fetcher.history(root).record(&summary);
     // This also sends the status.
-    session.add_file_changes(FileChanges::from_paths(summary.changed_files()));
+    fetcher
+        .session
+        .add_file_changes(FileChanges::from_paths(summary.changed_files()));
 }
 
 /// All missing and new states, and those of the watched and the other ones that have waited longest.
@@ -166,10 +168,13 @@ fn choose_due(
 }
 
 /// The directories of the stacks that use an open file or decide one of its findings, in any repository.
-fn list_watched_directories<'a>(session: &Session, view: &'a AnalysisView) -> BTreeSet<&'a Path> {
+fn list_watched_directories<'a>(
+    fetcher: &StateFetcher,
+    view: &'a AnalysisView,
+) -> BTreeSet<&'a Path> {
     let mut directories = BTreeSet::new();
-    for path in session.open_paths() {
-        for (snapshot, findings) in view.workspaces.iter().flat_map(|it| it.finding_sets()) {
+    for path in fetcher.session.open_paths() {
+        for (snapshot, findings) in view.workspaces.iter().flat_map(|it| it.layers()) {
             let users = snapshot
                 .file(&path)
                 .into_iter()

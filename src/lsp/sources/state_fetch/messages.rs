@@ -6,19 +6,19 @@ use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::file_name;
+use gantrycd_base::text::FETCH_ACTION;
 use tower_lsp::ls_types::{MessageType, ShowDocumentParams};
 
+use super::StateFetcher;
 use super::consent::Answer;
 use super::fetch_for_user;
 use super::request::FetchRequest;
 use super::summary::RefreshSummary;
+use super::wording::{REPLACE_TITLE, RISK, count_remote_stacks, describe_outdated, list_outdated};
+use crate::analysis::coverage::lacks_remote_state;
 use crate::analysis::view::AnalysisView;
 use crate::protocol::help_pages::{cache_directory, write_file};
 use crate::protocol::uri::uri_of;
-use crate::requests::state_hints::{
-    REPLACE_TITLE, RISK, count_remote_stacks, describe_outdated, list_outdated,
-};
-use crate::session::Session;
 use crate::session::notice::{ask, show_notice};
 
 const ANSWERS: [(&str, Answer); 3] = [
@@ -42,14 +42,14 @@ impl Button {
 }
 
 /// A user who closes the question gets it again at the next start.
-pub(super) fn ask_at_start(session: &Arc<Session>, view: &AnalysisView, snapshot: &Snapshot) {
+pub(super) fn ask_at_start(fetcher: &Arc<StateFetcher>, view: &AnalysisView, snapshot: &Snapshot) {
     let settings = &view.editor_settings.states;
-    let consents = &session.state_fetcher.consents;
+    let consents = &fetcher.consents;
     let has_chosen = settings.refresh_on_save
         || settings.refresh_interval().is_some()
         || consents.read(&snapshot.root).answer.is_some()
         || consents.is_refused(&snapshot.root);
-    if has_chosen || !session.capabilities().shows_buttons {
+    if has_chosen {
         return;
     }
     let subject = match count_remote_stacks(snapshot) {
@@ -58,7 +58,7 @@ pub(super) fn ask_at_start(session: &Arc<Session>, view: &AnalysisView, snapshot
         count => format!("{count} stacks have remote states. gantrycd-ls needs them"),
     };
     let mut message = format!("{subject} to find duplicates. {RISK}");
-    if view.workspaces.len() > 1 {
+    if view.repositories().count() > 1 {
         // Neovim shows only the first sentence.
         let name = file_name(&snapshot.root);
         message = format!(
@@ -66,24 +66,32 @@ pub(super) fn ask_at_start(session: &Arc<Session>, view: &AnalysisView, snapshot
             snapshot.root.display()
         );
     }
-    ask_for_answer(session, &snapshot.root, message);
+    let client = fetcher.session.capabilities();
+    if client.shows_buttons && !client.blocks_on_questions {
+        ask_for_answer(fetcher, &snapshot.root, message);
+    } else if snapshot.stacks.iter_lazy().any(|it| lacks_remote_state(it)) {
+        // Neovim waits for a key after a message that is wider than the screen.
+        let message =
+            format!("gantrycd: to find duplicates, take the quick fix \"{FETCH_ACTION}\"");
+        fetcher.session.notify(MessageType::INFO, message);
+    }
 }
 
 /// For a user who asks for the states of a refused repository, maybe because its file has the focus.
-pub(super) fn ask_again(session: &Arc<Session>, root: &Path) {
+pub(super) fn ask_again(fetcher: &Arc<StateFetcher>, root: &Path) {
     let message = format!("You have refused fetches for {}. {RISK}", file_name(root));
-    ask_for_answer(session, root, message);
+    ask_for_answer(fetcher, root, message);
 }
 
-fn ask_for_answer(session: &Arc<Session>, root: &Path, message: String) {
+fn ask_for_answer(fetcher: &Arc<StateFetcher>, root: &Path, message: String) {
     let buttons = ANSWERS
         .map(|(title, answer)| Button::Fetch(title, FetchRequest::with_answer(root, answer)));
-    show_with_buttons(session, MessageType::INFO, message, buttons.into());
+    show_with_buttons(fetcher, MessageType::INFO, message, buttons.into());
 }
 
 /// A problem comes before the numbers, because an editor shows only the start of a long message.
 pub(super) async fn report(
-    session: &Arc<Session>,
+    fetcher: &Arc<StateFetcher>,
     request: &FetchRequest,
     summary: &RefreshSummary,
 ) {
@@ -93,7 +101,7 @@ pub(super) async fn report(
         problems.push(failure);
         buttons.push(Button::Fetch("Retry", request.for_failed()));
     }
-    if let Some((root, problem)) = find_outdated(session, summary).await {
+    if let Some((root, problem)) = find_outdated(fetcher, summary).await {
         problems.push(problem);
         buttons.push(Button::Fetch(
             REPLACE_TITLE,
@@ -103,7 +111,7 @@ pub(super) async fn report(
     problems.extend(summary.new_obstacles.clone());
     if problems.is_empty() {
         return show_notice(
-            &session.client,
+            &fetcher.session.client,
             MessageType::INFO,
             &format!("gantrycd: {summary}"),
         )
@@ -112,18 +120,21 @@ pub(super) async fn report(
     if buttons.is_empty() {
         buttons.push(Button::Fetch("Fetch again", request.repeated()));
     }
-    if session.capabilities().shows_documents {
+    if fetcher.session.capabilities().shows_documents {
         buttons.extend(summary.log().map(Button::ShowLog));
     }
     let message = format!("{} {summary}.", problems.join(" "));
-    show_with_buttons(session, MessageType::WARNING, message, buttons);
+    show_with_buttons(fetcher, MessageType::WARNING, message, buttons);
 }
 
 /// The first fetched workspace whose backends contradict stored states, and a text about these.
-async fn find_outdated(session: &Session, summary: &RefreshSummary) -> Option<(Arc<Path>, String)> {
-    let view = session.complete_view().await;
+async fn find_outdated(
+    fetcher: &StateFetcher,
+    summary: &RefreshSummary,
+) -> Option<(Arc<Path>, String)> {
+    let view = fetcher.analysis.view().await;
     for snapshot in view
-        .snapshots()
+        .repositories()
         .filter(|snapshot| summary.roots.contains(&snapshot.root))
     {
         let outdated = list_outdated(snapshot);
@@ -135,41 +146,47 @@ async fn find_outdated(session: &Session, summary: &RefreshSummary) -> Option<(A
 }
 
 fn show_with_buttons(
-    session: &Arc<Session>,
+    fetcher: &Arc<StateFetcher>,
     kind: MessageType,
     message: String,
     buttons: Vec<Button>,
 ) {
-    let session = session.clone();
+    let fetcher = fetcher.clone();
     tokio::spawn(async move {
         let titles = Vec::from_iter(buttons.iter().map(Button::title));
-        let chosen = ask(&session, kind, &format!("gantrycd: {message}"), &titles).await;
+        let chosen = ask(
+            &fetcher.session,
+            kind,
+            &format!("gantrycd: {message}"),
+            &titles,
+        )
+        .await;
         match buttons
             .into_iter()
             .find(|button| Some(button.title()) == chosen)
         {
             Some(Button::Fetch(_, request)) => {
                 // A button has no caller that could show an error.
-                if let Err(error) = fetch_for_user(session.clone(), request, None).await {
+                if let Err(error) = fetch_for_user(fetcher.clone(), request, None).await {
                     show_notice(
-                        &session.client,
+                        &fetcher.session.client,
                         MessageType::WARNING,
                         &format!("gantrycd: {error}"),
                     )
                     .await;
                 }
             }
-            Some(Button::ShowLog(log)) => show_log(&session, &log).await,
+            Some(Button::ShowLog(log)) => show_log(&fetcher, &log).await,
             None => {}
         }
     });
 }
 
 /// The protocol cannot open the client's own log.
-async fn show_log(session: &Session, text: &str) {
+async fn show_log(fetcher: &StateFetcher, text: &str) {
     let path = cache_directory().and_then(|it| write_file(&it, "fetch.log", text).ok());
     let Some(uri) = path.as_deref().and_then(uri_of) else {
-        return show_notice(&session.client, MessageType::WARNING, text).await;
+        return show_notice(&fetcher.session.client, MessageType::WARNING, text).await;
     };
     let params = ShowDocumentParams {
         uri,
@@ -177,5 +194,5 @@ async fn show_log(session: &Session, text: &str) {
         take_focus: Some(true),
         selection: None,
     };
-    _ = session.client.show_document(params).await;
+    _ = fetcher.session.client.show_document(params).await;
 }

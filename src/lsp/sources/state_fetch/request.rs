@@ -17,9 +17,9 @@ use tower_lsp::ls_types::Uri;
 
 use super::StateFetcher;
 use super::consent::Answer;
+use super::wording::{count_remote_stacks, list_outdated};
 use crate::analysis::view::AnalysisView;
 use crate::protocol::command_error::CommandError;
-use crate::requests::state_hints::{count_remote_stacks, list_outdated};
 
 #[derive(Clone)]
 pub(super) struct FetchRequest {
@@ -142,11 +142,18 @@ impl FetchRequest {
         fetcher: &StateFetcher,
         view: &'a AnalysisView,
     ) -> Result<Vec<&'a Snapshot>, CommandError> {
+        let mut snapshots = Vec::from_iter(view.repositories());
         if let Some(path) = &self.path {
+            if let Some(repository) = view.find_repository(path) {
+                return Ok(vec![repository]);
+            }
             let foreign = || CommandError::ForeignUri(path.display().to_string());
-            return Ok(vec![view.find_snapshot(path).ok_or_else(foreign)?]);
+            snapshots = Vec::from_iter(
+                view.find_workspace(path)
+                    .ok_or_else(foreign)?
+                    .repositories(),
+            );
         }
-        let mut snapshots = Vec::from_iter(view.snapshots());
         if self.answer.is_none() || snapshots.len() < 2 {
             return Ok(snapshots);
         }
@@ -158,7 +165,7 @@ impl FetchRequest {
         if snapshots.len() > 1 {
             let active = fetcher
                 .active_path()
-                .and_then(|path| view.find_snapshot(&path));
+                .and_then(|path| view.find_repository(&path));
             snapshots.retain(|snapshot| active.is_some_and(|active| active.root == snapshot.root));
         }
         if snapshots.is_empty() {
@@ -195,7 +202,10 @@ impl FetchRequest {
         let mut last_error = None;
         for snapshot in self.select_workspaces(fetcher, view)? {
             let settings = snapshot.merged_settings(&view.editor_settings).states;
-            match self.targets_in(fetcher, snapshot, settings) {
+            match self
+                .with_own_names(view, &snapshot.root)
+                .targets_in(fetcher, snapshot, settings)
+            {
                 Ok(targets) => workspace_targets.push(targets),
                 Err(error) => last_error = Some(error),
             }
@@ -204,6 +214,23 @@ impl FetchRequest {
             Some(error) if workspace_targets.is_empty() => Err(error.into()),
             _ => Ok(workspace_targets),
         }
+    }
+
+    /// In the messages of a window, the name of a stack starts with its repository.
+    fn with_own_names(&self, view: &AnalysisView, root: &Path) -> Self {
+        let mut request = self.clone();
+        if let RequestedStacks::Matching(StackFilter::Named(names)) = &mut request.stacks
+            && let Some(window) = view.find_workspace(root)
+        {
+            let snapshot = &window.snapshot;
+            for name in names {
+                let stack = snapshot.stack_id(name).map(|id| snapshot.stacks.lazy(id));
+                if let Some(stack) = stack.filter(|it| *it.root == *root) {
+                    *name = snapshot.name_in_repository(stack);
+                }
+            }
+        }
+        request
     }
 
     fn targets_in(

@@ -9,42 +9,48 @@ use std::time::Duration;
 use gantrycd_network::fetch::{StackFilter, find_package_requests};
 use tokio::time::{Instant, sleep};
 
+use super::StateFetcher;
 use super::fetch;
 use super::request::{FetchRequest, WorkspaceTargets};
-use crate::session::Session;
 
 /// How often the server checks whether a regular fetch is due.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
 
-impl Session {
+impl StateFetcher {
     /// Fetches the states and modules of the stacks that use a saved file, if the user has enabled that.
     pub(crate) fn fetch_after_save(self: &Arc<Self>, path: &Path) {
-        let is_enabled = self.view.borrow().editor_settings.states.refresh_on_save;
-        if !is_enabled || !self.state_fetcher.is_trusted() {
+        let is_enabled = self
+            .analysis
+            .view
+            .borrow()
+            .editor_settings
+            .states
+            .refresh_on_save;
+        if !is_enabled || !self.session.is_trusted() {
             return;
         }
-        self.state_fetcher.saved_files.lock().insert(path.into());
+        self.saved_files.lock().insert(path.into());
         tokio::spawn(self.clone().fetch_saved());
     }
 
     async fn fetch_saved(self: Arc<Self>) {
-        let _lock = self.state_fetcher.fetch_lock.lock().await;
-        let saved_files = std::mem::take(&mut *self.state_fetcher.saved_files.lock());
+        let _lock = self.fetch_lock.lock().await;
+        let saved_files = std::mem::take(&mut *self.saved_files.lock());
         if saved_files.is_empty() {
             return;
         }
-        let view = self.view().await;
-        let Ok(mut workspace_targets) = FetchRequest::all().targets(&self.state_fetcher, &view)
-        else {
+        let view = self.analysis.view().await;
+        let Ok(mut workspace_targets) = FetchRequest::all().targets(&self, &view) else {
             return;
         };
-        for workspace in &mut workspace_targets {
-            let snapshot = &workspace.snapshot;
+        let mut directories = BTreeSet::new();
+        for snapshot in view.snapshots() {
             let files = saved_files.iter().filter_map(|path| snapshot.file(path));
             let stacks = files.flat_map(|file| snapshot.stacks_of(file));
-            let directories: BTreeSet<_> = stacks
-                .map(|index| snapshot.stacks.lazy(index).directory.clone())
-                .collect();
+            directories.extend(stacks.map(|id| snapshot.stacks.lazy(id).directory.clone()));
+        }
+        for workspace in &mut workspace_targets {
+            let snapshot = &workspace.snapshot;
             (workspace.states).retain(|target| directories.contains(&target.directory));
             let names = directories.iter().map(|it| it.to_string_lossy().into());
             let stacks = StackFilter::Named(names.collect());
@@ -56,34 +62,35 @@ impl Session {
     /// Fetches states without a message for the user. Failures are only logged.
     async fn fetch_in_background(self: &Arc<Self>, mut workspace_targets: Vec<WorkspaceTargets>) {
         for workspace in &mut workspace_targets {
-            workspace.remove_refused(&self.state_fetcher, false);
+            workspace.remove_refused(self, false);
         }
         workspace_targets.retain(|workspace| !workspace.is_empty());
         if !workspace_targets.is_empty() {
-            let cancel = self.state_fetcher.shutdown.child_token();
+            let cancel = self.shutdown.child_token();
             fetch(self, workspace_targets, false, &cancel, None).await;
         }
     }
 }
 
 /// Fetches all states at the interval that the user has set, until the process ends.
-pub(crate) async fn run_periodic_fetch(session: Arc<Session>) {
+pub(crate) async fn run_periodic_fetch(fetcher: Arc<StateFetcher>) {
     let mut timer = FetchTimer(Instant::now());
     loop {
         sleep(POLL_INTERVAL).await;
-        let interval = session
+        let interval = fetcher
+            .analysis
             .view
             .borrow()
             .editor_settings
             .states
             .refresh_interval();
-        if !timer.is_due(interval, Instant::now()) || !session.state_fetcher.is_trusted() {
+        if !timer.is_due(interval, Instant::now()) || !fetcher.session.is_trusted() {
             continue;
         }
-        let _lock = session.state_fetcher.fetch_lock.lock().await;
-        let view = session.view().await;
-        if let Ok(workspace_targets) = FetchRequest::all().targets(&session.state_fetcher, &view) {
-            session.fetch_in_background(workspace_targets).await;
+        let _lock = fetcher.fetch_lock.lock().await;
+        let view = fetcher.analysis.view().await;
+        if let Ok(workspace_targets) = FetchRequest::all().targets(&fetcher, &view) {
+            fetcher.fetch_in_background(workspace_targets).await;
         }
     }
 }

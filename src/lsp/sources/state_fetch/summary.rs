@@ -12,8 +12,8 @@ use gantrycd_network::fetch::{FetchFailure, FetchSummary, PackageSummary};
 use serde_json::{Value, json};
 
 use super::history::FetchHistory;
+use super::wording::describe_obstacles;
 use crate::protocol::uri::uri_of;
-use crate::requests::state_hints::describe_obstacles;
 
 #[derive(Default)]
 pub(super) struct RefreshSummary {

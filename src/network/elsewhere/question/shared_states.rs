@@ -49,12 +49,13 @@ impl IndexQuestion {
     fn is_foreign(&self, stack: &IndexStack) -> bool {
         let has_other_name = match stack.repository.as_deref() {
             Some(name) => {
-                self.repository.as_deref() != Some(name)
-                    && !self.remotes.iter().any(|it| it == name)
+                self.find_root(stack).is_none() && !self.remotes.iter().any(|it| it == name)
             }
             None => !self.is_hidden,
         };
-        has_other_name && self.repository.is_some() && !self.own_names.contains(&stack.stack_key)
+        has_other_name
+            && !self.repositories.contains_key(&None)
+            && !self.own_names.contains(&stack.stack_key)
     }
 }
 

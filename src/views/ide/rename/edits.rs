@@ -44,7 +44,9 @@ impl Renamer<'_> {
                 Obstacle::GeneratedCode
             } else if !is_editable(path) {
                 Obstacle::InstalledModule
-            } else if snapshot.source(path).is_none() || !path.starts_with(&snapshot.root) {
+            } else if snapshot.source(path).is_none()
+                || !snapshot.tops().iter().any(|top| path.starts_with(top))
+            {
                 Obstacle::OutsideFile
             } else {
                 return Ok(());

@@ -48,7 +48,7 @@ impl<'a> InputKeys<'a> {
             .files_of_stack(stack)
             .flat_map(|file| self.in_file(file));
         let inputs = stack.unit.iter().flat_map(|unit| self.in_inputs(unit));
-        let settings = self.index.snapshot.settings();
+        let settings = self.index.snapshot.settings_at(&stack.directory);
         let own = stack.own_variables(settings).iter();
         let objects = own.chain(&settings.file_variables.for_all_stacks);
         files

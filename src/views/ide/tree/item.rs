@@ -1,7 +1,5 @@
 //! The text of each line of the tree.
 
-use std::borrow::Cow;
-
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{count_noun, join_names};
 use gantrycd_checks::Finding;
@@ -21,7 +19,7 @@ use super::{TreeLine, TreeLineKind, TreeNode};
 const MAX_OPEN: usize = 10;
 
 /// The list of all harm. `None` if no apply does any.
-pub(super) fn line_of_harms(findings: &[Cow<Finding>]) -> Option<TreeLine> {
+pub(super) fn line_of_harms(findings: &[Finding]) -> Option<TreeLine> {
     Some(TreeLine {
         description: summarise_harms(findings.iter().filter_map(|it| it.harm()))?,
         is_open: findings.len() <= MAX_OPEN,
@@ -46,10 +44,7 @@ pub(super) fn line_of_harm(finding: &Finding) -> TreeLine {
         };
     }
     TreeLine {
-        description: finding
-            .title
-            .trim_start_matches("The next apply ")
-            .to_owned(),
+        description: finding.title.clone(),
         tooltip: finding.multiline_message(),
         location: Some(finding.location.clone()),
         ..TreeLine::new(TreeLineKind::Harm, &label, None)

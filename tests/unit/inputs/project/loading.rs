@@ -1,3 +1,2 @@
-mod first_stacks;
 mod layout;
 mod manifest;

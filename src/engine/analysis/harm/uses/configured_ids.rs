@@ -3,9 +3,7 @@
 use std::collections::BTreeSet;
 
 use gantrycd_claims::{ConfiguredUses, RowRef, SharedKey, User};
-use gantrycd_identity::IdHash;
 use gantrycd_inputs::project::StackId;
-use gantrycd_plan::LazyStack;
 use gantrycd_plan::uses::{ArgumentIds, CarriedObject, Reference, reports_unknown_ids};
 use rayon::prelude::*;
 
@@ -128,35 +126,6 @@ fn list_loss_keys(snapshot: &Snapshot, ids: &ArgumentIds) -> Vec<SharedKey> {
         }
     }
     keys
-}
-
-/// Whether an edit of a stack has changed the ids and names that only its configuration has. If no query
-/// has needed the older ones, no result depends on them.
-pub fn has_new_configured_uses(before: &LazyStack, snapshot: &Snapshot) -> bool {
-    fn list_uses(ids: &ArgumentIds) -> impl Iterator<Item = (IdHash, &str)> {
-        let mentioned = ids
-            .known
-            .iter()
-            .map(|it| (it.mention.id, &*it.block.address));
-        mentioned.chain(
-            ids.declared
-                .iter()
-                .map(|it| (it.name.id, &*it.block.address)),
-        )
-    }
-    before.answers.get::<ArgumentIds>().is_some_and(|old| {
-        let new = snapshot.stacks.lazy(before.id).argument_ids();
-        let [before, after] = [old, new].map(|ids| {
-            ids.references
-                .iter()
-                .map(|it| (&it.carrier, &it.block.address))
-        });
-        let [old_objects, new_objects] = [old, new].map(|ids| {
-            let objects = ids.carried.iter();
-            objects.map(|it| (&it.carrier, &it.block.address, it.recorded, it.is_unchanged))
-        });
-        !list_uses(old).eq(list_uses(new)) || old_objects.ne(new_objects) || before.ne(after)
-    })
 }
 
 /// The unknown arguments by which a stack may use an object that another stack removes.

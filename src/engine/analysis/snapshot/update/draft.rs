@@ -108,22 +108,6 @@ impl Draft {
             .filter(|it| !called.contains(*it) && !self.analysis.terragrunt_modules.contains(*it))
             .collect()
     }
-
-    /// A snapshot with only the stacks and the files of [`Self::first_roots`].
-    pub fn plan_first_roots(&self) -> Snapshot {
-        let roots = self.first_roots();
-        let stacks = self.snapshot().stacks.iter_lazy();
-        let stacks = stacks.filter(|stack| roots.contains(&*stack.directory));
-        let mut snapshot = self.plan_only(stacks.map(|stack| stack.id).collect());
-        let modules = roots
-            .iter()
-            .filter_map(|it| self.analysis.files_by_module.get(*it));
-        let files = modules
-            .flatten()
-            .filter_map(|(path, file)| Some((path.clone(), file.clone()?)));
-        snapshot.files = files.collect();
-        snapshot
-    }
 }
 
 impl Snapshot {

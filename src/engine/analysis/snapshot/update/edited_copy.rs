@@ -102,7 +102,11 @@ impl Snapshot {
             let applied = applied.filter(|it| repository.applies.contains_key(&*it.directory));
             stacks.extend(applied.map(|stack| stack.id));
             let files = self.github().paths().iter().filter_map(|it| self.file(it));
-            let github = self.github().updated(files, repository.cache.as_ref());
+            let caches = self
+                .github()
+                .iter()
+                .filter_map(|it| Some((it.root.clone(), it.cache.clone()?)));
+            let github = self.github().updated(files, &caches.collect());
             Arc::make_mut(&mut self.sources).github = Arc::new(github);
         }
         stacks

@@ -88,7 +88,7 @@ impl AnalysisCache {
         let mut github = snapshot.sources.github.clone();
         if changes.github {
             let files = changes.files.iter().filter_map(|it| snapshot.file(it));
-            github = Arc::new(github.updated(files, workspace.github_cache.as_ref()));
+            github = Arc::new(github.updated(files, &workspace.github_caches));
         }
         snapshot.sources = Arc::new(InputSources::new(workspace, github));
         InputChanges::All

@@ -102,7 +102,7 @@ impl AnalysisCache {
         };
 
         let planned = stacks.map(|mut input| {
-            self.stop_if_outdated();
+            self.interrupt.stop_if_outdated();
             input.scopes = input.scopes.with_label_ids(&self.label_ids);
             let states = &snapshot.outputs.states;
             let current = snapshot.stacks.get_lazy(input.id);

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use gantrycd_base::text::fetch_call;
 use gantrycd_base::text::join_briefly;
 use gantrycd_identity::{Address, ImportRefusal};
 use gantrycd_inputs::project::StackId;
@@ -21,16 +22,18 @@ pub enum MoveRefusal {
         "{0} fits one of the resources equally well. Keep its block in only one stack, or write its `import` block yourself"
     )]
     Ambiguous(StackId),
-    #[error("the import ids need the state of {0}. Run `gantrycd-ls refresh {name}`", name = .0.name())]
+    #[error("the import ids need the state of {0}. Run {fetch}", fetch = fetch_call(format!("refresh {}", .0.name())))]
     NoState(StackId),
     #[error(transparent)]
     UnsoundState(#[from] UnsoundState),
     #[error(
-        "no workspace `{1}` of {0} is known. Create it, and run `gantrycd-ls refresh {name} --all-workspaces`", name = .0.name()
+        "no workspace `{1}` of {0} is known. Create it, and run {fetch}",
+        fetch = fetch_call(format!("refresh {} --all-workspaces", .0.name()))
     )]
     NoWorkspace(StackId, String),
     #[error(
-        "{0} and {1} seem to be different environments. Fetch the states of all with `gantrycd-ls refresh --all --all-workspaces`"
+        "{0} and {1} seem to be different environments. Fetch the states of all with {fetch}",
+        fetch = fetch_call("refresh --all --all-workspaces")
     )]
     OtherEnvironment(StackId, StackId),
     /// Holds the blocks and the versions that have them.
@@ -121,19 +124,20 @@ pub(super) enum MoveObstacle {
     Orphaned(StackId),
 }
 
-fn describe_import_remedy(refusal: &ImportRefusal) -> &'static str {
-    match refusal {
+fn describe_import_remedy(refusal: &ImportRefusal) -> String {
+    let remedy = match refusal {
         ImportRefusal::Unsupported | ImportRefusal::Harmful(_) => {
             "leave the resource in the old stack, or move it with `state mv`"
         }
         ImportRefusal::OldProvider(_) => "upgrade the provider of the new stack",
-        ImportRefusal::NotStored => "run `gantrycd-ls refresh`",
+        ImportRefusal::NotStored => return format!("run {}", fetch_call("refresh")),
         ImportRefusal::NoTemplate
         | ImportRefusal::RefusedWith(_)
         | ImportRefusal::Sensitive
         | ImportRefusal::Personal(_)
         | ImportRefusal::NotRecorded => "write its `import` block yourself, and run the fix again",
-    }
+    };
+    remedy.to_owned()
 }
 
 fn describe_remedy(doubt: &Doubt, stack: StackId) -> String {

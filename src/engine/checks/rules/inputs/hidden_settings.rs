@@ -11,11 +11,17 @@ use crate::{Finding, Severity};
 use super::workspace_file::CHECK;
 
 pub(crate) fn check(snapshot: &Snapshot) -> Vec<Finding> {
-    // No block hides one with the exact name of a stack.
-    let blocks = snapshot.settings().stack.iter();
-    let weak = blocks.filter(|block| snapshot.stack_id(&block.label).is_none());
-    weak.filter_map(|block| check_block(snapshot, block))
-        .collect()
+    let mut findings = Vec::new();
+    for top in snapshot.tops() {
+        if snapshot.settings_at(top).stack.iter().next().is_some() {
+            let repository = snapshot.of_repository(&top.into());
+            // No block hides one with the exact name of a stack.
+            let blocks = repository.settings().stack.iter();
+            let weak = blocks.filter(|block| repository.stack_id(&block.label).is_none());
+            findings.extend(weak.filter_map(|block| check_block(&repository, block)));
+        }
+    }
+    findings
 }
 
 fn check_block(snapshot: &Snapshot, block: &StackSettings) -> Option<Finding> {

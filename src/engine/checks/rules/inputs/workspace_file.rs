@@ -69,7 +69,9 @@ fn check_provider_files(snapshot: &Snapshot) -> Vec<Finding> {
 }
 
 fn check_unread_provider_files(snapshot: &Snapshot) -> Vec<Finding> {
-    let Some(setting) = snapshot.settings().location("provider_files") else {
+    let mut tops = snapshot.tops().into_iter();
+    let Some(setting) = tops.find_map(|top| snapshot.settings_at(top).location("provider_files"))
+    else {
         return Vec::new();
     };
     let missing = snapshot.missing_provider_files().iter().map(|pattern| {

@@ -44,6 +44,7 @@ mod resources;
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::{Snapshot, StackMove, find_order_conflicts};
+use gantrycd_base::text::fetch_call;
 use gantrycd_base::text::join_briefly;
 use gantrycd_claims::{Conflict, ConflictSubject, HarmDoubt, RowOrStack, WaitReason, WeakUse};
 use gantrycd_inputs::project::StackId;
@@ -165,7 +166,10 @@ impl StackCycles {
         let Some(cycle) = self.find(conflict) else {
             let first = conflict.victim_stacks();
             let first = join_briefly(first.len(), first);
-            return finding.with_help(format!("apply {first}, and then run `gantrycd-ls refresh`"));
+            return finding.with_help(format!(
+                "apply {first}, and then run {}",
+                fetch_call("refresh")
+            ));
         };
         let stacks = join_briefly(cycle.len(), cycle);
         finding

@@ -286,7 +286,7 @@ fn finding(
             describe_owner(step)
         );
         let location = snapshot.reader_location(step)?;
-        Some(RelatedLocation { message, location })
+        Some(RelatedLocation::new(message, location))
     });
     finding.cycle = Some(members.clone());
     finding.related = related.collect();

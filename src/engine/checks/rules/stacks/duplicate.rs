@@ -7,6 +7,7 @@ mod wording;
 use std::collections::BTreeMap;
 
 use gantrycd_analysis::{ClaimedObjects, Snapshot};
+use gantrycd_base::text::fetch_call;
 use gantrycd_base::text::join_briefly;
 use gantrycd_claims::{ClaimIndex, Conflict, Duplicate, Harm, RowRef, Timing};
 use gantrycd_identity::Identity;
@@ -301,9 +302,8 @@ fn describe_uninstalled_module(snapshot: &Snapshot, rows: &[RowRef]) -> Option<S
         let tree = snapshot.stacks.lazy(row.stack).tree.as_ref();
         tree.is_some_and(|tree| tree.needs_install(&snapshot.address(*row).module))
     });
-    let note = "the module is not installed, so ignore comments in it were not read. Run \
-                `gantrycd-ls refresh --modules`";
-    is_in_uninstalled.then(|| note.to_owned())
+    let note = "the module is not installed, so ignore comments in it were not read";
+    is_in_uninstalled.then(|| format!("{note}. Run {}", fetch_call("refresh --modules")))
 }
 
 /// A note with the settings of the object that are duplicates too.

@@ -87,8 +87,11 @@ fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
         fixes.extend(fixes::ignore_fixes(snapshot, finding));
         fixes.extend(tag_fix::own_realm_fix(snapshot, finding));
         fixes.extend(tag_fix::opt_out_fix(snapshot, finding));
-        if finding.fix_data == FixData::UnreachedTag {
-            fixes.extend(ignore_all_fix(snapshot, &finding.location.path));
+        if matches!(
+            finding.fix_data,
+            FixData::UnreachedTag | FixData::UnreachedIn(_)
+        ) {
+            fixes.extend(ignore_all_fix(snapshot, finding));
         }
         fixes
     })

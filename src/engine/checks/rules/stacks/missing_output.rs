@@ -50,6 +50,7 @@ use gantrycd_inputs::project::{StackId, WORKSPACE_FILE};
 use gantrycd_inputs::terragrunt::UnreadOutputs;
 use gantrycd_language::eval::Location;
 
+use crate::finding::FindingNote;
 use crate::fixes::output_fix::{edit_location, reader_fixes, suggest_name};
 use crate::{Check, CheckScope, Finding, Severity};
 
@@ -164,15 +165,17 @@ fn misfit_findings(snapshot: &Snapshot, conflict: &Conflict) -> impl Iterator<It
     })
 }
 
-fn describe_unread(owner: StackId, unread: &UnreadOutputs) -> String {
+fn describe_unread(owner: StackId, unread: &UnreadOutputs) -> FindingNote {
     match unread {
         UnreadOutputs::Hook(label) => format!(
             "the hook {label} of {owner} may write a file with this output; \
              if it writes none, list it in `harmless_hooks` in {WORKSPACE_FILE}"
-        ),
-        UnreadOutputs::Source(condition) => {
-            format!("this holds {condition}. Otherwise {owner} has a `source` that was not read")
-        }
+        )
+        .into(),
+        UnreadOutputs::Source(condition) => FindingNote::from(format!("this holds {condition}"))
+            .followed_by(format!(
+                "Otherwise {owner} has a `source` that was not read"
+            )),
     }
 }
 

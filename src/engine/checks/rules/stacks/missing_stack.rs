@@ -47,6 +47,7 @@ use gantrycd_language::eval::Location;
 use gantrycd_plan::{IdentityAfter, LazyStack, object_noun};
 use rustc_hash::FxHashMap;
 
+use crate::finding::FindingNote;
 use crate::review::assumptions::{describe_assumed_apply, describe_assumed_scope};
 use crate::{Check, CheckScope, Finding, Severity, no_fixes};
 
@@ -230,7 +231,7 @@ fn object_findings(snapshot: &Snapshot) -> Vec<Finding> {
             .with_label(format!("{result} once {owner} is destroyed"))
             .with_caveats([describe_assumed_apply(&revision.name)])
             .with_caveats(used.is_scope_assumed.then(describe_assumed_scope))
-            .with_caveats(doubt.map(|it| format!("it is unknown whether {user} still needs it: {it}")))
+            .with_caveats(doubt.map(|it| FindingNote::from(format!("it is unknown whether {user} still needs it")).because(it)))
             .with_help(format!("stop {action} the object, or import it into another stack and remove it from the state of {owner} before any `destroy`"));
         finding.parties.push(user.into());
         finding.address = Some(used.address.clone());

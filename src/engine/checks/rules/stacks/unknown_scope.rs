@@ -41,6 +41,7 @@ use std::collections::BTreeSet;
 
 use gantrycd_analysis::{Snapshot, list_set_scopes};
 use gantrycd_base::cache::Digest;
+use gantrycd_base::text::fetch_call;
 use gantrycd_base::text::{count_noun, join_briefly};
 use gantrycd_claims::{OtherScope, PossibleCollision};
 use gantrycd_identity::stand_in::stand_in;
@@ -75,7 +76,7 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     });
     let findings = wordings.filter_map(|wording| {
         let mut finding = wording.finding()?;
-        finding.equal_names = Some(identify_problem(wording.collision, &collisions));
+        finding.problem_id = Some(identify_problem(wording.collision, &collisions));
         Some(finding)
     });
     findings.collect()
@@ -130,6 +131,7 @@ impl ScopeWording<'_> {
             "have the same names as resources"
         };
         let location = self.snapshot.stacks.lazy(*stack).backend_location()?;
+        let fixes = Vec::from_iter(self.same_fix().into_iter().chain(self.different_fix()));
         let mut finding = CHECK
             .finding(location, format!("{resources} may collide with {other}"))
             .with_label(format!("the {noun} of {stack} is unknown"))
@@ -137,12 +139,8 @@ impl ScopeWording<'_> {
                 "{} {comparison} in {other}, so they collide if both stacks use one {noun}",
                 join_briefly(count, addresses)
             ))
-            .with_help(self.help())
-            .with_choices(
-                [self.same_fix(), self.different_fix()]
-                    .into_iter()
-                    .flatten(),
-            );
+            .with_help(self.help(!fixes.is_empty()))
+            .with_choices(fixes);
         if let Some(location) = self.snapshot.stacks.lazy(*other).location() {
             finding = finding.with_related(format!("{other} has the same names"), location);
         }
@@ -151,13 +149,15 @@ impl ScopeWording<'_> {
     }
 
     /// A state shows the account of a cloud, but neither a cluster nor a server.
-    fn help(&self) -> String {
+    fn help(&self, has_fix: bool) -> String {
         let PossibleCollision { stack, key, .. } = self.collision;
         if self.behavior.endpoint_source().is_none()
             && awaits_fetch(self.snapshot.stacks.lazy(*stack))
         {
-            return "run `gantrycd-ls refresh --all`, because these resources may exist already"
-                .to_owned();
+            return format!(
+                "run {}, because these resources may exist already",
+                fetch_call("refresh --all")
+            );
         }
         let noun = self.behavior.scope_noun();
         let example = if self.behavior.endpoint_source().is_some() {
@@ -165,9 +165,18 @@ impl ScopeWording<'_> {
         } else {
             "ID"
         };
+        let way = if has_fix {
+            " with a quick fix, or"
+        } else {
+            ":"
+        };
         format!(
-            "declare the {noun} with a quick fix, or add `stack {} {{ scopes = {{ {} = \"{example}\" }} }}` to {WORKSPACE_FILE}",
-            string_literal(stack.name()),
+            "declare the {noun}{way} add `stack {} {{ scopes = {{ {} = \"{example}\" }} }}` to {WORKSPACE_FILE}",
+            string_literal(
+                &self
+                    .snapshot
+                    .name_in_repository(self.snapshot.stacks.lazy(*stack))
+            ),
             format_key(key)
         )
     }
@@ -176,7 +185,13 @@ impl ScopeWording<'_> {
         let scope = match self.collision.other_scope {
             OtherScope::Unknown(_) => self.new_label(self.collision.other),
             OtherScope::Known(scope) => {
-                let label = self.taken.iter().find(|label| stand_in(label) == scope);
+                let settings = self
+                    .snapshot
+                    .settings_at(&self.snapshot.stacks.lazy(self.collision.other).directory);
+                let label = self
+                    .taken
+                    .iter()
+                    .find(|label| stand_in(&settings.qualify_label(label)) == scope);
                 match (label, self.behavior.endpoint_source()) {
                     (None, Some(source)) => source.to_setting(scope)?,
                     _ => label.map_or(scope, |label| label).to_owned(),
@@ -200,13 +215,22 @@ impl ScopeWording<'_> {
         let PossibleCollision {
             stack, key, other, ..
         } = self.collision;
-        let mut scopes = NewScopes::from([(stack.name(), [(*key, own)].into())]);
+        let stacks = [stack, other].map(|id| self.snapshot.stacks.lazy(*id));
+        if stacks[0].root != stacks[1].root && !self.behavior.is_scope_id(own) {
+            // A label counts only in its own repository.
+            return None;
+        }
+        let names = stacks.map(|it| self.snapshot.name_in_repository(it));
+        let mut scopes = NewScopes::from([(&*names[0], [(*key, own)].into())]);
         if let OtherScope::Unknown(key) = self.collision.other_scope {
-            scopes.insert(other.name(), [(key, of_other)].into());
+            scopes.insert(&names[1], [(key, of_other)].into());
         }
         let noun = self.behavior.scope_noun();
         let title = format!("Declare that {stack} has {which} {noun} {conjunction} {other}");
-        Some(Fix::new(title, add_scopes(self.snapshot, &scopes)?))
+        Some(Fix::new(
+            title,
+            add_scopes(self.snapshot, &stacks[0].root, &scopes)?,
+        ))
     }
 
     /// A label from the name of a stack. It is neither in use nor an id.

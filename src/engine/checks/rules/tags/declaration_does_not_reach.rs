@@ -46,7 +46,6 @@
 //! ```
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
 use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
@@ -334,19 +333,24 @@ fn finding(
 fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
     let mut fixes = fixes::ignore_fixes(snapshot, finding);
     if finding.fix_data != FixData::WithoutSharedFix {
-        fixes.extend(ignore_all_fix(snapshot, &finding.location.path));
+        fixes.extend(ignore_all_fix(snapshot, finding));
     }
     fixes
 }
 
 /// Adds ignore comments to all resources of a file with such a finding, if there are several.
-pub(crate) fn ignore_all_fix(snapshot: &Snapshot, path: &Path) -> Option<Fix> {
+pub(crate) fn ignore_all_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
+    let path = &finding.location.path;
+    let stacks = match &finding.fix_data {
+        FixData::UnreachedIn(stacks) => stacks.clone(),
+        _ => BTreeSet::from_iter(finding.stack()),
+    };
     let (mut blocks, mut sections) = (BTreeMap::new(), BTreeSet::new());
-    for id in snapshot.stacks_of(snapshot.file(path)?) {
+    for id in stacks {
         let stack = &snapshot.stacks[id];
         for configured in &stack.resource_configs {
             let block = stack.resource(configured.resource_id).base();
-            if *block.file.path == *path
+            if block.file.path == *path
                 && !blocks.contains_key(&block.block().span)
                 && let Some(tag) = find_unreached_tag(snapshot, stack, configured)
                 && is_effective(snapshot, id, &tag)

@@ -16,9 +16,7 @@ pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let objects = snapshot.former_objects().iter();
     let mut findings = Vec::from_iter(objects.filter_map(|it| finding(snapshot, it)));
     // The instances of one block often have the same users.
-    findings.dedup_by(|a, b| {
-        a.location == b.location && a.title == b.title && a.conflict == b.conflict
-    });
+    findings.dedup_by(|a, b| a.location == b.location && a.conflict == b.conflict);
     findings
 }
 

@@ -77,7 +77,7 @@ fn report(
         .with_help(help);
     finding.address = Some(new.address.to_string());
     // With an applied owner, a finding does not name the other new resources.
-    finding.equal_names = (new.owner.is_none()).then(|| Digest::new((stack.id, &group[0].address)));
+    finding.problem_id = (new.owner.is_none()).then(|| Digest::new((stack.id, &group[0].address)));
     let blocks = others.into_iter().filter(|(_, block)| *block != new.block);
     let blocks = blocks
         .filter_map(|(address, block)| Some((address, snapshot.resource_location(stack, block)?)));

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use gantrycd_analysis::{Snapshot, declaration_locations};
+use gantrycd_base::cache::Digest;
 use gantrycd_claims::{Conflict, ConflictSubject, Harm, Timing, Victim};
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::StackId;
@@ -78,6 +79,21 @@ fn finding(
         .with_severity(harm.severity())
         .with_label(harm.describe_cause(stack, address))
         .with_help(harm.help());
+    // The imports into one block or module call are one problem, if they have one remedy.
+    let unread = Vec::from_iter(
+        import
+            .risks
+            .unread
+            .iter()
+            .map(|it| (it.argument.path, it.is_certain)),
+    );
+    finding.problem_id = Some(Digest::new((
+        stack,
+        &finding.location,
+        &address.resource_type,
+        import.replacement.is_some(),
+        unread,
+    )));
     // An `import` block has no effect once its address is in the state, and is often left in place.
     let is_pending = snapshot.knows_all_rows(stack);
     let is_added = snapshot.is_import_added(stack, address, import);

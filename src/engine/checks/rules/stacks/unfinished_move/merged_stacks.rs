@@ -35,10 +35,9 @@ fn finding(snapshot: &Snapshot, merged: &MergedStack) -> Option<Finding> {
         .with_label(format!("{to} declares {first} without an `import` block"))
         .with_note("the apply fails, or creates an empty object beside the old one")
         .with_notes(others)
-        .with_caveats([format!(
-            "{}: no state of {from} is known",
-            describe_assumed_apply(revision)
-        )])
+        .with_caveats([
+            describe_assumed_apply(revision).because(format!("no state of {from} is known"))
+        ])
         .with_help(merged.describe_remedy(revision));
     let victims = created.iter().map(|address| Victim {
         part: Some(address.to_string().into()),

@@ -256,10 +256,9 @@ impl<'a> MoveProblem<'a> {
             && self.severity() < Severity::Error
         {
             notes.push(
-                format!(
-                    "this move is only likely: the new resource {evidence}, but its id is unknown"
-                )
-                .into(),
+                FindingNote::from("this move is only likely").because(format!(
+                    "the new resource {evidence}, but its id is unknown"
+                )),
             );
             if !self.object.has_import() && self.severity() == Severity::Warning {
                 notes.push("if it is unrelated, write `# gantrycd-ls: allow unfinished-move` above its block".into());

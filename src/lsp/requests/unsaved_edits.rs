@@ -18,8 +18,8 @@ use serde::{Deserialize, Serialize};
 use tower_lsp::ls_types::notification::Notification;
 use tower_lsp::ls_types::{MessageType, Uri};
 
-use crate::analysis::view::OpenFile;
-use crate::session::Session;
+use super::OpenFile;
+use super::Server;
 use crate::session::notice::show_notice;
 
 /// A client that cannot resolve actions gets the edits of all actions at each cursor position.
@@ -69,9 +69,9 @@ struct EditedFile {
 }
 
 impl EditedFile {
-    fn is_unsaved(&self, session: &Session, path: &Path) -> bool {
+    fn is_unsaved(&self, server: &Server, path: &Path) -> bool {
         let saved = files::read_text(path).unwrap_or_default();
-        match session.documents.get(path) {
+        match server.session.documents.get(path) {
             Some(document) => !document.is_outdated && !document.source.is_saved_as(&saved),
             // A client need not open each file that it edits.
             None => self.before.is_saved_as(&saved),
@@ -115,26 +115,31 @@ pub(crate) fn note_offer(file: &OpenFile, edits: &[Edit]) {
         return;
     }
     if let Some(edit) = SpreadEdit::new(file, edits) {
-        let mut offered = file.session.unsaved_edits.offered.lock();
+        let mut offered = file.server.unsaved_edits.offered.lock();
         offered.push_front(edit);
         offered.truncate(MAX_OFFERS);
     }
 }
 
 /// Compares the new text of a document with the results of the known edits.
-pub(crate) fn note_text(session: &Arc<Session>, path: &Path) {
-    let Some(source) = session.documents.get(path).map(|it| it.source.clone()) else {
+pub(crate) fn note_text(server: &Arc<Server>, path: &Path) {
+    let Some(source) = server
+        .session
+        .documents
+        .get(path)
+        .map(|it| it.source.clone())
+    else {
         return;
     };
     let has_text = |other: &Source| source.is_saved_as(other.text());
-    let mut offered = session.unsaved_edits.offered.lock();
-    let mut applied = session.unsaved_edits.applied.lock();
+    let mut offered = server.unsaved_edits.offered.lock();
+    let mut applied = server.unsaved_edits.applied.lock();
     let is_result = |edit: &SpreadEdit| edit.files.get(path).is_some_and(|it| has_text(&it.after));
     let position = offered.iter().position(is_result);
     if let Some(edit) = position.and_then(|it| offered.remove(it)) {
         // The others were made for the older text.
         offered.clear();
-        tokio::spawn(warn_of_unsaved_files(session.clone(), edit.origin.clone()));
+        tokio::spawn(warn_of_unsaved_files(server.clone(), edit.origin.clone()));
         applied.push(edit);
     }
     for edit in applied.iter_mut() {
@@ -146,36 +151,36 @@ pub(crate) fn note_text(session: &Arc<Session>, path: &Path) {
 }
 
 /// The user has saved one file of an edit, so the others must follow.
-pub(crate) fn note_save(session: &Arc<Session>, path: &Path) {
+pub(crate) fn note_save(server: &Arc<Server>, path: &Path) {
     let (mut uris, mut is_concerned) = (Vec::new(), false);
-    let mut applied = session.unsaved_edits.applied.lock();
+    let mut applied = server.unsaved_edits.applied.lock();
     for edit in applied.iter_mut().filter(|edit| edit.concerns(path)) {
         is_concerned = true;
-        if std::mem::take(&mut edit.may_save_files) && session.capabilities().saves_files {
+        if std::mem::take(&mut edit.may_save_files) && server.session.capabilities().saves_files {
             let others = edit.files.keys().filter(|other| ***other != *path);
-            uris.extend(others.filter_map(|other| session.uri_of(other)));
+            uris.extend(others.filter_map(|other| server.session.uri_of(other)));
         }
     }
     if !is_concerned {
         return;
     }
-    let (session, path) = (session.clone(), Arc::from(path));
+    let (server, path) = (server.clone(), Arc::from(path));
     // a handler must not wait for the client
     tokio::spawn(async move {
         if !uris.is_empty() {
-            let (client, params) = (&session.client, SaveFilesParams { uris });
+            let (client, params) = (&server.session.client, SaveFilesParams { uris });
             client
                 .send_notification::<SaveFilesNotification>(params)
                 .await;
         }
-        warn_of_unsaved_files(session, path).await;
+        warn_of_unsaved_files(server, path).await;
     });
 }
 
 /// Names the unsaved files of the edits that concern `seen`, except that file.
-async fn warn_of_unsaved_files(session: Arc<Session>, seen: Arc<Path>) {
+async fn warn_of_unsaved_files(server: Arc<Server>, seen: Arc<Path>) {
     tokio::time::sleep(adjustable("SAVE", SAVE_PAUSE)).await;
-    let names = list_unsaved_files(&session, &seen);
+    let names = list_unsaved_files(&server, &seen);
     let (verb, them) = match names.len() {
         0 => return,
         1 => ("is", "it"),
@@ -185,20 +190,20 @@ async fn warn_of_unsaved_files(session: Arc<Session>, seen: Arc<Path>) {
         "gantrycd: {} {verb} changed too, but not saved. Save {them} before any apply.",
         join_briefly(names.len(), names.values())
     );
-    show_notice(&session.client, MessageType::WARNING, &message).await;
+    show_notice(&server.session.client, MessageType::WARNING, &message).await;
 }
 
-fn list_unsaved_files(session: &Session, seen: &Path) -> BTreeMap<Arc<Path>, Box<str>> {
+fn list_unsaved_files(server: &Server, seen: &Path) -> BTreeMap<Arc<Path>, Box<str>> {
     let mut names = BTreeMap::new();
-    session.unsaved_edits.applied.lock().retain(|edit| {
+    server.unsaved_edits.applied.lock().retain(|edit| {
         if !edit.concerns(seen) {
             return true;
         }
         let mut is_pending = false;
         for (path, file) in &edit.files {
-            if file.is_unsaved(session, path) {
+            if file.is_unsaved(server, path) {
                 // The user may have discarded a file that is not open, so one save reminds of it.
-                is_pending |= edit.may_save_files || session.documents.contains_key(path);
+                is_pending |= edit.may_save_files || server.session.documents.contains_key(path);
                 names.insert(path.clone(), file.name.clone());
             }
         }

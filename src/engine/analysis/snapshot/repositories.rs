@@ -1,0 +1,76 @@
+//! One repository within the snapshot of a window.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use gantrycd_claims::ClaimIndex;
+use gantrycd_inputs::project::{StackId, StackInput};
+use gantrycd_plan::{LazyStack, Stacks};
+
+use crate::Snapshot;
+
+impl Snapshot {
+    /// See [`gantrycd_inputs::project::Workspace::tops`].
+    pub fn tops(&self) -> Vec<&Path> {
+        self.sources.layout.repositories.extent.tops(&self.root)
+    }
+
+    pub fn top_of(&self, path: &Path) -> &Path {
+        self.sources
+            .layout
+            .repositories
+            .extent
+            .top_of(&self.root, path)
+    }
+
+    /// The name that a stack has in the settings and the commands of its own repository.
+    pub fn name_in_repository(&self, stack: &StackInput) -> String {
+        match stack.origin.below(&self.relative(&stack.root)) {
+            Some(origin) => origin.to_string(),
+            None => stack.name.to_string(),
+        }
+    }
+
+    /// The stacks and the settings of one of these, as `refresh` sees them there. Like
+    /// [`Self::without_plans`], it serves no check.
+    pub fn of_repository(&self, top: &Arc<Path>) -> Self {
+        if *top == self.root {
+            return self.clone();
+        }
+        let settings = self.settings_files().at(top).unnested();
+        let registry = Arc::new(
+            self.registry
+                .without(|it| settings.settings.identity.is_off(it)),
+        );
+        let base = self.relative(top);
+        let mut stacks = Vec::new();
+        for stack in self.stacks.iter_lazy() {
+            let Some(origin) = stack.origin.below(&base) else {
+                continue;
+            };
+            let mut input = StackInput::clone(stack);
+            let definition = Arc::make_mut(&mut input.definition);
+            definition.name = origin.to_string().into();
+            definition.id = StackId::new(&definition.name);
+            definition.origin = origin;
+            stacks.push(Arc::new(LazyStack::unplanned(
+                input,
+                stack.outline.clone(),
+                &registry,
+            )));
+        }
+        stacks.sort_by_key(|stack| stack.id);
+        let mut sources = self.sources.clone();
+        Arc::make_mut(&mut sources).workspace_file = settings;
+        Self {
+            root: top.clone(),
+            stacks: Stacks::new(stacks),
+            claims: ClaimIndex::default(),
+            module_nodes: Default::default(),
+            packages: Arc::default(),
+            registry,
+            sources,
+            ..self.clone()
+        }
+    }
+}

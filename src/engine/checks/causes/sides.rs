@@ -1,0 +1,235 @@
+//! Groups the findings that show one conflict from several sides.
+
+use std::collections::{BTreeSet, HashMap};
+use std::hash::Hash;
+use std::path::Path;
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::cache::Digest;
+use gantrycd_base::text::{Span, join_names};
+use gantrycd_claims::{ConflictSubject, Harm, ObjectKey};
+use gantrycd_inputs::project::StackId;
+
+use super::places::CauseKey;
+use crate::{Finding, Severity};
+
+/// All findings about one duplicate object, cycle, move, missing output or shared state, or
+/// any other finding alone.
+#[derive(Clone)]
+pub struct FindingGroup<'a> {
+    /// The first of its most severe findings. One in the stack that does the harm is preferred.
+    pub main: &'a Finding,
+    /// Its findings at other blocks.
+    pub others: Vec<&'a Finding>,
+}
+
+impl<'a> FindingGroup<'a> {
+    pub fn alone(main: &'a Finding) -> Self {
+        Self {
+            main,
+            others: Vec::new(),
+        }
+    }
+
+    pub fn by_object(findings: &'a [Finding]) -> Vec<Self> {
+        group_by(findings, Finding::object_key)
+    }
+
+    /// The groups of a report.
+    pub fn by_subject(
+        snapshot: &'a Snapshot,
+        findings: impl IntoIterator<Item = &'a Finding>,
+    ) -> Vec<Self> {
+        let findings = Vec::from_iter(findings);
+        let output = |finding: &'a Finding| {
+            let output = finding.conflict.as_ref()?.missing_output()?;
+            Some((output.owner, &output.name))
+        };
+        let causes = findings
+            .iter()
+            .filter_map(|it| Some((output(it)?, &it.cause.as_ref()?.key)));
+        let causes: HashMap<_, _> = causes.collect();
+        group_by(findings, |finding| {
+            if let Some(cycle) = &finding.cycle {
+                return Some(GroupKey::Cycle(cycle[0], finding.severity));
+            }
+            if let Some(id) = finding.problem_id {
+                return Some(GroupKey::Id(id));
+            }
+            if let Some(block) = finding.output_block(snapshot) {
+                return Some(GroupKey::Output(
+                    block,
+                    causes.get(&output(finding)?).copied(),
+                ));
+            }
+            let conflict = finding.conflict.as_ref()?;
+            match conflict.subject {
+                ConflictSubject::Move { from, to, .. } => {
+                    Some(GroupKey::Move(from, to, conflict.harm))
+                }
+                // A state that another repository writes is a problem of its own.
+                ConflictSubject::State if finding.elsewhere.is_empty() => conflict
+                    .parties()
+                    .map(|party| party.stack)
+                    .min()
+                    .map(GroupKey::State),
+                _ => finding.object_key().map(GroupKey::Object),
+            }
+        })
+    }
+
+    /// The groups of one file in an editor, where each side of a conflict has its own mark.
+    pub(super) fn by_block(
+        snapshot: &'a Snapshot,
+        findings: impl Iterator<Item = &'a Finding>,
+    ) -> Vec<Self> {
+        group_by(findings, |finding| {
+            let key = if finding.impact.is_some() || finding.is_at_cause_site() {
+                // Its cause groups it.
+                return None;
+            } else if finding.is_cause() {
+                GroupKey::Change(
+                    finding.location.span,
+                    finding.address.as_deref()?,
+                    finding.harm(),
+                )
+            } else {
+                GroupKey::Output(finding.output_block(snapshot)?, None)
+            };
+            Some((key, finding.code, finding.severity_in_editor()))
+        })
+    }
+
+    pub fn findings(&self) -> impl Iterator<Item = &'a Finding> {
+        std::iter::once(self.main).chain(self.others.iter().copied())
+    }
+
+    /// The findings that say the same as the main one about another resource.
+    pub fn repetitions(&self) -> impl Iterator<Item = &'a Finding> {
+        let others = self.others.iter().copied();
+        others.filter(|it| it.problem_id.is_some())
+    }
+
+    /// A note with the further resources or stacks that have the problem.
+    pub fn describe_others(&self) -> Option<String> {
+        if self
+            .main
+            .conflict
+            .as_ref()
+            .is_some_and(|it| it.subject == ConflictSubject::ReplacedImport)
+        {
+            let addresses = Vec::from_iter(self.others.iter().filter_map(|it| it.address.as_ref()));
+            let names = join_names(addresses.iter(), ", ");
+            return (!addresses.is_empty()).then(|| format!("likewise for {names}"));
+        }
+        if self.main.problem_id.is_some() {
+            let mut stacks = BTreeSet::from_iter(self.others.iter().filter_map(|it| it.stack()));
+            stacks.remove(&self.main.stack()?);
+            let names = join_names(stacks.iter(), ", ");
+            return (!stacks.is_empty()).then(|| format!("likewise in {names}"));
+        }
+        let owner = |finding: &Finding| Some(finding.conflict.as_ref()?.missing_output()?.owner);
+        let first = owner(self.main)?;
+        let mut owners = BTreeSet::from_iter(self.others.iter().copied().filter_map(owner));
+        owners.remove(&first);
+        let names = join_names(owners.iter(), ", ");
+        (!owners.is_empty())
+            .then(|| format!("likewise in the stacks with the same module: {names}"))
+    }
+
+    /// The findings about a missing output whose locations the main finding does not list.
+    pub fn further_reads(&self) -> impl Iterator<Item = &Finding> {
+        self.others.iter().copied().filter(|finding| {
+            let (conflict, mut related) = (finding.conflict.as_ref(), self.main.related.iter());
+            conflict.is_some_and(|conflict| conflict.missing_output().is_some())
+                && !related.any(|related| related.location == finding.location)
+        })
+    }
+}
+
+/// The subject that the findings of a group share.
+#[derive(PartialEq, Eq, Hash)]
+enum GroupKey<'a> {
+    Object((&'a ObjectKey, bool)),
+    /// The first stack. A cycle that the next apply resolves has another severity, and stays apart.
+    Cycle(StackId, Severity),
+    /// With the cause in its owner, because each owner may have its own edit.
+    Output(OutputBlockKey<'a>, Option<&'a CauseKey>),
+    /// The first of the stacks that write the state.
+    State(StackId),
+    /// The old and the new stack. Each reports its own worst harm.
+    Move(StackId, StackId, Option<Harm>),
+    /// The change of the block with this address.
+    Change(Span, &'a str, Option<Harm>),
+    Id(Digest),
+}
+
+/// An `output` block. All stacks with one root module share it.
+#[derive(PartialEq, Eq, Hash)]
+pub(crate) enum OutputBlockKey<'a> {
+    InModule(&'a Path, &'a str),
+    /// The configuration of the owner is unknown.
+    InStack(StackId, &'a str),
+}
+
+impl Finding {
+    /// The output that is missing or changes.
+    pub(crate) fn output_block<'a>(&'a self, snapshot: &'a Snapshot) -> Option<OutputBlockKey<'a>> {
+        let output = self.conflict.as_ref()?.missing_output()?;
+        let owner = snapshot.stacks.get_lazy(output.owner);
+        Some(match owner.and_then(|owner| owner.module()) {
+            Some(root) => OutputBlockKey::InModule(&root.directory, &output.name),
+            None => OutputBlockKey::InStack(output.owner, &output.name),
+        })
+    }
+
+    /// The duplicate of an object in another repository is a problem of its own.
+    pub fn object_key(&self) -> Option<(&ObjectKey, bool)> {
+        Some((self.object()?, self.elsewhere.is_empty()))
+    }
+}
+
+fn rank(finding: &Finding) -> impl Ord {
+    (
+        finding.severity,
+        finding.harm(),
+        finding.is_cause(),
+        finding.has_edited_cause(),
+    )
+}
+
+/// The groups have the order of their first findings.
+fn group_by<'a, Key: Eq + Hash>(
+    findings: impl IntoIterator<Item = &'a Finding>,
+    key: impl Fn(&'a Finding) -> Option<Key>,
+) -> Vec<FindingGroup<'a>> {
+    let problems = group_by_key(findings, key)
+        .into_iter()
+        .map(|(mut main, mut others)| {
+            for other in &mut others {
+                if rank(other) > rank(main) {
+                    std::mem::swap(&mut main, other);
+                }
+            }
+            FindingGroup { main, others }
+        });
+    problems.collect()
+}
+
+/// Groups items by key as `(first, others)`, in their original order. An item without a key
+/// forms its own group.
+pub fn group_by_key<'a, Item, Key: Eq + Hash>(
+    items: impl IntoIterator<Item = &'a Item>,
+    key: impl Fn(&'a Item) -> Option<Key>,
+) -> Vec<(&'a Item, Vec<&'a Item>)> {
+    let mut groups: Vec<(_, Vec<_>)> = Vec::new();
+    let mut positions = HashMap::new();
+    for item in items {
+        let position = key(item).map(|key| *positions.entry(key).or_insert(groups.len()));
+        match position.and_then(|position| groups.get_mut(position)) {
+            Some((_, others)) => others.push(item),
+            None => groups.push((item, Vec::new())),
+        }
+    }
+    groups
+}

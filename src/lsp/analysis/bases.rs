@@ -1,0 +1,145 @@
+//! Keeps the base of each repository, and knows when git must read it again.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use gantrycd_base::cache::Digest;
+use gantrycd_base::files;
+use gantrycd_network::git::Base;
+
+use crate::session::BaseResult;
+
+/// By a directory of each repository.
+#[derive(Clone, Default)]
+pub(crate) struct Bases {
+    /// The setting `since`. Without it, git looks for the team's branch.
+    pub(crate) revision: Option<String>,
+    pub(crate) by_root: BTreeMap<PathBuf, RepositoryBase>,
+    last_id: u64,
+}
+
+#[derive(Clone)]
+pub(crate) struct RepositoryBase {
+    pub(super) result: BaseResult,
+    /// The id of the open request to git. The result is then outdated.
+    pub(crate) request: Option<u64>,
+    /// The content of the files that have caused the last request. One save gives several events.
+    causes: Arc<HashMap<PathBuf, Digest>>,
+}
+
+impl RepositoryBase {
+    pub(crate) fn base(&self) -> Option<&Arc<Base>> {
+        self.result.as_ref().ok()?.as_ref()
+    }
+}
+
+impl Bases {
+    /// Keeps only these repositories, and requests the bases of the new ones.
+    pub(super) fn follow(&mut self, roots: BTreeSet<PathBuf>, since: &str) {
+        if self.revision.as_deref().unwrap_or_default() != since {
+            self.revision = Some(since.to_owned()).filter(|it| !it.is_empty());
+            self.by_root.clear();
+        }
+        self.by_root.retain(|root, _| roots.contains(root));
+        for root in roots {
+            self.by_root.entry(root).or_insert_with(|| {
+                self.last_id += 1;
+                RepositoryBase {
+                    result: Ok(None),
+                    request: Some(self.last_id),
+                    causes: Arc::default(),
+                }
+            });
+        }
+    }
+
+    /// `paths` have changed on disk. An earlier request ends, because its answer may lack them.
+    pub(super) fn note_changes(&mut self, mut paths: Vec<PathBuf>) {
+        // A nested repository comes first.
+        for (root, own) in self.by_root.iter_mut().rev() {
+            let mut causes = HashMap::new();
+            let mut is_outdated = false;
+            for path in paths.extract_if(.., |path| path.starts_with(root)) {
+                let digest = files::read(&path).ok().map(Digest::new);
+                let is_known = digest.is_some() && own.causes.get(&path) == digest.as_ref()
+                    || own.request.is_none()
+                        && own.base().is_some_and(|it| it.change.still_differs(&path));
+                is_outdated |= !is_known;
+                causes.extend(digest.map(|digest| (path, digest)));
+            }
+            if is_outdated {
+                self.last_id += 1;
+                own.request = Some(self.last_id);
+                own.causes = Arc::new(causes);
+            }
+        }
+    }
+
+    pub(super) fn receive(&mut self, mut answers: BTreeMap<u64, BaseResult>) {
+        for own in self.by_root.values_mut() {
+            if let Some(result) = own.request.and_then(|id| answers.remove(&id)) {
+                own.result = result;
+                own.request = None;
+            }
+        }
+    }
+
+    /// The base of the innermost repository with a path.
+    pub(crate) fn find(&self, path: &Path) -> Option<&Arc<Base>> {
+        let (_, own) = self
+            .by_root
+            .iter()
+            .rfind(|(root, _)| path.starts_with(root))?;
+        own.base()
+    }
+
+    /// Those of one workspace.
+    pub(super) fn select(&self, roots: &[PathBuf]) -> Self {
+        let mut selected = self.clone();
+        selected.by_root.retain(|root, _| roots.contains(root));
+        selected
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&PathBuf, &Arc<Base>)> {
+        self.by_root
+            .iter()
+            .filter_map(|(root, own)| Some((root, own.base()?)))
+    }
+
+    pub(super) fn are_current(&self) -> bool {
+        self.by_root.values().all(|it| it.request.is_none())
+    }
+
+    /// Whether both give the same review.
+    pub(super) fn have_same_files(&self, other: &Self) -> bool {
+        let mut pairs = self.iter().zip(other.iter());
+        self.iter().count() == other.iter().count()
+            && pairs.all(|((_, a), (_, b))| Arc::ptr_eq(a, b) || a.has_same_files(b))
+    }
+
+    /// Whether a review may still show that a finding comes from the work of a colleague.
+    pub(super) fn may_be_behind(&self) -> bool {
+        self.by_root.values().any(|own| match own.base() {
+            Some(base) => !base.change.newer.is_empty(),
+            None => own.request.is_some(),
+        })
+    }
+
+    pub(super) fn describe_failures(&self) -> impl Iterator<Item = String> {
+        self.by_root.iter().filter_map(|(root, own)| {
+            let error = own.result.as_ref().err()?;
+            Some(match self.by_root.len() {
+                1 => describe_failure(error),
+                _ => format!(
+                    "the edits in {} are not compared: {error}",
+                    files::file_name(root)
+                ),
+            })
+        })
+    }
+}
+
+pub(super) fn describe_failure(reason: &str) -> String {
+    format!("gantrycd cannot compare your change with a commit: {reason}")
+}

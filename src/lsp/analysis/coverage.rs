@@ -1,0 +1,61 @@
+//! The share of the resources that are compared.
+
+use std::sync::Arc;
+use std::time::SystemTime;
+
+use gantrycd_analysis::{Coverage, Snapshot, count_coverage};
+use gantrycd_inputs::settings::Settings;
+use gantrycd_network::fetch::is_remote;
+use gantrycd_plan::LazyStack;
+use gantrycd_views::setup::{Advisor, CoverageReport};
+use serde::{Deserialize, Serialize};
+
+/// The member `coverage` of `gantrycd/status`.
+#[derive(Clone, PartialEq, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct CoverageStatus {
+    compared: usize,
+    total: usize,
+    stacks_without_state: usize,
+    /// The largest gaps in words, each with its remedy.
+    pub(crate) gaps: Vec<String>,
+    #[serde(skip)]
+    counts: Option<Coverage>,
+}
+
+impl CoverageStatus {
+    pub(super) fn updated(self: Arc<Self>, snapshot: &Snapshot, editor: &Settings) -> Arc<Self> {
+        let settings = snapshot.merged_settings(editor).states;
+        let counts = count_coverage(snapshot, &settings, SystemTime::now());
+        if self.counts.as_ref() == Some(&counts) {
+            // The search for remedies reads files.
+            return self;
+        }
+        let report = CoverageReport::from_coverage(&Advisor::quick(snapshot, settings), &counts);
+        // A fetch closes most gaps of the set-up, so their own advice would mislead.
+        let gaps = if snapshot.stacks.iter_lazy().any(|it| lacks_remote_state(it)) {
+            report.lines_above_step()
+        } else {
+            report.summary_lines()
+        };
+        Arc::new(Self {
+            compared: report.compared,
+            total: report.total,
+            stacks_without_state: report.stacks_without_state(),
+            gaps,
+            counts: Some(counts),
+        })
+    }
+
+    pub(crate) fn add(&mut self, other: &Self) {
+        self.compared += other.compared;
+        self.total += other.total;
+        self.stacks_without_state += other.stacks_without_state;
+        self.gaps.extend_from_slice(&other.gaps);
+    }
+}
+
+/// Whether the backend may have a state that this machine lacks.
+pub(crate) fn lacks_remote_state(stack: &LazyStack) -> bool {
+    stack.state.is_none() && !stack.is_never_applied() && is_remote(stack)
+}

@@ -1,0 +1,103 @@
+//! The work after a pause in typing: the checks between stacks, the review, and the coverage.
+//!
+//! It runs on a copy of the analysis, so no key press waits for it.
+
+mod review;
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::Path;
+use std::sync::{Arc, LazyLock, mpsc};
+use std::thread;
+use std::time::Duration;
+
+use gantrycd_analysis::Interrupt;
+use gantrycd_checks::{Additions, Findings};
+use gantrycd_inputs::settings::Settings;
+use rayon::{ThreadPool, ThreadPoolBuilder};
+
+use super::coverage::CoverageStatus;
+use crate::session::Session;
+pub(super) use review::{KeptMerge, Review};
+
+/// For tests: each job waits while the file with this path exists.
+const HOLD_VARIABLE: &str = "GANTRYCD_LS_TEST_HOLD";
+
+/// In the common pool, a key press would wait for the job.
+static POOL: LazyLock<Option<ThreadPool>> = LazyLock::new(|| {
+    let threads = (rayon::current_num_threads() / 2).clamp(1, 4);
+    ThreadPoolBuilder::new().num_threads(threads).build().ok()
+});
+
+pub(super) struct Job {
+    pub findings: Findings,
+    pub editor: Arc<Settings>,
+    /// `None` without a current base.
+    pub review: Option<Review>,
+    /// That of the last job. `None` if the client shows no status.
+    pub coverage: Option<Arc<CoverageStatus>>,
+}
+
+/// The results of a job, in their order.
+pub(super) enum Outcome {
+    Checked(Box<Findings>),
+    /// A failed review leaves the other findings valid.
+    Reviewed(thread::Result<Additions>),
+    Finished(Option<Arc<CoverageStatus>>),
+}
+
+/// Dropping it stops the job.
+pub(super) struct RunningJob {
+    pub outcomes: mpsc::Receiver<thread::Result<Outcome>>,
+    _token: Arc<()>,
+}
+
+impl Job {
+    pub(super) fn start(self, session: Arc<Session>) -> RunningJob {
+        let (sender, outcomes) = mpsc::channel();
+        let send = move |outcome| {
+            if sender.send(outcome).is_ok() {
+                session.wake_analysis();
+            }
+        };
+        let token = Arc::new(());
+        let watched = Arc::downgrade(&token);
+        let interrupt = Interrupt::when(move || watched.strong_count() == 0);
+        // The unwinding of an interrupt is sent too, but has no receiver.
+        let run = move || {
+            send(catch_unwind(AssertUnwindSafe(|| {
+                self.run(&interrupt, |it| send(Ok(it)))
+            })))
+        };
+        match &*POOL {
+            Some(pool) => pool.spawn(run),
+            // The system has refused a thread.
+            None => rayon::spawn(run),
+        }
+        RunningJob {
+            outcomes,
+            _token: token,
+        }
+    }
+
+    fn run(mut self, interrupt: &Interrupt, send: impl Fn(Outcome)) -> Outcome {
+        while std::env::var_os(HOLD_VARIABLE).is_some_and(|it| Path::new(&it).exists()) {
+            thread::sleep(Duration::from_millis(10));
+        }
+        interrupt.stop_if_outdated();
+        let snapshot = self.findings.snapshot().clone();
+        self.findings.interrupt = interrupt.clone();
+        self.findings.update_cross_stack(&snapshot);
+        let review = self.review.map(|review| (review, self.findings.clone()));
+        self.findings.interrupt = Interrupt::default();
+        send(Outcome::Checked(Box::new(self.findings)));
+        if let Some((review, findings)) = review {
+            let run = || review.run(findings, &self.editor);
+            send(Outcome::Reviewed(catch_unwind(AssertUnwindSafe(run))));
+        }
+        interrupt.stop_if_outdated();
+        Outcome::Finished(
+            self.coverage
+                .map(|last| last.updated(&snapshot, &self.editor)),
+        )
+    }
+}

@@ -1,0 +1,330 @@
+//! The analysis of one workspace, which can have all repositories of a window.
+
+use std::collections::{BTreeSet, HashSet};
+use std::panic::resume_unwind;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::thread::sleep;
+use std::time::Duration;
+
+use gantrycd_analysis::{Analyzer, Draft, Interrupt, Snapshot, SnapshotDiff};
+use gantrycd_base::durations::adjustable;
+use gantrycd_checks::Findings;
+use gantrycd_inputs::project::{Workspace, is_editable, is_same_arc, normalize};
+use gantrycd_inputs::settings::Settings;
+use gantrycd_inputs::state::LostRows;
+use gantrycd_network::elsewhere::IndexFacts;
+use tower_lsp::ls_types::MessageType;
+
+use super::bases::{Bases, describe_failure};
+use super::cache_writer::CacheWriter;
+use super::draft::{MIN_STACKS, SharedDraft, is_widely_shared};
+use super::failure::Failure;
+use super::job::{Job, KeptMerge, Outcome, Review, RunningJob};
+use super::view::AnalysisView;
+use super::workspace_view::WorkspaceView;
+use super::workspaces::AnalysisResult;
+use super::{Analysis, TYPING_PAUSE};
+use crate::session::Session;
+use crate::session::file_events::FileChanges;
+
+pub(super) struct OpenWorkspace {
+    pub(super) workspace: Workspace,
+    analyzer: Analyzer,
+    findings: Findings,
+    pub(super) view: WorkspaceView,
+    cache_writer: CacheWriter,
+    /// The facts from the organization index that the analyzer has.
+    index_facts: Option<Arc<IndexFacts>>,
+    /// Whether git still works on a base.
+    awaits_base: bool,
+    kept_merge: KeptMerge,
+    job: JobState,
+    review_failure: Option<String>,
+    /// The gaps that the user has got in a message.
+    reported_gaps: HashSet<String>,
+}
+
+enum JobState {
+    Due,
+    Running(RunningJob),
+    Finished,
+}
+
+impl OpenWorkspace {
+    /// Reads and analyses a listed workspace. Meanwhile, a draft answers for the open files.
+    pub(super) fn open(
+        analysis: &Analysis,
+        mut workspace: Workspace,
+        all: &mut AnalysisView,
+    ) -> Self {
+        let session = &analysis.session;
+        analysis.is_loading.send_replace(true);
+        workspace.read_configuration();
+        workspace.use_cache();
+        workspace.load_first(session.open_directories());
+        workspace.set_variables(&all.editor_settings.variables);
+        for path in session.open_paths() {
+            all.update_document(session, &path, [&mut workspace]);
+        }
+        let mut analyzer = Analyzer::default();
+        analysis.offer_draft(
+            SharedDraft::new(Draft::new(workspace.clone(), &analyzer), all).while_loading(),
+        );
+        // Tests hold the analysis here.
+        sleep(adjustable("FIRST_PLANS", Duration::ZERO));
+        workspace.load_all();
+        let (snapshot, _) = analyzer.update(&mut workspace);
+        let findings = Findings::new(&snapshot, &all.editor_settings);
+        let mut view = WorkspaceView::new(&snapshot, findings.by_file().clone());
+        if session.capabilities().shows_status {
+            view.coverage = Some(
+                view.coverage
+                    .unwrap_or_default()
+                    .updated(&snapshot, &all.editor_settings),
+            );
+        }
+        let mut cache_writer = CacheWriter::default();
+        cache_writer.detach(&mut workspace);
+        cache_writer.save();
+        Self {
+            workspace,
+            analyzer,
+            findings,
+            view,
+            cache_writer,
+            index_facts: None,
+            awaits_base: false,
+            kept_merge: KeptMerge::default(),
+            job: JobState::Finished,
+            review_failure: None,
+            reported_gaps: HashSet::new(),
+        }
+    }
+
+    /// Reads changed files again. Returns those that a comparison with the base needs.
+    pub(super) fn reload(
+        &mut self,
+        files: &FileChanges,
+        result: &mut AnalysisResult,
+    ) -> Vec<PathBuf> {
+        if *files == FileChanges::None {
+            return Vec::new();
+        }
+        result.has_new_directories |= files.reload(&mut self.workspace);
+        self.kept_merge = KeptMerge::default();
+        let roots = self.workspace.versioned_roots();
+        let FileChanges::Paths(paths) = files else {
+            return roots;
+        };
+        let snapshot = &self.view.snapshot;
+        let read = snapshot.stacks.iter_lazy().flat_map(|it| it.read_paths());
+        let read = HashSet::<_>::from_iter(read.map(|it| normalize(&it)));
+        let is_needed = |path: &&PathBuf| {
+            roots.contains(path)
+                || snapshot.file(path).is_some()
+                || path.ancestors().any(|it| read.contains(it))
+        };
+        let reloaded = self
+            .workspace
+            .pending_changes
+            .files
+            .iter()
+            .map(|it| it.to_path_buf());
+        let needed = paths.iter().filter(is_needed).cloned().chain(reloaded);
+        needed.filter(|it| is_editable(it)).collect()
+    }
+
+    /// For each change that no diff of the snapshot shows.
+    pub(super) fn outdate_review(&mut self) {
+        self.kept_merge = KeptMerge::default();
+        self.job = JobState::Due;
+    }
+
+    pub(super) fn set_index_facts(&mut self, facts: Option<&Arc<IndexFacts>>) {
+        if !is_same_arc(facts, self.index_facts.as_ref()) {
+            self.index_facts = facts.cloned();
+            let applied = facts.cloned().unwrap_or_default();
+            applied.apply(&mut self.workspace, &mut self.analyzer);
+            self.outdate_review();
+        }
+    }
+
+    pub(super) fn set_bases(&mut self, bases: Bases, result: &mut AnalysisResult) {
+        let has_waited = std::mem::replace(&mut self.awaits_base, !bases.are_current());
+        self.view.may_be_behind = bases.may_be_behind();
+        if self.awaits_base {
+            // A file that was saved meanwhile would seem to have its text of the base.
+            return;
+        }
+        let has_base = bases.iter().next().is_some();
+        if has_waited && has_base || !bases.have_same_files(&self.view.bases) {
+            if has_base {
+                let overlay = self
+                    .workspace
+                    .build_overlay(Review::list_older(&bases, &self.workspace));
+                self.analyzer.set_base(&mut self.workspace, Some(&overlay));
+            } else {
+                self.analyzer.set_base(&mut self.workspace, None);
+                self.view.show_review(Default::default(), result);
+            }
+            self.outdate_review();
+        }
+        self.view.bases = bases;
+    }
+
+    pub(super) fn offer_draft_if_slow(&self, analysis: &Analysis, all: &AnalysisView) {
+        let snapshot = &self.view.snapshot;
+        let changes = &self.workspace.pending_changes;
+        let mut files = changes.files.iter();
+        if snapshot.stacks.len() >= MIN_STACKS
+            && (changes.states_or_listing
+                || changes.editor_variables
+                || files.len().max(changes.stacks.len()) >= MIN_STACKS
+                || files.any(|path| snapshot.stacks_affected_by(path).len() >= MIN_STACKS))
+        {
+            analysis.offer_draft(SharedDraft::new(
+                Draft::new(self.workspace.clone(), &self.analyzer),
+                all,
+            ));
+        }
+    }
+
+    /// Plans and checks the changed stacks. Returns whether there are any, or changed files.
+    pub(super) fn update(
+        &mut self,
+        session: &Arc<Session>,
+        all: &mut AnalysisView,
+        result: &mut AnalysisResult,
+    ) -> bool {
+        if self.workspace.pending_changes.stored_states {
+            self.cache_writer.attach(&mut self.workspace);
+        }
+        let (snapshot, diff) = self.plan(session, all, &result.edited_documents);
+        self.cache_writer.detach(&mut self.workspace);
+        self.findings
+            .update_single_stack(&snapshot, &diff, &all.editor_settings);
+        self.view.show_findings(&mut self.findings, result);
+        let has_new_stacks = diff.affects_stacks() || !diff.renewed.is_empty();
+        result.stacks_changed |= has_new_stacks;
+        let has_changed = has_new_stacks || !diff.files.is_empty();
+        if has_changed {
+            self.job = JobState::Due;
+        }
+        has_changed
+    }
+
+    /// After a key press in a widely shared module, it first waits for a pause. A further key press there
+    /// stops the plans, because it outdates all of them.
+    fn plan(
+        &mut self,
+        session: &Arc<Session>,
+        all: &mut AnalysisView,
+        edited: &BTreeSet<Arc<Path>>,
+    ) -> (Snapshot, SnapshotDiff) {
+        let mut changed = edited.intersection(&self.workspace.pending_changes.files);
+        let Some(path) = changed
+            .find(|it| is_widely_shared(&self.view.snapshot, it))
+            .cloned()
+        else {
+            return self.analyzer.update(&mut self.workspace);
+        };
+        self.job = JobState::Due;
+        loop {
+            let version = all.document_versions.get(&path).copied();
+            let is_outdated = {
+                let (session, path) = (session.clone(), path.clone());
+                move || session.documents.get(&path).map(|it| it.version) != version
+            };
+            sleep(adjustable("SHARED_PLANS", TYPING_PAUSE));
+            if !is_outdated()
+                && let Some(result) = self
+                    .analyzer
+                    .try_update(&mut self.workspace, &Interrupt::when(is_outdated))
+            {
+                return result;
+            }
+            all.update_document(session, &path, [&mut self.workspace]);
+        }
+    }
+
+    pub(super) fn start_due_job(&mut self, session: &Arc<Session>, editor: &Arc<Settings>) {
+        if !matches!(self.job, JobState::Due) {
+            return;
+        }
+        let has_base = !self.awaits_base && self.view.bases.iter().next().is_some();
+        let job = Job {
+            findings: self.findings.clone(),
+            editor: editor.clone(),
+            coverage: self.view.coverage.clone(),
+            review: has_base.then(|| Review {
+                workspace: self.workspace.clone(),
+                analyzer: self.analyzer.fork(),
+                bases: self.view.bases.clone(),
+                kept_merge: self.kept_merge.clone(),
+            }),
+        };
+        self.job = JobState::Running(job.start(session.clone()));
+    }
+
+    /// Each change ends the job, so its outcomes belong to the latest snapshot.
+    pub(super) fn take_outcomes(&mut self, result: &mut AnalysisResult) {
+        while let JobState::Running(job) = &self.job
+            && let Ok(outcome) = job.outcomes.try_recv()
+        {
+            match outcome.unwrap_or_else(|panic| resume_unwind(panic)) {
+                Outcome::Checked(findings) => {
+                    self.findings = *findings;
+                    self.cache_writer.save();
+                }
+                Outcome::Reviewed(Ok(review)) => {
+                    self.review_failure = None;
+                    self.view.show_review(review, result);
+                }
+                Outcome::Reviewed(Err(panic)) if panic.is::<LostRows>() => resume_unwind(panic),
+                Outcome::Reviewed(Err(panic)) => {
+                    self.review_failure = Some(describe_failure(&Failure::from_panic(panic).0));
+                    self.view.show_review(Default::default(), result);
+                }
+                Outcome::Finished(coverage) => {
+                    self.view.coverage = coverage;
+                    self.job = JobState::Finished;
+                    result.has_stale_decorations = true;
+                }
+            }
+        }
+    }
+
+    /// The view at the end of a step. It also shows each new gap of the comparison in a message.
+    pub(super) fn finish(&mut self, session: &Session) -> WorkspaceView {
+        let view = &mut self.view;
+        view.is_compared = !self.awaits_base && matches!(self.job, JobState::Finished);
+        // States cover most of what a partial base lacks, so then the status is enough.
+        let lacks_states = view
+            .snapshot
+            .stacks
+            .iter_lazy()
+            .any(|it| it.state.is_none());
+        let failures = view
+            .bases
+            .describe_failures()
+            .chain(self.review_failure.clone());
+        let of_git = view.bases.iter().flat_map(|(_, it)| it.change.gaps.clone());
+        let of_review = view
+            .review
+            .gaps
+            .iter()
+            .map(|it| (it.message.clone(), it.hides_edits && lacks_states));
+        let gaps = failures
+            .map(|it| (it, true))
+            .chain(of_git.map(|it| (it, lacks_states)));
+        view.gaps.clear();
+        for (gap, is_urgent) in gaps.chain(of_review) {
+            if is_urgent && self.reported_gaps.insert(gap.clone()) {
+                session.notify(MessageType::WARNING, gap.clone());
+            }
+            view.gaps.push(gap);
+        }
+        view.clone()
+    }
+}

@@ -1,0 +1,145 @@
+//! Converts problems to the protocol's diagnostics.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use gantrycd_base::text::{Source, escape_control_characters};
+use gantrycd_checks::{DiagnosticText, Severity};
+use tower_lsp::ls_types as lsp;
+
+use crate::analysis::Analysis;
+use crate::analysis::draft::{check_file, is_widely_shared};
+use crate::analysis::problems::ShownProblem;
+use crate::analysis::view::AnalysisView;
+use crate::protocol::help_pages;
+use crate::session::Session;
+use crate::session::document::Document;
+use crate::session::locations::{location, range};
+
+/// If the first analysis is faster than this, the findings of a draft would only flicker.
+const QUICK_LOAD: Duration = Duration::from_millis(50);
+
+/// The diagnostics of a file.
+pub(crate) fn list(session: &Session, view: &AnalysisView, path: &Path) -> Vec<lsp::Diagnostic> {
+    let outdated = view
+        .outdated_documents
+        .get(path)
+        .and_then(|it| Some(session.documents.get(it)?.source.clone()));
+    let mut diagnostics = Vec::new();
+    for workspace in &view.workspaces {
+        let saved = outdated.as_ref().and(workspace.snapshot.source(path));
+        let source = saved
+            .and(outdated.as_ref())
+            .or(workspace.snapshot.source(path));
+        for mut shown in workspace.list_problems(path) {
+            // The findings of an outdated document come from the disk, but a client knows only its
+            // own text.
+            if let Some((saved, outdated)) = saved.zip(outdated.as_ref()) {
+                shown.move_between(saved, outdated);
+            }
+            diagnostics.push(diagnostic(session, &shown, source));
+        }
+    }
+    diagnostics
+}
+
+/// The diagnostics of a document that the analysis has not seen yet, from one of its stacks. `None` if
+/// the client should wait for the analysis.
+pub(crate) async fn list_early(
+    analysis: &Analysis,
+    path: Arc<Path>,
+) -> Option<(Document, Vec<lsp::Diagnostic>)> {
+    let shared = analysis.wait_for_draft(&path).await?;
+    shared.wait_while_loading(QUICK_LOAD).await;
+    let session = analysis.session.clone();
+    let analysed = analysis.view.borrow().clone();
+    let before = analysed.find_owner(&path).cloned();
+    let document = session.documents.get(&path)?.clone();
+    let is_loading = shared.is_loading();
+    if let Some(before) = &before {
+        if !is_loading && !is_widely_shared(&before.snapshot, &path) {
+            return None;
+        }
+        if before.snapshot.source(&path)?.is_same(&document.source) {
+            // The user may have undone an edit that is still being analysed.
+            let is_undone = *analysed.document_versions.get(&path)? != document.version;
+            return is_undone.then(|| (document, list(&session, &analysed, &path)));
+        }
+    }
+    let answer = shared.query(&analysis.session, move |draft, view| {
+        let source = draft.snapshot().source(&path)?;
+        // Without earlier findings, one caller of a module would decide about the whole file.
+        let may_check =
+            before.is_some() || is_loading && draft.first_roots().contains(path.parent()?);
+        if !may_check || !source.is_same(&document.source) {
+            return None;
+        }
+        let fresh = check_file(draft, &path, &view.editor_settings)?;
+        let shown = before
+            .as_deref()
+            .unwrap_or(&fresh)
+            .shown_after_edit(&path, &fresh)?;
+        let diagnostics = shown
+            .iter()
+            .map(|shown| diagnostic(&session, shown, Some(source)));
+        Some((document, diagnostics.collect()))
+    });
+    answer.await
+}
+
+/// A finding in a file with this text. In a state or an unreadable file, it is at the start.
+fn diagnostic(session: &Session, shown: &ShownProblem, source: Option<&Source>) -> lsp::Diagnostic {
+    let snapshot = shown.snapshot;
+    let finding = shown.finding();
+    let capabilities = session.capabilities();
+    let range = source.map(|source| range(source, shown.span, capabilities.encoding));
+    let related = finding.related.iter().filter_map(|related| {
+        Some(lsp::DiagnosticRelatedInformation {
+            location: location(session, snapshot, &related.location)?,
+            message: related.message.clone(),
+        })
+    });
+    let help_page = capabilities
+        .code_descriptions
+        .then(|| help_pages::uri(finding.code))
+        .flatten();
+    let is_unnecessary = finding.is_unnecessary && capabilities.unnecessary_tag;
+    let DiagnosticText {
+        mut lines,
+        mut details,
+    } = finding.diagnostic_text();
+    if !capabilities.related_information {
+        lines.append(&mut details);
+    }
+    // The last pass over the output does not know the stacks of a draft.
+    let prepare =
+        |line: String| escape_control_characters(&snapshot.stacks.redaction().apply(line));
+    let details = details.into_iter().filter_map(|detail| {
+        let uri = session.uri_of(&finding.location.path)?;
+        Some(lsp::DiagnosticRelatedInformation {
+            location: lsp::Location::new(uri, range.unwrap_or_default()),
+            message: prepare(detail),
+        })
+    });
+    let lines = lines.into_iter().map(prepare);
+    let related = details.chain(related);
+    lsp::Diagnostic {
+        range: range.unwrap_or_default(),
+        severity: Some(match finding.severity_in_editor() {
+            Severity::Error => lsp::DiagnosticSeverity::ERROR,
+            Severity::Warning => lsp::DiagnosticSeverity::WARNING,
+            Severity::Information => lsp::DiagnosticSeverity::INFORMATION,
+            Severity::Hint => lsp::DiagnosticSeverity::HINT,
+        }),
+        code: Some(lsp::NumberOrString::String(finding.code.into())),
+        source: Some("gantrycd".into()),
+        code_description: help_page.map(|uri| lsp::CodeDescription { href: uri.clone() }),
+        message: Vec::from_iter(lines).join("\n"),
+        tags: is_unnecessary.then(|| vec![lsp::DiagnosticTag::UNNECESSARY]),
+        related_information: capabilities.related_information.then(|| related.collect()),
+        data: finding
+            .headline()
+            .map(|headline| serde_json::json!({ "headline": snapshot.stacks.redaction().apply(headline.to_owned()) })),
+    }
+}

@@ -1,0 +1,64 @@
+//! `textDocument/hover`.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::Span;
+use gantrycd_inputs::settings::Settings;
+use gantrycd_language::eval::Location;
+use gantrycd_views::ide;
+use tower_lsp::ls_types as lsp;
+
+use super::state_hints::describe_states;
+use super::{OpenFile, Server};
+use crate::analysis::draft::has_states_of;
+
+/// The answer of a draft. `None` unless the cursor is at a value.
+pub(crate) async fn early_hover(
+    server: Arc<Server>,
+    at: lsp::TextDocumentPositionParams,
+) -> Option<lsp::Hover> {
+    let session = server.session.clone();
+    let shared = server
+        .analysis
+        .wait_for_draft(&session.path_of(&at.text_document.uri)?)
+        .await?;
+    shared.wait_for_quick_load().await;
+    let answer = shared.query(&session, move |draft, view| {
+        let file = OpenFile::new(&server, &view, &at.text_document.uri)
+            .filter(|it| has_states_of(draft, &it.path))?;
+        hover_with(&file, file.offset(at.position), ide::value_hover)
+    });
+    answer.await
+}
+
+pub(super) fn markdown(value: String) -> lsp::MarkupContent {
+    let kind = lsp::MarkupKind::Markdown;
+    lsp::MarkupContent { kind, value }
+}
+
+pub(crate) fn hover(file: &OpenFile, offset: u32) -> Option<lsp::Hover> {
+    hover_with(file, offset, ide::hover)
+}
+
+fn hover_with(
+    file: &OpenFile,
+    offset: u32,
+    find: impl Fn(&Snapshot, &Settings, &Path, u32, ide::LinkBuilder) -> Option<ide::Hover>,
+) -> Option<lsp::Hover> {
+    let link = |target: &Location| {
+        let uri = file.link(target);
+        uri.map_or(String::new(), |uri| uri.as_str().to_owned())
+    };
+    let settings = &file.view.editor_settings;
+    let hover = find(file.snapshot, settings, &file.path, offset, &link)?;
+    let mut text = file.snapshot.stacks.redaction().apply(hover.markdown);
+    if let Some(states) = describe_states(file, Span::empty_at(offset as usize)) {
+        text += &format!("\n\n{states}");
+    }
+    Some(lsp::Hover {
+        contents: lsp::HoverContents::Markup(markdown(text)),
+        range: Some(file.range(hover.span)),
+    })
+}

@@ -1,0 +1,50 @@
+//! The texts about fetches that messages, hovers and the status share.
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::{count_noun, join_briefly};
+use gantrycd_inputs::project::StackId;
+use gantrycd_network::fetch::{Obstacle, is_remote};
+use serde_json::{Value, json};
+
+use crate::protocol::uri::uri_of;
+
+pub(crate) const REPLACE_TITLE: &str = "Replace the outdated states";
+
+pub(crate) const RISK: &str =
+    "Fetching uses your login, and can run this repository's tools, as a plan does.";
+
+pub(crate) fn count_remote_stacks(snapshot: &Snapshot) -> usize {
+    let stacks = snapshot.stacks.iter_lazy();
+    stacks.filter(|stack| is_remote(stack)).count()
+}
+
+/// The stacks whose backends contradict their stored states.
+pub(crate) fn list_outdated(snapshot: &Snapshot) -> Vec<StackId> {
+    let stacks = snapshot.stacks.iter_lazy();
+    let outdated = stacks
+        .filter(|stack| stack.state.is_some() && stack.has_outdated_copy() && is_remote(stack));
+    outdated.map(|stack| stack.id).collect()
+}
+
+pub(crate) fn describe_outdated(stacks: &[StackId]) -> String {
+    format!(
+        "The stored state of {} is outdated. Its backend has an older state, another one or none. \
+         Replace it only if the backend is right.",
+        join_briefly(stacks.len(), stacks)
+    )
+}
+
+/// `None` if there is no obstacle.
+pub(crate) fn describe_obstacles(obstacles: &[(StackId, &Obstacle)]) -> Option<String> {
+    let (name, first) = obstacles.first()?;
+    Some(format!(
+        "{} cannot be kept current. An apply shows up only after your next fetch ({name}: {}).",
+        count_noun(obstacles.len(), "stack"),
+        first.reason
+    ))
+}
+
+/// The argument of `gantrycd.refresh` that fetches everything in one workspace.
+pub(crate) fn fetch_argument(snapshot: &Snapshot) -> Value {
+    json!({ "uri": uri_of(&snapshot.root), "workspaces": "all" })
+}
