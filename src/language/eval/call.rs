@@ -12,6 +12,7 @@ use super::convert::{EvalError, EvalResult, convert};
 use super::decoded_texts::{self, shared_source};
 use super::evaluate::{Evaluator, Frame};
 use super::functions::{self, Function};
+use super::known_parts::TEXT_FUNCTIONS;
 use super::opaque::{join_peers, needs_opaque_content};
 use super::types::Type;
 use super::value::{Marks, Value, ValueData};
@@ -50,7 +51,8 @@ impl Evaluator<'_> {
             return Ok(self.unsupported());
         };
         let apply = |arguments| self.call_function(name, function, arguments, span);
-        let is_explained = self.scope.is_inspection() || matches!(name, "jsonencode" | "format");
+        let is_explained = self.scope.is_inspection()
+            || TEXT_FUNCTIONS.contains(&name) && !arguments.iter().all(Value::is_wholly_known);
         let inspected = is_explained.then(|| arguments.clone());
         let result = match large_encoded_text(call, &arguments) {
             Some((name, text)) => {
@@ -76,9 +78,12 @@ impl Evaluator<'_> {
             return Ok(self.unsupported());
         }
         let result = join_peers(name, self.apply_function(function, arguments)?);
-        // The locations in a template file are of no use, but its outline is.
-        if name == "templatefile" && result.outline().is_some() {
-            return Ok(self.add_outline(result.clone(), result.outline_text(), false, span));
+        // The locations in a template file are of no use, but its pattern is.
+        if name == "templatefile"
+            && result.pieces().is_none()
+            && let Some(pattern) = result.pattern()
+        {
+            return Ok(self.add_pattern(result, pattern, false, span));
         }
         Ok(self.fill_origins(result, span))
     }

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use super::outline::Outline;
+use super::text_pattern::{GAP, TextPattern};
 use super::value::{Location, Value, ValueData};
 use crate::syntax::{Template, TemplatePart};
 
@@ -18,14 +18,18 @@ pub enum Composition {
     /// In order. Pieces of nested templates are part of this list.
     Pieces(Vec<TextPiece>),
     /// For an unknown text whose pieces need no locations.
-    Outline(Outline),
+    Pattern {
+        pattern: TextPattern,
+        /// Whether the parts that make its value sensitive are gaps too.
+        omits_secrets: bool,
+    },
 }
 
 impl Value {
     pub(super) fn pieces(&self) -> Option<&[TextPiece]> {
         match self.origin.as_ref()?.composition.as_deref()? {
             Composition::Pieces(pieces) => Some(pieces),
-            Composition::Outline(_) => None,
+            Composition::Pattern { .. } => None,
         }
     }
 }
@@ -99,6 +103,16 @@ impl TextPiece {
             _ => PieceText::UnknownValue,
         };
         vec![Self::new(text, location.clone())]
+    }
+
+    pub(super) fn from_pattern(pattern: &TextPattern, location: &Location) -> Vec<Self> {
+        let parts = pattern.as_str().split(GAP);
+        let texts =
+            parts.flat_map(|part| [PieceText::UnknownValue, PieceText::Literal(part.into())]);
+        let pieces = texts.skip(1).map(|text| Self::new(text, location.clone()));
+        pieces
+            .filter(|piece| piece.known_text() != Some(""))
+            .collect()
     }
 
     pub(super) fn new(text: PieceText, location: Location) -> Self {

@@ -13,8 +13,8 @@ use super::composition::{Branches, Composition, PieceText, TextPiece, has_branch
 use super::conditional::sensitive_mark;
 use super::convert::{EvalError, EvalResult, convert, to_bool};
 use super::evaluate::{Evaluator, ForVariables, Frame};
-use super::outline::{self, GAP};
 use super::scope::{ResolvedReference, Scope};
+use super::text_pattern::{GAP, MAX_LENGTH, TextPattern};
 use super::types::Type;
 use super::value::{Location, Marks, Value, ValueData, ValueOrigin};
 use crate::syntax::{Template, TemplatePart, parse_template};
@@ -22,7 +22,7 @@ use crate::syntax::{Template, TemplatePart, parse_template};
 /// The text that a template has produced so far.
 #[derive(Default)]
 struct TemplateText {
-    /// If it is unknown, this is its outline.
+    /// If it is unknown, this is its pattern.
     text: CompactString,
     marks: Marks,
     is_unknown: bool,
@@ -78,7 +78,7 @@ impl Evaluator<'_> {
                 ..ValueOrigin::computed(self.location(span))
             });
         } else if text.is_unknown {
-            value = self.add_outline(value, &text.text, false, span);
+            value = self.add_pattern(value, text.text.as_str().into(), false, span);
         }
         Ok(value.with_marks(text.marks))
     }
@@ -173,7 +173,13 @@ impl Evaluator<'_> {
         match &converted.data {
             ValueData::Text(part) => self.append_text(part, text),
             ValueData::Null(_) => return Err(EvalError),
-            _ => self.append_to_outline(converted.outline_text(), text),
+            _ => self.append_to_pattern(
+                converted
+                    .pattern()
+                    .unwrap_or_else(TextPattern::unknown)
+                    .as_str(),
+                text,
+            ),
         }
         if let Some(pieces) = &mut text.pieces {
             let added = TextPiece::split(converted, &self.location(span));
@@ -202,7 +208,7 @@ impl Evaluator<'_> {
 
     /// Leaves out an `if` or a `for` whose result is unknown.
     fn skip_directive(&self, span: Span, text: &mut TemplateText) {
-        self.append_to_outline(GAP, text);
+        self.append_to_pattern(TextPattern::unknown().as_str(), text);
         self.add_piece(|| PieceText::UnknownDirective, span, text);
     }
 
@@ -215,20 +221,20 @@ impl Evaluator<'_> {
         {
             text.text.push_str(part);
         } else {
-            self.append_to_outline(part, text);
+            self.append_to_pattern(part, text);
         }
     }
 
     /// Makes the text unknown.
-    fn append_to_outline(&self, part: &str, text: &mut TemplateText) {
+    fn append_to_pattern(&self, part: &str, text: &mut TemplateText) {
         self.note_possible_error();
         text.is_unknown = true;
-        if text.text.len() <= outline::MAX_LENGTH {
-            text.text.push_str(if part.len() > outline::MAX_LENGTH {
-                GAP
+        if text.text.len() <= MAX_LENGTH {
+            if part.len() > MAX_LENGTH {
+                text.text.push(GAP);
             } else {
-                part
-            });
+                text.text.push_str(part);
+            }
         }
     }
 
@@ -271,7 +277,7 @@ impl Evaluator<'_> {
         if value.is_null() {
             return Err(EvalError);
         }
-        if keeps_locations || value.outline().is_some() {
+        if keeps_locations || value.pieces().is_none() && value.pattern().is_some() {
             return Ok(value);
         }
         Ok(value.map_all(&mut |value| strip_template_origin(value, &path)))

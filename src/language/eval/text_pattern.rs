@@ -3,11 +3,11 @@
 use compact_str::CompactString;
 use serde::{Deserialize, Serialize};
 
-/// Stands for an unknown part. If a known part has this character, the pattern only matches more.
-const GAP: char = '\0';
+/// Stands for an unknown part. Unicode reserves this character for the inner use of programs.
+pub(super) const GAP: char = '\u{FDD2}';
 
 /// Patterns that contain each other could grow exponentially.
-const MAX_LENGTH: usize = 4096;
+pub(super) const MAX_LENGTH: usize = 32 * 1024;
 
 /// Known parts of a text, with gaps between them that can have any content.
 #[derive(Clone, PartialEq, Eq, Hash, Default, Debug, Serialize, Deserialize)]
@@ -43,7 +43,7 @@ impl TextPattern {
 
     pub fn make_lowercase(&mut self) {
         self.0.make_ascii_lowercase();
-        if !self.0.is_ascii() {
+        if !self.is_ascii() {
             *self = Self::unknown();
         }
     }
@@ -64,6 +64,30 @@ impl TextPattern {
         self.0.replace(GAP, "*")
     }
 
+    /// Like [`Self::to_glob`], but JSON stays valid, because a whole value becomes `null`.
+    pub fn fill_gaps(&self) -> String {
+        if !self.0.trim_start().starts_with(['{', '[']) {
+            return self.to_glob();
+        }
+        let mut filled = String::new();
+        let mut is_quoted = false;
+        let mut is_escaped = false;
+        for character in self.0.chars() {
+            if character == GAP {
+                filled.push_str(if is_quoted { "*" } else { "null" });
+            } else {
+                filled.push(character);
+            }
+            is_quoted ^= character == '"' && !is_escaped;
+            is_escaped = character == '\\' && !is_escaped;
+        }
+        filled
+    }
+
+    pub(super) fn as_str(&self) -> &str {
+        &self.0
+    }
+
     /// None of them is empty.
     pub fn known_parts(&self) -> impl Iterator<Item = &str> {
         self.0.split(GAP).filter(|part| !part.is_empty())
@@ -82,7 +106,11 @@ impl TextPattern {
     /// Whether some content of the gaps may give this text.
     pub fn may_match(&self, text: &str) -> bool {
         // Unicode normalization can merge characters of two parts.
-        !self.0.is_ascii() || !text.is_ascii() || self.find_parts(text).is_some()
+        !self.is_ascii() || !text.is_ascii() || self.find_parts(text).is_some()
+    }
+
+    fn is_ascii(&self) -> bool {
+        self.known_parts().all(str::is_ascii)
     }
 
     fn find_parts(&self, text: &str) -> Option<()> {

@@ -4,9 +4,10 @@ use std::sync::Arc;
 
 use gantrycd_base::text::Span;
 
-use super::composition::{Composition, PieceText, TextPiece};
+use super::composition::{Composition, TextPiece};
 use super::evaluate::Evaluator;
-use super::value::{Location, Value, ValueOrigin};
+use super::known_parts::find_call_pattern;
+use super::value::{Value, ValueOrigin};
 
 impl Evaluator<'_> {
     /// Adds the function as the cause, or the known parts of its text.
@@ -20,45 +21,27 @@ impl Evaluator<'_> {
         if result.is_known() {
             return result;
         }
-        if !self.scope.is_inspection() {
-            return self.outline_call(name, arguments, span, result);
-        }
         if arguments.iter().all(Value::is_wholly_known) {
-            return result.with_marks(self.scope.mark_unknown_call(name, span));
+            // Only a limit or the function itself makes such a result unknown.
+            if self.scope.is_inspection() {
+                return result.with_marks(self.scope.mark_unknown_call(name, span));
+            }
+            return result;
         }
-        let location = self.location(span);
-        if name == "format"
-            && let Some(pieces) = split_format(arguments, &location)
-        {
-            return result.with_origin(ValueOrigin {
-                composition: Some(Arc::new(Composition::Pieces(pieces))),
-                ..ValueOrigin::computed(location)
-            });
+        match find_call_pattern(name, arguments) {
+            Some(pattern) if self.scope.is_inspection() && name != "jsonencode" => {
+                let location = self.location(span);
+                let pieces = TextPiece::from_pattern(&pattern, &location);
+                result.with_origin(ValueOrigin {
+                    composition: Some(Arc::new(Composition::Pieces(pieces))),
+                    ..ValueOrigin::computed(location)
+                })
+            }
+            Some(pattern) => {
+                let omits_secrets = arguments.iter().any(|it| it.all_marks().is_sensitive());
+                self.add_pattern(result, pattern, omits_secrets, span)
+            }
+            None => result,
         }
-        result
     }
-}
-
-/// `None` if a verb has options, which can change its text or select another argument.
-pub(super) fn split_format(arguments: &[Value], location: &Location) -> Option<Vec<TextPiece>> {
-    let mut arguments = arguments.iter();
-    let mut rest = arguments.next()?.as_text()?;
-    let piece = |text| TextPiece::new(text, location.clone());
-    let mut pieces = Vec::new();
-    while let Some((before, after)) = rest.split_once('%') {
-        pieces.push(piece(PieceText::Literal(before.into())));
-        match after.get(..1)? {
-            "%" => pieces.push(piece(PieceText::Literal("%".into()))),
-            "s" | "v" => pieces.extend(TextPiece::split(arguments.next()?, location)),
-            "d" => pieces.push(piece(match arguments.next()?.as_integer() {
-                Some(number) => PieceText::Literal(number.to_string().into()),
-                None => PieceText::UnknownValue,
-            })),
-            _ => return None,
-        }
-        rest = &after[1..];
-    }
-    pieces.push(piece(PieceText::Literal(rest.into())));
-    pieces.retain(|piece| piece.known_text() != Some(""));
-    Some(pieces)
 }

@@ -42,7 +42,7 @@ pub(crate) fn is_running(_: u32) -> bool {
 mod tests {
     use std::process::Command;
 
-    use crate::*;
+    use super::*;
 
     #[test]
     fn process_runs_until_it_ends() {

@@ -6,7 +6,7 @@ use std::cell::RefCell;
 
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_language::eval::{Location, TextPattern, Value};
-use gantrycd_language::syntax::{Call, Expression, ExpressionKind, TemplatePart};
+use gantrycd_language::syntax::{Expression, ExpressionKind, TemplatePart};
 use rustc_hash::FxHashMap;
 
 use super::scope::EvaluationScope;
@@ -162,61 +162,14 @@ impl EvaluationScope<'_> {
                 let is_true = self.evaluation.evaluate_in(self, condition).as_bool()?;
                 Some(self.pattern(if is_true { then } else { otherwise }))
             }
-            ExpressionKind::Call(call) if !call.expands_last => self.call_pattern(call),
-            ExpressionKind::Attribute(..) | ExpressionKind::Index(..) if !value.is_sensitive() => {
-                let mut parts = value.outline()?.known_parts();
-                let mut pattern = TextPattern::from(parts.next()?);
-                for part in parts {
-                    pattern.push_gap();
-                    pattern.push_text(part);
-                }
-                Some(pattern)
-            }
-            _ => None,
-        }
-    }
-
-    fn call_pattern(&self, call: &Call) -> Option<TextPattern> {
-        let mut pattern = TextPattern::default();
-        match (&*call.name.text, &call.arguments[..]) {
-            ("coalesce", choices) => {
-                let choice = choices.iter().find(|choice| {
+            ExpressionKind::Call(call) if call.name.text == "coalesce" && !call.expands_last => {
+                let choice = call.arguments.iter().find(|choice| {
                     let value = self.evaluation.evaluate_in(self, choice);
                     !value.is_null() && value.as_text() != Some("")
                 });
-                self.append(choice?, &mut pattern);
+                Some(self.pattern(choice?))
             }
-            ("format", [format, values @ ..]) => {
-                let format = self
-                    .evaluation
-                    .evaluate_in(self, format)
-                    .to_visible_text()?;
-                let mut texts = format.split('%');
-                pattern.push_text(texts.next()?);
-                for (index, text) in texts.enumerate() {
-                    let Some(text) = text.strip_prefix('s') else {
-                        // Another verb may take any number of values.
-                        pattern.push_gap();
-                        break;
-                    };
-                    self.append(values.get(index)?, &mut pattern);
-                    pattern.push_text(text);
-                }
-            }
-            ("join", [separator, list]) => {
-                let ExpressionKind::Tuple(elements) = &list.kind else {
-                    return None;
-                };
-                for part in elements.iter().flat_map(|it| [separator, it]).skip(1) {
-                    self.append(part, &mut pattern);
-                }
-            }
-            ("lower", [text]) => {
-                pattern = self.pattern(text);
-                pattern.make_lowercase();
-            }
-            _ => return None,
+            _ => value.visible_pattern(),
         }
-        Some(pattern)
     }
 }

@@ -42,12 +42,16 @@ pub(super) fn find_ids_in_json(json: Json) -> Vec<FoundId> {
 }
 
 fn known_texts(value: &Value, shows_sensitive: bool) -> Json {
-    let outline = value.outline();
-    if value.is_sensitive() && !shows_sensitive && outline.is_none_or(|it| !it.omits_secrets) {
-        return Json::Null;
+    let pattern = if shows_sensitive {
+        value.pattern()
+    } else {
+        value.visible_pattern()
+    };
+    if let Some(pattern) = pattern {
+        return pattern.fill_gaps().into();
     }
-    if let Some(outline) = outline {
-        return outline.fill_gaps().into();
+    if value.is_sensitive() && !shows_sensitive {
+        return Json::Null;
     }
     let read = |part| known_texts(part, shows_sensitive);
     match (value.as_text(), value.as_integer(), value.entries()) {

@@ -93,7 +93,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
         }
         let realm_use = || resource_realm_use(snapshot, stack, configured);
         let (tag, scheme) = (configured.realm_tag(), configured.scheme);
-        let Some(mut finding) = check_tag(snapshot, tag, scheme, realm_use, findings) else {
+        let Some(mut finding) = check_tag(tag, scheme, realm_use, findings) else {
             continue;
         };
         if !is_editable(&finding.location.path) {
@@ -111,7 +111,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     for provider in &stack.provider_configs {
         let realm_use = || provider_realm_use(snapshot, stack, provider);
         let (tag, scheme) = (&provider.default_tags.realm, provider.scheme);
-        if let Some(finding) = check_tag(snapshot, tag, scheme, realm_use, findings)
+        if let Some(finding) = check_tag(tag, scheme, realm_use, findings)
             && is_editable(&finding.location.path)
         {
             findings.report(finding);
@@ -157,7 +157,7 @@ fn check_branches(snapshot: &Snapshot, stack: &Stack, findings: &mut StackFindin
             tag.origin().map(|origin| &origin.location),
             realm_use,
         )) {
-            branches::check_tag(snapshot, tag, scheme, realm_use, findings);
+            branches::check_tag(tag, scheme, realm_use, findings);
         }
     }
 }
@@ -165,7 +165,6 @@ fn check_branches(snapshot: &Snapshot, stack: &Stack, findings: &mut StackFindin
 /// The finding for a malformed realm tag that gantrycd may read. Marks the tag as harmless if
 /// gantrycd does not read it.
 fn check_tag(
-    snapshot: &Snapshot,
     tag: &Tag,
     scheme: &TagScheme,
     realm_use: impl FnOnce() -> RealmUse,
@@ -177,7 +176,7 @@ fn check_tag(
         findings.mark_harmless(origin.location.clone());
         return None;
     }
-    let realm = MalformedRealm::find(snapshot, scheme, tag.text(), origin)?;
+    let realm = MalformedRealm::find(scheme, tag.text(), origin)?;
     let realm_use = realm_use();
     if realm_use == RealmUse::Unread {
         findings.mark_harmless(origin.location.clone());
@@ -209,23 +208,12 @@ struct MalformedRealm {
 
 impl MalformedRealm {
     /// `realm` is `None` if the value is unknown.
-    fn find(
-        snapshot: &Snapshot,
-        scheme: &TagScheme,
-        realm: Option<&str>,
-        origin: &ValueOrigin,
-    ) -> Option<Self> {
+    fn find(scheme: &TagScheme, realm: Option<&str>, origin: &ValueOrigin) -> Option<Self> {
         let text = match realm {
             Some(realm) => realm.to_owned(),
             None => {
-                let refused = templates::find_refused(snapshot, scheme, &origin.location);
-                // The outline also has the values of inputs.
-                let known = origin
-                    .outline()
-                    .into_iter()
-                    .flat_map(|it| it.known_parts())
-                    .flat_map(str::chars);
-                let mut characters = refused.iter().map(|it| it.character).chain(known);
+                let pattern = origin.pattern()?;
+                let mut characters = pattern.known_parts().flat_map(str::chars);
                 characters
                     .find(|it| templates::is_refused(scheme, *it))?
                     .to_string()
@@ -259,8 +247,7 @@ pub fn describe_malformed_realm(
                 return None;
             }
             let tag = configured.realm_tag();
-            let realm =
-                MalformedRealm::find(snapshot, configured.scheme, tag.text(), tag.origin()?)?;
+            let realm = MalformedRealm::find(configured.scheme, tag.text(), tag.origin()?)?;
             Some(format!("{}: {}", realm.title, realm.error))
         })
     })

@@ -38,7 +38,6 @@ pub(super) fn list_branches(expression: &Expression) -> Vec<&Expression> {
 
 /// The finding for a branch that is a quoted text.
 pub(super) fn check_branch(
-    snapshot: &Snapshot,
     file: &ConfigFile,
     scheme: &TagScheme,
     branch: &Expression,
@@ -52,13 +51,12 @@ pub(super) fn check_branch(
         return None;
     }
     let origin = value.origin.as_ref().filter(|_| !value.is_sensitive())?;
-    let realm = MalformedRealm::find(snapshot, scheme, value.as_text(), origin)?;
+    let realm = MalformedRealm::find(scheme, value.as_text(), origin)?;
     finding(scheme, &realm, origin, RealmUse::Unknown)
 }
 
 /// Reports the other branches of a tag that a stack has evaluated.
 pub(super) fn check_tag(
-    snapshot: &Snapshot,
     tag: &Tag,
     scheme: &TagScheme,
     realm_use: RealmUse,
@@ -92,9 +90,11 @@ fn find_in_tag(snapshot: &Snapshot, tag: &Tag, scheme: &TagScheme) -> Option<Vec
                 .or_else(|| locate_local(snapshot, file, only))?;
             find_at_origin(snapshot, &origin, scheme)
         }
-        _ => Some(Vec::from_iter(branches.iter().filter_map(|branch| {
-            check_branch(snapshot, file, scheme, branch)
-        }))),
+        _ => Some(Vec::from_iter(
+            branches
+                .iter()
+                .filter_map(|branch| check_branch(file, scheme, branch)),
+        )),
     }
 }
 
@@ -133,7 +133,7 @@ fn find_at_origin(
     let branches = list_branches(choice);
     let findings = branches
         .into_iter()
-        .filter_map(|branch| check_branch(snapshot, file, scheme, branch));
+        .filter_map(|branch| check_branch(file, scheme, branch));
     // The text may also be a name, and no plan shows the harm of changing this branch.
     Some(Vec::from_iter(findings.map(|finding| Finding {
         fix_data: FixData::WithoutFix,

@@ -28,7 +28,7 @@ pub(super) fn check_file(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding>
     schemes.dedup_by_key(|it| it.realm_key);
     for scheme in schemes {
         if has_root_variables(snapshot, file) {
-            check_body(snapshot, file, scheme, &file.top_level(), &mut findings);
+            check_body(file, scheme, &file.top_level(), &mut findings);
         }
         // Other text in a Terragrunt file counts only if it reaches a unit.
         if snapshot.is_terragrunt_file(&file.path) {
@@ -39,7 +39,7 @@ pub(super) fn check_file(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding>
         blocks.dedup_by_key(|block| block.id);
         for block in blocks.iter().filter(|it| may_set_tags(snapshot, it)) {
             let body = file.parse_body_uncached(block.id);
-            check_body(snapshot, file, scheme, &body, &mut findings);
+            check_body(file, scheme, &body, &mut findings);
         }
     }
     findings
@@ -87,24 +87,15 @@ fn may_set_tags(snapshot: &Snapshot, block: &BlockHeader) -> bool {
     }
 }
 
-fn check_body(
-    snapshot: &Snapshot,
-    file: &ConfigFile,
-    scheme: &TagScheme,
-    body: &Body,
-    findings: &mut Vec<Finding>,
-) {
+fn check_body(file: &ConfigFile, scheme: &TagScheme, body: &Body, findings: &mut Vec<Finding>) {
     for attribute in &body.attributes {
         let mut maps = Vec::new();
         find_tags(scheme, &attribute.name.text, &attribute.value, &mut maps);
         find_merges(&attribute.value, false, &mut maps);
-        findings.extend(
-            maps.into_iter()
-                .flat_map(|it| check_map(snapshot, file, scheme, it)),
-        );
+        findings.extend(maps.into_iter().flat_map(|it| check_map(file, scheme, it)));
     }
     for block in &body.blocks {
-        check_body(snapshot, file, scheme, &block.body, findings);
+        check_body(file, scheme, &block.body, findings);
     }
 }
 
@@ -138,12 +129,7 @@ fn find_merges<'a>(expression: &'a Expression, is_merged: bool, calls: &mut Vec<
     }
 }
 
-fn check_map(
-    snapshot: &Snapshot,
-    file: &ConfigFile,
-    scheme: &TagScheme,
-    map: &Expression,
-) -> Vec<Finding> {
+fn check_map(file: &ConfigFile, scheme: &TagScheme, map: &Expression) -> Vec<Finding> {
     let mut findings = Vec::new();
     for branch in list_branches(map) {
         let value = constant(branch, &file.path);
@@ -153,7 +139,7 @@ fn check_map(
         if identity.is_some_and(opts_out) || value.is_sensitive() {
             continue;
         }
-        findings.extend(check_value(snapshot, scheme, &value));
+        findings.extend(check_value(scheme, &value));
         // If a key occurs twice, the last entry counts.
         let mut entries = branch.entries().iter();
         let realm = entries.rfind(|entry| {
@@ -165,13 +151,13 @@ fn check_map(
         let texts = realm
             .into_iter()
             .flat_map(|entry| list_branches(&entry.value));
-        findings.extend(texts.filter_map(|text| check_branch(snapshot, file, scheme, text)));
+        findings.extend(texts.filter_map(|text| check_branch(file, scheme, text)));
         for part in branch
             .call_of("merge")
             .iter()
             .flat_map(|call| call.arguments.iter().rev())
         {
-            findings.extend(check_map(snapshot, file, scheme, part));
+            findings.extend(check_map(file, scheme, part));
             // This part may always replace the realm of those before it.
             if !list_branches(part)
                 .iter()
@@ -189,11 +175,11 @@ fn lacks_realm(scheme: &TagScheme, map: &Value) -> bool {
         && map.entry_value(scheme.realm_key).is_none()
 }
 
-fn check_value(snapshot: &Snapshot, scheme: &TagScheme, map: &Value) -> Option<Finding> {
+fn check_value(scheme: &TagScheme, map: &Value) -> Option<Finding> {
     let realm = map
         .entry_value(scheme.realm_key)
         .filter(|realm| !realm.is_sensitive())?;
     let origin = realm.origin.as_ref()?;
-    let realm = MalformedRealm::find(snapshot, scheme, realm.as_text(), origin)?;
+    let realm = MalformedRealm::find(scheme, realm.as_text(), origin)?;
     finding(scheme, &realm, origin, RealmUse::Unknown)
 }

@@ -1,4 +1,4 @@
-//! Finds the written parts of a computed realm.
+//! Corrects the written parts of a computed realm.
 //!
 //! `"team/${var.who}"` is malformed for each value of `who`, and the fix replaces only the `/`.
 
@@ -12,27 +12,22 @@ use gantrycd_language::syntax::{Call, Expression, ExpressionKind, TemplatePart, 
 use crate::fixes::realm_fix::{computed_realm_fix, realm_tags};
 use crate::{Edit, Fix};
 
-/// Locals can refer to each other in a cycle, or double their parts in each step.
-const MAX_FOLLOWED_LOCALS: usize = 16;
-
 /// A character that each value of an expression has, but no realm.
-pub(super) struct RefusedCharacter {
-    pub(super) character: char,
+struct RefusedCharacter {
+    character: char,
     /// `None` if it is written as an escape, or in a heredoc.
     location: Option<Location>,
 }
 
 /// The refused characters of the expression at a location.
-pub(super) fn find_refused(
+fn find_refused(
     snapshot: &Snapshot,
     scheme: &TagScheme,
     location: &Location,
 ) -> Vec<RefusedCharacter> {
     let mut search = Search {
-        snapshot,
         scheme,
         is_lowercased: false,
-        followed_locals: 0,
         found: Vec::new(),
     };
     if let Some(file) = snapshot
@@ -49,11 +44,9 @@ pub(super) fn is_refused(scheme: &TagScheme, character: char) -> bool {
 }
 
 struct Search<'a> {
-    snapshot: &'a Snapshot,
     scheme: &'a TagScheme,
     /// Whether the search is in the argument of `lower`.
     is_lowercased: bool,
-    followed_locals: usize,
     found: Vec<RefusedCharacter>,
 }
 
@@ -71,10 +64,6 @@ impl Search<'_> {
             }
             ExpressionKind::Parenthesis(inner) => self.visit(file, inner),
             ExpressionKind::Call(call) => self.visit_call(file, call),
-            ExpressionKind::Attribute(source, name) if matches!(&source.kind, ExpressionKind::Variable(root) if root == "local") =>
-            {
-                self.visit_local(file, &name.text);
-            }
             _ => {}
         }
     }
@@ -120,14 +109,6 @@ impl Search<'_> {
         }
     }
 
-    fn visit_local(&mut self, file: &ConfigFile, name: &str) {
-        let local = find_module(self.snapshot, file).and_then(|module| module.local(name));
-        if let Some(local) = local.filter(|_| self.followed_locals < MAX_FOLLOWED_LOCALS) {
-            self.followed_locals += 1;
-            self.visit(local.file, &local.value);
-        }
-    }
-
     fn add(&mut self, file: &ConfigFile, text: &str, span: Span) {
         for (offset, character) in text.char_indices() {
             self.add_character(file, (text, span), offset, character);
@@ -160,18 +141,26 @@ pub(super) fn fix(snapshot: &Snapshot, scheme: &TagScheme, location: &Location) 
     let tags = realm_tags(snapshot, &location.path);
     let tags = tags.filter(|tag| tag.origin().is_some_and(|it| it.location == *location));
     let mut is_explained = !refused.is_empty();
-    for realm in tags.filter_map(|tag| tag.text()) {
+    for tag in tags {
+        let known = tag
+            .origin()
+            .and_then(|it| it.pattern())
+            .map(|it| String::from_iter(it.known_parts()));
+        let Some(realm) = tag.text().or(known.as_deref()) else {
+            continue;
+        };
         let corrected = String::from_iter(realm.chars().map(|it| correct(scheme, it)));
         // No other character helps if the realm is empty or too long.
         scheme.parse_realm(&corrected).ok()?;
         is_explained &= realm.chars().filter(|it| is_refused(scheme, *it)).count() == refused.len();
     }
     let edits = refused.iter().map(|refused| {
-        let written = refused.location.clone()?;
-        let is_inside = written.path == location.path && location.span.contains(written.span);
-        is_inside.then(|| Edit::new(written, correct(scheme, refused.character)))
+        Some(Edit::new(
+            refused.location.clone()?,
+            correct(scheme, refused.character),
+        ))
     });
-    let edits = edits.collect::<Option<Vec<_>>>().filter(|_| is_explained);
+    let edits = if is_explained { edits.collect() } else { None };
     computed_realm_fix(snapshot, scheme, location, edits)
 }
 
