@@ -45,6 +45,12 @@ const LAYERS: &[&str] = &[
     "network/git",
     "network/github_sync",
     "network/elsewhere",
+    "lsp/protocol",
+    "lsp/session",
+    "lsp/analysis",
+    "lsp/sources",
+    "lsp/publish",
+    "lsp/requests",
     "lsp",
     "cli",
 ];

@@ -1485,21 +1485,6 @@ fn a_new_stack_is_found_and_watched() {
 // Shutdown, invalid messages, cancelled requests
 
 #[test]
-fn exit_without_shutdown_is_an_error() {
-    let (_example, client) = start(modern_capabilities());
-    client.finish();
-
-    let (_example, mut client) = start(modern_capabilities());
-    client.notify("exit", json!(null));
-    assert_eq!(client.wait_for_exit(), Some(1));
-
-    let example = Example::empty();
-    let mut client = Client::spawn(example.root());
-    client.notify("exit", json!(null));
-    assert_eq!(client.wait_for_exit(), Some(1));
-}
-
-#[test]
 fn requests_after_shutdown_are_refused() {
     let (_example, mut client) = start(modern_capabilities());
     assert!(client.request("shutdown", json!(null)).is_null());

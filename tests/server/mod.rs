@@ -20,3 +20,6 @@ mod secrets;
 mod sensitive_ids;
 mod shared_module;
 mod unsaved_edits;
+#[cfg(unix)]
+mod window;
+mod without_states;

@@ -65,7 +65,7 @@ fn the_parent_directory_has_the_base_of_each_repository() {
 }
 
 #[test]
-fn findings_within_one_repository_keep_their_names_and_appear_once() {
+fn findings_within_one_repository_appear_once() {
     let parent = two_repositories();
     for name in ["a", "b"] {
         write_stack(
@@ -79,7 +79,11 @@ fn findings_within_one_repository_keep_their_names_and_appear_once() {
     let alone = list_problems(&mut start(&parent, &["shop"]));
     assert_eq!(alone.len(), 2);
     let mut client = start(&parent, &["platform", "shop"]);
-    assert_eq!(list_problems(&mut client), alone);
+    let together = list_problems(&mut client).into_iter();
+    assert_eq!(
+        Vec::from_iter(together.map(|it| it.replace(" shop/", " "))),
+        alone
+    );
 
     write_stack(&parent, "shop/c", "c", TOPIC);
     wait_for_code(&mut client, &parent, OWNER, Some("duplicate-identity"));

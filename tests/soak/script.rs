@@ -33,6 +33,18 @@ impl Script {
             watches_files: !seed.is_multiple_of(2),
             requests_diagnostics: seed.is_multiple_of(3),
         };
+        // Only this repository has a base.
+        for arguments in [
+            "init --initial-branch=main",
+            "add --all",
+            "commit --message=base",
+        ] {
+            let mut git = std::process::Command::new("git");
+            git.args(["-c", "user.name=test", "-c", "user.email=test@example.com"]);
+            crate::support::tools::run(
+                git.args(arguments.split(' ')).current_dir(disk.path("one")),
+            );
+        }
         fill_cache(&disk);
         Self {
             random: Random::new(seed),

@@ -2,6 +2,7 @@ mod advice_law;
 mod case;
 mod case_files;
 mod deployed_laws;
+mod editor_laws;
 pub mod edits;
 mod evidence_laws;
 mod filter_law;

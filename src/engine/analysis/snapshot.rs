@@ -412,7 +412,7 @@ impl Snapshot {
     }
 
     /// The resource that a block declares in a module node.
-    fn resource_id(
+    pub fn resource_id(
         &self,
         at: ModuleNodeRef,
         file: &ConfigFile,

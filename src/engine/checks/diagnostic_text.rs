@@ -8,14 +8,11 @@ use crate::finding::Audience;
 /// The second line takes further notes while it has at most this many characters.
 const LINE_WIDTH: usize = 125;
 
-/// The second line has at most this many caveats.
-const MAX_CAVEATS: usize = 3;
-
 const SEPARATOR: &str = "; ";
 
 /// The texts of a finding in an editor.
 pub struct DiagnosticText {
-    /// The title; the cause, its consequence and the caveats; the help. Only the title always exists.
+    /// The title; the cause, its consequence and one doubt; the help. Only the title always exists.
     pub lines: Vec<String>,
     /// The notes that the lines lack or shorten.
     pub details: Vec<String>,
@@ -39,11 +36,7 @@ impl Finding {
         let mut seen = HashSet::new();
         let mut full_caveats = Vec::from_iter(&self.notes);
         full_caveats.retain(|note| note.is_caveat() && seen.insert(note.short()));
-        let mut caveats = Vec::from_iter(full_caveats.iter().map(|note| note.short()));
-        // The first ones have a doubt for each victim. Those about assumed and old states come last.
-        while caveats.len() > MAX_CAVEATS {
-            caveats.remove(1);
-        }
+        let caveats = Vec::from_iter(full_caveats.first().map(|note| note.short()));
 
         let mut others = notes(Audience::All)
             .chain(notes(Audience::Editors))

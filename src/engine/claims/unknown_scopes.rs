@@ -115,14 +115,50 @@ impl ClaimIndex {
         }
         let users = self.find_name_users(&stacks);
         let collisions = stacks.into_par_iter().filter_map(|facts| {
-            largest_collision(facts, &users, |key, user| {
-                !may_be_one_stack(facts, self.facts(user.stack))
-                    && may_share((facts.id, key), (user.stack, user.scope))
-            })
+            largest_collision(
+                facts,
+                &users,
+                |_| true,
+                |key, user| {
+                    !may_be_one_stack(facts, self.facts(user.stack))
+                        && may_share((facts.id, key), (user.stack, user.scope))
+                },
+            )
         });
         let mut collisions: Vec<_> = collisions.collect();
         collisions.sort_by_key(|collision| collision.stack);
         collisions
+    }
+
+    /// The largest possible collision of each of some blocks, whatever the logins are. `declares` decides
+    /// whether a block has a resource.
+    pub fn possible_collisions_of<'b, Block: PartialEq>(
+        &self,
+        blocks: &'b [(StackId, Block)],
+        declares: impl Fn(&Block, &Address) -> bool,
+    ) -> Vec<(&'b Block, PossibleCollision<'_>)> {
+        if blocks
+            .iter()
+            .all(|(stack, _)| self.facts(*stack).unscoped_names.is_empty())
+        {
+            return Vec::new();
+        }
+        let users = self.find_name_users(&Vec::from_iter(self.all_facts()));
+        let collisions = blocks.iter().filter_map(|(stack, block)| {
+            let facts = self.facts(*stack);
+            // The workspaces of one directory share each block, so only their logins tell them apart.
+            let is_other = |_: &ScopeKey, user: &NameUser| {
+                !may_be_one_stack(facts, self.facts(user.stack))
+                    && !blocks
+                        .iter()
+                        .any(|(other, same)| *other == user.stack && same == block)
+            };
+            Some((
+                block,
+                largest_collision(facts, &users, |it| declares(block, it), is_other)?,
+            ))
+        });
+        collisions.collect()
     }
 
     fn find_name_users<'a>(&'a self, stacks: &[&'a StackFacts]) -> NameUsers<'a> {
@@ -209,10 +245,15 @@ fn scoped_slots<'a>(
 fn largest_collision<'a>(
     facts: &'a StackFacts,
     users: &NameUsers<'a>,
+    is_wanted: impl Fn(&Address) -> bool,
     may_collide: impl Fn(&ScopeKey, &NameUser) -> bool,
 ) -> Option<PossibleCollision<'a>> {
     let mut verdicts = BTreeMap::new();
-    for unscoped in &facts.unscoped_names {
+    let wanted = facts
+        .unscoped_names
+        .iter()
+        .filter(|it| is_wanted(&it.address));
+    for unscoped in wanted.clone() {
         let others = users[&unscoped.name].iter().filter(|user| {
             let verdict = verdicts.entry((&unscoped.key, **user));
             *verdict.or_insert_with(|| may_collide(&unscoped.key, user))
@@ -221,7 +262,7 @@ fn largest_collision<'a>(
     }
     verdicts.retain(|_, may_collide| *may_collide);
     let collisions = verdicts.into_keys().rev().map(|(key, user)| {
-        let names = facts.unscoped_names.iter();
+        let names = wanted.clone();
         let names =
             names.filter(|it| it.key == *key && users[&it.name].binary_search(&user).is_ok());
         let mut addresses = Vec::from_iter(names.map(|unscoped| &unscoped.address));

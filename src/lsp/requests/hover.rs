@@ -10,7 +10,7 @@ use gantrycd_language::eval::Location;
 use gantrycd_views::ide;
 use tower_lsp::ls_types as lsp;
 
-use super::state_hints::describe_states;
+use super::state_hints::{describe_states, has_other_remedy};
 use super::{OpenFile, Server};
 use crate::analysis::draft::has_states_of;
 
@@ -54,7 +54,9 @@ fn hover_with(
     let settings = &file.view.editor_settings;
     let hover = find(file.snapshot, settings, &file.path, offset, &link)?;
     let mut text = file.snapshot.stacks.redaction().apply(hover.markdown);
-    if let Some(states) = describe_states(file, Span::empty_at(offset as usize)) {
+    if !has_other_remedy(file)
+        && let Some(states) = describe_states(file, Span::empty_at(offset as usize))
+    {
         text += &format!("\n\n{states}");
     }
     Some(lsp::Hover {

@@ -6,14 +6,15 @@ use std::time::SystemTime;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::file_name;
-use gantrycd_base::text::{FETCH_ACTION, Span, count_noun, join_briefly};
+use gantrycd_base::text::{FETCH_ACTION, Span, count_noun, end_sentence, join_briefly};
 use gantrycd_checks::{Finding, format_age};
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::terragrunt::UnitGap;
-use gantrycd_network::fetch::is_remote;
+use gantrycd_network::fetch::{is_config_newer, is_remote};
 use gantrycd_plan::GapReason;
 use gantrycd_plan::LazyStack;
 use gantrycd_views::report::markdown::prose;
+use gantrycd_views::setup::{Advisor, NextStep};
 use serde_json::json;
 use tower_lsp::ls_types::Command;
 
@@ -102,25 +103,57 @@ pub(crate) fn describe_states(file: &OpenFile, span: Span) -> Option<String> {
     }
     let own = snapshot.stacks_of(config);
     lines.extend(describe_own_states(file, &own));
-    if lines.is_empty() || !file.session.is_trusted() {
+    if lines.is_empty() {
         return None;
     }
-    lines.extend(file.workspace.gaps.iter().cloned());
+    lines.splice(..0, file.workspace.gaps.iter().cloned());
     let is_outdated = list_outdated(snapshot).iter().any(|id| own.contains(id));
     let title = if is_outdated {
         REPLACE_TITLE
     } else {
         FETCH_ACTION
     };
-    lines.push(format!("Quick fix: \"{title}\""));
+    if file
+        .server
+        .fetcher
+        .may_suggest_fetch(snapshot.top_of(&file.path))
+    {
+        let last = lines.pop().map(end_sentence)?;
+        lines.push(format!("{last} Quick fix: \"{title}\""));
+    }
     Some(Vec::from_iter(lines.iter().map(|line| prose(line))).join("  \n"))
+}
+
+/// Whether no fetch can find the state of a file's stack. The hover then names the command that helps.
+pub(super) fn has_other_remedy(file: &OpenFile) -> bool {
+    let snapshot = file.snapshot;
+    let node = snapshot
+        .file(&file.path)
+        .and_then(|it| snapshot.nodes_of_file(it).first());
+    node.map(|it| snapshot.stacks.lazy(it.stack))
+        .is_some_and(|stack| {
+            let step = Advisor::quick(snapshot, Default::default()).next_step(stack);
+            stack.state.is_none()
+                && matches!(step, Some(NextStep::Import | NextStep::ImportGenerated(_)))
+        })
 }
 
 /// The reasons why the stored states of a file's stacks may lack an apply.
 fn describe_own_states(file: &OpenFile, own: &BTreeSet<StackId>) -> Vec<String> {
     let snapshot = file.snapshot;
     let mut lines = Vec::new();
-    let old = Vec::from_iter(own.intersection(&file.workspace.old_states).copied());
+    let mut old = Vec::from_iter(own.intersection(&file.workspace.old_states).copied());
+    // Only a commit that changes a stack leads to its apply.
+    let newer = file
+        .workspace
+        .bases
+        .iter()
+        .flat_map(|(_, it)| it.change.newer.keys());
+    let nodes = newer
+        .filter_map(|it| it.parent())
+        .flat_map(|it| snapshot.nodes_of_directory(it));
+    let changed = BTreeSet::from_iter(nodes.map(|it| it.stack));
+    old.retain(|id| changed.contains(id) || is_config_newer(snapshot, snapshot.stacks.lazy(*id)));
     if let Some((age, base)) =
         describe_age(snapshot, &old).zip(file.workspace.bases.find(&file.path))
     {

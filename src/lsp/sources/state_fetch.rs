@@ -83,6 +83,10 @@ impl StateFetcher {
         }
     }
 
+    pub(crate) fn may_suggest_fetch(&self, root: &Path) -> bool {
+        self.session.is_trusted() && !self.consents.is_refused(root)
+    }
+
     fn active_path(&self) -> Option<PathBuf> {
         self.session.activity.lock().1.clone()
     }

@@ -44,7 +44,7 @@ pub use status::stack_states_json;
 pub use store::write_private;
 pub use targets::{
     FetchTarget, StackFilter, TargetError, TargetSelection, WorkspaceFilter, find_target,
-    is_remote, select_targets,
+    is_config_newer, is_remote, select_targets,
 };
 /// Cancels a fetch. All programs that it has started end.
 pub use tokio_util::sync::CancellationToken as CancelToken;

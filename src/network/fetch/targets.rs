@@ -363,7 +363,7 @@ pub fn is_remote(stack: &LazyStack) -> bool {
 
 /// Whether the configuration changed after the state was cached. Also true if no state is cached,
 /// if the copy is outdated, or if an older release cached it.
-fn is_config_newer(snapshot: &Snapshot, stack: &LazyStack) -> bool {
+pub fn is_config_newer(snapshot: &Snapshot, stack: &LazyStack) -> bool {
     // compares times of files, because the clock of a network drive can differ from ours
     let modified = |path: &Path| -> Option<SystemTime> { path.metadata().ok()?.modified().ok() };
     let cached = stack.state.as_ref();

@@ -12,6 +12,7 @@ use gantrycd_inputs::config::BlockRef;
 use gantrycd_inputs::project::is_editable;
 
 use crate::report::ResourceReport;
+use crate::setup::scope_blocks::list_group_fixes;
 
 /// An action that the editor offers.
 #[derive(Debug)]
@@ -66,6 +67,13 @@ pub fn actions<'a>(
                 offer(fix, Some(finding));
             }
         }
+    }
+    if let Some(finding) = touching.clone().find(|it| it.asks_for_scope())
+        && let Some(stack) = finding.stack()
+    {
+        list_group_fixes(snapshot, stack)
+            .into_iter()
+            .for_each(|fix| offer(fix, Some(finding)));
     }
     if touching.clone().any(|finding| finding.headline().is_some()) {
         for Problem { shown: story, .. } in

@@ -1,5 +1,6 @@
 //! The hover text for a resource, a provider block, a gantrycd tag, an ignore comment or a name.
 
+mod known_parts;
 mod names;
 mod outputs;
 mod rows;
@@ -28,7 +29,7 @@ use gantrycd_plan::{OutputSource, ProviderConfig, Tag};
 use crate::report::markdown::{self, code, prose, stack_name, stack_with_noun};
 use crate::report::uses::{end_name, locate_end};
 use crate::report::{RelatedRow, block_relations_elsewhere, related_to_block, used_by_block};
-use crate::setup::{Advisor, environment_advice};
+use crate::setup::environment_advice;
 
 use super::{elsewhere, settings};
 
@@ -207,6 +208,9 @@ const COMMENT_AT_CALL: &str = "gantrycd-ls reports no duplicates for the resourc
     unless an apply destroys or renames the object. They keep their identities and dependencies, \
     because gantrycd itself reads the comment only at a resource.";
 
+/// A block without a row is evaluated for only the first callers of its module.
+const MAX_CALLERS: usize = 3;
+
 struct HoverPrinter<'a> {
     snapshot: &'a Snapshot,
     link: LinkBuilder<'a>,
@@ -313,26 +317,18 @@ impl<'a> HoverPrinter<'a> {
         if let Some(problem) = describe_malformed_realm(self.snapshot, file, block.id) {
             return Some(prose(&format!("No identity after the apply. {problem}.")));
         }
-        let stack = &self.snapshot.stacks[at.stack];
-        let name = stack_with_noun("stack", &stack.name);
-        Some(if stack.state.is_some() {
-            format!("No identity yet: the state of {name} does not have it.")
-        } else {
-            format!(
-                "No identity yet: {name} {}.",
-                self.describe_missing_state(at.stack)
-            )
-        })
-    }
-
-    /// Continues a sentence about a stack without a state, and names the next step.
-    fn describe_missing_state(&self, stack: StackId) -> String {
-        let stack = self.snapshot.stacks.lazy(stack);
-        match Advisor::quick(self.snapshot, self.states.clone()).next_step(stack) {
-            Some(step) => format!("has no state: run {}", code(step.command(stack))),
-            None if stack.is_never_applied() => "was never applied".to_owned(),
-            None => "has no state".to_owned(),
+        let mut lines = Vec::new();
+        let nodes = self.snapshot.nodes_of_file(file);
+        for node in nodes.iter().take(MAX_CALLERS) {
+            let id = self.snapshot.resource_id(*node, file, block);
+            let line = id.and_then(|id| self.describe_known_parts(node.stack, id, None));
+            lines.extend(line.map(|line| match nodes {
+                [_] => line,
+                _ => format!("In {}: {line}", stack_name(node.stack.name())),
+            }));
         }
+        lines.extend(self.describe_absence(at.stack));
+        Some(lines.join("  \n"))
     }
 
     /// `a, b of x, c of y`: only the last row of a stack names it.

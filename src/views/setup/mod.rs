@@ -22,7 +22,7 @@ mod pipelines;
 mod recommendation;
 mod remedy;
 mod repository;
-mod scope_blocks;
+pub(crate) mod scope_blocks;
 mod scopes;
 mod settings_edit;
 mod var_files;

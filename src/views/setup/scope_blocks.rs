@@ -1,14 +1,16 @@
 //! Writes `stack` blocks with placeholders for the scopes that no file shows, and tries them.
 //!
-//! The stacks of one environment get one placeholder. It is a valid label, so the blocks are safe
-//! even if the user pastes them as they are.
+//! The stacks with one bucket for their states and one environment get one placeholder. Only the user
+//! knows whether they have one account.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::{Gap, Snapshot};
-use gantrycd_base::text::Source;
-use gantrycd_checks::scope_fix::format_key;
+use gantrycd_base::text::{Source, join_briefly};
+use gantrycd_checks::Fix;
+use gantrycd_checks::scope_fix::{add_scopes, format_key};
+use gantrycd_identity::ProviderRules;
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::project::{StackId, WORKSPACE_FILE};
 use gantrycd_inputs::settings::{Settings, compile_glob};
@@ -18,16 +20,18 @@ use gantrycd_plan::{GapExtent, GapReason, LazyStack, ScopeKey};
 use super::labels::LabelIndex;
 use super::scopes::environment_words;
 
-/// One step has at most this many blocks. The next run proposes further ones.
-const MAX_BLOCKS: usize = 6;
+/// One step asks for at most this many groups. The next run proposes further ones.
+const MAX_GROUPS: usize = 6;
+
+const STORE_ARGUMENTS: [&str; 3] = ["bucket", "storage_account_name", "organization"];
 
 /// Stacks that probably share their scopes.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Environment<'a> {
     words: BTreeSet<&'a str>,
     suffix: Option<&'a str>,
-    /// A stack that has the same names as another one of its environment stands alone.
-    single_stack: Option<&'a str>,
+    /// The bucket, the storage account or the organization with their states.
+    store: Option<&'a str>,
 }
 
 struct ScopeBlock<'a> {
@@ -40,14 +44,19 @@ struct ScopeBlock<'a> {
 /// The blocks for the largest parts of a gap, and the resources that they add to the compared ones.
 /// `None` if no block makes the gap smaller.
 pub(super) fn propose_scope_blocks(snapshot: &Snapshot, gap: &Gap) -> Option<(Vec<String>, usize)> {
-    let mut groups = Vec::from_iter(group_by_environment(snapshot, gap));
+    let mut groups = BTreeMap::<_, Vec<_>>::new();
+    for stack in gap.stacks.iter().map(|id| &**snapshot.stacks.lazy(*id)) {
+        groups
+            .entry(Environment::new(stack))
+            .or_default()
+            .push(stack);
+    }
+    let mut groups = Vec::from_iter(groups);
     groups.sort_by_key(|(_, stacks)| Reverse(count_resources(stacks)));
-    let groups = groups.iter().take(MAX_BLOCKS);
-    let mut blocks = Vec::from_iter(
+    let groups = groups.iter().take(MAX_GROUPS);
+    let blocks = Vec::from_iter(
         groups.flat_map(|(environment, stacks)| write_blocks(snapshot, environment, stacks)),
     );
-    blocks.sort_by_key(|block| Reverse(block.resources));
-    blocks.truncate(MAX_BLOCKS);
 
     let settings = add_blocks(snapshot, &blocks);
     let (mut texts, mut gain) = (Vec::new(), 0);
@@ -68,27 +77,49 @@ pub(super) fn propose_scope_blocks(snapshot: &Snapshot, gap: &Gap) -> Option<(Ve
     (!texts.is_empty()).then_some((texts, gain))
 }
 
-fn group_by_environment<'a>(
-    snapshot: &'a Snapshot,
-    gap: &Gap,
-) -> BTreeMap<Environment<'a>, Vec<&'a LazyStack>> {
-    let stacks = gap.stacks.iter().map(|id| &**snapshot.stacks.lazy(*id));
-    let environments = BTreeMap::from_iter(stacks.map(|it| (it.id, Environment::new(it))));
-    let collisions = (snapshot.claims).possible_collisions(|(own, _), (other, _)| {
-        environments.get(&own) == environments.get(&other)
-    });
-    let colliding = BTreeSet::from_iter(collisions.iter().flat_map(|it| [it.stack, it.other]));
-    let mut groups = BTreeMap::<_, Vec<_>>::new();
-    for (id, mut environment) in environments {
-        if colliding.contains(&id) {
-            environment.single_stack = Some(id.name());
+/// One fix for each unknown scope of a stack, which gives its whole group one label.
+pub(crate) fn list_group_fixes(snapshot: &Snapshot, id: StackId) -> Vec<Fix> {
+    let own = snapshot.stacks.lazy(id);
+    let environment = Environment::new(own);
+    let keys = find_extent(own)
+        .into_iter()
+        .flat_map(|extent| &extent.causes);
+    let fixes = keys.filter_map(|key| {
+        let key = ScopeKey::new(key, None);
+        let repository = snapshot.of_repository(&own.root);
+        let stacks = snapshot.stacks.iter_lazy().filter(|it| {
+            it.root == own.root
+                && Environment::new(it) == environment
+                && find_extent(it).is_some()
+                && it.scopes.get(key.as_str()).is_none()
+                && own.has_same_login(&key, it, Some(&key))
+        });
+        let ids = stacks.filter_map(|it| repository.stack_id(&snapshot.name_in_repository(it)));
+        let stacks = Vec::from_iter(ids.map(|id| &**repository.stacks.lazy(id)));
+        // The finding has its own fix for two stacks.
+        if stacks.len() < 3 {
+            return None;
         }
-        groups
-            .entry(environment)
-            .or_default()
-            .push(&**snapshot.stacks.lazy(id));
-    }
-    groups
+        let labels = find_labels(&repository, environment.suffix, &stacks);
+        let value = environment.write_placeholder(key.as_str());
+        let scopes = labels
+            .iter()
+            .map(|label| (&**label, [(&key, &*value)].into()));
+        let noun = ProviderRules::for_type(key.provider())
+            .behavior
+            .scope_noun();
+        let names = join_briefly(labels.len(), &labels);
+        let title = format!(
+            "Declare one {noun} of {} for {} stacks: {names}",
+            key.as_str(),
+            stacks.len()
+        );
+        Some(Fix::new(
+            title,
+            add_scopes(snapshot, &own.root, &scopes.collect())?,
+        ))
+    });
+    fixes.collect()
 }
 
 fn write_blocks<'a>(
@@ -177,17 +208,19 @@ impl<'a> Environment<'a> {
         Self {
             words: environment_words(&stack.name),
             suffix: stack.origin.suffix(),
-            single_stack: None,
+            store: stack.backend.as_ref().and_then(|backend| {
+                STORE_ARGUMENTS
+                    .iter()
+                    .find_map(|name| backend.arguments.get(*name)?.as_ref()?.as_str())
+            }),
         }
     }
 
     /// Such as `ID_OF_PROD`. An alias often has another account, so it gets another placeholder.
     fn write_placeholder(&self, key: &str) -> String {
-        let mut parts = Vec::from_iter(self.single_stack);
-        if parts.is_empty() {
-            parts.extend(self.words.iter().filter(|word| self.suffix != Some(word)));
-            parts.extend(self.suffix);
-        }
+        let mut parts = Vec::from_iter(self.store);
+        parts.extend(self.words.iter().filter(|word| self.suffix != Some(word)));
+        parts.extend(self.suffix);
         parts.extend(key.split_once('.').map(|(_, alias)| alias));
         if parts.is_empty() {
             return "ID".to_owned();

@@ -71,16 +71,16 @@ fn declare_stacks(case: &Case, fixture: &Fixture, snapshot: &Snapshot) {
 }
 
 /// A case with states and an edit.
-struct Edit {
-    fixture: Fixture,
-    older: OlderFiles,
+pub(super) struct Edit {
+    pub fixture: Fixture,
+    pub older: OlderFiles,
 }
 
 /// An owner, and a stack that its apply harms.
 type Pair = (StackId, StackId);
 
 impl Edit {
-    fn new(case: &Case) -> Option<Self> {
+    pub fn new(case: &Case) -> Option<Self> {
         let fixture = case.write_without_plans();
         let snapshot = fixture.snapshot();
         let older = find_older_files(case, &fixture, &snapshot);
@@ -91,7 +91,7 @@ impl Edit {
         Some(Self { fixture, older })
     }
 
-    fn without_states(self) -> Self {
+    pub fn without_states(self) -> Self {
         for path in list_files(&self.fixture.path("")) {
             if is_state(&path) {
                 fs::remove_file(path).unwrap();

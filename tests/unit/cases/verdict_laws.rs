@@ -4,7 +4,8 @@ use std::time::Duration;
 use std::{fs, thread};
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_checks::{Check, Finding, Findings, join_findings};
+use gantrycd_checks::{Check, Finding, Findings};
+use gantrycd_fixture::join_findings;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_network::fetch::import_state;
 

@@ -24,15 +24,15 @@ pub(crate) struct Edits {
 }
 
 impl Edits {
-    /// Forgets the files that were saved. Their text is the same, but a finding at a deleted block may
-    /// move, so such a file counts as changed.
+    /// Forgets the files that were saved. Their text is the same, but a finding at a deleted or typed
+    /// block may move, so such a file counts as changed.
     pub(crate) fn drop_saved_files(&mut self, workspace: &mut Workspace) {
         for (path, edited) in self.unsaved.0.clone() {
             if workspace.has_unsaved_edit(&path) {
                 continue;
             }
             self.unsaved.0.remove(&path);
-            if edited.has_deleted_blocks() {
+            if edited.has_deleted_blocks() || self.since_base.is_none() {
                 workspace.pending_changes.files.insert(path);
             }
         }
@@ -155,6 +155,28 @@ impl Snapshot {
         let body = file.source().slice(block.header.end..block.span.end);
         let mut versions = self.edits.all().filter_map(|it| it.0.get(&file.path));
         versions.any(|edited| edited.deleted_body(&old_header) == Some(body))
+    }
+
+    /// Whether the user of an editor has written the text or the argument at a location.
+    pub fn is_typed(&self, location: &Location) -> bool {
+        let edited = self
+            .edits
+            .since_base
+            .as_ref()
+            .unwrap_or(&self.edits.unsaved)
+            .0
+            .get(&location.path);
+        edited.is_some_and(|it| it.locate_edit(location).is_some())
+    }
+
+    /// The files in which that can be true.
+    pub fn typed_files(&self) -> impl Iterator<Item = &Arc<ConfigFile>> {
+        let edited = self
+            .edits
+            .since_base
+            .as_ref()
+            .unwrap_or(&self.edits.unsaved);
+        edited.0.keys().filter_map(|path| self.file(path))
     }
 
     /// Whether the user of an editor has deleted a block in a directory.

@@ -73,7 +73,7 @@ pub enum FixKind {
 
 impl Fix {
     /// A fix that is not [safe](Self::is_safe).
-    pub(super) fn new(title: impl Into<String>, edits: Vec<Edit>) -> Self {
+    pub fn new(title: impl Into<String>, edits: Vec<Edit>) -> Self {
         Self {
             title: title.into(),
             edits,

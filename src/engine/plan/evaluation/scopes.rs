@@ -18,8 +18,8 @@ use crate::model::{Endpoint, EndpointProof, ProviderLogin, ScopeKey, ShownScope}
 use super::{BlockInstance, Evaluation, Evaluations, InstanceId, PlacedProvider, ServingBlock};
 
 impl Evaluation<'_> {
-    /// The key of a configuration and its setting. No key names a block of a called module, because
-    /// each call can give it another scope.
+    /// The key of a configuration and its setting. No key names a block of a called module that has
+    /// its own login, because each call can give it another scope.
     pub(super) fn find_scope_setting(
         &self,
         rules: &ProviderRules,
@@ -31,6 +31,9 @@ impl Evaluation<'_> {
                 let alias = self.argument(it, "alias").to_visible_text();
                 (provider_name(it.block), alias)
             }
+            ServingBlock::Known(it) if self.has_login_of_stack(rules, it) => {
+                (provider_name(it.block), None)
+            }
             ServingBlock::Implicit => (source.rsplit('/').next().unwrap_or_default(), None),
             ServingBlock::Known(_) | ServingBlock::Unknown => return (None, None),
         };
@@ -41,6 +44,32 @@ impl Evaluation<'_> {
             .find_map(|key| self.stack.scopes.get(key.as_str()));
         let [.., usual] = keys;
         (Some(usual), setting.cloned())
+    }
+
+    /// Whether a block of a called module and the default configuration both leave the scope to the
+    /// environment.
+    fn has_login_of_stack(&self, rules: &ProviderRules, block: &BlockInstance) -> bool {
+        let is_inherited = |it: &BlockInstance| {
+            it.block.is_complete()
+                && rules
+                    .behavior
+                    .login_arguments()
+                    .iter()
+                    .all(|name| self.login(it, name).is_none())
+                && !it
+                    .block
+                    .attribute_names()
+                    .iter()
+                    .any(|name| rules.behavior.is_scope_argument(name))
+        };
+        let default = ProviderRef::from_name(provider_name(block.block));
+        rules.endpoint().is_none()
+            && is_inherited(block)
+            && match self.serving_block(InstanceId::ROOT, Some(&default)) {
+                ServingBlock::Known(root) => is_inherited(&root),
+                ServingBlock::Implicit => true,
+                ServingBlock::Unknown => false,
+            }
     }
 
     /// A part of the placement, also from the settings.

@@ -7,7 +7,9 @@ use std::sync::Arc;
 
 use gantrycd_base::files::{file_name, relative};
 
+use crate::config::is_test_file;
 use crate::config::{MissingFiles, Module};
+use crate::project::{BACKEND_RECORD, is_module_file};
 
 use super::declared_workspaces::find_labelled;
 use super::discover::called_directories;
@@ -22,6 +24,8 @@ pub(super) const EXAMPLE_DIRECTORIES: [&str; 3] = ["example", "examples", "testd
 #[derive(PartialEq)]
 pub struct RootEvidence {
     has_backend: bool,
+    /// As in `backend "s3" {}`, which modules keep from old versions of Terragrunt.
+    has_empty_backend: bool,
     has_provider: bool,
     configures_provider: bool,
     /// Whether it has a `resource`, `data` or `module` block, or one such as `import`. A folder of
@@ -39,6 +43,9 @@ impl RootEvidence {
         Self {
             has_standard_files: has_file("variables.tf") && has_file("outputs.tf"),
             has_backend: module.backend().is_some(),
+            has_empty_backend: module
+                .backend()
+                .is_some_and(|it| it.config.arguments.is_empty() && it.config.takes_files()),
             has_provider: !module.providers().is_empty(),
             configures_provider: module.configures_provider(),
             has_resources: !module.resources().is_empty()
@@ -106,7 +113,9 @@ impl<'a> RootModules<'a> {
         let evidence = RootEvidence::new(module);
         // A lock file alone proves nothing, because users also run `init` in modules.
         let is_locked = listing.locked_directories.contains(&*module.directory);
-        if evidence.has_backend || evidence.has_provider && is_locked {
+        let is_leftover =
+            evidence.has_empty_backend && self.is_called(module) && !self.has_stack_files(module);
+        if evidence.has_backend && !is_leftover || evidence.has_provider && is_locked {
             return true;
         }
         let name = relative(root, &module.directory);
@@ -114,7 +123,7 @@ impl<'a> RootModules<'a> {
         let mut has_glob = false;
         for layer in blocks.layers() {
             if let Some(block) = layer.find(&[&name]) {
-                if block.label == layer.local_name(&name) {
+                if is_leftover || block.label == layer.local_name(&name) {
                     return true;
                 }
                 // A glob that completes the backends of others says nothing about a directory without one.
@@ -136,6 +145,17 @@ impl<'a> RootModules<'a> {
         blocks.has_scopes_for(&name)
             || !find_labelled(self.workspace, &module.directory).is_empty()
             || may_be_applied && evidence.has_resources && !self.is_called(module)
+    }
+
+    /// Whether `init` has configured a backend in its directory, or a file there may complete one.
+    fn has_stack_files(&self, module: &Module) -> bool {
+        let following = self
+            .workspace
+            .config_files
+            .range(module.directory.clone()..);
+        let mut below = following.take_while(|(path, _)| path.starts_with(&module.directory));
+        below.any(|(path, _)| !is_module_file(path) && !is_test_file(file_name(path)))
+            || module.directory.join(BACKEND_RECORD).exists()
     }
 
     fn matches_backend(&self, label: &str) -> bool {

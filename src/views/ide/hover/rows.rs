@@ -27,16 +27,7 @@ impl HoverPrinter<'_> {
         let name = stack_with_noun("stack", &stack.name);
         let mut lines = Vec::new();
         match report.recorded {
-            IdentityStatus::NotInState if stack.state.is_none() => {
-                lines.push(format!(
-                    "{} {}",
-                    capitalize(&name),
-                    self.describe_missing_state(at.stack)
-                ));
-            }
-            IdentityStatus::NotInState => {
-                lines.push(format!("Not in the state of {name} yet"));
-            }
+            IdentityStatus::NotInState => {}
             IdentityStatus::Claims(identity) | IdentityStatus::Reads(identity) => {
                 let is_reader = matches!(report.recorded, IdentityStatus::Reads(_));
                 let title = if is_reader { "Reads" } else { "Identity" };
@@ -54,7 +45,7 @@ impl HoverPrinter<'_> {
                 .describe_replacement(Markup::Markdown)
                 .map(|it| capitalize(&it)),
         );
-        let planned = report.describe_planned(Markup::Markdown);
+        let planned = self.describe_planned(&report);
         lines.extend(planned.map(|it| capitalize(&it)));
         lines.extend(self.endpoint_line(at.stack, self.snapshot.planned_address(at)));
         lines.extend(self.related_lines(&[at]));
@@ -62,8 +53,28 @@ impl HoverPrinter<'_> {
         if record.is_some() {
             let state = describe_state(stack, Some(&self.states));
             lines.push(format!("Recorded in the state of {name}{state}"));
+        } else {
+            lines.extend(self.describe_absence(at.stack));
         }
         lines.join("  \n")
+    }
+
+    fn describe_planned(&self, report: &ResourceReport) -> Option<String> {
+        if matches!(
+            (report.recorded, report.planned),
+            (
+                IdentityStatus::NotInState,
+                None | Some(IdentityStatus::UnknownId)
+            )
+        ) && let Some(id) = self.snapshot.row(report.row).resource_id
+        {
+            return self.describe_known_parts(
+                report.row.stack,
+                id,
+                Some(self.snapshot.address(report.row)),
+            );
+        }
+        report.describe_planned(Markup::Markdown)
     }
 
     pub(super) fn endpoint_line(&self, stack: StackId, address: &Address) -> Option<String> {
@@ -163,7 +174,7 @@ impl HoverPrinter<'_> {
             }
             let mut lines = vec![name, report.recorded.describe(Markup::Markdown)];
             lines.extend(report.describe_replacement(Markup::Markdown));
-            lines.extend(report.describe_planned(Markup::Markdown));
+            lines.extend(self.describe_planned(&report));
             if names_claimants {
                 let mut others = related_rows(self.snapshot, &[*row]);
                 others.retain(is_claimant);

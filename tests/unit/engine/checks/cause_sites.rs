@@ -2,8 +2,10 @@
 
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_base::text::Source;
-use gantrycd_checks::{Findings, Severity, join_findings, joined_harms};
+use gantrycd_checks::{Findings, Severity};
+use gantrycd_checks::{Medium, Problem};
 use gantrycd_fixture::Fixture;
+use gantrycd_fixture::join_findings;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_views::ide;
 
@@ -425,9 +427,17 @@ fn a_call_shows_nothing_if_its_module_gives_another_name() {
         "{shown:?}"
     );
     let files = findings.by_file().files();
-    let counted = files.flat_map(|(path, _)| joined_harms(&snapshot, findings.by_file(), path));
+    let counted = files
+        .flat_map(|(path, _)| {
+            Problem::list(
+                &snapshot,
+                findings.by_file().with_relocated(path),
+                Medium::Editor,
+            )
+        })
+        .filter(|it| it.counted_harm().is_some());
     assert_eq!(
-        Vec::from_iter(counted.map(|it| it.severity)),
+        Vec::from_iter(counted.map(|it| it.shown.severity)),
         [Severity::Error]
     );
 }

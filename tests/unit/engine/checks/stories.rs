@@ -1,8 +1,9 @@
 //! An editor shows all harm of one edit as one finding.
 
 use gantrycd_checks as checks;
-use gantrycd_checks::{Findings, Severity, join_findings};
+use gantrycd_checks::{Findings, Severity};
 use gantrycd_fixture::Fixture;
+use gantrycd_fixture::join_findings;
 use gantrycd_inputs::settings::Settings;
 
 const ARN: &str = "arn:aws:ec2:eu-west-1:111122223333";

@@ -1,6 +1,5 @@
 //! The hover, the lenses, the references and the tree show the links of blocks without a state.
 
-use gantrycd_checks::Findings;
 use gantrycd_fixture as fixture;
 use gantrycd_fixture::Fixture;
 use gantrycd_views::ide::tree::{TreeNode, children};
@@ -90,12 +89,9 @@ fn a_lens_and_the_references_lead_to_the_user() {
 #[test]
 fn the_tree_lists_the_links_of_a_stack() {
     let snapshot = Fixture::new(&STACKS.replace("ACCOUNT", SAME)).snapshot();
-    let findings = Findings::new(&snapshot, &Default::default());
     let (mut node, mut lines) = (Some(TreeNode::Stack("a".into())), Vec::new());
     while let Some(parent) = node {
-        let line = children(&snapshot, findings.by_file(), Some(&parent))
-            .pop()
-            .unwrap();
+        let line = children(&snapshot, &[], Some(&parent)).pop().unwrap();
         lines.push(format!("{}: {}", line.label, line.description));
         node = line.node;
     }

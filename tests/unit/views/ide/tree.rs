@@ -3,7 +3,6 @@
 use std::fmt::Write as _;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_checks::FindingsByFile;
 use gantrycd_fixture::Fixture;
 use gantrycd_views::ide::tree::{PAGE_SIZE, TreeLine, TreeNode};
 
@@ -388,5 +387,5 @@ fn the_list_of_stacks_plans_no_cached_stack() {
 
 /// The children of a node, if the workspace has no findings.
 fn children(snapshot: &Snapshot, node: Option<&TreeNode>) -> Vec<TreeLine> {
-    gantrycd_views::ide::tree::children(snapshot, &FindingsByFile::default(), node)
+    gantrycd_views::ide::tree::children(snapshot, &[], node)
 }

@@ -5,6 +5,7 @@ use std::cell::LazyCell;
 use gantrycd_analysis::Snapshot;
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::project::StackDefinition;
+use gantrycd_inputs::settings::compile_glob;
 use gantrycd_inputs::settings::{Settings, StackSettings};
 use gantrycd_language::eval::Location;
 
@@ -32,6 +33,13 @@ fn check_file(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding> {
         if block.workspaces.is_none() && snapshot.stack_id(&block.label).is_some() {
             return None;
         }
+        let mut written = file.blocks().filter(|it| it.keyword == "stack");
+        let header = written.find(|it| it.label() == Some(&block.label))?.header;
+        if let Some(finding) =
+            check_depth(snapshot, settings, Location::new(&file.path, header), block)
+        {
+            return Some(finding);
+        }
         let stacks = snapshot.stacks.iter_lazy();
         let mut reached = stacks.filter(|it| reaches(settings, block, it)).peekable();
         if reached.peek().is_some() {
@@ -39,8 +47,6 @@ fn check_file(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding> {
             let is_ignored = has_list && !reached.any(|it| it.is_declared);
             return is_ignored.then(|| report_list(file, block))?;
         }
-        let mut written = file.blocks().filter(|it| it.keyword == "stack");
-        let header = written.find(|it| it.label() == Some(&block.label))?.header;
         // A label that matches no directory is an error already.
         let has_error = problems
             .iter()
@@ -48,6 +54,28 @@ fn check_file(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding> {
         (!has_error).then(|| report_block(Location::new(&file.path, header), block))
     });
     findings.collect()
+}
+
+/// Beside other characters, `**` is only a `*`.
+fn check_depth(
+    snapshot: &Snapshot,
+    settings: &Settings,
+    header: Location,
+    block: &StackSettings,
+) -> Option<Finding> {
+    let (directories, suffix) = block.label.split_once("**@")?;
+    let label = format!("{directories}**/*@{suffix}");
+    let deep = compile_glob(&label).ok()?;
+    let mut names = snapshot
+        .stacks
+        .iter_lazy()
+        .map(|it| settings.stack.local_name(&it.name));
+    let missed = names.find(|name| deep.is_match(&**name) && !block.matches(name))?;
+    let finding = CHECK
+        .finding(header, format!("This block does not cover {missed}"))
+        .with_label("before `@`, `**` stands for only one directory")
+        .with_help(format!("to cover all directories below, write \"{label}\""));
+    Some(finding.with_severity(Severity::Information))
 }
 
 fn reaches(settings: &Settings, block: &StackSettings, stack: &StackDefinition) -> bool {

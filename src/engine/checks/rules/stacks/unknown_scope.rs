@@ -37,6 +37,8 @@
 //! }
 //! ```
 
+mod typed_blocks;
+
 use std::collections::BTreeSet;
 
 use gantrycd_analysis::{Snapshot, list_set_scopes};
@@ -53,6 +55,7 @@ use gantrycd_plan::ScopeKey;
 use crate::fixes::scope_fix::{NewScopes, add_scopes, format_key};
 use crate::outdated_copies::awaits_fetch;
 use crate::{Check, CheckScope, Finding, Fix, Severity, no_fixes};
+use typed_blocks::TypedBlock;
 
 pub(crate) const CHECK: Check = Check {
     code: "unknown-scope",
@@ -67,19 +70,39 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
         has_same_login(snapshot, own, other)
     };
     let collisions = snapshot.claims.possible_collisions(may_share);
+    let blocks = TypedBlock::list(snapshot);
+    let mut typed = snapshot
+        .claims
+        .possible_collisions_of(&blocks, TypedBlock::declares);
+    typed.dedup_by(|a, b| a.0 == b.0);
     let taken = list_set_scopes(snapshot);
-    let wordings = collisions.iter().map(|collision| ScopeWording {
-        snapshot,
-        collision,
-        behavior: ProviderRules::for_type(collision.key.provider()).behavior,
-        taken: &taken,
-    });
-    let findings = wordings.filter_map(|wording| {
-        let mut finding = wording.finding()?;
-        finding.problem_id = Some(identify_problem(wording.collision, &collisions));
+    let describe = |collision| {
+        let mut finding = ScopeWording::new(snapshot, collision, &taken).finding()?;
+        finding.problem_id = Some(identify_problem(collision, &collisions));
         Some(finding)
-    });
-    findings.collect()
+    };
+    let mut findings = Vec::new();
+    for (block, collision) in &typed {
+        findings.extend(describe(collision).map(|it| Finding {
+            edit: Some(block.header.clone()),
+            ..it
+        }));
+    }
+    for collision in &collisions {
+        let own = typed.iter().filter(|(_, it)| it.stack == collision.stack);
+        let is_shown = |address| own.clone().any(|(_, it)| it.addresses.contains(address));
+        if !collision.addresses.iter().all(is_shown) {
+            findings.extend(describe(collision));
+        }
+    }
+    findings
+}
+
+impl Finding {
+    /// Whether the setting `scopes` for its stack would decide it.
+    pub fn asks_for_scope(&self) -> bool {
+        self.code == CHECK.code
+    }
 }
 
 /// Equal for both ends of a collision, and for further copies of the same resources. `all` is sorted by
@@ -115,7 +138,20 @@ struct ScopeWording<'a> {
     taken: &'a BTreeSet<&'a str>,
 }
 
-impl ScopeWording<'_> {
+impl<'a> ScopeWording<'a> {
+    fn new(
+        snapshot: &'a Snapshot,
+        collision: &'a PossibleCollision,
+        taken: &'a BTreeSet<&str>,
+    ) -> Self {
+        Self {
+            snapshot,
+            collision,
+            behavior: ProviderRules::for_type(collision.key.provider()).behavior,
+            taken,
+        }
+    }
+
     fn finding(&self) -> Option<Finding> {
         let PossibleCollision {
             stack,
@@ -123,7 +159,8 @@ impl ScopeWording<'_> {
             addresses,
             ..
         } = self.collision;
-        let (noun, count) = (self.behavior.scope_noun(), addresses.len());
+        let noun = self.behavior.scope_noun();
+        let count = addresses.len();
         let resources = count_noun(count, "new resource");
         let comparison = if count == 1 {
             "has the same name as a resource"

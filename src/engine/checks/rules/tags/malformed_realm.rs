@@ -157,7 +157,7 @@ fn check_branches(snapshot: &Snapshot, stack: &Stack, findings: &mut StackFindin
             tag.origin().map(|origin| &origin.location),
             realm_use,
         )) {
-            branches::check_tag(tag, scheme, realm_use, findings);
+            branches::check_tag(snapshot, tag, scheme, realm_use, findings);
         }
     }
 }

@@ -2,10 +2,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use gantrycd_analysis::Interrupt;
 use gantrycd_analysis::{Analyzer, Draft};
 use gantrycd_base::text::Source;
 use gantrycd_fixture::Fixture;
 use gantrycd_identity::IdentityRegistry;
+use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::project::Workspace;
 use gantrycd_views::ide;
 
@@ -39,14 +41,12 @@ fn a_partial_snapshot_has_only_final_results() {
     assert!(!workspace.is_loaded());
     let mut draft = Draft::new(workspace, &Analyzer::default());
     draft.update();
-    let snapshot = draft.plan_first_roots();
+    let snapshot = draft.plan_only([StackId::new("b")].into());
     let names: Vec<_> = snapshot.stacks.plan_all().map(|it| &*it.name).collect();
     assert_eq!(names, ["b"]);
     assert_eq!(snapshot.duplicates().count(), 0);
-    let files = snapshot.editable_files();
-    let files: Vec<_> = files.map(|it| snapshot.relative(&it.path)).collect();
     // Stacks that are not loaded yet may use the module.
-    assert_eq!(files, [Box::<str>::from("b/main.tf")]);
+    assert_eq!(draft.first_roots(), [&*fixture.path("b")].into());
 
     // Edits count while states are loaded.
     let text = "data \"aws_sqs_queue\" \"q\" {}\n";
@@ -54,7 +54,7 @@ fn a_partial_snapshot_has_only_final_results() {
     draft.workspace.open_document(&path, Source::new(text));
     draft.update();
     assert!(
-        draft.plan_first_roots().stacks[0].rows[0]
+        draft.plan_only([StackId::new("b")].into()).stacks[0].rows[0]
             .planned_claim()
             .is_none()
     );
@@ -105,10 +105,12 @@ fn a_stopped_update_loses_no_change() {
     let after_one_stack = move || has_begun.swap(true, Ordering::SeqCst);
     assert!(
         analyzer
-            .try_update(&mut workspace, after_one_stack)
+            .try_update(&mut workspace, &Interrupt::when(after_one_stack))
             .is_none()
     );
-    let (_, diff) = analyzer.try_update(&mut workspace, || false).unwrap();
+    let (_, diff) = analyzer
+        .try_update(&mut workspace, &Interrupt::default())
+        .unwrap();
     assert_eq!((diff.files.len(), diff.stacks.len()), (1, 2));
     assert!(!diff.stack_list_changed);
 }

@@ -57,6 +57,7 @@ pub(super) fn check_branch(
 
 /// Reports the other branches of a tag that a stack has evaluated.
 pub(super) fn check_tag(
+    snapshot: &Snapshot,
     tag: &Tag,
     scheme: &TagScheme,
     realm_use: RealmUse,

@@ -1,0 +1,175 @@
+//! What the configuration shows of an object whose identity is unknown.
+
+use std::cell::RefCell;
+use std::sync::Arc;
+
+use gantrycd_identity::stand_in::UNKNOWN_PART;
+use gantrycd_identity::{Address, IdSource, Mode, PlacementPart, ResourceType};
+use gantrycd_inputs::project::ResourceId;
+use gantrycd_language::eval::TextPattern;
+
+use super::object_names::name_argument;
+use super::with_evaluations;
+use crate::evaluation::{BlockInstance, BlockInstances, Evaluation, Repetition};
+use crate::{Stack, gets_identity};
+
+/// Of the instances of a block, only the first ones are evaluated.
+const MAX_INSTANCES: usize = 16;
+
+pub struct KnownParts {
+    /// The distinct names of its instances that have a known part.
+    pub names: Vec<TextPattern>,
+    /// Whether a name needs the default of a variable, which the user can override.
+    pub uses_default: bool,
+    pub region: Option<Arc<str>>,
+    pub missing: MissingPart,
+}
+
+pub enum MissingPart {
+    /// The provider gives this type no identity.
+    Identity,
+    /// The id does not follow from the arguments.
+    RecordedId,
+    Arguments,
+    /// Has the nouns for its unknown parts, such as `account`.
+    Placement(Vec<&'static str>),
+}
+
+/// Describes one instance of a block, or else all.
+pub fn find_known_parts(
+    stack: &Stack,
+    id: ResourceId,
+    only: Option<&Address>,
+) -> Option<KnownParts> {
+    with_evaluations(stack, |evaluations| {
+        let evaluation = evaluations.with_defaults;
+        let instances = list_instances(evaluation, stack, id, only);
+        let names = list_names(evaluation, &instances);
+        let certain = list_instances(evaluations.without_defaults, stack, id, only);
+        let (region, missing) = find_placement(evaluation, stack, &instances[0])
+            .unwrap_or((None, MissingPart::Arguments));
+        KnownParts {
+            uses_default: names != list_names(evaluations.without_defaults, &certain),
+            names,
+            region,
+            missing,
+        }
+    })
+}
+
+/// If the instances are unknown, or there is none, one stands for any.
+fn list_instances<'a>(
+    evaluation: &Evaluation<'a>,
+    stack: &'a Stack,
+    id: ResourceId,
+    only: Option<&Address>,
+) -> Vec<BlockInstance<'a>> {
+    if let Some(instance) = only.and_then(|it| evaluation.resource_at(it)) {
+        return vec![instance];
+    }
+    let block = stack.resource(id);
+    let mut instances = Vec::new();
+    let modules = evaluation
+        .module_instances(id.module_node)
+        .unwrap_or_default();
+    for &(module_instance, _) in modules.iter().take(MAX_INSTANCES) {
+        if let BlockInstances::Known(known) = evaluation.block_instances(module_instance, block) {
+            let repetitions = known
+                .all
+                .iter()
+                .take(MAX_INSTANCES - instances.len())
+                .cloned();
+            instances.extend(repetitions.map(|repetition| BlockInstance {
+                block,
+                module_instance,
+                repetition,
+            }));
+        }
+    }
+    if instances.is_empty() {
+        let module_instance = evaluation.any_instance(id.module_node);
+        instances.push(BlockInstance {
+            block,
+            module_instance,
+            repetition: Repetition::Unknown,
+        });
+    }
+    instances
+}
+
+fn list_names(evaluation: &Evaluation, instances: &[BlockInstance]) -> Vec<TextPattern> {
+    let mut names = Vec::new();
+    for instance in instances {
+        if let Some((argument, _)) = name_argument(evaluation, instance)
+            && let Some(name) = evaluation.argument_pattern(instance, &argument)
+            && name.has_text()
+            && !names.contains(&name)
+        {
+            names.push(name);
+        }
+    }
+    names
+}
+
+/// The region in its id, and the part that the id lacks.
+fn find_placement(
+    evaluation: &Evaluation,
+    stack: &Stack,
+    instance: &BlockInstance,
+) -> Option<(Option<Arc<str>>, MissingPart)> {
+    let resource_type = instance.block.base().block().label()?;
+    let provider = evaluation.placed_provider(instance)?;
+    if matches!(
+        IdSource::for_type(resource_type, Mode::Managed),
+        IdSource::Attributes(_)
+    ) && !gets_identity(stack, resource_type, &provider.source)
+    {
+        return Some((None, MissingPart::Identity));
+    }
+    if !ResourceType::find(resource_type).has_predictable_id() {
+        return Some((None, MissingPart::RecordedId));
+    }
+    let behavior = provider.rules.behavior;
+    let find = |part| match behavior
+        .placement_argument(part)
+        .map(|it| evaluation.argument(instance, it))
+    {
+        Some(own) if !own.is_null() => own.to_visible_text(),
+        _ => evaluation.placement(&provider, part),
+    };
+    let needed = RefCell::new(Vec::new());
+    let id = behavior.predict_id(
+        resource_type,
+        &|name| evaluation.argument(instance, name),
+        &|part| {
+            needed.borrow_mut().push(part);
+            match part {
+                // The tables have alternatives for these.
+                PlacementPart::Partition | PlacementPart::Declared => find(part),
+                _ => find(part).or(Some(UNKNOWN_PART.into())),
+            }
+        },
+    );
+    let needed = needed.into_inner();
+    let mut nouns = Vec::new();
+    for (part, noun) in [
+        (PlacementPart::Account, behavior.scope_noun()),
+        (PlacementPart::Region, "region"),
+        (PlacementPart::Zone, "zone"),
+    ] {
+        if needed.contains(&part) && find(part).is_none() {
+            nouns.push(noun);
+        }
+    }
+    let region = if needed.contains(&PlacementPart::Region) {
+        find(PlacementPart::Region)
+    } else {
+        None
+    };
+    let missing = if id.is_none() || nouns.is_empty() {
+        MissingPart::Arguments
+    } else {
+        MissingPart::Placement(nouns)
+    };
+    Some((region, missing))
+}
