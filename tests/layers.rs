@@ -130,7 +130,10 @@ impl SourceFile {
                         name => path.push(name.split(' ').next().unwrap()),
                     }
                 }
-                items.push(path.join("/"));
+                // `pub(crate)` and the start of a list name no item.
+                if found.as_str().contains("::") && !part.ends_with('{') {
+                    items.push(path.join("/"));
+                }
                 match part.chars().last() {
                     Some('{') => open_braces.push(path.len()),
                     Some(',') => path.truncate(*open_braces.last().unwrap()),

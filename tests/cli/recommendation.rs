@@ -59,8 +59,8 @@ fn the_states_come_first_and_a_step_without_credentials_follows() {
         step,
         "Next step, for about 4 resources: run `gantrycd-ls refresh --all`\n\
          Without credentials, for about 4 resources: add this to gantrycd.hcl, with the ids of your accounts\n  \
-         stack \"dev/*\" { scopes = { aws = \"ID_OF_DEV\" } }\n  \
-         stack \"prod/*\" { scopes = { aws = \"ID_OF_PROD\" } }\n"
+         stack \"dev/*\" { scopes = { aws = \"ID_OF_ST_DEV\" } }\n  \
+         stack \"prod/*\" { scopes = { aws = \"ID_OF_ST_PROD\" } }\n"
     );
     assert_eq!(paste(&workspace, &step), [4, 0]);
     assert_eq!(
@@ -70,12 +70,12 @@ fn the_states_come_first_and_a_step_without_credentials_follows() {
 }
 
 #[test]
-fn stacks_with_equal_names_get_different_placeholders() {
+fn one_answer_decides_about_equal_names_in_a_group() {
     let workspace = two_environments();
     write_stack(&workspace, "prod/web-us", "web");
     let step = find_step(&workspace);
-    assert!(step.contains("\"ID_OF_PROD_WEB_US\""), "{step}");
-    assert_eq!(paste(&workspace, &step), [5, 0]);
+    assert_eq!(step.matches("ID_OF_").count(), 2, "{step}");
+    assert_eq!(paste(&workspace, &step), [5, 1]);
 }
 
 #[test]

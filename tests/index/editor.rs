@@ -142,8 +142,7 @@ fn a_deleted_topic_names_its_reader_with_and_without_states() {
 
         editor.replace_lines(6, 9, "");
         let found = editor.wait_for_diagnostics(|it| !it.is_empty());
-        let title =
-            "The next apply destroys a topic that live/orders in github.com/acme/orders reads\n";
+        let title = "The next apply destroys a topic that live/orders in github.com/acme/orders reads (aws_sns_topic.";
         assert!(
             message(&found).starts_with(title) && message(&found).contains(&link(7)),
             "{found:?}"

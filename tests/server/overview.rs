@@ -132,7 +132,10 @@ fn the_status_and_the_tree_name_the_harm_first() {
     );
     let harm = &request_tree(&mut client, Some(&first["id"]))[0];
     assert_eq!(harm["label"], "live/legacy: bucket customer_uploads");
-    assert_eq!(harm["description"], "destroys a bucket of live/account");
+    assert_eq!(
+        harm["description"],
+        "The next apply destroys a bucket of live/account (aws_s3_bucket.customer_uploads is deleted)"
+    );
 
     let forget = "removed {\n  from = aws_s3_bucket.customer_uploads\n  lifecycle {\n    destroy = false\n  }\n}\n";
     client.edit(LEGACY, 3, &[([3, 0, 3, 0], forget)]);
@@ -209,22 +212,19 @@ fn tree_nodes_keep_their_id_after_an_edit() {
 }
 
 #[test]
-fn each_workspace_has_its_own_tree() {
+fn a_window_has_one_tree() {
     let example = Example::copy();
     let mut client = Client::start_in(example.root(), &["emulators", "live"], json!({}));
     client.receive_all_diagnostics(FILES);
     let top = request_tree(&mut client, None);
-    let kinds: Vec<_> = top.iter().map(|it| (&it["label"], &it["kind"])).collect();
-    assert_eq!(
-        kinds,
-        [
-            (&json!("emulators"), &json!("workspace")),
-            (&json!("live"), &json!("workspace"))
-        ]
-    );
-    let live = request_tree(&mut client, Some(&top[1]["id"]));
-    let stacks = request_tree(&mut client, Some(&live[1]["id"]));
-    assert_eq!(stacks.len(), 4);
+    let kinds = Vec::from_iter(top.iter().map(|it| &it["kind"]));
+    assert_eq!(kinds, ["duplicates", "stacks", "gaps"]);
+    for stack in ["live/web", "emulators/bob"] {
+        assert_eq!(
+            find_node(&mut client, Some(&top[1]["id"]), stack)["kind"],
+            "stack"
+        );
+    }
     client.finish();
 }
 

@@ -119,7 +119,7 @@ fn a_hover_and_a_command_know_the_other_repository() {
         );
     }
     assert_eq!(
-        run("gantrycd.status", json!({}))["stacks"][1]["stack"],
+        run("gantrycd.status", json!({}))["stacks"][1]["name"],
         "orders"
     );
     let released = json!({ "root": parent.path("shop"), "node": { "reads-from": "orders" } });

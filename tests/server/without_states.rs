@@ -72,7 +72,7 @@ fn the_hover_has_the_known_part_the_missing_part_and_one_remedy() {
         (
             "google_project_iam_member",
             "project = \"shop-prod\"\nrole = \"r\"\nmember = \"m\"",
-            "Its provider gives this type no identity.",
+            "Grant `m`. Its provider gives this type no identity.",
         ),
     ] {
         client.open_with(

@@ -31,21 +31,18 @@ fn a_story_has_each_assumption_and_each_address_once() {
 }
 
 #[test]
-fn a_line_with_two_problems_has_the_lens_of_the_worse() {
+fn a_line_with_two_harms_has_one_problem_and_one_lens() {
     let repository = shared_module();
     repository.edit("modules/m/main.tf", "${var.name}", "one");
     let mut client = editor::start(&repository, json!({}));
     let problems = editor::list_problems(&mut client);
     let in_module = problems.iter().filter(|it| it.starts_with("modules/m/"));
-    assert_eq!(in_module.count(), 2, "{problems:#?}");
+    assert_eq!(in_module.count(), 1, "{problems:#?}");
     let file = uri(&repository.path("modules/m/main.tf"));
     let document = json!({ "textDocument": { "uri": file } });
     let lenses = client.request("textDocument/codeLens", document);
     assert_eq!(lenses.as_array().unwrap().len(), 1, "{lenses}");
-    assert!(
-        lenses.to_string().contains("second apply fails"),
-        "{lenses}"
-    );
+    assert!(lenses.to_string().contains("replace 2 buckets"), "{lenses}");
 }
 
 #[test]

@@ -9,7 +9,8 @@ use regex::Regex;
 use super::*;
 use crate::support::client::{self, Client};
 
-const HARM: &str = "warning breaks-reader: The next apply destroys a topic that orders reads";
+const HARM: &str = "warning breaks-reader: The next apply destroys a topic that orders reads \
+                    (aws_sns_topic.sales is deleted)";
 
 pub(super) fn start(repository: &Repository, settings: Value) -> Client {
     let watches =
@@ -250,6 +251,16 @@ fn a_block_that_is_newer_than_the_stored_state_may_be_applied() {
     assert!(
         shown.contains("this assumes that HEAD is deployed: the stored state of events is older")
     );
+    // Only a stack whose code is newer than its state can have a further apply.
+    let (hover, _) = client.hover("events/main.tf", 0, 0).unwrap();
+    assert!(!hover.contains("older than"), "{hover}");
+    let state = std::fs::File::options()
+        .write(true)
+        .open(repository.path(".gantrycd/state/events.json"));
+    state
+        .unwrap()
+        .set_modified(SystemTime::UNIX_EPOCH + earlier)
+        .unwrap();
     let (hover, _) = client.hover("events/main.tf", 0, 0).unwrap();
     assert!(
         hover.contains("The stored state of events is 3 days old, and older than HEAD"),

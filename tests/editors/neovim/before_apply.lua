@@ -14,7 +14,7 @@ editor.run(function()
   vim.cmd('4,19delete')
 
   -- the error is where the block was
-  local destroys = 'ERROR The next apply destroys a bucket of live/account'
+  local destroys = 'ERROR The next apply destroys a bucket of live/account (aws_s3_bucket.customer_uploads is deleted)'
   editor.becomes(consequences, { destroys }, 'the diagnostics after the deletion')
   editor.go(3, 0)
   vim.lsp.buf.code_action({ apply = true, context = { only = { 'quickfix' } } })

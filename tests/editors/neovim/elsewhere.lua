@@ -17,6 +17,7 @@ editor.run(function()
 
   vim.cmd('7,9delete')
   local title = 'WARN The next apply destroys a topic that live/orders in github.com/acme/orders reads'
+    .. ' (aws_sns_topic.sales is deleted)'
   editor.becomes(titles, { title }, 'the diagnostics after the deletion')
 
   local opened

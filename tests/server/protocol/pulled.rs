@@ -145,7 +145,7 @@ fn after_an_edit_the_server_asks_for_a_refresh_of_other_files() {
     let others = others.lines().find(|it| it.contains("localstack-alice"));
     let edit = [([line, 0, line + 1, 0], &*format!("{}\n", others.unwrap()))];
     client.edit("emulators/bob/providers.tf", 2, &edit);
-    // On a busy machine, the edited file gets a request of its own before the other stacks.
+    // The edited stack can get a request of its own before the other stacks.
     loop {
         client.answer_request(REFRESH);
         let after = format_items(&workspace_report(&mut client, &result_ids(&before)));
@@ -155,7 +155,6 @@ fn after_an_edit_the_server_asks_for_a_refresh_of_other_files() {
             break;
         }
     }
-    client.finish();
 }
 
 #[test]

@@ -66,13 +66,12 @@ fn a_diagnostic_has_three_lines_and_keeps_its_caveat() {
         let (mut count, mut wrong) = (0, Vec::new());
         for (path, _) in findings.by_file().files() {
             for mut finding in join_findings(&snapshot, findings.by_file().with_relocated(path)) {
-                finding.to_mut().add_note(format!("{CAVEAT}: the reason"));
+                finding.to_mut().add_note(CAVEAT);
                 let text = finding.diagnostic_text();
                 let message = text.lines.join("\n");
                 let is_right = message.lines().count() == 2 + usize::from(finding.help.is_some())
                     && message.len() <= MAX_CHARACTERS
-                    && text.lines[1].ends_with(CAVEAT)
-                    && text.details.last().unwrap().ends_with("the reason");
+                    && text.lines[1].ends_with(CAVEAT) != text.details.concat().contains(CAVEAT);
                 count += 1;
                 wrong.extend((!is_right).then_some(message));
             }

@@ -18,7 +18,7 @@ export const accidents: Test[] = [
       const { document } = editor;
       const [found] = vscode.languages.getDiagnostics(document.uri);
       assert.ok(found);
-      assert.match(found.message, /^The next apply destroys a bucket of live\/account\n/);
+      assert.match(found.message, /^The next apply destroys a bucket of live\/account \(\S+ is deleted\)\n/);
       await applyAction(document.uri, found.range, 'quickfix', 'Keep the object');
       assert.match(document.getText(), /from = aws_s3_bucket.customer_uploads\s+lifecycle {\s+destroy = false/);
       await expectDiagnostics(LEGACY, ['Information duplicate-identity 4:1-4:8']);

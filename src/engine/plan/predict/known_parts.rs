@@ -10,8 +10,8 @@ use gantrycd_language::eval::TextPattern;
 
 use super::object_names::name_argument;
 use super::with_evaluations;
-use crate::evaluation::{BlockInstance, BlockInstances, Evaluation, Repetition};
-use crate::{Stack, gets_identity};
+use crate::evaluation::{BlockInstance, BlockInstances, Evaluation, Repetition, gets_identity};
+use crate::model::Stack;
 
 /// Of the instances of a block, only the first ones are evaluated.
 const MAX_INSTANCES: usize = 16;

@@ -154,8 +154,7 @@ fn an_edit_of_a_shared_module_stays_there_and_names_its_stack() {
     assert_eq!(
         problems(&text),
         [format!(
-            r#"m/main.tf <resource "aws_s3_bucket" "files"> {}"#,
-            DESTROYS.replace("apply", "apply of a")
+            r#"m/main.tf <resource "aws_s3_bucket" "files"> a: {DESTROYS}"#
         )]
     );
 }

@@ -106,7 +106,7 @@ fn the_reason_for_no_identity() {
     );
     assert_eq!(
         hover_at("resource \"aws_sqs_queue\" \"newer\""),
-        "No identity yet: the state of stack `web` does not have it."
+        "Its identity needs values that are unknown here.  \nNot in the state of stack `web` yet"
     );
 }
 
@@ -162,16 +162,16 @@ fn what_a_data_source_will_read() {
     let data = "$0data \"aws_lb\" \"web\" {\n  arn = \"LB\"\n}";
     assert_eq!(
         hover_of_reader("", [OWNERS, data, ""]),
-        "Stack `web` has no state: run `gantrycd-ls import-state web FILE`  \n\
-         After the next apply: reads `LB`  \n\
-         After the next apply: owned by [`aws_lb.web` of `net`](net/main.tf:1)"
+        "After the next apply: reads `LB`  \n\
+         After the next apply: owned by [`aws_lb.web` of `net`](net/main.tf:1)  \n\
+         Stack `web` has no state: run `gantrycd-ls init`"
     );
     assert_eq!(
         hover_of_reader("realm=live", ["", data, ""]),
-        "Stack `web` has no state: run `gantrycd-ls import-state web FILE`  \n\
-         After the next apply: reads `LB`  \n\
+        "After the next apply: reads `LB`  \n\
          No stack of this workspace owns it  \n\
-         Another realm: `aws_lb.web` of `net` manages it in realm live"
+         Another realm: `aws_lb.web` of `net` manages it in realm live  \n\
+         Stack `web` has no state: run `gantrycd-ls init`"
     );
     let edited = data.replace("LB", "LB-other");
     assert_eq!(

@@ -80,7 +80,10 @@ fn the_state_of_a_directory_may_belong_to_a_backend_file() {
 
 #[test]
 fn a_called_module_may_have_no_state_of_its_own() {
-    let (a, caller) = (stack("a", PARTIAL), stack("caller", PARTIAL));
+    let (a, caller) = (
+        stack("a", "backend \"s3\" { key = \"a\" }"),
+        stack("caller", PARTIAL),
+    );
     let caller = caller.split("resource").next().unwrap();
     let call = "module \"a\" { source = \"../a\" }\n";
     check(
@@ -90,4 +93,15 @@ fn a_called_module_may_have_no_state_of_its_own() {
     );
     let own = state("a/terraform", "l", ROW);
     check(&[&a, caller, call, &own], ["a", "caller"], Different);
+}
+
+#[test]
+fn an_empty_backend_makes_no_stack_of_a_called_module() {
+    let files = stack("a", PARTIAL) + &stack("caller", FULL);
+    let call = "module \"a\" { source = \"../a\" }\n";
+    let own = state("a/terraform", "l", ROW);
+    for (more, is_stack) in [("", true), (call, false), (&format!("{call}{own}"), true)] {
+        let snapshot = Fixture::new(&format!("{files}{more}")).snapshot();
+        assert_eq!(snapshot.stack_id("a").is_some(), is_stack, "{more}");
+    }
 }

@@ -277,7 +277,7 @@ locals { user = lower(get_env("USER")) }
             ),
             ("missing", "unknown in a: [file(…)]"),
             ("partly", r#""logs-${…}-7%" in a: [var.unset]"#),
-            ("padded", "unknown in a: [var.unset]"),
+            ("padded", r#""logs-${…}" in a: [var.unset]"#),
             ("domain", "; as configured"),
             ("user", "unknown in unit: [get_env(…)]"),
         ],

@@ -120,13 +120,16 @@ fn an_alias_has_its_own_key() {
 }
 
 #[test]
-fn no_key_names_the_provider_block_of_a_called_module() {
+fn a_provider_block_of_a_called_module_has_the_scope_unless_it_logs_in() {
     let call = "module \"m\" { source = \"../modules/m\" }";
-    let files = format!(
-        "{}#- modules/m/main.tf\n{REGION}\n{POLICY}\n",
-        pair(&[call])
-    );
-    assert_eq!(findings(&files, "scopes = { aws = \"x\" }"), "");
+    let login = "provider \"aws\" { profile = \"other\" }";
+    for (provider, expected) in [(REGION, "a duplicate-identity"), (login, "")] {
+        let files = format!(
+            "{}#- modules/m/main.tf\n{provider}\n{POLICY}\n",
+            pair(&[call])
+        );
+        assert_eq!(findings(&files, "scopes = { aws = \"x\" }"), expected);
+    }
 }
 
 #[test]
