@@ -46,8 +46,9 @@ pub(super) struct WorkingDay {
 }
 
 const QUESTION: &str = "2 stacks have remote states.";
-const DUPLICATE: &str = "also managed by live/billing";
-const HARM: &str = "The next apply destroys a topic that live/billing reads";
+const DUPLICATE: &str = "also managed by ";
+/// Beside a second repository, the name of the stack starts with that of its own.
+const HARM: &str = "live/billing reads";
 
 /// The file that the editor shows at its start.
 pub(super) const FIRST_FILE: &str = "live/alerts/events.tf";
@@ -261,7 +262,8 @@ impl WorkingDay {
         self.wait_for_stored("alerts", "sales");
         self.wait_for_stored("billing", "sales");
         screen.open("live/alerts/sales.tf");
-        screen.wait_for("by live/billing");
+        let repository = self.own.root().file_name().unwrap().display();
+        screen.wait_for(&format!("by {repository}/live/billing"));
         screen.delete_first_lines(4);
         screen.wait_for(HARM);
         screen.undo();

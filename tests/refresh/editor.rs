@@ -88,8 +88,8 @@ fn refreshed_states_are_used_immediately() {
     let (before, _) = client.hover("a/main.tf", 3, 12).unwrap();
     assert_eq!(
         before,
-        "No identity yet: stack `a` has no state: run `gantrycd-ls import-state a FILE`.\n\n\
-         Not compared with 3 stacks without a state  \nQuick fix: \"Fetch the states\""
+        "Its identity needs values that are unknown here.  \n\
+         Stack `a` has no state: run `gantrycd-ls init`"
     );
 
     let id = client.send_request(REFRESH, refresh_command(&json!({ "stacks": "all" })));

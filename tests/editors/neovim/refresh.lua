@@ -8,8 +8,8 @@ editor.run(function()
   editor.becomes(question, 'gantrycd: 2 stacks have remote states', 'the question')
   editor.go(8, 12)
   local hover = editor.hover(client)
-  local advice = 'No identity yet: stack `remote/a` has no state: run "Fetch the states".'
-    .. '\n\nNot compared with 2 stacks without a state  \nQuick fix: "Fetch the states"'
+  local advice = 'Its identity needs values that are unknown here.'
+    .. '\n\nNot compared with 2 stacks without a state. Quick fix: "Fetch the states"'
   editor.equal(hover, advice, 'the hover before')
 
   local answer

@@ -8,7 +8,7 @@ import { expectDiagnostics, extension, formatTree, serverProcesses, type Test, w
 
 export const folders: Test[] = [
   [
-    'one server handles all folders, and each folder has its own tree',
+    'one server handles all folders, and one tree has their stacks',
     async () => {
       assert.equal(vscode.workspace.workspaceFolders?.length, 2);
       await waitUntil('the status', () => /6 stacks {2}\$\(copy\) 2 duplicates/.test(extension().status.text));
@@ -16,22 +16,18 @@ export const folders: Test[] = [
       await expectDiagnostics('emulators/bob/providers.tf', ['Error malformed-realm 22:45-22:59']);
       await expectDiagnostics('live/legacy/main.tf', ['Error duplicate-identity 4:1-4:44']);
       assert.equal(
-        (await formatTree(3)).replace(/^ {2}Compared .*\n( {4}.*\n)*/gm, ''),
+        (await formatTree(2)).replace(/^Compared .*\n( {2}.*\n)*/gm, ''),
         [
-          'emulators ',
-          '  Duplicates 1',
-          '    aws_kms_alias app (arn:aws:kms:eu-west-1:000000000000:alias/app)',
-          '  Stacks 2',
-          '    alice 5 resources',
-          '    bob 5 resources',
-          'live ',
-          '  Duplicates 1',
-          '    aws_s3_bucket example-shop-uploads-eu-west-1 (arn:aws:s3:::example-shop-uploads-eu-west-1)',
-          '  Stacks 4',
-          '    account 17 resources',
-          '    legacy 5 resources',
-          '    orders 9 resources',
-          '    web 18 resources',
+          'Duplicates 2',
+          '  aws_kms_alias app (arn:aws:kms:eu-west-1:000000000000:alias/app)',
+          '  aws_s3_bucket example-shop-uploads-eu-west-1 (arn:aws:s3:::example-shop-uploads-eu-west-1)',
+          'Stacks 6',
+          '  emulators/alice 5 resources',
+          '  emulators/bob 5 resources',
+          '  live/account 17 resources',
+          '  live/legacy 5 resources',
+          '  live/orders 9 resources',
+          '  live/web 18 resources',
           '',
         ].join('\n'),
       );

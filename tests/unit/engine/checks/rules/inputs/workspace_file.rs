@@ -412,3 +412,17 @@ terraform {
 "#,
     );
 }
+
+#[test]
+fn two_stars_before_a_workspace_that_miss_a_stack_get_a_note() {
+    let note = "^^^^^^^^^^^^^^^^^^ workspace-file: This block does not cover src/b/c@dev\n";
+    for (label, mark) in [("src/**@dev", note), ("src/**/*@dev", "")] {
+        let stacks = ["a", "b/c"].map(|it| {
+            format!("#- src/{it}/main.tf\n#- src/{it}/terraform.tfstate.d/dev/terraform.tfstate\naws_vpc.v arn=arn:aws:ec2:::{it}\n")
+        });
+        check(&format!(
+            "#- gantrycd.hcl\nstack \"{label}\" {{ var_files = [] }}\n{mark}{}",
+            stacks.concat()
+        ));
+    }
+}
