@@ -4,8 +4,9 @@ local editor = dofile(vim.env.GANTRYCD_SCENARIOS .. '/editor.lua')
 editor.run(function()
   local client = editor.open('remote/a/main.tf')
   editor.becomes(editor.diagnostics, editor.example, 'diagnostics')
-  local function question() return (editor.questions[1] or ''):match('^[^.]*') end
-  editor.becomes(question, 'gantrycd: 2 stacks have remote states', 'the question')
+  local function has_advice() return vim.fn.execute('messages'):match('take the quick fix') ~= nil end
+  editor.becomes(has_advice, true, 'the advice to fetch')
+  editor.equal(editor.questions, {}, 'the questions, which would wait for a key')
   editor.go(8, 12)
   local hover = editor.hover(client)
   local advice = 'Its identity needs values that are unknown here.'

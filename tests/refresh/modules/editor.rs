@@ -19,6 +19,9 @@ fn start() -> Option<(Shop, Client)> {
     client.open("a/main.tf");
     // The answer comes after the first analysis.
     client.hover("a/main.tf", 0, 0);
+    client.receive("the advice to fetch", |it| {
+        it["method"] == "window/showMessage"
+    });
     Some((shop, client))
 }
 
