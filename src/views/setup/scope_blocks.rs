@@ -34,13 +34,6 @@ struct Environment<'a> {
     store: Option<&'a str>,
 }
 
-struct ScopeBlock<'a> {
-    text: String,
-    /// The stack with the most resources in the gap. The block is tried on it.
-    largest: &'a LazyStack,
-    resources: usize,
-}
-
 /// The blocks for the largest parts of a gap, and the resources that they add to the compared ones.
 /// `None` if no block makes the gap smaller.
 pub(super) fn propose_scope_blocks(snapshot: &Snapshot, gap: &Gap) -> Option<(Vec<String>, usize)> {
@@ -53,25 +46,18 @@ pub(super) fn propose_scope_blocks(snapshot: &Snapshot, gap: &Gap) -> Option<(Ve
     }
     let mut groups = Vec::from_iter(groups);
     groups.sort_by_key(|(_, stacks)| Reverse(count_resources(stacks)));
-    let groups = groups.iter().take(MAX_GROUPS);
-    let blocks = Vec::from_iter(
-        groups.flat_map(|(environment, stacks)| write_blocks(snapshot, environment, stacks)),
-    );
-
-    let settings = add_blocks(snapshot, &blocks);
     let (mut texts, mut gain) = (Vec::new(), 0);
-    for block in blocks {
+    for (environment, stacks) in groups.iter().take(MAX_GROUPS) {
+        let blocks = write_blocks(snapshot, environment, stacks);
         // All stacks would take too long.
-        let (old, new) = (
-            block.largest,
-            &snapshot.plan_with_scopes(block.largest, &settings),
-        );
+        let old = stacks.iter().max_by_key(|it| count_resources(&[it]))?;
+        let new = &snapshot.plan_with_scopes(old, &add_blocks(snapshot, &blocks));
         let open = count_resources(&[old]);
         let left = new.coverage.gaps.get(&GapReason::UnknownScope);
         if left.map_or(0, |gap| gap.resources) < open {
             let [old, new] = [&old.outline, new].map(|it| it.coverage.compared);
-            gain += block.resources * new.saturating_sub(old) / open;
-            texts.push(block.text);
+            gain += count_resources(stacks) * new.saturating_sub(old) / open;
+            texts.extend(blocks);
         }
     }
     (!texts.is_empty()).then_some((texts, gain))
@@ -122,25 +108,18 @@ pub(crate) fn list_group_fixes(snapshot: &Snapshot, id: StackId) -> Vec<Fix> {
     fixes.collect()
 }
 
-fn write_blocks<'a>(
+fn write_blocks(
     snapshot: &Snapshot,
     environment: &Environment,
-    stacks: &[&'a LazyStack],
-) -> Vec<ScopeBlock<'a>> {
+    stacks: &[&LazyStack],
+) -> Vec<String> {
     let mut blocks = Vec::new();
     for label in find_labels(snapshot, environment.suffix, stacks) {
         let glob = compile_glob(&label).ok();
         let is_selected =
             |name: &str| name == label || glob.as_ref().is_some_and(|it| it.is_match(name));
         let selected = stacks.iter().filter(|stack| is_selected(&stack.name));
-        let selected = Vec::from_iter(selected.copied());
-        let Some(&largest) = selected
-            .iter()
-            .max_by_key(|stack| count_resources(&[stack]))
-        else {
-            continue;
-        };
-        let keys = selected.iter().filter_map(|stack| find_extent(stack));
+        let keys = selected.filter_map(|stack| find_extent(stack));
         let keys = BTreeSet::from_iter(keys.flat_map(|extent| &extent.causes));
         let entries = keys.into_iter().map(|key| {
             let placeholder = environment.write_placeholder(key);
@@ -150,11 +129,7 @@ fn write_blocks<'a>(
             )
         });
         let (label, entries) = (string_literal(&label), Vec::from_iter(entries).join(", "));
-        blocks.push(ScopeBlock {
-            text: format!("stack {label} {{ scopes = {{ {entries} }} }}"),
-            largest,
-            resources: count_resources(&selected),
-        });
+        blocks.push(format!("stack {label} {{ scopes = {{ {entries} }} }}"));
     }
     blocks
 }
@@ -182,11 +157,11 @@ fn find_labels(snapshot: &Snapshot, suffix: Option<&str>, stacks: &[&LazyStack])
 }
 
 /// The settings after the user has pasted the blocks.
-fn add_blocks(snapshot: &Snapshot, blocks: &[ScopeBlock]) -> Settings {
+fn add_blocks(snapshot: &Snapshot, blocks: &[String]) -> Settings {
     let old = snapshot
         .workspace_file()
         .map_or("", |file| file.source().text());
-    let new = String::from_iter(blocks.iter().map(|block| format!("\n{}\n", block.text)));
+    let new = String::from_iter(blocks.iter().map(|block| format!("\n{block}\n")));
     let path = snapshot.root.join(WORKSPACE_FILE).into();
     Settings::read_file(&ConfigFile::parse(
         path,
