@@ -20,6 +20,8 @@ pub(crate) fn place_at_edits(
     let mut placed = Vec::new();
     let relevant = findings
         .iter()
+        // An order comes from two edits, and stays in the stack that must wait.
+        .filter(|it| !it.is_about_order())
         .filter(|it| it.is_cross_stack() || it.severity >= Severity::Warning);
     for group in FindingGroup::by_subject(snapshot, relevant) {
         // The side that the user has edited comes first.
