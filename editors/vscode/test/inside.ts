@@ -18,7 +18,7 @@ import { server } from './suite/server';
 import { session } from './suite/session';
 import { terragrunt } from './suite/terragrunt';
 import { views } from './suite/views';
-import { type Test, waitUntil } from './tools';
+import type { Test } from './tools';
 
 const SUITES: Record<string, Test[]> = {
   one: [...findings, ...views, ...server],
@@ -44,7 +44,8 @@ function print(text: string): void {
 }
 
 export async function run(): Promise<void> {
-  await waitUntil('activation', () => vscode.extensions.getExtension('gantrycd.gantrycd')?.isActive ?? false);
+  // On a busy machine, VS Code gives up its search for `workspaceContains` after seven seconds.
+  await vscode.extensions.getExtension('gantrycd.gantrycd')?.activate();
   print(`VS Code ${vscode.version}, Node ${process.version}`);
   const failures: string[] = [];
   for (const [name, run] of TESTS) {
