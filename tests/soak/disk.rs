@@ -70,6 +70,10 @@ impl Disk {
         while let Some(directory) = directories.pop() {
             for entry in fs::read_dir(directory).unwrap() {
                 let path = entry.unwrap().path();
+                if path.ends_with(".git") {
+                    // The names of its objects differ in each run.
+                    continue;
+                }
                 if path.is_dir() {
                     directories.push(path);
                     continue;

@@ -43,7 +43,7 @@ const MEMORY_SAMPLES: usize = 9;
 #[test]
 fn after_a_long_session_diagnostics_equal_those_of_a_new_server() {
     let seed = number_from_environment("GANTRYCD_SOAK_SEED", 1);
-    run_session(seed);
+    run_session(seed, false);
 }
 
 #[test]
@@ -54,17 +54,22 @@ fn the_same_for_a_client_that_requests_diagnostics() {
     let seed = number_from_environment("GANTRYCD_SOAK_SEED", 1);
     // the other test already runs such a client
     if !seed.is_multiple_of(3) {
-        run_session(3 * seed);
+        run_session(3 * seed, false);
     }
 }
 
-fn run_session(seed: usize) {
+#[test]
+fn the_same_with_a_base() {
+    run_session(number_from_environment("GANTRYCD_SOAK_SEED", 1), true);
+}
+
+fn run_session(seed: usize, has_base: bool) {
     let interval = number_from_environment("GANTRYCD_SOAK_EVERY", 50);
     let step_limit = number_from_environment(
         "GANTRYCD_SOAK_STEPS",
         full_or(MEMORY_SAMPLES * interval, 20),
     );
-    let mut script = Script::begin(seed as u64);
+    let mut script = Script::begin(seed as u64, has_base);
     let mut last = Last {
         seed,
         step: 0,
@@ -86,7 +91,8 @@ fn run_session(seed: usize) {
             println!("{} steps, {megabytes:.1} MB", last.step);
         }
     }
-    if are_slow_tests_on() {
+    // With a base, the change under review grows all the time, so more memory need not be a leak.
+    if are_slow_tests_on() && !has_base {
         check_memory(&memory);
     }
 }

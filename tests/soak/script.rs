@@ -26,24 +26,26 @@ pub struct Script {
 }
 
 impl Script {
-    pub fn begin(seed: u64) -> Self {
+    pub fn begin(seed: u64, has_base: bool) -> Self {
         let disk = Disk::new(seed);
         let folders = BTreeSet::from(["one", "two"]);
         let options = EditorOptions {
             watches_files: !seed.is_multiple_of(2),
             requests_diagnostics: seed.is_multiple_of(3),
         };
-        // Only this repository has a base.
-        for arguments in [
-            "init --initial-branch=main",
-            "add --all",
-            "commit --message=base",
-        ] {
-            let mut git = std::process::Command::new("git");
-            git.args(["-c", "user.name=test", "-c", "user.email=test@example.com"]);
-            crate::support::tools::run(
-                git.args(arguments.split(' ')).current_dir(disk.path("one")),
-            );
+        if has_base {
+            // The other repository has none.
+            for arguments in [
+                "init --initial-branch=main",
+                "add --all",
+                "commit --message=base",
+            ] {
+                let mut git = std::process::Command::new("git");
+                git.args(["-c", "user.name=test", "-c", "user.email=test@example.com"]);
+                crate::support::tools::run(
+                    git.args(arguments.split(' ')).current_dir(disk.path("one")),
+                );
+            }
         }
         fill_cache(&disk);
         Self {

@@ -558,7 +558,12 @@ fn fits(diagnostic: &Value, text: &str) -> bool {
         }
         Some("duplicate-identity" | "duplicate-in-stack" | "declaration-does-not-reach") => {
             let blocks = ["resource", "module", "removed", "import"];
-            blocks.iter().any(|it| there.starts_with(it))
+            // A harm or a new problem stands at its edit, which can be any text.
+            let is_at_edit = diagnostic["data"]["headline"].is_string()
+                || diagnostic
+                    .to_string()
+                    .contains("the edit causes the problem");
+            is_at_edit || blocks.iter().any(|it| there.starts_with(it))
         }
         _ => true,
     }
