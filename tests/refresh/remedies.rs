@@ -372,6 +372,10 @@ fn name_scopes(user: &mut User) {
 
     let call = "module \"m\" { source = \"../m\" }\n";
     user.open_stack(&format!("{call}#- m/main.tf\n{REGION}{QUEUE}"));
+    user.paste("stack \"a\"");
+
+    let login = "provider \"aws\" {\nregion = \"eu-west-1\"\nprofile = \"other\"\n}\n";
+    user.open_stack(&format!("{call}#- m/main.tf\n{login}{QUEUE}"));
     user.edit(
         "`allowed_account_ids`",
         &format!("#- m/main.tf\n{ACCOUNT}{QUEUE}"),
