@@ -90,6 +90,12 @@ fn relative_path(root: &str, uri: &Value) -> String {
     path.trim_start_matches('/').to_owned()
 }
 
+/// A timer sends this advice, so it can come between any two messages. The tests of Neovim expect it.
+fn is_advice_to_fetch(message: &Value) -> bool {
+    let text = message["params"]["message"].as_str().unwrap_or_default();
+    text.starts_with("gantrycd: to find duplicates")
+}
+
 impl Client {
     /// Starts the server, without a message to it.
     pub fn spawn(root: &Path) -> Self {
@@ -116,6 +122,9 @@ impl Client {
         thread::spawn(move || {
             let mut stdout = BufReader::new(stdout);
             while let Some(message) = read_message(&mut stdout) {
+                if is_advice_to_fetch(&message) {
+                    continue;
+                }
                 if sender.send(message).is_err() {
                     break;
                 }
