@@ -31,6 +31,31 @@ async function focusEditor(page) {
   await page.locator('.editor-group-container .view-line').first().click();
 }
 
+/**
+ * Waits for a text on the screen, or for its absence. A busy VS Code can drop its request for lenses,
+ * and repeats it only when the editor gets the focus again.
+ */
+async function waitForScreen(page, text, isWanted) {
+  let polls = 0;
+  await waitUntil(`${isWanted ? 'shown' : 'gone'}: ${text}`, async () => {
+    polls += 1;
+    if (polls % 100 === 0) {
+      await page.evaluate('document.activeElement?.blur()');
+      await focusEditor(page);
+    }
+    await showNotifications(page);
+    return (await readScreen(page)).includes(text) === isWanted;
+  });
+}
+
+/** Repeats an action until the active tab matches a selector, because a widget that closes can take a key. */
+async function repeatUntilTab(page, selector, action) {
+  await waitUntil(`the tab is ${selector}`, async () => {
+    await action();
+    return page.locator(`.tab.active${selector}`).waitFor({ timeout: 60_000 }).then(() => true, () => false);
+  });
+}
+
 /** Presses keys at the start of the file until an element shows. */
 async function pressUntilShown(page, keys, element) {
   await waitUntil(String(element), async () => {
@@ -66,8 +91,11 @@ const STEPS = {
     await page.keyboard.press('Delete');
   },
   async undo(page) {
-    await focusEditor(page);
-    await page.keyboard.press('Control+z');
+    await repeatUntilTab(page, ':not(.dirty)', async () => {
+      await page.keyboard.press('Escape');
+      await focusEditor(page);
+      await page.keyboard.press('Control+z');
+    });
   },
   async choose(page, title) {
     await showNotifications(page);
@@ -81,21 +109,22 @@ const STEPS = {
   },
   async takeFix(page, title) {
     const row = '.action-widget .monaco-list-row';
-    await pressUntilShown(page, ['Control+.'], page.locator(row, { hasText: title }));
-    await waitUntil(`${title} is selected`, async () => {
-      await page.keyboard.press('ArrowDown');
-      return page.locator(`${row}.focused`, { hasText: title }).isVisible();
+    await repeatUntilTab(page, '.dirty', async () => {
+      await pressUntilShown(page, ['Control+.'], page.locator(row, { hasText: title }));
+      while (await page.locator(row).first().isVisible()) {
+        await page.keyboard.press('ArrowDown');
+        if (await page.locator(`${row}.focused`, { hasText: title }).isVisible()) {
+          // Unlike Enter, this key types nothing if the menu has just closed.
+          return page.keyboard.press('Control+.');
+        }
+      }
     });
-    await page.keyboard.press('Enter');
   },
   async waitFor(page, text) {
-    await waitUntil(text, async () => {
-      await showNotifications(page);
-      return (await readScreen(page)).includes(text);
-    });
+    await waitForScreen(page, text, true);
   },
   async waitUntilGone(page, text) {
-    await waitUntil(`gone: ${text}`, async () => !(await readScreen(page)).includes(text));
+    await waitForScreen(page, text, false);
   },
   async restart(page) {
     await runCommand(page, 'gantrycd: Restart Server');
