@@ -20,7 +20,7 @@ pub use harm::cut_searches::{CutSearches, find_cut_links};
 pub use harm::data_losses::{find_data_losses, list_named_moves};
 pub use harm::order::find_order_conflicts;
 pub use harm::output_values::OutputLoss;
-pub use harm::outputs::{output_owners_digest, unstable_output_owners};
+pub use harm::outputs::unstable_output_owners;
 pub use harm::passed_values::{ValueEffect, ValueHarm};
 pub use harm::separate_objects::ClaimedObjects;
 pub use harm::stack_moves::{

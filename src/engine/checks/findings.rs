@@ -21,7 +21,7 @@ use gantrycd_inputs::settings::Settings;
 use rayon::prelude::*;
 use rustc_hash::FxHashSet;
 
-use super::finding_cache::{FindingCache, PackedFindings, SharedKeys, cached, stack_key};
+use super::finding_cache::FindingCache;
 use super::finding_store::{FindingSource, FindingStore, FindingsByFile};
 use super::outdated_copies::{append_outdated_copies, find_former_owner};
 use super::rules::inputs::{syntax, unreadable_file};
@@ -64,8 +64,7 @@ impl Findings {
         self.check_all_files(snapshot);
         self.check_stacks(snapshot, snapshot.stacks.ids().collect());
         let keys = snapshot.claim_indexes().flat_map(ClaimIndex::shared_keys);
-        let keys = Vec::from_iter(BTreeSet::from_iter(keys));
-        self.check_shared(snapshot, keys, SharedKeys::new(snapshot).as_ref());
+        self.pending_keys.extend(keys);
         self.update_cross_stack(snapshot);
         self
     }
@@ -79,7 +78,7 @@ impl Findings {
             let conflicts = find_conflicts(snapshot, key);
             conflicts.iter().any(|it| !it.is_mutual())
         });
-        findings.check_shared(snapshot, Vec::from_iter(keys), None);
+        findings.check_shared(snapshot, Vec::from_iter(keys));
         findings
             .checks
             .retain(|check| [UNFINISHED_MOVE, breaks_reader::CHECK.code].contains(&check.code));
@@ -200,7 +199,7 @@ impl Findings {
                 }));
             }
         }
-        self.check_shared(snapshot, Vec::from_iter(keys), None);
+        self.check_shared(snapshot, Vec::from_iter(keys));
     }
 
     /// Updates the findings between stacks that an edited file shows. A finding that needs many stacks
@@ -229,7 +228,7 @@ impl Findings {
                 is_workspace_due = true;
             }
         }
-        self.check_shared(snapshot, keys, None);
+        self.check_shared(snapshot, keys);
         if is_workspace_due {
             self.check_workspace(snapshot);
         }
@@ -242,7 +241,7 @@ impl Findings {
             snapshot,
             &std::mem::take(&mut self.pending_stacks),
         ));
-        self.check_shared(snapshot, keys.into_iter().collect(), None);
+        self.check_shared(snapshot, keys.into_iter().collect());
         self.check_workspace(snapshot);
         let dependent = self.store.take_dependent_files();
         commit_with_shared_files(&mut self.store, snapshot, &dependent);
@@ -341,9 +340,10 @@ impl Findings {
             findings
         };
         let by_stack = stacks.into_par_iter().map(|stack| {
-            let findings = cached(self.cache.as_ref(), stack_key(snapshot, stack), || {
-                check_stack(stack)
-            });
+            let findings = match &self.cache {
+                Some(cache) => cache.get_or_check(snapshot, stack, || check_stack(stack)),
+                None => check_stack(stack),
+            };
             (Reporter::Stack(stack), findings)
         });
         let by_stack = by_stack.collect();
@@ -368,30 +368,15 @@ impl Findings {
         self.store_all(findings);
     }
 
-    fn check_shared(
-        &mut self,
-        snapshot: &Snapshot,
-        keys: Vec<SharedKey>,
-        cached_keys: Option<&SharedKeys>,
-    ) {
+    fn check_shared(&mut self, snapshot: &Snapshot, keys: Vec<SharedKey>) {
         prepare_users(snapshot, &keys);
         let check_key = |key: SharedKey| {
             self.interrupt.stop_if_outdated();
-            let run_all = || {
-                let conflicts = find_conflicts(snapshot, &key);
-                let findings = self.scopes().flat_map(|(_, scope)| match scope {
-                    CheckScope::Conflicts(run) => run(snapshot, &conflicts),
-                    _ => Vec::new(),
-                });
-                PackedFindings::new(findings)
-            };
-            let findings = cached(
-                self.cache.as_ref(),
-                cached_keys.and_then(|it| it.find(&key)),
-                run_all,
-            )
-            .unpack();
-            let findings = self.apply_settings(snapshot, findings);
+            let conflicts = find_conflicts(snapshot, &key);
+            let findings = self.run_checks(snapshot, |scope| match scope {
+                CheckScope::Conflicts(run) => run(snapshot, &conflicts),
+                _ => Vec::new(),
+            });
             (FindingSource::Shared(key), findings)
         };
         let findings = keys.into_par_iter().map(check_key);

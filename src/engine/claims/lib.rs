@@ -9,7 +9,6 @@ mod common_names;
 mod configured;
 mod conflict;
 mod dependencies;
-mod digests;
 mod duplicates;
 mod facts;
 mod families;

@@ -377,10 +377,3 @@ fn is_parameter_kept(snapshot: &Snapshot, owner: StackId, parameter: &StateAddre
 pub(crate) fn find_output_changes(snapshot: &Snapshot, owner: StackId) -> &OutputChanges {
     snapshot.stacks.lazy(owner).output_changes()
 }
-
-/// The digest of the stacks whose outputs a stack reads. `None` if one of them cannot be cached.
-pub fn output_owners_digest(snapshot: &Snapshot, stack: StackId) -> Option<Digest> {
-    let states = snapshot.stacks.lazy(stack).readable_states.iter();
-    let digests = states.map(|(_, state)| snapshot.stacks.lazy(state.owner).digest);
-    digests.collect::<Option<BTreeSet<_>>>().map(Digest::new)
-}
