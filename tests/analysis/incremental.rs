@@ -113,7 +113,7 @@ impl Run {
         }
         let edges = |of: &Snapshot| of.dependencies().copied().collect::<Vec<_>>();
         assert!(
-            change.dependencies_changed || edges(&self.before) == edges(now),
+            !change.stacks.is_empty() || edges(&self.before) == edges(now),
             "{context}"
         );
     }

@@ -77,15 +77,13 @@ impl ClaimIndex {
     }
 
     /// Recomputes the dependencies of some stacks. Returns whether any of them changed.
-    pub(super) fn update_dependencies(&mut self, readers: &BTreeSet<StackId>) -> bool {
+    pub(super) fn update_dependencies(&mut self, readers: &BTreeSet<StackId>) {
         let changed: Vec<_> = readers
             .par_iter()
             .map(|reader| (*reader, self.find_dependencies(*reader)))
             .filter(|(reader, found)| **found != *self.dependencies_of(*reader))
             .collect();
-        let has_changes = !changed.is_empty();
         self.dependencies.extend(changed);
-        has_changes
     }
 
     /// The recorded and planned dependencies of one stack.

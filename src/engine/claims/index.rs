@@ -60,14 +60,6 @@ pub struct ClaimIndex {
     pub(super) is_between_repositories: bool,
 }
 
-/// The changes of an index update.
-#[derive(Default)]
-pub struct ClaimIndexDiff {
-    /// The objects and states whose findings may have changed or moved.
-    pub shared: BTreeSet<SharedKey>,
-    pub dependencies_changed: bool,
-}
-
 /// The facts of one stack before and after an update. `None` if the stack is new or gone.
 pub(super) struct FactsChange {
     pub(super) stack: StackId,
@@ -132,44 +124,47 @@ impl ClaimIndex {
             .chain(self.losses().map(|(owner, _)| self.loss_key(owner)))
     }
 
-    /// Sets the facts of some stacks. `None` removes a stack.
-    pub fn update(&mut self, stacks: Vec<(StackId, Option<Arc<StackFacts>>)>) -> ClaimIndexDiff {
-        let mut diff = ClaimIndexDiff::default();
+    /// Sets the facts of some stacks. `None` removes a stack. Returns the objects and states whose
+    /// findings may have changed or moved.
+    pub fn update(
+        &mut self,
+        stacks: Vec<(StackId, Option<Arc<StackFacts>>)>,
+    ) -> BTreeSet<SharedKey> {
+        let mut shared = BTreeSet::new();
         let (mut changes, mut has_possible_reads) = (Vec::new(), false);
-        diff.shared.extend(self.search_keys());
+        shared.extend(self.search_keys());
         let ids = BTreeSet::from_iter(stacks.iter().map(|(stack, _)| *stack));
-        diff.shared.extend(self.objects_of_new_reads(&ids));
+        shared.extend(self.objects_of_new_reads(&ids));
         for (stack, new) in stacks {
             self.searched_stacks.forget_rows(stack, new.is_none());
             let old = self.stacks.get(&stack).cloned();
             // The blocks of the stack may have moved, also if its facts are equal.
             let watched = self.watched_objects.get(&stack).into_iter().flatten();
-            diff.shared.extend(watched.cloned().map(SharedKey::Object));
-            diff.shared.extend(self.loss_keys_of(stack));
+            shared.extend(watched.cloned().map(SharedKey::Object));
+            shared.extend(self.loss_keys_of(stack));
             let is_changed = old != new;
             for facts in old.iter().chain(new.iter().filter(|_| is_changed)) {
                 has_possible_reads |= !facts.possible_reads.is_empty();
                 let states = facts.state.addresses().chain(facts.read_states());
-                diff.shared.extend(states.cloned().map(SharedKey::State));
-                diff.shared
-                    .extend(self.overlapping_keys(facts).map(SharedKey::Overlap));
+                shared.extend(states.cloned().map(SharedKey::State));
+                shared.extend(self.overlapping_keys(facts).map(SharedKey::Overlap));
             }
             if is_changed {
                 changes.push(FactsChange { stack, old, new });
             }
         }
         if !changes.is_empty() {
-            self.apply_changes(&changes, &mut diff);
-            diff.shared.extend(self.objects_of_new_reads(&ids));
+            self.apply_changes(&changes, &mut shared);
+            shared.extend(self.objects_of_new_reads(&ids));
         }
         if has_possible_reads {
             let states = self.states_that_lose_outputs().cloned();
-            diff.shared.extend(states.map(SharedKey::State));
+            shared.extend(states.map(SharedKey::State));
         }
-        diff
+        shared
     }
 
-    fn apply_changes(&mut self, changes: &[FactsChange], diff: &mut ClaimIndexDiff) {
+    fn apply_changes(&mut self, changes: &[FactsChange], shared: &mut BTreeSet<SharedKey>) {
         let old = DifferingUses::new(changes, |change| (&change.old, &change.new));
         let new = DifferingUses::new(changes, |change| (&change.new, &change.old));
         let before = self.clone();
@@ -196,21 +191,19 @@ impl ClaimIndex {
         }
         objects.retain(|key| before.is_watched(key) || self.is_watched(key));
         let relatives = self.update_families(&objects);
-        diff.shared
-            .extend(objects.into_iter().chain(relatives).map(SharedKey::Object));
+        shared.extend(objects.into_iter().chain(relatives).map(SharedKey::Object));
         let keys = self.update_overlaps(changes);
-        diff.shared.extend(keys.into_iter().map(SharedKey::Overlap));
+        shared.extend(keys.into_iter().map(SharedKey::Overlap));
         readers.extend(self.update_searches(changes));
         self.update_short_ids(changes);
-        diff.dependencies_changed = self.update_dependencies(&readers);
+        self.update_dependencies(&readers);
         self.update_names(changes);
-        diff.dependencies_changed |= self.update_mentions(changes);
+        self.update_mentions(changes);
         // If all stacks change, listing all losses is faster than a search for each stack.
         if changes.len() == self.stacks.len() {
-            diff.shared
-                .extend(self.losses().map(|(owner, _)| self.loss_key(owner)));
+            shared.extend(self.losses().map(|(owner, _)| self.loss_key(owner)));
         } else {
-            diff.shared.extend(
+            shared.extend(
                 changes
                     .iter()
                     .flat_map(|change| self.loss_keys_of(change.stack)),

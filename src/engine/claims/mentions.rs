@@ -16,7 +16,7 @@ use super::{ClaimIndex, ObjectKey, RowOrStack, RowRef, SharedKey, StackFacts, Vi
 
 impl ClaimIndex {
     /// Updates the table of mentioned and lost ids. Returns whether any use may have changed.
-    pub(super) fn update_mentions(&mut self, changes: &[FactsChange]) -> bool {
+    pub(super) fn update_mentions(&mut self, changes: &[FactsChange]) {
         let none = StackIds::default();
         let changes = Vec::from_iter(changes.iter().filter(|change| {
             let [old, new] =
@@ -35,7 +35,6 @@ impl ClaimIndex {
         for change in &changes {
             change.update_set(&mut self.losing_stacks, |facts| !facts.ids.lost.is_empty());
         }
-        !changes.is_empty()
     }
 
     /// The rows of other stacks that mention one id of an owner.

@@ -200,12 +200,16 @@ impl OpenWorkspace {
         if self.workspace.pending_changes.stored_states {
             self.cache_writer.attach(&mut self.workspace);
         }
+        let has_new_index = self.workspace.pending_changes.other_stacks;
         let (snapshot, diff) = self.plan(session, all, &result.edited_documents);
         self.cache_writer.detach(&mut self.workspace);
         self.findings
             .update_single_stack(&snapshot, &diff, &all.editor_settings);
         self.view.show_findings(&mut self.findings, result);
-        let has_new_stacks = diff.affects_stacks() || !diff.renewed.is_empty();
+        let has_new_stacks = has_new_index
+            || !diff.stacks.is_empty()
+            || !diff.shared.is_empty()
+            || !diff.renewed.is_empty();
         result.stacks_changed |= has_new_stacks;
         let has_changed = has_new_stacks || !diff.files.is_empty();
         if has_changed {

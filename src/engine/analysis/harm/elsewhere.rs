@@ -28,7 +28,6 @@ impl Snapshot {
     pub(crate) fn update_elsewhere(&mut self, others: &Arc<OtherStacks>, diff: &mut SnapshotDiff) {
         let previous = self.elsewhere.take();
         if others.stacks.is_empty() {
-            diff.dependencies_changed |= previous.is_some();
             let keys = previous.iter().flat_map(|it| it.claims.shared_keys());
             return diff.shared.extend(keys);
         }
@@ -52,11 +51,9 @@ impl Snapshot {
                 .chain([others])
                 .flat_map(|it| it.writers.keys());
             diff.shared.extend(written.cloned().map(SharedKey::State));
-            diff.dependencies_changed = true;
         }
-        let mut changes = claims.update(facts.into_iter().collect());
-        diff.shared.append(&mut changes.shared);
-        diff.dependencies_changed |= changes.dependencies_changed;
+        let keys = claims.update(facts.into_iter().collect());
+        diff.shared.extend(keys);
         let others = others.clone();
         self.elsewhere = Some(Arc::new(Elsewhere { others, claims }));
     }

@@ -17,20 +17,11 @@ pub struct SnapshotDiff {
     pub files: BTreeSet<Arc<Path>>,
     /// Objects and states whose uses changed, or one of whose stacks was planned again.
     pub shared: BTreeSet<SharedKey>,
-    pub dependencies_changed: bool,
     /// Stacks that keep their plans, although their stored states have new dates.
     pub renewed: BTreeSet<StackId>,
 }
 
 impl SnapshotDiff {
-    /// Whether anything changed except the text of files and the dates of states.
-    pub fn affects_stacks(&self) -> bool {
-        self.stack_list_changed
-            || self.dependencies_changed
-            || !self.stacks.is_empty()
-            || !self.shared.is_empty()
-    }
-
     pub(super) fn add_renewed(&mut self, old: &Stacks, new: &Stacks) {
         for stack in new
             .iter_lazy()

@@ -26,23 +26,20 @@ impl Snapshot {
         let facts = Vec::from_iter(facts.chain(removed.map(|id| (id, None))));
         let changed = BTreeSet::from_iter(facts.iter().map(|(id, _)| *id));
         self.update_node_index(previous, &changed);
-        let mut claims = self.claims.update(facts);
+        let mut shared = self.claims.update(facts);
         let resolved = self.claims.resolve_short_ids(|id| &self.stacks[id]);
         if !resolved.is_empty() {
-            let further = self.claims.update(resolved);
-            claims.shared.extend(further.shared);
-            claims.dependencies_changed |= further.dependencies_changed;
+            shared.extend(self.claims.update(resolved));
         }
-        claims.shared.extend(update_searched_stacks(self));
-        claims.shared.extend(self.claims.keys_of_readers(&changed));
+        shared.extend(update_searched_stacks(self));
+        shared.extend(self.claims.keys_of_readers(&changed));
         self.outputs.unstable_rows = Arc::default();
         self.outputs.verdicts = Arc::default();
         self.overview = Arc::default();
         SnapshotDiff {
             stack_list_changed,
             stacks: changed,
-            shared: claims.shared,
-            dependencies_changed: claims.dependencies_changed,
+            shared,
             ..SnapshotDiff::default()
         }
     }
