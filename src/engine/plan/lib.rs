@@ -31,8 +31,8 @@ pub use model::{
     NewName, NewRead, ObjectScope, OutputRead, OverlapUse, PendingImport, Place, PlaceMatch,
     PlaceScope, PlanReason, PlannedOutcome, PossibleRead, ProviderConfig, ProviderLogin,
     ReadTarget, ReplacementDoubt, ResolvedRow, ResolvedTagValue, ResourceConfig, ResourceEndpoint,
-    RowServers, ScopeKey, SearchIndex, SectionTags, ShownScope, Stack, StackContext, StackOutputs,
-    Successor, Successors, Tag, UniqueName, UnknownReference, UnreadUse, UnrecognizedKey,
+    RowServers, ScopeKey, SectionTags, ShownScope, Stack, StackContext, StackOutputs, Successor,
+    Successors, Tag, UniqueName, UnknownReference, UnreadUse, UnrecognizedKey,
     may_ignore_tag_changes, overlap_uses_of_row, rule_input,
 };
 pub use outputs::{

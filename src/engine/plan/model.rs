@@ -70,7 +70,7 @@ pub(crate) use replacement::{CascadeOrigin, OriginEvent, Replacement, TRIGGER};
 pub use row::{ResolvedRow, rule_input};
 pub(crate) use scopes::KeyScope;
 pub use scopes::{NewName, ProviderLogin, ScopeKey, ShownScope, UniqueName};
-pub use search_index::{IndexedName, IndexedNameKind, SearchIndex};
+pub use search_index::{IndexedName, IndexedNameKind};
 pub use servers::RowServers;
 pub use stack::Stack;
 pub(super) use stack::StackPlan;

@@ -30,7 +30,7 @@ use super::related_removals::RelatedRemovals;
 use super::resolved_rows::ResolvedRows;
 use super::row::ResolvedRow;
 use super::scopes::{NewName, ShownScope};
-use super::search_index::SearchIndex;
+use super::search_index::{IndexedName, list_names};
 use super::servers::RowServers;
 use super::successor::{Successor, Successors};
 
@@ -313,9 +313,8 @@ impl Stack {
         rows.copied()
     }
 
-    pub fn search_index(&self) -> &SearchIndex {
-        self.answers
-            .get_or_init(|| SearchIndex::new(&self.name, self.temporary().rows.unpack_all()))
+    pub fn search_index(&self) -> &[IndexedName] {
+        self.answers.get_or_init::<Box<_>>(|| list_names(self))
     }
 
     pub fn address(&self, row: RowId) -> &Address {
