@@ -76,7 +76,7 @@ impl ClaimIndex {
             .collect()
     }
 
-    /// Recomputes the dependencies of some stacks. Returns whether any of them changed.
+    /// Recomputes the dependencies of some stacks.
     pub(super) fn update_dependencies(&mut self, readers: &BTreeSet<StackId>) {
         let changed: Vec<_> = readers
             .par_iter()

@@ -15,7 +15,7 @@ use super::table::{ClaimEntry, SortedEntries};
 use super::{ClaimIndex, ObjectKey, RowOrStack, RowRef, SharedKey, StackFacts, Victim};
 
 impl ClaimIndex {
-    /// Updates the table of mentioned and lost ids. Returns whether any use may have changed.
+    /// Updates the table of mentioned and lost ids.
     pub(super) fn update_mentions(&mut self, changes: &[FactsChange]) {
         let none = StackIds::default();
         let changes = Vec::from_iter(changes.iter().filter(|change| {

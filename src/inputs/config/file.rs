@@ -102,15 +102,6 @@ impl ConfigFile {
         }
     }
 
-    /// Parses a new text of this file, and reuses the bodies of unchanged blocks.
-    pub fn edited(&self, source: Source) -> Self {
-        let mut file = Self::parse(self.path.clone(), source);
-        if let (Some(old), Some(new)) = (self.syntax(), file.syntax()) {
-            file.bodies = self.bodies.take_unchanged(old, new);
-        }
-        file
-    }
-
     /// All syntax errors, in order. The first call parses all bodies that are not in memory.
     pub fn syntax_errors(&self) -> &[SyntaxError] {
         self.syntax_errors.get_or_init(|| match &self.content {

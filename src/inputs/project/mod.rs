@@ -358,11 +358,9 @@ impl Workspace {
             return self.use_disk_text(path);
         };
         let entry = self.config_files.entry(path.clone()).or_default();
-        let file = match (entry.with_text(&source), entry.file()) {
-            (Some(file), _) => file,
-            (None, Some(before)) => before.edited(source).into(),
-            (None, None) => ConfigFile::parse(path.clone(), source).into(),
-        };
+        let file = entry
+            .with_text(&source)
+            .unwrap_or_else(|| ConfigFile::parse(path.clone(), source).into());
         let previous = entry.file().cloned();
         entry.in_editor = Some(file);
         self.pending_changes

@@ -307,12 +307,6 @@ impl HclFile {
         self.index.span(id.index())
     }
 
-    /// The span of the item at `index`, if it is a block in which splitting found no syntax error.
-    pub fn well_formed_block_span(&self, index: usize) -> Option<Span> {
-        let (span, _, error) = self.index.block(index)?;
-        error.is_none().then_some(span)
-    }
-
     /// The block that a cursor at byte `offset` touches. Between two blocks, it is the second.
     pub fn block_at(&self, offset: u32) -> Option<BlockId> {
         let count = self.index.count_started(offset);

@@ -1,27 +1,8 @@
 //! Corrects spans after parsing: the text has moved, or the parser read a decoded copy of it.
 
-use std::sync::Arc;
-
 use gantrycd_base::text::Span;
 
-use super::expression::{Body, Expression, ExpressionKind, KeyExpression, Name, TemplatePart};
-
-impl Body {
-    /// Replaces every span, except those of syntax errors, with the result of `remap`.
-    pub fn remap_spans(&mut self, remap: &dyn Fn(Span) -> Span) {
-        for attribute in &mut self.attributes {
-            attribute.name.remap_span(remap);
-            Arc::make_mut(&mut attribute.value).remap_spans(remap);
-        }
-        for block in self.blocks.iter_mut().map(Arc::make_mut) {
-            for name in block.labels.iter_mut().chain([&mut block.keyword]) {
-                name.remap_span(remap);
-            }
-            block.header = remap(block.header);
-            block.body.remap_spans(remap);
-        }
-    }
-}
+use super::expression::{Expression, ExpressionKind, KeyExpression, Name, TemplatePart};
 
 impl Expression {
     /// Replaces every span in the expression with the result of `remap`.

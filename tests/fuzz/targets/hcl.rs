@@ -1,9 +1,8 @@
-//! HCL: spans are valid, chunks cover the text, and an edit gives the result of a fresh parse.
+//! HCL: spans are valid, and chunks cover the text.
 
 use std::path::Path;
 
-use gantrycd_base::text::Source;
-use gantrycd_inputs::config::{ConfigFile, Module};
+use gantrycd_inputs::config::Module;
 use gantrycd_inputs::github::file::SettingsFile;
 use gantrycd_language::syntax::HclFile;
 
@@ -36,7 +35,6 @@ fn check(input: &[u8]) {
     if let Some(context) = syntax.cursor_context(cursor as u32) {
         assert_span(file.source(), context.word.span);
     }
-    assert_edit_equals_fresh_parse(&file, cursor);
 }
 
 fn assert_chunks_cover_the_text(syntax: &HclFile) {
@@ -47,22 +45,4 @@ fn assert_chunks_cover_the_text(syntax: &HclFile) {
         end = chunk.span.end;
     }
     assert_eq!(end as usize, syntax.source().text().len());
-}
-
-/// Deletes the character at `cursor`. The edited file reuses the bodies of the other blocks.
-fn assert_edit_equals_fresh_parse(file: &ConfigFile, cursor: usize) {
-    let (before, after) = file.source().text().split_at(cursor);
-    let mut after = after.chars();
-    after.next();
-    let source = Source::new(&[before, after.as_str()].concat());
-    // The edited text has replacements in place of these bytes, like the text of an editor.
-    if !file.source().invalid_offsets().is_empty() {
-        return;
-    }
-    let describe = |file: ConfigFile| {
-        let bodies = Vec::from_iter(file.block_ids().map(|id| file.body(id)));
-        format!("{bodies:?} {:?}", file.syntax_errors())
-    };
-    let fresh = ConfigFile::parse(file.path.clone(), source.clone());
-    assert_eq!(describe(file.edited(source)), describe(fresh));
 }
