@@ -227,13 +227,6 @@ impl Session {
         self.documents.iter().map(|it| it.key().clone()).collect()
     }
 
-    pub(crate) fn open_directories(&self) -> BTreeSet<PathBuf> {
-        let documents = self.documents.iter();
-        documents
-            .filter_map(|it| Some(it.key().parent()?.to_path_buf()))
-            .collect()
-    }
-
     /// The URI of a path. Open files have the URI that the client uses.
     pub(crate) fn uri_of(&self, path: &Path) -> Option<Uri> {
         let client_uri = self.documents.get(path).map(|it| it.uri.clone());

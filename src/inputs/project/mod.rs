@@ -108,8 +108,6 @@ pub struct Workspace {
     states: BTreeMap<Arc<Path>, StateFile>,
     /// States that are not loaded yet, with their previous version.
     unread_states: Vec<(Arc<Path>, Option<StateFile>)>,
-    /// Stacks in these directories are loaded first.
-    pub priority_directories: BTreeSet<PathBuf>,
     /// State files that `local` backends name.
     local_backend_files: BTreeSet<PathBuf>,
     pub(crate) manifests: BTreeMap<PathBuf, (Option<FileStamp>, Arc<Manifest>)>,
@@ -218,7 +216,6 @@ impl Workspace {
             config_files: BTreeMap::new(),
             states: BTreeMap::new(),
             unread_states: Vec::new(),
-            priority_directories: BTreeSet::new(),
             local_backend_files: BTreeSet::new(),
             manifests: BTreeMap::new(),
             packages: Arc::default(),

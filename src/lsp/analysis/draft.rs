@@ -78,7 +78,7 @@ impl Analysis {
             shared.wait_for_quick_load().await;
             let query = shared.query(&self.session, move |draft, mut view| {
                 // One caller of a module must not answer for all.
-                if !draft.first_roots().contains(path.parent()?) {
+                if draft.is_called(path.parent()?) {
                     return None;
                 }
                 view.workspaces = vec![check_file(draft, &path, &view.editor_settings)?.into()];
@@ -115,7 +115,7 @@ impl SharedDraft {
         self.loading_since.is_some()
     }
 
-    /// Most workspaces load so quickly that an answer without the other states would only mislead.
+    /// Most workspaces load so quickly that an answer without the other stacks would only mislead.
     pub(crate) async fn wait_for_quick_load(&self) {
         self.wait_while_loading(PATIENCE).await;
     }
@@ -143,7 +143,7 @@ impl SharedDraft {
             }
             let mut content = slot.take()?;
             let answer = POOL.as_ref()?.install(|| {
-                let view = content.update(&session, self.is_loading());
+                let view = content.update(&session);
                 query(&content.draft, view)
             });
             *slot = Some(content);
@@ -155,7 +155,7 @@ impl SharedDraft {
 
 impl DraftContent {
     /// The changes stay pending in the session, for the next step of the analysis.
-    fn update(&mut self, session: &Session, is_loading: bool) -> AnalysisView {
+    fn update(&mut self, session: &Session) -> AnalysisView {
         let pending = session.pending_changes.lock();
         let has_new_files = pending.file_event_count > self.file_event_count;
         let files = pending.files.clone();
@@ -167,12 +167,8 @@ impl DraftContent {
 
         let workspace = &mut self.draft.workspace;
         workspace.set_variables(&self.editor_settings.variables);
-        // Otherwise a reload would read all states.
-        if has_new_files && workspace.is_loaded() {
+        if has_new_files {
             files.reload(workspace);
-        }
-        if is_loading {
-            workspace.load_first(session.open_directories());
         }
         let mut view = AnalysisView {
             editor_settings: self.editor_settings.clone(),
@@ -201,14 +197,6 @@ pub(crate) fn check_file(
     let snapshot = draft.plan_only([stack].into());
     let findings = Findings::without_comparison(&snapshot, [path.clone()], editor);
     Some(WorkspaceView::new(&snapshot, findings))
-}
-
-/// Whether the states of all stacks that use a file are loaded.
-pub(crate) fn has_states_of(draft: &Draft, path: &Path) -> bool {
-    draft.workspace.is_loaded()
-        || path
-            .parent()
-            .is_some_and(|it| draft.first_roots().contains(it))
 }
 
 /// Whether a file belongs to a module of at least [`MIN_STACKS`] stacks.

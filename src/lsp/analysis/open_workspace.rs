@@ -62,7 +62,7 @@ impl OpenWorkspace {
         analysis.is_loading.send_replace(true);
         workspace.read_configuration();
         workspace.use_cache();
-        workspace.load_first(session.open_directories());
+        workspace.load_all();
         workspace.set_variables(&all.editor_settings.variables);
         for path in session.open_paths() {
             all.update_document(session, &path, [&mut workspace]);
@@ -73,7 +73,6 @@ impl OpenWorkspace {
         );
         // Tests hold the analysis here.
         sleep(adjustable("FIRST_PLANS", Duration::ZERO));
-        workspace.load_all();
         let (snapshot, _) = analyzer.update(&mut workspace);
         let findings = Findings::new(&snapshot, &all.editor_settings);
         let mut view = WorkspaceView::new(&snapshot, findings.by_file().clone());

@@ -70,8 +70,7 @@ pub(crate) async fn list_early(
     let answer = shared.query(&analysis.session, move |draft, view| {
         let source = draft.snapshot().source(&path)?;
         // Without earlier findings, one caller of a module would decide about the whole file.
-        let may_check =
-            before.is_some() || is_loading && draft.first_roots().contains(path.parent()?);
+        let may_check = before.is_some() || is_loading && !draft.is_called(path.parent()?);
         if !may_check || !source.is_same(&document.source) {
             return None;
         }

@@ -12,7 +12,6 @@ use tower_lsp::ls_types as lsp;
 
 use super::state_hints::{describe_states, has_other_remedy};
 use super::{OpenFile, Server};
-use crate::analysis::draft::has_states_of;
 
 /// The answer of a draft. `None` unless the cursor is at a value.
 pub(crate) async fn early_hover(
@@ -25,9 +24,8 @@ pub(crate) async fn early_hover(
         .wait_for_draft(&session.path_of(&at.text_document.uri)?)
         .await?;
     shared.wait_for_quick_load().await;
-    let answer = shared.query(&session, move |draft, view| {
-        let file = OpenFile::new(&server, &view, &at.text_document.uri)
-            .filter(|it| has_states_of(draft, &it.path))?;
+    let answer = shared.query(&session, move |_, view| {
+        let file = OpenFile::new(&server, &view, &at.text_document.uri)?;
         hover_with(&file, file.offset(at.position), ide::value_hover)
     });
     answer.await

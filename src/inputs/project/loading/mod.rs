@@ -3,7 +3,6 @@
 pub(super) mod disk;
 pub(super) mod downloaded_modules;
 pub(super) mod file_patterns;
-mod first_stacks;
 mod inventory_headers;
 pub(super) mod layout;
 pub(super) mod load;

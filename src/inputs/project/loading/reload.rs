@@ -32,6 +32,13 @@ use crate::project::{
 };
 
 impl Workspace {
+    /// Reads the configuration and lists the states.
+    pub fn read_configuration(&mut self) {
+        self.reload_config_files();
+        self.evaluate_units();
+        self.list_states();
+    }
+
     /// Reads all files whose stamp changed. A state that became unreadable keeps its last rows.
     pub fn reload(&mut self) {
         self.pending_changes.file_dependencies = true;
@@ -62,7 +69,7 @@ impl Workspace {
                 || self.listing.has_new_target(&self.root, path)
                 || self.states.contains_key(&**path) && path.is_symlink()
         };
-        if !self.is_loaded() || paths.iter().any(needs_walk) {
+        if paths.iter().any(needs_walk) {
             self.reload();
             return true;
         }
@@ -282,19 +289,14 @@ impl Workspace {
     }
 
     /// Whether all states are loaded.
-    pub fn is_loaded(&self) -> bool {
+    pub(super) fn is_loaded(&self) -> bool {
         self.unread_states.is_empty()
     }
 
     /// Loads all remaining states.
     pub fn load_all(&mut self) {
-        let states = std::mem::take(&mut self.unread_states);
-        self.load_states(states);
-    }
-
-    pub(super) fn load_states(&mut self, states: Vec<(Arc<Path>, Option<StateFile>)>) {
         let start = Instant::now();
-        let loaded: Vec<_> = states
+        let loaded: Vec<_> = std::mem::take(&mut self.unread_states)
             .into_par_iter()
             .inspect(|_| self.progress.add_read())
             .map(|(path, old)| {

@@ -1,7 +1,7 @@
 //! Follows the changes of a workspace without planning its stacks.
 
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 use gantrycd_claims::ClaimIndex;
@@ -17,7 +17,6 @@ use super::{AnalysisCache, Analyzer};
 
 /// A copy of an analysis that has the latest files, but plans a stack only when a query needs it.
 pub struct Draft {
-    /// It need not be loaded completely.
     pub workspace: Workspace,
     analysis: AnalysisCache,
 }
@@ -99,14 +98,10 @@ impl Draft {
         snapshot
     }
 
-    /// The directories whose states were loaded first, unless another stack may use their files.
-    pub fn first_roots(&self) -> BTreeSet<&Path> {
-        let called = discover::called_directories(&self.analysis.modules);
-        let first = self.workspace.priority_directories.iter();
-        first
-            .map(PathBuf::as_path)
-            .filter(|it| !called.contains(*it) && !self.analysis.terragrunt_modules.contains(*it))
-            .collect()
+    /// Whether a stack of another directory may use the files of this one.
+    pub fn is_called(&self, directory: &Path) -> bool {
+        self.analysis.terragrunt_modules.contains(directory)
+            || discover::called_directories(&self.analysis.modules).contains(directory)
     }
 }
 

@@ -36,19 +36,16 @@ fn a_partial_snapshot_has_only_final_results() {
     let registry = Arc::new(IdentityRegistry::built_in());
     let root = fixture.path("");
     let mut workspace = Workspace::open_without_states(&root, registry, Arc::default());
-    let first = ["b", "m"].map(|it| fixture.path(it));
-    workspace.load_first(BTreeSet::from(first));
-    assert!(!workspace.is_loaded());
+    workspace.load_all();
     let mut draft = Draft::new(workspace, &Analyzer::default());
     draft.update();
     let snapshot = draft.plan_only([StackId::new("b")].into());
     let names: Vec<_> = snapshot.stacks.plan_all().map(|it| &*it.name).collect();
     assert_eq!(names, ["b"]);
     assert_eq!(snapshot.duplicates().count(), 0);
-    // Stacks that are not loaded yet may use the module.
-    assert_eq!(draft.first_roots(), [&*fixture.path("b")].into());
+    assert!(draft.is_called(&fixture.path("m")) && !draft.is_called(&fixture.path("b")));
 
-    // Edits count while states are loaded.
+    // Edits count during the first analysis.
     let text = "data \"aws_sqs_queue\" \"q\" {}\n";
     let path = fixture.path("b/main.tf");
     draft.workspace.open_document(&path, Source::new(text));
