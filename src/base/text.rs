@@ -26,7 +26,7 @@ pub use lists::{
     MAX_NAMES, count_noun, join_briefly, join_first, join_names, join_with, name_stacks,
     with_article,
 };
-pub use split::{find_substring, split_at_byte, split_words};
+pub use split::split_words;
 pub use stack_names::{describe_root_stack, describe_stack, qualify_stack};
 
 /// A range of **bytes** in a text.

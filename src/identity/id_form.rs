@@ -5,7 +5,6 @@
 
 use std::borrow::Cow;
 
-use gantrycd_base::text::split_at_byte;
 use gantrycd_language::eval::{TextPattern, Value};
 use serde::Deserialize;
 use serde::de::value::Error as FormError;
@@ -269,7 +268,7 @@ fn length_in_path(template: &ValueTemplate, text: &str, separator: &str) -> Opti
 /// The length of the value at the start of `text`. `None` if its end is not certain.
 fn length_in_arn(template: &ValueTemplate, text: &str, following: &[FormPart]) -> Option<usize> {
     if let Some(part) = placement_part(template) {
-        let (field, _) = split_at_byte(text, b':')?;
+        let (field, _) = text.split_once(':')?;
         return (!field.is_empty() || part != PlacementPart::Region).then_some(field.len());
     }
     let (name, _) = match following {

@@ -23,7 +23,6 @@ use std::borrow::Cow;
 use std::fmt;
 
 use arcstr::ArcStr;
-use gantrycd_base::text::find_substring;
 use serde::{Deserialize, Serialize};
 use siphasher::sip::SipHasher13;
 
@@ -214,8 +213,8 @@ pub(super) struct IdSuffix {
 
 impl IdSuffix {
     fn find_start(&self, id: &str) -> Option<usize> {
-        let name = find_substring(id, self.name_after)? + self.name_after.len();
-        Some(name + find_substring(&id[name..], self.cut_at)?)
+        let name = id.find(self.name_after)? + self.name_after.len();
+        Some(name + id[name..].find(self.cut_at)?)
     }
 }
 

@@ -1,7 +1,5 @@
 //! Describes a provider, and finds the one of a type or a source.
 
-use gantrycd_base::text::split_at_byte;
-
 use super::behavior::DefaultBehavior;
 use super::mention::IdRules;
 use super::tables::TABLES;
@@ -144,7 +142,9 @@ impl ProviderRules {
 
     /// Whether a full source names this provider, or a mirror of it.
     pub fn has_source(&self, source: &str) -> bool {
-        split_at_byte(source, b'/').is_some_and(|(_, name)| self.sources.contains(&name))
+        source
+            .split_once('/')
+            .is_some_and(|(_, name)| self.sources.contains(&name))
             || self.sources.contains(&source)
     }
 

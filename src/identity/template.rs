@@ -13,7 +13,6 @@ mod normal_form;
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use gantrycd_base::text::split_at_byte;
 use gantrycd_language::eval::{KeyLookup, Value, ValueData};
 use serde::Deserialize;
 use serde::de::value::Error as FormError;
@@ -217,7 +216,7 @@ pub fn as_flag(values: &KeyValues) -> Option<bool> {
 
 /// Splits a path into its argument and the rest.
 pub fn split_path(path: &str) -> (&str, &str) {
-    split_at_byte(path, b'.').unwrap_or((path, ""))
+    path.split_once('.').unwrap_or((path, ""))
 }
 
 /// The texts at a path such as `condition.title`, in all elements of the lists on the way.

@@ -1,8 +1,6 @@
 //! Decides whether an ARN identifies one object in one account. An ARN without an account is
 //! refused, unless AWS never writes one for this kind of resource.
 
-use gantrycd_base::text::split_at_byte;
-
 use crate::stand_in::is_stand_in;
 
 /// The fields of an ARN that identifies one object.
@@ -23,10 +21,10 @@ pub struct Arn<'a> {
 impl<'a> Arn<'a> {
     /// Splits an ARN into its fields without checking them, which is much faster.
     pub fn split(text: &'a str) -> Option<Self> {
-        let (partition, rest) = split_at_byte(text.strip_prefix("arn:")?, b':')?;
-        let (service, rest) = split_at_byte(rest, b':')?;
-        let (region, rest) = split_at_byte(rest, b':')?;
-        let (account, resource) = split_at_byte(rest, b':')?;
+        let (partition, rest) = text.strip_prefix("arn:")?.split_once(':')?;
+        let (service, rest) = rest.split_once(':')?;
+        let (region, rest) = rest.split_once(':')?;
+        let (account, resource) = rest.split_once(':')?;
         Some(Self {
             partition,
             service,

@@ -4,7 +4,6 @@ use std::borrow::Cow;
 use std::fmt::Write as _;
 use std::hash::Hasher as _;
 
-use gantrycd_base::text::split_at_byte;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use siphasher::sip::SipHasher13;
@@ -305,7 +304,7 @@ fn describe_input(input: KeyInput, forms: &[NormalForm], source: KeySource) -> O
 /// Whether a value may name a person.
 fn is_personal(text: &str, forms: &[NormalForm]) -> bool {
     forms.contains(&NormalForm::Hash)
-        || split_at_byte(text, b'@').is_some() && !text.ends_with(".gserviceaccount.com")
+        || text.contains('@') && !text.ends_with(".gserviceaccount.com")
 }
 
 /// The text that stands for a recorded value in memory and in inventories.

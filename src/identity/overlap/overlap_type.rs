@@ -3,8 +3,6 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use gantrycd_base::text::split_at_byte;
-
 use crate::tables::{TypeTable, user_tables};
 use crate::template::{NormalForm, split_path, unknown};
 use crate::{Mode, ResourceType, RowAttributes, SENSITIVE};
@@ -214,7 +212,8 @@ pub(crate) fn split_elements(text: &str, is_list: bool) -> impl Iterator<Item = 
     let parts = std::iter::from_fn(move || {
         let text = Some(rest).filter(|text| !text.is_empty())?;
         let part;
-        (part, rest) = split_at_byte(text, ELEMENT_SEPARATOR as u8)
+        (part, rest) = text
+            .split_once(ELEMENT_SEPARATOR)
             .filter(|_| is_list)
             .unwrap_or((text, ""));
         Some(part)

@@ -9,7 +9,6 @@ use arcstr::ArcStr;
 use compact_str::CompactString;
 use gantrycd_base::cache::Digest;
 use gantrycd_base::files::file_name;
-use gantrycd_base::text::split_at_byte;
 use gantrycd_identity::{EndpointObject, Mode};
 use gantrycd_language::syntax::NestedBlock;
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
@@ -489,7 +488,9 @@ impl Module {
             return ProviderRef::from_expression(&argument.value);
         }
         let (_, resource_type, _) = resource.base().resource_or_ephemeral()?;
-        let name = split_at_byte(resource_type, b'_').map_or(resource_type, |(name, _)| name);
+        let name = resource_type
+            .split_once('_')
+            .map_or(resource_type, |(name, _)| name);
         (!resource.may_hide("provider")).then(|| ProviderRef::from_name(name))
     }
 

@@ -8,7 +8,6 @@ use std::sync::Arc;
 
 use arcstr::ArcStr;
 use compact_str::CompactString;
-use gantrycd_base::text::split_at_byte;
 use gantrycd_identity::mention::{IdFinder, KeyMeaning, PlainName, find_further_ids, has_objects};
 use gantrycd_identity::overlap::OverlapType;
 use gantrycd_identity::replacement::{ComparedArgument, FoundValue, RecordedArguments};
@@ -258,7 +257,7 @@ impl CandidateAttributes {
     /// The values of an attribute that a key has.
     fn key_texts(&self, path: &'static str) -> impl Iterator<Item = &str> {
         let mut texts = SmallVec::<[&str; 4]>::from_slice(self.text(path).as_slice());
-        for (name, nested_name) in std::iter::once((path, "")).chain(split_at_byte(path, b'.')) {
+        for (name, nested_name) in std::iter::once((path, "")).chain(path.split_once('.')) {
             if let Some(Field::Value(attribute)) = find(&self.keys, name) {
                 texts.extend(attribute.texts(nested_name));
             }

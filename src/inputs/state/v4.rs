@@ -4,7 +4,6 @@ use std::mem;
 
 use arcstr::ArcStr;
 use compact_str::CompactString;
-use gantrycd_base::text::split_at_byte;
 use gantrycd_identity::overlap::PROVIDER_ATTRIBUTE;
 use gantrycd_identity::{Address, InstanceKey, Mode, ProviderRules, StateRow};
 use serde::de::SeqAccess;
@@ -195,8 +194,10 @@ fn configuration_key(provider: &str) -> String {
 /// The source in `module.m.provider["registry.terraform.io/hashicorp/aws"].alias`. Terraform 0.12
 /// wrote `provider.aws`, which has no source and is returned unchanged.
 fn provider_source(provider: &str) -> &str {
-    let quoted = split_at_byte(provider, b'"').filter(|(before, _)| before.ends_with('['));
-    match quoted.and_then(|(_, after)| split_at_byte(after, b'"')) {
+    let quoted = provider
+        .split_once('"')
+        .filter(|(before, _)| before.ends_with('['));
+    match quoted.and_then(|(_, after)| after.split_once('"')) {
         Some((source, after)) if after.starts_with(']') => source,
         _ => provider,
     }
