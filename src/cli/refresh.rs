@@ -8,7 +8,6 @@ use std::process::ExitCode;
 
 use clap::ArgGroup;
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::cache::Cache;
 use gantrycd_base::files::canonical_path;
 use gantrycd_base::pool::run_in_pool;
 use gantrycd_base::text::{count_noun, escape_control_characters};
@@ -223,7 +222,6 @@ fn refresh_states(arguments: &RefreshArgs, snapshot: Snapshot) -> Result<Refresh
         super::print_message(format!("note: {}", proposal.recommendation()));
     }
     let refresh = FetchRun {
-        cache: Cache::open_default(&snapshot.root),
         logins: Logins::default(),
         snapshot,
         targets,

@@ -118,16 +118,6 @@ impl Address {
         text
     }
 
-    /// Whether [`Self::parse`] certainly returns this address from its printed form.
-    /// That holds for ASCII names.
-    pub fn is_plain(&self) -> bool {
-        let is_name = |name: &str| plain::split_name(name).is_some_and(|(_, rest)| rest.is_empty());
-        is_name(&self.resource_type)
-            && is_name(&self.name)
-            && !matches!(&*self.resource_type, "module" | "data")
-            && !matches!(self.key, Some(InstanceKey::Index(..0)))
-    }
-
     fn write(&self, to: &mut impl Write) -> std::fmt::Result {
         if !self.module.0.is_empty() {
             self.module.write(to)?;

@@ -1,4 +1,4 @@
-//! `refresh` puts the rows of each new inventory into the user's cache.
+//! The user's cache has the rows of inventories, which `refresh` replaces.
 
 use std::fs;
 
@@ -17,8 +17,8 @@ fn has_duplicate(world: &World) -> bool {
 fn check_sees_each_new_state_and_each_edit_of_an_inventory() {
     let world = World::new(&["a", "b"]);
     world.run(&["refresh", "--all"]);
-    assert!(world.outside.path("cache/gantrycd-ls/states").is_dir());
     assert!(!has_duplicate(&world));
+    assert!(world.outside.path("cache/gantrycd-ls/states").is_dir());
 
     // The serial and the length stay the same.
     world.state("b", &states::bucket(&arn("a"), 1));
@@ -32,13 +32,4 @@ fn check_sees_each_new_state_and_each_edit_of_an_inventory() {
     assert!(world.run(&["check"]).out.contains("[unreadable-state]"));
     assert!(!has_duplicate(&world));
     world.expect_no_secrets();
-}
-
-#[test]
-fn refresh_writes_no_cache_if_caches_are_off() {
-    let world = World::new(&["a"]);
-    let mut refresh = world.command(&["refresh", "--all"]);
-    let run = run_binary(refresh.env("GANTRYCD_LS_NO_CACHE", "1"));
-    assert_eq!(run.code, Some(0));
-    assert!(!world.outside.path("cache").exists());
 }

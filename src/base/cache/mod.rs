@@ -209,29 +209,6 @@ impl Cache {
         };
     }
 
-    /// Stores the new entries of a run that cannot tell which of the old ones are unused.
-    pub fn save_additions(&self) {
-        let entries = std::mem::replace(&mut *self.new_entries.lock(), NewEntries::Refused);
-        if let NewEntries::Written(writer) = entries {
-            _ = self.extend_small_pack(writer);
-        }
-    }
-
-    fn extend_small_pack(&self, mut writer: PackWriter) -> io::Result<()> {
-        // Without a limit, a series of such runs would let the file grow forever.
-        if let Some((small, large)) = self.small.as_ref().zip(self.large.as_ref())
-            && small.sizes().1 / 4 < large.sizes().1
-        {
-            small.copy_all_entries(&mut writer)?;
-        }
-        writer.finish(&self.paths[1])?;
-        if self.large.is_none() {
-            // The file of another build can have values that this one no longer stores.
-            _ = fs::remove_file(&self.paths[0]);
-        }
-        self.remove_old_files()
-    }
-
     fn is_mostly_unused(&self) -> bool {
         self.large.as_ref().is_some_and(Pack::is_mostly_unused)
     }
@@ -239,11 +216,6 @@ impl Cache {
     fn replace_pack(&self, mut writer: PackWriter) -> io::Result<()> {
         let [large_path, small_path] = &self.paths;
         if let Some(small) = &self.small {
-            // The first `refresh` puts all states into the small file. Copying them can wait.
-            if self.large.is_none() && !small.is_mostly_unused() {
-                writer.finish(large_path)?;
-                return self.remove_old_files();
-            }
             small.copy_used_entries(&mut writer)?;
         }
         if let Some(large) = &self.large {

@@ -130,19 +130,7 @@ impl Pack {
             .entries
             .iter()
             .filter(|(_, it)| it.is_used.load(Relaxed));
-        self.copy_entries(used.map(|(key, _)| key), target)
-    }
-
-    pub(super) fn copy_all_entries(&self, target: &mut PackWriter) -> io::Result<()> {
-        self.copy_entries(self.entries.keys(), target)
-    }
-
-    fn copy_entries<'a>(
-        &self,
-        keys: impl Iterator<Item = &'a Digest>,
-        target: &mut PackWriter,
-    ) -> io::Result<()> {
-        keys.filter_map(|key| Some((*key, self.get(*key)?)))
+        used.filter_map(|(key, _)| Some((*key, self.get(*key)?)))
             .try_for_each(|(key, bytes)| target.add(key, &bytes))
     }
 }

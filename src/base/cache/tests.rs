@@ -37,15 +37,6 @@ impl Disk {
         computed
     }
 
-    /// Adds each number without asking for any, as `refresh` does.
-    fn add(&self, numbers: Range<u32>) {
-        let cache = self.open();
-        for number in numbers {
-            cache.insert(Digest::new(number), &format!("value {number}"));
-        }
-        cache.save_additions();
-    }
-
     /// The large file and the small one.
     fn contents(&self) -> [Option<Vec<u8>>; 2] {
         self.open().paths.map(|path| fs::read(path).ok())
@@ -63,33 +54,6 @@ fn a_few_new_entries_leave_the_large_file_alone() {
     assert_eq!(disk.run(0..103), [0; 0]);
     assert_eq!(disk.contents()[0], large);
     assert!(disk.contents()[1].is_some());
-}
-
-#[test]
-fn additions_keep_the_entries_of_other_runs() {
-    let disk = Disk::new(0..100);
-    disk.run(0..101);
-    disk.add(101..102);
-    disk.add(102..300);
-    assert_eq!(disk.run(0..300), [0; 0]);
-}
-
-#[test]
-fn additions_alone_do_not_grow_without_end() {
-    let disk = Disk::new(0..10);
-    disk.add(10..60);
-    disk.add(60..70);
-    assert_eq!(disk.run(0..70), Vec::from_iter(10..60));
-}
-
-#[test]
-fn a_first_run_keeps_only_additions_that_are_mostly_used() {
-    for (first, computed) in [(0, 0..0), (9, 0..9)] {
-        let disk = Disk::new(0..0);
-        disk.add(0..10);
-        assert_eq!(disk.run(first..12), [10, 11]);
-        assert_eq!(disk.run(0..12), Vec::from_iter(computed));
-    }
 }
 
 #[test]
@@ -186,12 +150,4 @@ fn stored_bytes_outlast_the_files_of_the_cache() {
         assert_eq!(stored.read(2..6).unwrap(), &b"cdef"[..]);
         assert_eq!(matches!(stored, StoredBytes::InFile { .. }), is_in_file);
     }
-}
-
-#[test]
-fn additions_remove_the_file_of_another_build() {
-    let disk = Disk::new(0..3);
-    fs::write(&disk.open().paths[0], "entries of another build").unwrap();
-    disk.add(0..3);
-    assert_eq!(disk.contents().map(|file| file.is_some()), [false, true]);
 }

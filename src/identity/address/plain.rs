@@ -21,7 +21,7 @@ pub(super) fn split_steps(mut text: &str) -> Option<PlainSteps<'_>> {
     }
 }
 
-pub(super) fn split_name(text: &str) -> Option<(&str, &str)> {
+fn split_name(text: &str) -> Option<(&str, &str)> {
     let is_in_name = |byte: &u8| byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-');
     let (name, rest) = text.split_at(text.bytes().take_while(is_in_name).count());
     let is_name = name.starts_with(|first: char| first.is_ascii_alphabetic() || first == '_');

@@ -75,13 +75,6 @@ impl OverlapType {
             .chain(recorded.map(|(name, _)| name))
     }
 
-    /// Whether its keys need [`PROVIDER_ATTRIBUTE`].
-    pub fn needs_provider(&self, mode: Mode) -> bool {
-        self.attributes
-            .iter()
-            .any(|it| (it.0, it.1) == (mode, PROVIDER_ATTRIBUTE))
-    }
-
     /// The attributes in its keys, each once.
     pub fn naming_attributes(&self) -> impl Iterator<Item = &'static str> {
         BTreeSet::from_iter(

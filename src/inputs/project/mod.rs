@@ -57,7 +57,6 @@ pub use loading::schemas::{
     LockedProvider, ProviderSchema, ResourceTypeSchema, SCHEMA_VERSION, TagSupport,
     TagSupportEntry, locked_providers,
 };
-pub use loading::state_cache::cache_inventory;
 pub use loading::unread::{UnreadContent, UnreadPath};
 pub use states::address_outputs::AddressOutputs;
 pub use states::assumptions::{

@@ -106,22 +106,13 @@ type BinaryTags<'a> = [Option<&'a str>; 2];
 
 /// The binary form of a state. `None` for an inventory without attributes.
 pub fn encode(state: &State) -> Option<Vec<u8>> {
-    let records = || state.rows.unpack_all().iter();
-    if records().any(|record| record.inventory_verdict().is_some()) {
+    let rows = state.rows.unpack_all();
+    if rows
+        .iter()
+        .any(|record| record.inventory_verdict().is_some())
+    {
         return None;
     }
-    encode_with_rows(
-        state,
-        records().map(|it| (&it.row, it.is_ignored_by_comment())),
-    )
-}
-
-/// Like [`encode`], with `rows` in place of those of the state. The flag is set if an ignore comment
-/// opts the row out.
-pub(super) fn encode_with_rows<'a>(
-    state: &State,
-    rows: impl Iterator<Item = (&'a StateRow, bool)>,
-) -> Option<Vec<u8>> {
     let header = BinaryHeader {
         format: state.format,
         serial: state.serial,
@@ -140,11 +131,13 @@ pub(super) fn encode_with_rows<'a>(
         output_shapes: state.output_shapes.clone(),
         passed_values: state.passed_values.clone(),
     };
-    let (rows, mut bytes, mut chunks) = (Vec::from_iter(rows), Vec::new(), Vec::new());
+    let mut bytes = Vec::new();
+    let mut chunks = Vec::new();
     for chunk in rows.chunks(ROWS_PER_CHUNK) {
         let (start, mut previous) = (bytes.len(), None);
-        for &(row, is_ignored) in chunk {
-            let row = encode_row(row, is_ignored, previous.replace(row));
+        for record in chunk {
+            let row = &record.row;
+            let row = encode_row(row, record.is_ignored_by_comment(), previous.replace(row));
             bytes = postcard::to_extend(&row, bytes).ok()?;
         }
         let end = bytes.len().try_into().ok()?;

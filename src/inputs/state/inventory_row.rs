@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 use std::ops::Not;
 
 use gantrycd_identity::mention::OwnName;
-use gantrycd_identity::overlap::{OverlapType, PROVIDER_ATTRIBUTE};
-use gantrycd_identity::{Mention, MentionKind, NoIdentity, RowTags, StateRow, TagScheme};
+use gantrycd_identity::{Mention, MentionKind, RowTags, StateRow, TagScheme};
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 
@@ -17,29 +16,6 @@ pub(super) struct StoredRow<'a> {
     pub address: String,
     pub row: &'a StateRow,
     pub verdict: &'a RowVerdict,
-}
-
-impl StoredRow<'_> {
-    pub(super) fn is_ignored_by_comment(&self) -> bool {
-        matches!(self.verdict.identity, Err(NoIdentity::OptedOutByComment))
-    }
-
-    /// Whether the reader of the inventory certainly gets this row again.
-    pub(super) fn is_read_unchanged(&self) -> bool {
-        let StateRow {
-            address,
-            attributes,
-            ..
-        } = self.row;
-        let resource_type = &address.resource_type;
-        // The inventory omits a null `tags_all`. For some types, the reader then ignores `tags`.
-        let loses_tags = attributes.tags.is_some()
-            && attributes.tags_all.is_none()
-            && TagScheme::for_type(resource_type).own_needs_all;
-        let loses_provider = attributes.others.get(PROVIDER_ATTRIBUTE).is_some()
-            && !OverlapType::find(resource_type).is_some_and(|it| it.needs_provider(address.mode));
-        address.is_plain() && !loses_tags && !loses_provider
-    }
 }
 
 impl Serialize for StoredRow<'_> {

@@ -14,8 +14,7 @@ use super::argument_paths::ArgumentPaths;
 use super::inventory_row::StoredRow;
 use super::kept_attributes::KeptAttributes;
 use super::{
-    InventoryFact, InventoryHeader, OutputShapes, RowVerdict, SourceVersion, State, StoredAddress,
-    binary, inventory, inventory_header,
+    InventoryFact, RowVerdict, SourceVersion, State, StoredAddress, inventory, inventory_header,
 };
 
 /// Joins JSON objects. Other values are left out.
@@ -87,12 +86,12 @@ pub struct InventoryWriter<'a> {
     pub verdicts: &'a [RowVerdict],
 }
 
-impl<'a> InventoryWriter<'a> {
+impl InventoryWriter<'_> {
     /// Writes the inventory as JSON. The order of the rows does not matter.
     ///
     /// # Errors
     /// If writing fails.
-    pub fn write(&self) -> io::Result<WrittenInventory<'a>> {
+    pub fn write(&self) -> io::Result<Vec<u8>> {
         let rows = self
             .state
             .rows
@@ -145,12 +144,7 @@ impl<'a> InventoryWriter<'a> {
         let mut json = Vec::new();
         let first_date = self.state.first_cached_at;
         inventory_header::write_lines(&mut json, self.cached_at, first_date, &inventory, &body)?;
-        Ok(WrittenInventory {
-            json,
-            rows,
-            output_shapes,
-            passed_values,
-        })
+        Ok(json)
     }
 }
 
@@ -164,51 +158,13 @@ struct InventoryBody<'a> {
     resources: &'a [StoredRow<'a>],
 }
 
-/// The text of an inventory, and the values in it.
-pub struct WrittenInventory<'a> {
-    pub json: Vec<u8>,
-    rows: Vec<StoredRow<'a>>,
-    output_shapes: Value,
-    passed_values: Value,
-}
-
-impl WrittenInventory<'_> {
-    /// The [binary form](binary) of the state that a reader finds in the text. It parses only the header.
-    /// `None` if the reader may refuse or change a row.
-    pub(crate) fn to_binary(&self) -> Option<Vec<u8>> {
-        let rows = || self.rows.iter().map(|it| it.row);
-        if !self.rows.iter().all(StoredRow::is_read_unchanged) {
-            return None;
-        }
-        let state = State {
-            has_sensitive_names: rows().any(|row| row.attributes.has_sensitive_name),
-            output_shapes: OutputShapes::from_json(&self.output_shapes, rows()),
-            passed_values: OutputShapes::from_json(&self.passed_values, rows()),
-            ..InventoryHeader::read(&self.json)?.state
-        };
-        let bytes = binary::encode_with_rows(
-            &state,
-            self.rows
-                .iter()
-                .map(|it| (it.row, it.is_ignored_by_comment())),
-        );
-        debug_assert_eq!(
-            bytes,
-            super::read(&self.json)
-                .ok()
-                .and_then(|it| binary::encode(&it))
-        );
-        bytes
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use std::time::{Duration, UNIX_EPOCH};
 
     use gantrycd_identity::IdentityRegistry;
 
-    use super::super::{Problem, ReadError, StateFormat, read, read_stream};
+    use super::super::{InventoryHeader, Problem, ReadError, StateFormat, read, read_stream};
     use super::*;
 
     const STATE: &str = r#"{"version": 4, "serial": 7, "lineage": "l",
@@ -238,11 +194,6 @@ mod tests {
 
     /// The inventory of a state. Ignore comments opt the addresses in `ignored` out.
     fn inventory_bytes(state: &State, ignored: &[&str]) -> Vec<u8> {
-        write_both_forms(state, ignored).0
-    }
-
-    /// The inventory and its binary form.
-    fn write_both_forms(state: &State, ignored: &[&str]) -> (Vec<u8>, Option<Vec<u8>>) {
         let registry = IdentityRegistry::built_in();
         let verdicts = state.rows.unpack_all().iter().map(|row| {
             let ignored = ignored.contains(&&*row.row.address.to_string());
@@ -262,8 +213,7 @@ mod tests {
             state,
             verdicts: &verdicts.collect::<Vec<_>>(),
         };
-        let written = inventory.write().unwrap();
-        (written.json.clone(), written.to_binary())
+        inventory.write().unwrap()
     }
 
     #[test]
@@ -391,42 +341,6 @@ mod tests {
     }
 
     #[test]
-    fn the_binary_form_is_that_of_the_parsed_inventory() {
-        let tests =
-            std::path::Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../..")).join("tests");
-        let files = ignore::Walk::new(tests).flatten();
-        let texts = files.filter_map(|file| std::fs::read(file.path()).ok());
-        let states = texts
-            .chain([STATE.into()])
-            .filter_map(|text| read(&text).ok());
-        let mut count = 0;
-        for state in states.filter(|state| state.format != StateFormat::Inventory) {
-            let (json, bytes) = write_both_forms(&state, &["aws_glue_connection.g"]);
-            if bytes.is_some() {
-                assert_eq!(bytes, binary::encode(&read(&json).unwrap()));
-                count += 1;
-            }
-        }
-        assert!(count > 20, "{count}");
-    }
-
-    #[test]
-    fn a_row_that_the_reader_refuses_prevents_the_binary_form() {
-        for (old, new) in [
-            ("\"g\"", "\"g g\""),
-            ("\"index_key\": 3", "\"index_key\": -3"),
-            ("aws_route", "module"),
-        ] {
-            let (json, bytes) =
-                write_both_forms(&read(STATE.replace(old, new).as_bytes()).unwrap(), &[]);
-            assert!(
-                read(&json).unwrap().malformed_rows > 0 && bytes.is_none(),
-                "{new}"
-            );
-        }
-    }
-
-    #[test]
     fn only_a_known_header_saves_the_comparison_of_the_checksum() {
         let json = inventory_bytes(&read(STATE.as_bytes()).unwrap(), &[]);
         let known = InventoryHeader::read(&json).unwrap().state.header_digest;
@@ -436,23 +350,5 @@ mod tests {
         assert!(is_read(&json[..json.len() - 1], known));
         assert!(!is_read(&json[..json.len() - 1], None));
         assert!(!is_read(&other[..other.len() - 1], known));
-    }
-
-    #[test]
-    fn a_row_that_the_reader_changes_prevents_the_binary_form() {
-        let null_labels = STATE
-            .replace("google_container_cluster", "google_storage_bucket")
-            .replace(
-                "\"terraform_labels\": {}",
-                "\"terraform_labels\": null, \"labels\": {}",
-            );
-        for (text, has_form) in [
-            (STATE.to_owned(), true),
-            (null_labels, false),
-            (STATE.replace("aws_route", "vault_unknown_type"), false),
-        ] {
-            let (_, bytes) = write_both_forms(&read(text.as_bytes()).unwrap(), &[]);
-            assert_eq!(bytes.is_some(), has_form, "{text}");
-        }
     }
 }

@@ -46,7 +46,6 @@ pub use inventory::RowVerdict;
 pub use inventory_facts::InventoryFact;
 pub(crate) use inventory_header::Freshness;
 pub use inventory_header::{InventoryHeader, SourceVersion};
-pub(crate) use inventory_writer::WrittenInventory;
 pub use inventory_writer::{
     InventoryWriter, identity_json, merge_objects, no_identity_json, resource_json, resource_order,
 };

@@ -289,8 +289,6 @@ async fn fetch(
             settings: workspace.settings.clone(),
             force,
             always_init: false,
-            // The analysis writes the cache meanwhile, and the later writer would win.
-            cache: None,
             logins: fetcher.logins.clone(),
             cancel: cancel.clone(),
         };

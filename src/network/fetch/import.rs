@@ -54,7 +54,7 @@ pub fn import_state(
         );
         return Err(FetchFailure::new(FailureKind::OtherLineage, message));
     }
-    let outcome = write_inventory(snapshot, &target, state, None, force, None)?;
+    let outcome = write_inventory(snapshot, &target, state, None, force)?;
     Ok((target.name, outcome))
 }
 

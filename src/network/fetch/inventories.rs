@@ -3,24 +3,21 @@
 use std::time::SystemTime;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::cache::Cache;
 use gantrycd_base::pool::run_in_pool;
 use gantrycd_identity::Mode;
-use gantrycd_inputs::project::cache_inventory;
 use gantrycd_inputs::state::{self, RowVerdict, SourceVersion, State};
 
 use super::pull::{FailureKind, FetchContext, FetchFailure, FetchOutcome, StackResult};
 use super::store::{self, ReplacementRefusal};
 use super::targets::{FetchTarget, relative_directory};
 
-/// Writes the inventory of a stack's state to `.gantrycd`, and its rows to the user's `cache`.
+/// Writes the inventory of a stack's state to `.gantrycd`.
 pub(super) fn write_inventory(
     snapshot: &Snapshot,
     target: &FetchTarget,
     mut state: State,
     source_version: Option<SourceVersion>,
     force: bool,
-    cache: Option<&Cache>,
 ) -> Result<FetchOutcome, FetchFailure> {
     let path = &store::inventory_path(&snapshot.root, &target.name);
     let (directory, address) = (
@@ -53,11 +50,7 @@ pub(super) fn write_inventory(
             state: &state,
             verdicts: &row_verdicts(snapshot, target, &state),
         };
-        let inventory = writer.write()?;
-        if let Some(cache) = cache {
-            cache_inventory(cache, path, &inventory);
-        }
-        Ok(inventory.json)
+        writer.write()
     });
     json.and_then(|json| store::write_private(&snapshot.root, path, |file| file.write_all(&json)))
         .map_err(|error| not_written(snapshot, target, &error).contradicting_copy())?;
@@ -141,7 +134,7 @@ pub(super) fn record_absent_state(
         mark_outdated(context, &target.name, result);
         return result.add_note(Some(describe_kept_state(context, &target.name)));
     }
-    match write_inventory(&context.snapshot, target, State::absent(), None, true, None) {
+    match write_inventory(&context.snapshot, target, State::absent(), None, true) {
         Ok(_) => (result.changed_files).push(store::inventory_path(root, &target.name)),
         Err(failure) => result.outcome = failure.into(),
     }

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::cache::Cache;
 use gantrycd_base::text::{MAX_NAMES, join_first};
 use gantrycd_inputs::project::{DEFAULT_WORKSPACE, StackId, WorkspaceScheme};
 use gantrycd_inputs::settings::Tool;
@@ -40,7 +39,6 @@ pub(super) struct FetchContext {
     pub(super) tools: InstalledTools,
     pub(super) client: ServiceClient,
     pub(super) buffers: direct::BodyBuffers,
-    pub(super) cache: Option<Cache>,
     pub(super) schemas: RequestedSchemas,
     pub(super) unit_turns: UnitTurns,
     pub(super) shared_buckets: SharedBuckets,
@@ -465,16 +463,7 @@ async fn cache_state(
         return FetchOutcome::NoState;
     }
     let (context, target) = (context.clone(), target.clone());
-    let write = move || {
-        write_inventory(
-            &context.snapshot,
-            &target,
-            state,
-            version,
-            context.force,
-            context.cache.as_ref(),
-        )
-    };
+    let write = move || write_inventory(&context.snapshot, &target, state, version, context.force);
     match tokio::task::spawn_blocking(write).await {
         Ok(written) => written.unwrap_or_else(FetchOutcome::Failed),
         Err(error) => FetchFailure::new(FailureKind::NotWritten, error.to_string()).into(),

@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use futures::{StreamExt as _, stream};
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::cache::Cache;
 use gantrycd_base::text::count_noun;
 use gantrycd_inputs::settings::StateSettings;
 use tokio::sync::{OnceCell, Semaphore};
@@ -42,8 +41,6 @@ pub struct FetchRun {
     pub force: bool,
     /// Whether `init` also runs for backends that create a missing state, if they need the tool.
     pub always_init: bool,
-    /// Gets the rows of each new inventory, so that the next analysis need not parse it.
-    pub cache: Option<Cache>,
     /// Gets each login, for later rounds.
     pub logins: Logins,
     /// Cancels the run.
@@ -79,7 +76,6 @@ impl FetchContext {
     ) -> Self {
         let tools = settings.parallelism.min(Semaphore::MAX_PERMITS);
         Self {
-            cache: None,
             buffers: BodyBuffers::default(),
             snapshot,
             tools: InstalledTools::from_environment(),
@@ -104,7 +100,6 @@ impl FetchRun {
     /// Fetches all states. Must be called within tokio. If the future is dropped, all programs end.
     pub async fn run(self, on_progress: impl Fn(FetchProgress)) -> FetchSummary {
         let context = Arc::new(FetchContext {
-            cache: self.cache,
             force: self.force,
             always_init: self.always_init,
             ..FetchContext::new(
@@ -163,9 +158,6 @@ impl FetchRun {
             mark_if_contradicted(&context, &mut result);
             report(results.len() + 1, Some(&result));
             results.push(result);
-        }
-        if let Some(cache) = &context.cache {
-            cache.save_additions();
         }
         results.sort_by(|a, b| a.name.cmp(&b.name));
         for default in &missing_defaults {

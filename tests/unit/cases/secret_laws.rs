@@ -86,7 +86,7 @@ fn list_stored_resources(text: &str) -> Vec<String> {
         state: &state,
         verdicts: &Vec::from_iter(verdicts),
     };
-    let mut inventory: Value = serde_json::from_slice(&writer.write().unwrap().json).unwrap();
+    let mut inventory: Value = serde_json::from_slice(&writer.write().unwrap()).unwrap();
     children(&mut inventory["resources"])
         .iter()
         .map(ToString::to_string)

@@ -38,7 +38,7 @@ fn write_inventory(state: &State) -> Json {
         state,
         verdicts: &[verdict],
     };
-    let mut inventory: Json = serde_json::from_slice(&writer.write().unwrap().json).unwrap();
+    let mut inventory: Json = serde_json::from_slice(&writer.write().unwrap()).unwrap();
     // The keys get another order.
     inventory["checksum"].take();
     inventory

@@ -9,9 +9,7 @@ use gantrycd_base::files::FileStamp;
 use gantrycd_identity::UserFile;
 
 use crate::state;
-use crate::state::{
-    Freshness, InventoryHeader, ReadError, State, StateReader, WrittenInventory, binary,
-};
+use crate::state::{Freshness, InventoryHeader, ReadError, State, StateReader, binary};
 
 use super::load::read_state;
 
@@ -45,15 +43,6 @@ pub(super) fn read_packed_state(
             find_or_read(Some(cache), key, path, || read_state(path))
         }
         _ => Ok(pack(read_state(path)?, path, StoredBytes::from)),
-    }
-}
-
-/// Adds the state of an inventory that is about to be stored, so that the next start need not parse it.
-pub fn cache_inventory(cache: &Cache, path: &Path, inventory: &WrittenInventory) {
-    if let Some(((_, key), bytes)) =
-        identify_inventory(path, &inventory.json).zip(inventory.to_binary())
-    {
-        cache.insert_bytes(key, &bytes);
     }
 }
 
