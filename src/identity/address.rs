@@ -1,7 +1,5 @@
 //! Addresses of resource instances, such as `module.a["k"].data.aws_s3_bucket.b[0]`.
 
-mod plain;
-
 use std::fmt::Write;
 use std::sync::Arc;
 
@@ -154,13 +152,6 @@ pub struct AddressParts {
 
 impl AddressParts {
     fn parse(text: &str) -> Option<Self> {
-        match plain::split_steps(text) {
-            Some(names) => Self::from_names(&names),
-            None => Self::parse_as_hcl(text),
-        }
-    }
-
-    fn parse_as_hcl(text: &str) -> Option<Self> {
         let expression = parse_expression(&Source::new(text), Span::new(0, text.len()));
         Self::from_expression(&expression, &mut |key| {
             InstanceKey::from_literal(key).map(Some)
