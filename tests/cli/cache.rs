@@ -329,17 +329,19 @@ fn the_cache_is_private_and_omits_a_state_that_is_too_new() {
         let text = String::from_utf8_lossy(&bytes);
         ["a", "b"].map(|stack| text.contains(&format!("{stack}/terraform.tfstate")))
     };
-    let first = workspace.run(&[]);
-    assert_eq!(cached_stacks(), [true, true]);
-    let before = workspace.cached().metadata().unwrap();
-
     // A time in the future is too new on a slow machine too.
     let state = File::open(workspace.path("b/terraform.tfstate")).unwrap();
     state
         .set_modified(SystemTime::now() + Duration::from_secs(3600))
         .unwrap();
-    assert_eq!(workspace.run(&[]), first);
+    let first = workspace.run(&[]);
     assert_eq!(cached_stacks(), [true, false]);
+    let before = workspace.cached().metadata().unwrap();
+
+    state.set_modified(an_hour_ago()).unwrap();
+    wait_until_cacheable();
+    assert_eq!(workspace.run(&[]), first);
+    assert_eq!(cached_stacks(), [true, true]);
 
     let file = workspace.cached().metadata().unwrap();
     let directory = workspace.cached().parent().unwrap().metadata().unwrap();
@@ -409,6 +411,7 @@ fn the_cached_advice_for_lost_data_follows_the_files_that_git_ignores() {
 fn a_stack_that_lists_a_directory_is_planned_only_after_a_new_file() {
     let workspace = Workspace::new();
     let bucket = "resource \"aws_s3_bucket\" \"b\" {\n  for_each = fileset(\"names\", \"**\")\n  bucket = basename(each.key)\n}\n";
+    workspace.write("b/terraform.tfstate", &state("vpc-2"));
     workspace.write("a/bucket.tf", bucket);
     workspace.write(
         "b/bucket.tf",
@@ -426,7 +429,7 @@ fn a_stack_that_lists_a_directory_is_planned_only_after_a_new_file() {
 
 #[cfg(unix)]
 #[test]
-fn a_second_report_of_duplicates_plans_no_stack() {
+fn a_second_report_plans_only_the_stacks_of_a_duplicate() {
     let workspace = Workspace::new();
     let code = "resource \"aws_vpc\" \"v\" {\n  tags = { \"gantrycd:resource-identity-realm\" = local.realm }\n}\nlocals {\n  realm = \"a/b\"\n}\n";
     workspace.write("c/main.tf", code);
@@ -435,7 +438,7 @@ fn a_second_report_of_duplicates_plans_no_stack() {
     assert!(String::from_utf8_lossy(&first.stdout).contains("malformed-realm"));
     assert_eq!(read_count(&first, "stacks planned"), 3);
 
-    assert_eq!(workspace.count_plans(), (Some(1), 0));
+    assert_eq!(workspace.count_plans(), (Some(1), 2));
 
     // The fix that reads the object here writes a `removed` block.
     for (ignored, has_fix) in [("*.tf\n", false), ("", true)] {

@@ -104,8 +104,8 @@ fn the_output_is_the_same_with_and_without_the_cache() {
     }
     wait_until_cacheable();
     let (mut last, all_stacks) = workspace.compare("json", "first check");
-    // The other formats plan the stacks of their fixes.
-    assert_eq!(workspace.compare("text", "second check").1, 0);
+    // Two stacks have a duplicate. The other formats also plan the stacks of their fixes.
+    assert_eq!(workspace.compare("text", "second check").1, 2);
     workspace.compare("sarif", "third check");
 
     let mut without_effect = BTreeSet::new();

@@ -41,12 +41,6 @@ pub struct Claimants {
 }
 
 impl Duplicate {
-    /// The rows of all claims. A row can occur several times.
-    pub(super) fn all_rows(&self) -> impl Iterator<Item = &RowRef> {
-        let claimants = [&self.recorded, &self.planned, &self.existing];
-        claimants.into_iter().flat_map(|it| &it.rows)
-    }
-
     /// `None` if the claims never overlap, unless an apply destroys the object while another row
     /// keeps or imports it.
     pub(super) fn new(key: &ObjectKey, managers: &[Claimant]) -> Option<Self> {

@@ -12,7 +12,7 @@ pub struct IndexedName {
     pub row: Option<RowId>,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum IndexedNameKind {
     Stack,
     Address,

@@ -49,8 +49,11 @@ pub fn search(
         .take_any_while(|_| !is_cancelled())
         .flat_map_iter(|(position, stack)| search_stack(stack, position as u32, query))
         .collect();
-    hits.par_sort_unstable();
-    hits.truncate(MAX_SYMBOLS);
+    if hits.len() > MAX_SYMBOLS {
+        hits.select_nth_unstable(MAX_SYMBOLS);
+        hits.truncate(MAX_SYMBOLS);
+    }
+    hits.sort_unstable();
     hits
 }
 

@@ -1,7 +1,7 @@
 use gantrycd_fixture::Fixture;
 
 #[test]
-fn recorded_and_planned_names_are_sorted_by_length() {
+fn each_row_has_its_recorded_and_planned_names() {
     let text = r#"
 #- A/main.tf
 resource "aws_sns_topic" "t" {
@@ -13,18 +13,17 @@ data.aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/v
 "#;
     let snapshot = Fixture::new(text).snapshot();
     let index = snapshot.stacks[0].search_index();
-    let names = index.names.iter().map(|name| {
-        let text = String::from_utf8_lossy(&index.text()[name.start()..name.end()]);
-        format!("{:?} {:?} {text}", name.row(), name.kind)
-    });
+    let names = index
+        .iter()
+        .map(|name| format!("{:?} {:?} {}", name.row, name.kind, name.text));
     let expected = [
         "None Stack a",
+        "Some(0) Address aws_sns_topic.t",
         "Some(0) Id id",
         "Some(0) Realm now",
+        "Some(0) Id arn:aws:sns:eu-west-1:111122223333:t",
         "Some(0) Realm later",
         "Some(1) Address data.aws_vpc.v",
-        "Some(0) Address aws_sns_topic.t",
-        "Some(0) Id arn:aws:sns:eu-west-1:111122223333:t",
     ];
     assert_eq!(Vec::from_iter(names), expected);
 }
