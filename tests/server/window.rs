@@ -229,9 +229,13 @@ fn a_window_plans_each_stack_once() {
     let mut client = start(&mut command, &parent, &BOTH, json!({}));
     client.all_diagnostics();
     client.finish();
+    assert_eq!(count_plans(&parent), 2);
+}
+
+fn count_plans(parent: &Example) -> u32 {
     let log = parent.read("log");
-    let last = log.lines().rfind(|it| it.contains("plans so far"));
-    assert!(last.unwrap().contains("made 2 plans"), "{log}");
+    let (before, _) = log.rsplit_once(" plans so far").unwrap();
+    before.rsplit(' ').next().unwrap().parse().unwrap()
 }
 
 #[test]
@@ -242,6 +246,7 @@ fn keys_get_their_findings_while_the_job_is_held_and_one_review_follows() {
     let capabilities = json!({ "workspace": { "codeLens": { "refreshSupport": true } } });
     let mut command = server();
     command.env("GANTRYCD_LS_TEST_HOLD", parent.path("hold"));
+    command.arg("--log").arg(parent.path("log"));
     let mut client = start(&mut command, &parent, &BOTH, capabilities);
     client.answer_request(REFRESH);
     let tags = "  tags = { \"gantrycd:resource-identity-realm\" = \"a b\" }\n}";
@@ -261,6 +266,8 @@ fn keys_get_their_findings_while_the_job_is_held_and_one_review_follows() {
     fs::remove_file(parent.path("hold")).unwrap();
     assert!(client.all_diagnostics().concat().contains("breaks-reader"));
     client.answer_request(REFRESH);
+    // The start plans both stacks, and each of the 11 texts one. A second review would add two plans.
+    assert!(count_plans(&parent) <= 2 + 11 + 4);
 }
 
 #[test]
@@ -312,7 +319,7 @@ fn a_client_without_our_plugin_gets_a_message_in_place_of_the_question() {
         let root = uri(&parent.path("shop"));
         client.request("initialize", json!({ "clientInfo": { "name": name }, "capabilities": capabilities, "rootUri": root }));
         client.notify("initialized", json!({}));
-        let message = client.receive("the message", |it| it["method"] == "window/showMessage");
+        let message = client.receive_advice_to_fetch();
         assert!(
             message.to_string().contains("Fetch the states"),
             "{message}"

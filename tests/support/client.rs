@@ -37,6 +37,8 @@ pub struct Client {
     /// Whether the client has stopped reading.
     is_paused: Arc<AtomicBool>,
     pending: VecDeque<Value>,
+    /// See [`is_advice_to_fetch`].
+    advice: Receiver<Value>,
     requests: i64,
     /// The process id that the client tells the server.
     pub process: u32,
@@ -90,7 +92,7 @@ fn relative_path(root: &str, uri: &Value) -> String {
     path.trim_start_matches('/').to_owned()
 }
 
-/// A timer sends this advice, so it can come between any two messages. The tests of Neovim expect it.
+/// A timer sends this advice, so it can come between any two messages.
 fn is_advice_to_fetch(message: &Value) -> bool {
     let text = message["params"]["message"].as_str().unwrap_or_default();
     text.starts_with("gantrycd: to find duplicates")
@@ -117,12 +119,14 @@ impl Client {
             .unwrap();
         let stdout = server.stdout.take().unwrap();
         let (sender, messages) = mpsc::channel();
+        let (advice_sender, advice) = mpsc::channel();
         let is_paused = Arc::new(AtomicBool::new(false));
         let reader_is_paused = is_paused.clone();
         thread::spawn(move || {
             let mut stdout = BufReader::new(stdout);
             while let Some(message) = read_message(&mut stdout) {
                 if is_advice_to_fetch(&message) {
+                    _ = advice_sender.send(message);
                     continue;
                 }
                 if sender.send(message).is_err() {
@@ -144,6 +148,7 @@ impl Client {
             messages,
             is_paused,
             pending: VecDeque::new(),
+            advice,
             requests: 0,
             process: std::process::id(),
             root: root.to_owned(),
@@ -475,6 +480,10 @@ impl Client {
         let shown = self.receive("a warning", |it| it["method"] == "window/showMessage");
         assert_eq!(shown["params"]["type"], 2);
         shown["params"]["message"].as_str().unwrap().to_owned()
+    }
+
+    pub fn receive_advice_to_fetch(&mut self) -> Value {
+        self.advice.recv_timeout(TIMEOUT).unwrap()
     }
 
     /// Waits for the next message in the log.
