@@ -50,3 +50,81 @@ fn the_fix_creates_the_settings_and_the_server_follows_them() {
     receive(&mut client, "duplicate-identity");
     client.finish();
 }
+
+const PROVIDER: &str = "provider \"aws\" { region = \"eu-west-1\" }\n";
+const QUEUE: &str = "resource \"aws_sqs_queue\" \"q\" { name = \"orders\" }\n";
+
+/// The user types a block into `b`. Returns the diagnostics of all files.
+fn type_block(workspace: &Example, block: &str) -> (Client, String) {
+    let edits = json!({ "documentChanges": true, "resourceOperations": ["create"] });
+    let capabilities = json!({ "workspace": { "workspaceEdit": edits } });
+    let mut client = Client::start(workspace.root(), capabilities);
+    assert_eq!(client.all_diagnostics(), [""; 0]);
+    client.open_with(
+        "b/main.tf",
+        &format!("{block}{}", workspace.read("b/main.tf")),
+    );
+    let diagnostics = client.all_diagnostics().join("\n");
+    (client, diagnostics)
+}
+
+#[test]
+fn one_answer_decides_a_copy_between_stacks_without_a_backend() {
+    for (title, is_duplicate) in [
+        ("the same account as", true),
+        ("another account than", false),
+    ] {
+        let workspace = Example::empty();
+        workspace.write("a/main.tf", format!("{QUEUE}{PROVIDER}"));
+        workspace.write("b/main.tf", PROVIDER);
+        let (mut client, note) = type_block(&workspace, QUEUE);
+        let expected = "b/main.tf:1 information unknown-scope: This queue may collide with a\n";
+        assert!(note.starts_with(expected), "{note}");
+
+        let actions = client.code_actions("b/main.tf", [0, 3, 0, 3], None);
+        let fix = actions
+            .iter()
+            .find(|it| it["title"] == format!("Declare that b has {title} a"));
+        let edit = &fix.unwrap()["edit"]["documentChanges"][1]["edits"][0];
+        workspace.write("gantrycd.hcl", edit["newText"].as_str().unwrap());
+        client.disk_changed("gantrycd.hcl");
+        let after = client.all_diagnostics().concat();
+        assert_eq!(after.contains("duplicate-identity"), is_duplicate);
+        assert!(!after.contains("unknown-scope"), "{after}");
+    }
+}
+
+#[test]
+fn a_typed_name_is_marked_unless_something_tells_the_objects_apart() {
+    let block = |kind: &str, rest: &str| {
+        format!("resource \"aws_{kind}\" \"x\" {{\n  name = \"shop\"\n  {rest}\n}}\n")
+    };
+    let group = |vpc: &str| block("security_group", &format!("vpc_id = {vpc}"));
+    let queue = |rest: &str| block("sqs_queue", rest);
+    let ignored = "# gantrycd:resource-identity: ignore=true\n".to_owned() + &queue("");
+    for (owner, typed, is_marked) in [
+        (group("aws_vpc.v.id"), group("data.aws_vpc.d.id"), true),
+        (group("aws_vpc.v.id"), group("aws_vpc.v.id"), false),
+        (group("\"vpc-1\""), group("\"vpc-2\""), false),
+        (queue(""), queue("delay_seconds = 1"), true),
+        (queue(""), QUEUE.to_owned(), false),
+        (queue(""), queue("region = \"us-east-1\""), false),
+        (queue(""), queue("count = 0"), false),
+        (
+            queue(""),
+            queue("tags = { \"gantrycd:resource-identity-realm\" = \"b\" }"),
+            false,
+        ),
+        (queue(""), ignored, false),
+        (queue(""), block("sns_topic", ""), false),
+        (block("route53_zone", ""), block("route53_zone", ""), false),
+    ] {
+        let rest =
+            format!("{PROVIDER}resource \"aws_vpc\" \"v\" {{}}\ndata \"aws_vpc\" \"d\" {{}}\n");
+        let workspace = Example::empty();
+        workspace.write("a/main.tf", owner + &rest);
+        workspace.write("b/main.tf", rest);
+        let (_, found) = type_block(&workspace, &typed);
+        assert_eq!(found.contains("may collide"), is_marked, "{typed}{found}");
+    }
+}

@@ -24,6 +24,7 @@ mod replacement_signs;
 mod replacements;
 mod short_ids;
 mod successors;
+mod written_names;
 
 use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::project::ModuleTree;
@@ -52,6 +53,8 @@ pub(super) use lookup_names::{asks_for_other_object, is_instantiated, searches};
 pub(super) use object_names::name_argument;
 pub(super) use removal::find_destroy_flag;
 pub(super) use successors::successors_in_unread_modules;
+pub use written_names::WrittenName;
+pub(crate) use written_names::list_written_names;
 
 /// Runs `action` with a planner. `None` for a stack without configuration.
 pub(super) fn with_planner<T>(

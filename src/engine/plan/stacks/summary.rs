@@ -16,7 +16,7 @@ use crate::model::{Limited, ScopeKey, Stack, StackContext};
 use crate::outputs::{
     GuessedRead, NextOutputs, OutputChanges, PassedValue, find_passed_values, guess_output_reads,
 };
-use crate::predict::with_evaluations;
+use crate::predict::{WrittenName, list_written_names, with_evaluations};
 use crate::uses::{
     ArgumentIds, ExactSearch, FoundAttribute, Reference, SearchChanges, WrittenObject,
     WrittenSearch, find_argument_ids, find_result_references, find_search_changes,
@@ -93,6 +93,10 @@ impl LazyStack {
     /// The same for the objects that a search can find.
     pub fn written_objects(&self) -> &[WrittenObject] {
         self.evaluate_once::<Vec<_>>(list_written_objects)
+    }
+
+    pub fn written_names(&self) -> &[WrittenName] {
+        self.evaluate_once::<Vec<_>>(list_written_names)
     }
 
     /// See [`list_likely_renamed`].

@@ -4,6 +4,9 @@
 //! not name it. So without a state, gantrycd-ls cannot tell a copied name from the same name in
 //! another account.
 //!
+//! The editor shows this note at a block that you add. There it also appears if more is unknown, such
+//! as the zone of a DNS record.
+//!
 //! # Example
 //!
 //! `live/prod` is applied, and `live/test` has no state:
@@ -37,6 +40,7 @@
 //! }
 //! ```
 
+mod namesakes;
 mod typed_blocks;
 
 use std::collections::BTreeSet;
@@ -87,6 +91,14 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
             edit: Some(block.header.clone()),
             ..it
         }));
+    }
+    for users in blocks.chunk_by(|a, b| a.1 == b.1) {
+        if typed.iter().all(|(block, _)| **block != users[0].1) {
+            let mut users = users.iter();
+            findings.extend(
+                users.find_map(|(stack, block)| namesakes::check(snapshot, *stack, block, &taken)),
+            );
+        }
     }
     for collision in &collisions {
         let own = typed.iter().filter(|(_, it)| it.stack == collision.stack);
@@ -168,7 +180,7 @@ impl<'a> ScopeWording<'a> {
             "have the same names as resources"
         };
         let location = self.snapshot.stacks.lazy(*stack).backend_location()?;
-        let fixes = Vec::from_iter(self.same_fix().into_iter().chain(self.different_fix()));
+        let fixes = self.list_fixes();
         let mut finding = CHECK
             .finding(location, format!("{resources} may collide with {other}"))
             .with_label(format!("the {noun} of {stack} is unknown"))
@@ -216,6 +228,10 @@ impl<'a> ScopeWording<'a> {
             ),
             format_key(key)
         )
+    }
+
+    fn list_fixes(&self) -> Vec<Fix> {
+        Vec::from_iter(self.same_fix().into_iter().chain(self.different_fix()))
     }
 
     fn same_fix(&self) -> Option<Fix> {

@@ -1,0 +1,200 @@
+//! The names that the blocks of a stack give to their objects, also if nothing proves the rest of an id.
+//!
+//! They are no evidence. An editor uses them for a note at a block that the user has just typed.
+
+use std::sync::Arc;
+
+use gantrycd_identity::naming::is_name_argument;
+use gantrycd_identity::overlap::{OverlapEffect, OverlapRole, OverlapType};
+use gantrycd_identity::{Address, Mode, ResourceType, RowTags};
+use gantrycd_inputs::config::{MergedBlock, Module};
+use gantrycd_inputs::project::ResourceId;
+
+use super::object_names::name_argument;
+use crate::evaluation::{Evaluation, Evaluations, Instance, PlannedObject as _, StackConfigReader};
+use crate::model::{Place, PlaceMatch, ScopeKey};
+
+/// Of the instances of a block, only the first ones are evaluated.
+const MAX_INSTANCES: usize = 64;
+
+/// The name of a resource whose type allows each name only once.
+pub struct WrittenName {
+    pub block: ResourceId,
+    pub address: Address,
+    name: Arc<str>,
+    /// The other arguments that tell objects apart, such as the zone of a DNS record.
+    qualifiers: Vec<(&'static str, Qualifier)>,
+    tags: RowTags,
+    place: Place,
+    /// An id, or the stand-in for a label.
+    pub scope: Option<Arc<str>>,
+    /// The setting that would give the scope.
+    pub missing_scope: Option<ScopeKey>,
+}
+
+enum Qualifier {
+    Unset,
+    Known(Arc<str>),
+    /// It comes from a resource or a module of the same stack.
+    Own,
+    Unknown,
+}
+
+impl WrittenName {
+    /// Whether this new resource has the name of `other`, and nothing tells their objects apart.
+    pub fn may_repeat(&self, other: &Self) -> bool {
+        let mut pairs = self.qualifiers.iter().zip(&other.qualifiers);
+        self.name == other.name
+            && self.address.resource_type == other.address.resource_type
+            && self.tags == other.tags
+            && self.place.compare(other.place) != PlaceMatch::Apart
+            && pairs.all(|((_, own), (_, other))| match (own, other) {
+                (Qualifier::Known(own), Qualifier::Known(other)) => own.eq_ignore_ascii_case(other),
+                // If the stack has copied the parent too, that block gets the note.
+                (Qualifier::Own, _) => false,
+                _ => true,
+            })
+    }
+
+    pub fn unknown_argument(&self) -> Option<&'static str> {
+        let mut all = self.qualifiers.iter();
+        let (argument, _) =
+            all.find(|(_, it)| matches!(it, Qualifier::Own | Qualifier::Unknown))?;
+        Some(argument)
+    }
+}
+
+pub(crate) fn list_written_names<'a>(evaluations: &'a Evaluations<'a>) -> Vec<WrittenName> {
+    let evaluation = if evaluations.stack.completeness.lacks_var_files() {
+        evaluations.without_defaults
+    } else {
+        evaluations.with_defaults
+    };
+    let mut reader = NameReader {
+        evaluations,
+        evaluation,
+        tags: StackConfigReader::new(evaluations.tree, evaluation),
+    };
+    let mut names = Vec::new();
+    for (module_node, node) in evaluations.tree.current_nodes() {
+        let modules = evaluation.module_instances(module_node);
+        for (position, block) in node.module.resources().iter().enumerate() {
+            let arguments = list_key_arguments(block);
+            if arguments.is_empty() || block.base().is_opted_out() {
+                continue;
+            }
+            let id = ResourceId::new(module_node, position);
+            let instances = evaluation.list_instances(module_node, &modules, block);
+            for instance in instances.into_iter().take(MAX_INSTANCES) {
+                if let Instance::Known(address) = instance {
+                    names.extend(reader.read(id, address, &arguments));
+                }
+            }
+        }
+    }
+    names
+}
+
+/// The arguments whose values together can exist only once. Empty if no rule says so.
+fn list_key_arguments(block: &MergedBlock) -> Vec<&'static str> {
+    let Some((Mode::Managed, resource_type, _)) = block.base().resource() else {
+        return Vec::new();
+    };
+    let rules = OverlapType::find(resource_type)
+        .into_iter()
+        .flat_map(|it| &it.rules);
+    let slot = rules.map(|id| id.rule()).find(|rule| {
+        rule.role == OverlapRole::Slot
+            && rule.effect != OverlapEffect::Shares
+            && rule.is_unconditional()
+            && !rule.has_entries()
+            && rule.naming_arguments().any(|it| is_name_argument(resource_type, it))
+            // A nested block can be missing, like the `vpc` of a public zone.
+            && rule.naming_arguments().all(|it| !it.contains('.'))
+    });
+    let known = ResourceType::find(resource_type);
+    match slot {
+        // It can be wider than the id: the name of a storage account counts in all resource groups.
+        Some(rule) => rule.naming_arguments().collect(),
+        None if known.has_predictable_id() => known.used_arguments().collect(),
+        None => Vec::new(),
+    }
+}
+
+struct NameReader<'a> {
+    evaluations: &'a Evaluations<'a>,
+    evaluation: &'a Evaluation<'a>,
+    tags: StackConfigReader<'a>,
+}
+
+impl NameReader<'_> {
+    fn read(
+        &mut self,
+        id: ResourceId,
+        address: Address,
+        arguments: &[&'static str],
+    ) -> Option<WrittenName> {
+        let evaluation = self.evaluation;
+        let block = self.evaluations.resource(id);
+        let instance = evaluation.instance_at(&address, block)?;
+        let (argument, name) = name_argument(evaluation, &instance)?;
+        let name = name.to_visible_text()?;
+        let provider = evaluation.placed_provider(&instance)?;
+        // Most stacks have their own cluster, server or emulator.
+        let is_in_cloud = provider.endpoint.is_none() && !provider.may_be_emulated;
+        if !is_in_cloud || provider.is_turned_off() || !arguments.contains(&&*argument) {
+            return None;
+        }
+        let tags = self
+            .tags
+            .instance_config(id, &instance, None)
+            .planned_tags(None);
+        let (_, tags) = tags.unwrap_or_default();
+        if tags.identity.is_some() {
+            // The user decides which objects are the same.
+            return None;
+        }
+        let module = self.evaluations.stack.node_module(id.module_node);
+        let qualifiers = Vec::from_iter(arguments.iter().map(|&path| {
+            let value = evaluation.argument_at(&instance, path);
+            let qualifier = match value.to_visible_text() {
+                Some(text) => Qualifier::Known(text),
+                None if value.is_null() => Qualifier::Unset,
+                None if is_own_reference(module, block, path) => Qualifier::Own,
+                None => Qualifier::Unknown,
+            };
+            (path, qualifier)
+        }));
+        let object = evaluation.object(instance);
+        let [account, _] = object.scope();
+        Some(WrittenName {
+            block: id,
+            name,
+            qualifiers,
+            tags,
+            place: self
+                .evaluations
+                .find_place(&address, block)
+                .for_own_names(&address),
+            scope: account.or_else(|| object.label()),
+            missing_scope: provider.missing_scope().cloned(),
+            address,
+        })
+    }
+}
+
+/// Whether an argument starts with a resource or a call of its module, like `aws_vpc.main.id`.
+fn is_own_reference(module: &Module, block: &MergedBlock, name: &str) -> bool {
+    let Some(argument) = block.attribute(name) else {
+        return false;
+    };
+    let code = argument.file.source().slice(argument.value.span);
+    match Vec::from_iter(code.split(['.', '[']))[..] {
+        ["module", call, ..] => module.calls.get(call).is_some(),
+        [resource_type, name, ..] => {
+            let mut blocks = module.resources().iter();
+            blocks.any(|it| it.base().resource() == Some((Mode::Managed, resource_type, name)))
+        }
+        _ => false,
+    }
+}
