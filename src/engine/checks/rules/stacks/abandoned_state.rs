@@ -1,10 +1,10 @@
-//! A stack has a new state address, but its state is still at the old one.
+//! The backend of a stack points to a new location, but its state is still at the old one.
 //!
 //! In a fresh clone, `init` starts with an empty state and gives no warning. The apply then creates
 //! everything a second time, or fails at the first name that exists.
 //!
-//! The cause can be a new `key`, bucket or type of the backend, a split into backend files, or a
-//! moved Terragrunt unit.
+//! The cause can be a new `key`, bucket or type of the backend, a split into several `-backend-config`
+//! files, or a moved Terragrunt unit.
 //!
 //! # Example
 //!

@@ -3,6 +3,8 @@
 //! Your own plan does not show the other stack. After your apply, its plans fail, or its resources
 //! refer to an object that is gone.
 //!
+//! It is an error if that plan certainly fails, and otherwise a warning.
+//!
 //! # Example
 //!
 //! Both stacks are applied. You turn the topic off with `count = 0`:
@@ -31,7 +33,7 @@
 //! [replace an object](../guide/replace-a-shared-object.md) and to
 //! [retire an output](../guide/retire-an-output.md).
 //!
-//! If the topic must go, change the other stack first:
+//! If the topic must go, first point the other stack at another topic, and apply it:
 //!
 //! ```hcl
 //! #- live/orders/main.tf

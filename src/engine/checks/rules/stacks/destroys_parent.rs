@@ -27,8 +27,8 @@
 //!
 //! # Fixed
 //!
-//! Delete the contents first. If you give them another parent instead, read the plan: most types
-//! are then replaced, and lose their data.
+//! If the contents can go too, first delete them in the other stack, and apply it. If you move them to
+//! another zone or group instead, read the plan: most types are then replaced, and lose their data.
 //!
 //! Or take the quick fix "Keep the object". The zone then leaves the state, but stays in the cloud:
 //!

@@ -26,11 +26,11 @@
 //!
 //! # Fixed
 //!
-//! If these are two objects with equal ids, as on two emulators,
+//! If these are two objects with equal ids, as on two LocalStack emulators,
 //! [keep them apart with a tag](../guide/keep-emulators-apart.md).
 //!
-//! Otherwise [keep the resource in one stack](../guide/end-a-duplicate.md), and apply this code in
-//! the other. Without the `removed` block, that apply would destroy the bucket.
+//! Otherwise [keep the resource in one stack](../guide/end-a-duplicate.md), and in the other replace
+//! its block by this code, and apply. Without the `removed` block, that apply would destroy the bucket.
 //!
 //! ```hcl
 //! #- live/legacy/main.tf

@@ -1,11 +1,11 @@
-//! Several stacks fill a place that holds only one thing.
+//! Several stacks declare a setting, name or address range that can exist only once.
 //!
 //! A bucket has only one notification configuration, and a name or the range of a subnet can be
 //! taken only once. A second resource overwrites the first one, or makes the apply fail. Its plan
 //! shows only a creation.
 //!
-//! Stacks can share a few such things, like a grant of Google Cloud. But if one stack destroys the
-//! grant, the other loses it too.
+//! Two stacks can grant the same Google Cloud IAM role to the same member. But if one stack destroys
+//! its grant, the other loses it too.
 //!
 //! # Example
 //!
@@ -30,9 +30,9 @@
 //!
 //! # Fixed
 //!
-//! Merge the settings into one stack. If the other block was applied, replace it by a `removed`
-//! block with `lifecycle { destroy = false }`. If a shared module repeats a name, build that name
-//! from a variable or `terraform.workspace`.
+//! Merge the settings into one stack. In the other stack, delete the block only if it was never
+//! applied. Otherwise replace it by a `removed` block with `lifecycle { destroy = false }`. If a shared
+//! module repeats a name, build that name from a variable or `terraform.workspace`.
 //!
 //! Before its first apply, `live/invoices` can also take another bucket. After an apply, this edit
 //! would delete the notifications of the first bucket.

@@ -32,10 +32,11 @@
 //!
 //! # Fixed
 //!
-//! Give the copy its own state, and run `init -reconfigure` in it. Do not use `-migrate-state`: it
-//! copies the state, so the next apply still destroys the resources of the original. If the copy was
-//! applied already, [move its resources](../guide/states.md#move-a-state) into its own state and out
-//! of the shared one. Otherwise the next apply of the original destroys them.
+//! Give the copy its own state, and run `terraform init -reconfigure` or `tofu init -reconfigure` in
+//! it. Do not use `-migrate-state`: it copies the state, so the next apply still destroys the resources
+//! of the original. If the copy was applied already,
+//! [move its resources](../guide/states.md#move-a-state) into its own state and out of the shared one.
+//! Otherwise the next apply of the original destroys them.
 //!
 //! ```hcl
 //! #- search/main.tf

@@ -1,10 +1,10 @@
-//! A resource moves to another stack, but its object does not.
+//! A resource block moves to another stack, but its object in the cloud is not handed over.
 //!
 //! If you cut a block from one stack and paste it into another, the old stack destroys the object,
 //! and the new stack creates an empty one.
 //!
-//! An import can also replace the object or overwrite its secret, because it does not read
-//! arguments such as `snapshot_identifier`.
+//! Even with an `import` block, the apply can replace the object or overwrite its secret, because an
+//! import does not read arguments such as `snapshot_identifier`.
 //!
 //! # Example
 //!
