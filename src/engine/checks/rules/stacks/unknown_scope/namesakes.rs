@@ -53,7 +53,7 @@ pub(super) fn check(
         .with_label(format!("{} has the same name there", other.name.address))
         .with_caveats([doubt.unwrap_or_else(|| "a variable may get another value".to_owned())])
         .with_help(format!(
-            "if this block is new and means the same {noun}, use a data source instead"
+            "if this block was never applied and means the same {noun}, use a data source instead"
         ))
         .with_related(
             format!("{} has the same name", other.stack.id),
