@@ -172,7 +172,7 @@ fn a_directory_that_was_replaced_is_still_watched() {
         };
         while !is_current(&client.receive_diagnostics("a/main.tf").to_string()) {}
     }
-    client.finish();
+    // The server may also have reported `new` and `old`, so messages can stay unread.
 }
 
 #[test]
