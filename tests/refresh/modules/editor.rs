@@ -19,9 +19,7 @@ fn start() -> Option<(Shop, Client)> {
     client.open("a/main.tf");
     // The answer comes after the first analysis.
     client.hover("a/main.tf", 0, 0);
-    client.receive("the advice to fetch", |it| {
-        it["method"] == "window/showMessage"
-    });
+    client.receive_advice_to_fetch();
     Some((shop, client))
 }
 
