@@ -552,10 +552,6 @@ fn fits(diagnostic: &Value, text: &str) -> bool {
             // the range of an empty realm includes the quotes
             !is_literal || there == "\"\"" || message.contains(&format!("{there:?}"))
         }
-        // without a block: at the backend, in the first line, or where the block was
-        Some("duplicate-identity" | "duplicate-in-stack") if message.contains("is gone") => {
-            place["start"]["character"] == 0 || there.starts_with("backend")
-        }
         Some("duplicate-identity" | "duplicate-in-stack" | "declaration-does-not-reach") => {
             let blocks = ["resource", "module", "removed", "import"];
             // A harm or a new problem stands at its edit, which can be any text.
@@ -563,7 +559,10 @@ fn fits(diagnostic: &Value, text: &str) -> bool {
                 || diagnostic
                     .to_string()
                     .contains("the edit causes the problem");
-            is_at_edit || blocks.iter().any(|it| there.starts_with(it))
+            // without a block: at the backend, in the first line, or where the block was
+            let is_at_deletion = message.contains("is gone")
+                && (place["start"]["character"] == 0 || there.starts_with("backend"));
+            is_at_edit || is_at_deletion || blocks.iter().any(|it| there.starts_with(it))
         }
         _ => true,
     }
