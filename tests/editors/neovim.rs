@@ -142,6 +142,25 @@ fn a_backend_file_is_checked_on_disk_and_while_typing() {
 }
 
 #[test]
+fn one_fix_creates_the_settings_and_decides_a_copy() {
+    for neovim in neovims() {
+        let workspace = Example::empty();
+        workspace.write(".git/HEAD", "");
+        workspace.write(
+            "a/user.tf",
+            "resource \"aws_iam_user\" \"ci\" { name = \"deploy\" }\n",
+        );
+        for stack in ["a", "b"] {
+            workspace.write(
+                &format!("{stack}/main.tf"),
+                "provider \"aws\" { region = \"eu-west-1\" }\n",
+            );
+        }
+        run_with_plugin_in(&workspace, "copy", &neovim, &[]);
+    }
+}
+
+#[test]
 fn terragrunt_units_have_findings_after_a_refresh() {
     if let Some((neovim, units)) = newest_neovim().zip(AppliedUnits::refreshed()) {
         run_with_plugin_in(&units.workspace, "terragrunt", &neovim, &[]);

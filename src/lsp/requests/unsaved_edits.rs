@@ -131,7 +131,9 @@ pub(crate) fn note_text(server: &Arc<Server>, path: &Path) {
     else {
         return;
     };
-    let has_text = |other: &Source| source.is_saved_as(other.text());
+    // In Neovim, an empty file has one line, which stays below the inserted text.
+    let lines = source.text().trim_end().lines();
+    let has_text = |other: &Source| other.text().trim_end().lines().eq(lines.clone());
     let mut offered = server.unsaved_edits.offered.lock();
     let mut applied = server.unsaved_edits.applied.lock();
     let is_result = |edit: &SpreadEdit| edit.files.get(path).is_some_and(|it| has_text(&it.after));

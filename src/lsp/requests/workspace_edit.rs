@@ -12,11 +12,10 @@ use crate::session::locations;
 
 /// Whether the client can create all new files, and has the text that the edits were made for.
 pub(crate) fn can_apply(file: &OpenFile, edits: &[Edit]) -> bool {
-    let capabilities = file.session.capabilities();
-    let creates_files = capabilities.creates_files && capabilities.document_changes;
+    let can_create = |path: &Path| file.session.capabilities().creates_files && !path.exists();
     edits.iter().map(|edit| &edit.location.path).all(|path| {
         !file.view.outdated_documents.contains(path)
-            && (creates_files || file.snapshot.source(path).is_some())
+            && (file.snapshot.source(path).is_some() || can_create(path))
     })
 }
 
@@ -52,7 +51,8 @@ pub(crate) fn workspace_edit(file: &OpenFile, edits: &[Edit]) -> Option<lsp::Wor
         edits.sort_by_key(|edit| edit.range.start);
     }
     let files = files.into_iter();
-    if !capabilities.document_changes {
+    // Neovim announces only that it creates files, which implies the other form.
+    if !capabilities.document_changes && new_files.is_empty() {
         let changes = files.map(|(path, edits)| Some((session.uri_of(path)?, edits)));
         return Some(lsp::WorkspaceEdit::new(changes.collect::<Option<_>>()?));
     }
@@ -78,11 +78,14 @@ pub(crate) fn workspace_edit(file: &OpenFile, edits: &[Edit]) -> Option<lsp::Wor
     })
 }
 
-/// Without options, the client refuses to overwrite a file that exists by now.
+/// Without options, Neovim would empty a file that exists by now.
 fn create_file(uri: Uri) -> lsp::DocumentChangeOperation {
     lsp::DocumentChangeOperation::Op(lsp::ResourceOp::Create(lsp::CreateFile {
         uri,
-        options: None,
+        options: Some(lsp::CreateFileOptions {
+            overwrite: None,
+            ignore_if_exists: Some(true),
+        }),
         annotation_id: None,
     }))
 }
