@@ -61,7 +61,7 @@ pub use published::{
 pub use managed_ids::ManagedId;
 pub use readers::Reader;
 pub use timing::Timing;
-pub use unknown_scopes::{OtherScope, PossibleCollision};
+pub use unknown_scopes::{OtherScope, PossibleCollision, UnscopedNames};
 pub(crate) use users::OwnedObject;
 pub use users::User;
 pub use victims::Victims;

@@ -102,68 +102,40 @@ impl StackFacts {
     }
 }
 
+/// The names that lack only their scope, each with all stacks that have it.
+pub struct UnscopedNames<'a> {
+    claims: &'a ClaimIndex,
+    users: NameUsers<'a>,
+}
+
+impl<'a> UnscopedNames<'a> {
+    pub fn new(claims: &'a ClaimIndex) -> Self {
+        Self {
+            claims,
+            users: claims.find_name_users(),
+        }
+    }
+
+    /// The largest possible collision of the wanted resources of a stack. `may_share` decides whether one
+    /// of its provider configurations may have the scope of another stack.
+    pub fn find_collision(
+        &self,
+        stack: StackId,
+        is_wanted: impl Fn(&Address) -> bool,
+        may_share: impl Fn(&ScopeKey, StackId, OtherScope) -> bool,
+    ) -> Option<PossibleCollision<'a>> {
+        let facts = self.claims.facts(stack);
+        largest_collision(facts, &self.users, is_wanted, |key, user| {
+            !may_be_one_stack(facts, self.claims.facts(user.stack))
+                && may_share(key, user.stack, user.scope)
+        })
+    }
+}
+
 impl ClaimIndex {
-    /// The largest possible collision of each stack. `may_share` decides whether a provider
-    /// configuration of a stack may have the scope of another stack.
-    pub fn possible_collisions(
-        &self,
-        may_share: impl Fn((StackId, &ScopeKey), (StackId, OtherScope)) -> bool + Sync,
-    ) -> Vec<PossibleCollision<'_>> {
-        let stacks = Vec::from_iter(self.all_facts().filter(|it| !it.unscoped_names.is_empty()));
-        if stacks.is_empty() {
-            return Vec::new();
-        }
-        let users = self.find_name_users(&stacks);
-        let collisions = stacks.into_par_iter().filter_map(|facts| {
-            largest_collision(
-                facts,
-                &users,
-                |_| true,
-                |key, user| {
-                    !may_be_one_stack(facts, self.facts(user.stack))
-                        && may_share((facts.id, key), (user.stack, user.scope))
-                },
-            )
-        });
-        let mut collisions: Vec<_> = collisions.collect();
-        collisions.sort_by_key(|collision| collision.stack);
-        collisions
-    }
-
-    /// The largest possible collision of each of some blocks, whatever the logins are. `declares` decides
-    /// whether a block has a resource.
-    pub fn possible_collisions_of<'b, Block: PartialEq>(
-        &self,
-        blocks: &'b [(StackId, Block)],
-        declares: impl Fn(&Block, &Address) -> bool,
-    ) -> Vec<(&'b Block, PossibleCollision<'_>)> {
-        if blocks
-            .iter()
-            .all(|(stack, _)| self.facts(*stack).unscoped_names.is_empty())
-        {
-            return Vec::new();
-        }
-        let users = self.find_name_users(&Vec::from_iter(self.all_facts()));
-        let collisions = blocks.iter().filter_map(|(stack, block)| {
-            let facts = self.facts(*stack);
-            // The workspaces of one directory share each block, so only their logins tell them apart.
-            let is_other = |_: &ScopeKey, user: &NameUser| {
-                !may_be_one_stack(facts, self.facts(user.stack))
-                    && !blocks
-                        .iter()
-                        .any(|(other, same)| *other == user.stack && same == block)
-            };
-            Some((
-                block,
-                largest_collision(facts, &users, |it| declares(block, it), is_other)?,
-            ))
-        });
-        collisions.collect()
-    }
-
-    fn find_name_users<'a>(&'a self, stacks: &[&'a StackFacts]) -> NameUsers<'a> {
+    fn find_name_users(&self) -> NameUsers<'_> {
         let mut users = NameUsers::default();
-        for facts in stacks {
+        for facts in self.all_facts() {
             for unscoped in &facts.unscoped_names {
                 users.entry(&unscoped.name).or_default().push(NameUser {
                     is_unknown: true,

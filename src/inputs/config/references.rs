@@ -131,6 +131,14 @@ impl Module {
         })
     }
 
+    /// The same, or to a module call.
+    pub fn refers_to_resource_or_call(&self, expression: &Expression) -> bool {
+        self.refers_to_resource(expression)
+            || has_reference(expression, &mut |root, name| {
+                root == "module" && self.calls.get(name).is_some()
+            })
+    }
+
     /// The references to a resource, a data source or a module call from other blocks. `None` if
     /// there may be more.
     pub fn references_to(&self, block: &BlockRef) -> Option<Vec<ModuleReference>> {

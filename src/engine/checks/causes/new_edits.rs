@@ -101,10 +101,13 @@ impl Finding {
             ..self.clone()
         };
         copy.related.retain(|it| it.location != copy.location);
-        copy.related.push(RelatedLocation::new(
-            "the edit causes the problem here",
-            self.location.clone(),
-        ));
+        // The backend block of that note only stands for its stack.
+        if !self.asks_for_scope() {
+            copy.related.push(RelatedLocation::new(
+                "the edit causes the problem here",
+                self.location.clone(),
+            ));
+        }
         Some(copy)
     }
 }

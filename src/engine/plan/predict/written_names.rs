@@ -5,9 +5,11 @@
 use std::sync::Arc;
 
 use gantrycd_identity::naming::is_name_argument;
-use gantrycd_identity::overlap::{OverlapEffect, OverlapRole, OverlapType};
-use gantrycd_identity::{Address, Mode, ResourceType, RowTags};
-use gantrycd_inputs::config::{MergedBlock, Module};
+use gantrycd_identity::overlap::{OverlapEffect, OverlapRole, OverlapRule, OverlapType};
+use gantrycd_identity::{
+    Address, Mode, PlacementPart, ProviderRules, ResourceType, RowTags, TagScheme,
+};
+use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::ResourceId;
 
 use super::object_names::name_argument;
@@ -24,8 +26,11 @@ pub struct WrittenName {
     name: Arc<str>,
     /// The other arguments that tell objects apart, such as the zone of a DNS record.
     qualifiers: Vec<(&'static str, Qualifier)>,
-    tags: RowTags,
+    /// `None` if they are unknown.
+    tags: Option<RowTags>,
     place: Place,
+    /// False for a name that is unique in the whole cloud.
+    needs_scope: bool,
     /// An id, or the stand-in for a label.
     pub scope: Option<Arc<str>>,
     /// The setting that would give the scope.
@@ -46,7 +51,7 @@ impl WrittenName {
         let mut pairs = self.qualifiers.iter().zip(&other.qualifiers);
         self.name == other.name
             && self.address.resource_type == other.address.resource_type
-            && self.tags == other.tags
+            && self.tags.clone().unwrap_or_default() == other.tags.clone().unwrap_or_default()
             && self.place.compare(other.place) != PlaceMatch::Apart
             && pairs.all(|((_, own), (_, other))| match (own, other) {
                 (Qualifier::Known(own), Qualifier::Known(other)) => own.eq_ignore_ascii_case(other),
@@ -56,11 +61,32 @@ impl WrittenName {
             })
     }
 
-    pub fn unknown_argument(&self) -> Option<&'static str> {
-        let mut all = self.qualifiers.iter();
-        let (argument, _) =
-            all.find(|(_, it)| matches!(it, Qualifier::Own | Qualifier::Unknown))?;
-        Some(argument)
+    /// The words for each unknown value that could tell two objects with this name apart.
+    pub fn list_unknown_parts(&self) -> Vec<String> {
+        let resource_type = &self.address.resource_type;
+        let behavior = ProviderRules::for_type(resource_type).behavior;
+        let mut parts = Vec::new();
+        if self.needs_scope && self.missing_scope.is_some() {
+            parts.push(format!("the {}", behavior.scope_noun()));
+        }
+        if self.place.region.is_none()
+            && behavior.has_regional_names()
+            && ResourceType::find(resource_type).may_be_regional()
+        {
+            parts.push("the region".to_owned());
+        }
+        for (argument, qualifier) in &self.qualifiers {
+            if matches!(qualifier, Qualifier::Own | Qualifier::Unknown) {
+                parts.push(format!("`{argument}`"));
+            }
+        }
+        if self.tags.is_none() {
+            parts.push(format!(
+                "a {} that could set a realm",
+                TagScheme::for_type(resource_type).noun
+            ));
+        }
+        parts
     }
 }
 
@@ -100,10 +126,21 @@ fn list_key_arguments(block: &MergedBlock) -> Vec<&'static str> {
     let Some((Mode::Managed, resource_type, _)) = block.base().resource() else {
         return Vec::new();
     };
+    let known = ResourceType::find(resource_type);
+    match find_name_rule(resource_type) {
+        // It can be wider than the id: the name of a storage account counts in all resource groups.
+        Some(rule) => rule.naming_arguments().collect(),
+        None if known.has_predictable_id() => known.used_arguments().collect(),
+        None => Vec::new(),
+    }
+}
+
+/// The rule by which a type allows each name only once.
+fn find_name_rule(resource_type: &str) -> Option<&'static OverlapRule> {
     let rules = OverlapType::find(resource_type)
         .into_iter()
         .flat_map(|it| &it.rules);
-    let slot = rules.map(|id| id.rule()).find(|rule| {
+    rules.map(|id| id.rule()).find(|rule| {
         rule.role == OverlapRole::Slot
             && rule.effect != OverlapEffect::Shares
             && rule.is_unconditional()
@@ -111,14 +148,7 @@ fn list_key_arguments(block: &MergedBlock) -> Vec<&'static str> {
             && rule.naming_arguments().any(|it| is_name_argument(resource_type, it))
             // A nested block can be missing, like the `vpc` of a public zone.
             && rule.naming_arguments().all(|it| !it.contains('.'))
-    });
-    let known = ResourceType::find(resource_type);
-    match slot {
-        // It can be wider than the id: the name of a storage account counts in all resource groups.
-        Some(rule) => rule.naming_arguments().collect(),
-        None if known.has_predictable_id() => known.used_arguments().collect(),
-        None => Vec::new(),
-    }
+    })
 }
 
 struct NameReader<'a> {
@@ -149,8 +179,8 @@ impl NameReader<'_> {
             .tags
             .instance_config(id, &instance, None)
             .planned_tags(None);
-        let (_, tags) = tags.unwrap_or_default();
-        if tags.identity.is_some() {
+        let tags = tags.ok().map(|(_, all)| all);
+        if tags.as_ref().is_some_and(|it| it.identity.is_some()) {
             // The user decides which objects are the same.
             return None;
         }
@@ -160,13 +190,30 @@ impl NameReader<'_> {
             let qualifier = match value.to_visible_text() {
                 Some(text) => Qualifier::Known(text),
                 None if value.is_null() => Qualifier::Unset,
-                None if is_own_reference(module, block, path) => Qualifier::Own,
+                None if block
+                    .attribute(path)
+                    .is_some_and(|it| module.refers_to_resource_or_call(&it.value)) =>
+                {
+                    Qualifier::Own
+                }
                 None => Qualifier::Unknown,
             };
             (path, qualifier)
         }));
         let object = evaluation.object(instance);
         let [account, _] = object.scope();
+        let scope_argument = provider
+            .rules
+            .behavior
+            .placement_argument(PlacementPart::Account);
+        // No setting counts for a resource with its own `project`.
+        let (scope, missing_scope) = if account.is_some()
+            || scope_argument.is_some_and(|it| !object.argument(it).is_null())
+        {
+            (account, None)
+        } else {
+            (object.label(), provider.missing_scope().cloned())
+        };
         Some(WrittenName {
             block: id,
             name,
@@ -176,25 +223,13 @@ impl NameReader<'_> {
                 .evaluations
                 .find_place(&address, block)
                 .for_own_names(&address),
-            scope: account.or_else(|| object.label()),
-            missing_scope: provider.missing_scope().cloned(),
+            needs_scope: match find_name_rule(&address.resource_type) {
+                Some(rule) => rule.has_scope(),
+                None => scope.is_some() || object.predict_id().is_none(),
+            },
+            scope,
+            missing_scope,
             address,
         })
-    }
-}
-
-/// Whether an argument starts with a resource or a call of its module, like `aws_vpc.main.id`.
-fn is_own_reference(module: &Module, block: &MergedBlock, name: &str) -> bool {
-    let Some(argument) = block.attribute(name) else {
-        return false;
-    };
-    let code = argument.file.source().slice(argument.value.span);
-    match Vec::from_iter(code.split(['.', '[']))[..] {
-        ["module", call, ..] => module.calls.get(call).is_some(),
-        [resource_type, name, ..] => {
-            let mut blocks = module.resources().iter();
-            blocks.any(|it| it.base().resource() == Some((Mode::Managed, resource_type, name)))
-        }
-        _ => false,
     }
 }

@@ -1,16 +1,25 @@
 //! Marks a typed block with the name of another stack's resource, if more than its scope is unproven.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_claims::{OtherScope, PossibleCollision};
-use gantrycd_identity::ProviderRules;
-use gantrycd_inputs::project::StackId;
+use gantrycd_base::text::join_with;
+use gantrycd_claims::{OtherScope, PossibleCollision, RowRef};
 use gantrycd_plan::predict::WrittenName;
 use gantrycd_plan::{LazyStack, object_noun};
+use rayon::prelude::*;
 
 use super::{CHECK, ScopeWording, TypedBlock};
 use crate::Finding;
+
+/// A block of a shared module is compared only for its first stacks.
+const MAX_STACKS: usize = 16;
+
+/// The written names of all stacks. Those of a type are read when a block first needs them.
+pub(super) struct Namesakes<'a> {
+    snapshot: &'a Snapshot,
+    by_type: HashMap<&'a str, Vec<Namesake<'a>>>,
+}
 
 #[derive(Clone, Copy)]
 struct Namesake<'a> {
@@ -18,24 +27,71 @@ struct Namesake<'a> {
     name: &'a WrittenName,
 }
 
-/// `taken` has the scopes in the settings.
-pub(super) fn check(
-    snapshot: &Snapshot,
-    stack: StackId,
-    block: &TypedBlock,
-    taken: &BTreeSet<&str>,
-) -> Option<Finding> {
-    let stack = snapshot.stacks.lazy(stack);
-    // A state shows the scope and the parents, so the exact comparison decides.
-    if stack.state.is_some() || !stack.completeness.is_root_module() {
-        return None;
+impl<'a> Namesakes<'a> {
+    pub(super) fn new(snapshot: &'a Snapshot) -> Self {
+        Self {
+            snapshot,
+            by_type: HashMap::new(),
+        }
     }
-    let typed = stack
-        .written_names()
-        .iter()
-        .filter(|it| block.declares(&it.address));
-    let mut typed = typed.map(|name| Namesake { stack, name });
-    let (own, other) = typed.find_map(|own| Some((own, own.find_other(snapshot)?)))?;
+
+    /// `taken` has the scopes in the settings.
+    pub(super) fn check(&mut self, block: &TypedBlock, taken: &BTreeSet<&str>) -> Option<Finding> {
+        let snapshot = self.snapshot;
+        let stacks = block.stacks().map(|id| &**snapshot.stacks.lazy(id));
+        // A state shows the scope and the parents, so the exact comparison decides.
+        let stacks = stacks.filter(|it| it.state.is_none() && it.completeness.is_root_module());
+        for own in stacks.take(MAX_STACKS).flat_map(Namesake::list) {
+            if own.is_from(block)
+                && let Some(other) = self.find_other(block, own)
+                // Beside an error, a further suspect is noise.
+                && own.rows().all(|row| snapshot.duplicate_of(row).is_none())
+            {
+                return Some(describe(snapshot, block, [own, other], taken));
+            }
+        }
+        None
+    }
+
+    /// Of several, the one with the fewest unknown parts wins.
+    fn find_other(&mut self, block: &TypedBlock, own: Namesake<'a>) -> Option<Namesake<'a>> {
+        let snapshot = self.snapshot;
+        let state = &snapshot.claims.facts(own.stack.id).state;
+        let all = self
+            .by_type
+            .entry(&own.name.address.resource_type)
+            .or_insert_with_key(|resource_type| list_of_type(snapshot, resource_type));
+        let others = all.iter().copied().filter(|other| {
+            own.name.may_repeat(other.name)
+                // Environments share their blocks on purpose.
+                && !other.is_from(block)
+                && other.stack.directory != own.stack.directory
+                && !snapshot.claims.facts(other.stack.id).state.is_same(state)
+        });
+        let mut others = Vec::from_iter(others);
+        others.sort_by_cached_key(|other| other.name.list_unknown_parts().len());
+        // Other checks compare two rows.
+        others
+            .into_iter()
+            .find(|other| own.rows().next().is_none() || other.rows().next().is_none())
+    }
+}
+
+fn list_of_type<'a>(snapshot: &'a Snapshot, resource_type: &str) -> Vec<Namesake<'a>> {
+    Vec::from_iter(snapshot.stacks.iter_lazy())
+        .into_par_iter()
+        .filter(|stack| stack.completeness.is_root_module() && has_type(stack, resource_type))
+        .flat_map_iter(|stack| Namesake::list(stack))
+        .filter(|it| it.name.address.resource_type == resource_type)
+        .collect()
+}
+
+fn describe(
+    snapshot: &Snapshot,
+    block: &TypedBlock,
+    [own, other]: [Namesake; 2],
+    taken: &BTreeSet<&str>,
+) -> Finding {
     let noun = object_noun(&own.name.address.resource_type);
     let title = format!("This {noun} may collide with {}", other.stack.id);
     let doubt = own.describe_doubt().or_else(|| other.describe_doubt());
@@ -51,7 +107,9 @@ pub(super) fn check(
     let mut finding = CHECK
         .finding(block.header.clone(), title)
         .with_label(format!("{} has the same name there", other.name.address))
-        .with_caveats([doubt.unwrap_or_else(|| "a variable may get another value".to_owned())])
+        .with_caveats([
+            doubt.unwrap_or_else(|| "this rests on a default or an unknown value".to_owned())
+        ])
         .with_help(format!(
             "if this block was never applied and means the same {noun}, use a data source instead"
         ))
@@ -60,59 +118,44 @@ pub(super) fn check(
             snapshot.written_location(header),
         )
         .with_choices(fixes.unwrap_or_default());
-    finding.parties.push(stack.id.into());
-    Some(finding)
+    finding.parties.push(own.stack.id.into());
+    finding
 }
 
 impl<'a> Namesake<'a> {
-    fn find_other(self, snapshot: &'a Snapshot) -> Option<Self> {
-        let state = &snapshot.claims.facts(self.stack.id).state;
-        let stacks = snapshot.stacks.iter_lazy().filter(|it| {
-            // The workspaces of one directory share each block.
-            it.directory != self.stack.directory
-                && it.completeness.is_root_module()
-                && has_type(it, &self.name.address.resource_type)
-                && !snapshot.claims.facts(it.id).state.is_same(state)
-        });
-        let mut all = stacks.flat_map(|stack| {
-            stack
-                .written_names()
-                .iter()
-                .map(move |name| Self { stack, name })
-        });
-        // Other checks compare two rows.
-        all.find(|other| self.name.may_repeat(other.name) && !(self.has_row() && other.has_row()))
+    fn list(stack: &'a LazyStack) -> impl Iterator<Item = Self> {
+        stack
+            .written_names()
+            .iter()
+            .map(move |name| Self { stack, name })
     }
 
-    fn has_row(self) -> bool {
-        self.stack
-            .force()
-            .rows_of_resource(self.name.block)
-            .next()
-            .is_some()
+    fn is_from(self, block: &TypedBlock) -> bool {
+        block.declares(self.stack.id, &self.name.address)
+    }
+
+    fn rows(self) -> impl Iterator<Item = RowRef> {
+        let rows = self.stack.force().rows_of_resource(self.name.block);
+        rows.map(move |row| RowRef {
+            stack: self.stack.id,
+            row,
+        })
     }
 
     fn describe_doubt(self) -> Option<String> {
         let id = self.stack.id;
-        if let Some(argument) = self.name.unknown_argument() {
-            Some(format!("`{argument}` is unknown in {id}"))
-        } else if !self.stack.completeness.is_deployed() {
-            Some(format!(
+        match &self.name.list_unknown_parts()[..] {
+            [] if self.stack.completeness.is_deployed() => None,
+            [] => Some(format!(
                 "{id} may be an example, because it has neither a backend nor a state"
-            ))
-        } else if self.name.scope.is_none() {
-            let behavior = ProviderRules::for_type(&self.name.address.resource_type).behavior;
-            Some(format!("the {} of {id} is unknown", behavior.scope_noun()))
-        } else {
-            None
+            )),
+            [part] => Some(format!("{part} is unknown in {id}")),
+            parts => Some(format!("{} are unknown in {id}", join_with("and", parts))),
         }
     }
 
     /// `None` if its scope is known, or if no setting can name both.
     fn ask_for_scope(self, other: Self) -> Option<PossibleCollision<'a>> {
-        if self.name.scope.is_some() {
-            return None;
-        }
         Some(PossibleCollision {
             stack: self.stack.id,
             key: self.name.missing_scope.as_ref()?,
