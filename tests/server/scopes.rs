@@ -105,6 +105,7 @@ fn a_typed_name_is_marked_unless_something_tells_the_objects_apart() {
     for (owner, typed, is_marked) in [
         (group("aws_vpc.v.id"), group("data.aws_vpc.d.id"), true),
         (group("aws_vpc.v.id"), group("aws_vpc.v.id"), false),
+        (group("aws_vpc.v.id"), group("one(aws_vpc.v[*].id)"), false),
         (group("\"vpc-1\""), group("\"vpc-2\""), false),
         (queue(""), queue("delay_seconds = 1"), true),
         (queue(""), QUEUE.to_owned(), false),
@@ -127,4 +128,99 @@ fn a_typed_name_is_marked_unless_something_tells_the_objects_apart() {
         let (_, found) = type_block(&workspace, &typed);
         assert_eq!(found.contains("may collide"), is_marked, "{typed}{found}");
     }
+}
+
+#[test]
+fn the_note_names_the_unknown_parts_and_asks_only_for_an_open_scope() {
+    let account = "provider \"aws\" { allowed_account_ids = [\"111122223333\"] }\n";
+    let google = "provider \"google\" { region = \"europe-west1\" }\n";
+    for (provider, kind, arguments, doubt, asks) in [
+        (
+            "provider \"aws\" { profile = \"p\" }\n",
+            "aws_sqs_queue",
+            "name = \"x\"",
+            "the account and the region are unknown",
+            true,
+        ),
+        (
+            account,
+            "aws_sqs_queue",
+            "name = \"x\"",
+            "the region is unknown",
+            false,
+        ),
+        (
+            account,
+            "aws_iam_user",
+            "name = \"x\"\ntags = var.v",
+            "a tag that could set a realm is unknown",
+            false,
+        ),
+        (
+            PROVIDER,
+            "aws_s3_bucket",
+            "bucket = \"logs\"",
+            "b may be an example",
+            true,
+        ),
+        (
+            google,
+            "google_pubsub_topic",
+            "name = \"x\"\nproject = var.v",
+            "`project` is unknown",
+            false,
+        ),
+    ] {
+        let block = format!("resource {kind:?} \"x\" {{\n{arguments}\n}}\n");
+        let workspace = Example::empty();
+        workspace.write(
+            "a/main.tf",
+            format!("{block}{provider}variable \"v\" {{}}\n"),
+        );
+        workspace.write("b/main.tf", format!("{provider}variable \"v\" {{}}\n"));
+        let (mut client, note) = type_block(&workspace, &block);
+        assert!(note.contains(&format!("; {doubt}")), "{note}");
+        let actions = json!(client.code_actions("b/main.tf", [0, 3, 0, 3], None));
+        assert_eq!(actions.to_string().contains("Declare"), asks, "{note}");
+    }
+}
+
+#[test]
+fn the_note_names_the_likeliest_stack_and_yields_to_an_error() {
+    let workspace = Example::empty();
+    workspace.write(
+        "a/main.tf",
+        format!("{QUEUE}provider \"aws\" {{ profile = \"p\" }}\n"),
+    );
+    workspace.write("b/main.tf", PROVIDER);
+    workspace.write("c/main.tf", format!("{QUEUE}{PROVIDER}"));
+    let (_, note) = type_block(&workspace, QUEUE);
+    assert!(note.contains("may collide with c\n"), "{note}");
+
+    workspace.write(
+        "gantrycd.hcl",
+        "stack \"{b,c}\" { scopes = { aws = \"one\" } }\n",
+    );
+    let (_, error) = type_block(&workspace, QUEUE);
+    assert!(
+        error.contains("duplicate-identity") && !error.contains("unknown-scope"),
+        "{error}"
+    );
+}
+
+#[test]
+fn a_slot_with_a_hidden_name_is_not_called_the_only_one() {
+    let user = "resource \"aws_iam_user\" \"u\" {\n  name = \"ci\"\n}\n";
+    let workspace = Example::empty();
+    workspace.write(
+        "gantrycd.hcl",
+        "stack \"*\" { scopes = { aws = \"one\" } }\n",
+    );
+    workspace.write("a/main.tf", format!("{user}{PROVIDER}"));
+    workspace.write("b/main.tf", PROVIDER);
+    let (_, error) = type_block(&workspace, &user.replace('}', "  path = \"/b/\"\n}"));
+    assert!(
+        error.contains("only one user can exist with this name in an account"),
+        "{error}"
+    );
 }

@@ -104,9 +104,8 @@ fn a_typed_copy_is_marked_at_its_block_and_one_answer_decides_it() {
     let mut client = Client::start(clone.root(), capabilities);
     client.open_with("live/b/main.tf", QUEUE);
     let shown = client.all_diagnostics();
-    let own = Vec::from_iter(shown.iter().filter(|it| it.starts_with("live/b/")));
     assert!(
-        own.len() == 1 && own[0].starts_with("live/b/main.tf:1 information unknown-scope"),
+        shown.len() == 1 && shown[0].starts_with("live/b/main.tf:1 information unknown-scope"),
         "{shown:#?}"
     );
 
@@ -140,4 +139,54 @@ fn another_edit_of_a_block_does_not_move_its_note() {
         &QUEUE.replace('}', "  delay_seconds = 1\n}"),
     );
     assert_eq!((client.all_diagnostics(), before.len()), (before, 2));
+}
+
+#[test]
+fn a_copy_in_a_module_is_marked_there_but_its_environments_are_no_copies() {
+    let clone = fresh_clone();
+    clone.write("shared/main.tf", "");
+    for name in ["dev", "prod"] {
+        let text = format!(
+            "terraform {{\n  backend \"gcs\" {{ bucket = {name:?} }}\n}}\n\
+             provider \"aws\" {{\n  region = \"eu-west-1\"\n  profile = {name:?}\n}}\n\
+             module \"m\" {{ source = \"../shared\" }}\n"
+        );
+        clone.write(&format!("{name}/main.tf"), text);
+    }
+    commit(&clone, ".");
+    for (text, expected) in [
+        (
+            QUEUE.to_owned(),
+            Some("1 new resource may collide with live/a"),
+        ),
+        (
+            QUEUE.replace('}', "  region = var.unknown\n}"),
+            Some("This queue may collide with live/a"),
+        ),
+        (QUEUE.replace("orders", "jobs"), None),
+    ] {
+        let mut client = Client::start(clone.root(), json!({}));
+        client.open_with("shared/main.tf", &text);
+        let shown = client.all_diagnostics();
+        let expected =
+            expected.map(|it| format!("shared/main.tf:1 information unknown-scope: {it}"));
+        assert_eq!(
+            Vec::from_iter(shown.iter().filter_map(|it| it.lines().next())),
+            expected.as_slice()
+        );
+    }
+}
+
+#[test]
+fn a_copy_of_a_slot_is_told_from_the_typed_side() {
+    let clone = fresh_clone();
+    let template = QUEUE.replace("sqs_queue", "launch_template");
+    clone.write("live/a/main.tf", &template);
+    clone.write("gantrycd.hcl", "scopes = { aws = \"111122223333\" }\n");
+    commit(&clone, ".");
+    let mut client = Client::start(clone.root(), json!({}));
+    client.open_with("live/b/main.tf", &template);
+    let shown = client.all_diagnostics().concat();
+    let expected = "live/b/main.tf:1 error same-slot: The second apply fails: this launch template is also in live/a\n";
+    assert!(shown.starts_with(expected), "{shown}");
 }

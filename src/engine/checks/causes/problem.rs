@@ -132,6 +132,8 @@ impl<'a> Problem<'a> {
 
 /// The worst finding gives the code and the severity. `findings` is never empty.
 fn join<'a>(mut findings: Vec<&'a Finding>, comment_place: &str) -> Cow<'a, Finding> {
+    let own = Vec::from_iter(findings.iter().copied().filter(|it| it.edit.is_none()));
+    findings.retain(|it| it.edit.is_none() || !own.iter().any(|own| is_other_side(own, it)));
     sort_worst_first(&mut findings);
     let main = findings[0];
     if main.impact.is_some() {
@@ -141,6 +143,17 @@ fn join<'a>(mut findings: Vec<&'a Finding>, comment_place: &str) -> Cow<'a, Find
     } else {
         Cow::Owned(main.joined_with(&findings[1..]))
     }
+}
+
+/// Two new resources in one slot each get a finding, and both say the same.
+fn is_other_side(own: &Finding, other: &Finding) -> bool {
+    let harms = |cause: &Finding, victim: &Finding| {
+        let mut rows = cause.conflict.iter().flat_map(|it| it.victim_rows());
+        rows.any(|row| victim.parties.contains(&row.into()))
+    };
+    (own.code, own.severity) == (other.code, other.severity)
+        && harms(own, other)
+        && harms(other, own)
 }
 
 /// In a file that several stacks use, the title must say whose apply it means.

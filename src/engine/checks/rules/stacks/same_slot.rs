@@ -9,7 +9,7 @@
 //!
 //! # Example
 //!
-//! `live/images` is applied. You add the block in `live/invoices`:
+//! `live/images` is applied. You add the resource in `live/invoices`, a stack with a remote state:
 //!
 //! ```hcl
 //! #- live/images/main.tf
@@ -51,6 +51,7 @@ use std::iter::once;
 
 use gantrycd_base::text::with_article;
 use gantrycd_claims::{Harm, RowRef};
+use gantrycd_identity::naming::is_name_argument;
 use gantrycd_identity::overlap::{OverlapEffect, OverlapRelation};
 use gantrycd_plan::Action;
 
@@ -218,11 +219,19 @@ fn describe_slot(wording: &OverlapWording) -> String {
     } else {
         "manage"
     };
-
+    let mut key = wording.key_after("for");
+    let rule = wording.used.rule();
+    // A value that may name a person is not shown.
+    if key.is_empty()
+        && rule
+            .naming_arguments()
+            .any(|it| is_name_argument(&rule.resource_type, it))
+    {
+        key += " with this name";
+    }
     format!(
-        "only one {} can exist{}{scope}, and {} {verb} it too",
+        "only one {} can exist{key}{scope}, and {} {verb} it too",
         wording.noun(),
-        wording.key_after("for"),
         wording.row_names()
     )
 }
