@@ -327,6 +327,9 @@ impl<'a> HoverPrinter<'a> {
                 _ => format!("In {}: {line}", stack_name(node.stack.name())),
             }));
         }
+        if nodes.len() > MAX_CALLERS {
+            lines.push(format!("and {} more", nodes.len() - MAX_CALLERS));
+        }
         lines.extend(self.describe_absence(at.stack));
         Some(lines.join("  \n"))
     }

@@ -172,7 +172,13 @@ impl HoverPrinter<'_> {
             if !has_one_stack {
                 name += &format!(" of {}", stack_name(row.stack.name()));
             }
-            let mut lines = vec![name, report.recorded.describe(Markup::Markdown)];
+            let mut lines = vec![name];
+            // A state that was not read may have the resource.
+            if self.snapshot.knows_all_rows(row.stack)
+                || !matches!(report.recorded, IdentityStatus::NotInState)
+            {
+                lines.push(report.recorded.describe(Markup::Markdown));
+            }
             lines.extend(report.describe_replacement(Markup::Markdown));
             lines.extend(self.describe_planned(&report));
             if names_claimants {
