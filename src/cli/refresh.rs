@@ -52,7 +52,8 @@ pub(super) struct RefreshArgs {
     /// Also download the older modules that `check --since REV` needs
     #[arg(long, value_name = "REV", requires = "modules")]
     since: Option<String>,
-    /// The Terraform workspace of each stack. Default: the workspaces that have a stored state
+    /// The Terraform workspace of each stack. Default: `default`, the declared ones, and those with a
+    /// stored state
     #[arg(long = "workspace", value_name = "NAME")]
     workspaces: Vec<String>,
     /// All Terraform workspaces of each stack

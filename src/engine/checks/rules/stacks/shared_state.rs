@@ -5,7 +5,8 @@
 //!
 //! # Example
 //!
-//! `orders` is applied, and `search` is a new copy of it:
+//! `orders` is applied, and `search` is a new copy of it. Both backends are marked. The message below is
+//! that of `orders`:
 //!
 //! ```hcl
 //! #- orders/main.tf

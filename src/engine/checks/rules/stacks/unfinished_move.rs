@@ -8,8 +8,8 @@
 //!
 //! # Example
 //!
-//! `live/shop` has applied the bucket. You move its block to `live/files`. The old stack gets an
-//! error, and the new one a warning:
+//! `live/shop` has applied the bucket. You move its block to `live/files`. The new block gets a
+//! warning. The old stack gets an error, here at its first line, because its block is gone:
 //!
 //! ```hcl
 //! #- live/shop/main.tf
