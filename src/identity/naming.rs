@@ -7,6 +7,9 @@ use super::StateRow;
 /// Arguments that name the object of their own block.
 const NAME_ARGUMENTS: [&str; 5] = ["name", "identifier", "id", "arn", "self_link"];
 
+/// The name of a Kubernetes object.
+pub const NAME_IN_METADATA: &str = "metadata.name";
+
 /// Endings that make the last words of a type the name of its object, as in `function_name`.
 const NAME_SUFFIXES: [&str; 5] = ["_name", "_identifier", "_id", "_arn", ""];
 

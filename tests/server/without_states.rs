@@ -60,6 +60,16 @@ fn the_hover_has_the_known_part_the_missing_part_and_one_remedy() {
             "Its identity needs values",
         ),
         (
+            "fastly_service_vcl",
+            "name = upper(\"cdn\")",
+            "Name `CDN`. Its provider has no identities.",
+        ),
+        (
+            "kubernetes_namespace",
+            "metadata {\n name = \"web\"\n}",
+            "Name `web`.",
+        ),
+        (
             "aws_vpc",
             "",
             "Its identity needs the id that an apply records.",

@@ -10,7 +10,7 @@ use rustc_hash::FxHashMap;
 use serde::Deserialize;
 
 use crate::line_table::LineTable;
-use crate::naming::is_name_argument;
+use crate::naming::{NAME_IN_METADATA, is_name_argument};
 use crate::{Mode, ProviderRules, ResourceType, SensitiveAttributes};
 
 use super::attributes::{can_mention_nested, has_objects, is_computed, is_hint};
@@ -24,9 +24,6 @@ const FOUND_OBJECTS: [&str; 5] = ["id", "arn", "ids", "arns", "names"];
 
 /// Older states do not mark the value of a parameter or a variable as sensitive.
 const ANY_VALUE: &str = "value";
-
-/// Each object of Kubernetes has its name here.
-const NAME_IN_METADATA: &str = "metadata.name";
 
 static TABLE: LazyLock<LineTable<TypeReferences>> =
     LazyLock::new(|| LineTable::split(include_str!("references.json")));

@@ -208,9 +208,6 @@ const COMMENT_AT_CALL: &str = "gantrycd-ls reports no duplicates for the resourc
     unless an apply destroys or renames the object. They keep their identities and dependencies, \
     because gantrycd itself reads the comment only at a resource.";
 
-/// A block without a row is evaluated for only the first callers of its module.
-const MAX_CALLERS: usize = 3;
-
 struct HoverPrinter<'a> {
     snapshot: &'a Snapshot,
     link: LinkBuilder<'a>,
@@ -281,7 +278,7 @@ impl<'a> HoverPrinter<'a> {
         }
     }
 
-    /// A block without a row. `None` if gantrycd has no rules for its provider.
+    /// A block without a row. `None` if its provider has no rules, and its name is unknown.
     fn resource_without_row(&self, file: &Arc<ConfigFile>, block: &BlockHeader) -> Option<String> {
         let Some(at) = self.snapshot.nodes_of_file(file).first() else {
             let advice = environment_advice(self.snapshot.stacks.iter_lazy().map(|it| &**it))?;
@@ -309,7 +306,10 @@ impl<'a> HoverPrinter<'a> {
                 name: name.into(),
                 key: None,
             };
-            return self.endpoint_line(at.stack, &address);
+            let mut lines =
+                self.describe_in_callers(file, block, |stack, id| self.describe_name(stack, id));
+            lines.extend(self.endpoint_line(at.stack, &address));
+            return (!lines.is_empty()).then(|| lines.join("  \n"));
         }
         if block.is_opted_out {
             return Some(format!("No identity: {}.", NoIdentity::OptedOutByComment));
@@ -317,19 +317,9 @@ impl<'a> HoverPrinter<'a> {
         if let Some(problem) = describe_malformed_realm(self.snapshot, file, block.id) {
             return Some(prose(&format!("No identity after the apply. {problem}.")));
         }
-        let mut lines = Vec::new();
-        let nodes = self.snapshot.nodes_of_file(file);
-        for node in nodes.iter().take(MAX_CALLERS) {
-            let id = self.snapshot.resource_id(*node, file, block);
-            let line = id.and_then(|id| self.describe_known_parts(node.stack, id, None));
-            lines.extend(line.map(|line| match nodes {
-                [_] => line,
-                _ => format!("In {}: {line}", stack_name(node.stack.name())),
-            }));
-        }
-        if nodes.len() > MAX_CALLERS {
-            lines.push(format!("and {} more", nodes.len() - MAX_CALLERS));
-        }
+        let mut lines = self.describe_in_callers(file, block, |stack, id| {
+            self.describe_known_parts(stack, id, None)
+        });
         lines.extend(self.describe_absence(at.stack));
         Some(lines.join("  \n"))
     }

@@ -3,6 +3,7 @@
 use std::cell::RefCell;
 use std::sync::Arc;
 
+use gantrycd_identity::naming::NAME_IN_METADATA;
 use gantrycd_identity::stand_in::UNKNOWN_PART;
 use gantrycd_identity::{Address, IdSource, Mode, PlacementPart, ResourceType};
 use gantrycd_inputs::project::ResourceId;
@@ -100,8 +101,7 @@ fn list_instances<'a>(
 fn list_names(evaluation: &Evaluation, instances: &[BlockInstance]) -> Vec<TextPattern> {
     let mut names = Vec::new();
     for instance in instances {
-        if let Some((argument, _)) = name_argument(evaluation, instance)
-            && let Some(name) = evaluation.argument_pattern(instance, &argument)
+        if let Some(name) = find_name(evaluation, instance)
             && name.has_text()
             && !names.contains(&name)
         {
@@ -109,6 +109,14 @@ fn list_names(evaluation: &Evaluation, instances: &[BlockInstance]) -> Vec<TextP
         }
     }
     names
+}
+
+fn find_name(evaluation: &Evaluation, instance: &BlockInstance) -> Option<TextPattern> {
+    if let Some((argument, _)) = name_argument(evaluation, instance) {
+        return evaluation.argument_pattern(instance, &argument);
+    }
+    let name = evaluation.argument_at(instance, NAME_IN_METADATA);
+    Some(TextPattern::from(&*name.to_visible_text()?))
 }
 
 /// The region in its id, and the part that the id lacks.

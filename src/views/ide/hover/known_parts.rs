@@ -3,14 +3,50 @@
 use gantrycd_base::text::capitalize;
 use gantrycd_base::text::join_names;
 use gantrycd_identity::Address;
+use gantrycd_inputs::config::{BlockHeader, ConfigFile};
 use gantrycd_inputs::project::{ResourceId, StackId};
 use gantrycd_plan::object_noun;
-use gantrycd_plan::predict::{MissingPart, find_known_parts};
+use gantrycd_plan::predict::{KnownParts, MissingPart, find_known_parts};
 
-use super::{HoverPrinter, code, prose, stack_with_noun};
+use super::{HoverPrinter, code, prose, stack_name, stack_with_noun};
 use crate::setup::{Advisor, NextStep};
 
+/// A block without a row is evaluated for only the first callers of its module.
+const MAX_CALLERS: usize = 3;
+
 impl HoverPrinter<'_> {
+    /// One line for each use of the module with a block.
+    pub(super) fn describe_in_callers(
+        &self,
+        file: &ConfigFile,
+        block: &BlockHeader,
+        describe: impl Fn(StackId, ResourceId) -> Option<String>,
+    ) -> Vec<String> {
+        let mut lines = Vec::new();
+        let nodes = self.snapshot.nodes_of_file(file);
+        for node in nodes.iter().take(MAX_CALLERS) {
+            let id = self.snapshot.resource_id(*node, file, block);
+            let line = id.and_then(|id| describe(node.stack, id));
+            lines.extend(line.map(|line| match nodes {
+                [_] => line,
+                _ => format!("In {}: {line}", stack_name(node.stack.name())),
+            }));
+        }
+        if !lines.is_empty() && nodes.len() > MAX_CALLERS {
+            lines.push(format!("and {} more", nodes.len() - MAX_CALLERS));
+        }
+        lines
+    }
+
+    /// For a provider without identities, whose types often have no known noun.
+    pub(super) fn describe_name(&self, stack: StackId, id: ResourceId) -> Option<String> {
+        let known = find_known_parts(&self.snapshot.stacks[stack], id, None)?;
+        Some(format!(
+            "Name {}. Its provider has no identities.",
+            format_names(&known)?
+        ))
+    }
+
     /// ``Queue `orders` in eu-west-1. Its identity needs the account.``
     pub(super) fn describe_known_parts(
         &self,
@@ -20,7 +56,7 @@ impl HoverPrinter<'_> {
     ) -> Option<String> {
         let stack = &self.snapshot.stacks[stack];
         let known = find_known_parts(stack, id, instance)?;
-        let missing = match known.missing {
+        let missing = match &known.missing {
             MissingPart::Identity => "Its provider gives this type no identity".to_owned(),
             MissingPart::RecordedId => "Its identity needs the id that an apply records".to_owned(),
             MissingPart::Arguments => "Its identity needs values that are unknown here".to_owned(),
@@ -28,19 +64,11 @@ impl HoverPrinter<'_> {
                 format!("Its identity needs the {}", nouns.join(" and the "))
             }
         };
-        if known.names.is_empty() {
+        let Some(names) = format_names(&known) else {
             return Some(format!("{missing}."));
-        }
+        };
         let noun = object_noun(stack.resource(id).base().block().label()?);
-        let names = join_names(known.names.iter().map(|it| code(it.to_glob())), ", ");
-        let mut text = format!("{} {names}", prose(&capitalize(noun)));
-        if let Some(region) = &known.region {
-            text += &format!(" in {}", prose(region));
-        }
-        if known.uses_default {
-            text += ", with the defaults of its variables";
-        }
-        Some(format!("{text}. {missing}."))
+        Some(format!("{} {names}. {missing}.", prose(&capitalize(noun))))
     }
 
     /// Why no state has a resource. `None` if a fetch is the remedy, because only the server knows whether
@@ -68,4 +96,19 @@ impl HoverPrinter<'_> {
             code(step.command(stack))
         )))
     }
+}
+
+/// `` `orders` in eu-west-1``. `None` if no part of a name is known.
+fn format_names(known: &KnownParts) -> Option<String> {
+    if known.names.is_empty() {
+        return None;
+    }
+    let mut text = join_names(known.names.iter().map(|it| code(it.to_glob())), ", ");
+    if let Some(region) = &known.region {
+        text += &format!(" in {}", prose(region));
+    }
+    if known.uses_default {
+        text += ", with the defaults of its variables";
+    }
+    Some(text)
 }
