@@ -46,12 +46,20 @@ await runScenario(async () => {
     const row = text => tree.locator('.monaco-list-row', { hasText: text });
     await row('aws_s3_bucket').first().waitFor();
     await row('live/web').waitFor();
-    await row('aws_s3_bucket').first().click();
-    await row('aws_s3_bucket.customer_uploads').first().waitFor();
-    await row('live/web').click();
-    await row('Reads from').first().click();
-    await row(/live\/account.*3 data sources/).click();
-    await row('data.aws_iam_role.deploy').waitFor();
+    // On a busy machine, a click can get lost.
+    for (const [parent, child] of [
+      ['aws_s3_bucket', 'aws_s3_bucket.customer_uploads'],
+      ['live/web', 'Reads from'],
+      ['Reads from', /live\/account.*3 data sources/],
+      [/live\/account.*3 data sources/, 'data.aws_iam_role.deploy'],
+    ]) {
+      await waitUntil(`the children of ${parent}`, async () => {
+        if (await row(parent).first().getAttribute('aria-expanded') !== 'true') {
+          await row(parent).first().click();
+        }
+        return appears(row(child).first());
+      });
+    }
     await row('aws_s3_bucket.customer_uploads').first().click();
     await lines.filter({ hasText: 'customer_uploads' }).first().waitFor();
     await page.locator('.statusbar-item', { hasText: 'Ln 4, Col 1' }).waitFor();
