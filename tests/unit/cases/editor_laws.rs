@@ -106,15 +106,26 @@ fn the_editor_has_each_problem_and_victim_of_a_report() {
         let shown = show(fixture.workspace(), older);
         let snapshot = fixture.snapshot();
         let mut missing = Vec::new();
-        for finding in review(fixture, older) {
-            for verdict in list_verdicts(&snapshot, &finding) {
-                if !shown
+        let list_missing = |finding: &Finding| {
+            let mut verdicts = list_verdicts(&snapshot, finding);
+            verdicts.retain(|verdict| {
+                !shown
                     .iter()
-                    .any(|(own, _, severity)| *own == verdict && *severity >= finding.severity)
-                {
-                    missing.push(format!("{verdict:?}: {}", finding.title));
-                }
+                    .any(|(own, _, severity)| own == verdict && *severity >= finding.severity)
+            });
+            Vec::from_iter(
+                verdicts
+                    .iter()
+                    .map(|it| format!("{it:?}: {}", finding.title)),
+            )
+        };
+        for group in FindingGroup::by_subject(&snapshot, &review(fixture, older)) {
+            // The note at a typed block stands for both ends of a possible collision.
+            if group.main.asks_for_scope() && group.findings().any(|it| list_missing(it).is_empty())
+            {
+                continue;
             }
+            missing.extend(group.findings().flat_map(list_missing));
         }
         Some(missing)
     });
