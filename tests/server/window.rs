@@ -251,6 +251,8 @@ fn keys_get_their_findings_while_the_job_is_held_and_one_review_follows() {
     client.answer_request(REFRESH);
     let tags = "  tags = { \"gantrycd:resource-identity-realm\" = \"a b\" }\n}";
     client.open_with(OWNER, &TOPIC.replace("events", "other").replace('}', tags));
+    // The server could otherwise plan this text together with the first key.
+    client.receive_diagnostics_of_version(OWNER, 1);
     for version in 2..12 {
         client.edit(OWNER, version, &[([2, 50, 2, 50], "x")]);
         let list = client
@@ -266,8 +268,10 @@ fn keys_get_their_findings_while_the_job_is_held_and_one_review_follows() {
     fs::remove_file(parent.path("hold")).unwrap();
     assert!(client.all_diagnostics().concat().contains("breaks-reader"));
     client.answer_request(REFRESH);
-    // The start plans both stacks, and each of the 11 texts one. A second review would add two plans.
-    assert!(count_plans(&parent) <= 2 + 11 + 4);
+    // The start plans both stacks, each of the 11 texts one, and the review four. If git delivers the
+    // base after the first edit, its stack is planned again. A second review would add two plans.
+    let plans = count_plans(&parent);
+    assert!(matches!(plans, 17 | 18), "{plans} plans");
 }
 
 #[test]
