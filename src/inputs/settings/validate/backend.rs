@@ -5,7 +5,7 @@ use hcl::Value;
 
 use crate::config::{backend_argument_names, is_backend_secret};
 use crate::settings::is_environment_name;
-use crate::settings::keys::SettingsKey;
+use crate::settings::keys::{SettingsKey, SettingsValue};
 use crate::settings::placeholders::find_invalid_placeholder;
 use crate::settings::problem::Quotes;
 
@@ -13,27 +13,16 @@ use super::{SettingsItem, SettingsValidator};
 
 impl<'a> SettingsValidator<'a> {
     /// One mistake disables all arguments, because the others could name the state of another stack.
-    pub(super) fn read_backend_arguments(
-        &mut self,
-        key: &SettingsKey,
-        object: &'a Expression,
-    ) -> Option<Value> {
+    pub(super) fn read_backend_arguments(&mut self, object: &'a Expression) -> Option<Value> {
         let old_count = self.problems.len();
-        let arguments = self.read_map(object, |this, item, value| {
-            this.read_argument(key, item, value)
-        });
+        let arguments = self.read_map(object, Self::read_argument);
         for problem in &mut self.problems[old_count..] {
             problem.consequence = "`backend_config` of this block is ignored";
         }
         (self.problems.len() == old_count).then_some(arguments)
     }
 
-    fn read_argument(
-        &mut self,
-        key: &SettingsKey,
-        item: SettingsItem,
-        written: &Expression,
-    ) -> Option<Value> {
+    fn read_argument(&mut self, item: SettingsItem, written: &Expression) -> Option<Value> {
         let (name, known, source) = (item.name, backend_argument_names(), self.file.source());
         if !known.contains(name) {
             self.report(item.span, &format!("No backend has the argument `{name}`"))
@@ -43,7 +32,7 @@ impl<'a> SettingsValidator<'a> {
         if matches!(written.kind, ExpressionKind::Null) {
             return Some(Value::Null);
         }
-        let value = self.read_text(name, key, written)?;
+        let value = self.read_text(name, &SettingsValue::Text, written)?;
         let text = value.as_str()?;
         if is_backend_secret(name, text) {
             let help = "remove it, and give it to Terraform in an environment variable";
@@ -66,7 +55,7 @@ impl<'a> SettingsValidator<'a> {
         key: &SettingsKey,
         written: &Expression,
     ) -> Option<Value> {
-        let value = self.read_text(key.name, key, written)?;
+        let value = self.read_text(key.name, &key.value, written)?;
         let name = value.as_str()?;
         if !is_environment_name(name) {
             let title = format!("\"{name}\" is not a name of an environment");

@@ -10,7 +10,7 @@ use crate::settings::keys::SettingsValue::{
     BackendConfig, Block, Bool, Environment, EnvironmentNames, Globs, Number, Objects, Path,
     Section, StackFiles, Text, Texts, TextsOrNulls, Variables, Word,
 };
-use crate::settings::keys::{SettingsKey, SettingsKeys, SettingsSource};
+use crate::settings::keys::{SettingsKey, SettingsKeys, SettingsSource, SettingsValue};
 use crate::settings::problem::{Quotes, SettingsFix};
 
 use super::{ItemContent, KeyHolder, SettingsItem, SettingsValidator, key_names};
@@ -74,23 +74,23 @@ impl<'a> SettingsValidator<'a> {
                 ValueData::Bool(flag) => Some(Value::from(flag)),
                 _ => None,
             },
-            (Text, _) => Some(self.read_text(name, key, value)?),
+            (Text, _) => Some(self.read_text(name, &key.value, value)?),
             (Texts, ExpressionKind::Tuple(texts)) => {
-                let read = |text| self.read_text(name, key, text);
+                let read = |text| self.read_text(name, &key.value, text);
                 Some(texts.iter().filter_map(read).collect())
             }
             (Environment, ExpressionKind::Object(_)) => {
-                Some(self.read_map(value, |this, _, text| this.read_text(name, key, text)))
+                Some(self.read_map(value, |this, _, text| {
+                    this.read_text(name, &key.value, text)
+                }))
             }
             (TextsOrNulls, ExpressionKind::Object(_)) => {
                 Some(self.read_map(value, |this, _, text| match text.kind {
                     ExpressionKind::Null => Some(Value::Null),
-                    _ => this.read_text(name, key, text),
+                    _ => this.read_text(name, &key.value, text),
                 }))
             }
-            (BackendConfig, ExpressionKind::Object(_)) => {
-                Some(self.read_backend_arguments(key, value)?)
-            }
+            (BackendConfig, ExpressionKind::Object(_)) => Some(self.read_backend_arguments(value)?),
             (EnvironmentNames, ExpressionKind::Tuple(names)) => {
                 let read = |name| self.read_environment_name(key, name);
                 Some(names.iter().filter_map(read).collect())
@@ -103,7 +103,7 @@ impl<'a> SettingsValidator<'a> {
         };
         match valid {
             Some(_) => self.record_span(value),
-            None => self.report_value(name, key, value),
+            None => self.report_value(name, &key.value, value),
         }
         valid
     }
@@ -179,10 +179,11 @@ impl<'a> SettingsValidator<'a> {
         Value::from_iter(entries)
     }
 
+    /// `expected` is the type of `name`, which can be a list or an object around this text.
     pub(super) fn read_text(
         &mut self,
         name: &str,
-        key: &SettingsKey,
+        expected: &SettingsValue,
         value: &Expression,
     ) -> Option<Value> {
         if let Some(text) = constant_text(value, self.file) {
@@ -190,7 +191,7 @@ impl<'a> SettingsValidator<'a> {
         }
         let unknown = find_unknown(value, self.file).filter(|_| !self.has_syntax_error(value));
         let Some(span) = unknown.map(|span| self.file.source().first_line(span)) else {
-            self.report_value(name, key, value);
+            self.report_value(name, expected, value);
             return None;
         };
         let title = format!(
@@ -267,7 +268,7 @@ impl<'a> SettingsValidator<'a> {
     }
 
     /// Reports a value that its key does not take.
-    fn report_value(&mut self, name: &str, key: &SettingsKey, value: &Expression) {
+    fn report_value(&mut self, name: &str, expected: &SettingsValue, value: &Expression) {
         if self.has_syntax_error(value) {
             return;
         }
@@ -281,8 +282,8 @@ impl<'a> SettingsValidator<'a> {
             _ => (format!("`{code}`"), "", Quotes::Missing),
         };
         let problem = self.report(value.text_span(), &format!("`{name}` has an invalid value"));
-        problem.label = Some(format!("it takes {}, not {written}", key.value));
-        let words = key.value.words().iter().map(|word| word.name);
+        problem.label = Some(format!("it takes {expected}, not {written}"));
+        let words = expected.words().iter().map(|word| word.name);
         problem.suggest(source, word, words, quotes);
     }
 

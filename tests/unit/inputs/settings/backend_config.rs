@@ -105,7 +105,7 @@ stack "." {
     address    = "https://me:x@states.example/a"
     ^^^^^^^ workspace-file: `address` has a secret
     endpoints  = { s3 = "x" }
-                 ^^^^^^^^^^^^ workspace-file: `endpoints` has an invalid value
+                 ^^^^^^^^^^^^ workspace-file: `endpoints` has an invalid value: it takes text, not `{ s3 = "x" }`
   }
   backend_environments = ["dev", "a/b"]
                                   ^^^ workspace-file: "a/b" is not a name of an environment
