@@ -140,10 +140,15 @@ provider "aws" {{
         });
         let resources = Vec::from_iter(resources);
         let state = json!({ "version": 4, "serial": 1, "lineage": stack, "outputs": outputs, "resources": resources });
-        self.write("imported.tfstate", state.to_string());
-        let imported = self.run(&format!("import-state {stack} imported.tfstate"));
+        // In the workspace, a running server could find this file, and no client reports its deletion.
+        let outside = Example::empty();
+        outside.write("imported.tfstate", state.to_string());
+        let file = outside.path("imported.tfstate");
+        let imported = run(
+            self.root(),
+            &["import-state", stack, file.to_str().unwrap()],
+        );
         assert_eq!(imported.code, Some(0), "{imported:?}");
-        self.remove("imported.tfstate");
     }
 
     /// Each change that a test checks is also a case for the editor.
