@@ -1,5 +1,7 @@
 //! The fix "Finish the move" edits a file that the user does not see.
 
+use std::time::Duration;
+
 use serde_json::{Value, json};
 
 use crate::support::client::{Client, uri};
@@ -31,10 +33,14 @@ fn find_fix(client: &mut Client) -> Value {
 /// Applies the fix to the new stack, and leaves the other file closed. Returns the new text.
 fn take_fix(client: &mut Client, workspace: &Example) -> String {
     let fix = find_fix(client);
-    let edit = &fix["edit"]["changes"][uri(&workspace.path(NEW))][0];
+    apply_to_file(client, workspace, &fix, NEW)
+}
+
+fn apply_to_file(client: &mut Client, workspace: &Example, fix: &Value, file: &str) -> String {
+    let edit = &fix["edit"]["changes"][uri(&workspace.path(file))][0];
     let added = edit["newText"].as_str().unwrap();
-    let text = format!("{}{added}\n", workspace.read(NEW).trim_end());
-    client.edit(NEW, 2, &[([0, 0, 99, 0], &text)]);
+    let text = format!("{}{added}\n", workspace.read(file).trim_end());
+    client.edit(file, 2, &[([0, 0, 99, 0], &text)]);
     text
 }
 
@@ -56,6 +62,24 @@ fn the_other_file_is_named_after_the_fix_and_after_the_save() {
     let text = take_fix(&mut client, &workspace);
     assert_eq!(client.receive_warning(), WARNING);
     save(&mut client, &workspace, &text);
+    assert_eq!(client.receive_warning(), WARNING);
+}
+
+#[test]
+fn an_open_file_is_named_when_its_edit_arrives_after_the_pause() {
+    let workspace = paste();
+    let mut command = crate::support::client::server();
+    command.env("GANTRYCD_LS_TEST_SAVE_MS", "0");
+    let mut client = Client::run(&mut command, workspace.root());
+    client.initialize(json!({}));
+    client.notify("initialized", json!({}));
+    client.open(OLD);
+    let fix = find_fix(&mut client);
+    apply_to_file(&mut client, &workspace, &fix, NEW);
+    while let Some(message) = client.next(Duration::from_millis(200)) {
+        assert_ne!(message["params"]["message"], WARNING);
+    }
+    apply_to_file(&mut client, &workspace, &fix, OLD);
     assert_eq!(client.receive_warning(), WARNING);
 }
 

@@ -56,6 +56,8 @@ struct SpreadEdit {
     files: BTreeMap<Arc<Path>, EditedFile>,
     /// False after the first save, and after an undo: a save must not complete what the user took back.
     may_save_files: bool,
+    /// Whether the pause before its warning has started, and not yet ended.
+    awaits_warning: bool,
 }
 
 struct EditedFile {
@@ -101,6 +103,7 @@ impl SpreadEdit {
             origin: file.path.as_path().into(),
             files: files.collect::<Option<_>>()?,
             may_save_files: true,
+            awaits_warning: false,
         })
     }
 
@@ -141,13 +144,18 @@ pub(crate) fn note_text(server: &Arc<Server>, path: &Path) {
     if let Some(edit) = position.and_then(|it| offered.remove(it)) {
         // The others were made for the older text.
         offered.clear();
-        tokio::spawn(warn_of_unsaved_files(server.clone(), edit.origin.clone()));
         applied.push(edit);
     }
     for edit in applied.iter_mut() {
         if let Some(file) = edit.files.get_mut(path) {
             edit.may_save_files &= !(file.is_applied && has_text(&file.before));
-            file.is_applied |= has_text(&file.after);
+            let is_newly_applied = !file.is_applied && has_text(&file.after);
+            file.is_applied |= is_newly_applied;
+            // A slow client can report a further file after the pause, which then starts again.
+            if is_newly_applied && !edit.awaits_warning {
+                edit.awaits_warning = true;
+                tokio::spawn(warn_of_unsaved_files(server.clone(), edit.origin.clone()));
+            }
         }
     }
 }
@@ -197,10 +205,11 @@ async fn warn_of_unsaved_files(server: Arc<Server>, seen: Arc<Path>) {
 
 fn list_unsaved_files(server: &Server, seen: &Path) -> BTreeMap<Arc<Path>, Box<str>> {
     let mut names = BTreeMap::new();
-    server.unsaved_edits.applied.lock().retain(|edit| {
+    server.unsaved_edits.applied.lock().retain_mut(|edit| {
         if !edit.concerns(seen) {
             return true;
         }
+        edit.awaits_warning = false;
         let mut is_pending = false;
         for (path, file) in &edit.files {
             if file.is_unsaved(server, path) {
