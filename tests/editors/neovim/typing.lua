@@ -5,16 +5,6 @@ editor.run(function()
   editor.open('emulators/alice/main.tf')
   editor.becomes(editor.diagnostics, editor.example, 'the diagnostics')
 
-  local moved = editor.example_but('alice/main.tf', {
-    'emulators/alice/main.tf 6:0-6:30 error duplicate-identity',
-  })
-  local function split()
-    local others, syntax = {}, {}
-    for _, it in ipairs(editor.diagnostics()) do
-      table.insert(it:match('hint syntax$') and syntax or others, it)
-    end
-    return others, syntax
-  end
   for broken, place in pairs({
     ['description = "no end'] = '1:16-1:23',
     ['tags = {'] = '1:9-1:10',
@@ -23,9 +13,12 @@ editor.run(function()
   }) do
     editor.go(0, 0)
     editor.type('o' .. broken .. '<Esc>')
-    editor.becomes(function() return (split()) end, moved, 'the other diagnostics with ' .. broken)
-    local _, syntax = split()
-    editor.equal(syntax, { 'emulators/alice/main.tf ' .. place .. ' hint syntax' }, 'the syntax errors for ' .. broken)
+    -- Neovim can send the empty line before its text, so both diagnostics need one wait.
+    local expected = editor.example_but('alice/main.tf', {
+      'emulators/alice/main.tf 6:0-6:30 error duplicate-identity',
+      'emulators/alice/main.tf ' .. place .. ' hint syntax',
+    })
+    editor.becomes(editor.diagnostics, expected, 'the diagnostics with ' .. broken)
     editor.type('u')
     editor.becomes(editor.diagnostics, editor.example, 'the diagnostics without ' .. broken)
   end
