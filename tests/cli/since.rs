@@ -144,10 +144,7 @@ provider "aws" {{
         let outside = Example::empty();
         outside.write("imported.tfstate", state.to_string());
         let file = outside.path("imported.tfstate");
-        let imported = run(
-            self.root(),
-            &["import-state", stack, file.to_str().unwrap()],
-        );
+        let imported = self.run(&format!("import-state {stack} {}", file.display()));
         assert_eq!(imported.code, Some(0), "{imported:?}");
     }
 
