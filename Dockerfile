@@ -13,7 +13,7 @@ COPY src src
 COPY docs/checks docs/checks
 # cargo reads the manifests of all crates, and looks for their targets
 COPY benches benches
-COPY tests/fixture/Cargo.toml tests/fixture/
+COPY tests/support/Cargo.toml tests/support/
 COPY tests/unit/Cargo.toml tests/unit/
 RUN cargo build --profile dist --locked --bin gantrycd-ls
 

@@ -27,11 +27,10 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::Path;
 use std::{fmt, fs, io};
 
-use rayon::iter::{IntoParallelIterator as _, ParallelIterator as _};
-use serde::{Deserialize, Serialize};
-
 use kinds::{KINDS, MODULES};
 pub use random::Random;
+use rayon::iter::{IntoParallelIterator as _, ParallelIterator as _};
+use serde::{Deserialize, Serialize};
 use stack::{Claim, is_emulator};
 
 /// The number of stacks that share one copy of the local modules.

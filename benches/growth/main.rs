@@ -5,13 +5,9 @@
 //! two sizes, the runs of which the cheapest counts, another build, and a word in the names of the
 //! inputs to run. The benchmark fails if an answer is wrong, or if a figure misses its target.
 
-#[path = "../../tests/support/client.rs"]
-#[allow(dead_code)]
-mod client;
-#[path = "../../tests/support/growth/mod.rs"]
-mod growth;
-#[path = "../../tests/support/large_inputs.rs"]
-mod large_inputs;
+use gantrycd_support::client;
+use gantrycd_support::growth;
+use gantrycd_support::large_inputs;
 mod meter;
 
 use std::path::{Path, PathBuf};
@@ -19,14 +15,13 @@ use std::process::{Command, ExitCode};
 use std::time::Duration;
 use std::{fs, io};
 
-use gantrycd_base::files::canonical_path;
-use serde_json::{Value, json};
-use tempfile::TempDir;
-
 use client::Client;
+use gantrycd_base::files::canonical_path;
 use growth::{ENVIRONMENTS, GrowingShape, Usage, WITH_SHARED_FILE, list_shapes};
 use large_inputs::{Files, LARGE_INPUTS, LargeInput, SLOW_INPUTS};
 use meter::{Cost, measure};
+use serde_json::{Value, json};
+use tempfile::TempDir;
 
 /// Ten times the input may take this many times the time and the memory.
 const MAX_RATIO: f64 = 15.0;

@@ -7,11 +7,11 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use gantrycd_network::organization_index::IndexQuery;
+use gantrycd_support::index_client::{IndexClient, queue_key, stack_with_queues};
+use gantrycd_support::random::Random;
 
 use crate::database::{CLAIMS_PER_STACK, Database};
 use crate::lookup::{Sample, median};
-use crate::support::index_client::{IndexClient, queue_key, stack_with_queues};
-use crate::support::random::Random;
 
 const READERS: usize = 100;
 const PUBLISHERS: usize = 8;

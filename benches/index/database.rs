@@ -2,8 +2,8 @@
 
 use std::time::Instant;
 
-use crate::support::organization::set_up;
-use crate::support::postgres::Postgres;
+use gantrycd_support::organization::set_up;
+use gantrycd_support::postgres::Postgres;
 
 pub const NAME: &str = "organization";
 pub const CLAIMS_PER_STACK: usize = 500;

@@ -2,13 +2,13 @@
 
 use std::time::{Duration, Instant};
 
+use gantrycd_support::client::Client;
+use gantrycd_support::organization::Repository;
+use gantrycd_support::postgres_proxy::PostgresProxy;
 use serde_json::json;
 
 use crate::database::{CLAIMS_PER_STACK, Database, NAME, object_id};
 use crate::lookup::median;
-use crate::support::client::Client;
-use crate::support::organization::Repository;
-use crate::support::postgres_proxy::PostgresProxy;
 
 const FILE: &str = "live/web/main.tf";
 

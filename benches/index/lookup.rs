@@ -5,12 +5,12 @@ use std::time::{Duration, Instant};
 
 use gantrycd_inputs::published::IndexKey;
 use gantrycd_network::organization_index::IndexQuery;
+use gantrycd_support::index_client::{IndexClient, queue_key};
+use gantrycd_support::postgres::psql;
+use gantrycd_support::postgres_proxy::PostgresProxy;
+use gantrycd_support::random::Random;
 
 use crate::database::{Database, NAME, object_id, row_count};
-use crate::support::index_client::{IndexClient, queue_key};
-use crate::support::postgres::psql;
-use crate::support::postgres_proxy::PostgresProxy;
-use crate::support::random::Random;
 
 const KEYS: usize = 2000;
 const RUNS: usize = 31;

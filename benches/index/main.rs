@@ -11,9 +11,6 @@ mod database;
 mod editor;
 #[cfg(unix)]
 mod lookup;
-#[cfg(unix)]
-#[path = "../../tests/support/mod.rs"]
-mod support;
 
 #[cfg(unix)]
 fn main() {

@@ -17,9 +17,8 @@ use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 use std::{env, fs, io};
 
-use serde_json::Value;
-
 use options::Options;
+use serde_json::Value;
 use workspace::{CALLS_PER_STACK, Written};
 
 static OPTIONS: LazyLock<Options> = LazyLock::new(Options::read);

@@ -16,11 +16,10 @@ use std::process::{Command, Output};
 use std::time::{Duration, Instant};
 use std::{env, fs, io};
 
-use serde_json::Value;
-
 use bucket::Bucket;
 use generate::Shape;
 use options::Options;
+use serde_json::Value;
 
 const FIRST_GOAL: f64 = 1.5;
 const SECOND_GOAL: f64 = 0.5;

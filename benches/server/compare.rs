@@ -4,7 +4,8 @@ use std::io;
 use std::path::Path;
 use std::time::Duration;
 
-use crate::editor::Editor;
+use gantrycd_support::editor::Editor;
+
 use crate::generate::saved_workspace::SavedWorkspace;
 use crate::keys::{Keys, Typed};
 use crate::start::Start;

@@ -3,8 +3,9 @@
 use std::path::Path;
 use std::time::Duration;
 
+use gantrycd_support::editor::Editor;
+
 use crate::MAX_WAIT;
-use crate::editor::Editor;
 use crate::start::connect;
 use crate::table::Times;
 

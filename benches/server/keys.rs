@@ -3,8 +3,9 @@
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
+use gantrycd_support::editor::Editor;
+
 use crate::MAX_WAIT;
-use crate::editor::Editor;
 use crate::generate::{FileLine, Random};
 use crate::options::measured_or;
 use crate::table::Times;

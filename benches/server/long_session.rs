@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::editor::Editor;
+use gantrycd_support::editor::Editor;
+
 use crate::generate::Answers;
 use crate::keys::Typed;
 use crate::options::measured_or;

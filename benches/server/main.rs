@@ -8,14 +8,8 @@
 //! with those of another build instead, and `--base` with those of a server that has no base.
 
 mod base;
-#[path = "../../tests/support/client.rs"]
-#[allow(dead_code)]
-mod client;
 mod compare;
 mod completion;
-#[path = "../../tests/support/editor.rs"]
-#[allow(dead_code)]
-mod editor;
 #[path = "../generate/mod.rs"]
 mod generate;
 mod inputs;
@@ -26,9 +20,7 @@ mod navigation;
 #[path = "../options/mod.rs"]
 mod options;
 mod peer;
-#[path = "../../tests/support/process.rs"]
-#[allow(dead_code)]
-mod process;
+use gantrycd_support::process;
 mod start;
 mod table;
 mod typing;

@@ -4,10 +4,10 @@ use std::path::Path;
 use std::time::Duration;
 use std::{fs, io};
 
+use gantrycd_support::client::uri;
+use gantrycd_support::editor::Editor;
 use serde_json::json;
 
-use crate::client::uri;
-use crate::editor::Editor;
 use crate::keys::{Typed, repeated};
 use crate::table::Column;
 use crate::{BLOCK, MAX_WAIT};

@@ -4,11 +4,11 @@
 use std::path::Path;
 use std::time::Instant;
 
+use gantrycd_support::client::uri;
+use gantrycd_support::editor::Editor;
 use serde_json::{Value, json};
 
 use crate::MAX_WAIT;
-use crate::client::uri;
-use crate::editor::Editor;
 use crate::keys::repeated;
 use crate::table::Column;
 

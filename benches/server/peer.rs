@@ -5,11 +5,11 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 use std::{env, fs, io};
 
+use gantrycd_support::client::{Client, uri};
 use serde_json::{Value, json};
 
 use crate::MAX_WAIT;
 use crate::OPEN_LIST;
-use crate::client::{Client, uri};
 use crate::table::Times;
 
 const PROGRAM: &str = "terraform-ls";
@@ -68,7 +68,7 @@ impl Peer {
             keys.add(pressed.elapsed());
         }
         let key = keys.percentile(50);
-        let memory = crate::process::memory(client.process());
+        let memory = gantrycd_support::process::memory(client.process());
         Ok(Some(Self { start, key, memory }))
     }
 }

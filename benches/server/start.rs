@@ -5,11 +5,11 @@ use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
+use gantrycd_support::client::Client;
+use gantrycd_support::editor::{Editor, EditorOptions};
 use serde_json::Value;
 
 use crate::MAX_WAIT;
-use crate::client::Client;
-use crate::editor::{Editor, EditorOptions};
 use crate::generate::saved_workspace::SavedWorkspace;
 use crate::generate::{Answers, FileLine};
 use crate::table::Column;

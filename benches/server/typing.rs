@@ -4,9 +4,10 @@ use std::collections::VecDeque;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use crate::editor::Editor;
+use gantrycd_support::editor::Editor;
+use gantrycd_support::process::processor_time;
+
 use crate::generate::saved_workspace::Restored;
-use crate::process::processor_time;
 use crate::table::{Column, Times};
 use crate::{BLOCK, MAX_WAIT};
 

@@ -237,8 +237,8 @@ mod tests {
 
     use gantrycd_base::text::Span;
     use gantrycd_checks as checks;
-    use gantrycd_fixture::Fixture;
     use gantrycd_language::eval::Location;
+    use gantrycd_support::fixture::Fixture;
 
     use super::*;
 

@@ -4,10 +4,9 @@ mod targets;
 
 use std::panic::catch_unwind;
 
-use crate::support::random::Random;
+use gantrycd_support::random::Random;
+use gantrycd_support::tools::full_or;
 use targets::Target;
-
-use crate::support::tools::full_or;
 
 /// Characters with a meaning in one of the languages, and characters of several bytes.
 const TOKENS: &[&str] = &[

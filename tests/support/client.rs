@@ -16,6 +16,8 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
+use super::paths;
+
 /// Longer than any answer takes, on the slowest machine.
 const TIMEOUT: Duration = Duration::from_secs(180);
 
@@ -558,8 +560,8 @@ impl Drop for Client {
 
 /// The command of the server, with a cache directory for tests.
 pub fn server() -> Command {
-    let mut server = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
-    let cache = Path::new(env!("CARGO_TARGET_TMPDIR")).join("cache");
+    let mut server = Command::new(paths::binary());
+    let cache = paths::scratch().join("cache");
     server.env("XDG_STATE_HOME", cache.with_file_name("state"));
     server.env("XDG_CACHE_HOME", cache);
     server.envs(PATIENCE);

@@ -6,6 +6,8 @@ use std::path::{Path, PathBuf};
 use gantrycd_base::files::canonical_path;
 use tempfile::TempDir;
 
+use super::paths;
+
 /// A workspace that is deleted when it is dropped.
 pub struct Example {
     root: PathBuf,
@@ -107,7 +109,7 @@ data "terraform_remote_state" "account" {
 
 /// The path of the example workspace.
 pub fn original() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/example")
+    paths::repository().join("tests/example")
 }
 
 fn copy(from: &Path, to: &Path) {

@@ -1,11 +1,11 @@
-//! Passes the workspaces of the large replays to the laws. See `tests/cases/README.md`.
+//! Passes the workspaces of the large replays to the laws. See `tests/data/cases/README.md`.
 
 use std::path::PathBuf;
 use std::{env, fs};
 
 use serde_json::{Value as Json, json};
 
-use crate::support::example::Example;
+use crate::example::Example;
 
 /// Does nothing unless `GANTRYCD_LAW_CASES` names a directory. `base` is the result of
 /// [`read_files`] before the edit. `plans` has the real plans by stack.

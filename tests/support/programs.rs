@@ -9,6 +9,7 @@ use std::thread;
 
 use serde_json::Value as Json;
 
+use super::paths;
 use super::tools;
 
 const VERSIONS: &str = concat!(
@@ -24,7 +25,7 @@ pub fn version(package: &str) -> &'static str {
 
 /// The directory into which a package is installed.
 pub fn directory(package: &str) -> PathBuf {
-    let default = Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("programs");
+    let default = paths::target().join("programs");
     let programs = std::env::var_os("GANTRYCD_PROGRAMS").map_or(default, PathBuf::from);
     programs.join(format!("{package}-{}", version(package)))
 }
@@ -94,7 +95,7 @@ impl Tool {
         command
             .current_dir(root)
             .env_clear()
-            .env("HOME", env!("CARGO_TARGET_TMPDIR"))
+            .env("HOME", paths::scratch())
             .env("TF_IN_AUTOMATION", "1")
             // Without this, much of a short run goes into garbage collection.
             .env("GOGC", "800")

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use serde_json::{Value, json};
 
 use super::example::Example;
+use super::paths;
 use super::terraform::write_files;
 
 /// The releases that have results for the repositories in `organization`.
@@ -16,9 +17,7 @@ pub const RELEASES_WITH_INDEX: [&str; 5] = ["1aa028a", "8bb9138", "5e8e99f", "8b
 pub const RELEASES_WITH_SERVER: [&str; 4] = ["8bb9138", "5e8e99f", "8ba7de5", "16be018"];
 
 pub fn released(path: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("tests/released")
-        .join(path)
+    paths::repository().join("tests/released").join(path)
 }
 
 /// Writes the stacks of `shop`, `platform` or `types`, and returns the paths of their files.

@@ -1,6 +1,6 @@
 //! The real Terraform with a simulated AWS: real plans and states without a cloud.
 //!
-//! `tests/simulated_aws/simulated_aws.py` is the provider, and says what it simulates.
+//! `tests/support/simulated_aws/simulated_aws.py` is the provider, and says what it simulates.
 
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
@@ -8,6 +8,7 @@ use std::process::{Child, Command, Stdio};
 
 use serde_json::Value as Json;
 
+use super::paths;
 use super::programs::Tool;
 use super::tools;
 
@@ -24,9 +25,9 @@ pub struct SimulatedAws {
 impl SimulatedAws {
     /// Starts a provider with these resource and data source types, or with all if there are none.
     pub fn start(tool: Tool, types: &[&str]) -> Self {
-        let script = "tests/simulated_aws/simulated_aws.py";
+        let script = "tests/support/simulated_aws/simulated_aws.py";
         let mut server = Command::new(install_python())
-            .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join(script))
+            .arg(paths::repository().join(script))
             .arg("--serve")
             .env("SIMULATED_AWS_TYPES", types.join(" "))
             .stdin(Stdio::piped())

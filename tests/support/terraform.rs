@@ -7,6 +7,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
 
+use super::paths;
 use super::programs::Tool;
 
 /// Returns Terraform's answer, or the recorded one if Terraform is not installed. The latter
@@ -60,7 +61,7 @@ pub fn read_recorded<T: DeserializeOwned>(name: &str) -> T {
 }
 
 fn recorded_path(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/terraform/recorded/{name}.json"))
+    paths::repository().join(format!("tests/data/recordings/{name}.json"))
 }
 
 /// JSON with a line for each entry.

@@ -6,6 +6,7 @@ use std::path::Path;
 use std::process::Command;
 
 use super::example::Example;
+use super::paths;
 use super::programs::{self, Tool};
 use super::states::StateServer;
 use super::tools;
@@ -120,7 +121,7 @@ impl AppliedUnits {
 
     /// The binary, with both programs on its `PATH`.
     pub fn gantrycd_ls(&self, directory: &str) -> Command {
-        self.command(Path::new(env!("CARGO_BIN_EXE_gantrycd-ls")), directory)
+        self.command(&paths::binary(), directory)
     }
 
     fn command(&self, program: &Path, directory: &str) -> Command {

@@ -9,6 +9,8 @@ use std::process::{Child, Command, ExitStatus, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use super::paths;
+
 /// Whether the Debian packages that a feature's tests need are installed, or the same programs from
 /// elsewhere. If not, the test must return: it is skipped.
 pub fn can_test(feature: &str, packages: &[&str]) -> bool {
@@ -70,7 +72,7 @@ pub fn is_ci() -> bool {
 /// A directory with one file for each feature whose tests were skipped. It contains what they
 /// need.
 pub fn skipped_tests() -> PathBuf {
-    Path::new(env!("CARGO_TARGET_TMPDIR")).join("skipped_tests")
+    paths::scratch().join("skipped_tests")
 }
 
 fn is_installed(package: &str) -> bool {
@@ -145,7 +147,7 @@ pub fn postgresql() -> Option<PathBuf> {
 /// The directory into which a tool is installed. Tests run in parallel: it is locked until the file
 /// is dropped.
 pub fn install_directory(tool: &str) -> (PathBuf, File) {
-    let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent().unwrap();
+    let target = paths::target();
     let directory = target.join("editors").join(tool);
     fs::create_dir_all(&directory).unwrap();
     let lock = File::create(directory.join("lock")).unwrap();
@@ -165,7 +167,7 @@ pub fn from_debian_13(
         return None;
     }
     let (_, _lock) = install_directory("debian-13");
-    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join(".ci/debian-13");
+    let script = paths::repository().join(".ci/debian-13");
     let output = Command::new(script)
         .args([package, program, variable])
         .output();

@@ -2,9 +2,7 @@
 //!
 //! Cargo runs the packages and their test programs in alphabetical order, so this one comes last.
 
-#[path = "../support/tools.rs"]
-#[allow(dead_code)]
-mod tools;
+use gantrycd_support::tools;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

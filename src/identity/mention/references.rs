@@ -1,7 +1,7 @@
 //! Decides which texts of one type are mentions, and which are its own names.
 //!
 //! `references.json` has the arguments that refer to other objects in public code, and the attributes
-//! that they refer to. `tests/generators/provider_references` generates it. The words of a key decide the rest.
+//! that they refer to. `tests/xtask/generators/provider_references` generates it. The words of a key decide the rest.
 
 use std::sync::{LazyLock, OnceLock};
 

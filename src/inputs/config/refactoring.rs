@@ -413,7 +413,7 @@ mod tests {
         Some(to.to_string())
     }
 
-    /// `tests/terraform/moved.rs` compares each line with Terraform.
+    /// `tests/real/tools/terraform/moved.rs` compares each line with Terraform.
     #[test]
     fn moved_blocks_change_addresses() {
         let moves = [

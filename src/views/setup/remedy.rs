@@ -16,7 +16,7 @@ use super::backend_example::BackendExample;
 
 /// One step, as a clause in the imperative.
 ///
-/// `tests/refresh/remedies.rs` reads these texts, and fails unless one of its cases follows each.
+/// `tests/it/refresh/remedies.rs` reads these texts, and fails unless one of its cases follows each.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum Remedy {
     #[error("run `gantrycd-ls refresh --all`")]

@@ -26,7 +26,7 @@ const SECRET: &str = "7e3a91c5d04b";
 /// Each line of these files is an expression.
 fn fixtures() -> Vec<Vec<u8>> {
     let files = ["functions.txt", "operators.txt", "values.txt", "yaml.txt"];
-    let texts = files.map(|name| read_files("terraform/expressions", name).concat());
+    let texts = files.map(|name| read_files("real/tools/terraform/expressions", name).concat());
     let lines = texts.iter().flat_map(|it| it.split(|byte| *byte == b'\n'));
     let expressions = lines.filter(|line| !matches!(line, [] | [b'#', ..]));
     expressions.map(Vec::from).collect()

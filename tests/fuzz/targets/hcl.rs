@@ -12,7 +12,13 @@ use super::{Target, parse_file, pick_below, read_files};
 pub const TARGET: Target = Target {
     name: "hcl",
     check,
-    fixtures: || [read_files("hcl", ""), read_files("cases/hcl", ".tf")].concat(),
+    fixtures: || {
+        [
+            read_files("data/hcl", ""),
+            read_files("data/cases/hcl", ".tf"),
+        ]
+        .concat()
+    },
 };
 
 fn check(input: &[u8]) {

@@ -12,7 +12,7 @@ use super::{Target, pick_below, read_files};
 pub const TARGET: Target = Target {
     name: "plan",
     check,
-    fixtures: || read_files("cases/plans", "plan.json"),
+    fixtures: || read_files("data/cases/plans", "plan.json"),
 };
 
 fn check(input: &[u8]) {

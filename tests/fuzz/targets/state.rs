@@ -13,11 +13,11 @@ pub const TARGET: Target = Target {
 
 pub(super) fn fixtures() -> Vec<Vec<u8>> {
     [
-        read_files("cases/small", ".tfstate"),
-        read_files("cases/formats/opentofu-1.12", ".tfstate"),
-        read_files("cases/formats/terraform-1.11", "show.json"),
-        read_files("cases/formats/terraform-1.11", ".tfstate"),
-        read_files("cases/plans/moved", "plan.json"),
+        read_files("data/cases/small", ".tfstate"),
+        read_files("data/cases/formats/opentofu-1.12", ".tfstate"),
+        read_files("data/cases/formats/terraform-1.11", "show.json"),
+        read_files("data/cases/formats/terraform-1.11", ".tfstate"),
+        read_files("data/cases/plans/moved", "plan.json"),
         read_files("example/other-clouds", ".tfstate"),
         read_files("released/workspace/.gantrycd/state", ".json"),
     ]

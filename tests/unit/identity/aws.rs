@@ -1,4 +1,4 @@
-use gantrycd_fixture::check_identities;
+use gantrycd_support::fixture::check_identities;
 
 #[test]
 fn types_without_their_own_arn() {

@@ -1,4 +1,4 @@
-use gantrycd_fixture::check_identities;
+use gantrycd_support::fixture::check_identities;
 
 #[test]
 fn ids_and_tags() {

@@ -1,5 +1,5 @@
-use gantrycd_fixture::{Fixture, check};
 use gantrycd_plan::Action;
+use gantrycd_support::fixture::{Fixture, check};
 
 /// The action on the first row after its block was deleted.
 #[track_caller]

@@ -1,4 +1,4 @@
-use gantrycd_fixture::{Fixture, check_identities};
+use gantrycd_support::fixture::{Fixture, check_identities};
 
 #[test]
 fn an_import_in_another_universe_is_no_duplicate() {

@@ -1,5 +1,5 @@
-use gantrycd_fixture::{Fixture, check};
 use gantrycd_plan::{Action, IdentityAfter};
+use gantrycd_support::fixture::{Fixture, check};
 
 const SUBSCRIPTION: &str = "aaaaaaaa-2222-3333-4444-555555555555";
 

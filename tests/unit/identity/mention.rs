@@ -1,6 +1,6 @@
-use gantrycd_fixture::state_json;
 use gantrycd_identity::{IdHash, Mention, MentionKind, StateRow, find_ids};
 use gantrycd_inputs::state;
+use gantrycd_support::fixture::state_json;
 use serde_json::{Value, json};
 
 const ROLE: &str = "arn:aws:iam::111122223333:role/run";

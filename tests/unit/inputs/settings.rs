@@ -4,9 +4,9 @@ mod read;
 use std::time::Duration;
 
 use gantrycd_checks::read_editor_settings;
-use gantrycd_fixture::Fixture;
 use gantrycd_inputs::internals::YEAR;
 use gantrycd_inputs::settings::{StackName, StateSettings, Tool, label_directory};
+use gantrycd_support::fixture::Fixture;
 use serde_json::json;
 
 pub(super) fn named(full: &str) -> StackName<'_> {

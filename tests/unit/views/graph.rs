@@ -2,7 +2,7 @@
 
 mod layout;
 
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 use gantrycd_views::graph::{DEFAULT_LINKS, Graph, GraphFormat, Selection, SelectionError};
 
 fn arn(name: &str) -> String {

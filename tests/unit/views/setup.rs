@@ -2,8 +2,8 @@ mod backend_config;
 mod workspaces;
 
 use gantrycd_checks::Severity;
-use gantrycd_fixture::Fixture;
 use gantrycd_inputs::settings::Settings;
+use gantrycd_support::fixture::Fixture;
 use gantrycd_views::setup::Proposal;
 
 /// Expands the short forms of a workspace: a line `PATH: A B=x` is a file with these arguments, and

@@ -1,4 +1,4 @@
-// Runs the random steps of tests/editors/session.rs.
+// Runs the random steps of tests/real/editors/session.rs.
 
 import * as assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';

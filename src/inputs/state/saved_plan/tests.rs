@@ -176,7 +176,7 @@ fn the_prior_state_of_real_plans_equals_that_of_the_state_reader() {
         "replace-option",
     ] {
         let path = format!(
-            "{}/tests/cases/plans/{case}/plan.json",
+            "{}/tests/data/cases/plans/{case}/plan.json",
             concat!(env!("CARGO_MANIFEST_DIR"), "/../..")
         );
         let mut json: Value = serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap();

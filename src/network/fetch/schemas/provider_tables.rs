@@ -20,7 +20,7 @@ use serde_json::{Value as Json, json};
 
 use super::PrintedResource;
 
-const RECORDS: &str = "tests/provider_schemas";
+const RECORDS: &str = "tests/data/schemas";
 
 /// The attributes of each block. A block is `TYPE`, or `data.TYPE` for a data source.
 #[derive(Default)]

@@ -1,3 +1,4 @@
+mod incremental;
 mod line_diff;
 mod pinned_files;
 mod skipped_files;

@@ -1,6 +1,6 @@
 //! The findings that a `gantrycd-ls: allow` comment hides.
 
-use gantrycd_fixture::check;
+use gantrycd_support::fixture::check;
 
 #[test]
 fn a_comment_covers_its_line_or_the_item_below_it() {

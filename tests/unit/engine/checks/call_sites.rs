@@ -1,9 +1,9 @@
 //! An applied duplicate in a module is an error at each call.
 
 use gantrycd_checks::{Findings, Severity};
-use gantrycd_fixture::Fixture;
-use gantrycd_fixture::join_findings;
 use gantrycd_inputs::settings::Settings;
+use gantrycd_support::fixture::Fixture;
+use gantrycd_support::fixture::join_findings;
 use gantrycd_views::ide;
 
 const MODULES: &str = r#"

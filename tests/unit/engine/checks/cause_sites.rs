@@ -4,9 +4,9 @@ use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_base::text::Source;
 use gantrycd_checks::{Findings, Severity};
 use gantrycd_checks::{Medium, Problem};
-use gantrycd_fixture::Fixture;
-use gantrycd_fixture::join_findings;
 use gantrycd_inputs::settings::Settings;
+use gantrycd_support::fixture::Fixture;
+use gantrycd_support::fixture::join_findings;
 use gantrycd_views::ide;
 
 /// `c` reads a bucket of the module.

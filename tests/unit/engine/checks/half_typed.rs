@@ -2,7 +2,7 @@
 
 use gantrycd_checks as checks;
 use gantrycd_checks::Severity;
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 
 const READER: &str = r#"
 #- b/main.tf

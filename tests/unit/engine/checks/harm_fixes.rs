@@ -8,7 +8,7 @@ mod surrounding_code;
 use gantrycd_checks as checks;
 use gantrycd_checks::{Finding, Fix};
 use gantrycd_claims::Harm;
-use gantrycd_fixture::{Fixture, apply_edits};
+use gantrycd_support::fixture::{Fixture, apply_edits};
 
 const ACCOUNT: &str = "eu-west-1:111122223333";
 const BUCKET: &str = "aws_s3_bucket.b arn=arn:aws:s3:::shop-files";

@@ -15,9 +15,9 @@ use std::path::{Path, PathBuf};
 
 use gantrycd_base::files::FileVersion;
 use gantrycd_checks::{ALL, Check, Finding};
-use gantrycd_fixture::{Fixture, REPOSITORY, check_without_data_loss};
-
-use crate::cases::edits::review_branch;
+use gantrycd_support::fixture::{Fixture, check_without_data_loss};
+use gantrycd_support::paths;
+use gantrycd_support::review::review_branch;
 
 /// The folders of the checks, and their titles in the manual.
 const GROUPS: [(&str, &str); 4] = [
@@ -28,7 +28,7 @@ const GROUPS: [(&str, &str); 4] = [
 ];
 
 fn repository_path(path: &str) -> PathBuf {
-    Path::new(REPOSITORY).join(path)
+    paths::repository().join(path)
 }
 
 /// The doc comment of a check.
@@ -298,7 +298,7 @@ fn examples_match_their_marks() {
         assert!(codes.contains(check.code), "{codes:?}");
         // Some examples destroy a bucket, but a page shows only the findings of its own check.
         let check_page = if check.code == "data-loss" {
-            gantrycd_fixture::check
+            gantrycd_support::fixture::check
         } else {
             check_without_data_loss
         };

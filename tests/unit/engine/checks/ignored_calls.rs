@@ -1,7 +1,7 @@
 //! The ignore comment at the call of a downloaded module.
 
 use gantrycd_checks as checks;
-use gantrycd_fixture::{Fixture, actions, check_action, hover};
+use gantrycd_support::fixture::{Fixture, actions, check_action, hover};
 
 const COMMENT: &str = "# gantrycd:resource-identity: ignore=true\n";
 const SOURCE: &str = "git::https://example.com/m.git?ref=v1";

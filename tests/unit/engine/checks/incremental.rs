@@ -7,12 +7,11 @@ use std::sync::Arc;
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::{FileEncoding, Source};
 use gantrycd_checks::{ALL, Check, Finding, Findings, FindingsByFile, read_editor_settings, run};
-use gantrycd_fixture::Fixture;
 use gantrycd_inputs::project::Workspace;
 use gantrycd_inputs::settings::Settings;
+use gantrycd_support::fixture::Fixture;
+use gantrycd_support::tools::{are_slow_tests_on, full_or};
 use serde_json::json;
-
-use crate::tools::{are_slow_tests_on, full_or};
 
 /// Eight stacks. Three share a module, two a state, and three depend on each other in a cycle. One
 /// more is in another repository.
@@ -244,7 +243,7 @@ impl EditedWorkspace {
                 self.editor = read_editor_settings(&json!({ "checks": { code: level } })).0;
             }
             15 | 16 => {
-                let state = gantrycd_fixture::state_json("x", self.random.pick(STATES));
+                let state = gantrycd_support::fixture::state_json("x", self.random.pick(STATES));
                 self.write_state(directory, &state);
             }
             17 => self.write_state(directory, "{"),

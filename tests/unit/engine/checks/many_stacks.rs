@@ -3,9 +3,9 @@
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_base::text::Source;
 use gantrycd_checks::{Finding, Findings, list_fixes, run};
-use gantrycd_fixture::Fixture;
 use gantrycd_inputs::project::Workspace;
 use gantrycd_inputs::settings::Settings;
+use gantrycd_support::fixture::Fixture;
 
 const COUNT: usize = 70;
 

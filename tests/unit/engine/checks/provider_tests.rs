@@ -3,10 +3,10 @@
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
 use gantrycd_checks::{Findings, run};
-use gantrycd_fixture::{
+use gantrycd_inputs::settings::Settings;
+use gantrycd_support::fixture::{
     Fixture, actions, check, check_action, check_no_action, completions, hover,
 };
-use gantrycd_inputs::settings::Settings;
 
 const SUBSCRIPTION: &str = "/subscriptions/11111111-2222-3333-4444-555555555555";
 const TOPIC: &str = "google_pubsub_topic.t .id=projects/acme-prod/topics/t";

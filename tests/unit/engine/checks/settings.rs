@@ -1,7 +1,7 @@
 use gantrycd_base::text::Source;
 use gantrycd_checks::{CHECK_CODES, Severity};
-use gantrycd_fixture::{Fixture, check, check_with};
 use gantrycd_inputs::settings::Settings;
+use gantrycd_support::fixture::{Fixture, check, check_with};
 use serde_json::json;
 
 /// Two stacks that manage one bucket, with these settings.

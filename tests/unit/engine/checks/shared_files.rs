@@ -1,9 +1,9 @@
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
 use gantrycd_checks::Findings;
-use gantrycd_fixture::Fixture;
 use gantrycd_inputs::project::Workspace;
 use gantrycd_inputs::settings::Settings;
+use gantrycd_support::fixture::Fixture;
 
 #[test]
 fn a_shared_file_has_the_findings_and_fixes_of_its_links() {

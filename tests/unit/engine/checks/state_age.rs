@@ -1,6 +1,6 @@
 use gantrycd_checks::{read_editor_settings, run};
-use gantrycd_fixture::{Fixture, hover};
 use gantrycd_inputs::settings::Settings;
+use gantrycd_support::fixture::{Fixture, hover};
 use serde_json::{Value, json};
 
 const DAY: u64 = 24 * 60 * 60;

@@ -2,9 +2,9 @@
 
 use gantrycd_checks as checks;
 use gantrycd_checks::{Findings, Severity};
-use gantrycd_fixture::Fixture;
-use gantrycd_fixture::join_findings;
 use gantrycd_inputs::settings::Settings;
+use gantrycd_support::fixture::Fixture;
+use gantrycd_support::fixture::join_findings;
 
 const ARN: &str = "arn:aws:ec2:eu-west-1:111122223333";
 const BACKEND: &str = "terraform {\n  backend \"local\" {}\n}\n";
@@ -116,7 +116,11 @@ fn an_action_accepts_the_harm_of_a_story() {
         (&*fix.title, fix.is_safe),
         ("Accept this harm with a comment", false)
     );
-    std::fs::write(&path, gantrycd_fixture::apply_edits(&path, &fix.edits)).unwrap();
+    std::fs::write(
+        &path,
+        gantrycd_support::fixture::apply_edits(&path, &fix.edits),
+    )
+    .unwrap();
     assert_eq!(checks::run(&fixture.snapshot(), &Settings::default()), []);
 }
 

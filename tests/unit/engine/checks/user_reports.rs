@@ -1,6 +1,6 @@
 //! Tests for problems that users reported for similar tools, one fixture for each.
 
-use gantrycd_fixture::{actions, check, check_action, check_without_data_loss};
+use gantrycd_support::fixture::{actions, check, check_action, check_without_data_loss};
 
 /// Two stacks that manage one bucket. `block` is the configuration of the first.
 fn duplicate_buckets(block: &str) -> String {

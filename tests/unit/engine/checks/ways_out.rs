@@ -1,7 +1,7 @@
 //! If no fix can keep an object, the help has advice that works for its stack.
 
 use gantrycd_checks::Finding;
-use gantrycd_fixture::{Fixture, run_without_data_loss};
+use gantrycd_support::fixture::{Fixture, run_without_data_loss};
 
 const AWS: &str = "provider \"aws\" {\n  region = \"eu-west-1\"\n  \
                    allowed_account_ids = [\"111122223333\"]\n}\n";

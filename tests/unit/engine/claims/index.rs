@@ -1,8 +1,8 @@
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
 use gantrycd_claims::{ClaimIndex, Harm};
-use gantrycd_fixture::Fixture;
 use gantrycd_inputs::project::StackId;
+use gantrycd_support::fixture::Fixture;
 
 /// `b` destroys a bucket that `c` manages and `d` reads.
 const WORKSPACE: &str = r#"

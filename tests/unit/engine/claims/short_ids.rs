@@ -2,7 +2,7 @@ use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
 use gantrycd_checks as checks;
 use gantrycd_claims::Harm;
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 
 const SUBNET: &str = "subnet-0123456789abcdef0";
 const SUBNET_ARN: &str = "arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-0123456789abcdef0";

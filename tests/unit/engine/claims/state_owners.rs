@@ -1,6 +1,6 @@
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_base::text::Source;
-use gantrycd_fixture::{Fixture, check};
+use gantrycd_support::fixture::{Fixture, check};
 
 const S3: &str = r#"bucket = "b", key = "k""#;
 

@@ -1,11 +1,13 @@
 mod computed;
+mod declarations;
 mod instances;
 mod references;
 mod scope;
 mod unknown_references;
+mod values;
 
-use gantrycd_fixture::Fixture;
 use gantrycd_identity::Address;
+use gantrycd_support::fixture::Fixture;
 
 /// The value of an argument in the only stack. `None` if a part of it is unknown.
 pub(super) fn text(fixture: &str, address: &str, argument: &str) -> Option<String> {

@@ -5,10 +5,10 @@ mod edits;
 mod removal;
 mod replacements;
 
-use gantrycd_fixture::Fixture;
 use gantrycd_identity::OnConflict;
 use gantrycd_plan::Action::{Create, Destroy, Forget, Import, Keep, Rename, Replace, Unknown};
 use gantrycd_plan::{Action, Change, IdentityAfter, PlanReason};
+use gantrycd_support::fixture::Fixture;
 
 const PROVIDER: &str = "provider \"aws\" { region = \"eu-west-1\" }\n";
 const LOGS: &str = "aws_cloudwatch_log_group.x arn=arn:aws:logs:HERE:log-group:/shop/app";

@@ -1,5 +1,5 @@
-use gantrycd_fixture::{actions, check, hover};
 use gantrycd_inputs::config::Generator;
+use gantrycd_support::fixture::{actions, check, hover};
 
 const TERRAMATE: &str = "// TERRAMATE: GENERATED AUTOMATICALLY DO NOT EDIT\n";
 

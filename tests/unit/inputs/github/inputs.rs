@@ -1,8 +1,8 @@
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_checks as checks;
 use gantrycd_checks::Findings;
-use gantrycd_fixture::Fixture;
 use gantrycd_inputs::settings::Settings;
+use gantrycd_support::fixture::Fixture;
 
 /// Each source has another malformed realm, so the findings show which one the stack gets.
 const FILES: &str = r#"
@@ -368,7 +368,7 @@ fn updates_equal_a_fresh_analysis() {
     );
     let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &editor);
     let (settings, workflow) = (".github/settings.yml", ".github/workflows/deploy.yml");
-    let state = gantrycd_fixture::state_json("blue", "aws_vpc.a");
+    let state = gantrycd_support::fixture::state_json("blue", "aws_vpc.a");
     for (path, old, new, expected) in [
         (settings, "own!", "edited!", "edited!"),
         (workflow, "vars.OWN", "vars.SHARED", ""),

@@ -1,4 +1,4 @@
-use gantrycd_fixture::{Fixture, check};
+use gantrycd_support::fixture::{Fixture, check};
 
 const PARTIAL: &str = "terraform {\n  backend \"s3\" {}\n}\nresource \"aws_vpc\" \"v\" {}\n";
 

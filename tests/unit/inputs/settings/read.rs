@@ -1,6 +1,6 @@
 use gantrycd_checks::read_editor_settings;
-use gantrycd_fixture::Fixture;
 use gantrycd_inputs::settings::{Settings, SeveritySetting, Tool, keys};
+use gantrycd_support::fixture::Fixture;
 use serde_json::{Value as Json, json};
 
 use super::named;

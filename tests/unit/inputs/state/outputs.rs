@@ -1,7 +1,7 @@
-use gantrycd_fixture::state_json;
 use gantrycd_inputs::state::saved_plan::read_plan;
 use gantrycd_inputs::state::{OutputShapes, State, binary, read};
 use gantrycd_language::eval::{KeyLookup, Value, ValueData};
+use gantrycd_support::fixture::state_json;
 use serde_json::{Value as Json, json};
 
 const ROWS: &str = "

@@ -1,6 +1,6 @@
 //! A file that Terragrunt cannot parse is a finding, like a `.tf` file.
 
-use gantrycd_fixture::check;
+use gantrycd_support::fixture::check;
 
 const BROKEN: &str = "locals {\n  a = )\n      ^ warning syntax\n}\n";
 

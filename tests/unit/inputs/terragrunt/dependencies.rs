@@ -1,6 +1,6 @@
 //! `dependency` blocks make a unit the reader of another.
 
-use gantrycd_fixture::{Fixture, check, describe_targets};
+use gantrycd_support::fixture::{Fixture, check, describe_targets};
 
 const NETWORK: &str = r#"
 #- modules/network/main.tf

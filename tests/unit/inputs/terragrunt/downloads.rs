@@ -2,11 +2,11 @@
 
 use std::fs;
 
-use gantrycd_fixture::Fixture;
 use gantrycd_inputs::internals::hash_text;
 use gantrycd_inputs::project::is_editable;
 use gantrycd_inputs::terragrunt::UnitGap;
 use gantrycd_plan::Action;
+use gantrycd_support::fixture::Fixture;
 
 #[test]
 fn a_copy_of_a_unit_is_no_stack() {

@@ -6,8 +6,8 @@ use std::fs;
 use gantrycd_analysis::{Analyzer, analyze};
 use gantrycd_base::text::Source;
 use gantrycd_checks::Findings;
-use gantrycd_fixture::{Fixture, completions, hover};
 use gantrycd_inputs::settings::Settings;
+use gantrycd_support::fixture::{Fixture, completions, hover};
 
 const WORKSPACE: &str = r#"
 #- root.hcl

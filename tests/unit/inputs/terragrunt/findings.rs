@@ -1,6 +1,6 @@
 //! Findings appear in the text that a person wrote, and only if they are proven.
 
-use gantrycd_fixture::{Fixture, actions, check, check_action};
+use gantrycd_support::fixture::{Fixture, actions, check, check_action};
 
 const QUEUE: &str = r#"
 #- modules/queue/main.tf

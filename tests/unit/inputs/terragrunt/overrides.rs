@@ -1,7 +1,7 @@
 //! An input proves a destruction only if nothing can override it.
 
-use gantrycd_fixture::{Fixture, check};
 use gantrycd_plan::Action;
+use gantrycd_support::fixture::{Fixture, check};
 
 const MODULE: &str = r#"
 #- modules/bucket/main.tf

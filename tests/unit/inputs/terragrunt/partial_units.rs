@@ -1,7 +1,7 @@
-//! Units that are known in part. `tests/terraform/unit_readers.txt` has the cases without states.
+//! Units that are known in part. `tests/real/tools/terraform/unit_readers.txt` has the cases without states.
 
 use gantrycd_checks::run;
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 
 const FILES: &str = r#"#- modules/net/main.tf
 output "id" { value = 1 }

@@ -1,4 +1,4 @@
-//! Compares units with the answers of the real programs in `tests/cases/terragrunt`.
+//! Compares units with the answers of the real programs in `tests/data/cases/terragrunt`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -7,7 +7,6 @@ use std::path::Path;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::file_name;
 use gantrycd_base::text::{Source, Span};
-use gantrycd_fixture::{Fixture, REPOSITORY};
 use gantrycd_inputs::internals::{
     FileCache, FileScope, STACK_FILE, SharedContext, StackContents, UnitContext, UnitPlacement,
     find_own_file,
@@ -15,6 +14,8 @@ use gantrycd_inputs::internals::{
 use gantrycd_language::eval::{Value, ValueData, value_to_json};
 use gantrycd_language::syntax::parse_expression;
 use gantrycd_plan::{Evaluation, InstanceId, Repetition, Stack};
+use gantrycd_support::fixture::Fixture;
+use gantrycd_support::paths;
 use serde_json::{Value as Json, json};
 
 /// The recorded values that are unknown here: from the environment, a program, a mock, a function
@@ -69,7 +70,7 @@ impl Comparison {
 
 #[test]
 fn known_values_equal_those_of_terragrunt_and_opentofu() {
-    let directory = Path::new(REPOSITORY).join("tests/cases/terragrunt");
+    let directory = paths::repository().join("tests/data/cases/terragrunt");
     let cases = Vec::from_iter(
         fs::read_dir(directory)
             .unwrap()

@@ -1,8 +1,8 @@
 //! Which directories are stacks, which state each has, and what its next apply does.
 
-use gantrycd_fixture::Fixture;
 use gantrycd_inputs::terragrunt::UnitGap;
 use gantrycd_plan::Action;
+use gantrycd_support::fixture::Fixture;
 
 const MODULE: &str = r#"
 #- modules/bucket/main.tf

@@ -1,4 +1,4 @@
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 
 /// The copied files of the first stack, on one line.
 fn copy(text: &str) -> Option<String> {

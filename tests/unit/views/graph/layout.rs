@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 use gantrycd_views::graph::{Graph, Selection};
 use gantrycd_views::internals::{Arc, BOX_HEIGHT, Layout, Point, Ranks, group_names, layered};
 

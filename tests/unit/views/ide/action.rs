@@ -4,8 +4,8 @@ use std::sync::Arc;
 use gantrycd_base::text::Span;
 use gantrycd_checks as checks;
 use gantrycd_checks::{Edit, Fix, FixKind};
-use gantrycd_fixture::{Fixture, apply_edits};
 use gantrycd_language::eval::Location;
+use gantrycd_support::fixture::{Fixture, apply_edits};
 use gantrycd_views::ide::{actions, fix_all};
 use gantrycd_views::internals::merge_fixes;
 

@@ -2,7 +2,7 @@
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_fixture as fixture;
-use gantrycd_fixture::{Fixture, describe_targets};
+use gantrycd_support::fixture::{Fixture, describe_targets};
 use gantrycd_views::ide::{NavigationTarget, definition, lens, lens_spans, references};
 
 const CALLS: &str = r#"

@@ -2,7 +2,7 @@ mod allow_comment;
 mod ignore_comment;
 mod tags;
 
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 
 #[test]
 fn tags_are_completed_in_a_file_that_a_stack_links_to() {

@@ -1,5 +1,5 @@
-use gantrycd_fixture::{Fixture, describe_targets};
 use gantrycd_identity::{IdOrigin, Identity};
+use gantrycd_support::fixture::{Fixture, describe_targets};
 use gantrycd_views::ide::definition;
 use gantrycd_views::internals::identity_has_name;
 
@@ -221,7 +221,7 @@ resource "aws_s3_bucket" "y" {{}}
 aws_s3_bucket.x arn=arn:aws:s3:::x
 aws_s3_bucket.y arn=arn:aws:s3:::y
 "#,
-        gantrycd_fixture::TWO_STACKS
+        gantrycd_support::fixture::TWO_STACKS
     ))
     .unwrap();
     let expected = [

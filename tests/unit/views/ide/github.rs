@@ -2,8 +2,8 @@ use std::time::UNIX_EPOCH;
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
-use gantrycd_fixture::{Fixture, completions, describe_targets, hover};
 use gantrycd_inputs::settings::Settings;
+use gantrycd_support::fixture::{Fixture, completions, describe_targets, hover};
 use gantrycd_views::ide;
 
 const FILES: &str = r#"

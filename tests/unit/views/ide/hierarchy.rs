@@ -2,7 +2,7 @@ use std::path::Path;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::Span;
-use gantrycd_fixture::{Fixture, TWO_STACKS, describe_targets};
+use gantrycd_support::fixture::{Fixture, TWO_STACKS, describe_targets};
 use gantrycd_views::ide::{RelatedStack, owner_stacks, reader_stacks, stacks_at};
 
 const WORKSPACE: &str = r#"

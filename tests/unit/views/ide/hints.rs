@@ -1,5 +1,5 @@
 use gantrycd_base::text::Span;
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 use gantrycd_views::ide::Hint;
 use gantrycd_views::ide::hints;
 use gantrycd_views::internals::{MAX_CHARACTERS, elide_middle};

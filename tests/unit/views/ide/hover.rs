@@ -1,7 +1,7 @@
 mod names;
 mod untaggable;
 
-use gantrycd_fixture::hover;
+use gantrycd_support::fixture::hover;
 
 const STATES: &str = r#"
 #- account/terraform.tfstate
@@ -235,7 +235,7 @@ fn the_list_has_the_next_apply_only_for_a_change_and_each_duplicate_at_its_key()
         "#- a/main.tf\n{block}\n#- a/terraform.tfstate\n{state}#- b/terraform.tfstate\n{state}"
     );
     assert_eq!(
-        gantrycd_fixture::hover(&text).unwrap(),
+        gantrycd_support::fixture::hover(&text).unwrap(),
         "- `aws_s3_bucket.b[0]`  \n  `arn:aws:s3:::x`  \n  Also managed by `aws_s3_bucket.b[0]` of `b`\n\
          - `aws_s3_bucket.b[1]`  \n  `arn:aws:s3:::y`  \n  \
          after the next apply: not in the state  \n  \

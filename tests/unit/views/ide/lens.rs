@@ -1,5 +1,5 @@
 use gantrycd_base::text::Span;
-use gantrycd_fixture::{Fixture, TWO_STACKS, describe_targets};
+use gantrycd_support::fixture::{Fixture, TWO_STACKS, describe_targets};
 use gantrycd_views::ide::lens;
 use gantrycd_views::ide::lens_spans;
 use gantrycd_views::report::RowRelation;

@@ -1,4 +1,4 @@
-use gantrycd_fixture::{Fixture, describe_targets};
+use gantrycd_support::fixture::{Fixture, describe_targets};
 use gantrycd_views::ide::references;
 
 const WORKSPACE: &str = r#"

@@ -1,4 +1,4 @@
-use gantrycd_fixture::{Fixture, describe_targets, hover};
+use gantrycd_support::fixture::{Fixture, describe_targets, hover};
 use gantrycd_views::ide;
 
 const WORKSPACE: &str = r#"

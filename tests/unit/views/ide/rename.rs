@@ -5,7 +5,7 @@ mod moves;
 mod other_users;
 mod stacks;
 
-use gantrycd_fixture::{Fixture, apply_edits};
+use gantrycd_support::fixture::{Fixture, apply_edits};
 use gantrycd_views::ide::{Rename, rename};
 use gantrycd_views::ide::{RenameRefusal, prepare_rename};
 use regex::Regex;

@@ -1,4 +1,4 @@
-use gantrycd_fixture::{completions, hover};
+use gantrycd_support::fixture::{completions, hover};
 
 const STACK: &str = r#"
 #- a/main.tf

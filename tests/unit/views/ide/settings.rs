@@ -1,5 +1,5 @@
 use gantrycd_checks::ALL;
-use gantrycd_fixture::{completions, hover, hover_with};
+use gantrycd_support::fixture::{completions, hover, hover_with};
 use serde_json::json;
 
 const STACKS: &str = "#- live/a/main.tf\nresource \"a\" \"b\" {}\n#- live/b/main.tf\nresource \"a\" \"b\" {}\n#- gantrycd.hcl\n";

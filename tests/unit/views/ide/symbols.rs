@@ -1,6 +1,6 @@
 mod search;
 
-use gantrycd_fixture::{Fixture, describe_targets};
+use gantrycd_support::fixture::{Fixture, describe_targets};
 use gantrycd_views::ide::symbols;
 use gantrycd_views::ide::{FoundSymbol, NavigationTarget};
 

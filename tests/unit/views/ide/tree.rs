@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 use gantrycd_views::ide::tree::{PAGE_SIZE, TreeLine, TreeNode};
 
 const WORKSPACE: &str = r#"

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_base::text::Source;
 use gantrycd_checks as checks;
-use gantrycd_fixture::{Fixture, describe_targets, hover};
+use gantrycd_support::fixture::{Fixture, describe_targets, hover};
 use gantrycd_views::ide::{lens, lens_spans, references, victims_at};
 use gantrycd_views::report::RowRelation;
 

@@ -1,4 +1,4 @@
-use gantrycd_fixture::hover;
+use gantrycd_support::fixture::hover;
 
 #[test]
 fn the_hover_says_why_a_state_has_no_owner() {

@@ -1,5 +1,5 @@
 use gantrycd_claims::{RowRef, Timing};
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 use gantrycd_views::report::related_rows;
 
 #[test]

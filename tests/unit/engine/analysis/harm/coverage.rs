@@ -5,7 +5,7 @@ mod sweep;
 use std::time::SystemTime;
 
 use gantrycd_analysis::count_coverage;
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 
 const BACKEND: &str = "terraform {\n  backend \"s3\" {}\n}\n";
 const ACCOUNT: &str =

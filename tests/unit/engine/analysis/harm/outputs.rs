@@ -1,5 +1,5 @@
 //! `a` is the owner and `b` the reader. `'` stands for `"`, and `remote` for the outputs of `a`.
-//! `tests/terraform/output_shapes.rs` compares many more shapes with real plans.
+//! `tests/real/tools/terraform/output_shapes.rs` compares many more shapes with real plans.
 
 use std::collections::BTreeSet;
 
@@ -8,8 +8,8 @@ use gantrycd_analysis::internals::find_unknown_reads;
 use gantrycd_base::text::Source;
 use gantrycd_checks as checks;
 use gantrycd_checks::{Findings, Severity};
-use gantrycd_fixture::{Fixture, state_json};
 use gantrycd_inputs::project::StackId;
+use gantrycd_support::fixture::{Fixture, state_json};
 
 /// The ways in which a stack reads outputs.
 #[derive(Clone, Copy, Debug)]

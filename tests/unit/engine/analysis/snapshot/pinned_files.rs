@@ -1,7 +1,7 @@
 use std::time::Duration;
 use std::{fs, thread};
 
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 
 #[test]
 fn the_later_plan_of_a_cached_stack_lists_the_files_of_its_first_one() {

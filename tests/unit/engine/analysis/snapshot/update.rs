@@ -5,10 +5,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use gantrycd_analysis::Interrupt;
 use gantrycd_analysis::{Analyzer, Draft};
 use gantrycd_base::text::Source;
-use gantrycd_fixture::Fixture;
 use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::project::Workspace;
+use gantrycd_support::fixture::Fixture;
 use gantrycd_views::ide;
 
 const STACKS: &str = r#"
@@ -143,7 +143,7 @@ fn dependencies_are_updated_when_an_owner_is_renamed() {
         ["aws_sqs_queue.a", "aws_sqs_queue.b"]
     );
     let path = fixture.path("owner/terraform.tfstate");
-    let state = gantrycd_fixture::state_json("owner", &rows(["z", "b"]));
+    let state = gantrycd_support::fixture::state_json("owner", &rows(["z", "b"]));
     std::fs::write(&path, state).unwrap();
     workspace.reload_paths(&BTreeSet::from([path]));
     let (snapshot, diff) = analyzer.update(&mut workspace);

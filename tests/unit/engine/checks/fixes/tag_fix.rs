@@ -1,6 +1,6 @@
 use gantrycd_checks::internals::sanitize_realm;
-use gantrycd_fixture::{actions, check_action};
 use gantrycd_identity::TagScheme;
+use gantrycd_support::fixture::{actions, check_action};
 
 #[test]
 fn invalid_texts_become_realms() {

@@ -5,8 +5,8 @@ use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::Span;
 use gantrycd_checks::internals::{are_contained, removed_block};
 use gantrycd_checks::{Edit, try_edits};
-use gantrycd_fixture::Fixture;
 use gantrycd_language::eval::Location;
+use gantrycd_support::fixture::Fixture;
 
 /// Replaces the first occurrence of a text.
 fn edit(snapshot: &Snapshot, [path, old, new]: [&str; 3]) -> Edit {

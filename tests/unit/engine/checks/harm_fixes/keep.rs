@@ -1,4 +1,4 @@
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 
 use super::{BUCKET, SHARES_BUCKET, find_harm, fix_harm, workspace};
 

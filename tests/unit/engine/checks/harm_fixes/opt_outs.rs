@@ -1,4 +1,4 @@
-use gantrycd_fixture::{Fixture, actions};
+use gantrycd_support::fixture::{Fixture, actions};
 
 use super::{BUCKET, SHARES_BUCKET, find_harm, workspace};
 

@@ -1,6 +1,6 @@
 //! A fix also suits the code around it.
 
-use gantrycd_fixture::{actions, check_action};
+use gantrycd_support::fixture::{actions, check_action};
 
 use super::{BUCKET, SHARES_BUCKET, fix_harm, workspace};
 

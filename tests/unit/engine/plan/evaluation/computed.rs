@@ -1,4 +1,4 @@
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 
 /// The codes of the findings if `a` adds a resource with the slot that `b` has.
 fn codes(configuration: &str, own_row: &str, other_row: &str) -> Vec<&'static str> {

@@ -1,5 +1,5 @@
-use gantrycd_fixture::Fixture;
 use gantrycd_plan::Action;
+use gantrycd_support::fixture::Fixture;
 
 #[test]
 fn a_branch_that_is_not_taken_may_be_unknown() {

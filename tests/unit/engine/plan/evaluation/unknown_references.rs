@@ -1,5 +1,5 @@
-use gantrycd_fixture::Fixture;
 use gantrycd_identity::Address;
+use gantrycd_support::fixture::Fixture;
 
 const WORKSPACE: &str = r#"
 #- main.tf

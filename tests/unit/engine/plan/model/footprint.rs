@@ -1,5 +1,5 @@
 use gantrycd_analysis::Analyzer;
-use gantrycd_fixture::{Fixture, check, check_no_action};
+use gantrycd_support::fixture::{Fixture, check, check_no_action};
 
 const MAIN: &str = r#"
 #- live/main.tf

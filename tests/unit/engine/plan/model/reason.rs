@@ -1,5 +1,5 @@
 use gantrycd_claims::RowRef;
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 
 /// The reason for the planned identity of the first row of stack `a`.
 fn reason_name(configuration: &str, row: &str) -> &'static str {

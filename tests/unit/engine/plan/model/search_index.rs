@@ -1,4 +1,4 @@
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 
 #[test]
 fn each_row_has_its_recorded_and_planned_names() {

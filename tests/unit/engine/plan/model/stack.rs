@@ -1,5 +1,5 @@
-use gantrycd_fixture::Fixture;
 use gantrycd_identity::Address;
+use gantrycd_support::fixture::Fixture;
 
 #[test]
 fn the_workspace_is_known_unless_a_service_keeps_the_state() {

@@ -1,5 +1,5 @@
 use gantrycd_analysis::Snapshot;
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 
 const LB: &str = "arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/web/1";
 

@@ -4,8 +4,8 @@ use std::fmt::Write as _;
 
 use gantrycd_analysis::{Analyzer, Snapshot, analyze};
 use gantrycd_base::text::Source;
-use gantrycd_fixture::Fixture;
 use gantrycd_plan::{Stack, Stacks, takes_tags};
+use gantrycd_support::fixture::Fixture;
 
 const STACK: &str = r#"
 #- stack/main.tf

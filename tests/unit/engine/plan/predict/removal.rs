@@ -1,6 +1,6 @@
-use gantrycd_fixture::Fixture;
 use gantrycd_plan::Action;
 use gantrycd_plan::Action::{Destroy, Forget, Keep, Replace, Unknown};
+use gantrycd_support::fixture::Fixture;
 
 const TOFU: &str = "#- .opentofu-version\n1.12.6\n";
 const TERRAFORM: &str = "#- .terraform-version\n1.11.4\n";

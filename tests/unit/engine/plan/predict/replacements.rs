@@ -1,8 +1,8 @@
 use gantrycd_analysis::{Analyzer, count_coverage};
-use gantrycd_fixture::{Fixture, check_without_data_loss};
 use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::project::Workspace;
 use gantrycd_plan::{Action, ResolvedRow};
+use gantrycd_support::fixture::{Fixture, check_without_data_loss};
 
 const EC2: &str = "arn=arn:aws:ec2:eu-west-1:111122223333";
 

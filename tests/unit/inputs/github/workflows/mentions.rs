@@ -1,4 +1,4 @@
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 
 /// Whether the stack `a` certainly creates the bucket of another stack.
 fn has_duplicate(steps: &str, files: &str) -> bool {

@@ -1,7 +1,7 @@
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_checks as checks;
-use gantrycd_fixture::Fixture;
 use gantrycd_inputs::settings::Settings;
+use gantrycd_support::fixture::Fixture;
 
 const SETS_REALM: &str = "echo \"TF_VAR_realm=live\" >> \"$GITHUB_ENV\"";
 const SETS_OTHER: &str = "echo \"IMAGE=1\" >> \"$GITHUB_ENV\"";

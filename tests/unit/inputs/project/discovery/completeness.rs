@@ -1,4 +1,4 @@
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 
 #[test]
 fn each_gap_has_its_reason() {

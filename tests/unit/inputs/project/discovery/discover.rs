@@ -1,5 +1,5 @@
 use gantrycd_base::text::Source;
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 
 /// `name: state format` for each stack, with `-` for none.
 fn stacks(text: &str) -> Vec<String> {

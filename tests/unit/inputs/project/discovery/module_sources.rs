@@ -1,7 +1,7 @@
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_base::text::Source;
-use gantrycd_fixture::Fixture;
 use gantrycd_plan::Action;
+use gantrycd_support::fixture::Fixture;
 
 const MODULES: &str = r#"
 #- modules/kept/main.tf

@@ -1,4 +1,4 @@
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 
 #[test]
 fn examples_and_modules_of_a_library_are_no_stacks() {

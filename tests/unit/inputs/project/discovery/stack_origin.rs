@@ -1,5 +1,5 @@
-use gantrycd_fixture::Fixture;
 use gantrycd_inputs::settings::{Settings, Tool};
+use gantrycd_support::fixture::Fixture;
 
 #[test]
 fn the_name_of_a_folder_does_not_change_findings() {

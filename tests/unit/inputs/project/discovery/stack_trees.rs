@@ -2,9 +2,9 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use gantrycd_analysis::analyze;
-use gantrycd_fixture::Fixture;
 use gantrycd_inputs::project::{InputSources, StackTrees};
 use gantrycd_plan::{Action, plan_stack};
+use gantrycd_support::fixture::Fixture;
 
 #[test]
 fn the_root_module_can_be_in_another_directory() {

@@ -1,5 +1,5 @@
-use gantrycd_fixture::Fixture;
 use gantrycd_inputs::project::LikelyRole::{Module, Stack, Unclear};
+use gantrycd_support::fixture::Fixture;
 
 const BOOTSTRAP: &str = "#- bootstrap/main.tf\nterraform {\nbackend \"s3\" {}\n}\n";
 const VPC: &str = "resource \"aws_vpc\" \"v\" {}\n";

@@ -3,7 +3,7 @@ use std::fs;
 
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_base::text::Source;
-use gantrycd_fixture::{Fixture, check};
+use gantrycd_support::fixture::{Fixture, check};
 
 /// A fixture with short forms of common blocks.
 fn expand(text: &str) -> String {
@@ -357,7 +357,7 @@ fn unsaved_settings_and_new_files_change_the_stacks() {
 
 #[test]
 fn stacks_share_a_state_while_their_backend_files_are_equal() {
-    let state = gantrycd_fixture::state_json("one lineage", "aws_vpc.v id=x\n");
+    let state = gantrycd_support::fixture::state_json("one lineage", "aws_vpc.v id=x\n");
     let text = format!(
         "#- gantrycd.hcl\nstack \"*\" {{\n  backend_files = [\"b.conf\"]\n}}\n\
          #- a/main.tf\nBACKEND\n#- a/b.conf\n#- a/terraform.tfstate\n{state}\n\

@@ -1,5 +1,5 @@
-use gantrycd_fixture::Fixture;
 use gantrycd_plan::IdentityAfter;
+use gantrycd_support::fixture::Fixture;
 
 #[test]
 fn a_new_init_is_detected() {

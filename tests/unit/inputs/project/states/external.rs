@@ -1,4 +1,4 @@
-use gantrycd_fixture::{Fixture, check};
+use gantrycd_support::fixture::{Fixture, check};
 
 /// The stacks of the workspace `here`, which has another repository beside it.
 fn stacks(text: &str) -> Vec<String> {

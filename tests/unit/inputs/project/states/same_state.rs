@@ -1,7 +1,7 @@
-use gantrycd_fixture::{Fixture, state_json};
 use gantrycd_inputs::project::SameState;
 use gantrycd_inputs::project::SameState::{Different, MayBeSame, Same};
 use gantrycd_inputs::project::SameStateReason::*;
+use gantrycd_support::fixture::{Fixture, state_json};
 
 const FULL: &str = "backend \"s3\" {\nbucket = \"states\"\nkey = \"k\"\n}";
 const PARTIAL: &str = "backend \"s3\" {}";

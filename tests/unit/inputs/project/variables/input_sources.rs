@@ -1,5 +1,5 @@
-use gantrycd_fixture::Fixture;
 use gantrycd_plan::Action;
+use gantrycd_support::fixture::Fixture;
 
 #[test]
 fn a_service_may_override_the_files_that_terraform_reads_by_itself() {

@@ -1,4 +1,4 @@
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 
 /// The line after each completion.
 fn completed(line: &str) -> Vec<String> {

@@ -1,4 +1,4 @@
-use gantrycd_fixture::completions;
+use gantrycd_support::fixture::completions;
 
 const COMMENT: &str = "# gantrycd:resource-identity: ignore=true";
 

@@ -1,4 +1,4 @@
-use gantrycd_fixture::completions;
+use gantrycd_support::fixture::completions;
 
 const REALM: &str = "gantrycd:resource-identity-realm";
 const ID: &str = "gantrycd:resource-identity";

@@ -1,4 +1,4 @@
-use gantrycd_fixture::hover;
+use gantrycd_support::fixture::hover;
 
 #[test]
 fn says_why_the_tag_has_no_effect() {

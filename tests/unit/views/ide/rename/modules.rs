@@ -1,6 +1,6 @@
 //! Names within a module, and between a module and its callers.
 
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 
 use super::{check, check_refusal, run};
 

@@ -1,6 +1,6 @@
 //! Uses through a linked directory, in workflows, and in the tests of a reader.
 
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 
 use super::{check, check_refusal, run};
 

@@ -1,5 +1,5 @@
 use gantrycd_analysis::Snapshot;
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 use gantrycd_views::ide::MAX_SYMBOLS;
 use gantrycd_views::ide::SymbolMatch;
 use gantrycd_views::internals::{SearchHit, search};

@@ -1,8 +1,8 @@
 //! A recorded name counts as unchanged only with proof.
 
-use gantrycd_fixture::Fixture;
 use gantrycd_plan::Action;
 use gantrycd_plan::Action::{Keep, Replace};
+use gantrycd_support::fixture::Fixture;
 
 const SAME: (Action, bool) = (Keep, false);
 const DIFFERS: (Action, bool) = (Replace, false);

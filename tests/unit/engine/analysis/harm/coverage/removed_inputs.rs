@@ -7,10 +7,9 @@ use std::time::SystemTime;
 use gantrycd_analysis::{Coverage, count_coverage};
 use gantrycd_checks as checks;
 use gantrycd_checks::Severity;
-use gantrycd_fixture::Fixture;
 use gantrycd_plan::GapReason;
-
-use crate::tools::full_or;
+use gantrycd_support::fixture::Fixture;
+use gantrycd_support::tools::full_or;
 
 type Files = BTreeMap<String, String>;
 

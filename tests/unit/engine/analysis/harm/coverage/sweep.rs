@@ -7,10 +7,11 @@ use std::path::Path;
 
 use gantrycd_checks as checks;
 use gantrycd_claims::RowRef;
-use gantrycd_fixture::{Fixture, REPOSITORY};
 use gantrycd_identity::ResourceType;
 use gantrycd_identity::overlap::{OverlapEffect, OverlapRole, OverlapType};
 use gantrycd_plan::{ResourceCoverage, overlap_uses_of_row};
+use gantrycd_support::fixture::Fixture;
+use gantrycd_support::paths;
 
 const PROVIDERS: [(&str, &str); 3] = [
     (
@@ -32,7 +33,7 @@ const UNWRITTEN: [&str; 5] = ["arn", "id", "project", "region", "zone"];
 
 /// The types that the real provider has named, and those with a row.
 fn list_types(provider: &str) -> BTreeSet<String> {
-    let directory = Path::new(REPOSITORY).join("src/identity").join(provider);
+    let directory = paths::repository().join("src/identity").join(provider);
     let text = ["replaces.json", "replaces_by_version.json", "types.json"]
         .map(|it| read_to_string(directory.join(it)).unwrap())
         .concat();

@@ -1,6 +1,6 @@
 use gantrycd_analysis::internals::find_unknown_uses;
-use gantrycd_fixture::Fixture;
 use gantrycd_inputs::project::StackId;
+use gantrycd_support::fixture::Fixture;
 
 const STACKS: &str = r#"
 #- a/main.tf

@@ -1,4 +1,4 @@
-use gantrycd_fixture::{check, check_action};
+use gantrycd_support::fixture::{check, check_action};
 
 #[test]
 fn missing_and_unknown_codes_are_reported() {

@@ -1,4 +1,4 @@
-use gantrycd_fixture::{TWO_STACKS, check, check_action, check_no_action};
+use gantrycd_support::fixture::{TWO_STACKS, check, check_action, check_no_action};
 
 #[test]
 fn misspelled_comments_in_all_positions() {

@@ -1,4 +1,4 @@
-use gantrycd_fixture::{TWO_STACKS, actions, check, check_action};
+use gantrycd_support::fixture::{TWO_STACKS, actions, check, check_action};
 
 #[test]
 fn fix_moves_the_comment_above_its_block() {

@@ -1,4 +1,4 @@
-use gantrycd_fixture::{Fixture, check, check_action};
+use gantrycd_support::fixture::{Fixture, check, check_action};
 
 #[test]
 fn reported_if_no_instance_has_an_identity() {

@@ -1,7 +1,7 @@
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::limits::Limit;
 use gantrycd_base::text::Source;
-use gantrycd_fixture::{Fixture, check};
+use gantrycd_support::fixture::{Fixture, check};
 
 #[test]
 fn a_limit_in_an_installed_module_is_reported_at_its_call() {

@@ -1,6 +1,6 @@
 use gantrycd_checks as checks;
-use gantrycd_fixture::{Fixture, check, check_action};
 use gantrycd_inputs::settings::Settings;
+use gantrycd_support::fixture::{Fixture, check, check_action};
 
 /// `SEVERITY TEXT: MESSAGE` of each finding, where `TEXT` is underlined.
 fn findings(files: &str) -> Vec<String> {
@@ -227,7 +227,8 @@ fn fixes_remove_a_duplicate_and_escape_a_template() {
     let (snapshot, path) = (fixture.snapshot(), fixture.path(".github/settings.hcl"));
     let findings = checks::run(&snapshot, &Settings::default());
     assert_eq!(findings.len(), 1, "{findings:#?}");
-    let fixed = gantrycd_fixture::apply_edits(&path, &findings[0].fixes(&snapshot)[0].edits);
+    let fixed =
+        gantrycd_support::fixture::apply_edits(&path, &findings[0].fixes(&snapshot)[0].edits);
     assert_eq!(fixed, file("$${{ a }} $${{ vars.B }}"));
 }
 

@@ -1,4 +1,4 @@
-use gantrycd_fixture::{Fixture, run_check};
+use gantrycd_support::fixture::{Fixture, run_check};
 
 #[test]
 fn values_that_other_blocks_hide_from_all_stacks_are_reported() {

@@ -1,4 +1,4 @@
-use gantrycd_fixture::check;
+use gantrycd_support::fixture::check;
 
 #[test]
 fn unclosed_delimiters() {
@@ -84,7 +84,7 @@ fn only_a_hint_for_terraform_0_11() {
         (caller("a", "~> 0.11"), "warning"),
         (caller("a", "= 0.11.14") + &caller("b", "~> 1.0"), "warning"),
     ] {
-        let snapshot = gantrycd_fixture::Fixture::new(&(callers.clone() + old)).snapshot();
+        let snapshot = gantrycd_support::fixture::Fixture::new(&(callers.clone() + old)).snapshot();
         let findings = gantrycd_checks::run(&snapshot, &Default::default());
         let severities = Vec::from_iter(findings.iter().map(|it| it.severity.as_str()));
         assert_eq!(severities, [expected], "{callers}");
@@ -101,7 +101,7 @@ fn invalid_json() {
 #[test]
 fn one_finding_for_a_binary_file() {
     let text = "#- terraform.tfvars\n\0BINARY\0\u{1}{]\n\u{2}) ${\n\"x\n= =\n";
-    let fixture = gantrycd_fixture::Fixture::new(text);
+    let fixture = gantrycd_support::fixture::Fixture::new(text);
     let findings = gantrycd_checks::run(&fixture.snapshot(), &Default::default());
     assert_eq!(findings.len(), 1, "{findings:#?}");
 }

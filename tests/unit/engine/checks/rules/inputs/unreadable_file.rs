@@ -1,7 +1,7 @@
 use gantrycd_analysis::Analyzer;
 use gantrycd_checks::Findings;
-use gantrycd_fixture::Fixture;
 use gantrycd_inputs::settings::Settings;
+use gantrycd_support::fixture::Fixture;
 
 #[test]
 fn the_finding_comes_and_goes_with_the_problem() {

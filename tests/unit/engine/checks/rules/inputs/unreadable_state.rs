@@ -1,4 +1,4 @@
-use gantrycd_fixture::{Fixture, check};
+use gantrycd_support::fixture::{Fixture, check};
 
 #[test]
 fn reported_at_the_backend_or_at_the_first_file() {

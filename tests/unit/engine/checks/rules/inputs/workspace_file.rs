@@ -1,4 +1,4 @@
-use gantrycd_fixture::{Fixture, check, check_action, check_no_action};
+use gantrycd_support::fixture::{Fixture, check, check_action, check_no_action};
 
 #[test]
 fn all_valid_settings() {

@@ -3,7 +3,7 @@
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
 use gantrycd_checks::{Findings, Severity};
-use gantrycd_fixture::{Fixture, check, run_without_data_loss};
+use gantrycd_support::fixture::{Fixture, check, run_without_data_loss};
 use gantrycd_views::report::ApplyOrder;
 
 const AWS: &str =

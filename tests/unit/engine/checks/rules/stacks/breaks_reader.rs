@@ -8,7 +8,7 @@ use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
 use gantrycd_checks as checks;
 use gantrycd_checks::{Findings, Severity};
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 
 const TOPIC: &str = "aws_sns_topic.t arn=arn:aws:sns:eu-west-1:111122223333:prod-pages";
 const READER: &str = "data 'aws_sns_topic' 't' { name = 'prod-pages' }";

@@ -1,6 +1,6 @@
 mod unused_reads;
 
-use gantrycd_fixture::{Fixture, check, check_without_data_loss};
+use gantrycd_support::fixture::{Fixture, check, check_without_data_loss};
 
 fn arn(name: &str) -> String {
     format!("arn=arn:aws:sqs:eu-west-1:111122223333:{name}")

@@ -8,7 +8,7 @@ use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
 use gantrycd_checks::Finding;
 use gantrycd_claims::RowRef;
-use gantrycd_fixture::{
+use gantrycd_support::fixture::{
     Fixture, actions, check, check_action, check_without_data_loss, run_without_data_loss,
 };
 use serde_json::json;
@@ -451,7 +451,7 @@ fn only_the_arguments_that_locate_a_state_decide_whether_stacks_share_it() {
         let backend = format!(
             "terraform {{\n  backend 's3' {{\n    bucket = 'b'\n    {arguments}\n  }}\n}}\n"
         );
-        let state = gantrycd_fixture::state_json("same", BUCKET);
+        let state = gantrycd_support::fixture::state_json("same", BUCKET);
         format!(
             "#- {name}/main.tf\n{backend}{}#- {name}/terraform.tfstate\n{state}\n",
             bucket("")
@@ -658,7 +658,7 @@ import {
         ("", false),
         ("#- old/terraform.tfstate\naws_vpc.other\n", true),
     ] {
-        let snapshot = gantrycd_fixture::Fixture::new(&[text, state].concat()).snapshot();
+        let snapshot = gantrycd_support::fixture::Fixture::new(&[text, state].concat()).snapshot();
         let findings = run_without_data_loss(&snapshot, &Default::default());
         let titles = Vec::from_iter(findings.iter().map(|it| &it.title));
         assert_eq!(titles.len(), 2, "{titles:?}");

@@ -1,4 +1,4 @@
-use gantrycd_fixture::{
+use gantrycd_support::fixture::{
     Fixture, check, check_action, check_no_action, check_with_syntax_errors,
     check_without_data_loss,
 };
@@ -6,7 +6,7 @@ use gantrycd_fixture::{
 #[test]
 fn says_if_a_module_is_not_installed() {
     let ending = |source: &str, files: &str| {
-        let fixture = gantrycd_fixture::Fixture::new(&format!(
+        let fixture = gantrycd_support::fixture::Fixture::new(&format!(
             r#"
 #- a/main.tf
 module "m" {{

@@ -1,4 +1,4 @@
-use gantrycd_fixture::check;
+use gantrycd_support::fixture::check;
 
 #[test]
 fn one_object_at_two_addresses() {

@@ -1,12 +1,12 @@
-//! `tests/terraform/outputs.txt` has the forms of references, with the real programs as judges.
+//! `tests/real/tools/terraform/outputs.txt` has the forms of references, with the real programs as judges.
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
 use gantrycd_checks as checks;
 use gantrycd_checks::Findings;
 use gantrycd_fixture as fixture;
-use gantrycd_fixture::Fixture;
 use gantrycd_inputs::settings::Settings;
+use gantrycd_support::fixture::Fixture;
 
 const OWNER: &str =
     "#- net/main.tf\nterraform {\n  backend \"local\" {}\n}\noutput \"vpc_id\" { value = 1 }\n";

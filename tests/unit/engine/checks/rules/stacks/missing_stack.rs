@@ -1,6 +1,6 @@
 use gantrycd_checks as checks;
 use gantrycd_checks::{Finding, Severity};
-use gantrycd_fixture::{Fixture, check};
+use gantrycd_support::fixture::{Fixture, check};
 
 const WEB: &str =
     "#- web/main.tf\nresource \"aws_ecs_service\" \"web\" {}\n#- web/terragrunt.hcl\n";

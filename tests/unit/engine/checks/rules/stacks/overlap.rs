@@ -5,7 +5,7 @@ mod other_keys;
 mod readers;
 
 use gantrycd_checks as checks;
-use gantrycd_fixture::{Fixture, actions, check_action, hover};
+use gantrycd_support::fixture::{Fixture, actions, check_action, hover};
 
 const AWS: &str =
     "provider \"aws\" {\n  region = \"eu-west-1\"\n  allowed_account_ids = [\"111122223333\"]\n}\n";

@@ -2,8 +2,8 @@ use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
 use gantrycd_checks as checks;
 use gantrycd_checks::{Finding, Findings};
-use gantrycd_fixture::Fixture;
 use gantrycd_inputs::settings::Settings;
+use gantrycd_support::fixture::Fixture;
 
 const S3: &str = "backend \"s3\" {\nbucket = \"states\"\nkey = \"k\"\n}";
 const AUDIT: &str = "resource \"aws_s3_bucket\" \"audit\" { bucket = \"audit\" }\n";

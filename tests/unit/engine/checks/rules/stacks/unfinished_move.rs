@@ -8,7 +8,7 @@ mod losses;
 
 use gantrycd_checks as checks;
 use gantrycd_checks::Finding;
-use gantrycd_fixture::{Fixture, run_without_data_loss};
+use gantrycd_support::fixture::{Fixture, run_without_data_loss};
 
 const AWS: &str = r#"provider "aws" {
   region              = "eu-west-1"

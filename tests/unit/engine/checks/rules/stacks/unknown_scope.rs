@@ -3,8 +3,8 @@ mod copies;
 use std::fs;
 
 use gantrycd_checks as checks;
-use gantrycd_fixture::{Fixture, apply_edits, check};
 use gantrycd_inputs::settings::Settings;
+use gantrycd_support::fixture::{Fixture, apply_edits, check};
 
 const POLICY: &str = "resource \"aws_iam_policy\" \"p\" { name = \"uploads\" }";
 const SECRET: &str = "resource \"aws_secretsmanager_secret\" \"s\" { name = \"key\" }";

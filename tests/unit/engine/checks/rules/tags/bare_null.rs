@@ -1,4 +1,4 @@
-use gantrycd_fixture::{Fixture, actions, check, check_action};
+use gantrycd_support::fixture::{Fixture, actions, check, check_action};
 
 #[test]
 fn reported_at_the_null() {

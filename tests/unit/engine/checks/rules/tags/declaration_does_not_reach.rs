@@ -2,7 +2,7 @@ use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
 use gantrycd_checks::Findings;
 use gantrycd_claims::RowRef;
-use gantrycd_fixture::{Fixture, check, check_action};
+use gantrycd_support::fixture::{Fixture, check, check_action};
 
 const EMULATOR: &str = r#"
 provider "aws" {

@@ -1,4 +1,4 @@
-use gantrycd_fixture::{TWO_STACKS, check, check_action};
+use gantrycd_support::fixture::{TWO_STACKS, check, check_action};
 
 #[test]
 fn reported_at_the_first_local_endpoint() {

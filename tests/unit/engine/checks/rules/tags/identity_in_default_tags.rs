@@ -1,4 +1,4 @@
-use gantrycd_fixture::{TWO_STACKS, check};
+use gantrycd_support::fixture::{TWO_STACKS, check};
 
 #[test]
 fn an_id_names_one_resource_only() {

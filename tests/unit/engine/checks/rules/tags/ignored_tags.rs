@@ -1,4 +1,4 @@
-use gantrycd_fixture::{Fixture, check};
+use gantrycd_support::fixture::{Fixture, check};
 
 #[test]
 fn tags_that_the_provider_ignores() {

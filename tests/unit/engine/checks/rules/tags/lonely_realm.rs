@@ -1,4 +1,4 @@
-use gantrycd_fixture::{check, check_action, run_check};
+use gantrycd_support::fixture::{check, check_action, run_check};
 
 /// Stacks that each have a realm in their default tags.
 fn stacks(realms: &[(&str, &str)]) -> String {
@@ -137,7 +137,7 @@ fn short_realms_are_skipped() {
         let stacks = [("a", common), ("b", common), ("c", lonely)].map(|(name, realm)| {
             format!("#- {name}/main.tf\nresource \"aws_vpc\" \"v\" {{\n  tags = {{ \"gantrycd:resource-identity-realm\" = \"{realm}\" }}\n}}\n")
         });
-        let snapshot = gantrycd_fixture::Fixture::new(&stacks.concat()).snapshot();
+        let snapshot = gantrycd_support::fixture::Fixture::new(&stacks.concat()).snapshot();
         assert_eq!(
             run_check(&snapshot, "lonely-realm").len(),
             count,

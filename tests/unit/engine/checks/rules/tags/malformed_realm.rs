@@ -1,7 +1,7 @@
 mod literals;
 mod templates;
 
-use gantrycd_fixture::{Fixture, actions, check, check_action, check_with_syntax_errors};
+use gantrycd_support::fixture::{Fixture, actions, check, check_action, check_with_syntax_errors};
 
 #[test]
 fn fix_writes_a_similar_realm() {
@@ -684,7 +684,7 @@ fn the_message_counts_resources_if_there_are_several() {
         String::from_iter(findings[0].notes().skip(1))
     };
     assert_eq!(
-        ending(gantrycd_fixture::TWO_STACKS, 3),
+        ending(gantrycd_support::fixture::TWO_STACKS, 3),
         "this affects 6 resources in 2 stacks"
     );
     assert_eq!(ending("", 2), "this affects 2 resources in 1 stack");

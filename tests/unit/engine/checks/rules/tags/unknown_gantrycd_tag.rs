@@ -1,4 +1,4 @@
-use gantrycd_fixture::{Fixture, TWO_STACKS, check, check_action, check_no_action};
+use gantrycd_support::fixture::{Fixture, TWO_STACKS, check, check_action, check_no_action};
 
 #[test]
 fn keys_that_gantrycd_does_not_read() {

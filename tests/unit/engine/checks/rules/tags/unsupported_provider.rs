@@ -1,4 +1,4 @@
-use gantrycd_fixture::{TWO_STACKS, check};
+use gantrycd_support::fixture::{TWO_STACKS, check};
 
 #[test]
 fn on_other_providers_and_on_mirrors() {

@@ -1,4 +1,6 @@
-use gantrycd_fixture::{TWO_STACKS, actions, check, check_action, check_with_syntax_errors};
+use gantrycd_support::fixture::{
+    TWO_STACKS, actions, check, check_action, check_with_syntax_errors,
+};
 
 #[test]
 fn tag_without_effect() {

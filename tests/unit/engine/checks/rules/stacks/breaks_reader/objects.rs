@@ -7,7 +7,7 @@ use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
 use gantrycd_checks as checks;
 use gantrycd_checks::{Finding, Findings};
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 
 const ARN: &str = "arn:aws:sns:eu-west-1:111122223333:sales";
 const BY_NAME: &str = "data 'aws_sns_topic' 't' {\n  name = 'sales'\n}\n";

@@ -3,7 +3,7 @@ use std::fs;
 use gantrycd_analysis::Analyzer;
 use gantrycd_checks as checks;
 use gantrycd_checks::{Finding, Findings, Severity};
-use gantrycd_fixture::{Fixture, check};
+use gantrycd_support::fixture::{Fixture, check};
 use serde_json::{Value, json};
 
 const EC2: &str = "arn:aws:ec2:eu-west-1:111122223333";

@@ -1,4 +1,4 @@
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 
 fn stack(name: &str, other: &str, rest: &str) -> String {
     format!(

@@ -3,7 +3,7 @@
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
 use gantrycd_checks as checks;
-use gantrycd_fixture::{Fixture, check_action};
+use gantrycd_support::fixture::{Fixture, check_action};
 
 use super::{BACKEND, BUCKET, REMOVED, bucket, consequences, resource, workspace};
 

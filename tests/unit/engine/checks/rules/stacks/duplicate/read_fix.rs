@@ -1,6 +1,6 @@
 //! Tests the quick fix "Read it here, manage it in STACK".
 
-use gantrycd_fixture::{Fixture, actions, check_action, run_check};
+use gantrycd_support::fixture::{Fixture, actions, check_action, run_check};
 
 use super::{BACKEND, BUCKET, REMOVED, VPC, bucket, consequences, resource, workspace};
 

@@ -3,7 +3,7 @@
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
 use gantrycd_checks::{Findings, Severity, run};
-use gantrycd_fixture::{Fixture, actions};
+use gantrycd_support::fixture::{Fixture, actions};
 
 const ONE: &str = "https://s3.one.example.com";
 const TWO: &str = "https://s3.two.example.com";
@@ -197,7 +197,7 @@ aws_kms_alias.app arn=arn:aws:kms:eu-west-1:{account}:alias/app untaggable
 "#
             )
         };
-        gantrycd_fixture::check(&(stack("a", "one") + &stack("b", realm)));
+        gantrycd_support::fixture::check(&(stack("a", "one") + &stack("b", realm)));
     }
 }
 

@@ -1,7 +1,7 @@
 //! An edit gives a resource without an identity another key.
 
 use gantrycd_checks as checks;
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 
 use super::readers::in_cluster;
 use super::{assert_harm, block, workspace};

@@ -1,6 +1,6 @@
 //! Objects meet only if their cluster or server is proven to be the same.
 
-use gantrycd_fixture::{check, hover};
+use gantrycd_support::fixture::{check, hover};
 
 use super::{AWS, assert_harm, block, forget, workspace};
 

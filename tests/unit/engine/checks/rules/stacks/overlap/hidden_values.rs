@@ -1,7 +1,7 @@
 //! A slot whose key has an id that a plan or a state marks as sensitive.
 
 use gantrycd_checks as checks;
-use gantrycd_fixture::{Fixture, state_json};
+use gantrycd_support::fixture::{Fixture, state_json};
 use serde_json::{Value, json};
 
 const LISTENER: &str = "arn:aws:elasticloadbalancing:eu-west-1:111122223333:listener/app/edge/1/2";

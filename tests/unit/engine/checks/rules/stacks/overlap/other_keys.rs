@@ -1,7 +1,7 @@
 //! Resources that meet by another key than their id.
 
 use gantrycd_checks as checks;
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 
 const GROUP: &str = "/subscriptions/0a1c2e30-5b4d-4c6e-8f90-a1b2c3d4e5f6/resourceGroups/g";
 

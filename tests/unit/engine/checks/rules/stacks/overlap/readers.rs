@@ -2,7 +2,7 @@
 
 use gantrycd_checks as checks;
 use gantrycd_checks::Severity;
-use gantrycd_fixture::{Fixture, actions, check};
+use gantrycd_support::fixture::{Fixture, actions, check};
 
 use super::endpoints::provider;
 use super::{block, forget, workspace};

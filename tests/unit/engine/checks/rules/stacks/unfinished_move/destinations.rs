@@ -1,6 +1,6 @@
 //! Each object has at most one destination, and each new resource at most one origin.
 
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 
 use super::fix::{assert_refused, finish, finish_first_move};
 use super::{KEY, KEY_ROW, VPC, VPC_ROWS, assert_findings, import, pasted, stack};

@@ -1,5 +1,5 @@
 use gantrycd_checks as checks;
-use gantrycd_fixture::{Fixture, run_without_data_loss};
+use gantrycd_support::fixture::{Fixture, run_without_data_loss};
 use gantrycd_views::report::ApplyOrder;
 use serde_json::json;
 

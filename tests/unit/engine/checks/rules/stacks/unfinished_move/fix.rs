@@ -2,7 +2,7 @@ use std::collections::BTreeSet;
 
 use gantrycd_checks as checks;
 use gantrycd_checks::{Finding, Severity};
-use gantrycd_fixture::{Fixture, run_without_data_loss};
+use gantrycd_support::fixture::{Fixture, run_without_data_loss};
 
 use super::{
     AWS, KEY, KEY_ROW, TABLE, TABLE_ROW, VPC, VPC_ROWS, assert_findings, forget, import, pasted,
@@ -29,7 +29,7 @@ pub(super) fn finish(text: &str) -> String {
         written.clear();
         for path in BTreeSet::from_iter(fix.edits.iter().map(|it| &it.location.path)) {
             let edits = fix.edits.iter().filter(|it| it.location.path == *path);
-            let new = gantrycd_fixture::apply_edits(path, &Vec::from_iter(edits.cloned()));
+            let new = gantrycd_support::fixture::apply_edits(path, &Vec::from_iter(edits.cloned()));
             std::fs::write(path, &new).unwrap();
             written += &new;
         }

@@ -4,8 +4,8 @@ use std::time::SystemTime;
 
 use gantrycd_analysis::count_coverage;
 use gantrycd_checks::Finding;
-use gantrycd_fixture::{Fixture, run_without_data_loss};
 use gantrycd_plan::GapReason;
+use gantrycd_support::fixture::{Fixture, run_without_data_loss};
 use serde_json::json;
 
 use super::fix::{assert_refused, finish};
@@ -104,7 +104,7 @@ fn a_written_import_is_an_error_until_it_ignores_the_argument() {
     assert_eq!(summarise(&findings), [error.replace(" from a", "")]);
     let edits = &findings[0].fixes(&snapshot)[0].edits;
     let path = &edits[0].location.path;
-    std::fs::write(path, gantrycd_fixture::apply_edits(path, edits)).unwrap();
+    std::fs::write(path, gantrycd_support::fixture::apply_edits(path, edits)).unwrap();
     assert!(run_without_data_loss(&fixture.snapshot(), &Default::default()).is_empty());
 
     assert_findings(&stack("b", &[&block, &imported], &[DATABASE_ROW]), &[]);

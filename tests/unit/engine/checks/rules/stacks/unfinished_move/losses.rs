@@ -1,6 +1,6 @@
 //! The loss in the old stack decides the severity, also for blocks with new labels.
 
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 use gantrycd_views::report::ApplyOrder;
 
 use super::fix::{assert_refused, finish};

@@ -1,6 +1,6 @@
 //! Copies of stacks in a fresh clone, where only the configuration shows a collision.
 
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 
 use super::{DUPLICATE, POLICY, POLICY_ROW, REGION, TOPIC, applied, findings, pair, stack};
 

@@ -1,4 +1,4 @@
-use gantrycd_fixture::check;
+use gantrycd_support::fixture::check;
 
 #[test]
 fn in_tags_that_no_stack_evaluates() {

@@ -1,4 +1,4 @@
-use gantrycd_fixture::{check, check_action, hover};
+use gantrycd_support::fixture::{check, check_action, hover};
 
 fn file(realm: &str) -> String {
     format!(

@@ -1,7 +1,7 @@
 //! An object that holds data is destroyed, and created with the same id.
 
 use gantrycd_checks::Severity;
-use gantrycd_fixture::{Fixture, run_without_data_loss};
+use gantrycd_support::fixture::{Fixture, run_without_data_loss};
 
 const TABLE: &str = "arn:aws:dynamodb:eu-west-1:111122223333:table/orders";
 const READER: &str = "#- b/main.tf\ndata \"TYPE\" \"x\" { name = \"orders\" }\n\

@@ -2,7 +2,7 @@
 //! replace.
 
 use gantrycd_checks::Finding;
-use gantrycd_fixture::{Fixture, run_without_data_loss};
+use gantrycd_support::fixture::{Fixture, run_without_data_loss};
 
 const OTHER_REPOSITORY: &str = "github.com/acme/payments/";
 const ADDRESS: &str = "api@shop-4821.iam.gserviceaccount.com";

@@ -7,8 +7,8 @@ use gantrycd_base::text::Source;
 use gantrycd_checks as checks;
 use gantrycd_checks::{Finding, Findings};
 use gantrycd_claims::{ConflictSubject, RowRef};
-use gantrycd_fixture::Fixture;
 use gantrycd_identity::find_ids;
+use gantrycd_support::fixture::Fixture;
 
 const SUBNET: &str = "aws_subnet.s arn=EC2:subnet/subnet-OLD .id=subnet-OLD";
 const SERVER: &str =

@@ -2,7 +2,7 @@
 
 use gantrycd_checks as checks;
 use gantrycd_checks::Finding;
-use gantrycd_fixture::Fixture;
+use gantrycd_support::fixture::Fixture;
 use serde_json::json;
 
 use super::{findings, stacks};

@@ -1,0 +1,50 @@
+//! Annotations are at the cause of harm. JSON keeps the block of the resource.
+
+use gantrycd_support::{example::Example, terraform::write_files};
+
+use super::{json, run};
+
+#[test]
+fn a_copied_module_call_gets_the_annotation() {
+    let workspace = Example::empty();
+    write_files(
+        workspace.root(),
+        include_str!("../../real/editors/session.txt"),
+    );
+    workspace.write("b/store.tf", workspace.read("a/store.tf"));
+    let check = |format| run(workspace.root(), &["check", "--format", format]);
+
+    let github = check("github").out;
+    assert_eq!(github.lines().count(), 1, "{github}");
+    assert!(
+        github.starts_with("::error file=b/store.tf,line=1,"),
+        "{github}"
+    );
+    assert!(
+        github.contains("creates 2 buckets that a already has"),
+        "{github}"
+    );
+    assert_eq!(json(&check("gitlab"))[0]["location"]["path"], "b/store.tf");
+
+    let sarif = json(&check("sarif"));
+    let result = &sarif["runs"][0]["results"][0];
+    let location = &result["locations"][0]["physicalLocation"];
+    assert_eq!(location["artifactLocation"]["uri"], "b/store.tf");
+    assert!(
+        result["relatedLocations"]
+            .to_string()
+            .contains("modules/store/main.tf")
+    );
+    assert_eq!(
+        result["partialFingerprints"]["gantrycdFinding/v2"],
+        json(&check("gitlab"))[0]["fingerprint"]
+    );
+
+    let report = json(&check("json"));
+    let paths = report["findings"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|finding| &finding["path"]);
+    assert_eq!(Vec::from_iter(paths), ["modules/store/main.tf"; 2]);
+}

@@ -1,0 +1,1065 @@
+//! `explain`, on the example and on workspaces of its own.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_claims::RowRef;
+use gantrycd_identity::{Address, IdentityRegistry, InstanceKey, Mode};
+use gantrycd_inputs::project::Workspace;
+use gantrycd_plan::IdentityAfter;
+use gantrycd_support::example::Example;
+use gantrycd_support::tools::can_run_slow;
+use serde_json::{Value, json};
+
+use super::Run;
+
+const ID: &str = "gantrycd:resource-identity";
+const REALM: &str = "gantrycd:resource-identity-realm";
+
+/// A secret in every state that a test writes, in an attribute and in a tag. No output may contain
+/// it.
+const SECRET: &str = "not-a-real-secret";
+
+fn run(directory: &Path, arguments: &[&str]) -> Run {
+    let run = super::run(directory, &[&["explain"], arguments].concat());
+    for stream in [&run.out, &run.err] {
+        assert!(
+            !stream.contains('\u{1b}'),
+            "escape codes without a terminal"
+        );
+    }
+    run
+}
+
+/// The explanation of a resource that exists.
+#[track_caller]
+fn text(directory: &Path, arguments: &[&str]) -> String {
+    let run = run(directory, arguments);
+    assert_eq!((run.code, run.err.as_str()), (Some(0), ""), "{arguments:?}");
+    run.out
+}
+
+#[track_caller]
+fn document(directory: &Path, arguments: &[&str]) -> Value {
+    let text = text(directory, &[arguments, &["--format", "json"]].concat());
+    serde_json::from_str(&text).unwrap()
+}
+
+#[track_caller]
+fn expect_lines(output: &str, lines: &[&str]) {
+    for line in lines {
+        assert!(output.lines().any(|it| it == *line), "{line}\n{output}");
+    }
+}
+
+/// The explained resource, which must be the only one.
+#[track_caller]
+fn explain_one(directory: &Path, subject: &str) -> Value {
+    let document = document(directory, &[subject]);
+    let resources = document["resources"].as_array().unwrap();
+    assert_eq!(resources.len(), 1, "{subject}: {resources:#?}");
+    resources[0].clone()
+}
+
+/// `STACK/ADDRESS` of each resource.
+fn resource_names(document: &Value) -> Vec<String> {
+    let name = |it: &Value| {
+        let word = |key: &str| it[key].as_str().unwrap().to_owned();
+        format!("{}/{}", word("stack"), word("address"))
+    };
+    document["resources"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(name)
+        .collect()
+}
+
+/// The deciding step as `rule: identity` or `rule: reason`. It must be the last step, and the only
+/// one that decides.
+#[track_caller]
+fn deciding_step(resource: &Value) -> String {
+    let steps = resource["recorded"]["steps"].as_array().unwrap();
+    let (last, passed) = steps.split_last().unwrap();
+    assert_eq!(last["outcome"], "decided");
+    assert!(passed.iter().all(|it| it["outcome"] == "passed"));
+    let output = match &last["no_identity"] {
+        Value::Null => last["cloud_identity_id"].as_str().unwrap(),
+        reason => reason["reason"].as_str().unwrap(),
+    };
+    format!("{}: {output}", last["rule"].as_str().unwrap())
+}
+
+/// A state with these addresses and attributes. `@provider`, `@deposed` and `@sensitive` are
+/// properties of the instance, not attributes.
+fn state(rows: &[(&str, Value)]) -> String {
+    let resources = rows.iter().map(|(address, attributes)| {
+        let address = Address::parse(address).unwrap();
+        let mut attributes = attributes.as_object().unwrap().clone();
+        let mut taken = |key: &str| attributes.remove(key).unwrap_or(Value::Null);
+        let [provider, deposed, sensitive] =
+            ["@provider", "@deposed", "@sensitive"].map(&mut taken);
+        let provider = provider
+            .as_str()
+            .unwrap_or("registry.terraform.io/hashicorp/aws");
+        for tags in ["tags", "tags_all"] {
+            if let Some(Value::Object(tags)) = attributes.get_mut(tags) {
+                tags.insert("Secret".into(), json!(SECRET));
+            }
+        }
+        attributes.insert("password".into(), json!(SECRET));
+        attributes.insert("timeouts".into(), Value::Null);
+        let mut instance = json!({ "attributes": attributes });
+        match &address.key {
+            Some(InstanceKey::Index(index)) => instance["index_key"] = json!(index),
+            Some(InstanceKey::Name(name)) => instance["index_key"] = json!(**name),
+            None => {}
+        }
+        if !deposed.is_null() {
+            instance["deposed"] = deposed;
+        }
+        if !sensitive.is_null() {
+            instance["sensitive_attributes"] = sensitive;
+        }
+        json!({
+            "module": address.module.to_string(),
+            "mode": address.mode.as_str(),
+            "type": &*address.resource_type,
+            "name": &*address.name,
+            "provider": format!("provider[{provider:?}]"),
+            "instances": [instance],
+        })
+    });
+    let resources: Vec<_> = resources.collect();
+    let lineage = format!("{:?}", rows.first().map(|it| it.0));
+    json!({ "version": 4, "serial": 7, "lineage": lineage, "resources": resources }).to_string()
+}
+
+fn explain_in_repository(arguments: &[&str]) -> String {
+    text(Path::new(env!("CARGO_MANIFEST_DIR")), arguments)
+}
+
+// ------------------------------------------------------------------------------------------------
+// The steps and the identity
+
+fn open(root: &Path) -> Snapshot {
+    gantrycd_analysis::analyze(&mut Workspace::open(
+        root,
+        Arc::new(IdentityRegistry::built_in()),
+    ))
+}
+
+/// Checks that the last step of each explanation equals the identity that the analysis found, also
+/// after the next apply. Returns the number of rows.
+fn check_explanations(snapshot: &Snapshot) -> usize {
+    let mut rows = 0;
+    for it in snapshot.stacks.plan_all() {
+        for (row, deciding_step) in it.rows.unpack_all().iter_enumerated() {
+            let at = RowRef { stack: it.id, row };
+            let outlook = snapshot.planned_outcome(at);
+            let planned = |it: &IdentityAfter| format!("{it:?}");
+            let name = format!("{} of {}", snapshot.address(at), it.name);
+            assert_eq!(
+                planned(&outlook.change.identity_after),
+                planned(&deciding_step.change.identity_after),
+                "{name}"
+            );
+            let Some(trace) = snapshot.trace(at) else {
+                continue;
+            };
+            rows += 1;
+            let expected = match (snapshot.address(at).mode, deciding_step.lookup.as_deref()) {
+                (Mode::Data, Some(looked_up)) => Ok(looked_up),
+                _ => deciding_step.claim.as_ref().unwrap().as_ref(),
+            };
+            assert_eq!(
+                format!("{:?}", trace.result),
+                format!("{expected:?}"),
+                "{name}"
+            );
+            let last = trace.steps.last().unwrap();
+            assert_eq!(
+                format!("{:?}", last.result),
+                format!("{:?}", Some(trace.result))
+            );
+        }
+    }
+    rows
+}
+
+#[test]
+fn explanations_of_all_cases_equal_the_analysis() {
+    let cases = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/cases");
+    let mut rows = 0;
+    for kind in ["small", "real"] {
+        for case in std::fs::read_dir(cases.join(kind)).unwrap() {
+            rows += check_explanations(&open(&case.unwrap().path()));
+        }
+    }
+    rows += check_explanations(&open(&gantrycd_support::example::original()));
+    assert!(rows > 400, "only {rows} rows");
+}
+
+#[test]
+fn explanations_in_these_tests_equal_the_analysis() {
+    for workspace in [decisions(), plans(), shared()] {
+        assert!(check_explanations(&open(workspace.root())) > 0);
+    }
+}
+
+// ------------------------------------------------------------------------------------------------
+// The example
+
+/// After an intended change, `GANTRYCD_REGENERATE=1 cargo test --test quick cli::` updates the file.
+#[test]
+fn the_text_explains_resources_of_the_example() {
+    let mut output = String::new();
+    for subject in [
+        "aws_sqs_queue.orders",
+        "arn:aws:s3:::example-shop-uploads-eu-west-1",
+        "emulators/alice/aws_kms_alias.app",
+        "live/legacy/main.tf:22",
+        "live/web/data.tf:2:3",
+    ] {
+        output += &format!("$ gantrycd-ls explain {subject}\n\n");
+        output += &explain_in_repository(&[subject, "tests/example"]);
+        output += "\n";
+    }
+    // the time of the state depends on when the repository was cloned
+    let lines = output.lines().map(|it| match it.split_once(", stored ") {
+        Some((before, _)) => before,
+        None => it,
+    });
+    let output = lines.collect::<Vec<_>>().join("\n") + "\n";
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/example.explain.txt");
+    if std::env::var_os("GANTRYCD_REGENERATE").is_some() {
+        std::fs::write(&path, &output).unwrap();
+    }
+    let expected = std::fs::read_to_string(path).unwrap();
+    for (output, expected) in output.lines().zip(expected.lines()) {
+        assert_eq!(output, expected);
+    }
+    assert_eq!(output.len(), expected.len());
+    let longest = output
+        .lines()
+        .filter(|it| !it.contains("arn:"))
+        .map(|it| it.chars().count());
+    assert!(longest.max() <= Some(96));
+}
+
+#[test]
+fn json_contains_the_same_explanation() {
+    let root = gantrycd_support::example::original();
+    let queues = document(&root, &["aws_sqs_queue.orders"]);
+    assert_eq!(
+        (&queues["version"], &queues["asked"]),
+        (&json!(1), &json!("address"))
+    );
+    assert_eq!(
+        resource_names(&queues),
+        [
+            "emulators/alice/aws_sqs_queue.orders",
+            "emulators/bob/aws_sqs_queue.orders",
+            "live/orders/aws_sqs_queue.orders"
+        ]
+    );
+    let bob = &queues["resources"][1];
+    assert_eq!(deciding_step(bob), "realm: malformed-realm");
+    assert_eq!(bob["no_identity"]["detail"], "it has the character `/`");
+    let not_reached = json!([
+        "declared-id",
+        "terraform-identity",
+        "foreign-arn",
+        "other-catalog",
+        "arn-attribute",
+        "queue-url",
+        "arn"
+    ]);
+    assert_eq!(bob["recorded"]["not_reached"], not_reached);
+    let heard = &bob["recorded"]["steps"][4]["consulted"];
+    assert_eq!(heard[0]["absent"], "absent or null");
+    let default = json!({
+        "section": "tags_all",
+        "key": REALM,
+        "value": "localstack/bob",
+        "absent": null,
+        "counts": true,
+        "source": null,
+    });
+    assert_eq!(heard[1], default);
+    assert_eq!(bob["findings"][0]["code"], "malformed-realm");
+    assert_eq!(bob["findings"][0]["path"], "emulators/bob/providers.tf");
+    assert_eq!(bob["source"]["path"], "emulators/bob/main.tf");
+    let state = &bob["state"];
+    assert_eq!(
+        (&state["path"], &state["serial"]),
+        (&json!("emulators/bob/terraform.tfstate"), &json!(6))
+    );
+    assert!(state["modified"].as_u64().is_some());
+    let only = document(&root, &["aws_sqs_queue.orders", "--stack", "live/orders"]);
+    assert_eq!(resource_names(&only), ["live/orders/aws_sqs_queue.orders"]);
+    let again = document(&root, &["live/orders/aws_sqs_queue.orders"]);
+    assert_eq!(only["resources"], again["resources"]);
+
+    let reader = explain_one(&root, "data.aws_acm_certificate.wildcard");
+    let owner = json!([{ "stack": "live/account", "address": "aws_acm_certificate.wildcard" }]);
+    assert_eq!(reader["owned_by"], owner);
+    assert_eq!(reader["no_identity"]["reason"], "data-source");
+    assert_eq!(
+        reader["looks_up"]["cloud_identity_id"],
+        reader["recorded"]["steps"][11]["cloud_identity_id"]
+    );
+    let owner = explain_one(&root, "aws_acm_certificate.wildcard");
+    let reader = json!([{ "stack": "live/web", "address": "data.aws_acm_certificate.wildcard" }]);
+    assert_eq!(owner["read_by"], reader);
+}
+
+// ------------------------------------------------------------------------------------------------
+// All reasons
+
+/// A stack with a row for every rule.
+fn decisions() -> Example {
+    let example = Example::empty();
+    example.write("gantrycd.hcl", "");
+    let role = "arn:aws:iam::111122223333:role/r";
+    let tagged = |own: Value, all: Value| json!({ "arn": role, "tags": own, "tags_all": all });
+    let sensitive = json!([
+        [{ "type": "get_attr", "value": "tags" }, { "type": "index", "value": { "value": ID, "type": "string" } }],
+        [{ "type": "get_attr", "value": "tags_all" }, { "type": "index", "value": { "value": ID, "type": "string" } }],
+    ]);
+    let mut hidden = tagged(json!({ ID: SECRET }), json!({ ID: SECRET }));
+    hidden["@sensitive"] = sensitive;
+    let mut unsupported = tagged(json!({ ID: "x" }), json!({ ID: "x" }));
+    unsupported["@provider"] = json!("registry.example.com/hashicorp/aws");
+    let mut deposed = tagged(json!({}), json!({}));
+    deposed["@deposed"] = json!("abcd1234");
+    let database = "arn:aws:glue:eu-west-1:111122223333:database/d";
+    example.write(
+        "a/terraform.tfstate",
+        state(&[
+            (
+                "aws_iam_role.declared",
+                tagged(json!({ ID: "r/1" }), json!({ ID: "r/1", REALM: "blue" })),
+            ),
+            (
+                "aws_iam_role.by_tag",
+                tagged(json!({ ID: "null" }), json!({ ID: "null" })),
+            ),
+            (
+                "aws_iam_role.by_default",
+                tagged(json!(null), json!({ ID: "" })),
+            ),
+            ("aws_iam_role.by_comment", tagged(json!({}), json!({}))),
+            (
+                "aws_iam_role.default_id",
+                tagged(json!({}), json!({ ID: "all" })),
+            ),
+            (
+                "aws_iam_role.bad_realm",
+                tagged(json!({ REALM: "" }), json!({ REALM: "" })),
+            ),
+            ("aws_iam_role.hidden", hidden),
+            (
+                "aws_iam_role.discovered",
+                tagged(json!({}), json!({ REALM: "blue" })),
+            ),
+            ("aws_iam_role.deposed", deposed),
+            ("aws_iam_role.mirror", unsupported),
+            (
+                "aws_kms_alias.untaggable",
+                json!({ "arn": "arn:aws:kms:eu-west-1:111122223333:alias/k" }),
+            ),
+            (
+                "aws_cloudwatch_event_target.foreign",
+                json!({ "arn": role }),
+            ),
+            (
+                "aws_glue_catalog_database.elsewhere",
+                json!({ "arn": database, "catalog_id": "444455556666" }),
+            ),
+            (
+                "aws_iam_policy.published",
+                json!({ "arn": "arn:aws:iam::aws:policy/ReadOnlyAccess" }),
+            ),
+            ("aws_iam_policy.without", json!({ "arn": "" })),
+            (
+                "data.aws_iam_role.read",
+                json!({ "arn": role, "tags": { REALM: "green" } }),
+            ),
+        ]),
+    );
+    example.write(
+        "a/main.tf",
+        r#"provider "aws" {
+  default_tags {
+    tags = { "gantrycd:resource-identity-realm" = "blue" }
+  }
+}
+
+# team a
+# gantrycd:resource-identity: ignore=true
+resource "aws_iam_role" "by_comment" {}
+
+resource "aws_kms_alias" "untaggable" {}
+
+data "aws_iam_role" "read" {}
+"#,
+    );
+    example
+}
+
+#[test]
+fn every_explanation_names_the_deciding_rule() {
+    let example = decisions();
+    let role = "arn:aws:iam::111122223333:role/r";
+    for (address, expected) in [
+        ("aws_iam_role.declared", "declared-id: r/1"),
+        ("aws_iam_role.by_tag", "opt-out-tag: opted-out-by-tag"),
+        ("aws_iam_role.by_default", "opt-out-tag: opted-out-by-tag"),
+        ("aws_iam_role.by_comment", "comment: opted-out-by-comment"),
+        (
+            "aws_iam_role.default_id",
+            "default-tags-id: identity-in-default-tags",
+        ),
+        ("aws_iam_role.bad_realm", "realm: malformed-realm"),
+        ("aws_iam_role.hidden", "declared-id: (sensitive value)"),
+        ("aws_iam_role.discovered", &format!("arn: {role}")),
+        ("aws_iam_role.deposed", &format!("arn: {role}")),
+        ("aws_iam_role.mirror", "provider: unsupported-provider"),
+        (
+            "aws_kms_alias.untaggable",
+            "arn: arn:aws:kms:eu-west-1:111122223333:alias/k",
+        ),
+        (
+            "aws_cloudwatch_event_target.foreign",
+            "foreign-arn: foreign-arn",
+        ),
+        (
+            "aws_glue_catalog_database.elsewhere",
+            "other-catalog: other-catalog",
+        ),
+        ("aws_iam_policy.published", "arn: unanchored-arn"),
+        ("aws_iam_policy.without", "arn: no-arn"),
+        ("data.aws_iam_role.read", &format!("arn: {role}")),
+    ] {
+        assert_eq!(
+            deciding_step(&explain_one(example.root(), address)),
+            expected,
+            "{address}"
+        );
+    }
+}
+
+#[test]
+fn the_text_gives_the_reason() {
+    let example = decisions();
+    // every run in these tests is searched for the secret
+    assert!(example.read("a/terraform.tfstate").contains(SECRET));
+    for (address, lines) in [
+        (
+            "aws_iam_role.declared",
+            &[
+                "  identity   r/1",
+                "  realm      blue",
+                "         tags       gantrycd:resource-identity = \"r/1\"   <- counts",
+                "         tags_all   gantrycd:resource-identity-realm = \"blue\"   <- counts",
+                "       => it is identified by the id in its tag, in realm blue",
+                "       not reached: terraform-identity, foreign-arn, other-catalog, arn-attribute, queue-url,",
+            ][..],
+        ),
+        (
+            "aws_iam_role.by_comment",
+            &[
+                "  identity   none: an ignore comment opts this resource out",
+                "  declared   a/main.tf:9:1",
+                "         comment    gantrycd:resource-identity: ignore=true, a/main.tf:8:3",
+                "       => no identity: an ignore comment opts this resource out (opted-out-by-comment)",
+            ],
+        ),
+        (
+            "aws_iam_role.hidden",
+            &[
+                "  identity   (sensitive value)",
+                "         tags       gantrycd:resource-identity = \"(sensitive value)\"   <- counts",
+            ],
+        ),
+        (
+            "aws_iam_role.deposed",
+            &["aws_iam_role.deposed (deposed abcd1234) of a"],
+        ),
+        (
+            "aws_kms_alias.untaggable",
+            &[
+                "  realm      none",
+                "                   the realm blue at a/main.tf:3:52 does not reach it",
+                "    after apply    the same: its type has no tags_all, so no tag reaches the state",
+                "    information[declaration-does-not-reach] a/main.tf:11:1",
+            ],
+        ),
+        (
+            "aws_cloudwatch_event_target.foreign",
+            &["    8  Does its arn belong to another object?          yes"],
+        ),
+        (
+            "aws_glue_catalog_database.elsewhere",
+            &["         catalog_id 444455556666"],
+        ),
+        (
+            "aws_iam_role.mirror",
+            &[
+                "  provider   registry.example.com/hashicorp/aws",
+                "    1  Does gantrycd have rules for its provider?      no",
+            ],
+        ),
+        (
+            "data.aws_iam_role.read",
+            &[
+                "  reads      arn:aws:iam::111122223333:role/r",
+                "       => it reads this arn, in realm green",
+                "    after apply    unknown: every plan reads the data source again",
+                "    no stack of this workspace owns it",
+                "    the same id in another realm",
+                "      aws_iam_role.discovered of a manages it in realm blue",
+                "      aws_iam_role.deposed of a manages it without a realm",
+            ],
+        ),
+    ] {
+        expect_lines(&text(example.root(), &[address]), lines);
+    }
+}
+
+// ------------------------------------------------------------------------------------------------
+// The next apply
+
+fn plans() -> Example {
+    let example = Example::empty();
+    example.write("gantrycd.hcl", "");
+    let vpc = |id: &str| format!("arn:aws:ec2:eu-west-1:111122223333:vpc/{id}");
+    let bare = |arn: &str| json!({ "arn": arn, "tags": null, "tags_all": {} });
+    example.write(
+        "net/terraform.tfstate",
+        state(&[
+            ("aws_vpc.main", bare(&vpc("main"))),
+            ("aws_vpc.old", bare(&vpc("old"))),
+            ("aws_vpc.gone", bare(&vpc("gone"))),
+            (r#"aws_vpc.each["a"]"#, bare(&vpc("a"))),
+            (r#"aws_vpc.each["b"]"#, bare(&vpc("b"))),
+            ("aws_vpc.unknown", bare(&vpc("unknown"))),
+            ("aws_vpc.frozen", bare(&vpc("frozen"))),
+        ]),
+    );
+    example.write(
+        "net/main.tf",
+        r#"variable "team" {}
+
+locals {
+  tags = { "gantrycd:resource-identity" = "net/main" }
+}
+
+resource "aws_vpc" "main" {
+  tags = local.tags
+}
+
+resource "aws_vpc" "new" {}
+
+moved {
+  from = aws_vpc.old
+  to   = aws_vpc.new
+}
+
+removed {
+  from = aws_vpc.gone
+  lifecycle {
+    destroy = false
+  }
+}
+
+resource "aws_vpc" "each" {
+  for_each = toset(["a"])
+  tags     = { "gantrycd:resource-identity-realm" = each.key }
+}
+
+resource "aws_vpc" "unknown" {
+  tags = { "gantrycd:resource-identity-realm" = var.team, Name = aws_vpc.new.id }
+}
+
+resource "aws_vpc" "frozen" {
+  tags = { "gantrycd:resource-identity-realm" = "ice" }
+  lifecycle {
+    ignore_changes = [tags]
+  }
+}
+
+resource "aws_s3_bucket" "imported" {
+  tags = { "gantrycd:resource-identity-realm" = "blue" }
+}
+
+import {
+  to = aws_s3_bucket.imported
+  id = "arn:aws:s3:::imported"
+}
+
+resource "aws_ecs_service" "never_applied" {}
+"#,
+    );
+    example.write(
+        "old/terraform.tfstate",
+        state(&[
+            ("aws_s3_bucket.b", json!({ "arn": "arn:aws:s3:::imported", "tags": { REALM: "blue" }, "tags_all": { REALM: "blue" } })),
+            ("data.aws_vpc.main", json!({ "arn": vpc("main"), "tags": {} })),
+        ]),
+    );
+    example
+}
+
+#[test]
+fn the_explanation_covers_the_next_apply() {
+    let example = plans();
+    let planned = |address: &str| explain_one(example.root(), address)["planned"].clone();
+    let outcome = |it: &Value| {
+        let word = |key: &str| it[key].as_str().unwrap_or_default().to_owned();
+        let (outcome, why, id) = (word("outcome"), word("why"), word("cloud_identity_id"));
+        format!("{outcome} {why} {id}")
+    };
+    let main = planned("aws_vpc.main");
+    assert_eq!(outcome(&main), "changed configured net/main");
+    let last = main["steps"].as_array().unwrap().last().unwrap();
+    assert_eq!(
+        (&last["rule"], &last["cloud_identity_id"]),
+        (&json!("declared-id"), &json!("net/main"))
+    );
+    for (address, expected) in [
+        ("aws_vpc.gone", "gone removed "),
+        (r#"aws_vpc.each["b"]"#, "gone counted-out "),
+        ("aws_vpc.unknown", "same not-known "),
+        ("aws_vpc.frozen", "same ignores-changes "),
+        (
+            "aws_s3_bucket.imported",
+            "changed imported arn:aws:s3:::imported",
+        ),
+        ("data.aws_vpc.main", "same no-configuration "),
+    ] {
+        assert_eq!(outcome(&planned(address)), expected, "{address}");
+    }
+    let never = explain_one(example.root(), "aws_ecs_service.never_applied");
+    assert_eq!(
+        (&never["planned"], &never["is_recorded"]),
+        (&json!(null), &json!(false))
+    );
+    assert_eq!(never["configured"]["tags"][0]["says"], "absent");
+}
+
+#[test]
+fn a_moved_resource_is_found_by_both_addresses() {
+    let example = plans();
+    for address in ["aws_vpc.old", "aws_vpc.new"] {
+        let row = explain_one(example.root(), address);
+        assert_eq!(
+            (&row["address"], &row["planned"]["moved_to"]),
+            (&json!("aws_vpc.old"), &json!("aws_vpc.new"))
+        );
+        assert_eq!(row["source"]["range"]["start"]["line"], 10);
+    }
+    let by_line = document(example.root(), &["net/main.tf:14"]);
+    assert_eq!(resource_names(&by_line), ["net/aws_vpc.old"]);
+}
+
+#[test]
+fn the_explanation_shows_tags_and_where_they_come_from() {
+    let example = plans();
+    for (address, lines) in [
+        (
+            "aws_vpc.main",
+            &[
+                "    tags           gantrycd:resource-identity = \"net/main\"   <- counts",
+                "                   written at net/main.tf:4:44",
+                "                   through local.tags at net/main.tf:8:10",
+                "    default_tags   no gantrycd tag (its provider has no block)",
+                "    after apply    net/main: from its configured tags",
+                "    read by",
+                "      data.aws_vpc.main of old",
+            ][..],
+        ),
+        (
+            "aws_vpc.unknown",
+            &[
+                "    tags           gantrycd:resource-identity-realm is unknown",
+                "                   var.team has no default, and no .tfvars file or gantrycd.hcl gives a value",
+                "    after apply    probably the same: its configured tags are unknown before the apply, so the",
+            ],
+        ),
+        (
+            "aws_vpc.frozen",
+            &[
+                "    ignore_changes covers its tags, or may do so (net/main.tf:37:22)",
+                "    after apply    the same: ignore_changes keeps recorded tags",
+            ],
+        ),
+        (
+            "aws_s3_bucket.imported",
+            &[
+                "  identity   none yet: it is not in the state",
+                "  state      net/terraform.tfstate does not have it",
+                "    after apply    arn:aws:s3:::imported in realm blue: an import block names its id",
+                "    after the next apply: also managed by",
+                "      aws_s3_bucket.b of old",
+            ],
+        ),
+        (
+            "aws_vpc.gone",
+            &[
+                "  declared   only in the `removed` block at net/main.tf:18:1",
+                "    after apply    not in the state: a removed block covers it",
+            ],
+        ),
+    ] {
+        expect_lines(&text(example.root(), &[address]), lines);
+        let another_tag = "aws_vpc.new.id";
+        assert!(!text(example.root(), &[address]).contains(another_tag));
+    }
+}
+
+// ------------------------------------------------------------------------------------------------
+// Several rows
+
+/// A module that two stacks use, one of them twice, and a resource with twelve instances.
+fn shared() -> Example {
+    let example = Example::empty();
+    example.write("gantrycd.hcl", "");
+    example.write(
+        "m/main.tf",
+        "variable \"realm\" {}\n\nresource \"aws_s3_bucket\" \"b\" {\n  tags = { \"gantrycd:resource-identity-realm\" = var.realm }\n}\n",
+    );
+    example.write(
+        "a/main.tf",
+        "module \"m\" {\n  source   = \"../m\"\n  for_each = toset([\"x\", \"y\"])\n  realm    = each.key\n}\n\nresource \"aws_sqs_queue\" \"q\" {\n  count = 12\n}\n",
+    );
+    let bucket =
+        |name: &str| json!({ "arn": format!("arn:aws:s3:::{name}"), "tags": {}, "tags_all": {} });
+    let addresses: Vec<_> = (0..12).map(|it| format!("aws_sqs_queue.q[{it}]")).collect();
+    let mut rows = vec![
+        (r#"module.m["x"].aws_s3_bucket.b"#, bucket("x")),
+        (r#"module.m["y"].aws_s3_bucket.b"#, bucket("y")),
+    ];
+    rows.extend(addresses.iter().map(|it| {
+        (
+            &**it,
+            json!({ "arn": "arn:aws:sqs:eu-west-1:111122223333:q" }),
+        )
+    }));
+    example.write("a/terraform.tfstate", state(&rows));
+    example.write(
+        "b/main.tf",
+        "provider \"aws\" {}\n\nmodule \"m\" {\n  source = \"../m\"\n  realm  = \"z\"\n}\n",
+    );
+    example.write(
+        "b/terraform.tfstate",
+        state(&[("module.m.aws_s3_bucket.b", bucket("z"))]),
+    );
+    example.write(
+        "c/main.tf",
+        "provider \"aws\" {}\n\nmodule \"m\" {\n  source = \"../m\"\n  realm  = \"c\"\n}\n",
+    );
+    example
+}
+
+#[test]
+fn an_address_without_a_key_explains_all_instances() {
+    let example = shared();
+    let all = document(example.root(), &["aws_sqs_queue.q"]);
+    assert_eq!((resource_names(&all).len(), &all["more"]), (10, &json!(2)));
+    let output = text(example.root(), &["aws_sqs_queue.q"]);
+    assert!(
+        output.contains("\n  and 2 more: add a key or --stack to see them\n"),
+        "{output}"
+    );
+    let explain_one = document(example.root(), &["aws_sqs_queue.q[11]"]);
+    assert_eq!(resource_names(&explain_one), ["a/aws_sqs_queue.q[11]"]);
+    let modules = document(example.root(), &["module.m.aws_s3_bucket.b"]);
+    let expected = [
+        r#"a/module.m["x"].aws_s3_bucket.b"#,
+        r#"a/module.m["y"].aws_s3_bucket.b"#,
+        "b/module.m.aws_s3_bucket.b",
+        // which is in no state yet
+        "c/module.m.aws_s3_bucket.b",
+    ];
+    assert_eq!(resource_names(&modules), expected);
+    assert_eq!(modules["resources"][3]["is_recorded"], false);
+}
+
+#[test]
+fn a_line_in_a_module_explains_its_resources_in_every_stack() {
+    let example = shared();
+    let all = [
+        r#"a/module.m["x"].aws_s3_bucket.b"#,
+        r#"a/module.m["y"].aws_s3_bucket.b"#,
+        "b/module.m.aws_s3_bucket.b",
+        "c/module.m.aws_s3_bucket.b",
+    ];
+    let absolute = format!("{}:3:1", example.path("m/main.tf").display());
+    for line in ["m/main.tf:4", "m/main.tf:5:1", &absolute] {
+        assert_eq!(
+            resource_names(&document(example.root(), &[line])),
+            all,
+            "{line}"
+        );
+    }
+    // relative to the current directory, or to the root
+    for line in ["main.tf:3", "../m/main.tf:3", "m/main.tf:3"] {
+        assert_eq!(
+            resource_names(&document(&example.path("m"), &[line])),
+            all,
+            "{line}"
+        );
+    }
+    let of_stack = document(example.root(), &["m/main.tf:3", "--stack", "b"]);
+    assert_eq!(resource_names(&of_stack), all[2..3]);
+    // the line of a module call gives the resources of the module
+    let called = document(example.root(), &["a/main.tf:2"]);
+    assert_eq!(resource_names(&called), all[..2]);
+    let through = &called["resources"][0]["configured"]["tags"][1];
+    let references: Vec<_> = through["through"].as_array().unwrap().iter().collect();
+    assert_eq!(references[0]["reference"], "var.realm");
+    assert_eq!(
+        (&through["value"], &references[1]["path"]),
+        (&json!("x"), &json!("a/main.tf"))
+    );
+}
+
+#[test]
+fn an_id_explains_owners_readers_and_duplicates() {
+    let example = plans();
+    let relations = |subject: &str| {
+        let found = document(example.root(), &[subject]);
+        assert_eq!(found["asked"], "identity");
+        let all = found["resources"].as_array().unwrap().clone();
+        let all = all
+            .iter()
+            .map(|it| it["relation"].as_str().unwrap().to_owned());
+        resource_names(&found)
+            .into_iter()
+            .zip(all)
+            .map(|(a, b)| format!("{a} {b}"))
+            .collect::<Vec<_>>()
+    };
+    let imported = [
+        "old/aws_s3_bucket.b claims",
+        "net/aws_s3_bucket.imported will-claim",
+    ];
+    assert_eq!(relations("arn:aws:s3:::imported"), imported);
+    assert_eq!(relations("arn:aws:s3:::imported in realm blue"), imported);
+    assert_eq!(relations("net/main"), ["net/aws_vpc.main will-claim"]);
+    let main = ["net/aws_vpc.main claims", "old/data.aws_vpc.main reads"];
+    assert_eq!(
+        relations("arn:aws:ec2:eu-west-1:111122223333:vpc/main"),
+        main
+    );
+    let decisions = decisions();
+    let found = document(decisions.root(), &["arn:aws:iam::111122223333:role/r"]);
+    let declared = found["resources"].as_array().unwrap().iter();
+    let declared = declared.filter(|it| it["relation"] == "records").count();
+    assert!(declared > 0, "rows with that arn and another identity");
+    let output = text(decisions.root(), &["arn:aws:iam::111122223333:role/r"]);
+    let lines =
+        "\n  aws_iam_role.declared of a\n      has this arn in its state: r/1 in realm blue\n";
+    assert!(output.contains(lines), "{output}");
+}
+
+// ------------------------------------------------------------------------------------------------
+// Nothing to explain
+
+#[test]
+fn an_unknown_address_is_an_error_with_a_suggestion() {
+    if !can_run_slow("an_unknown_address_is_an_error_with_a_suggestion") {
+        return;
+    }
+    let example = shared();
+    for (subject, expected) in [
+        (
+            "aws_s3_bucket.b",
+            r#"aws_s3_bucket.b was not found; did you mean module.m["x"].aws_s3_bucket.b?"#,
+        ),
+        (
+            "aws_sqs_queue.p",
+            "aws_sqs_queue.p was not found; did you mean aws_sqs_queue.q?",
+        ),
+        (
+            "a/aws_sqs_queue.qq",
+            "a/aws_sqs_queue.qq was not found; did you mean a/aws_sqs_queue.q?",
+        ),
+        (
+            "module.m[x].aws_s3_bucket.b",
+            r#"module.m[x].aws_s3_bucket.b was not found; did you mean module.m["x"].aws_s3_bucket.b?"#,
+        ),
+        (
+            "arn:aws:s3:::w",
+            "arn:aws:s3:::w was not found; did you mean arn:aws:s3:::x?",
+        ),
+        (
+            "something else entirely, of no use",
+            "something else entirely, of no use was not found",
+        ),
+        (r"C:\x.tf:3", r"C:\x.tf is not in this workspace"),
+        ("m/nothing.tf:3:1", "m/nothing.tf is not in this workspace"),
+        (
+            "m/main.tf:1",
+            "m/main.tf:1 is in a `variable` block; only resources can be explained",
+        ),
+        ("m/main.tf:2", "there is no block at m/main.tf:2"),
+        ("m/main.tf:99", "m/main.tf has 6 lines"),
+        ("m/main.tf:0", "lines and columns count from 1"),
+        ("m/main.tf:3:0", "lines and columns count from 1"),
+    ] {
+        let found = run(example.root(), &[subject]);
+        assert_eq!(found.code, Some(1), "{found:?}");
+        let line = format!("{expected}\n");
+        assert_eq!(
+            (found.out.as_str(), found.err.as_str()),
+            ("", line.as_str())
+        );
+        let found = run(example.root(), &[subject, "--format", "json"]);
+        assert_eq!(found.code, Some(1));
+        let document: Value = serde_json::from_str(&found.out).unwrap();
+        assert_eq!(
+            (&document["resources"], &document["not_found"]),
+            (&json!([]), &json!(expected))
+        );
+    }
+    let found = run(example.root(), &["aws_sqs_queue.q", "--stack", "aa"]);
+    assert_eq!(found.code, Some(1));
+    assert_eq!(found.err, "there is no stack aa; did you mean a?\n");
+}
+
+#[test]
+fn invalid_arguments_are_errors() {
+    let example = shared();
+    let gone = run(example.root(), &["aws_sqs_queue.q", "no/such/place"]);
+    assert_eq!((gone.code, gone.out.as_str()), (Some(2), ""));
+    assert_eq!(
+        gone.err,
+        "error: no/such/place: No such file or directory (os error 2)\n"
+    );
+    assert_eq!(run(example.root(), &[]).code, Some(2), "no subject");
+}
+
+#[test]
+fn resources_without_a_state_are_explained_from_configuration() {
+    let example = Example::empty();
+    example.write(
+        "a/main.tf",
+        r#"terraform {
+  backend "s3" {}
+}
+
+variable "tags" {}
+
+provider "aws" {
+  alias = "x"
+  default_tags {
+    tags = var.tags
+  }
+}
+
+resource "aws_sqs_queue" "of_nobody" {
+  provider = aws.nowhere
+}
+
+resource "aws_sqs_queue" "x" {
+  provider = aws.x
+}
+
+# gantrycd:resource-identity: ignore=true
+resource "aws_sqs_queue" "ignored" {}
+
+resource "oracle_x" "x" {}
+"#,
+    );
+    let not_known = "    default_tags   unknown: it may have gantrycd tags or not";
+    for (address, lines) in [
+        (
+            "aws_sqs_queue.of_nobody",
+            &[
+                "  identity   unknown without the state of the stack",
+                "  state      this stack has no state",
+                not_known,
+                "                   of an unknown provider block",
+                "    after apply    unknown: its arguments do not decide its id",
+            ][..],
+        ),
+        (
+            "aws_sqs_queue.x",
+            &[
+                not_known,
+                "                   var.tags has no default, and no .tfvars file or gantrycd.hcl gives a value",
+                "                   of provider \"aws\" at a/main.tf:7:1",
+            ],
+        ),
+        (
+            "aws_sqs_queue.ignored",
+            &["  identity   none: an ignore comment opts this resource out"],
+        ),
+        (
+            "oracle_x.x",
+            &["  identity   none: gantrycd has no identity rules for this provider"],
+        ),
+    ] {
+        expect_lines(&text(example.root(), &[address]), lines);
+    }
+}
+
+#[test]
+fn an_unreadable_state_is_reported() {
+    let example = shared();
+    example.write("b/terraform.tfstate", "{ \"version\": 4,");
+    let output = run(example.root(), &["b/module.m.aws_s3_bucket.b"]);
+    let problem = "truncated: the file ends before its JSON does";
+    assert_eq!(output.code, Some(0));
+    assert_eq!(
+        output.err,
+        format!("warning: b/terraform.tfstate: {problem}\n")
+    );
+    let line = format!("  state      b/terraform.tfstate cannot be read: {problem}");
+    expect_lines(&output.out, &[&line]);
+}
+
+#[test]
+fn values_cannot_send_escape_codes_to_the_terminal() {
+    let example = Example::empty();
+    let id = "x\u{1b}[31mred\nline";
+    let tags = json!({ ID: id });
+    example.write(
+        "terraform.tfstate",
+        state(&[(
+            "aws_vpc.v",
+            json!({ "arn": "a\u{7}", "tags": tags, "tags_all": tags }),
+        )]),
+    );
+    let output = text(example.root(), &["aws_vpc.v"]);
+    assert!(
+        output.contains(r"  identity   x\u{1b}[31mred\nline"),
+        "{output}"
+    );
+    let output = text(example.root(), &[id]);
+    assert!(output.contains("aws_vpc.v of the root stack"), "{output}");
+}
+
+#[cfg(unix)]
+#[test]
+fn directory_names_cannot_send_escape_codes_to_the_terminal() {
+    let example = Example::empty();
+    let vpc = ("aws_vpc.v", json!({ "arn": "arn:aws:s3:::x" }));
+    for stack in ["a\u{1b}[31m", "b\u{1b}[31m"] {
+        example.write(
+            &format!("{stack}/terraform.tfstate"),
+            state(std::slice::from_ref(&vpc)),
+        );
+    }
+    let output = text(example.root(), &["aws_vpc.v"]);
+    assert!(output.contains(r"aws_vpc.v of a\u{1b}[31m"), "{output}");
+    assert!(
+        output.contains(r"b\u{1b}[31m/terraform.tfstate"),
+        "{output}"
+    );
+    assert!(!output.contains('\u{1b}'), "{output}");
+}

@@ -1,0 +1,171 @@
+//! `finish-move` relies only on sound states, and writes only into files that last.
+
+use gantrycd_support::example::Example;
+use gantrycd_support::organization::Repository;
+use serde_json::Value;
+
+use super::{Run, json, run};
+
+const TABLE: &str = "resource \"aws_dynamodb_table\" \"orders\" {\n  name = \"orders\"\n}\n";
+const PROVIDER: &str = "provider \"aws\" {\n  region              = \"eu-west-1\"\n  \
+                        allowed_account_ids = [\"111122223333\"]\n}\n";
+
+/// The table has moved from `shop` to `orders`. Both have a stored state. `shop` has `backend.tf` and
+/// `main.tf`.
+fn paste() -> Repository {
+    let repository = Repository::new("shop", Example::empty());
+    let arn = "arn:aws:dynamodb:eu-west-1:111122223333:table/orders";
+    let table = json!({ "arn": arn, "id": "orders", "name": "orders" });
+    let rows = [("aws_dynamodb_table.orders", table)];
+    for (stack, blocks, rows) in [("shop", "", &rows[..]), ("orders", TABLE, &[])] {
+        repository.write_stack(stack, "", rows);
+        let (main, state) = (
+            format!("{stack}/main.tf"),
+            format!("{stack}/terraform.tfstate"),
+        );
+        repository.write(&format!("{stack}/backend.tf"), repository.read(&main));
+        repository.write(&main, [PROVIDER, blocks].concat());
+        let imported = run(repository.root(), &["import-state", stack, &state]);
+        assert_eq!(imported.code, Some(0), "{imported:?}");
+        repository.remove(&state);
+    }
+    repository
+}
+
+fn edit_inventory(repository: &Repository, stack: &str, changes: &Value) {
+    let file = format!(".gantrycd/state/{stack}.json");
+    let mut inventory: Value = serde_json::from_str(&repository.read(&file)).unwrap();
+    let fields = inventory.as_object_mut().unwrap();
+    fields.remove("checksum");
+    fields.extend(changes.as_object().unwrap().clone());
+    repository.write(&file, inventory.to_string());
+}
+
+fn finish(repository: &Repository) -> Run {
+    run(repository.root(), &["finish-move", "--write"])
+}
+
+/// The files of `shop` with a `removed` block.
+fn list_removals(repository: &Repository) -> Vec<&'static str> {
+    let mut files = vec!["backend.tf", "main.tf", "moves.tf"];
+    files.retain(|name| {
+        let text = std::fs::read_to_string(repository.path(&format!("shop/{name}")));
+        text.is_ok_and(|text| text.contains("removed {"))
+    });
+    files
+}
+
+#[test]
+fn an_unsound_state_of_either_stack_stops_the_command_and_the_fix() {
+    for (changes, cause) in [
+        (json!({ "outdated": true }), "is outdated"),
+        (json!({ "malformed_resources": 1 }), "cannot be read"),
+    ] {
+        for stack in ["shop", "orders"] {
+            let repository = paste();
+            edit_inventory(&repository, stack, &changes);
+            let (refused, remedy) = (
+                finish(&repository),
+                format!("`gantrycd-ls refresh {stack}`"),
+            );
+            assert_eq!(refused.code, Some(1));
+            assert!(
+                refused.err.contains(cause) && refused.err.contains(&remedy),
+                "{refused:?}"
+            );
+            assert_eq!(list_removals(&repository), [""; 0]);
+
+            let arguments = ["check", "--only=unfinished-move", "--format=json"];
+            let finding = &json(&run(repository.root(), &arguments))["findings"][0];
+            assert!(finding["message"].as_str().unwrap().contains(&remedy));
+            assert!(
+                !finding["fixes"].to_string().contains("Finish"),
+                "{finding}"
+            );
+        }
+    }
+}
+
+#[test]
+fn an_unsound_state_that_hides_the_move_is_no_success() {
+    let repository = paste();
+    edit_inventory(
+        &repository,
+        "shop",
+        &json!({ "outdated": true, "resources": [], "resource_count": 0 }),
+    );
+    for (path, code) in [(".", 1), ("shop/main.tf", 1), ("orders", 0)] {
+        let done = run(repository.root(), &["finish-move", path]);
+        assert_eq!(done.code, Some(code), "{done:?}");
+        assert!(
+            done.err
+                .contains("a move may be missed, because the stored state of shop is outdated")
+        );
+    }
+}
+
+#[test]
+fn an_old_copy_gets_a_warning() {
+    let warning = "warning: the state of shop is older than 7 days";
+    for is_old in [false, true] {
+        let repository = paste();
+        repository.write("gantrycd.hcl", "states {\n  max_age_days = 7\n}\n");
+        if is_old {
+            edit_inventory(&repository, "shop", &json!({ "cached_at": 1_700_000_000 }));
+        }
+        let done = finish(&repository);
+        assert_eq!(
+            (done.code, done.err.contains(warning)),
+            (Some(0), is_old),
+            "{done:?}"
+        );
+    }
+}
+
+#[test]
+fn the_blocks_avoid_a_file_that_git_ignores() {
+    for (file, patterns, expected) in [
+        (".gitignore", "other.tf\n", "backend.tf"),
+        (".gitignore", "backend.tf\n", "main.tf"),
+        (".gitignore", "*.tf\n!main.tf\n", "main.tf"),
+        (".gitignore", "/backend.tf\n", "backend.tf"),
+        ("shop/.gitignore", "/backend.tf\r\n", "main.tf"),
+        (".git/info/exclude", "shop/back*\n", "main.tf"),
+    ] {
+        let repository = paste();
+        repository.write(file, patterns);
+        assert_eq!(finish(&repository).code, Some(0));
+        assert_eq!(list_removals(&repository), [expected], "{patterns}");
+        let listed = repository.git(&["status", "--short", "--untracked-files"]);
+        assert!(listed.contains(&format!("shop/{expected}")), "{listed}");
+    }
+}
+
+#[test]
+fn a_tracked_file_is_not_ignored() {
+    let repository = paste();
+    repository.write(".gitignore", "backend.tf\n");
+    repository.git(&["add", "--force", "shop/backend.tf"]);
+    assert_eq!(finish(&repository).code, Some(0));
+    assert_eq!(list_removals(&repository), ["backend.tf"]);
+}
+
+#[test]
+fn without_a_lasting_file_the_refusal_asks_for_one() {
+    let repository = paste();
+    repository.write(".gitignore", "backend.tf\n");
+    repository.write("shop/main.tf", ["# AUTO-GENERATED\n", PROVIDER].concat());
+    let refused = finish(&repository);
+    assert_eq!(refused.code, Some(1));
+    assert!(
+        refused
+            .err
+            .contains("Create an empty file such as moves.tf"),
+        "{refused:?}"
+    );
+    assert!(!repository.read("orders/main.tf").contains("import"));
+
+    repository.write("shop/moves.tf", "");
+    assert_eq!(finish(&repository).code, Some(0));
+    assert_eq!(list_removals(&repository), ["moves.tf"]);
+}

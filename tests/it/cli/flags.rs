@@ -1,0 +1,342 @@
+//! The options of `check`.
+
+use gantrycd_support::example::Example;
+
+use super::{Run, format_finding, json, run, run_in_repository};
+
+/// Checks a workspace with errors, warnings and notes.
+fn check(arguments: &[&str]) -> Run {
+    let example = Example::copy();
+    example.write(
+        "live/web/near.tf",
+        "# gantrycd.resource-identity: ignore=true\n",
+    );
+    let done = run(example.root(), &[&["check"], arguments].concat());
+    assert_eq!(done.err, "");
+    done
+}
+
+fn codes(arguments: &[&str]) -> Vec<String> {
+    let report = json(&check(&[arguments, &["--format", "json"]].concat()));
+    let findings = report["findings"].as_array().unwrap().iter();
+    let mut codes: Vec<_> = findings
+        .map(|it| it["code"].as_str().unwrap().to_owned())
+        .collect();
+    codes.dedup();
+    codes
+}
+
+#[test]
+fn the_exit_code_depends_on_the_severity() {
+    let code = |only: &str, fail_on: &[&str]| check(&[&["--only", only], fail_on].concat()).code;
+    for (only, severity) in [
+        ("malformed-realm", "error"),
+        ("malformed-ignore", "warning"),
+        ("declaration-does-not-reach", "information"),
+    ] {
+        let order = ["hint", "information", "warning", "error", "never"];
+        let own = order.iter().position(|it| *it == severity).unwrap();
+        for (at, fail_on) in order.iter().enumerate() {
+            let expected = Some(i32::from(at <= own));
+            let code = code(only, &["--fail-on", fail_on]);
+            assert_eq!(code, expected, "{severity} with --fail-on {fail_on}");
+        }
+        let expected = Some(i32::from(severity != "information"));
+        assert_eq!(code(only, &[]), expected, "{severity}");
+    }
+}
+
+#[test]
+fn checks_can_be_selected_and_excluded() {
+    let realm = ["malformed-realm"];
+    assert_eq!(codes(&["--only", "malformed-realm"]), realm);
+    let both = ["malformed-realm", "malformed-ignore"];
+    assert_eq!(codes(&["--only", "malformed-realm,malformed-ignore"]), both);
+    let repeated = ["--only", "malformed-realm", "--only=malformed-ignore"];
+    assert_eq!(codes(&repeated), both);
+    let but = "duplicate-identity,declaration-does-not-reach";
+    assert_eq!(codes(&["--exclude", but]), both);
+    let none = [&repeated[..], &["--exclude", "malformed-ignore"]].concat();
+    assert_eq!(codes(&none), realm);
+    // findings that are not reported are not counted
+    let report = json(&check(&["--only", "malformed-ignore", "--format", "json"]));
+    assert_eq!(report["summary"]["errors"], 0);
+    assert_eq!(report["summary"]["warnings"], 1);
+}
+
+#[test]
+fn an_unknown_code_is_an_error_with_a_suggestion() {
+    for flag in ["--only", "--exclude"] {
+        let done = run_in_repository(&[
+            "check",
+            "tests/example",
+            flag,
+            "malformed-realm,malformd-ignore",
+        ]);
+        assert_eq!((done.code, done.out.as_str()), (Some(2), ""));
+        let text = format!("error: invalid value 'malformd-ignore' for '{flag} <CODE>'");
+        assert!(done.err.starts_with(&text), "{}", done.err);
+        let tip = "tip: a similar value exists: 'malformed-ignore'";
+        assert!(done.err.contains(tip), "{}", done.err);
+    }
+    let done = run_in_repository(&["check", "tests/example", "--fail-on", "info"]);
+    assert_eq!(done.code, Some(2));
+    assert!(done.err.contains("'information'"), "{}", done.err);
+}
+
+fn format_findings(done: &Run) -> Vec<String> {
+    let report = json(done);
+    report["findings"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(format_finding)
+        .collect()
+}
+
+#[test]
+fn stacks_without_a_state_are_counted() {
+    let example = Example::empty();
+    example.write("gantrycd.hcl", "");
+    example.write("a/main.tf", "terraform {\n  backend \"s3\" {}\n}\n");
+    example.write("b/main.tf", "resource \"aws_vpc\" \"b\" {}\n");
+    example.write("b/terraform.tfstate", r#"{"version": 4, "resources": []}"#);
+    let format_finding = |done: Run| done.out.lines().next().unwrap().to_owned();
+    assert_eq!(
+        format_finding(run(example.root(), &["check"])),
+        "0 errors, 0 warnings, 0 notes in 2 stacks, 1 without a state. Compared 1 of 1 resource."
+    );
+    let status = run(example.root(), &["status"]);
+    assert!(status.out.starts_with("a: no state; "));
+    assert!(status.out.contains("\nb: b/terraform.tfstate\n"));
+    example.write("b/terraform.tfstate", r#"{"version": 3}"#);
+    let status = run(example.root(), &["status"]);
+    assert!(
+        status
+            .out
+            .contains("\nb: b/terraform.tfstate cannot be read; ")
+    );
+    example.write("a/main.tf", "terraform {}\n");
+    for (which, why) in [
+        ("--all", "no stack has a remote backend"),
+        (
+            "--changed",
+            "the stored states of all remote stacks are newer",
+        ),
+    ] {
+        let done = run(example.root(), &["refresh", which]);
+        assert_eq!(done.code, Some(0));
+        assert!(done.out.contains(why), "{}", done.out);
+    }
+}
+
+#[test]
+fn an_external_state_without_a_file_is_reported() {
+    let example = Example::empty();
+    example.write("shop/a/main.tf", "");
+    let external =
+        |path: &str| format!("states {{\n  external \"b\" {{ path = \"{path}\" }}\n}}\n");
+    example.write("b/a.tfstate", r#"{"version": 4, "resources": []}"#);
+    for (path, text) in [
+        ("../b/*.tfstate", ""),
+        (
+            "../bb/*.tfstate",
+            "warning: gantrycd.hcl: the path of external \"b\" matches no file\n",
+        ),
+    ] {
+        example.write("shop/gantrycd.hcl", external(path));
+        let done = run(&example.path("shop"), &["check"]);
+        assert_eq!((done.code, &*done.err), (Some(0), text), "{path}");
+    }
+}
+
+#[test]
+fn paths_limit_the_report_but_not_the_analysis() {
+    let example = Example::copy();
+    example.write("gantrycd.hcl", "");
+    let paths = ["live/legacy", "emulators/bob/main.tf"];
+    let done = run(
+        &example.path("live"),
+        &[
+            "check",
+            "legacy",
+            "../emulators/bob/main.tf",
+            "--format=json",
+        ],
+    );
+    assert_eq!(done.code, Some(1));
+    assert_eq!(
+        format_findings(&done),
+        [
+            "error duplicate-identity emulators/bob/main.tf 5:0-5:30",
+            "error duplicate-identity live/legacy/main.tf 3:0-3:43",
+        ]
+    );
+    assert_eq!(json(&done)["summary"]["stacks"], 8);
+    let reversed = run(
+        example.root(),
+        &["check", "--format=json", paths[1], paths[0], paths[0]],
+    );
+    assert_eq!(format_findings(&reversed), format_findings(&done));
+}
+
+#[test]
+fn a_path_in_another_workspace_is_an_error() {
+    let example = Example::copy();
+    let refused = |paths: &[&str]| {
+        let done = run(example.root(), &[&["check"], paths].concat());
+        assert_eq!((done.code, done.out.as_str()), (Some(2), ""));
+        done.err
+    };
+    let root = example.path("live/web");
+    assert_eq!(
+        refused(&["live/web", "live/orders"]),
+        format!(
+            "error: live/orders is not in the workspace of live/web, whose root is {}. Check them \
+             one by one, or create a gantrycd.hcl in a directory above both\n",
+            root.display()
+        )
+    );
+    assert_eq!(
+        refused(&["live/web", "live/ordres"]),
+        "error: live/ordres: No such file or directory (os error 2)\n"
+    );
+    // paths below the root of the first one are in the same workspace
+    let done = run(example.root(), &["check", "live", "live/orders"]);
+    assert_eq!((done.code, done.err.as_str()), (Some(1), ""));
+}
+
+#[cfg(unix)]
+#[test]
+fn a_linked_file_is_reported_by_the_name_of_the_link() {
+    let example = Example::copy();
+    example.write("gantrycd.hcl", "");
+    example.write("shared.txt", "# gantrycd.resource-identity: ignore=true\n");
+    let link = example.path("live/web/shared.tf");
+    std::os::unix::fs::symlink("../../shared.txt", link).unwrap();
+    let done = run(
+        example.root(),
+        &["check", "live/web/shared.tf", "--format=json"],
+    );
+    let warning = "warning malformed-ignore live/web/shared.tf 0:2-0:41";
+    assert_eq!(format_findings(&done), [warning]);
+}
+
+#[test]
+fn only_terminals_get_colours_by_default() {
+    let is_coloured = |arguments: &[&str]| {
+        let done = run_in_repository(&[&["check", "tests/example"], arguments].concat());
+        // Annotations have their coverage on standard error.
+        let has_coverage = arguments.contains(&"github");
+        assert_eq!((done.code, !done.err.is_empty()), (Some(1), has_coverage));
+        done.out.contains("\u{1b}[")
+    };
+    assert!(!is_coloured(&[]), "on a pipe");
+    assert!(!is_coloured(&["--color", "auto"]));
+    assert!(!is_coloured(&["--color", "never"]));
+    assert!(is_coloured(&["--color", "always"]));
+    for format in ["json", "sarif", "github", "junit"] {
+        assert!(
+            !is_coloured(&["--color=always", "--format", format]),
+            "{format}"
+        );
+    }
+}
+
+#[test]
+fn quiet_prints_only_the_summary() {
+    let done = check(&["--quiet"]);
+    let format_finding = "3 errors, 1 warning, 1 note in 8 stacks. Compared 45 of 50 resources.\n";
+    assert_eq!((done.code, done.out.as_str()), (Some(1), format_finding));
+    let clean = check(&["-q", "--only", "syntax"]);
+    assert_eq!((clean.code, clean.out.as_str()), (Some(0), ""));
+    for format in ["json", "sarif", "github", "junit"] {
+        let done = run_in_repository(&["check", "tests/example", "-q", "--format", format]);
+        let format_finding = "error: --quiet works only with --format text\n";
+        assert_eq!((done.code, done.err.as_str()), (Some(2), format_finding));
+        assert_eq!(done.out, "");
+    }
+}
+
+#[test]
+fn the_help_lists_all_options_and_codes() {
+    let help = run_in_repository(&["check", "--help"]).out;
+    for word in [
+        "--format",
+        "--fix",
+        "--fail-on",
+        "--only",
+        "--exclude",
+        "--color",
+        "--quiet",
+        "NO_COLOR",
+        "gantrycd.hcl",
+        "sarif",
+        "github",
+        "junit",
+        "malformed-realm",
+        "syntax",
+    ] {
+        assert!(help.contains(word), "{word}\n{help}");
+    }
+}
+
+/// Some repositories have one file with provider blocks, and a link to it in every stack.
+#[cfg(unix)]
+#[test]
+fn a_finding_in_a_file_with_several_links_is_reported_once() {
+    let example = Example::empty();
+    example.write(
+        "provider.tf",
+        "provider \"aws\" {\n  endpoints {\n    s3 = \"http://localhost:4566\"\n  }\n}\n",
+    );
+    for stack in ["a", "b"] {
+        example.write(
+            &format!("{stack}/main.tf"),
+            "resource \"aws_sqs_queue\" \"q\" {}\n",
+        );
+        std::os::unix::fs::symlink(
+            "../provider.tf",
+            example.path(&format!("{stack}/provider.tf")),
+        )
+        .unwrap();
+    }
+    let report = json(&run(example.root(), &["check", "--format", "json"]));
+    let findings = report["findings"].as_array().unwrap();
+    let lines: Vec<_> = findings.iter().map(format_finding).collect();
+    assert_eq!(lines, ["hint emulator-without-realm provider.tf 2:10-2:31"]);
+    // one realm would apply to both stacks
+    assert_eq!(findings[0]["fixes"].as_array().unwrap().len(), 0);
+}
+
+#[test]
+fn statistics_are_printed_to_standard_error() {
+    let example = Example::copy();
+    let plain = run(example.root(), &["check", "--format", "json"]);
+    let text = run(example.root(), &["check", "--format", "json", "--stats"]);
+    assert_eq!((plain.code, plain.out), (text.code, text.out));
+    assert_eq!(plain.err, "");
+    let value = |name: &str| {
+        let format_finding = text.err.lines().find(|it| it.starts_with(name));
+        let format_finding = format_finding.unwrap_or_else(|| panic!("{name}: {}", text.err));
+        let value = format_finding[name.len()..]
+            .split_whitespace()
+            .next()
+            .unwrap();
+        value.parse::<f64>().unwrap()
+    };
+    for name in ["listing", "configuration", "states ", "snapshot", "checks"] {
+        assert!(value(name) > 0.0, "{name}: {}", text.err);
+    }
+    let times = text.err.lines().filter_map(|it| it.strip_suffix(" ms"));
+    let times = times.map(|it| it.rsplit(' ').next().unwrap().parse::<f64>().unwrap());
+    let sum_of_steps = times.sum::<f64>() - value("total");
+    assert!((sum_of_steps - value("total")).abs() < 1.0, "{}", text.err);
+    assert!(value("fixes and output") > 0.0, "{}", text.err);
+    assert!(value("blocks parsed") > 0.0 && value("blocks  ") > 0.0);
+    let report = json(&run(example.root(), &["check", "--format", "json"]));
+    assert_eq!(report["summary"]["files"].as_f64(), Some(value("files")));
+    assert!(value("bytes of states") > value("resources"));
+    #[cfg(target_os = "linux")]
+    assert!(value("peak memory") > 1.0);
+}

@@ -1,0 +1,334 @@
+//! Every output says what was compared, why the rest was not, and what to run.
+
+use std::process::Command;
+
+use gantrycd_support::example::Example;
+use serde_json::Value;
+
+use crate::cli::{json, run};
+
+const MODULE: &str =
+    "module \"x\" {\n  source = \"acme/bucket/aws\"\n  bucket = \"shop-uploads\"\n}\n";
+const BUCKET: &str = "resource \"aws_s3_bucket\" \"y\" {\n  bucket = \"shop-logs\"\n}\n";
+
+fn write_stack(workspace: &Example, name: &str, blocks: &str) {
+    let backend = format!(
+        "terraform {{\n  backend \"s3\" {{\n    bucket = \"st\"\n    key = \"{name}\"\n    \
+         region = \"eu-west-1\"\n  }}\n}}\n"
+    );
+    workspace.write(&format!("{name}/main.tf"), backend + blocks);
+}
+
+/// Stores a state in which a module of the stack has these buckets.
+fn import_state(workspace: &Example, stack: &str, module: Option<&str>, buckets: &[&str]) {
+    let resources = buckets.iter().map(|name| {
+        json!({
+            "module": module, "mode": "managed", "type": "aws_s3_bucket", "name": "y",
+            "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+            "instances": [{ "attributes": { "arn": format!("arn:aws:s3:::{name}") } }],
+        })
+    });
+    let resources = Vec::from_iter(resources);
+    let state = json!({ "version": 4, "serial": 1, "lineage": stack, "resources": resources });
+    workspace.write("state.json", state.to_string());
+    let done = run(workspace.root(), &["import-state", stack, "state.json"]);
+    assert_eq!(done.code, Some(0), "{done:?}");
+    workspace.remove("state.json");
+}
+
+fn fresh_clone() -> Example {
+    let workspace = Example::empty();
+    write_stack(&workspace, "a", &format!("{MODULE}{BUCKET}"));
+    write_stack(&workspace, "b", MODULE);
+    workspace
+}
+
+fn coverage(workspace: &Example) -> Value {
+    json(&run(workspace.root(), &["check", "--format", "json"]))["summary"]["coverage"].take()
+}
+
+fn reasons(workspace: &Example) -> Vec<String> {
+    let coverage = coverage(workspace);
+    let gaps = coverage["gaps"].as_array().unwrap().iter();
+    Vec::from_iter(gaps.map(|gap| gap["reason"].as_str().unwrap().to_owned()))
+}
+
+#[test]
+fn all_outputs_print_one_value() {
+    let workspace = fresh_clone();
+    let output = |arguments: &[&str]| run(workspace.root(), arguments);
+    let modules = "2 resources are in 2 modules that are not installed (a and b): run `gantrycd-ls refresh --modules`";
+    let states = "More resources may be in 2 stacks without a state (a and b): run `gantrycd-ls refresh --all`";
+    assert_eq!(
+        output(&["check"]).out,
+        format!(
+            "0 errors, 0 warnings, 0 notes in 2 stacks, 2 without a state. Compared 1 of 3 \
+             resources.\n  {}\n  {}\nNext step, for about 2 resources: run `gantrycd-ls refresh --modules`\n",
+            modules.split_once(':').unwrap().0,
+            states.split_once(':').unwrap().0
+        )
+    );
+    let expected = json!({ "compared": 1, "total": 3, "gaps": [
+        { "reason": "module-not-installed", "resources": 2, "stacks": 2, "stack_names": ["a", "b"],
+          "command": "gantrycd-ls refresh --modules", "message": modules },
+        { "reason": "no-state", "resources": 0, "stacks": 2, "stack_names": ["a", "b"],
+          "command": "gantrycd-ls refresh --all", "message": states },
+    ]});
+    assert_eq!(coverage(&workspace), expected);
+    for command in ["status", "graph"] {
+        assert_eq!(
+            json(&output(&[command, "--format", "json"]))["coverage"],
+            expected
+        );
+    }
+    let sarif = json(&output(&["check", "--format", "sarif"]));
+    assert_eq!(sarif["runs"][0]["properties"]["coverage"], expected);
+    for format in ["concise", "markdown", "junit", "github", "gitlab"] {
+        let done = output(&["check", "--format", format]);
+        let text = done.out + &done.err;
+        assert!(text.contains("Compared 1 of 3 resources"), "{text}");
+        assert!(text.contains("2 modules that are not installed"), "{text}");
+    }
+    let status = output(&["status"]).err;
+    assert!(
+        modules.split(": ").all(|it| status.contains(it)),
+        "{status}"
+    );
+    assert!(
+        output(&["explain", "b"])
+            .out
+            .contains("1 resource is in 1 module that is not installed")
+    );
+    assert_eq!(
+        output(&["explain", "b/module.x"]).err,
+        "module.x of b was not read, because its module is not installed\n"
+    );
+    let page = output(&["graph", "--format", "html"]).out;
+    assert!(page.contains("2 stacks (2 without a state)"));
+    assert!(page.contains("Compared 1 of 3 resources"));
+}
+
+#[test]
+fn no_problems_needs_everything_compared() {
+    let workspace = fresh_clone();
+    import_state(&workspace, "a", None, &["shop-logs"]);
+    let headline = || {
+        let page = run(workspace.root(), &["check", "--format", "markdown"]).out;
+        page.lines().next().unwrap().to_owned()
+    };
+    // One state does not end the advice for the others.
+    let text = run(workspace.root(), &["check"]).out;
+    assert!(text.contains("1 stack without a state (b)\n"), "{text}");
+
+    import_state(&workspace, "b", Some("module.x"), &["shop-uploads"]);
+    assert_eq!(
+        headline(),
+        "## gantrycd-ls: no findings, but not everything was compared"
+    );
+    let status = json(&run(workspace.root(), &["status", "--format", "json"]));
+    assert_eq!(
+        status["stacks"][1]["next_step"]["command"],
+        "gantrycd-ls refresh --modules"
+    );
+    let explained = run(workspace.root(), &["explain", "b/module.x.aws_s3_bucket.y"]).out;
+    assert!(
+        explained.contains("compared   no, because its module is not installed"),
+        "{explained}"
+    );
+
+    write_stack(&workspace, "a", BUCKET);
+    write_stack(&workspace, "b", "");
+    assert_eq!(
+        coverage(&workspace),
+        json!({ "compared": 2, "total": 2, "gaps": [] })
+    );
+    workspace.write("gantrycd.hcl", "checks { data-loss = \"off\" }\n");
+    assert_eq!(headline(), "## gantrycd-ls: no problems found");
+}
+
+#[test]
+fn the_summary_has_three_reasons_and_always_the_missing_states() {
+    let workspace = fresh_clone();
+    let blocks = "resource \"okta_group\" \"h\" {\n  count = 5\n}\n\
+        resource \"aws_sqs_queue\" \"q\" {\n  count = 4\n  name = \"q${count.index}\"\n}\n";
+    write_stack(&workspace, "c", blocks);
+    let text = run(workspace.root(), &["check"]).out;
+    let starts = [
+        "0 errors",
+        "  5 resources have a provider",
+        "  4 resources are in an unknown account",
+        "  More resources may be in 3 stacks",
+        "  `gantrycd-ls status` lists 1 more reason",
+        "Next step, for about 4 resources: run `gantrycd-ls refresh --all`",
+        "Without credentials",
+    ];
+    assert_eq!(text.lines().count(), starts.len(), "{text}");
+    assert!(
+        text.lines()
+            .zip(starts)
+            .all(|(line, start)| line.starts_with(start)),
+        "{text}"
+    );
+    assert!(
+        run(workspace.root(), &["status"])
+            .err
+            .contains("not installed")
+    );
+}
+
+#[test]
+fn the_graph_counts_readers_without_an_owner() {
+    let workspace = Example::empty();
+    let reader = "data \"terraform_remote_state\" \"r\" {\n  backend = \"s3\"\n  \
+        config = { bucket = \"st\", key = \"other\" }\n}\n";
+    write_stack(&workspace, "a", reader);
+    let page = run(workspace.root(), &["graph", "--format", "html"]).out;
+    assert!(
+        page.contains("1 stack (1 without a state), 0 dependencies (1 reader without an owner)")
+    );
+}
+
+#[test]
+fn a_checkout_that_lacks_directories_is_a_gap() {
+    let workspace = Example::empty();
+    let git = |arguments: &str| {
+        let mut command = Command::new("git");
+        command.args(["-c", "user.name=test", "-c", "user.email=test@example.com"]);
+        let output = command
+            .args(arguments.split(' '))
+            .current_dir(workspace.root())
+            .output()
+            .unwrap();
+        assert!(output.status.success(), "{output:?}");
+    };
+    workspace.write("live/gantrycd.hcl", "");
+    write_stack(&workspace, "live/a", "");
+    write_stack(&workspace, "live/b", "");
+    git("init");
+    git("add .");
+    git("commit --no-gpg-sign -m stacks");
+    let is_sparse = || {
+        let report = run(&workspace.path("live"), &["status"]);
+        report.err.contains("sparse checkout")
+    };
+    assert!(!is_sparse());
+    git("sparse-checkout set live/a");
+    assert!(is_sparse());
+    git("sparse-checkout set live");
+    assert!(!is_sparse(), "the whole workspace is checked out");
+    git("sparse-checkout set live/a");
+    git("sparse-checkout disable");
+    assert!(!is_sparse());
+
+    workspace.remove("live/gantrycd.hcl");
+    workspace.write(".gitmodules", "[submodule \"team\"]\n\tpath = team\n");
+    std::fs::create_dir(workspace.path("team")).unwrap();
+    assert_eq!(reasons(&workspace), ["no-state", "empty-submodule"]);
+    workspace.write("team/README", "");
+    assert_eq!(reasons(&workspace), ["no-state"]);
+}
+
+#[test]
+fn directories_without_a_backend_are_a_gap_until_init_names_them() {
+    let workspace = Example::empty();
+    workspace.write("gantrycd.hcl", "");
+    write_stack(&workspace, "bootstrap", BUCKET);
+    import_state(&workspace, "bootstrap", None, &["shop-logs"]);
+    let bucket = "variable \"name\" {}\nresource \"aws_s3_bucket\" \"b\" { bucket = var.name }\n";
+    for directory in ["stacks/a", "stacks/b", "modules/unused"] {
+        workspace.write(&format!("{directory}/main.tf"), bucket);
+    }
+    // Without values, they may be modules.
+    assert_eq!(reasons(&workspace), ["possible-stack"]);
+    assert_eq!(
+        run(workspace.root(), &["check", "--require-states"]).code,
+        Some(0)
+    );
+    assert!(
+        run(workspace.root(), &["init"])
+            .out
+            .contains("Not decided: stacks/a and stacks/b")
+    );
+
+    for stack in ["a", "b"] {
+        workspace.write(
+            &format!("stacks/{stack}/values.tfvars"),
+            "name = \"uploads\"\n",
+        );
+    }
+    assert_eq!(coverage(&workspace)["total"], 3);
+    let refused = run(workspace.root(), &["check", "--require-states"]);
+    assert!(
+        refused.code == Some(2) && refused.err.contains("stacks/b"),
+        "{refused:?}"
+    );
+    assert!(
+        run(workspace.root(), &["status"])
+            .err
+            .contains("nothing calls them: modules/unused")
+    );
+
+    run(workspace.root(), &["init"]);
+    let settings = workspace.read("gantrycd.hcl");
+    assert!(settings.contains("stack \"stacks/*\" {}"), "{settings}");
+    assert!(!reasons(&workspace).contains(&"possible-stack".to_owned()));
+    assert!(
+        run(workspace.root(), &["init"])
+            .out
+            .contains("Nothing to add")
+    );
+}
+
+#[test]
+fn an_unreadable_variable_file_is_no_unset_value() {
+    let workspace = Example::empty();
+    workspace.write(
+        "gantrycd.hcl",
+        "stack \"a\" { var_files = [\"prod.tfvars\"] }\n",
+    );
+    write_stack(
+        &workspace,
+        "a",
+        "variable \"name\" {}\nresource \"aws_s3_bucket\" \"b\" { bucket = var.name }\n",
+    );
+    import_state(&workspace, "a", None, &[]);
+    workspace.write("a/prod.tfvars", b"\xff\xfe#\0\n\0");
+    let checked = run(workspace.root(), &["check"]);
+    assert_eq!(checked.code, Some(1));
+    assert!(
+        checked
+            .out
+            .contains("The values in 1 file cannot be read (a/prod.tfvars)"),
+        "{checked:?}"
+    );
+    assert!(!checked.out.contains("var_files"), "{checked:?}");
+}
+
+#[test]
+fn a_module_at_an_absolute_path_needs_no_download() {
+    let (workspace, outside) = (Example::empty(), Example::empty());
+    let source = outside.path("m").display().to_string().replace('\\', "/");
+    write_stack(&workspace, "a", &MODULE.replace("acme/bucket/aws", &source));
+    assert_eq!(reasons(&workspace), ["module-not-found", "no-state"]);
+}
+
+#[test]
+fn unread_formats_are_named_and_no_stack_fails_the_gate() {
+    let workspace = Example::empty();
+    workspace.write("modules/m/main.tf", BUCKET);
+    workspace.write("a/stack.tm.hcl", "stack {}\n");
+    assert_eq!(reasons(&workspace), [""; 0]);
+
+    workspace.write("main.tfdeploy.hcl", "deployment \"prod\" {}\n");
+    workspace.write("a/inputs.tm.hcl", "input \"vpc_id\" {}\n");
+    assert_eq!(reasons(&workspace), ["unread-format"]);
+    let gap = "More resources may be in files that gantrycd-ls does not read (Terraform Stacks and `input` \
+               blocks of Terramate)";
+    assert!(run(workspace.root(), &["status"]).err.contains(gap));
+    let checked = run(workspace.root(), &["check", "--require-states"]);
+    assert!(
+        checked.out.contains(gap) && checked.err.contains("found no stack"),
+        "{checked:?}"
+    );
+    assert_eq!(checked.code, Some(2));
+}

@@ -1,0 +1,245 @@
+//! The output and the work grow in proportion to the input. The benchmark `growth` measures time and memory.
+
+use gantrycd_support::example::Example;
+use gantrycd_support::growth::{GrowingShape, MAPS, Usage, WITH_SHARED_FILE, list_shapes};
+use gantrycd_support::tools::{can_run_slow, full_or};
+use serde_json::Value;
+
+use super::{json, run};
+
+const COUNTS: [&str; 5] = [
+    "blocks parsed",
+    "evaluation steps",
+    "plans",
+    "resources unpacked",
+    "trials",
+];
+
+/// Each part of these has its own trial, up to their limit. The sizes of this test are below that.
+const SPLIT: &str = "a split into many stacks";
+const RENAMES: &str = "renamed objects in one file";
+
+fn count_work(shape: &GrowingShape, usage: Usage, size: usize) -> [u64; 5] {
+    let example = Example::empty();
+    shape.write(example.root(), size);
+    let arguments = [usage.arguments().unwrap(), &["--stats"]].concat();
+    let stats = run(example.root(), &arguments).err;
+    COUNTS.map(|name| read_count(&stats, name))
+}
+
+fn read_count(stats: &str, name: &str) -> u64 {
+    let count = stats.lines().find_map(|line| line.strip_prefix(name));
+    count.expect(stats).trim().parse().unwrap()
+}
+
+/// A square would give 9 times the work. Two threads can do one piece of work twice. Up to 64 stacks,
+/// the analysis takes other ways, so both sizes are larger.
+#[test]
+fn three_times_the_input_is_at_most_seven_times_the_work() {
+    if !can_run_slow("three_times_the_input_is_at_most_seven_times_the_work") {
+        return;
+    }
+    let mut squares = Vec::new();
+    for shape in list_shapes()
+        .filter(|it| ![SPLIT, RENAMES].contains(&it.name) && !WITH_SHARED_FILE.contains(&it.name))
+    {
+        let mut usages = shape.usages.iter().copied();
+        let Some(usage) = usages.find(|it| matches!(it, Usage::Json | Usage::Since)) else {
+            continue;
+        };
+        let [small, large] = [70, 210].map(|size| count_work(shape, usage, size));
+        for ((name, small), large) in COUNTS.into_iter().zip(small).zip(large) {
+            if large > 7 * small {
+                squares.push(format!("{}: {small} and {large} {name}", shape.name));
+            }
+        }
+    }
+    assert!(squares.is_empty(), "{squares:#?}");
+}
+
+#[test]
+fn ten_times_the_entries_of_a_map_take_at_most_twelve_times_the_steps() {
+    if !can_run_slow("large inputs") {
+        return;
+    }
+    for shape in MAPS {
+        let [small, large] = [50, 500].map(|size| {
+            let example = Example::empty();
+            shape.write(example.root(), size);
+            let mut check = super::binary(example.root(), shape.usages[0].arguments().unwrap());
+            // Two threads can do one piece of work twice.
+            let output = check
+                .arg("--stats")
+                .env("RAYON_NUM_THREADS", "1")
+                .output()
+                .unwrap();
+            let report = String::from_utf8(output.stdout).unwrap();
+            assert!(
+                report.matches(shape.code).count() >= (shape.findings)(size)
+                    && !report.contains("analysis-limit"),
+                "{}: {report}",
+                shape.name
+            );
+            read_count(
+                &String::from_utf8(output.stderr).unwrap(),
+                "evaluation steps",
+            )
+        });
+        assert!(
+            large <= 12 * small,
+            "{}: {small} and {large} steps",
+            shape.name
+        );
+    }
+}
+
+#[test]
+fn restoring_many_names_keeps_the_limit_of_trials() {
+    let shape = list_shapes().find(|it| it.name == RENAMES).unwrap();
+    let [.., trials] = count_work(shape, Usage::Json, full_or(800, 400));
+    assert_eq!(trials, 32);
+}
+
+#[test]
+fn a_report_says_how_many_fixes_it_omits() {
+    let shape = list_shapes().find(|it| it.name == SPLIT).unwrap();
+    for (parts, note) in [(3, None), (34, Some("the report omits 2 possible fixes"))] {
+        let example = Example::empty();
+        shape.write(example.root(), 10 * parts);
+        let output = run(example.root(), &["check", "--format", "json"]);
+        let report = json(&output);
+        let findings = report["findings"].as_array().unwrap().iter();
+        let with_fix = findings.filter(|it| it["fixes"][0].is_object());
+        assert_eq!(with_fix.count(), 2 * parts.min(32));
+        assert_eq!(report["summary"]["omitted_fixes"], parts.saturating_sub(32));
+        match note {
+            Some(note) => {
+                assert!(output.err.contains(note), "{}", output.err);
+                let sarif = json(&run(example.root(), &["check", "--format", "sarif"]));
+                assert_eq!(sarif["runs"][0]["properties"]["omitted_fixes"], 2);
+            }
+            None => assert!(!output.err.contains("omits"), "{}", output.err),
+        }
+    }
+}
+
+/// Two stacks with the same buckets in one block, and more text in the first one.
+fn copied_stack(count: usize, more: impl Fn(&str) -> String) -> Example {
+    let keys: Vec<_> = (0..count).map(|it| format!("files-{it}")).collect();
+    let instance = |key| {
+        let attributes =
+            json!({ "arn": format!("arn:aws:s3:::{key}"), "tags": {}, "tags_all": {} });
+        json!({ "index_key": key, "attributes": attributes })
+    };
+    let example = Example::empty();
+    example.write("gantrycd.hcl", "");
+    for stack in ["a", "b"] {
+        let resource = json!({
+            "mode": "managed", "type": "aws_s3_bucket", "name": "b",
+            "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+            "instances": keys.iter().map(instance).collect::<Value>(),
+        });
+        let state = json!({ "version": 4, "serial": 1, "lineage": stack, "resources": [resource] });
+        example.write(&format!("{stack}/terraform.tfstate"), state.to_string());
+        let mut text = format!(
+            "resource \"aws_s3_bucket\" \"b\" {{\n  for_each = toset({keys:?})\n  bucket = each.key\n}}\n"
+        );
+        if stack == "a" {
+            text.extend(keys.iter().map(|key| more(key)));
+        }
+        example.write(&format!("{stack}/main.tf"), text);
+    }
+    example
+}
+
+#[test]
+fn the_fixes_of_one_block_do_not_grow_with_each_finding() {
+    if !can_run_slow("the_fixes_of_one_block_do_not_grow_with_each_finding") {
+        return;
+    }
+    let import =
+        |key: &str| format!("import {{\n  to = aws_s3_bucket.b[{key:?}]\n  id = {key:?}\n}}\n");
+    for more in [&import as &dyn Fn(&str) -> String, &|_: &str| String::new()] {
+        for format in ["json", "sarif"] {
+            let [small, large] = [100, 400].map(|count| {
+                let example = copied_stack(count, more);
+                run(example.root(), &["check", "--format", format])
+                    .out
+                    .len()
+            });
+            assert!(large < 5 * small, "{format}: {small} and {large} bytes");
+        }
+    }
+}
+
+#[test]
+fn each_finding_has_the_fix_that_keeps_a_long_for_each() {
+    let example = copied_stack(500, |_| String::new());
+    let report = json(&run(example.root(), &["check", "a", "--format", "json"]));
+    let findings = report["findings"].as_array().unwrap();
+    assert_eq!(findings.len(), 500);
+    assert!(
+        findings
+            .iter()
+            .all(|it| it["fixes"] == findings[0]["fixes"])
+    );
+    let edits = findings[499]["fixes"][0]["edits"].as_array().unwrap();
+    let texts: Vec<_> = edits
+        .iter()
+        .map(|it| it["new_text"].as_str().unwrap())
+        .collect();
+    assert_eq!(texts[0], "data \"aws_s3_bucket\" \"b\" {\n  for_each = ");
+    assert!(
+        texts[1].starts_with("\n\n  bucket = each.key\n}\n\nremoved {"),
+        "{texts:?}"
+    );
+    let line = example.read("a/main.tf").lines().nth(1).unwrap().len();
+    assert_eq!(
+        edits[0]["range"]["end"],
+        json!({ "line": 1, "character": 13 })
+    );
+    assert_eq!(
+        edits[1]["range"]["start"],
+        json!({ "line": 1, "character": line })
+    );
+}
+
+#[test]
+fn a_finding_in_a_long_line_has_its_column() {
+    let example = Example::empty();
+    let text = format!(
+        r#"{{"//": "{}", "resource": {{"aws_vpc": {{"v": {{"tags": {{"gantrycd:resource-identity-realm": "a/b"}}}}}}}}}}"#,
+        "é".repeat(5000)
+    );
+    example.write("main.tf.json", &text);
+    let column = text.split("a/b").next().unwrap().chars().count() + 1;
+    let out = run(example.root(), &["check"]).out;
+    assert!(
+        out.contains(&format!("--> main.tf.json:1:{column}\n")),
+        "{out}"
+    );
+    assert!(out.contains("\"a/b\"") && out.len() < 2000, "{out}");
+}
+
+#[test]
+fn each_stack_of_a_long_cycle_has_a_finding() {
+    for (count, path) in [(30, "s0 → s1 → "), (200, "200 stacks depend on each other")] {
+        let example = Example::empty();
+        example.write("gantrycd.hcl", "");
+        for number in 0..count {
+            let block = format!(
+                "data \"terraform_remote_state\" \"next\" {{\n  backend = \"local\"\n  \
+                 config = {{ path = \"../s{}/terraform.tfstate\" }}\n}}\n",
+                (number + 1) % count
+            );
+            example.write(&format!("s{number}/main.tf"), block);
+            let state = json!({ "version": 4, "serial": 1, "lineage": number.to_string(), "resources": [] });
+            example.write(&format!("s{number}/terraform.tfstate"), state.to_string());
+        }
+        let out = run(example.root(), &["check"]).out;
+        assert_eq!(out.matches("warning[dependency-cycle]").count(), 1);
+        assert!(out.contains(path), "{out}");
+        let report = json(&run(example.root(), &["check", "--format", "json"]));
+        assert_eq!(report["findings"].as_array().unwrap().len(), count);
+    }
+}

@@ -1,0 +1,216 @@
+//! Harm in the output formats, in baselines, and beside `allow` comments.
+
+use gantrycd_support::example::Example;
+use serde_json::Value;
+
+use crate::cli::released::workspace;
+use crate::cli::{json, run};
+
+const BUCKET: &str = "resource \"aws_s3_bucket\" ";
+const WRITE_BASELINE: [&str; 3] = ["check", "--write-baseline", "new.json"];
+
+fn replace(workspace: &Example, file: &str, old: &str, new: &str) {
+    let text = workspace.read(file);
+    assert!(text.contains(old), "{text}");
+    workspace.write(file, text.replace(old, new));
+}
+
+fn destroy_bucket(workspace: &Example) {
+    replace(workspace, "legacy/main.tf", "example-shop", "other");
+}
+
+fn findings(workspace: &Example, options: &[&str]) -> Vec<Value> {
+    let check = [
+        "check",
+        "--format",
+        "json",
+        "--exclude",
+        "bare-null,data-loss",
+    ];
+    let report = json(&run(workspace.root(), &[&check, options].concat()));
+    report["findings"].as_array().unwrap().clone()
+}
+
+fn harm(workspace: &Example, options: &[&str]) -> Vec<Value> {
+    findings(workspace, options)
+        .iter()
+        .map(|finding| finding["harm"].clone())
+        .collect()
+}
+
+#[test]
+fn no_baseline_accepts_a_new_destruction() {
+    let workspace = workspace();
+    assert_eq!(harm(&workspace, &[]), ["overwrites"; 2]);
+    run(workspace.root(), &WRITE_BASELINE);
+    destroy_bucket(&workspace);
+    for file in ["baseline.json", "new.json"] {
+        assert_eq!(harm(&workspace, &["--baseline", file]), ["destroys"; 2]);
+        assert_eq!(
+            run(workspace.root(), &["check", "--baseline", file]).code,
+            Some(1)
+        );
+    }
+
+    run(workspace.root(), &WRITE_BASELINE);
+    assert_eq!(harm(&workspace, &["--baseline", "new.json"]), [""; 0]);
+    replace(&workspace, "legacy/main.tf", "other", "example-shop");
+    assert_eq!(harm(&workspace, &["--baseline", "new.json"]), [""; 0]);
+}
+
+#[test]
+fn no_comment_allows_the_destruction_of_a_duplicate() {
+    let workspace = workspace();
+    for file in ["account/main.tf", "legacy/main.tf"] {
+        replace(
+            &workspace,
+            file,
+            BUCKET,
+            &format!("# gantrycd-ls: allow duplicate-identity\n{BUCKET}"),
+        );
+    }
+    assert_eq!(harm(&workspace, &[]), [""; 0]);
+    destroy_bucket(&workspace);
+    assert_eq!(harm(&workspace, &[]), ["destroys"; 2]);
+}
+
+#[test]
+fn text_starts_in_the_stack_that_does_the_harm() {
+    let workspace = workspace();
+    destroy_bucket(&workspace);
+    let text = run(workspace.root(), &["check", "--only", "duplicate-identity"]).out;
+    let start =
+        "error[duplicate-identity]: The next apply destroys a bucket of account\n  --> legacy/";
+    assert!(text.starts_with(start), "{text}");
+}
+
+#[test]
+fn only_the_second_fingerprint_changes_with_the_harm() {
+    let workspace = workspace();
+    let sarif = ["check", "--format", "sarif"];
+    let before = json(&run(workspace.root(), &sarif));
+    destroy_bucket(&workspace);
+    let after = json(&run(workspace.root(), &sarif));
+    let results = [&before, &after].map(|log| &log["runs"][0]["results"][0]);
+    assert_eq!(
+        results.map(|it| &it["properties"]["harm"]),
+        ["overwrites", "destroys"]
+    );
+    let [before, after] = results.map(|it| &it["partialFingerprints"]);
+    assert_eq!(before["gantrycdFinding/v1"], after["gantrycdFinding/v1"]);
+    assert_ne!(before["gantrycdFinding/v2"], after["gantrycdFinding/v2"]);
+}
+
+/// `live/web` reads the output `name` of `live/account`, whose outputs are deleted.
+fn without_outputs(name: &str) -> Example {
+    let workspace = Example::with_remote_state();
+    workspace.remove("live/account/outputs.tf");
+    let heredoc = format!(
+        "locals {{\n  text = <<-EOT\n    ${{data.terraform_remote_state.account.outputs.{name}}}\n  EOT\n}}\n"
+    );
+    workspace.write(
+        "live/web/remote.tf",
+        workspace.read("live/web/remote.tf") + &heredoc,
+    );
+    workspace
+}
+
+/// Writes an `allow` comment above a line.
+fn insert_comment(workspace: &Example, location: &Value, comment: &str) {
+    let path = location["path"].as_str().unwrap();
+    let text = workspace.read(path);
+    let mut lines: Vec<_> = text.split_inclusive('\n').collect();
+    let line = location["range"]["start"]["line"].as_u64().unwrap();
+    lines.insert(line as usize, comment);
+    workspace.write(path, lines.concat());
+}
+
+/// Writes the comment at each finding with this code, which must hide it. No fix does that for harm.
+fn allow(workspace: &Example, code: &str) {
+    let found = findings(workspace, &["--only", code]);
+    assert!(!found.is_empty(), "{code}");
+    for finding in found {
+        assert_eq!(finding["fixes"], Value::Array(Vec::new()));
+        insert_comment(
+            workspace,
+            &finding,
+            &format!("# gantrycd-ls: allow {code}\n"),
+        );
+    }
+    assert_eq!(harm(workspace, &["--only", code]), [""; 0]);
+}
+
+/// Writes the comment at the reader of [`without_outputs`], which must hide the harm of the owner.
+fn allow_at_reader(workspace: &Example) {
+    let only = ["--only", "breaks-reader"];
+    let fixes = findings(workspace, &only)[0]["fixes"].to_string();
+    assert!(!fixes.contains("Allow"), "{fixes}");
+    let comment = "# gantrycd-ls: allow breaks-reader\nlocals {";
+    replace(workspace, "live/web/remote.tf", "locals {", comment);
+    assert_eq!(harm(workspace, &only), [""; 0]);
+}
+
+#[test]
+fn the_last_fix_allows_the_finding() {
+    let (workspace, only) = (
+        without_outputs("never_declared"),
+        ["--only", "missing-output"],
+    );
+    let found = findings(&workspace, &only);
+    assert!(!found.is_empty());
+    for finding in found {
+        let fix = finding["fixes"].as_array().unwrap().last().unwrap();
+        assert!(fix["title"].as_str().unwrap().starts_with("Allow"), "{fix}");
+        let edit = &fix["edits"][0];
+        insert_comment(&workspace, edit, edit["new_text"].as_str().unwrap());
+    }
+    assert_eq!(harm(&workspace, &only), [""; 0]);
+}
+
+#[test]
+fn only_a_comment_that_the_user_writes_allows_harm() {
+    allow_at_reader(&without_outputs("zone_id"));
+    let workspace = workspace();
+    workspace.write(
+        "copy/main.tf",
+        workspace.read("legacy/main.tf").replace("uploads", "logs"),
+    );
+    allow(&workspace, "shared-state");
+}
+
+#[test]
+fn an_ignore_comment_hides_no_destruction_and_changes_no_exported_identity() {
+    let workspace = workspace();
+    destroy_bucket(&workspace);
+    let near_miss = format!("# gantrycd.resource-identity: ignore=true\n{BUCKET}");
+    replace(&workspace, "legacy/main.tf", BUCKET, &near_miss);
+    assert_eq!(run(workspace.root(), &["check", "--fix"]).code, Some(1));
+    assert!(workspace.read("legacy/main.tf").contains(&near_miss));
+
+    replace(
+        &workspace,
+        "legacy/main.tf",
+        "gantrycd.resource",
+        "gantrycd:resource",
+    );
+    assert_eq!(harm(&workspace, &[]), ["destroys"; 2]);
+    let export = run(workspace.root(), &["export", "--format", "json"]);
+    assert!(export.out.contains("opted-out-by-comment"), "{export:?}");
+    assert_eq!(json(&export)["duplicates"], Value::Array(Vec::new()));
+}
+
+#[test]
+fn a_further_reader_is_new_harm() {
+    let workspace = without_outputs("zone_id");
+    let reader = workspace.read("live/web/remote.tf");
+    run(workspace.root(), &WRITE_BASELINE);
+    allow_at_reader(&workspace);
+    workspace.write("live/orders/remote.tf", reader);
+    assert_eq!(
+        harm(
+            &workspace,
+            &["--baseline", "new.json", "--only", "breaks-reader"]
+        ),
+        ["breaks"]
+    );
+}

@@ -1,0 +1,141 @@
+//! `init`, and the commands that point to it.
+
+use gantrycd_support::example::Example;
+use gantrycd_support::terraform::write_files;
+
+use super::{json, run};
+
+const FILES: &str = r#"
+#- net/main.tf
+terraform {
+  backend "s3" {}
+}
+variable "name" {}
+variable "token" {}
+resource "aws_s3_bucket" "b" { bucket = var.name }
+#- net/env/dev/backend.tfvars
+bucket     = "states"
+key        = "dev"
+secret_key = "not-a-real-secret"
+#- net/env/dev/values.tfvars
+name = "files"
+#- net/env/prod/backend.tfvars
+bucket = "states"
+key    = "prod"
+#- net/env/prod/values.tfvars
+name = "files"
+"#;
+
+const BLOCK: &str = r#"stack "net" {
+  backend_files = ["env/*/backend.tfvars"]
+  var_files     = ["env/*/values.tfvars"]
+}
+"#;
+
+fn workspace() -> Example {
+    let workspace = Example::empty();
+    write_files(workspace.root(), FILES);
+    workspace
+}
+
+#[test]
+fn other_commands_point_to_it_until_it_has_run() {
+    let workspace = workspace();
+    let pointers = || {
+        let commands = [
+            &["check"][..],
+            &["status"],
+            &["affected", "net/env/dev/values.tfvars"],
+        ];
+        commands
+            .map(|it| run(workspace.root(), it))
+            .map(|it| (it.out + &it.err).contains("`gantrycd-ls init`"))
+    };
+    assert_eq!(pointers(), [true; 3]);
+    let status = run(workspace.root(), &["status"]);
+    assert_eq!(
+        status.out,
+        "net: no state; the backend lacks `bucket` and `key`: run `gantrycd-ls init`\n"
+    );
+    assert!(status.err.contains(BLOCK), "{status:?}");
+
+    let tried = run(workspace.root(), &["init", "--dry-run"]);
+    assert!(!workspace.path("gantrycd.hcl").exists());
+    let done = run(workspace.root(), &["init"]);
+    assert_eq!((done.code, &*done.err), (Some(0), ""));
+    assert_eq!(done.out, tried.out.replace("Would write", "Wrote"));
+    for part in [
+        BLOCK,
+        "Not decided: net\n  No file gives these variables a value: token.",
+        "2 stacks: 2 with",
+    ] {
+        assert!(done.out.contains(part), "{done:?}");
+    }
+    assert!(workspace.read("gantrycd.hcl").ends_with(BLOCK));
+    assert_eq!(pointers(), [false; 3]);
+
+    let status = json(&run(workspace.root(), &["status", "--format", "json"]));
+    let prod = &status["stacks"][1];
+    let backend =
+        json!({ "type": "s3", "address": "s3:states/prod", "missing": [], "unknown": [] });
+    assert_eq!(prod["backend"], backend);
+    assert_eq!(prod["next_step"]["command"], "gantrycd-ls refresh net@prod");
+    assert!(
+        run(workspace.root(), &["check"])
+            .out
+            .contains("duplicate-identity")
+    );
+    assert!(
+        run(workspace.root(), &["init"])
+            .out
+            .contains("Nothing to add")
+    );
+}
+
+#[test]
+fn it_keeps_the_encoding_and_the_line_ends() {
+    let utf_16 = |text: &str| {
+        let text = format!("\u{feff}{}", text.replace('\n', "\r\n"));
+        Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes))
+    };
+    let workspace = workspace();
+    let old = "# für alle\nexclude = [\"tests/**\"]";
+    workspace.write("gantrycd.hcl", utf_16(old));
+    assert_eq!(run(workspace.root(), &["init"]).code, Some(0));
+    let written = std::fs::read(workspace.path("gantrycd.hcl")).unwrap();
+    assert_eq!(written, utf_16(&format!("{old}\n\n{BLOCK}")));
+}
+
+#[test]
+fn it_leaves_settings_alone_that_it_cannot_read() {
+    let workspace = workspace();
+    for old in [
+        &b"stack \"net\" {\n"[..],
+        b"# caf\xe9\n",
+        b"\0GITCRYPT\0\xff",
+    ] {
+        workspace.write("gantrycd.hcl", old);
+        let done = run(workspace.root(), &["init"]);
+        assert_eq!(done.code, Some(2));
+        assert!(done.err.contains("so it was not changed"), "{done:?}");
+        assert_eq!(std::fs::read(workspace.path("gantrycd.hcl")).unwrap(), old);
+    }
+}
+
+#[test]
+fn it_warns_about_a_mistake_in_the_settings() {
+    let workspace = workspace();
+    for (old, warns) in [
+        ("exclud = [\"net\"]\n", true),
+        ("stack \"gone\" {}\n", false),
+    ] {
+        workspace.write("gantrycd.hcl", old);
+        let done = run(workspace.root(), &["init"]);
+        assert_eq!(
+            (done.code, done.err.contains("has errors")),
+            (Some(0), warns),
+            "{done:?}"
+        );
+        assert!(workspace.read("gantrycd.hcl").ends_with(BLOCK));
+    }
+}

@@ -1,0 +1,110 @@
+//! An ordinary file gives the result of a clean one. A state that cannot be read is a finding.
+
+#[cfg(unix)]
+mod links;
+mod own_files;
+mod states;
+
+use gantrycd_support::example::Example;
+use serde_json::Value;
+
+use crate::cli::{json, run};
+
+const BUCKET: &str = "resource \"aws_s3_bucket\" \"b\" {\n  bucket = \"files-one\"\n}\n";
+const PROVIDER: &str = "registry.terraform.io/hashicorp/aws";
+const DUPLICATE: [&str; 2] = ["duplicate-identity"; 2];
+
+/// Its name is not in the configuration, so only a state shows the duplicate.
+fn attributes() -> Value {
+    json!({ "arn": "arn:aws:s3:::files-one", "password": "not-a-real-secret" })
+}
+
+pub(crate) fn state(lineage: &str) -> String {
+    let state = json!({
+        "version": 4, "serial": 1, "lineage": lineage,
+        "resources": [{
+            "mode": "managed", "type": "aws_s3_bucket", "name": "b",
+            "provider": format!("provider[\"{PROVIDER}\"]"),
+            "instances": [{ "attributes": attributes() }],
+        }],
+    });
+    format!("{state:#}\n")
+}
+
+fn shown_values() -> Value {
+    json!({ "root_module": { "resources": [{
+        "mode": "managed", "type": "aws_s3_bucket", "name": "b", "provider_name": PROVIDER,
+        "values": attributes(),
+    }]}})
+}
+
+/// The output of `show -json`.
+fn shown_state() -> String {
+    format!(
+        "{{\"format_version\":\"1.0\",\"values\":{}}}\n",
+        shown_values()
+    )
+}
+
+/// The stacks `a` and `b` manage one bucket. Only `a` has its state.
+pub(crate) fn two_stacks() -> Example {
+    let workspace = Example::empty();
+    workspace.write("gantrycd.hcl", "");
+    workspace.write("a/main.tf", BUCKET);
+    workspace.write("a/terraform.tfstate", state("a"));
+    workspace.write("b/main.tf", "resource \"aws_s3_bucket\" \"b\" {}\n");
+    workspace
+}
+
+fn utf16(text: &str) -> Vec<u8> {
+    let units = "\u{feff}".encode_utf16().chain(text.encode_utf16());
+    units.flat_map(u16::to_le_bytes).collect()
+}
+
+/// The same JSON as programs save it, each with a name.
+fn saved_forms(text: &str) -> Vec<(&'static str, Vec<u8>)> {
+    let windows = text.replace('\n', "\r\n");
+    let escaped = text.replace('\n', "%0A");
+    let wrapped = format!("[command]terraform-bin show\n{text}::debug::stdout: {escaped}\n");
+    let mut big_endian = utf16(text);
+    big_endian.chunks_mut(2).for_each(<[u8]>::reverse);
+    vec![
+        ("clean", text.into()),
+        ("byte order mark", format!("\u{feff}{windows}").into()),
+        ("PowerShell", utf16(&windows)),
+        ("big endian", big_endian),
+        ("hook before", format!("not-a-real-secret\n\n{text}").into()),
+        ("hook after", format!("{text}not-a-real-secret").into()),
+        ("wrapper in PowerShell", utf16(&wrapped)),
+        ("wrapper", wrapped.into()),
+    ]
+}
+
+fn findings(workspace: &Example) -> Vec<Value> {
+    let checked = run(workspace.root(), &["check", "--format", "json"]);
+    let findings = json(&checked)["findings"].as_array().unwrap().clone();
+    assert_eq!(
+        checked.code,
+        Some(i32::from(!findings.is_empty())),
+        "{checked:?}"
+    );
+    findings
+}
+
+/// The sorted codes of all findings.
+fn codes(workspace: &Example) -> Vec<String> {
+    let findings = findings(workspace).into_iter();
+    let mut codes: Vec<_> = findings
+        .map(|it| it["code"].as_str().unwrap().to_owned())
+        .collect();
+    codes.sort();
+    codes
+}
+
+fn stack_names(workspace: &Example) -> Vec<String> {
+    let status = json(&run(workspace.root(), &["status", "--format", "json"]));
+    let stacks = status["stacks"].as_array().unwrap().iter();
+    stacks
+        .map(|it| it["name"].as_str().unwrap().to_owned())
+        .collect()
+}

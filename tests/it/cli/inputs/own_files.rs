@@ -1,0 +1,122 @@
+//! Settings and baselines, as Windows saves them.
+
+use super::*;
+
+const MULTI_LINE_REALM: &str = r#"resource "aws_vpc" "v" {
+  tags = {
+    "gantrycd:resource-identity-realm" = join("/", [
+      "a",
+      "b",
+    ])
+  }
+}
+"#;
+
+#[test]
+fn settings_may_be_utf16() {
+    let workspace = two_stacks();
+    workspace.write("b/terraform.tfstate", state("b"));
+    workspace.write("gantrycd.hcl", utf16("\r\n"));
+    assert_eq!(codes(&workspace), DUPLICATE);
+    workspace.write(
+        "gantrycd.hcl",
+        utf16("checks {\r\n  duplicate-identity = \"off\"\r\n}\r\n"),
+    );
+    assert!(codes(&workspace).is_empty());
+}
+
+#[test]
+fn a_fix_keeps_the_encoding_of_a_file() {
+    let workspace = two_stacks();
+    let settings = |value| {
+        utf16(&format!(
+            "# é\r\nvariables = [{{ name = \"A\", value = \"{value}\" }}]\r\n"
+        ))
+    };
+    workspace.write(".github/settings.hcl", settings("${{ x }}"));
+    run(workspace.root(), &["check", "--fix"]);
+    let fixed = std::fs::read(workspace.path(".github/settings.hcl")).unwrap();
+    assert_eq!(fixed, settings("$${{ x }}"));
+}
+
+#[test]
+fn configuration_in_utf16_is_refused_as_by_terraform() {
+    let workspace = two_stacks();
+    workspace.write("b/main.tf", utf16(BUCKET));
+    assert_eq!(codes(&workspace), ["unreadable-file"]);
+    for format in ["text", "sarif", "github", "junit"] {
+        let checked = run(workspace.root(), &["check", "--format", format]);
+        assert!(checked.out.contains("save it as UTF-8"), "{checked:?}");
+    }
+}
+
+#[test]
+fn a_baseline_is_read_however_it_was_saved() {
+    let workspace = two_stacks();
+    workspace.write("b/terraform.tfstate", state("b"));
+    run(workspace.root(), &["check", "--write-baseline", "known"]);
+    for (form, bytes) in saved_forms(&workspace.read("known")) {
+        workspace.write("known", bytes);
+        let checked = run(workspace.root(), &["check", "--baseline", "known"]);
+        assert_eq!((checked.code, &*checked.err), (Some(0), ""), "{form}");
+    }
+}
+
+#[test]
+fn a_baseline_does_not_depend_on_line_ends() {
+    let workspace = Example::empty();
+    let baselines = ["\n", "\r\n"].map(|line_end| {
+        workspace.write("main.tf", MULTI_LINE_REALM.replace('\n', line_end));
+        assert_eq!(codes(&workspace), ["malformed-realm"]);
+        run(workspace.root(), &["check", "--write-baseline", "known"]);
+        workspace.read("known")
+    });
+    assert_eq!(baselines[0], baselines[1]);
+}
+
+#[test]
+fn a_released_baseline_of_windows_line_ends_still_accepts_its_finding() {
+    let workspace = Example::empty();
+    workspace.write("main.tf", MULTI_LINE_REALM.replace('\n', "\r\n"));
+    let baseline = gantrycd_support::released::released("crlf-baseline.json");
+    let checked = run(
+        workspace.root(),
+        &["check", "--baseline", baseline.to_str().unwrap()],
+    );
+    assert_eq!(checked.code, Some(0), "{checked:?}");
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn a_full_standard_error_changes_no_exit_code() {
+    let workspace = two_stacks();
+    for (arguments, code) in [
+        (&["check", "--stats"][..], 0),
+        (&["check", "--write-baseline", "known"], 0),
+        (&["check", "--baseline", "missing"], 2),
+        (&["check", "--unknown"], 2),
+        (&["explain", "missing"], 1),
+        (&["graph", "--format", "dot", "--stack", "missing"], 1),
+        (&["replay", "missing"], 2),
+    ] {
+        let full = std::fs::File::create("/dev/full").unwrap();
+        let done = crate::cli::binary(workspace.root(), arguments)
+            .stderr(full)
+            .output()
+            .unwrap();
+        assert_eq!(done.status.code(), Some(code), "{arguments:?}");
+    }
+}
+
+#[test]
+fn a_damaged_cache_of_schemas_or_variables_is_named() {
+    let workspace = two_stacks();
+    workspace.write(".gantrycd/github.json", r#"{"version": 2}"#);
+    workspace.write(".gantrycd/schemas/x.json", "{");
+    let warnings = run(workspace.root(), &["check"]).err;
+    assert_eq!(
+        warnings.matches("so it is not used").count(),
+        2,
+        "{warnings}"
+    );
+}

@@ -1,0 +1,140 @@
+//! A process that is killed at any write, or that finds the disk full, loses no file.
+//!
+//! `strace` makes one call of the real binary fail, then the next one, until the command succeeds.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use gantrycd_support::example::Example;
+use gantrycd_support::tools;
+
+use crate::cli::inputs::{state, two_stacks};
+use crate::cli::{binary, run};
+
+/// The calls that create, fill or rename a file.
+const CALLS: [&str; 5] = ["write", "fsync", "fchmod", "/^mkdir", "/^rename"];
+
+/// The content of each file, except the unfinished ones. Times are removed.
+fn read_files(workspace: &Example) -> BTreeMap<PathBuf, String> {
+    let time = regex::Regex::new(r#"cached_at":\d+"#).unwrap();
+    let walk = ignore::WalkBuilder::new(workspace.root())
+        .standard_filters(false)
+        .build();
+    let paths = walk.map(|entry| entry.unwrap().into_path());
+    let is_finished = |path: &PathBuf| !path.to_str().unwrap().contains("/.gantrycd-ls-");
+    let read = |path: PathBuf| {
+        let text = time
+            .replace_all(&fs::read_to_string(&path).unwrap(), "")
+            .into_owned();
+        (
+            path.strip_prefix(workspace.root()).unwrap().to_owned(),
+            text,
+        )
+    };
+    paths
+        .filter(|path| path.is_file())
+        .filter(is_finished)
+        .map(read)
+        .collect()
+}
+
+/// Asserts that each file is the old one or the new one, wherever the command is interrupted.
+fn assert_loses_nothing(original: &Example, arguments: &[&str]) {
+    if !tools::can_test("interrupted writes", &["strace"]) {
+        return;
+    }
+    let finished = Example::copy_of(original.root());
+    let code = run(finished.root(), arguments).code;
+    let (old, new) = (read_files(original), read_files(&finished));
+    assert_ne!(old, new);
+    let program = binary(Path::new("."), &[]).get_program().to_owned();
+    let mut interruptions = 0;
+    for (call, fault) in CALLS
+        .iter()
+        .flat_map(|call| [(call, "signal=KILL"), (call, "error=ENOSPC")])
+    {
+        for number in 1.. {
+            let workspace = Example::copy_of(original.root());
+            let done = Command::new("strace")
+                .args([
+                    "-f",
+                    "-o",
+                    "/dev/null",
+                    "-e",
+                    &format!("inject={call}:{fault}:when={number}"),
+                ])
+                .arg(&program)
+                .args(arguments)
+                .current_dir(workspace.root())
+                .env("GANTRYCD_LS_NO_CACHE", "1")
+                .output()
+                .unwrap();
+            let found = read_files(&workspace);
+            let context = format!("{call} {number}, {fault}: {done:?}");
+            for path in old.keys().chain(found.keys()) {
+                let content = found.get(path);
+                assert!(
+                    content == old.get(path) || content == new.get(path),
+                    "{path:?}, {context}"
+                );
+            }
+            if found == new {
+                break;
+            }
+            // The command must not claim success.
+            assert!(
+                done.status
+                    .code()
+                    .is_none_or(|it| it == 2 && Some(it) != code),
+                "{context}"
+            );
+            assert!(number < 100, "{context}");
+            interruptions += 1;
+        }
+    }
+    assert!(interruptions >= 6, "{interruptions}");
+}
+
+#[test]
+fn a_stored_state_is_replaced_completely_or_not_at_all() {
+    if !tools::can_run_slow("interrupted writes of a state") {
+        return;
+    }
+    let workspace = two_stacks();
+    workspace.write("saved", state("b"));
+    assert_loses_nothing(&workspace, &["import-state", "b", "saved"]);
+    run(workspace.root(), &["import-state", "b", "saved"]);
+    workspace.write(
+        "saved",
+        state("b").replace("files-one", &"long".repeat(5000)),
+    );
+    assert_loses_nothing(&workspace, &["import-state", "b", "saved"]);
+}
+
+#[test]
+fn source_files_are_fixed_completely_or_not_at_all() {
+    let workspace = two_stacks();
+    let text =
+        "resource \"aws_vpc\" \"v\" {\n  tags = { \"gantrycd:resource-identity\" = null }\n}\n";
+    workspace.write("a/vpc.tf", text);
+    workspace.write("b/vpc.tf", text);
+    assert_loses_nothing(&workspace, &["check", "--fix", "--quiet"]);
+}
+
+#[test]
+fn a_baseline_and_a_graph_are_written_completely_or_not_at_all() {
+    if !tools::can_run_slow("a_baseline_and_a_graph_are_written_completely_or_not_at_all") {
+        return;
+    }
+    let workspace = two_stacks();
+    for _ in ["new", "existing"] {
+        assert_loses_nothing(&workspace, &["check", "--write-baseline", "output"]);
+        assert_loses_nothing(
+            &workspace,
+            &["graph", "--format", "dot", "--output", "output"],
+        );
+        workspace.write("output", "old");
+    }
+}

@@ -1,0 +1,170 @@
+//! `check` in a repository with many findings: one report for each object, and baselines.
+
+use gantrycd_support::example::Example;
+use gantrycd_support::states::bucket;
+use serde_json::Value;
+
+use super::{json, run};
+
+const BLOCK: &str = "resource \"aws_s3_bucket\" \"b\" {}\n";
+
+/// Adds the stacks `NAME00`, `NAME01`, …, which all manage the bucket `NAME`.
+fn add_stacks(example: &Example, name: &str, count: usize) {
+    let state = bucket(&format!("arn:aws:s3:::{name}"), 1).to_string();
+    for number in 0..count {
+        example.write(&format!("{name}{number:02}/main.tf"), BLOCK);
+        example.write(&format!("{name}{number:02}/terraform.tfstate"), &state);
+    }
+}
+
+fn workspace(buckets: &[(&str, usize)]) -> Example {
+    let example = Example::empty();
+    example.write("gantrycd.hcl", "checks { data-loss = \"off\" }\n");
+    for (name, count) in buckets {
+        add_stacks(&example, name, *count);
+    }
+    example
+}
+
+#[test]
+fn text_has_one_report_for_an_object() {
+    let example = workspace(&[("logs", 2)]);
+    let out = run(example.root(), &["check"]).out;
+    let (report, summary) = out.split_once("\n\n").unwrap();
+    assert_eq!(
+        report,
+        r#"error[duplicate-identity]: logs01 also manages this bucket
+ --> logs00/main.tf:1:1
+  |
+1 | resource "aws_s3_bucket" "b" {}
+  | ^^^^^^^^^^^^^^^^^^^^^^^^^^^^
+  |
+ --> logs01/main.tf:1:1
+  |
+1 | resource "aws_s3_bucket" "b" {}
+  | ---------------------------- aws_s3_bucket.b of logs01 manages the same object
+  = note: the shared id is arn:aws:s3:::logs (aws_s3_bucket, no realm)
+  = note: each apply in one stack overwrites the changes of the other
+  = help: replace one block by a `removed` block with `lifecycle { destroy = false }`, because a plain deletion would destroy the object"#
+    );
+    assert!(
+        summary.starts_with("1 error, 0 warnings, 0 notes in 2 stacks"),
+        "{summary}"
+    );
+}
+
+#[test]
+fn text_shows_ten_locations_and_counts_the_others() {
+    for (stacks, path, omitted) in [
+        (10, ".", None),
+        (27, ".", Some("and 17 more")),
+        (27, "logs26", Some("and 17 more")),
+    ] {
+        let out = run(workspace(&[("logs", stacks)]).root(), &["check", path]).out;
+        assert_eq!(out.matches("error[").count(), 1, "{out}");
+        assert_eq!(out.matches("--> ").count(), 10, "{out}");
+        assert_eq!(
+            out.lines()
+                .map(|it| it.trim_start_matches([' ', '=']))
+                .find(|it| it.starts_with("and ")),
+            omitted
+        );
+    }
+}
+
+#[test]
+fn text_names_the_stacks_that_share_a_block() {
+    let example = workspace(&[("logs", 1)]);
+    let state = example.read("logs00/terraform.tfstate");
+    example.write("logs00/terraform.tfstate.d/blue/terraform.tfstate", state);
+    let out = run(example.root(), &["check"]).out;
+    assert!(
+        out.contains("= note: in the stacks logs00, logs00@blue\n"),
+        "{out}"
+    );
+}
+
+#[test]
+fn annotations_start_with_one_for_each_object() {
+    let example = workspace(&[("a", 3), ("b", 2)]);
+    let out = run(example.root(), &["check", "--format", "github"]).out;
+    let stacks: Vec<_> = out
+        .lines()
+        .filter_map(|line| line.split(['=', '/']).nth(1))
+        .collect();
+    assert_eq!(stacks, ["a00", "b00", "a01", "a02", "b01"]);
+}
+
+#[test]
+fn documents_have_all_locations_and_count_objects() {
+    let example = workspace(&[("a", 27), ("b", 2)]);
+    let report = |format| json(&run(example.root(), &["check", "--format", format]));
+    let length = |list: &Value| list.as_array().unwrap().len();
+    let (json, sarif) = (report("json"), report("sarif"));
+    assert_eq!(json["summary"]["errors"], 2);
+    assert_eq!(length(&json["findings"]), 29);
+    assert_eq!(length(&json["findings"][0]["related"]), 20);
+    assert_eq!(
+        length(&sarif["runs"][0]["results"][0]["relatedLocations"]),
+        20
+    );
+}
+
+#[test]
+fn a_baseline_hides_known_findings_only() {
+    let example = workspace(&[("logs", 2)]);
+    let written = run(example.root(), &["check", "--write-baseline", "known.json"]);
+    assert_eq!(
+        (written.code, &*written.err),
+        (Some(0), "wrote 1 problem to known.json\n")
+    );
+    let sarif = json(&run(example.root(), &["check", "--format", "sarif"]));
+    let fingerprint = &sarif["runs"][0]["results"][0]["partialFingerprints"]["gantrycdFinding/v1"];
+    assert!(
+        example
+            .read("known.json")
+            .contains(fingerprint.as_str().unwrap())
+    );
+    let check = || {
+        let done = run(
+            example.root(),
+            &["check", "--baseline", "known.json", "--format", "json"],
+        );
+        let report = json(&done);
+        let findings = report["findings"].as_array().unwrap().iter();
+        (
+            done.code,
+            findings
+                .map(|finding| finding["stack"].clone())
+                .collect::<Vec<_>>(),
+        )
+    };
+    example.write("logs00/main.tf", format!("# moves the block\n\n{BLOCK}"));
+    assert_eq!(check(), (Some(0), vec![]));
+    add_stacks(&example, "logs", 3);
+    assert_eq!(check(), (Some(1), vec!["logs02".into()]));
+    run(example.root(), &["check", "--write-baseline", "known.json"]);
+    assert_eq!(check(), (Some(0), vec![]));
+}
+
+#[test]
+fn a_baseline_that_cannot_be_used_is_an_error() {
+    let example = workspace(&[("logs", 2)]);
+    example.write("cut.json", r#"{"version": 1, "fingerprints": ["#);
+    example.write("newer.json", r#"{"version": 3, "fingerprints": []}"#);
+    for (option, file, verb) in [
+        ("--baseline", "missing.json", "read"),
+        ("--baseline", "cut.json", "read"),
+        ("--baseline", "newer.json", "read"),
+        ("--write-baseline", "missing/known.json", "write"),
+    ] {
+        let done = run(example.root(), &["check", option, file]);
+        assert_eq!((done.code, &*done.out), (Some(2), ""));
+        assert!(
+            done.err
+                .contains(&format!("cannot {verb} the baseline {file}: ")),
+            "{}",
+            done.err
+        );
+    }
+}

@@ -1,0 +1,613 @@
+//! The command line: output, error messages and exit codes.
+
+mod affected;
+mod cache;
+mod cases;
+mod cause_sites;
+mod conflicts;
+mod coverage;
+mod explain;
+mod finish_move;
+mod fix;
+mod flags;
+mod formats;
+mod gaps;
+mod graph;
+mod growth;
+mod habits;
+mod harm;
+mod hosts;
+pub(crate) mod incidents;
+mod init;
+mod inputs;
+#[cfg(target_os = "linux")]
+mod interrupted_writes;
+mod limits;
+mod links;
+mod many_findings;
+mod mentions;
+mod names;
+mod next_steps;
+mod order;
+mod outside_files;
+mod overlaps;
+mod plans;
+mod provider_files;
+mod providers;
+mod pull_request_formats;
+mod recommendation;
+#[cfg(target_os = "linux")]
+mod refused_threads;
+mod released;
+mod released_stores;
+mod remote_state;
+mod repositories;
+mod repository;
+mod repository_kinds;
+mod scopes;
+#[cfg(target_os = "linux")]
+mod security;
+mod shown_uses;
+mod since;
+mod split_states;
+mod terragrunt;
+mod values;
+mod wrong_states;
+
+use std::path::Path;
+use std::process::{Command, Output, Stdio};
+
+use gantrycd_support::example::Example;
+use serde_json::{Value, json};
+
+/// The result of a run.
+#[derive(Debug)]
+pub(crate) struct Run {
+    code: Option<i32>,
+    pub(crate) out: String,
+    err: String,
+}
+
+fn binary(directory: &Path, arguments: &[&str]) -> Command {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
+    command.current_dir(directory).args(arguments);
+    command.stdin(Stdio::null());
+    command.env("GANTRYCD_LS_NO_CACHE", "1");
+    // With a missing profile, `refresh` sends no request to S3, whatever login the user has.
+    command
+        .env("AWS_PROFILE", "gantrycd-ls-has-no-login")
+        .env("AWS_EC2_METADATA_DISABLED", "true");
+    command
+}
+
+pub(crate) fn run(directory: &Path, arguments: &[&str]) -> Run {
+    let Output {
+        status,
+        stdout,
+        stderr,
+    } = binary(directory, arguments).output().unwrap();
+    let run = Run {
+        code: status.code(),
+        out: String::from_utf8(stdout).unwrap(),
+        err: String::from_utf8(stderr).unwrap(),
+    };
+    for stream in [&run.out, &run.err] {
+        assert!(!stream.contains("not-a-real-secret"), "a secret of a state");
+        assert!(!stream.contains("panicked"), "{stream}");
+    }
+    run
+}
+
+pub(crate) fn json(run: &Run) -> Value {
+    serde_json::from_str(&run.out).unwrap_or_else(|why| panic!("{why}: {run:?}"))
+}
+
+fn run_in_repository(arguments: &[&str]) -> Run {
+    run(Path::new(env!("CARGO_MANIFEST_DIR")), arguments)
+}
+
+// ------------------------------------------------------------------------------------------------
+// The example
+
+/// After an intended change, `GANTRYCD_REGENERATE=1 cargo test --test quick cli::` updates the file.
+#[test]
+fn check_prints_findings_with_their_source() {
+    let checked = run_in_repository(&["check", "tests/example"]);
+    assert_eq!((checked.code, checked.err.as_str()), (Some(1), ""));
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/example.check.txt");
+    if std::env::var_os("GANTRYCD_REGENERATE").is_some() {
+        std::fs::write(&path, &checked.out).unwrap();
+    }
+    let expected = std::fs::read_to_string(path).unwrap();
+    assert_eq!(checked.out, expected);
+}
+
+#[test]
+fn check_prints_findings_as_json() {
+    let checked = run_in_repository(&["check", "tests/example", "--format", "json"]);
+    assert_eq!((checked.code, checked.err.as_str()), (Some(1), ""));
+    let mut report = json(&checked);
+    assert_eq!(report["version"], 1);
+    let coverage = report["summary"]["coverage"].take();
+    assert_eq!([&coverage["compared"], &coverage["total"]], [45, 50]);
+    let summary = json!({
+        "stacks": 8, "files": 43, "rows": 63, "errors": 3, "warnings": 0,
+        "stacks_without_state": 0, "stacks_with_older_inventory": 0, "rows_not_compared": 4,
+        "omitted_fixes": 0,
+        "units_not_predicted": 0, "unread_stack_files": 0, "stacks_never_applied": 0, "coverage": null,
+        "index": { "state": "off", "answered_at": null },
+    });
+    assert_eq!(report["summary"], summary);
+    let findings = report["findings"].as_array().unwrap();
+    assert_eq!(
+        formatted_findings(&checked),
+        [
+            "error duplicate-identity emulators/alice/main.tf 5:0-5:30",
+            "information declaration-does-not-reach emulators/alice/workers.tf 6:0-6:42",
+            "error duplicate-identity emulators/bob/main.tf 5:0-5:30",
+            "error malformed-realm emulators/bob/providers.tf 21:44-21:58",
+            "error duplicate-identity live/account/storage.tf 1:0-1:34",
+            "error duplicate-identity live/legacy/main.tf 3:0-3:43",
+        ]
+    );
+    let uploads = &findings[4];
+    assert_eq!(uploads["stack"], "live/account");
+    assert_eq!(uploads["address"], "aws_s3_bucket.uploads");
+    assert_eq!(uploads["related"][0]["path"], "live/legacy/main.tf");
+    let title = "Read it here, manage it in live/legacy";
+    assert_eq!(uploads["fixes"][0]["title"], title);
+    let fix = &uploads["fixes"][1];
+    assert_eq!(fix["title"], "Ignore aws_s3_bucket.uploads with a comment");
+    let edit = &fix["edits"][0];
+    assert_eq!(edit["path"], "live/account/storage.tf");
+    // the new comment goes above the existing one
+    assert_eq!(edit["range"]["start"], json!({ "line": 0, "character": 0 }));
+    assert_eq!(edit["range"]["end"], edit["range"]["start"]);
+    let comment = "# gantrycd:resource-identity: ignore=true\n";
+    assert_eq!(edit["new_text"], comment);
+}
+
+/// The findings that `check --format json` printed.
+fn formatted_findings(checked: &Run) -> Vec<String> {
+    let report = json(checked);
+    let findings = report["findings"].as_array().unwrap().iter();
+    findings.map(format_finding).collect()
+}
+
+fn format_finding(finding: &Value) -> String {
+    let word = |key: &str| finding[key].as_str().unwrap().to_owned();
+    let at = |end: &str| {
+        let at = &finding["range"][end];
+        format!("{}:{}", at["line"], at["character"])
+    };
+    let (severity, code, path) = (word("severity"), word("code"), word("path"));
+    format!("{severity} {code} {path} {}-{}", at("start"), at("end"))
+}
+
+#[test]
+fn export_contains_identities_duplicates_and_dependencies() {
+    let exported = run_in_repository(&["export", "tests/example", "--format", "json"]);
+    assert_eq!((exported.code, exported.err.as_str()), (Some(0), ""));
+    let export = json(&exported);
+    assert_eq!(export["version"], 1);
+    let stacks = export["stacks"].as_array().unwrap();
+    let names: Vec<_> = stacks
+        .iter()
+        .map(|it| it["name"].as_str().unwrap())
+        .collect();
+    assert_eq!(
+        names,
+        [
+            "emulators/alice",
+            "emulators/bob",
+            "live/account",
+            "live/legacy",
+            "live/orders",
+            "live/web",
+            "other-clouds/azure",
+            "other-clouds/google",
+        ]
+    );
+    let row = |stack: usize, address: &str| {
+        let rows = stacks[stack]["resources"].as_array().unwrap();
+        let row = rows.iter().find(|it| it["address"] == address);
+        row.unwrap_or_else(|| panic!("{address} is not exported"))
+    };
+    let id = "arn:aws:acm:eu-west-1:111122223333:certificate/06298432-e806-4b29-a222-3bcc23aa9504";
+    let certificate = row(2, "aws_acm_certificate.wildcard");
+    assert_eq!(certificate["cloud_identity_id"], id);
+    assert_eq!(certificate["cloud_identity_realm"], json!(null));
+    assert_eq!(certificate["source"]["path"], "live/account/dns.tf");
+    let reader = row(5, "data.aws_acm_certificate.wildcard");
+    assert_eq!(reader["cloud_identity_id"], json!(null));
+    assert_eq!(reader["no_identity"]["reason"], "data-source");
+    assert_eq!(reader["looks_up"]["cloud_identity_id"], id);
+    let queue = row(0, "aws_sqs_queue.orders");
+    assert_eq!(queue["cloud_identity_realm"], "localstack-alice");
+    let queue = row(1, "aws_sqs_queue.orders");
+    assert_eq!(queue["no_identity"]["reason"], "malformed-realm");
+    let ignored = row(3, "aws_cloudwatch_log_group.audit");
+    assert_eq!(ignored["no_identity"]["reason"], "opted-out-by-comment");
+
+    let ids = |of: &str| {
+        let of = export[of].as_array().unwrap();
+        let ids = of
+            .iter()
+            .map(|it| it["cloud_identity_id"].as_str().unwrap());
+        ids.map(str::to_owned).collect::<Vec<_>>()
+    };
+    let duplicates = [
+        "arn:aws:kms:eu-west-1:000000000000:alias/app",
+        "arn:aws:s3:::example-shop-uploads-eu-west-1",
+    ];
+    assert_eq!(ids("duplicates"), duplicates);
+    let dependency = json!({
+        "kind": "inferred",
+        "reader": { "stack": "live/web", "address": "data.aws_acm_certificate.wildcard" },
+        "owner": { "stack": "live/account", "address": "aws_acm_certificate.wildcard" },
+        "cloud_identity_id": id,
+        "cloud_identity_realm": null,
+        "type": "aws_acm_certificate",
+    });
+    let dependencies = export["dependencies"].as_array().unwrap();
+    assert!(dependencies.contains(&dependency));
+    assert_eq!(
+        dependencies.len(),
+        4,
+        "certificate, zone, role; security group"
+    );
+
+    let again = run_in_repository(&["export", "tests/example", "--format", "json"]);
+    assert_eq!(
+        again.out, exported.out,
+        "the same input gives the same bytes"
+    );
+}
+
+#[test]
+fn export_is_readable_text_by_default() {
+    let exported = run_in_repository(&["export", "tests/example"]);
+    assert_eq!((exported.code, exported.err.as_str()), (Some(0), ""));
+    for format_finding in [
+        "live/legacy",
+        "  aws_s3_bucket.customer_uploads  arn:aws:s3:::example-shop-uploads-eu-west-1",
+        "  aws_cloudwatch_log_group.audit  no identity: an ignore comment opts this resource out",
+        "  aws_sqs_queue.orders  arn:aws:sqs:eu-west-1:000000000000:orders in realm localstack-alice",
+        "duplicate arn:aws:s3:::example-shop-uploads-eu-west-1: aws_s3_bucket.uploads of \
+         live/account, aws_s3_bucket.customer_uploads of live/legacy",
+        "data.aws_acm_certificate.wildcard of live/web reads aws_acm_certificate.wildcard of \
+         live/account",
+    ] {
+        assert!(
+            exported.out.lines().any(|it| it == format_finding),
+            "{format_finding}\n{}",
+            exported.out
+        );
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn directory_names_cannot_send_escape_codes_to_the_terminal() {
+    let example = Example::empty();
+    let state = Example::copy().read("live/orders/terraform.tfstate");
+    example.write("x\u{1b}[31m\n/terraform.tfstate", state);
+    let exported = run(example.root(), &["export"]);
+    assert!(!exported.out.contains('\u{1b}'), "{}", exported.out);
+    let mut lines = exported.out.lines();
+    assert!(lines.any(|it| it == r"x\u{1b}[31m\n"), "{}", exported.out);
+}
+
+#[test]
+fn secrets_of_states_are_never_printed() {
+    // every run in these tests is searched for the secret
+    let state = Example::copy().read("live/orders/terraform.tfstate");
+    assert!(state.contains("not-a-real-secret"));
+    for format in ["text", "json"] {
+        for command in ["check", "export"] {
+            run_in_repository(&[command, "tests/example", "--format", format]);
+        }
+    }
+}
+
+#[test]
+fn check_can_be_limited_to_a_path() {
+    let example = Example::copy();
+    let codes =
+        |path| formatted_findings(&run(example.root(), &["check", path, "--format", "json"]));
+    // without a marked root above it, the path is the whole workspace
+    let bob = "error malformed-realm providers.tf 21:44-21:58";
+    assert_eq!(codes("emulators/bob"), [bob]);
+    assert_eq!(codes("emulators/bob/providers.tf"), [bob]);
+    assert_eq!(codes("emulators/bob/main.tf"), [""; 0]);
+
+    // with a marked root, the whole workspace is read
+    example.write("gantrycd.hcl", "");
+    let checked = run(example.root(), &["check", "live/legacy/main.tf"]);
+    assert_eq!((checked.code, checked.err.as_str()), (Some(1), ""));
+    assert!(
+        checked.out.starts_with("error[duplicate-identity]"),
+        "{}",
+        checked.out
+    );
+    assert!(
+        checked
+            .out
+            .contains("1 error, 0 warnings, 0 notes in 8 stacks"),
+        "{}",
+        checked.out
+    );
+    let checked = run(&example.path("live/orders"), &["check"]);
+    assert_eq!((checked.code, checked.err.as_str()), (Some(0), ""));
+}
+
+#[test]
+fn gantrycd_hcl_sets_severities() {
+    let example = Example::copy();
+    let check = |settings: &str| {
+        example.write("gantrycd.hcl", settings);
+        let checked = run(example.root(), &["check", "--format", "json"]);
+        assert_eq!(checked.err, "");
+        let report = json(&checked);
+        let findings = report["findings"].as_array().unwrap().iter();
+        let severities = findings.map(|it| format!("{} {}", it["severity"], it["code"]));
+        let mut severities: Vec<_> = severities.map(|it| it.replace('"', "")).collect();
+        severities.dedup();
+        (checked.code, severities.join(", "))
+    };
+    let (code, text) = check(
+        "checks {\n  duplicate-identity = \"hint\"\n  malformed-realm = \"information\"\n  \
+         declaration-does-not-reach = \"off\"\n}\n",
+    );
+    let expected = "hint duplicate-identity, information malformed-realm, hint duplicate-identity";
+    assert_eq!((code, text.as_str()), (Some(0), expected));
+    let (code, text) = check(
+        "checks {\n  duplicate-identity = { exclude = [\"live/**\", \"emulators/**\"] }\n  \
+         malformed-realm = \"off\"\n}\n",
+    );
+    let expected = "information declaration-does-not-reach";
+    assert_eq!((code, text.as_str()), (Some(0), expected));
+    let (code, text) = check(
+        "checks {\n  duplicate-identity = \"off\"\n  malformed-realm = \"off\"\n  \
+         declaration-does-not-reach = \"warning\"\n}\n",
+    );
+    let expected = "warning declaration-does-not-reach";
+    assert_eq!((code, text.as_str()), (Some(1), expected));
+    let (code, text) = check(
+        "checks {\n  duplicate-identity = \"off\"\n  malformed-realm = \"off\"\n  \
+         declaration-reaches = \"off\"\n}\n",
+    );
+    let expected = "information declaration-does-not-reach, error workspace-file";
+    assert_eq!((code, text.as_str()), (Some(1), expected));
+}
+
+// ------------------------------------------------------------------------------------------------
+// Bad input
+
+/// Checks that both commands fail with this message.
+fn expect_error(example: &Example, path: &str, format_finding: &str) {
+    for command in ["check", "export"] {
+        for format in ["text", "json"] {
+            let done = run(example.root(), &[command, path, "--format", format]);
+            assert_eq!(done.code, Some(2), "{done:?}");
+            assert_eq!((done.out.as_str(), done.err.as_str()), ("", format_finding));
+        }
+    }
+}
+
+#[test]
+fn a_missing_path_is_an_error() {
+    let format_finding = "error: no/such/place: No such file or directory (os error 2)\n";
+    expect_error(&Example::copy(), "no/such/place", format_finding);
+}
+
+#[test]
+fn a_directory_without_configuration_is_an_error() {
+    let example = Example::empty();
+    example.write("docs/README.md", "# Nothing to see here\n");
+    example.write("docs/a.tftest.hcl", "run \"a\" {}\n");
+    example.write("docs/b.tftest.hcl", b"\xff\0");
+    let format_finding = "error: docs: no configuration and no state found\n";
+    expect_error(&example, "docs", format_finding);
+    let format_finding = "error: docs/README.md: no configuration and no state found\n";
+    expect_error(&example, "docs/README.md", format_finding);
+}
+
+#[test]
+fn a_directory_with_only_an_empty_state_is_an_error() {
+    let example = Example::empty();
+    example.write("zero/terraform.tfstate", "");
+    example.write("directory/terraform.tfstate/README.md", "");
+    for path in ["zero", "directory", "zero/terraform.tfstate"] {
+        let format_finding = format!("error: {path}: no configuration and no state found\n");
+        expect_error(&example, path, &format_finding);
+    }
+}
+
+#[test]
+fn a_directory_with_only_utf_16_is_an_error() {
+    let example = Example::empty();
+    let utf16 = "resource \"a\" \"b\" {}\n".encode_utf16();
+    let utf16: Vec<_> = utf16.flat_map(u16::to_le_bytes).collect();
+    example.write("a/main.tf", &utf16);
+    let format_finding = "warning: main.tf: the file is UTF-16; save it as UTF-8\n\
+                error: a: no file can be read\n";
+    expect_error(&example, "a", format_finding);
+}
+
+/// Checks a changed copy of the example. Returns the exit code, the warnings, and the findings that
+/// are new or missing.
+fn differences(example: &Example) -> (Option<i32>, String, Vec<String>) {
+    let before = formatted_findings(&run_in_repository(&[
+        "check",
+        "tests/example",
+        "--format",
+        "json",
+    ]));
+    let checked = run(example.root(), &["check", "--format", "json"]);
+    let after = formatted_findings(&checked);
+    let lost = before.iter().filter(|it| !after.contains(it));
+    let new = after.iter().filter(|it| !before.contains(it));
+    let lost = lost.map(|it| format!("- {it}"));
+    let new = new.map(|it| format!("+ {it}"));
+    (checked.code, checked.err, lost.chain(new).collect())
+}
+
+#[test]
+fn a_truncated_state_affects_only_its_own_stack() {
+    let example = Example::copy();
+    let path = "live/legacy/terraform.tfstate";
+    let state = example.read(path);
+    example.write(path, &state[..state.len() / 2]);
+    let (code, err, differences) = differences(&example);
+    assert_eq!((code, err.as_str()), (Some(1), ""));
+    assert_eq!(
+        differences,
+        [
+            "- error duplicate-identity live/account/storage.tf 1:0-1:34",
+            "- error duplicate-identity live/legacy/main.tf 3:0-3:43",
+            "+ warning unreadable-state live/legacy/alerts.tf 0:0-0:35",
+        ]
+    );
+    let checked = run(example.root(), &["check"]);
+    let text = "warning[unreadable-state]: The state live/legacy/terraform.tfstate of live/legacy \
+                cannot be read\n";
+    assert!(
+        checked
+            .out
+            .contains("^ truncated: the file ends before its JSON does")
+    );
+    assert!(checked.out.contains(text), "{}", checked.out);
+
+    let exported = run(example.root(), &["export", "--format", "json"]);
+    let text = "warning: live/legacy/terraform.tfstate: truncated: the file ends before its JSON \
+                does\n";
+    assert_eq!((exported.code, exported.err.as_str()), (Some(0), text));
+    assert_eq!(json(&exported)["stacks"].as_array().unwrap().len(), 8);
+}
+
+#[test]
+fn a_truncated_state_without_configuration_is_reported() {
+    let example = Example::empty();
+    example.write("a/terraform.tfstate", "{ \"version\": 4,");
+    let checked = run(example.root(), &["check", "a"]);
+    assert_eq!((checked.code, checked.err.as_str()), (Some(1), ""));
+    assert!(
+        checked.out.starts_with("warning[unreadable-state]"),
+        "{}",
+        checked.out
+    );
+    assert!(
+        checked.out.contains("--> terraform.tfstate\n"),
+        "{}",
+        checked.out
+    );
+}
+
+#[test]
+fn an_empty_state_is_ignored() {
+    for zero in [true, false] {
+        let example = Example::copy();
+        let path = "live/legacy/terraform.tfstate";
+        if zero {
+            example.write(path, "")
+        } else {
+            example.remove(path);
+            example.write("live/legacy/terraform.tfstate/README.md", "");
+        }
+        let (code, err, differences) = differences(&example);
+        assert_eq!((code, err.as_str()), (Some(1), ""));
+        assert_eq!(
+            differences,
+            [
+                "- error duplicate-identity live/account/storage.tf 1:0-1:34",
+                "- error duplicate-identity live/legacy/main.tf 3:0-3:43",
+            ]
+        );
+    }
+}
+
+#[test]
+fn a_file_that_is_not_utf_8_does_not_affect_others() {
+    let example = Example::copy();
+    let path = "live/account/storage.tf";
+    let text = example.read(path);
+    let utf16: Vec<_> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    example.write(path, [&b"\xff\xfe"[..], &utf16].concat());
+    let (code, err, lost) = differences(&example);
+    assert_eq!(code, Some(1));
+    let format_finding = "warning: live/account/storage.tf: the file is UTF-16; save it as UTF-8\n";
+    assert_eq!(err, format_finding);
+    // the other file with the duplicate still has its finding
+    assert_eq!(
+        lost,
+        [
+            "- error duplicate-identity live/account/storage.tf 1:0-1:34",
+            "+ warning unreadable-file live/account/storage.tf 0:0-0:0",
+        ]
+    );
+
+    // one invalid byte does not hide the rest of a file
+    let example = Example::copy();
+    example.write(path, [text.as_bytes(), b"# caf\xe9\n"].concat());
+    let (code, err, lost) = differences(&example);
+    let format_finding = "warning: live/account/storage.tf: line 45 has a byte that is not UTF-8; the rest of \
+                the file was read\n";
+    assert_eq!((code, err.as_str()), (Some(1), format_finding));
+    assert_eq!(lost, [""; 0]);
+}
+
+#[test]
+fn a_closed_pipe_is_no_error() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    for (arguments, code) in [
+        (["check", "tests/example", "--format=text"], 1),
+        (["check", "tests/example", "--format=json"], 1),
+        (["export", "tests/example", "--format=text"], 0),
+        (["export", "tests/example", "--format=json"], 0),
+    ] {
+        let (reader, writer) = std::io::pipe().unwrap();
+        drop(reader);
+        let mut command = binary(root, &arguments);
+        let done = command.stdout(writer).stderr(Stdio::piped()).spawn();
+        let done = done.unwrap().wait_with_output().unwrap();
+        assert_eq!(done.status.code(), Some(code));
+        assert_eq!(String::from_utf8_lossy(&done.stderr), "");
+    }
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn a_full_disk_is_an_error() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let full = std::fs::File::options().write(true).open("/dev/full");
+    let mut check = binary(root, &["check", "tests/example"]);
+    let done = check.stdout(full.unwrap()).stderr(Stdio::piped());
+    let done = done.spawn().unwrap().wait_with_output().unwrap();
+    assert_eq!(done.status.code(), Some(2));
+    let format_finding = "error: No space left on device (os error 28)\n";
+    assert_eq!(String::from_utf8_lossy(&done.stderr), format_finding);
+}
+
+#[test]
+fn invalid_arguments_are_errors() {
+    for arguments in [
+        &["chekc"][..],
+        &["check", "--format", "xml"],
+        &["check", "a", "b"],
+    ] {
+        let done = run_in_repository(arguments);
+        assert_eq!((done.code, done.out.as_str()), (Some(2), ""));
+        assert!(done.err.starts_with("error: "), "{}", done.err);
+    }
+    let version = run_in_repository(&["--version"]);
+    let expected = concat!("gantrycd-ls ", env!("CARGO_PKG_VERSION"), "\n");
+    assert_eq!((version.code, version.out.as_str()), (Some(0), expected));
+    let help = run_in_repository(&["--help"]);
+    assert_eq!(help.code, Some(0));
+    assert!(
+        help.out.contains("check") && help.out.contains("export"),
+        "{}",
+        help.out
+    );
+}

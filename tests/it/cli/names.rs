@@ -1,0 +1,427 @@
+//! Awkward names stay text in the output of every command, and in the editor.
+#![cfg(unix)]
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use gantrycd_base::text::escape_control_characters;
+use gantrycd_language::syntax::string_literal;
+use gantrycd_support::client::{Client, range};
+use gantrycd_support::example::Example;
+use gantrycd_support::names::{AWKWARD_NAMES, assert_names_stay_text, assert_no_commands};
+use gantrycd_support::tools::{can_run_slow, full_or};
+use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+use pulldown_cmark::{Event, Options, Parser, Tag};
+use serde_json::{Value, json};
+
+use crate::cli::{binary, run};
+
+/// `NAME` stands for a string with the name, `STATE` for the path of the owner's state.
+const OWNER: &str = r#"
+terraform {
+  backend "local" {}
+}
+provider "aws" {
+  default_tags { tags = { "gantrycd:resource-identity-realm" = "live" } }
+}
+provider "aws" {
+  alias = "malformed"
+  default_tags { tags = { "gantrycd:resource-identity" = NAME, "gantrycd:resource-identity-realm" = NAME } }
+}
+locals { tags = { "gantrycd:resource-identity" = NAME } }
+resource "aws_sqs_queue" "kept" { tags = local.tags }
+resource "aws_sqs_queue" "many" {
+  for_each = toset([NAME, "b"])
+  tags     = { "gantrycd:resource-identity" = each.key, "gantrycd:resource-identity-realm" = NAME }
+}
+resource "aws_route" "untaggable" { tags = { "gantrycd:resource-identity" = NAME } }
+# gantrycd:resource-identity: ignore=NAME
+resource "aws_vpc" "new" { provider = aws.malformed }
+# gantrycd:resource-identity: ignore=true
+resource "aws_vpc" NAME {}
+output "described" {
+  value       = 1
+  description = NAME
+}
+"#;
+
+const READER: &str = r#"
+terraform {
+  backend "s3" {}
+}
+data "terraform_remote_state" "owner" {
+  backend = "local"
+  config  = { path = STATE }
+}
+locals {
+  deleted   = data.terraform_remote_state.owner.outputs[NAME]
+  described = data.terraform_remote_state.owner.outputs.described
+}
+resource "aws_sqs_queue" "kept" {
+  tags = { "gantrycd:resource-identity" = NAME, "gantrycd:resource-identity-realm" = "live" }
+}
+resource "aws_sqs_queue" "gone" {
+  tags = { "gantrycd:resource-identity" = NAME, "gantrycd:resource-identity-realm" = "old" }
+}
+"#;
+
+const WORKFLOW: &str = r#"
+jobs:
+  deploy:
+    environment: NAME
+    env: { TF_VAR_realm: "${{ vars.REALM }}" }
+"#;
+
+/// The owner has no block for `gone`, so its next apply destroys an object of the reader.
+fn state(name: &str) -> String {
+    let queue = |label: &str, realm: &str, key: Value| {
+        let tags = json!({ "gantrycd:resource-identity": name, "gantrycd:resource-identity-realm": realm });
+        json!({
+            "mode": "managed", "type": "aws_sqs_queue", "name": label,
+            "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+            "instances": [{ "index_key": key, "attributes": { "tags": tags, "tags_all": tags } }],
+        })
+    };
+    let resources = [
+        queue("kept", "live", Value::Null),
+        queue("gone", "old", Value::Null),
+        queue("many", name, name.into()),
+        queue("many", name, "b".into()),
+        queue(name, "other", Value::Null),
+    ];
+    let outputs = json!({ name: { "value": 1 }, "described": { "value": 1 } });
+    json!({ "version": 4, "serial": 1, "lineage": name, "outputs": outputs, "resources": resources })
+        .to_string()
+}
+
+/// Three stacks for each name: `NAME`, `NAME-reader` and `NAME-unreadable`. Also returns the files
+/// that an editor can open.
+fn workspace() -> (Example, Vec<String>) {
+    let example = Example::empty();
+    example.write(".git/HEAD", "");
+    let mut files = Vec::new();
+    let mut write = |path: String, text: String| {
+        example.write(&path, &text);
+        files.push(path);
+    };
+    for name in AWKWARD_NAMES {
+        let owner_state = string_literal(&format!("../{name}/terraform.tfstate"));
+        let fill = |text: &str| {
+            let text = text.replace("NAME", &string_literal(name));
+            text.replace("STATE", &owner_state)
+        };
+        write(format!("{name}/main.tf"), fill(OWNER));
+        write(format!("{name}-reader/main.tf"), fill(READER));
+        write(format!(".github/workflows/{name}.yml"), fill(WORKFLOW));
+        example.write(&format!("{name}/terraform.tfstate"), state(name));
+        example.write(&format!("{name}-reader/terraform.tfstate"), state(name));
+        example.write(&format!("{name}-unreadable/terraform.tfstate"), "{");
+        // `check` quotes the lines of a syntax error
+        example.write(&format!("{name}-unreadable/main.tf"), format!("a = {name}"));
+    }
+    let names = Vec::from_iter(AWKWARD_NAMES.iter().map(|name| string_literal(name)));
+    let (name, names) = (&names[1], names.join(", "));
+    let globs = format!("[{name}, \"a`[Z](e.example)\"]");
+    write(
+        "gantrycd.hcl".into(),
+        format!("checks {{\n  bare-null = {{ exclude = {globs} }}\n}}\nexclude = [[{names}]]\n"),
+    );
+    write(
+        ".github/settings.hcl".into(),
+        format!("variables = [{{ name = \"REALM\", value = {name} }}, {names}]\n"),
+    );
+    (example, files)
+}
+
+/// Both streams of a command that finds no program to run.
+fn output(example: &Example, arguments: &[&str]) -> String {
+    let mut command = binary(example.root(), arguments);
+    let output = command.env("PATH", example.path("none")).output().unwrap();
+    assert_ne!(output.status.code(), Some(101), "{output:?}");
+    String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
+}
+
+#[test]
+fn names_stay_text_in_the_output_of_every_command() {
+    if !can_run_slow("names_stay_text_in_the_output_of_every_command") {
+        return;
+    }
+    let (example, files) = workspace();
+    let mut commands: Vec<Vec<&str>> = [
+        "check",
+        "check --require-states --quiet",
+        "check --format json",
+        "check --format sarif",
+        "check --format concise",
+        "check --format gitlab",
+        "check --format markdown",
+        "init --dry-run",
+        "status",
+        "status --format json",
+        "export",
+        "export --format json",
+        "explain aws_sqs_queue.kept",
+        "explain aws_sqs_queue.many",
+        "explain aws_sqs_queue.many --format json",
+        "refresh --all",
+        "graph --format dot",
+        "graph --format mermaid",
+        "graph --format svg",
+        "graph --format html",
+        "graph --format json",
+        "github plan",
+    ]
+    .map(|command| command.split(' ').collect())
+    .into();
+    commands.push(Vec::from_iter(
+        ["affected"].into_iter().chain(files.iter().map(|it| &**it)),
+    ));
+    // errors that quote an argument
+    let all = AWKWARD_NAMES.concat();
+    let (plan, glob) = (format!("{all}=none.json"), format!("{all}["));
+    commands.extend([
+        vec!["check", &all],
+        vec!["check", "--baseline", &all],
+        vec!["check", "--plan", &plan],
+        vec!["explain", &all],
+        vec!["refresh", &all],
+        vec!["import-state", &all, "none.json"],
+        vec!["graph", "--format", "dot", "--stack", &glob],
+        vec!["graph", "--format", "dot", "--realm", &all],
+        vec!["check", "--fix"],
+    ]);
+    for arguments in commands {
+        println!("{arguments:?}");
+        let output = output(&example, &arguments);
+        assert!(output.contains("BREAK"), "no name in: {output}");
+        assert_names_stay_text(&output);
+    }
+}
+
+#[test]
+fn reports_for_pipelines_have_only_our_own_commands() {
+    let (example, _) = workspace();
+    let junit = output(&example, &["check", "--format", "junit"]);
+    assert!(junit.contains("##&#91;error]"), "{junit}");
+    assert_no_commands(&junit);
+    let annotations = run(example.root(), &["check", "--format", "github"]).out;
+    assert!(annotations.contains("BREAK"), "{annotations}");
+    for line in annotations.lines() {
+        let (command, rest) = line.split_once(" file=").unwrap();
+        assert!(["::error", "::warning", "::notice"].contains(&command));
+        assert_no_commands(rest);
+    }
+}
+
+#[test]
+fn names_are_no_markup_in_a_pull_request() {
+    let (example, _) = workspace();
+    let markdown = run(example.root(), &["check", "--format", "markdown"]).out;
+    let mut headings = 0;
+    for event in Parser::new_ext(
+        &markdown,
+        Options::ENABLE_TABLES | Options::ENABLE_STRIKETHROUGH,
+    ) {
+        match event {
+            Event::Start(Tag::Heading { .. }) => headings += 1,
+            Event::Text(text) => assert!(
+                !text.contains(['@', '#', '`']) && !text.contains("www."),
+                "{text}"
+            ),
+            Event::Html(html) => {
+                let fold = html.replace(char::is_numeric, "");
+                let tags = ["<details><summary> findings</summary>", "</details>"];
+                assert!(tags.contains(&fold.trim()), "{html}");
+            }
+            Event::Start(Tag::Paragraph | Tag::List(None) | Tag::Item | Tag::Strong)
+            | Event::Start(Tag::HtmlBlock)
+            | Event::Code(_)
+            | Event::End(_) => {}
+            other => panic!("{other:?} in:\n{markdown}"),
+        }
+    }
+    assert!(markdown.contains("BREAK") && headings <= 3, "{markdown}");
+}
+
+#[test]
+fn a_stack_is_explained_whatever_its_name() {
+    let (example, _) = workspace();
+    let status = crate::cli::json(&run(example.root(), &["status", "--format", "json"]));
+    let stacks = status["stacks"].as_array().unwrap();
+    for stack in stacks.iter().step_by(full_or(1, 5)) {
+        let name = stack["name"].as_str().unwrap();
+        let explained = run(example.root(), &["explain", "--", name]);
+        assert_eq!(explained.code, Some(0), "{explained:?}");
+        assert_names_stay_text(&explained.out);
+    }
+}
+
+#[test]
+fn json_has_the_exact_names() {
+    let (example, _) = workspace();
+    for command in ["export", "status", "graph"] {
+        let document = crate::cli::json(&run(example.root(), &[command, "--format", "json"]));
+        let document = document.to_string();
+        for name in AWKWARD_NAMES {
+            assert!(document.contains(&json!(name).to_string()), "{name:?}");
+        }
+    }
+}
+
+#[test]
+fn a_name_is_no_directive_of_mermaid() {
+    let (example, _) = workspace();
+    let graph = run(example.root(), &["graph", "--format", "mermaid"]).out;
+    assert!(graph.contains("init") && !graph.contains("%%"), "{graph}");
+}
+
+/// Returns the inline code. All else must be our own words, tables, and links to files.
+#[track_caller]
+fn assert_plain_markdown(markdown: &str) -> Vec<String> {
+    let mut code = Vec::new();
+    for event in Parser::new_ext(markdown, Options::ENABLE_TABLES) {
+        match event {
+            Event::Code(text) => code.push(text.into_string()),
+            Event::Text(text) => assert!(
+                !["`", "www.", "](", "\u{1b}"]
+                    .iter()
+                    .any(|it| text.contains(it))
+                    && !text.starts_with("BREAK"),
+                "{text:?} in:\n{markdown}"
+            ),
+            Event::Start(Tag::Link { dest_url, .. }) => {
+                let path = dest_url.strip_prefix("file://").expect(markdown);
+                let path = percent_decode_str(path.split('#').next().unwrap());
+                assert!(
+                    Path::new(&*path.decode_utf8_lossy()).is_file(),
+                    "{markdown}"
+                );
+            }
+            Event::Start(
+                Tag::Paragraph
+                | Tag::List(None)
+                | Tag::Item
+                | Tag::Table(_)
+                | Tag::TableHead
+                | Tag::TableRow
+                | Tag::TableCell,
+            )
+            | Event::End(_)
+            | Event::SoftBreak
+            | Event::HardBreak => {}
+            other => panic!("{other:?} in:\n{markdown}"),
+        }
+    }
+    code
+}
+
+/// The position after the first letter of each word outside of the names.
+fn word_positions(text: &str) -> Vec<Value> {
+    let word = regex::Regex::new(r#"resource|data|provider|gantrycd|described|REALM|bare|: ""#);
+    let word = word.unwrap();
+    let lines = text.lines().enumerate();
+    let positions = lines.flat_map(|(number, line)| {
+        let words = word.find_iter(line);
+        words.map(move |word| json!({ "line": number, "character": word.end() }))
+    });
+    positions.collect()
+}
+
+#[test]
+fn names_stay_text_in_the_editor() {
+    let (example, files) = workspace();
+    let hints = json!({ "inlayHints": { "enable": true } });
+    let mut client = Client::start_with(example.root(), json!({}), hints);
+    // Unlike a hover, the graph waits until all states are read.
+    let graph = json!({ "command": "gantrycd.showGraph", "arguments": [{ "open": false }] });
+    client.request("workspace/executeCommand", graph);
+    let (mut hovers, mut descriptions, mut labels) = (Vec::new(), 0, Vec::new());
+    for file in files {
+        let (text, path) = (example.read(&file), example.path(&file));
+        let path = utf8_percent_encode(path.to_str().unwrap(), NON_ALPHANUMERIC).to_string();
+        let document = json!({ "uri": format!("file://{}", path.replace("%2F", "/")) });
+        client.open_uri(document["uri"].as_str().unwrap(), &text);
+        for position in word_positions(&text) {
+            let at = json!({ "textDocument": document, "position": position });
+            let hover = client.request("textDocument/hover", at.clone());
+            hovers.extend(hover["contents"]["value"].as_str().map(str::to_owned));
+            let completions = client.request("textDocument/completion", at);
+            for item in completions["items"].as_array().into_iter().flatten() {
+                if item["label"] == "described" {
+                    let lines = item["documentation"]["value"].as_str().unwrap();
+                    assert_plain_markdown(&lines.replace("BREAK", "Its own line"));
+                    descriptions += 1;
+                }
+            }
+        }
+        let whole = json!({ "textDocument": document, "range": range([0, 0, 99, 0]) });
+        let hints = client.request("textDocument/inlayHint", whole.clone());
+        labels.extend(members(&hints, "/label"));
+        let lenses = client.request("textDocument/codeLens", whole);
+        for lens in lenses.as_array().into_iter().flatten() {
+            let lens = client.request("codeLens/resolve", lens.clone());
+            labels.extend(members(&json!([lens]), "/command/title"));
+        }
+    }
+    let symbols = client.request("workspace/symbol", json!({ "query": "BREAK" }));
+    labels.extend(members(&symbols, "/name"));
+
+    for kind in [
+        "Also managed",
+        "\n- ",
+        "reads the state",
+        "malformed",
+        "ordinary comment",
+        "Workflows",
+        "Hidden in",
+    ] {
+        assert!(hovers.iter().any(|hover| hover.contains(kind)), "{kind}");
+    }
+    let code = BTreeSet::from_iter(hovers.iter().flat_map(|it| assert_plain_markdown(it)));
+    assert_eq!(descriptions, AWKWARD_NAMES.len());
+    for name in AWKWARD_NAMES {
+        assert!(code.contains(&escape_control_characters(name)), "{name:?}");
+    }
+    assert!(labels.iter().any(|label| label.contains("BREAK")));
+    labels.retain(|label| label.contains(char::is_control));
+    assert_eq!(labels, [""; 0]);
+}
+
+/// The text at a JSON pointer in each item of a list.
+fn members(list: &Value, pointer: &str) -> Vec<String> {
+    let items = list.as_array().into_iter().flatten();
+    let texts = items.map(|item| item.pointer(pointer).unwrap().as_str().unwrap());
+    texts.map(str::to_owned).collect()
+}
+
+/// VS Code shows `[label](command:…)` in a notification as a link that runs the command.
+#[test]
+fn names_are_no_links_in_notifications() {
+    const LINK: &str = "[Z](command:z)";
+    let example = Example::empty();
+    example.write(
+        &format!("{LINK}/main.tf"),
+        READER.split("data").next().unwrap(),
+    );
+    let mut server = gantrycd_support::client::server();
+    let mut client = Client::run(server.env("PATH", example.path("none")), example.root());
+    client.initialize_with(&[""], json!({}), json!({ "checks": { LINK: "off" } }));
+    client.notify("initialized", json!({}));
+    let mistake = client.receive_warning();
+    let mut execute = |command: &str, argument: Value| {
+        let params = json!({ "command": command, "arguments": [argument] });
+        let id = client.send_request("workspace/executeCommand", params);
+        client.receive("the answer", |it| it["id"] == id && it["method"].is_null())
+    };
+    let unknown = execute("gantrycd.explain", json!({ "subject": LINK }));
+    let refused = execute(
+        "gantrycd.refresh",
+        json!({ "stacks": [format!("no{LINK}")] }),
+    );
+    execute("gantrycd.refresh", json!({}));
+    let failure = client.receive_warning();
+    for message in [mistake, unknown.to_string(), refused.to_string(), failure] {
+        assert!(message.contains("[Z] (command:z)"), "{message}");
+        assert!(!message.contains(LINK), "{message}");
+    }
+}

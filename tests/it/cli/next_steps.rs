@@ -1,0 +1,263 @@
+//! No answer is a dead end: commands say what is missing, and what to do.
+
+use gantrycd_support::example::Example;
+use gantrycd_support::terraform::write_files;
+
+use super::{json, run};
+
+fn workspace(files: &str) -> Example {
+    let workspace = Example::empty();
+    write_files(workspace.root(), files);
+    workspace
+}
+
+fn backend(key: &str) -> String {
+    format!(
+        "terraform {{\n  backend \"s3\" {{\n    bucket = \"b\"\n    key = \"{key}\"\n  }}\n}}\n"
+    )
+}
+
+fn reader(name: &str, key: &str) -> String {
+    format!(
+        "data \"terraform_remote_state\" \"{name}\" {{\n  backend = \"s3\"\n  \
+         config = {{ bucket = \"b\", key = \"{key}\" }}\n}}\n"
+    )
+}
+
+#[test]
+fn status_names_the_next_command_of_each_stack() {
+    let workspace = workspace(&format!(
+        r#"
+#- complete/main.tf
+{0}
+#- done/terraform.tfstate
+{{"version": 4, "resources": []}}
+#- envs/main.tf
+{0}locals {{ name = terraform.workspace }}
+#- it's local/main.tf
+provider "aws" {{}}
+resource "aws_vpc" "v" {{}}
+#- partial/main.tf
+terraform {{
+  backend "s3" {{ key = var.key }}
+}}
+#- tagged/main.tf
+terraform {{
+  cloud {{
+    organization = "o"
+    workspaces {{ tags = ["t"] }}
+  }}
+}}
+"#,
+        backend("k")
+    ));
+    let status = run(workspace.root(), &["status"]).out;
+    assert!(status.contains("--all-workspaces`\n  likewise 1 more stack:\n    tagged\n"));
+    let steps = status
+        .lines()
+        .filter(|line| !line.starts_with(' '))
+        .map(|line| line.split_once("; ").map(|it| it.1));
+    assert_eq!(
+        Vec::from_iter(steps),
+        [
+            Some("it was not fetched: run `gantrycd-ls refresh complete`"),
+            None,
+            Some(
+                "it may be in other Terraform workspaces: run `gantrycd-ls refresh envs --all-workspaces`"
+            ),
+            Some(
+                r"it has no remote backend and no readable state file: run `gantrycd-ls import-state 'it'\''s local' FILE`"
+            ),
+            Some(
+                r#"the backend lacks `bucket`, and has an unknown `key`: in gantrycd.hcl, add `stack "partial" { backend_config = { bucket = "BUCKET", key = "KEY" } }`"#
+            ),
+        ]
+    );
+}
+
+#[test]
+fn the_address_of_a_state_has_no_credentials() {
+    let workspace = Example::empty();
+    let backends = [
+        (
+            "http",
+            "address",
+            "https://u:SECRET@h.test/a?token=SECRET",
+            Some("http:h.test/a"),
+        ),
+        ("http", "address", "https://u:SECRET/x@h.test/a", None),
+        (
+            "pg",
+            "conn_str",
+            "host=h dbname=d password=a://SECRET",
+            Some("pg:dbname=d&host=h/terraform_remote_state/states/default"),
+        ),
+    ];
+    for (kind, name, value, expected) in backends {
+        let value = value.replace("SECRET", "not-a-real-secret");
+        workspace.write(
+            "main.tf",
+            format!("terraform {{\n  backend \"{kind}\" {{ {name} = \"{value}\" }}\n}}\n"),
+        );
+        let status = json(&run(workspace.root(), &["status", "--format", "json"]));
+        assert_eq!(status["stacks"][0]["backend"]["address"].as_str(), expected);
+    }
+}
+
+#[test]
+fn the_advice_for_a_generator_leads_to_a_state() {
+    let workspace = workspace(
+        r#"
+#- atmos.yaml
+#- stacks/dev.yaml
+#- components/vpc/main.tf
+resource "aws_vpc" "v" {}
+#- pulled.txt
+{"version": 4, "serial": 1, "lineage": "l", "resources": []}
+"#,
+    );
+    for command in [
+        &["check"][..],
+        &["status"],
+        &["refresh", "--all"],
+        &["init"],
+    ] {
+        let done = run(workspace.root(), command);
+        let text = done.out + &done.err;
+        let advice = "files of Atmos are not read, so import each state with `gantrycd-ls import-state`, or check a plan with `--plan`";
+        assert!(
+            text.contains(advice) && !text.contains("refresh --all"),
+            "{text}"
+        );
+    }
+    let affected = run(workspace.root(), &["affected", "stacks/dev.yaml"]);
+    assert!(affected.err.contains("the files of Atmos"), "{affected:?}");
+
+    assert!(
+        run(workspace.root(), &["status"])
+            .out
+            .contains("import-state components/vpc@NAME FILE")
+    );
+    assert_eq!(
+        run(
+            workspace.root(),
+            &["import-state", "components/vpc@dev", "pulled.txt"]
+        )
+        .code,
+        Some(0)
+    );
+    assert!(
+        !run(workspace.root(), &["check"])
+            .out
+            .contains("No states are known")
+    );
+}
+
+#[test]
+fn affected_names_each_file_that_it_cannot_place() {
+    let workspace = workspace(&format!(
+        r#"
+#- app/main.tf
+{}variable "kind" {{}}
+module "m" {{ source = "../modules/${{var.kind}}" }}
+#- app/prod.conf
+key = "x"
+#- env/prod.tfvars
+size = 2
+#- modules/queue/main.tf
+resource "aws_sqs_queue" "q" {{}}
+"#,
+        backend("app")
+    ));
+    for (file, stacks, advice) in [
+        ("env/prod.tfvars", "", "`var_files`"),
+        ("env/deleted.tfvars.json", "", "`var_files`"),
+        ("app/prod.conf", "", "`backend_files`"),
+        ("env/deleted.tfbackend", "", "`backend_files`"),
+        ("env/deleted/backend.hcl", "", "`backend_files`"),
+        ("live/root.hcl", "", "Terragrunt"),
+        ("stack.tm.hcl", "", "Terramate"),
+        ("app/own.tfvars", "app\n", ""),
+        ("modules/queue/main.tf", "app\n", ""),
+        ("README.md", "", ""),
+        ("app/tests/a.tftest.hcl", "", ""),
+        ("docs/site.yaml", "", ""),
+    ] {
+        let done = run(workspace.root(), &["affected", file]);
+        assert_eq!((done.code, &*done.out), (Some(0), stacks), "{file}");
+        let is_named = done
+            .err
+            .starts_with(&format!("warning: no stack is known to use {file}. "));
+        assert!(
+            is_named != advice.is_empty() && done.err.contains(advice),
+            "{file}: {done:?}"
+        );
+    }
+}
+
+#[test]
+fn a_reader_without_an_owner_says_why() {
+    let main = backend("app")
+        + "variable \"env\" {}\n"
+        + &reader("net", "net-${var.env}")
+        + &reader("db", "db");
+    let workspace = workspace(&format!("#- app/main.tf\n{main}"));
+    for (name, reason) in [
+        (
+            "net",
+            "no owner: the block has an unknown `key`: var.env has no default",
+        ),
+        (
+            "db",
+            "no owner: no stack of this workspace has the state s3:b/db",
+        ),
+    ] {
+        let address = format!("app/data.terraform_remote_state.{name}");
+        let explained = run(workspace.root(), &["explain", &address]).out;
+        assert!(
+            explained.contains(reason) && !explained.contains("no identity rules"),
+            "{explained}"
+        );
+    }
+    let drawn = run(workspace.root(), &["graph", "--format", "dot"]);
+    assert!(
+        drawn.err.contains("lacks the owner for 2 readers"),
+        "{drawn:?}"
+    );
+    let graph = json(&run(workspace.root(), &["graph", "--format", "json"]));
+    let readers = graph["readers_without_owner"].as_array().unwrap().iter();
+    let codes = readers.map(|it| it["reasons"][0]["code"].as_str().unwrap());
+    assert_eq!(Vec::from_iter(codes), ["no-stack", "unknown-address"]);
+}
+
+#[test]
+fn a_group_of_stacks_in_a_cycle_is_one_report_in_the_text() {
+    let workspace = Example::empty();
+    for group in [&["a", "b", "c"][..], &["x", "y"]] {
+        for name in group {
+            let readers = group
+                .iter()
+                .filter(|it| *it != name)
+                .map(|it| reader(it, it));
+            workspace.write(
+                &format!("{name}/main.tf"),
+                backend(name) + &String::from_iter(readers),
+            );
+        }
+    }
+    let text = run(workspace.root(), &["check"]).out;
+    assert_eq!(
+        text.matches("warning[dependency-cycle]").count(),
+        2,
+        "{text}"
+    );
+    for part in [
+        "6 data sources are on cycles between a, b, c\n",
+        "0 errors, 2 warnings",
+    ] {
+        assert!(text.contains(part), "{text}");
+    }
+    let report = json(&run(workspace.root(), &["check", "--format", "json"]));
+    assert_eq!(report["findings"].as_array().unwrap().len(), 8);
+    assert_eq!(report["summary"]["warnings"], 8);
+}

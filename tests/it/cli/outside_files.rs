@@ -1,0 +1,167 @@
+//! No function reads or lists a file outside of the repository.
+
+use std::os::unix::fs::symlink;
+
+use gantrycd_support::example::Example;
+use gantrycd_support::terraform::write_files;
+
+use super::{Run, json, run};
+
+/// The workspace is `repository/infra`. `PLACE` is a directory with the files of [`DATA`].
+const FUNCTIONS: [&str; 8] = [
+    r#"file("PLACE/name")"#,
+    r#"templatefile("PLACE/name", {})"#,
+    r#"templatefile("../../template", { path = "PLACE/name" })"#,
+    r#"yamldecode(file("PLACE/name"))"#,
+    r#"base64decode(filebase64("PLACE/name"))"#,
+    r#"filemd5("PLACE/name")"#,
+    r#"filesha256("PLACE/name")"#,
+    r#"fileexists("PLACE/name") ? "planted" : "other""#,
+];
+
+const TERRAFORM_FUNCTIONS: [&str; 2] = [
+    r#"one(fileset("PLACE", "pl*"))"#,
+    r#"one(fileset("${abspath("PLACE")}/", "pl*"))"#,
+];
+
+const TERRAGRUNT_FUNCTIONS: [&str; 2] = [
+    r#"jsondecode(read_tfvars_file("PLACE/values.tfvars")).name"#,
+    r#"read_terragrunt_config("PLACE/values.hcl").locals.name"#,
+];
+
+const DATA: [(&str, &str); 4] = [
+    ("name", "planted"),
+    ("planted", ""),
+    ("values.tfvars", "name = \"planted\""),
+    ("values.hcl", "locals { name = \"planted\" }"),
+];
+
+/// Each directory from the view of a stack, and whether its files are read.
+const PLACES: [(&str, bool); 5] = [
+    ("../../data", true),
+    ("../inner-link", true),
+    ("../../../home", false),
+    ("../outer-link", false),
+    ("../../.git/data", false),
+];
+
+const STATE: &str = r#"{"version": 4, "serial": 1, "lineage": "a", "resources": []}"#;
+
+fn disk() -> Example {
+    let disk = Example::empty();
+    for directory in ["home", "repository/data", "repository/.git/data"] {
+        for (name, text) in DATA {
+            disk.write(&format!("{directory}/{name}"), text);
+        }
+    }
+    disk.write("repository/template", "${file(path)}");
+    disk.write("repository/infra/gantrycd.hcl", "");
+    disk.write("repository/infra/a/terraform.tfstate", STATE);
+    symlink("../data", disk.path("repository/infra/inner-link")).unwrap();
+    symlink("../../home", disk.path("repository/infra/outer-link")).unwrap();
+    disk
+}
+
+fn buckets(names: &[String]) -> String {
+    let blocks = names.iter().enumerate().map(|(index, name)| {
+        format!(
+            "resource \"aws_s3_bucket\" \"b{index}\" {{\n  bucket = \"${{{name}}}-{index}\"\n}}\n"
+        )
+    });
+    "provider \"aws\" { region = \"eu-west-1\" }\n".to_owned() + &String::from_iter(blocks)
+}
+
+fn in_place(functions: &[&[&str]], place: &str) -> Vec<String> {
+    let functions = functions.concat();
+    Vec::from_iter(functions.iter().map(|it| it.replace("PLACE", place)))
+}
+
+fn run_in(disk: &Example, arguments: &[&str]) -> Run {
+    run(&disk.path("repository/infra"), arguments)
+}
+
+/// Either all buckets are compared, or none is and the summary names the file with the call.
+fn assert_coverage(disk: &Example, count: usize, is_read: bool, reader: &str) {
+    let summary = run_in(disk, &["check"]).out;
+    let compared = if is_read { count } else { 0 };
+    let cause = format!("({reader} reads a file outside of the repository)");
+    assert!(
+        summary.contains(&format!("Compared {compared} of {count} "))
+            && summary.contains(&cause) != is_read,
+        "{summary}\n{}",
+        disk.read(&format!("repository/infra/{reader}"))
+    );
+}
+
+#[test]
+fn functions_of_terraform_read_only_the_repository() {
+    let disk = disk();
+    for (place, is_read) in PLACES {
+        let names = in_place(&[&FUNCTIONS, &TERRAFORM_FUNCTIONS], place);
+        disk.write("repository/infra/a/main.tf", buckets(&names));
+        assert_coverage(&disk, names.len(), is_read, "a/main.tf");
+    }
+}
+
+#[test]
+fn functions_of_terragrunt_read_only_the_repository() {
+    let disk = disk();
+    for (place, is_read) in PLACES {
+        let names = in_place(&[&FUNCTIONS, &TERRAGRUNT_FUNCTIONS], place);
+        let inputs = format!("inputs = {{ names = [{}] }}\n", names.join(", "));
+        disk.write("repository/infra/a/terragrunt.hcl", inputs);
+        let uses = Vec::from_iter((0..names.len()).map(|it| format!("var.names[{it}]")));
+        let module = buckets(&uses) + "variable \"names\" {\n  type = list(string)\n}\n";
+        disk.write("repository/infra/a/main.tf", module);
+        assert_coverage(&disk, names.len(), is_read, "a/terragrunt.hcl");
+    }
+}
+
+#[test]
+fn fileset_follows_no_link_out_of_the_repository() {
+    let disk = disk();
+    for (name, is_read) in [("inner", true), ("outer", false)] {
+        let link = disk.path(&format!("repository/infra/a/{name}/link"));
+        disk.write(&format!("repository/infra/a/{name}/other"), "");
+        symlink(format!("../../{name}-link"), link).unwrap();
+        let call = format!("basename(one(fileset({name:?}, \"**/pl*\")))");
+        disk.write("repository/infra/a/main.tf", buckets(&[call]));
+        assert_coverage(&disk, 1, is_read, "a/main.tf");
+    }
+}
+
+#[test]
+fn a_downloaded_module_reads_only_the_repository() {
+    let disk = disk();
+    let files = r#"
+#- main.tf
+module "m" { source = "git::https://git.invalid/m.git?ref=v1" }
+#- .terraform/modules/modules.json
+{"Modules": [{"Key": "m", "Source": "git::https://git.invalid/m.git?ref=v1", "Dir": ".terraform/modules/m"}]}
+"#;
+    write_files(&disk.path("repository/infra/a"), files);
+    let module = "repository/infra/a/.terraform/modules/m";
+    disk.write(&format!("{module}/own"), "planted");
+    symlink(disk.path("home/name"), disk.path(&format!("{module}/link"))).unwrap();
+    for (path, is_read) in [
+        ("${path.module}/own", true),
+        ("${path.module}/link", false),
+        ("${path.root}/../../../home/name", false),
+    ] {
+        let call = format!("file({path:?})");
+        disk.write(&format!("{module}/main.tf"), buckets(&[call]));
+        assert_coverage(&disk, 1, is_read, "a/main.tf");
+    }
+}
+
+#[test]
+fn explain_shows_only_files_of_the_repository() {
+    let disk = disk();
+    for (place, is_read) in PLACES {
+        let local = format!("locals {{ name = file(\"{place}/name\") }}\n");
+        disk.write("repository/infra/a/main.tf", local);
+        let explained = run_in(&disk, &["explain", "a/local.name", "--format", "json"]);
+        let value = &json(&explained)["values"][0]["value"];
+        assert_eq!(value == "\"planted\"", is_read, "{explained:?}");
+    }
+}

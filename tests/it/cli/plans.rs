@@ -1,0 +1,245 @@
+//! `check --plan` and `explain --plan`.
+
+mod changes;
+mod wrong_input;
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use gantrycd_support::example::Example;
+use serde_json::Value;
+
+use crate::cli::{Run, binary, json, run};
+
+fn cases() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/cases/plans")
+}
+
+fn case(name: &str) -> Example {
+    Example::copy_of(&cases().join(name))
+}
+
+/// Runs a command with the plan of `live/b`.
+fn run_with_plan(example: &Example, command: &str) -> Run {
+    let arguments: Vec<_> = command
+        .split(' ')
+        .chain(["--plan", "live/b=plan.json"])
+        .collect();
+    run(example.root(), &arguments)
+}
+
+fn list(value: &Value) -> impl Iterator<Item = &Value> {
+    value.as_array().into_iter().flatten()
+}
+
+fn findings(example: &Example) -> Vec<Value> {
+    list(&json(&run_with_plan(example, "check --format json"))["findings"])
+        .cloned()
+        .collect()
+}
+
+/// The different harms in the warnings and errors, sorted.
+fn harms(example: &Example) -> String {
+    let findings = findings(example);
+    let failing = findings.iter().filter(|it| it["severity"] != "information");
+    let mut harms: Vec<_> = failing.filter_map(|it| it["harm"].as_str()).collect();
+    harms.sort_unstable();
+    harms.dedup();
+    harms.join(" ")
+}
+
+fn edit_plan(example: &Example, edit: impl FnOnce(&mut Value)) {
+    let mut plan = serde_json::from_str(&example.read("plan.json")).unwrap();
+    edit(&mut plan);
+    example.write("plan.json", plan.to_string());
+}
+
+fn contains(finding: &Value, word: &Value) -> bool {
+    finding["message"]
+        .as_str()
+        .unwrap()
+        .contains(word.as_str().unwrap())
+}
+
+fn assert_expected(example: &Example) {
+    let expected: Value = serde_json::from_str(&example.read("expected.json")).unwrap();
+    let checked = run_with_plan(example, "check --format json --exclude data-loss");
+    let report = json(&checked);
+    let context = format!("{}\n{}", expected["about"], checked.out);
+    for wanted in list(&expected["findings"]) {
+        let is_found = list(&report["findings"]).any(|finding| {
+            matches!(finding["severity"].as_str(), Some("warning" | "error"))
+                && list(&wanted["naming"]).all(|word| contains(finding, word))
+                && list(&wanted["any"]).any(|word| contains(finding, word))
+        });
+        assert!(is_found && checked.code == Some(1), "{wanted}: {context}");
+    }
+    for word in list(&expected["never"]) {
+        assert!(
+            !list(&report["findings"]).any(|it| contains(it, word)),
+            "{word}: {context}"
+        );
+    }
+    let note = expected["note"].as_str().unwrap_or_default();
+    assert_eq!(checked.err, note, "{context}");
+}
+
+#[test]
+fn real_plans_give_the_expected_findings_with_and_without_a_stored_state() {
+    for entry in fs::read_dir(cases()).unwrap() {
+        let example = Example::copy_of(&entry.unwrap().path());
+        assert_expected(&example);
+        _ = fs::remove_file(example.path("live/b/terraform.tfstate"));
+        assert_expected(&example);
+    }
+}
+
+#[test]
+fn a_dropped_index_has_a_note_although_the_other_one_is_partly_unknown() {
+    let example = case("wildcard-and-index");
+    let has_note = || {
+        let title = "of a table that live/a uses".into();
+        findings(&example).iter().any(|it| contains(it, &title))
+    };
+    assert!(has_note());
+    for file in ["live/a/main.tf", "live/a/terraform.tfstate"] {
+        example.write(file, example.read(file).replace("by-customer", "by-day"));
+    }
+    assert!(!has_note());
+}
+
+#[test]
+fn check_and_explain_name_the_cause() {
+    let example = case("force-new-argument");
+    let explain = "explain live/b/aws_dynamodb_table.sales";
+    for command in ["check", explain] {
+        let output = run_with_plan(&example, command).out;
+        assert!(output.contains("because `hash_key` changes"), "{output}");
+    }
+    let explained = json(&run_with_plan(
+        &example,
+        &format!("{explain} --format json"),
+    ));
+    let planned = &explained["resources"][0]["planned"];
+    assert_eq!(
+        [&planned["why"], &planned["action"], &planned["cause"]],
+        ["plan", "replace", "hash_key changes"]
+    );
+}
+
+#[test]
+fn a_stack_can_be_named_by_its_path() {
+    let example = case("replace-option");
+    let absolute = format!("{}=plan.json", example.path("live/b").display());
+    example.write("env=prod.json", example.read("plan.json"));
+    for (directory, option) in [
+        ("", "./live/b/=plan.json"),
+        ("", "live/b@default=env=prod.json"),
+        ("", &absolute),
+        ("live/b", ".=../../plan.json"),
+        ("live/b", "live/b=../../plan.json"),
+        ("live", "b=../plan.json"),
+    ] {
+        let checked = run(&example.path(directory), &["check", "--plan", option]);
+        assert!(checked.out.contains("-replace"), "{option}: {checked:?}");
+    }
+}
+
+#[test]
+fn a_workspace_needs_no_stored_state() {
+    let example = case("names-from-outside");
+    let checked = run(
+        example.root(),
+        &["check", "--plan", "live/b@prod=plan.json"],
+    );
+    assert!(
+        checked.code == Some(1) && checked.out.contains("live/b@prod"),
+        "{checked:?}"
+    );
+    assert!(checked.err.contains("new Terraform workspace"));
+}
+
+#[test]
+fn a_plan_is_neither_discovered_nor_cached() {
+    let example = case("replace-option");
+    let plan = example.read("plan.json").replace(
+        "\"name\":\"pager\",\"provider",
+        "\"name\":\"onlyinplan\",\"provider",
+    );
+    assert!(plan.contains("onlyinplan"));
+    example.write("live/next.tfstate", plan);
+    let cache = Example::empty();
+    for option in ["live/b=live/next.tfstate", "live/b=-"] {
+        let mut command = binary(
+            example.root(),
+            &["check", "--format", "json", "--plan", option],
+        );
+        command
+            .env_remove("GANTRYCD_LS_NO_CACHE")
+            .env("XDG_CACHE_HOME", cache.root());
+        command.stdin(fs::File::open(example.path("live/next.tfstate")).unwrap());
+        let report: Value = serde_json::from_slice(&command.output().unwrap().stdout).unwrap();
+        assert_eq!(report["summary"]["stacks"], 2, "{option}");
+        assert!(list(&report["findings"]).any(|it| it["harm"] == "destroys"));
+    }
+    for entry in ignore::Walk::new(cache.root()) {
+        let bytes = fs::read(entry.unwrap().path()).unwrap_or_default();
+        assert!(!String::from_utf8_lossy(&bytes).contains("onlyinplan"));
+    }
+}
+
+#[test]
+fn a_baseline_of_the_duplicate_does_not_accept_its_replacement() {
+    let example = case("replace-option");
+    run(example.root(), &["check", "--write-baseline", "known.json"]);
+    assert_eq!(
+        run_with_plan(&example, "check --baseline known.json").code,
+        Some(1)
+    );
+    edit_plan(&example, |plan| _ = plan["resource_changes"].take());
+    assert_eq!(
+        run_with_plan(&example, "check --baseline known.json").code,
+        Some(0)
+    );
+}
+
+#[test]
+fn a_sensitive_name_is_in_no_output_but_its_harm_is() {
+    for name in ["hidden-heron", "Hidden&heron%41é"] {
+        let example = case("sensitive-name");
+        for file in ["plan.json", "live/a/terraform.tfstate"] {
+            example.write(file, example.read(file).replace("hidden-heron", name));
+        }
+        assert_eq!(harms(&example), "fails");
+        assert_hidden(
+            &example,
+            "heron",
+            &[
+                "aws_cloudwatch_log_group.tenant",
+                "aws_cloudwatch_log_group.customer",
+                "arn:aws:logs:eu-west-1:123456789012:log-group:/hidden-hero",
+            ],
+        );
+    }
+}
+
+fn assert_hidden(example: &Example, secret: &str, subjects: &[&str]) {
+    let checks = [
+        "text", "concise", "json", "sarif", "github", "gitlab", "markdown", "junit",
+    ]
+    .map(|it| format!("check --format {it}"));
+    let explanations = subjects
+        .iter()
+        .flat_map(|subject| ["text", "json"].map(|it| format!("explain {subject} --format {it}")));
+    for command in checks.into_iter().chain(explanations) {
+        let ran = run_with_plan(example, &command);
+        assert_ne!(ran.code, Some(2), "{ran:?}");
+        assert!(
+            !ran.out.contains(secret) && !ran.err.contains(secret),
+            "{command}: {ran:?}"
+        );
+        if command.ends_with("json") {
+            json(&ran);
+        }
+    }
+}

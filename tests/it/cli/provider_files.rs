@@ -1,0 +1,108 @@
+//! The rules of a private provider. They count for a whole process, so each test runs the binary.
+
+use gantrycd_support::example::Example;
+
+use super::incidents::read_incident;
+use super::run;
+
+const RULES: &str = "rules/flags.json";
+const STATE: &str = "live/shop/terraform.tfstate";
+const INVENTORY: &str = ".gantrycd/state/live/shop.json";
+
+fn edit(workspace: &Example, file: &str, old: &str, new: &str) {
+    assert!(workspace.read(file).contains(old), "{file}");
+    workspace.write(file, workspace.read(file).replace(old, new));
+}
+
+fn output(workspace: &Example, arguments: &str) -> String {
+    let result = run(workspace.root(), &Vec::from_iter(arguments.split(' ')));
+    result.out + &result.err
+}
+
+/// Replaces the local state of `live/shop` with an inventory.
+fn import_state(workspace: &Example) {
+    workspace.write(
+        "live/shop/backend.tf",
+        "terraform {\n  backend \"http\" {\n    address = \"https://states.example/shop\"\n  }\n}\n",
+    );
+    output(workspace, &format!("import-state live/shop {STATE}"));
+    workspace.remove(STATE);
+}
+
+#[test]
+fn a_rule_neither_prints_nor_stores_a_value_of_a_state() {
+    let (workspace, _) = read_incident("private-provider.txt");
+    edit(
+        &workspace,
+        STATE,
+        "\"enabled\":true",
+        "\"token\":\"planted\"",
+    );
+    workspace.write(
+        "live/web/terraform.tfstate",
+        workspace.read(STATE).replace("32583117", "0"),
+    );
+    edit(&workspace, RULES, "[\"name\"]", "[\"token\"]");
+    import_state(&workspace);
+    assert!(output(&workspace, "check").contains("[same-slot]"));
+    assert!(!workspace.read(INVENTORY).contains("planted"));
+    for command in ["check", "explain flags_switch.checkout", "graph", "export"] {
+        let text =
+            output(&workspace, command) + &output(&workspace, &format!("{command} --format json"));
+        assert!(
+            text.contains("live/shop") && !text.contains("planted"),
+            "{command}: {text}"
+        );
+    }
+}
+
+#[test]
+fn a_stored_state_without_an_attribute_gives_no_key() {
+    let (workspace, _) = read_incident("private-provider.txt");
+    import_state(&workspace);
+    assert!(output(&workspace, "check").contains("[same-slot]"));
+    // The state has `true`. A missing attribute must not get the default.
+    edit(
+        &workspace,
+        RULES,
+        "[\"name\"]",
+        "[\"name\", \"enabled, =false\"]",
+    );
+    assert!(!output(&workspace, "check").contains("[same-slot]"));
+    let status = output(&workspace, "status");
+    assert!(
+        status.contains("other rules for providers") && status.contains("gantrycd-ls refresh"),
+        "{status}"
+    );
+}
+
+#[test]
+fn a_missing_or_unreadable_file_is_a_finding() {
+    let (workspace, _) = read_incident("private-provider-quiet.txt");
+    let expect_failure = |title: &str| {
+        let checked = run(workspace.root(), &["check"]);
+        let start = format!("error[workspace-file]: {title}");
+        assert!(checked.out.contains(&start), "{checked:?}");
+        assert_eq!(checked.code, Some(1));
+    };
+    assert_eq!(run(workspace.root(), &["check"]).code, Some(0));
+    workspace.write(RULES, b"\0GITCRYPT\0");
+    expect_failure("The provider file rules/flags.json cannot be read");
+    workspace.remove(RULES);
+    expect_failure("There is no provider file \"rules/*.json\"");
+    assert!(output(&workspace, "status").contains("there is no provider file"));
+}
+
+#[test]
+fn the_escapes_of_a_note_are_decoded_but_stay_text() {
+    let (workspace, _) = read_incident("private-provider.txt");
+    let note = r#""note": "Ask \"caf\u00e9\" \u001b[2J\n::error::x", "role""#;
+    workspace.write(RULES, workspace.read(RULES).replacen("\"role\"", note, 1));
+    let text = output(&workspace, "check");
+    assert!(text.contains("Ask \"café\""), "{text}");
+    assert!(!text.contains('\u{1b}'), "{text}");
+    assert!(
+        !text.lines().any(|it| it.trim().starts_with("::")),
+        "{text}"
+    );
+}

@@ -1,0 +1,157 @@
+//! Identities of Google, Azure and AWS types without an ARN.
+
+use gantrycd_support::example::{self, Example};
+use serde_json::Value;
+
+use super::{json, run};
+
+/// `NAME ID` or `NAME REASON` for the rows of a state, except those that have an ARN as id.
+fn identities(state: &str) -> Vec<String> {
+    let example = Example::empty();
+    example.write("terraform.tfstate", state);
+    let export = json(&run(example.root(), &["export", "--format", "json"]));
+    let rows = export["stacks"][0]["resources"].as_array().unwrap().iter();
+    let lines = rows.map(|row| {
+        let result = row["cloud_identity_id"]
+            .as_str()
+            .or(row["no_identity"]["reason"].as_str());
+        format!("{} {}", row["address"].as_str().unwrap(), result.unwrap())
+    });
+    lines.filter(|it| !it.contains(" arn:")).collect()
+}
+
+#[test]
+fn states_of_opentofu_with_and_without_terraform_identities() {
+    let expected = [
+        "aws_network_acl_rule.all aws:123456789012:eu-west-1:egress=false&network_acl_id=acl-14f510550a4d9aa12&protocol=-1&rule_number=7",
+        "aws_route.out aws:123456789012:eu-west-1:destination_cidr_block=0.0.0.0/0&route_table_id=rtb-79e6b2007825c8180",
+        "aws_s3_bucket_notification.logs aws:123456789012:eu-west-1:bucket=acme-logs",
+        "aws_s3_bucket_public_access_block.hidden unanchored-identity",
+    ];
+    assert_eq!(
+        identities(include_str!(
+            "../../data/cases/formats/opentofu-1.12/terraform.tfstate"
+        )),
+        expected
+    );
+    assert_eq!(
+        identities(include_str!(
+            "../../data/cases/formats/opentofu-1.12/show.json"
+        )),
+        expected
+    );
+    assert_eq!(
+        identities(include_str!(
+            "../../data/cases/formats/opentofu-1.12/provider-5.tfstate"
+        )),
+        ["aws_s3_bucket_notification.logs no-recorded-identity"]
+    );
+}
+
+fn state(resource_type: &str, instance: &Value) -> String {
+    let (provider, _) = resource_type.split_once('_').unwrap();
+    let provider = format!("provider[\"registry.opentofu.org/hashicorp/{provider}\"]");
+    let resource = json!({
+        "mode": "managed", "type": resource_type, "name": "x", "provider": provider,
+        "instances": [instance],
+    });
+    json!({ "version": 4, "resources": [resource] }).to_string()
+}
+
+#[test]
+fn explain_names_the_rule_of_each_refusal() {
+    let example = Example::empty();
+    let labels = |value| json!({ "terraform_labels": { "gantrycd_resource-identity": value } });
+    #[rustfmt::skip]
+    let cases = [
+        ("azapi_x", json!({}), "unsupported-provider", "provider"),
+        ("google_x", labels("null"), "opted-out-by-tag", "opt-out-tag"),
+        ("google_x", labels("x"), "identity-in-default-tags", "default-tags-id"),
+        ("azurerm_x", json!({ "tags": { "gantrycd:resource-identity-realm": "" } }), "malformed-realm", "realm"),
+        ("aws_route", json!({}), "no-recorded-identity", "terraform-identity"),
+        ("aws_route", json!({ "region": null }), "unanchored-identity", "terraform-identity"),
+        ("aws_cloudwatch_event_target", json!({}), "foreign-arn", "foreign-arn"),
+        ("aws_glue_connection", json!({ "arn": "arn:aws:s3:::x" }), "other-catalog", "other-catalog"),
+        ("aws_acmpca_policy", json!({}), "no-arn", "arn-attribute"),
+        ("aws_x", json!({ "arn": "x" }), "unanchored-arn", "arn"),
+        ("aws_sqs_queue_policy", json!({}), "no-id", "queue-url"),
+        ("azurerm_x", json!({ "id": "x" }), "unanchored-id", "id"),
+        ("google_bigquery_job", json!({}), "foreign-id", "foreign-id"),
+        ("google_x", json!({ "self_link": "http://localhost/x" }), "other-universe", "other-universe"),
+    ];
+    for (resource_type, values, reason, rule) in cases {
+        let identity = (reason == "unanchored-identity").then_some(&values);
+        let instance = json!({ "attributes": values, "identity": identity });
+        example.write("terraform.tfstate", state(resource_type, &instance));
+        let text = run(example.root(), &["explain", &format!("{resource_type}.x")]).out;
+        assert!(
+            text.contains(&format!("({reason})\n       decided by: {rule}\n")),
+            "{text}"
+        );
+        let mentions_tags = text.contains(" tag") || text.contains("_tags");
+        assert!(
+            !(resource_type.starts_with("google") && mentions_tags),
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn explain_finds_an_id_of_azure_as_the_portal_writes_it() {
+    let id = "/subscriptions/11111111-2222-3333-4444-555555555555/resourceGroups/RG-Office";
+    let text = run(&example::original(), &["explain", id]).out;
+    assert!(
+        text.contains("azurerm_resource_group.office of other-clouds/azure  manages it"),
+        "{text}"
+    );
+}
+
+#[test]
+fn values_that_no_rule_reads_are_not_kept() {
+    let secret = "not-a-real-secret";
+    let label = json!({ "gantrycd_resource-identity": secret });
+    let tag = json!({ "gantrycd:resource-identity": secret });
+    for (resource_type, attributes, sensitive) in [
+        ("random_string", json!({ "id": secret }), ""),
+        (
+            "aws_iam_access_key",
+            json!({ "id": secret, "secret_id": secret, "tags": label }),
+            "",
+        ),
+        ("aws_route", json!({ "id": secret }), ""),
+        ("aws_nat_gateway", json!({}), "id"),
+        ("google_project_iam_member", json!({ "id": secret }), ""),
+        (
+            "google_x",
+            json!({ "labels": label, "user_labels": label }),
+            "",
+        ),
+        (
+            "google_x",
+            json!({ "terraform_labels": tag, "effective_labels": label }),
+            "",
+        ),
+        (
+            "google_x",
+            json!({ "terraform_labels": label }),
+            "terraform_labels",
+        ),
+        (
+            "azurerm_x",
+            json!({ "tags": tag, "self_link": secret }),
+            "tags",
+        ),
+        ("azurerm_x", json!({ "id": secret }), "id"),
+    ] {
+        let instance = json!({
+            "attributes": attributes, "identity": { "id": secret },
+            "sensitive_attributes": [[{ "type": "get_attr", "value": sensitive }]],
+        });
+        let read =
+            gantrycd_inputs::state::read(state(resource_type, &instance).as_bytes()).unwrap();
+        assert!(
+            !format!("{:?}", read.rows.unpack_all()[0]).contains(secret),
+            "{read:?}"
+        );
+    }
+}

@@ -1,0 +1,229 @@
+//! The formats `markdown`, `gitlab` and `concise`, and `--report`.
+
+use std::collections::BTreeSet;
+use std::process::Command;
+
+use gantrycd_support::example::Example;
+use gantrycd_support::tools::can_run_slow;
+use serde_json::Value;
+
+use crate::cli::incidents::incidents;
+use crate::cli::released::workspace;
+use crate::cli::{json, run, run_in_repository};
+
+fn check(workspace: &Example, format: &str) -> String {
+    run(workspace.root(), &["check", "--format", format]).out
+}
+
+fn destroy_bucket(workspace: &Example) {
+    let text = workspace.read("legacy/main.tf");
+    workspace.write("legacy/main.tf", text.replace("example-shop", "other"));
+}
+
+#[test]
+fn markdown_starts_with_the_harm_and_ends_with_what_was_not_compared() {
+    let workspace = workspace();
+    destroy_bucket(&workspace);
+    workspace.write("new/main.tf", "terraform {\n  backend \"s3\" {}\n}\n");
+    let markdown = check(&workspace, "markdown");
+    assert!(
+        markdown.starts_with("## gantrycd-ls: the next apply harms 1 stack\n"),
+        "{markdown}"
+    );
+    let position = |text| {
+        markdown
+            .find(text)
+            .unwrap_or_else(|| panic!("{text} in {markdown}"))
+    };
+    let positions = [
+        "- **error** `duplicate-identity`: The next apply destroys a bucket of account",
+        "`bare-null`",
+        "### Not compared\n\n",
+        "in 1 stack without a state (new)",
+    ]
+    .map(position);
+    assert!(positions.is_sorted(), "{markdown}");
+}
+
+#[test]
+fn markdown_announces_the_harm_of_each_incident() {
+    if !can_run_slow("the Markdown of each incident") {
+        return;
+    }
+    let mut codes = BTreeSet::new();
+    for (name, workspace, checked) in incidents() {
+        let report = crate::cli::json(checked);
+        let findings = report["findings"].as_array().unwrap().iter();
+        let harmful: Vec<_> = findings.filter(|it| !it["harm"].is_null()).collect();
+        codes.extend(harmful.iter().map(|it| it["code"].to_string()));
+        let markdown = check(&workspace, "markdown");
+        let is_harmful = markdown.starts_with("## gantrycd-ls: the next apply harms ");
+        assert_eq!(is_harmful, !harmful.is_empty(), "{name}: {markdown}");
+        for stack in harmful.iter().filter_map(|it| it["stack"].as_str()) {
+            assert!(markdown.contains(stack), "{name}: {stack} in {markdown}");
+        }
+    }
+    assert!(codes.len() >= 6, "{codes:?}");
+}
+
+#[test]
+fn markdown_without_states_does_not_look_clean() {
+    let markdown = check(&Example::with_backend_file(), "markdown");
+    let headline = "## gantrycd-ls: no findings, but not everything was compared\n";
+    assert!(markdown.starts_with(headline), "{markdown}");
+    assert!(
+        markdown.contains("- At least 1 resource is not compared in 1 stack without a state"),
+        "{markdown}"
+    );
+}
+
+#[test]
+fn long_markdown_fits_into_a_comment_and_keeps_the_harm() {
+    let workspace = workspace();
+    destroy_bucket(&workspace);
+    let block = |number| {
+        format!(
+            "resource \"aws_vpc\" \"v{number}\" {{\n  \
+             tags = {{ \"gantrycd:resource-identity-realm\" = \"{}\" }}\n}}\n",
+            "##[é".repeat(if number == 0 { 30_000 } else { 20 })
+        )
+    };
+    let blocks = String::from_iter((0..400).map(block));
+    workspace.write("a/main.tf", format!("provider \"aws\" {{}}\n{blocks}"));
+    let markdown = check(&workspace, "markdown");
+    assert!(
+        (55_000..=60_000).contains(&markdown.len()),
+        "{}",
+        markdown.len()
+    );
+    assert!(markdown.contains("The next apply destroys a bucket of account"));
+    assert!(markdown.contains("### Not compared"));
+    let (problems, rest) = markdown.split_once("\nAnd ").unwrap();
+    let omitted: usize = rest.split(' ').next().unwrap().parse().unwrap();
+    // the duplicate and `bare-null`
+    assert_eq!(problems.matches("\n- **").count() + omitted, 400 + 2);
+}
+
+#[test]
+fn gitlab_gets_a_new_issue_for_new_harm_and_none_for_moved_text() {
+    let workspace = workspace();
+    let issues = || serde_json::from_str::<Vec<Value>>(&check(&workspace, "gitlab")).unwrap();
+    let in_legacy = || {
+        let is_wanted = |issue: &Value| {
+            issue["location"]["path"] == "legacy/main.tf"
+                && issue["check_name"] == "duplicate-identity"
+        };
+        issues().into_iter().find(is_wanted).unwrap()
+    };
+    let fingerprints = BTreeSet::from_iter(issues().iter().map(|it| it["fingerprint"].to_string()));
+    assert_eq!(fingerprints.len(), issues().len());
+    let before = in_legacy();
+    assert_eq!(before["severity"], "major");
+
+    workspace.write(
+        "legacy/main.tf",
+        "\n".to_owned() + &workspace.read("legacy/main.tf"),
+    );
+    let (moved, line) = (in_legacy(), "/location/lines/begin");
+    assert_eq!(moved["fingerprint"], before["fingerprint"]);
+    assert_eq!(
+        moved.pointer(line).unwrap(),
+        before.pointer(line).unwrap().as_u64().unwrap() + 1
+    );
+
+    destroy_bucket(&workspace);
+    let after = in_legacy();
+    assert_ne!(after["fingerprint"], before["fingerprint"]);
+    assert_eq!(after["severity"], "blocker");
+    assert!(
+        after["description"]
+            .as_str()
+            .unwrap()
+            .starts_with("The next apply destroys")
+    );
+
+    let clean = run(
+        workspace.root(),
+        &["check", "--format", "gitlab", "--only", "syntax"],
+    );
+    assert_eq!((clean.code, json(&clean)), (Some(0), json!([])));
+}
+
+#[test]
+fn concise_has_one_line_for_each_finding_and_the_summary() {
+    let checked = run_in_repository(&["check", "tests/example", "--format", "concise"]);
+    let lines: Vec<_> = checked.out.lines().collect();
+    assert_eq!((checked.code, lines.len()), (Some(1), 10), "{checked:?}");
+    assert_eq!(
+        lines[3],
+        r#"emulators/bob/providers.tf:22:45: error[malformed-realm]: The realm "localstack/bob" is malformed"#
+    );
+    assert!(lines[6].starts_with("3 errors, 0 warnings, 1 note in 8 stacks"));
+}
+
+#[test]
+fn a_report_file_equals_the_output_of_its_format() {
+    let workspace = workspace();
+    let formats = [
+        "text", "concise", "json", "sarif", "github", "gitlab", "markdown", "junit",
+    ];
+    let options = formats.map(|format| format!("--report={format}=a={format}"));
+    let mut arguments = vec!["check", "--quiet", "--color=always"];
+    arguments.extend(options.iter().map(String::as_str));
+    let checked = run(workspace.root(), &arguments);
+    assert_eq!((checked.code, checked.out.lines().count()), (Some(1), 1));
+    for format in formats {
+        assert_eq!(
+            workspace.read(&format!("a={format}")),
+            check(&workspace, format)
+        );
+    }
+}
+
+#[test]
+fn a_report_that_cannot_be_written_is_an_error() {
+    let workspace = workspace();
+    for (option, message) in [
+        ("sarif", "name the format and the file"),
+        ("sarif=", "name the format and the file"),
+        ("xml=a", "Use one of text, concise, json"),
+        ("sarif=missing/a", "cannot write the report missing/a"),
+    ] {
+        let checked = run(
+            workspace.root(),
+            &["check", "--fail-on=never", "--report", option],
+        );
+        assert_eq!(checked.code, Some(2), "{checked:?}");
+        assert!(checked.err.contains(message), "{checked:?}");
+    }
+}
+
+#[test]
+fn markdown_links_to_the_commit_on_a_known_host() {
+    let workspace = workspace();
+    let git = |arguments: &str| {
+        let mut git = Command::new("git");
+        git.args(["-c", "user.name=test", "-c", "user.email=test@example.com"]);
+        let done = git
+            .args(arguments.split(' '))
+            .current_dir(workspace.root())
+            .output()
+            .unwrap();
+        assert!(done.status.success(), "{done:?}");
+        String::from_utf8(done.stdout).unwrap().trim().to_owned()
+    };
+    git("init");
+    git("add legacy");
+    git("commit --no-gpg-sign --message first");
+    git("remote add origin git@forge.example:acme/shop.git");
+    assert!(!check(&workspace, "markdown").contains("]("));
+
+    git("remote set-url origin git@github.com:acme/shop.git");
+    let (markdown, commit) = (check(&workspace, "markdown"), git("rev-parse HEAD"));
+    let link = format!("`](https://github.com/acme/shop/blob/{commit}/legacy/main.tf#L");
+    assert!(markdown.contains(&link), "{markdown}");
+    for change in ["pack-refs --all", "checkout --detach"] {
+        git(change);
+        assert_eq!(check(&workspace, "markdown"), markdown);
+    }
+}

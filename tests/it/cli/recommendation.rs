@@ -1,0 +1,257 @@
+//! `init`, `status` and `check` end with the same step, and following it compares more.
+
+use gantrycd_support::example::Example;
+
+use crate::cli::{json, run};
+
+const EMPTY_STATE: &str = r#"{"version": 4, "serial": 1, "lineage": "first", "resources": []}"#;
+
+fn write_stack(workspace: &Example, name: &str, queue: &str) {
+    workspace.write(
+        &format!("{name}/main.tf"),
+        format!(
+            "terraform {{\n  backend \"s3\" {{\n    bucket = \"st\"\n    key = \"{name}\"\n    \
+             region = \"eu-west-1\"\n  }}\n}}\nprovider \"aws\" {{ region = \"eu-west-1\" }}\n\
+             resource \"aws_sqs_queue\" \"q\" {{ name = \"{queue}\" }}\n"
+        ),
+    );
+}
+
+fn two_environments() -> Example {
+    let workspace = Example::empty();
+    for name in ["dev/api", "dev/web", "prod/api", "prod/web"] {
+        write_stack(&workspace, name, &name[name.len() - 3..]);
+    }
+    workspace
+}
+
+/// The lines from "Next step" on, which all three commands must share.
+fn find_step(workspace: &Example) -> String {
+    let [init, status, check] = ["init", "status", "check"].map(|command| {
+        let done = run(workspace.root(), &[command]);
+        let text = done.out + &done.err;
+        text.find("Next step")
+            .map_or("", |at| &text[at..])
+            .to_owned()
+    });
+    assert_eq!([&init, &status], [&check; 2]);
+    check
+}
+
+/// Appends the blocks of the step as they are. Returns the compared resources and the errors.
+fn paste(workspace: &Example, step: &str) -> [u64; 2] {
+    let old = std::fs::read_to_string(workspace.path("gantrycd.hcl")).unwrap_or_default();
+    let blocks = step.lines().filter(|line| line.starts_with("  stack "));
+    workspace.write(
+        "gantrycd.hcl",
+        old + &Vec::from_iter(blocks).join("\n") + "\n",
+    );
+    let report = json(&run(workspace.root(), &["check", "--format", "json"]));
+    assert_eq!(report["summary"]["warnings"], 0);
+    ["/summary/coverage/compared", "/summary/errors"]
+        .map(|it| report.pointer(it).unwrap().as_u64().unwrap())
+}
+
+#[test]
+fn the_states_come_first_and_a_step_without_credentials_follows() {
+    let workspace = two_environments();
+    let step = find_step(&workspace);
+    assert_eq!(
+        step,
+        "Next step, for about 4 resources: run `gantrycd-ls refresh --all`\n\
+         Without credentials, for about 4 resources: add this to gantrycd.hcl, with the ids of your accounts\n  \
+         stack \"dev/*\" { scopes = { aws = \"ID_OF_ST_DEV\" } }\n  \
+         stack \"prod/*\" { scopes = { aws = \"ID_OF_ST_PROD\" } }\n"
+    );
+    assert_eq!(paste(&workspace, &step), [4, 0]);
+    assert_eq!(
+        find_step(&workspace),
+        "Next step: run `gantrycd-ls refresh --all`\n"
+    );
+}
+
+#[test]
+fn one_answer_decides_about_equal_names_in_a_group() {
+    let workspace = two_environments();
+    write_stack(&workspace, "prod/web-us", "web");
+    let step = find_step(&workspace);
+    assert_eq!(step.matches("ID_OF_").count(), 2, "{step}");
+    assert_eq!(paste(&workspace, &step), [5, 1]);
+}
+
+#[test]
+fn a_label_that_a_block_has_is_not_repeated() {
+    let workspace = two_environments();
+    workspace.write("gantrycd.hcl", "stack \"dev/*\" { tool = \"tofu\" }\n");
+    assert_eq!(paste(&workspace, &find_step(&workspace)), [4, 0]);
+}
+
+#[test]
+fn a_block_that_only_reveals_the_next_gap_promises_no_resources() {
+    let workspace = two_environments();
+    for name in ["dev/api", "dev/web", "prod/api", "prod/web"] {
+        let path = format!("{name}/main.tf");
+        let text = std::fs::read_to_string(workspace.path(&path)).unwrap();
+        workspace.write(&path, text.replace("{ region = \"eu-west-1\" }", "{}"));
+    }
+    let step = find_step(&workspace);
+    assert!(step.contains("Without credentials: add this"), "{step}");
+    assert_eq!(paste(&workspace, &step), [0, 0]);
+    assert!(find_step(&workspace).contains("for about 4 resources: write the `region`"));
+}
+
+#[test]
+fn a_gap_names_its_largest_cause_first() {
+    let workspace = Example::empty();
+    for (name, count) in [("a", 1), ("z", 3)] {
+        write_stack(&workspace, name, &format!("${{var.{name}}}"));
+        let more = format!(
+            "variable \"{name}\" {{}}\nresource \"aws_s3_bucket\" \"b\" {{\n  count = {count}\n  \
+             bucket = \"${{var.{name}}}-${{count.index}}\"\n}}\n"
+        );
+        workspace.write(&format!("{name}/more.tf"), more);
+    }
+    let status = run(workspace.root(), &["status"]).err;
+    assert!(status.contains("(var.z and var.a)"), "{status}");
+}
+
+/// The advice for the only stack with an incomplete backend, or for the first one.
+fn find_backend_advice(workspace: &Example) -> String {
+    let out = run(workspace.root(), &["status"]).out;
+    let (_, rest) = out.split_once("in gantrycd.hcl, ").unwrap();
+    rest.lines().next().unwrap().to_owned()
+}
+
+#[test]
+fn new_backend_arguments_reach_no_stack_that_has_its_address() {
+    let workspace = Example::empty();
+    for name in ["live/a", "live/b"] {
+        let backend = "terraform {\n  backend \"s3\" { bucket = \"st\" }\n}\n";
+        workspace.write(&format!("{name}/main.tf"), backend);
+    }
+    let settings = "stack \"live/*\" { backend_environments = [\"dev\", \"prod\"] }\n";
+    workspace.write("gantrycd.hcl", settings);
+    assert_eq!(
+        find_backend_advice(&workspace),
+        "add `backend_config = { key = \"{directory}/KEY-{environment}\" }` to the block `stack \"live/*\"`"
+    );
+
+    workspace.write("live/a/dev.backend", "key = \"a\"\n");
+    let settings = "stack \"live/*\" { backend_files = [\"*.backend\"] }\n";
+    workspace.write("gantrycd.hcl", settings);
+    assert_eq!(
+        find_backend_advice(&workspace),
+        "add `stack \"live/b\" { backend_config = { key = \"KEY\" } }`, and repeat in it what it needs \
+         of `stack \"live/*\"`"
+    );
+}
+
+#[test]
+fn units_are_asked_for_their_environment_but_for_no_secret() {
+    let workspace = Example::empty();
+    workspace.write(
+        "a/terragrunt.hcl",
+        "remote_state {\n  backend = \"s3\"\n  config = { bucket = get_env(\"ENV\"), key = \"a\" }\n}\n\
+         inputs = { token = get_env(\"API_TOKEN\") }\n",
+    );
+    workspace.write(
+        "a/main.tf",
+        "terraform {\n  backend \"s3\" {}\n}\nresource \"aws_vpc\" \"v\" {}\n",
+    );
+    let step = find_step(&workspace);
+    assert!(
+        step.ends_with("`environment = { ENV = \"VALUE\" }`\n"),
+        "{step}"
+    );
+}
+
+#[test]
+fn a_block_for_variables_keeps_the_files_of_its_environment() {
+    let workspace = Example::empty();
+    workspace.write(
+        "a/main.tf",
+        "terraform {\n  backend \"s3\" {}\n}\nvariable \"env\" {}\nvariable \"team\" {}\n\
+         resource \"aws_s3_bucket\" \"b\" { bucket = \"${var.team}-${var.env}\" }\n",
+    );
+    workspace.write("a/dev.tfbackend", "bucket = \"st\"\nkey = \"a\"\n");
+    workspace.write("a/dev.tfvars", "env = \"dev\"\n");
+    let settings = "stack \"a\" { var_files = [\"*.tfvars\"] }\n";
+    workspace.write("gantrycd.hcl", settings);
+    let step = find_step(&workspace);
+    let (_, block) = step.split_once("or like this\n").expect(&step);
+    workspace.write("gantrycd.hcl", format!("{settings}{block}"));
+    assert_eq!(paste(&workspace, ""), [1, 0]);
+}
+
+#[test]
+fn a_step_that_gains_nothing_comes_last_and_names_its_subject() {
+    let loose = "resource \"aws_sqs_queue\" \"q\" {}\n";
+    let workspace = two_environments();
+    workspace.write("loose/main.tf", loose);
+    let report = run(workspace.root(), &["check"]).out;
+    assert!(
+        report.contains("Next step, for about 4 resources: run `gantrycd-ls refresh --all`"),
+        "{report}"
+    );
+
+    let workspace = Example::empty();
+    workspace.write("a/main.tf", "terraform {\n  backend \"local\" {}\n}\n");
+    workspace.write("a/terraform.tfstate", EMPTY_STATE);
+    workspace.write("loose/main.tf", loose);
+    let report = run(workspace.root(), &["check"]).out;
+    let step = report.lines().find(|line| line.starts_with("Next step"));
+    assert!(step.unwrap().contains(" (loose): "), "{report}");
+}
+
+#[test]
+fn status_prints_equal_advice_once() {
+    let workspace = two_environments();
+    let summary = run(workspace.root(), &["status"]).err;
+    assert_eq!(summary.matches("refresh --all").count(), 1, "{summary}");
+    workspace.write("partial/main.tf", "terraform {\n  backend \"s3\" {}\n}\n");
+    let status = run(workspace.root(), &["status"]).out;
+    let start = "dev/api: no state; it was not fetched: run `gantrycd-ls refresh dev/api`\n  \
+                 likewise 3 more stacks:\n    dev/web\n    prod/api\n    prod/web\n\
+                 partial: no state; the backend lacks ";
+    assert!(status.starts_with(start), "{status}");
+    let status = json(&run(workspace.root(), &["status", "--format=json"]));
+    assert_eq!(
+        status["stacks"][1]["next_step"]["command"],
+        "gantrycd-ls refresh dev/web"
+    );
+}
+
+#[test]
+fn the_gap_of_a_key_names_its_variable() {
+    let workspace = Example::empty();
+    workspace.write(
+        "app/main.tf",
+        r#"provider "aws" {
+  region              = "eu-west-1"
+  allowed_account_ids = ["111122223333"]
+}
+variable "range" { default = "10.0.1.0/24" }
+resource "aws_subnet" "s" {
+  vpc_id     = "vpc-0a0a0a0a"
+  cidr_block = var.range
+}
+"#,
+    );
+    for name in ["green", "red"] {
+        let path = format!("app/terraform.tfstate.d/{name}/terraform.tfstate");
+        workspace.write(&path, EMPTY_STATE.replace("first", name));
+    }
+    let report = run(workspace.root(), &["check"]).out;
+    for part in [
+        "may override (var.range)",
+        "variables = { range = \"VALUE\" }",
+    ] {
+        assert!(report.contains(part), "{report}");
+    }
+    workspace.write("gantrycd.hcl", "variables = { range = \"10.0.1.0/24\" }\n");
+    let report = run(workspace.root(), &["check"]).out;
+    assert!(
+        report.contains("[same-slot]") && !report.contains("(var.range)"),
+        "{report}"
+    );
+}

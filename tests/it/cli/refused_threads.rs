@@ -1,0 +1,84 @@
+//! The system refuses a thread, as in a container with a limit of processes.
+
+use std::fs::{self, Permissions};
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
+use std::process::{Command, Output, Stdio};
+
+use gantrycd_support::example::Example;
+use serde_json::json;
+
+const MALFORMED: &str = "resource \"aws_vpc\" \"v\" {\n  tags = { \"gantrycd:resource-identity-realm\" = \"a/b\" }\n}\n";
+
+/// The binary with at most `count` threads. The limit does not hold for root, so root takes a user
+/// without other processes. Any other user has too many already.
+fn limit_threads(example: &Example, count: usize) -> Command {
+    let mut command = Command::new("timeout");
+    command.args(["300", "prlimit", &format!("--nproc={count}")]);
+    if example.root().metadata().unwrap().uid() == 0 {
+        let user = 40_000 + std::process::id() % 20_000;
+        command.args(["setpriv", &format!("--reuid={user}")]);
+    }
+    command
+        .arg(env!("CARGO_BIN_EXE_gantrycd-ls"))
+        .current_dir(example.root());
+    command
+        .env("GANTRYCD_LS_NO_CACHE", "1")
+        .env("RAYON_NUM_THREADS", "2");
+    command
+}
+
+fn assert_refusal(output: &Output) {
+    let error = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(2), "{error}");
+    assert!(
+        error.starts_with("error: the system refused a thread"),
+        "{error}"
+    );
+    assert_eq!(error.lines().count(), 1, "{error}");
+}
+
+fn run_server(example: &Example, count: usize) {
+    let mut server = limit_threads(example, count)
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped())
+        .spawn()
+        .unwrap();
+    let root = format!("file://{}", example.root().display());
+    let start = json!({"rootUri": root, "capabilities": {}});
+    for message in [
+        json!({"jsonrpc": "2.0", "id": 1, "method": "initialize", "params": start}),
+        json!({"jsonrpc": "2.0", "method": "initialized", "params": {}}),
+    ] {
+        let (input, text) = (server.stdin.as_mut().unwrap(), message.to_string());
+        // The server may have ended already.
+        _ = write!(input, "Content-Length: {}\r\n\r\n{text}", text.len());
+    }
+    let mut texts = BufReader::new(server.stdout.as_mut().unwrap()).split(b'"');
+    let has_result = texts.any(|text| {
+        let text = String::from_utf8(text.unwrap()).unwrap();
+        text == "malformed-realm" || text.contains("refused a thread")
+    });
+    let output = server.wait_with_output().unwrap();
+    if !has_result {
+        assert_refusal(&output);
+    }
+}
+
+#[test]
+fn each_limit_gives_the_finding_or_one_sentence() {
+    let example = Example::empty();
+    example.write("main.tf", MALFORMED);
+    fs::set_permissions(example.root(), Permissions::from_mode(0o755)).unwrap();
+    for count in 1..=12 {
+        let output = limit_threads(&example, count)
+            .arg("check")
+            .output()
+            .unwrap();
+        if !String::from_utf8_lossy(&output.stdout).contains("malformed-realm") {
+            assert_refusal(&output);
+        }
+        run_server(&example, count);
+    }
+}

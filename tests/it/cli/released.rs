@@ -1,0 +1,87 @@
+//! The files and the JSON output of a released version keep working.
+
+use gantrycd_support::example::Example;
+use gantrycd_support::released::released;
+use serde_json::Value;
+
+use crate::cli::{json, run};
+
+/// `account` and `legacy` manage one bucket. `web` reads a role of `account`.
+pub(crate) fn workspace() -> Example {
+    Example::copy_of(&released("workspace"))
+}
+
+/// Asserts that `new` has every field and value of `old`. Only sentences may change.
+fn assert_extends(new: &Value, old: &Value, path: &str) {
+    const SENTENCES: [&str; 3] = [".message", ".title", ".question"];
+    match (new, old) {
+        (Value::Object(new), Value::Object(old)) => {
+            for (key, old) in old {
+                let path = format!("{path}.{key}");
+                assert_extends(new.get(key).expect(&path), old, &path);
+            }
+        }
+        (Value::Array(new), Value::Array(old)) => {
+            assert_eq!(new.len(), old.len(), "{path}");
+            for (new, old) in new.iter().zip(old) {
+                assert_extends(new, old, path);
+            }
+        }
+        (Value::String(_), Value::String(_)) if SENTENCES.iter().any(|key| path.ends_with(key)) => {
+        }
+        _ => assert_eq!(new, old, "{path}"),
+    }
+}
+
+#[test]
+fn its_inventories_give_the_same_json() {
+    let workspace = workspace();
+    let explain = ["explain", "legacy/aws_s3_bucket.customer_uploads"];
+    for command in [
+        &explain[..],
+        &["check"],
+        &["export"],
+        &["graph"],
+        &["status"],
+    ] {
+        let old = std::fs::read(released(&format!("output/{}.json", command[0]))).unwrap();
+        let new = run(workspace.root(), &[command, &["--format", "json"]].concat());
+        assert_extends(
+            &json(&new),
+            &serde_json::from_slice(&old).unwrap(),
+            command[0],
+        );
+    }
+}
+
+#[test]
+fn its_baseline_accepts_the_same_findings() {
+    let workspace = workspace();
+    assert_eq!(run(workspace.root(), &["check"]).code, Some(1));
+    let done = run(
+        workspace.root(),
+        &["check", "-q", "--baseline", "baseline.json"],
+    );
+    assert_eq!((done.code, &*done.out, &*done.err), (Some(0), "", ""));
+}
+
+#[test]
+fn a_duplicate_keeps_its_code_and_the_facts_of_its_message() {
+    let only = ["check", "--only", "duplicate-identity", "--format", "json"];
+    let report = json(&run(workspace().root(), &only));
+    let findings = report["findings"].as_array().unwrap();
+    assert_eq!(findings.len(), 2);
+    for finding in findings {
+        let message = finding["message"].as_str().unwrap();
+        assert!(message.starts_with(finding["title"].as_str().unwrap()));
+        for fact in [
+            "account",
+            "legacy",
+            "aws_s3_bucket.uploads",
+            "aws_s3_bucket.customer_uploads",
+            "arn:aws:s3:::example-shop-uploads-eu-west-1",
+        ] {
+            assert!(message.contains(fact), "{fact}: {message}");
+        }
+    }
+}

@@ -1,0 +1,49 @@
+//! Dependencies by `terraform_remote_state` in `export`, `graph` and `explain`.
+
+use gantrycd_support::example::Example;
+
+use super::{json, run};
+
+const READER: &str = "data.terraform_remote_state.account";
+
+#[test]
+fn export_names_the_kind_of_each_dependency() {
+    let example = Example::with_remote_state();
+    let export = json(&run(example.root(), &["export", "--format", "json"]));
+    let dependencies = export["dependencies"].as_array().unwrap().iter();
+    let others: Vec<_> = dependencies
+        .filter(|dependency| dependency["kind"] != "inferred")
+        .collect();
+    let expected = json!({
+        "kind": "remote-state",
+        "reader": { "stack": "live/web", "address": READER },
+        "owner": { "stack": "live/account", "address": null },
+        "cloud_identity_id": null,
+        "cloud_identity_realm": null,
+        "type": null,
+    });
+    assert_eq!(others, [&expected]);
+}
+
+#[test]
+fn graph_and_explain_show_the_state_that_is_read() {
+    let example = Example::with_remote_state();
+    for (arguments, expected) in [
+        (
+            &["graph", "--format", "svg"][..],
+            "live/web reads the state and 3 objects and uses 4 objects of live/account",
+        ),
+        (&["graph", "--format", "json"], r#""kind": "remote-state""#),
+        (
+            &["explain", READER],
+            "    after the next apply: reads the state of live/account\n",
+        ),
+        (
+            &["export"],
+            "account of live/web reads the state of live/account\n",
+        ),
+    ] {
+        let out = run(example.root(), arguments).out;
+        assert!(out.contains(expected), "{out}");
+    }
+}

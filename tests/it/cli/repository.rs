@@ -1,0 +1,137 @@
+//! The root of a repository, and the lines that say what `check` could not check.
+
+use gantrycd_support::example::Example;
+
+use super::run;
+
+const RESOURCE: &str = "resource \"aws_vpc\" \"v\" {}\n";
+
+#[test]
+fn the_root_has_a_workspace_file_or_else_a_git_directory() {
+    let workspace = Example::empty();
+    workspace.write("shop/live/a/main.tf", RESOURCE);
+    for (marker, name) in [
+        ("README.md", "."),
+        ("shop/.git/HEAD", "live/a"),
+        ("shop/live/.git", "a"),
+        ("gantrycd.hcl", "shop/live/a"),
+    ] {
+        workspace.write(marker, "");
+        let status = run(&workspace.path("shop/live/a"), &["status"]);
+        assert!(
+            status.out.starts_with(&format!("{name}: no state;")),
+            "{status:?}"
+        );
+    }
+}
+
+#[test]
+fn without_states_check_says_that_it_compared_planned_identities() {
+    let workspace = Example::empty();
+    workspace.write(
+        "backend.tf",
+        "terraform {\n  backend \"s3\" {\n    bucket = \"b\"\n    key = \"a\"\n  }\n}\n",
+    );
+    workspace.write(
+        "main.tf",
+        r#"resource "aws_s3_bucket" "a" { bucket = "uploads" }"#,
+    );
+    assert_eq!(
+        run(workspace.root(), &["check"]).out,
+        "0 errors, 0 warnings, 0 notes in 1 stack, 1 without a state. Compared 1 of 1 resource.\n  \
+         More resources may be in 1 stack without a state (the root stack)\nNext step: run `gantrycd-ls refresh --all`\n"
+    );
+}
+
+#[test]
+fn check_ends_with_missing_states_and_encrypted_files() {
+    let workspace = Example::empty();
+    workspace.write("a/main.tf", RESOURCE);
+    workspace.write("a/secrets.tf", b"\0GITCRYPT\0\xff{");
+    workspace.write("a/terraform.tfvars", b"\0GITCRYPT\0\xff{");
+    let checked = run(workspace.root(), &["check"]);
+    assert_eq!((checked.code, &*checked.err), (Some(0), ""));
+    assert_eq!(
+        checked.out,
+        "0 errors, 0 warnings, 0 notes in 1 stack, 1 without a state. Compared 0 of 1 resource.\n  \
+         At least 1 resource is not compared in 1 stack without a state (a)\n  \
+         More resources may be in 2 files encrypted by git-crypt (a/secrets.tf and a/terraform.tfvars)\n\
+         Next step, for about 1 resource: import each state with `gantrycd-ls import-state`, or check a plan with `--plan`\n\
+         Without credentials: run `git-crypt unlock`\n"
+    );
+    assert_eq!(run(workspace.root(), &["check", "--quiet"]).out, "");
+
+    workspace.write("a/secrets.tf", "# GITCRYPT\n");
+    workspace.remove("a/terraform.tfvars");
+    workspace.write("a/terraform.tfstate", r#"{"version": 4, "resources": []}"#);
+    assert_eq!(
+        run(workspace.root(), &["check"]).out,
+        "0 errors, 0 warnings, 0 notes in 1 stack. Compared 1 of 1 resource.\n"
+    );
+}
+
+#[test]
+fn a_path_in_the_settings_that_matches_no_file_gets_a_warning() {
+    let workspace = Example::empty();
+    workspace.write("a/main.tf", RESOURCE);
+    workspace.write("a/prod.tfvars", "");
+    let settings = "stack \"a\" {\n  var_files = [\"prod.tfvars\", \"prd.tfvars\"]\n}\n";
+    workspace.write("gantrycd.hcl", settings);
+    let warning = "warning: gantrycd.hcl: no stack has a file \"prd.tfvars\"\n";
+    assert_eq!(run(workspace.root(), &["check"]).err, warning);
+}
+
+#[cfg(unix)]
+#[test]
+fn a_passed_file_that_is_a_broken_link_fails_the_check() {
+    for setting in ["var_files", "backend_files"] {
+        let workspace = Example::empty();
+        workspace.write("a/main.tf", RESOURCE);
+        workspace.write(
+            "gantrycd.hcl",
+            format!("stack \"a\" {{\n  {setting} = [\"prod.tfvars\"]\n}}\n"),
+        );
+        std::os::unix::fs::symlink("../secrets/prod.tfvars", workspace.path("a/prod.tfvars"))
+            .unwrap();
+        let checked = run(workspace.root(), &["check"]);
+        assert_eq!(checked.code, Some(1), "{checked:?}");
+        assert!(
+            checked
+                .out
+                .contains("[unreadable-file]: The file a/prod.tfvars"),
+            "{checked:?}"
+        );
+        workspace.write("secrets/prod.tfvars", "");
+        assert_eq!(run(workspace.root(), &["check"]).code, Some(0));
+    }
+}
+
+#[test]
+fn var_files_decide_a_value_unless_a_workflow_overrides_it() {
+    let workspace = Example::empty();
+    let main = r#"variable "realm" { default = "default!" }
+resource "aws_vpc" "v" {
+  tags = { "gantrycd:resource-identity-realm" = var.realm }
+}
+"#;
+    workspace.write("a/main.tf", main);
+    workspace.write("a/prod.tfvars", "realm = \"prod!\"\n");
+    let reported_realms = || {
+        let out = run(workspace.root(), &["check"]).out;
+        let realms = ["default!", "prod!"].into_iter();
+        String::from_iter(realms.filter(|realm| out.contains(realm)))
+    };
+    assert_eq!(reported_realms(), "");
+    for (files, realm) in [("[]", "default!"), (r#"["prod.tfvars"]"#, "prod!")] {
+        workspace.write(
+            "gantrycd.hcl",
+            format!("stack \"a\" {{\n  var_files = {files}\n}}\n"),
+        );
+        assert_eq!(reported_realms(), realm);
+    }
+    workspace.write(
+        ".github/workflows/deploy.yml",
+        "on: push\njobs:\n  deploy:\n    steps:\n      - run: tofu -chdir=a apply -var realm=x\n",
+    );
+    assert_eq!(reported_realms(), "");
+}

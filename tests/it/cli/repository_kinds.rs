@@ -1,0 +1,46 @@
+//! The output for copied stacks, old repositories and libraries of modules.
+
+use gantrycd_support::example::Example;
+
+use crate::cli::{json, run};
+
+#[test]
+fn a_shared_state_is_one_report_and_a_finding_in_each_stack() {
+    let workspace = Example::empty();
+    for name in ["a", "b"] {
+        let backend = "backend \"s3\" {\nbucket = \"states\"\nkey = \"k\"\n}";
+        let text = format!("terraform {{\n{backend}\n}}\nresource \"aws_vpc\" \"{name}\" {{}}\n");
+        workspace.write(&format!("{name}/main.tf"), text);
+    }
+    let text = run(workspace.root(), &["check"]).out;
+    assert_eq!(text.matches("[shared-state]").count(), 1, "{text}");
+    for part in ["a/main.tf", "b/main.tf", "0 errors, 1 warning,"] {
+        assert!(text.contains(part), "{text}");
+    }
+    let document = json(&run(workspace.root(), &["check", "--format", "json"]));
+    assert_eq!(document["findings"].as_array().unwrap().len(), 2);
+    assert_eq!(document["summary"]["warnings"], 2);
+}
+
+#[test]
+fn the_syntax_of_terraform_0_11_fails_only_a_later_version() {
+    let workspace = Example::empty();
+    workspace.write("main.tf", "resource \"aws_vpc\" \"v\" {\n  a.b = 1\n}\n");
+    for (version, code) in [("0.11.14", 0), ("0.12.31", 1)] {
+        workspace.write(".terraform-version", version);
+        let checked = run(workspace.root(), &["check"]);
+        assert_eq!(checked.code, Some(code), "{checked:?}");
+    }
+}
+
+#[test]
+fn a_library_of_modules_has_no_stack_and_passes() {
+    let workspace = Example::empty();
+    for directory in ["modules/vpc", "examples/vpc"] {
+        let path = format!("{directory}/main.tf");
+        workspace.write(&path, "resource \"aws_vpc\" \"v\" {}\n");
+    }
+    let checked = run(workspace.root(), &["check"]);
+    assert_eq!(checked.code, Some(0), "{checked:?}");
+    assert!(checked.out.contains("in 0 stacks"), "{checked:?}");
+}

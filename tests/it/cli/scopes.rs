@@ -1,0 +1,252 @@
+//! `scopes` in the commands: the proposals of `init`, `--scope` and the gap.
+
+use gantrycd_support::example::Example;
+
+use super::{Run, json, run};
+
+const POLICY: &str = "resource \"aws_iam_policy\" \"p\" { name = \"uploads\" }\n";
+
+fn write_stack(workspace: &Example, name: &str, provider: &str) {
+    let backend = format!("backend \"s3\" {{\nbucket = \"states\"\nkey = \"{name}\"\n}}");
+    let text = format!("terraform {{\n{backend}\n}}\nprovider \"aws\" {{ {provider} }}\n{POLICY}");
+    workspace.write(&format!("{name}/main.tf"), text);
+}
+
+fn write_state(workspace: &Example, name: &str, account: &str) {
+    let arn = format!("arn:aws:iam::{account}:policy/uploads");
+    let resource = json!({
+        "mode": "managed", "type": "aws_iam_policy", "name": "p",
+        "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+        "instances": [{ "attributes": { "arn": arn } }],
+    });
+    let state = json!({ "version": 4, "serial": 1, "lineage": name, "resources": [resource] });
+    workspace.write(&format!("{name}/terraform.tfstate"), state.to_string());
+}
+
+/// `a` has the policy, and its copy `b` has no state.
+fn copied_stack() -> Example {
+    let workspace = Example::empty();
+    write_stack(&workspace, "a", "");
+    write_state(&workspace, "a", "111122223333");
+    write_stack(&workspace, "b", "");
+    workspace
+}
+
+fn check(workspace: &Example, options: &[&str]) -> Run {
+    run(
+        workspace.root(),
+        &[&["check", "--format", "json"], options].concat(),
+    )
+}
+
+fn codes(checked: &Run) -> String {
+    let report = json(checked);
+    let findings = report["findings"].as_array().unwrap().iter();
+    let mut codes = Vec::from_iter(findings.map(|it| it["code"].as_str().unwrap()));
+    codes.dedup();
+    codes.join(" ")
+}
+
+#[test]
+fn a_copy_is_a_note_until_init_has_named_its_account() {
+    let workspace = copied_stack();
+    let checked = check(&workspace, &[]);
+    assert_eq!(
+        (checked.code, &*codes(&checked)),
+        (Some(0), "unknown-scope")
+    );
+    let report = json(&checked);
+    assert_eq!(report["findings"][0]["fixes"].as_array().unwrap().len(), 2);
+    let gaps = report["summary"]["coverage"]["gaps"].as_array().unwrap();
+    let gap = gaps.iter().find(|gap| gap["reason"] == "unknown-scope");
+    assert_eq!(gap.unwrap()["command"], "gantrycd-ls init");
+
+    assert_eq!(run(workspace.root(), &["init"]).code, Some(0));
+    let expected = "stack \"b\" {\n  scopes = { aws = \"111122223333\" }\n}\n";
+    assert_eq!(workspace.read("gantrycd.hcl"), expected);
+    assert_eq!(codes(&check(&workspace, &[])), "duplicate-identity");
+    assert!(
+        run(workspace.root(), &["init"])
+            .out
+            .starts_with("Nothing to add")
+    );
+}
+
+#[test]
+fn init_takes_profiles_and_roles_and_asks_for_the_rest() {
+    let workspace = copied_stack();
+    for name in ["team/one", "team/two"] {
+        write_stack(&workspace, name, "profile = \"team\"");
+    }
+    for name in ["deployed", "matrix", "prod"] {
+        write_stack(&workspace, name, "");
+    }
+    write_stack(&workspace, "c", "profile = \"c\"");
+    write_state(&workspace, "c", "999999999999");
+    write_state(&workspace, "b", "888888888888");
+    for (name, account) in [("deployed", "444455556666"), ("matrix", "${{ matrix.id }}")] {
+        let workflow = format!(
+            "on: push\njobs:\n  apply:\n    steps:\n      \
+             - uses: aws-actions/configure-aws-credentials@v4\n        \
+             with:\n          role-to-assume: arn:aws:iam::{account}:role/ci\n      \
+             - run: terraform -chdir={name} apply\n"
+        );
+        workspace.write(&format!(".github/workflows/{name}.yml"), workflow);
+    }
+    let old = "stack \"**\" {\n  tool = \"tofu\"\n}\n";
+    workspace.write("gantrycd.hcl", old);
+
+    let out = run(workspace.root(), &["init"]).out;
+    let added = "\nstack \"deployed\" {\n  scopes = { aws = \"444455556666\" }\n}\n\n\
+                 stack \"team/*\" {\n  scopes = { aws = \"team\" }\n}\n";
+    assert_eq!(workspace.read("gantrycd.hcl"), [old, added].concat());
+    assert!(out.contains("Not decided: matrix and prod\n"), "{out}");
+}
+
+#[test]
+fn init_takes_no_profile_that_a_script_may_switch() {
+    let workspace = Example::empty();
+    write_stack(&workspace, "usual", "profile = \"default\"");
+    write_stack(&workspace, "shared", "profile = \"deploy\"");
+    for name in ["dev", "prod"] {
+        workspace.write(&format!("shared/{name}.hcl"), format!("key = \"{name}\"\n"));
+    }
+    let settings = "stack \"shared\" {\n  backend_files = [\"*.hcl\"]\n}\n";
+    workspace.write("gantrycd.hcl", settings);
+    let out = run(workspace.root(), &["init"]).out;
+    assert_eq!(workspace.read("gantrycd.hcl"), settings);
+    assert!(out.contains("shared@dev") && out.contains("usual"), "{out}");
+}
+
+#[test]
+fn the_job_that_plans_can_name_its_account() {
+    let workspace = copied_stack();
+    let change = json!({
+        "address": "aws_iam_policy.p", "mode": "managed", "type": "aws_iam_policy", "name": "p",
+        "provider_name": "registry.terraform.io/hashicorp/aws",
+        "change": {
+            "actions": ["create"], "before": null, "after": { "name": "uploads", "path": "/" },
+            "after_unknown": { "arn": true },
+        },
+    });
+    let plan = json!({
+        "format_version": "1.2", "terraform_version": "1.9.0", "planned_values": {},
+        "resource_changes": [change],
+    });
+    workspace.write("plan.json", plan.to_string());
+    let with_scope = |scope| check(&workspace, &["--plan", "b=plan.json", "--scope", scope]);
+    assert_eq!(
+        codes(&check(&workspace, &["--plan", "b=plan.json"])),
+        "unknown-scope"
+    );
+    workspace.write(
+        "gantrycd.hcl",
+        "stack \"b\" { scopes = { aws = \"other\" } }\n",
+    );
+    assert_eq!(codes(&with_scope("aws=111122223333")), "duplicate-identity");
+    assert_eq!(codes(&with_scope("aws=444455556666")), "");
+
+    write_stack(&workspace, "b", "allowed_account_ids = [\"111122223333\"]");
+    let contradicted = with_scope("aws=444455556666");
+    assert_eq!(codes(&contradicted), "duplicate-identity");
+    assert!(
+        contradicted.err.contains("--scope aws is not used for b"),
+        "{contradicted:?}"
+    );
+    for wrong in ["aws", "aws=", "awz=1"] {
+        assert_eq!(with_scope(wrong).code, Some(2), "{wrong}");
+    }
+    assert_eq!(check(&workspace, &["--scope", "aws=1"]).code, Some(2));
+}
+
+#[test]
+fn export_has_no_label() {
+    let workspace = copied_stack();
+    write_stack(&workspace, "c", "");
+    let export = || run(workspace.root(), &["export", "--format", "json"]).out;
+    let before = export();
+    workspace.write(
+        "gantrycd.hcl",
+        "scopes = { aws = \"x\" }\nstack \"a\" { scopes = { aws = null } }\n",
+    );
+    assert_eq!(codes(&check(&workspace, &[])), "duplicate-identity");
+    assert_eq!(export(), before);
+}
+
+#[test]
+fn shared_backend_files_do_not_prove_two_environments() {
+    let workspace = Example::empty();
+    for name in ["blog", "shop"] {
+        workspace.write(
+            &format!("backends/{name}.s3.tfbackend"),
+            format!("bucket = \"{name}\"\n"),
+        );
+    }
+    let backend = "terraform {\nbackend \"s3\" { key = \"scanner\" }\n}\n";
+    let provider = "provider \"aws\" { region = \"eu-west-1\" }\n";
+    workspace.write(
+        "services/scanner/main.tf",
+        [backend, provider, POLICY].concat(),
+    );
+    let out = run(workspace.root(), &["init"]).out;
+    assert!(
+        out.contains("which of the shared backend files backends/*"),
+        "{out}"
+    );
+    let settings =
+        "scopes = { aws = \"111122223333\" }\n".to_owned() + &workspace.read("gantrycd.hcl");
+    let codes_with = |more: &str| {
+        workspace.write("gantrycd.hcl", [&settings, more].concat());
+        codes(&check(&workspace, &[]))
+    };
+    assert_eq!(codes_with(""), "");
+    let both = "stack \"services/scanner@blog\" { tool = \"tofu\" }\n\
+                stack \"services/scanner@shop\" { tool = \"tofu\" }\n";
+    assert_eq!(codes_with(both), "duplicate-identity");
+
+    // A file with the key serves only one directory.
+    let write_keys = |block: &str, key: &str| {
+        workspace.write(
+            "services/scanner/main.tf",
+            [block, provider, POLICY].concat(),
+        );
+        for name in ["blog", "shop"] {
+            let text = format!("bucket = \"{name}\"\n{key}");
+            workspace.write(&format!("backends/{name}.s3.tfbackend"), text);
+        }
+    };
+    write_keys(
+        &backend.replace("key = \"scanner\"", ""),
+        "key = \"scanner\"\n",
+    );
+    assert_eq!(codes_with(""), "duplicate-identity");
+    write_keys(backend, "");
+
+    for name in ["blog", "shop"] {
+        let workflow = format!(
+            "on: push\njobs:\n  apply:\n    steps:\n      - working-directory: services/scanner\n        \
+             run: |\n          terraform init -backend-config=../../backends/{name}.s3.tfbackend\n          \
+             terraform apply\n"
+        );
+        assert_eq!(codes_with(""), "");
+        workspace.write(&format!(".github/workflows/{name}.yml"), workflow);
+    }
+    assert_eq!(codes_with(""), "duplicate-identity");
+}
+
+#[test]
+fn no_message_shows_the_stand_in_of_a_label() {
+    let topic = "resource \"aws_sns_topic\" \"t\" { name = \"sales\" }\n\
+                 resource \"aws_sns_topic_policy\" \"t\" { arn = aws_sns_topic.t.arn }\n";
+    let workspace = Example::empty();
+    for name in ["a", "b"] {
+        write_stack(&workspace, name, "");
+        workspace.write(&format!("{name}/topic.tf"), topic);
+    }
+    workspace.write("gantrycd.hcl", "scopes = { aws = \"live/a\" }\n");
+    let out = check(&workspace, &[]).out;
+    assert!(
+        out.contains("uploads (aws_iam_policy") && !out.contains('‹'),
+        "{out}"
+    );
+}

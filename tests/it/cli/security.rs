@@ -1,0 +1,254 @@
+//! The promises of `docs/reference/security.md` about repositories and states.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::os::unix::fs::{PermissionsExt as _, symlink};
+use std::process::Command;
+
+use gantrycd_support::example::Example;
+use gantrycd_support::tools;
+
+use crate::cli::inputs::{state, two_stacks};
+use crate::cli::{binary, run};
+
+const READING_COMMANDS: [&[&str]; 8] = [
+    &["init", "--dry-run"],
+    &["check"],
+    &["check", "--format", "markdown"],
+    &["explain", "a/aws_s3_bucket.b"],
+    &["export"],
+    &["graph", "--format", "html"],
+    &["status"],
+    &["affected", "a/main.tf"],
+];
+
+/// The lines of `strace -f` that start a call, except those that open a file for reading.
+fn calls_that_do_not_read(trace: &str) -> Vec<&str> {
+    // `???(` is no call: the process has ended before strace could inspect one of its threads.
+    let call = regex::Regex::new(r"^\d+ +\w+\(").unwrap();
+    // The first call starts the binary.
+    let calls = trace.lines().skip(1).filter(|line| call.is_match(line));
+    calls.filter(|line| !line.contains("O_RDONLY")).collect()
+}
+
+#[test]
+fn only_the_calls_of_a_trace_count() {
+    let trace = r#"7     execve("gantrycd-ls", ["gantrycd-ls"], 0x7ffd /* 9 vars */) = 0
+8     openat(AT_FDCWD, "a/main.tf", O_RDONLY|O_CLOEXEC <unfinished ...>
+9     unlink("a/main.tf" <unfinished ...>
+8     <... openat resumed>)             = -1 ENOENT (No such file or directory)
+10    ???( <unfinished ...>
+10    +++ exited with 0 +++"#;
+    let unlink = r#"9     unlink("a/main.tf" <unfinished ...>"#;
+    assert_eq!(calls_that_do_not_read(trace), [unlink]);
+}
+
+#[test]
+fn reading_commands_start_no_program_open_no_connection_and_change_no_file() {
+    if !tools::can_test("system calls", &["strace"]) {
+        return;
+    }
+    let (workspace, scratch) = (two_stacks(), Example::empty());
+    workspace.write(
+        "b/remote.tf",
+        r#"terraform {
+  backend "http" { address = "http://state.invalid/b" }
+}
+module "m" { source = "git::https://git.invalid/m.git" }
+data "external" "e" { program = ["./program"] }
+resource "terraform_data" "d" {
+  provisioner "local-exec" { command = "./program" }
+}
+"#,
+    );
+    workspace.write(
+        "b/terragrunt.hcl",
+        "locals { a = run_cmd(\"./program\") }\n",
+    );
+    workspace.write(
+        ".github/workflows/w.yml",
+        "jobs:\n  j:\n    steps:\n      - run: ./program\n",
+    );
+    workspace.write(".git/HEAD", "ref: refs/heads/main\n");
+    for arguments in READING_COMMANDS {
+        let calls = "trace=%network,/^exec,/^open,/^rename,/^unlink,/^mkdir";
+        Command::new("strace")
+            .args(["-f", "-e", calls, "-o"])
+            .arg(scratch.path("calls"))
+            .arg(env!("CARGO_BIN_EXE_gantrycd-ls"))
+            .args(arguments)
+            .current_dir(workspace.root())
+            .env("GANTRYCD_LS_NO_CACHE", "1")
+            .output()
+            .unwrap();
+        let calls = scratch.read("calls");
+        assert!(calls.contains("b/remote.tf"), "{calls}");
+        assert_eq!(calls_that_do_not_read(&calls), [""; 0], "{arguments:?}");
+    }
+}
+
+#[test]
+fn a_finding_can_quote_a_linked_file_but_not_the_environment() {
+    let (workspace, outside) = (two_stacks(), Example::empty());
+    outside.write("private", "[content of a private file\n");
+    symlink(outside.path("private"), workspace.path("a/private.tf")).unwrap();
+    symlink("/proc/self/environ", workspace.path("b/environment.tf")).unwrap();
+    symlink("/proc/self/environ", workspace.path("b/environment")).unwrap();
+    workspace.write(
+        "b/vpc.tf",
+        "resource \"aws_vpc\" \"v\" {\n  tags = { \"gantrycd:resource-identity-realm\" = file(\"environment\") }\n}\n",
+    );
+    let mut check = binary(workspace.root(), &["check"]);
+    let done = check
+        .env_clear()
+        .env("TOKEN", "not-a-real-secret")
+        .env("GANTRYCD_LS_NO_CACHE", "1")
+        .output()
+        .unwrap();
+    let output = String::from_utf8_lossy(&[done.stdout, done.stderr].concat()).into_owned();
+    assert!(output.contains("content of a private file"), "{output}");
+    assert!(!output.contains("not-a-real-secret"), "{output}");
+}
+
+#[test]
+fn secrets_of_a_state_are_neither_printed_nor_stored() {
+    let workspace = two_stacks();
+    workspace.write("saved", state("b"));
+    run(workspace.root(), &["import-state", "b", "saved"]);
+    // `run` fails if the output has the secret.
+    for arguments in READING_COMMANDS {
+        assert_ne!(run(workspace.root(), arguments).out, "");
+    }
+    let inventory = workspace.read(".gantrycd/state/b.json");
+    assert!(inventory.contains("files-one") && !inventory.contains("not-a-real-secret"));
+    for path in [".gantrycd", ".gantrycd/state", ".gantrycd/state/b.json"] {
+        let mode = workspace
+            .path(path)
+            .metadata()
+            .unwrap()
+            .permissions()
+            .mode();
+        assert_eq!(mode & 0o077, 0, "{path}");
+    }
+    assert!(workspace.read(".gantrycd/.gitignore").ends_with("\n*\n"));
+}
+
+#[test]
+fn a_syntax_error_does_not_quote_a_file_of_values() {
+    for (file, text) in [
+        ("a/prod.tfbackend", "password = \"not-a-real-secret\n"),
+        (
+            "c/terragrunt.hcl",
+            "inputs = {\n  password = \"not-a-real-secret\n}\n",
+        ),
+    ] {
+        let workspace = two_stacks();
+        workspace.write(file, text);
+        workspace.write("a/backend.tf", "terraform {\n  backend \"http\" {}\n}\n");
+        let settings = "stack \"a\" {\n  backend_files = [\"prod.tfbackend\"]\n}\n";
+        workspace.write("gantrycd.hcl", settings);
+        // `run` fails if the output has the secret.
+        let output = run(workspace.root(), &["check"]).out;
+        assert!(output.contains(file), "{output}");
+    }
+}
+
+#[test]
+fn an_error_does_not_quote_a_state() {
+    let workspace = two_stacks();
+    for text in [
+        "not-a-real-secret",
+        "{not-a-real-secret",
+        "{\"version\": \"not-a-real-secret\"}",
+        "{\"version\": 4, \"resources\": \"not-a-real-secret\"}",
+        "{\"version\": 4} not-a-real-secret",
+    ] {
+        workspace.write("b/terraform.tfstate", text);
+        for (arguments, code) in [
+            (&["check"][..], 1),
+            (&["import-state", "b", "b/terraform.tfstate"], 2),
+            (&["check", "--plan", "b=b/terraform.tfstate"], 2),
+        ] {
+            assert_eq!(run(workspace.root(), arguments).code, Some(code), "{text}");
+        }
+    }
+}
+
+#[test]
+fn a_link_cannot_redirect_a_stored_state() {
+    for (link, target, code) in [
+        (".gantrycd", "", 2),
+        (".gantrycd/state", "", 2),
+        (".gantrycd/state/b.json", "file", 0),
+        (".gantrycd/.gitignore", "new", 0),
+    ] {
+        let (workspace, outside) = (two_stacks(), Example::empty());
+        outside.write("file", "kept");
+        workspace.write("saved", state("b"));
+        fs::create_dir_all(workspace.path(link).parent().unwrap()).unwrap();
+        symlink(outside.path(target), workspace.path(link)).unwrap();
+        let imported = run(workspace.root(), &["import-state", "b", "saved"]);
+        assert_eq!(imported.code, Some(code), "{link}: {imported:?}");
+        let entries = fs::read_dir(outside.root()).unwrap();
+        let names: BTreeSet<_> = entries.map(|it| it.unwrap().file_name()).collect();
+        assert_eq!((names.len(), &*outside.read("file")), (1, "kept"), "{link}");
+    }
+}
+
+#[test]
+fn a_report_quotes_no_line_of_a_variable_file_or_a_data_file() {
+    let json = r#"{"realm": "a/b!", "word": "Winter2024"}"#;
+    for (file, text, realm, expected) in [
+        ("ci.auto.tfvars.json", json, "var.realm", "in `realm`"),
+        (
+            "terragrunt.hcl",
+            "inputs = { realm = \"a/b!\", word = \"Winter2024\" }\n",
+            "var.realm",
+            "in `inputs`",
+        ),
+        (
+            "terraform.tfvars",
+            "word = \"Winter2024\\q\"\n",
+            "null",
+            "in `word`",
+        ),
+        (
+            "terraform.tfvars",
+            "word = \"a\nWinter2024=\"\n",
+            "null",
+            "[syntax]",
+        ),
+        (
+            "passed.conf",
+            "realm = \"a/b!\" # Winter2024\n",
+            "var.realm",
+            "in `realm`",
+        ),
+        (
+            "ci.yaml",
+            json,
+            "yamldecode(file(\"ci.yaml\")).realm",
+            "[malformed-realm]",
+        ),
+    ] {
+        let workspace = Example::empty();
+        workspace.write(
+            "gantrycd.hcl",
+            "stack \"a\" { var_files = [\"passed.conf\"] }\n",
+        );
+        workspace.write("a/passed.conf", "");
+        workspace.write(&format!("a/{file}"), text);
+        let code = format!(
+            "terraform {{\n  backend \"s3\" {{}}\n}}\nvariable \"realm\" {{}}\nvariable \"word\" {{}}\n\
+             resource \"aws_vpc\" \"v\" {{\n  \
+             tags = {{ \"gantrycd:resource-identity-realm\" = {realm} }}\n}}\n"
+        );
+        workspace.write("a/main.tf", code);
+        let report = run(workspace.root(), &["check", "--details"]).out;
+        assert!(report.contains(&format!("a/{file}:1:")), "{report}");
+        assert!(
+            report.contains(expected) && !report.contains("Winter"),
+            "{report}"
+        );
+    }
+}

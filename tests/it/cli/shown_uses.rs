@@ -1,0 +1,128 @@
+//! Uses in `explain` and `graph`. They are in no cycle, no wave and no export.
+
+use gantrycd_support::example::Example;
+use serde_json::Value;
+
+use super::{json, run};
+
+const SUBNET: &str = "subnet-0123456789abcdef0";
+
+/// `web` uses a subnet of `net` through a sensitive value, and `net` reads the state of `web`.
+fn workspace() -> Example {
+    let workspace = Example::empty();
+    let reader = "data \"terraform_remote_state\" \"web\" {\n  backend = \"local\"\n  \
+                  config = { path = \"../web/terraform.tfstate\" }\n}\n";
+    let sensitive = json!([[{ "type": "get_attr", "value": "subnet_id" }]]);
+    let user = json!({ "attributes": { "subnet_id": SUBNET }, "sensitive_attributes": sensitive });
+    for (name, resource_type, instance, more) in [
+        (
+            "net",
+            "aws_subnet",
+            json!({ "attributes": { "id": SUBNET } }),
+            reader,
+        ),
+        ("web", "aws_instance", user, ""),
+    ] {
+        let resource = json!({
+            "mode": "managed", "type": resource_type, "name": "x", "instances": [instance],
+            "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+        });
+        let state = json!({ "version": 4, "serial": 1, "lineage": name, "resources": [resource] });
+        workspace.write(&format!("{name}/terraform.tfstate"), state.to_string());
+        let text = format!("resource \"{resource_type}\" \"x\" {{}}\n{more}");
+        workspace.write(&format!("{name}/main.tf"), text);
+    }
+    workspace
+}
+
+#[track_caller]
+fn print(workspace: &Example, command: &str) -> String {
+    let result = run(workspace.root(), &Vec::from_iter(command.split(' ')));
+    assert_eq!(result.code, Some(0), "{result:#?}");
+    assert!(!result.out.contains(SUBNET), "{}", result.out);
+    result.out
+}
+
+fn document(workspace: &Example, command: &str) -> Value {
+    serde_json::from_str(&print(workspace, &format!("{command} --format json"))).unwrap()
+}
+
+#[test]
+fn explain_shows_both_sides_of_a_use() {
+    let workspace = workspace();
+    for (subject, expected) in [
+        (
+            "aws_subnet.x",
+            "used by\n      aws_instance.x of web (web/main.tf:1:1) in subnet_id\n",
+        ),
+        (
+            "aws_instance.x",
+            "uses\n      aws_subnet.x of net (net/main.tf:1:1) in subnet_id\n",
+        ),
+        (
+            "net",
+            "Is used by\n    web\n      aws_instance.x uses aws_subnet.x in subnet_id\n",
+        ),
+        (
+            "web",
+            "Uses objects of\n    net\n      aws_instance.x uses aws_subnet.x in subnet_id\n",
+        ),
+    ] {
+        let text = print(&workspace, &format!("explain {subject}"));
+        assert!(text.contains(expected), "{text}");
+    }
+    let owner = &document(&workspace, "explain aws_subnet.x")["resources"][0];
+    let user = json!({
+        "stack": "web", "address": "aws_instance.x", "attributes": ["subnet_id"], "grade": "proven",
+    });
+    assert_eq!(
+        [&owner["used_by"], &owner["uses"]],
+        [&json!([user]), &json!([])]
+    );
+    let web = &document(&workspace, "explain web")["stacks"][0];
+    assert_eq!(web["reads"], json!([]));
+    assert_eq!(web["uses"][0]["kind"], "uses");
+    assert_eq!(
+        web["uses"],
+        document(&workspace, "explain net")["stacks"][0]["used_by"]
+    );
+}
+
+#[test]
+fn each_format_of_the_graph_has_the_use_outside_of_any_cycle() {
+    let workspace = workspace();
+    for (format, expected) in [
+        ("dot", "\"web\" -> \"net\" [label=\"1 use\""),
+        ("mermaid", "n1 --o|1 use| n0"),
+        ("svg", "<title>web uses 1 object of net</title>"),
+        ("html", "\"attribute\":\"subnet_id\""),
+    ] {
+        let text = print(&workspace, &format!("graph --format {format}"));
+        assert!(text.contains(expected), "{text}");
+    }
+    let graph = document(&workspace, "graph");
+    let (line, object) = (
+        &graph["dependencies"][1],
+        &graph["dependencies"][1]["objects"][0],
+    );
+    assert_eq!(
+        json!([
+            line["reader"],
+            line["cycle"],
+            object["kind"],
+            object["type"],
+            graph["cycles"]
+        ]),
+        json!(["web", null, "uses", "aws_subnet", []])
+    );
+}
+
+#[test]
+fn a_use_is_no_cycle_and_changes_neither_the_export_nor_the_affected_stacks() {
+    let workspace = workspace();
+    assert!(print(&workspace, "check").starts_with("0 errors, 0 warnings, 0 notes"));
+    assert_eq!(print(&workspace, "affected --order ."), "web\nnet\n");
+    assert_eq!(print(&workspace, "affected net"), "net\n");
+    let exported = json(&run(workspace.root(), &["export", "--format", "json"]));
+    assert_eq!(exported["dependencies"].as_array().unwrap().len(), 1);
+}

@@ -1,0 +1,215 @@
+//! The option `--since`, in real git repositories.
+
+mod assumed_states;
+mod bases;
+mod behind;
+mod brevity;
+mod defaults;
+mod deployed;
+mod early_apply;
+mod edited_reads;
+mod edited_users;
+mod editor;
+mod external_readers;
+mod filters;
+mod generated_ids;
+mod git;
+mod limits;
+mod links;
+mod moved_stacks;
+mod moves;
+mod new_findings;
+mod renamed_moves;
+mod replacements;
+mod reports;
+mod retirements;
+mod root_stack;
+mod touched;
+mod two_clones;
+mod used_files;
+mod workspaces;
+
+use std::fs;
+use std::ops::Deref;
+use std::process::Command;
+
+use gantrycd_support::example::Example;
+use gantrycd_support::tools::{self, is_sampled};
+use serde_json::Value;
+
+use super::{Run, json, run};
+
+const TOPIC: &str = "resource \"aws_sns_topic\" \"sales\" {\n  name = \"sales\"\n}\n";
+const READER: &str = "data \"aws_sns_topic\" \"sales\" {\n  name = \"sales\"\n}\n";
+const BUCKET: &str = "resource \"aws_s3_bucket\" \"logs\" {\n  bucket = \"shop-logs\"\n}\n";
+const TOPIC_ARN: &str = "arn:aws:sns:eu-west-1:111122223333:sales";
+const NOTHING: [&str; 0] = [];
+
+struct Repository(Example);
+
+impl Deref for Repository {
+    type Target = Example;
+
+    fn deref(&self) -> &Example {
+        &self.0
+    }
+}
+
+impl Repository {
+    /// A repository with one commit that has these stacks.
+    fn new(stacks: &[(&str, &str)]) -> Self {
+        let repository = Self(Example::empty());
+        repository.git("init --initial-branch=main");
+        repository.write(".gitignore", "*.tfstate\n.gantrycd\n");
+        for (name, content) in stacks {
+            repository.add_stack(name, content);
+        }
+        repository.commit();
+        repository
+    }
+
+    fn git(&self, arguments: &str) -> String {
+        let mut command = Command::new("git");
+        command.args(["-c", "user.name=test", "-c", "user.email=test@example.com"]);
+        tools::run(command.args(arguments.split(' ')).current_dir(self.root()))
+    }
+
+    fn commit(&self) {
+        self.git("add --all");
+        self.git("commit --allow-empty --message=change");
+    }
+
+    fn add_stack(&self, name: &str, content: &str) {
+        let setup = format!(
+            r#"terraform {{
+  backend "s3" {{
+    bucket = "states"
+    key    = "{name}"
+    region = "eu-west-1"
+  }}
+}}
+provider "aws" {{
+  region              = "eu-west-1"
+  allowed_account_ids = ["111122223333"]
+}}
+"#
+        );
+        self.write(&format!("{name}/setup.tf"), setup);
+        self.write(&format!("{name}/main.tf"), content);
+    }
+
+    fn edit(&self, file: &str, old: &str, new: &str) {
+        let text = self.read(file);
+        assert!(text.contains(old), "{file} lacks {old}");
+        self.write(file, text.replace(old, new));
+    }
+
+    fn rename(&self, old: &str, new: &str) {
+        fs::create_dir_all(self.path(new).parent().unwrap()).unwrap();
+        fs::rename(self.path(old), self.path(new)).unwrap();
+    }
+
+    fn delete_directory(&self, name: &str) {
+        fs::remove_dir_all(self.path(name)).unwrap();
+    }
+
+    /// Stores a state with these addresses and attributes.
+    fn import_state(&self, stack: &str, rows: &[(&str, Value)]) {
+        let (outputs, rows): (Vec<_>, Vec<_>) =
+            rows.iter().partition(|it| it.0.starts_with("output."));
+        let outputs = outputs
+            .iter()
+            .map(|(address, value)| (&address["output.".len()..], json!({ "value": value })));
+        let outputs = Value::from_iter(outputs);
+        let resources = rows.iter().map(|(address, attributes)| {
+            let (block, key) = address
+                .trim_end_matches(']')
+                .split_once('[')
+                .unwrap_or((address, ""));
+            let parts = Vec::from_iter(block.rsplit('.'));
+            let mut instance = json!({ "attributes": attributes });
+            if !key.is_empty() {
+                instance["index_key"] = key.parse().unwrap();
+            }
+            json!({
+                "mode": if parts.len() == 3 { "data" } else { "managed" },
+                "type": parts[1], "name": parts[0], "instances": [instance],
+                "module": address.strip_prefix("module.m.").map(|_| "module.m"),
+                "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+            })
+        });
+        let resources = Vec::from_iter(resources);
+        let state = json!({ "version": 4, "serial": 1, "lineage": stack, "outputs": outputs, "resources": resources });
+        // In the workspace, a running server could find this file, and no client reports its deletion.
+        let outside = Example::empty();
+        outside.write("imported.tfstate", state.to_string());
+        let file = outside.path("imported.tfstate");
+        let imported = self.run(&format!("import-state {stack} {}", file.display()));
+        assert_eq!(imported.code, Some(0), "{imported:?}");
+    }
+
+    /// Each change that a test checks is also a case for the editor.
+    fn run(&self, arguments: &str) -> Run {
+        let arguments = Vec::from_iter(arguments.split(' '));
+        let result = run(self.root(), &arguments);
+        let revision = arguments.iter().find_map(|it| it.strip_prefix("--since="));
+        // The thread has the name of its test.
+        if let Some(revision) = revision
+            && arguments[0] == "check"
+            && result.code != Some(2)
+            && is_sampled(std::thread::current().name().unwrap_or_default(), 15)
+        {
+            editor::assert_same_problems(self, revision);
+        }
+        result
+    }
+
+    /// The severity, code and stack of each finding of `check`.
+    fn findings(&self, options: &str) -> Vec<String> {
+        let report = json(&self.run(format!("check --format=json {options}").trim_end()));
+        let findings = report["findings"].as_array().unwrap().iter();
+        let describe = |finding: &Value| {
+            let fields = ["severity", "code", "stack"].map(|name| finding[name].as_str());
+            Vec::from_iter(fields.into_iter().flatten()).join(" ")
+        };
+        findings.map(describe).collect()
+    }
+
+    /// Most changes delete an object, so the loss of its data has tests of its own.
+    fn new_findings(&self) -> Vec<String> {
+        self.findings("--since=HEAD --exclude=data-loss")
+    }
+}
+
+fn remote_state(key: &str) -> String {
+    format!(
+        r#"data "terraform_remote_state" "other" {{
+  backend = "s3"
+  config  = {{ bucket = "states", key = "{key}", region = "eu-west-1" }}
+}}
+output "id" {{
+  value = data.terraform_remote_state.other.outputs.id
+}}
+"#
+    )
+}
+
+#[test]
+fn affected_takes_the_files_from_git_and_lists_deleted_stacks() {
+    let stacks = [("a", TOPIC), ("b", BUCKET), ("c", READER), ("d", "")];
+    let repository = Repository::new(&stacks);
+    assert_eq!(repository.run("affected --since=HEAD").out, "");
+    repository.edit("a/main.tf", "= \"sales\"", "= \"orders\"");
+    repository.delete_directory("b");
+    repository.rename("c", "moved/c");
+    repository.add_stack("new", "");
+
+    let listed = repository.run("affected --since=HEAD");
+    assert_eq!(listed.out, "a\nb\nmoved/c\nnew\n");
+    assert!(listed.err.contains("b was deleted"), "{listed:?}");
+    let report = json(&repository.run("affected --since=HEAD --format=json d/main.tf"));
+    let names = report["stacks"].as_array().unwrap().iter();
+    let names = Vec::from_iter(names.map(|stack| &stack["name"]));
+    assert_eq!(names, ["a", "d", "moved/c", "new"]);
+    assert_eq!(report["deleted_stacks"], json!(["b"]));
+}

@@ -1,0 +1,457 @@
+//! The configuration at the older revision stands in for a missing state.
+
+use gantrycd_support::tools::can_run_slow;
+
+use super::*;
+
+const BREAKS: [&str; 1] = ["warning breaks-reader events"];
+const OUTPUT: &str = "output \"id\" {\n  value = 1\n}\n";
+
+fn with_reader(events: &str) -> Repository {
+    Repository::new(&[("events", events), ("orders", READER), ("other", BUCKET)])
+}
+
+#[test]
+fn a_deleted_or_renamed_topic_breaks_its_reader() {
+    let renamed = TOPIC.replace("= \"sales\"", "= \"orders\"");
+    for content in ["", &renamed, &TOPIC.replace("{\n", "{\n  count = 0\n")] {
+        let repository = with_reader(TOPIC);
+        repository.write("events/main.tf", content);
+        assert_eq!(repository.findings(""), NOTHING);
+        assert_eq!(repository.new_findings(), BREAKS, "{content}");
+        let text = repository.run("check --since=main").out;
+        assert!(text.contains("a topic that orders reads"), "{text}");
+        assert!(text.contains("assumes that main is deployed"), "{text}");
+    }
+}
+
+#[test]
+fn an_ignore_comment_hides_no_removal_in_another_stack() {
+    let ignored = format!(
+        "# gantrycd:resource-identity: ignore=true\n{}",
+        TOPIC.trim_start()
+    );
+    for before in [TOPIC, &ignored] {
+        let repository = Repository::new(&[("a", &ignored), ("b", before)]);
+        repository.write("b/main.tf", format!("{before}{OUTPUT}"));
+        assert_eq!(repository.new_findings(), NOTHING);
+        for after in ["", &before.replace("= \"sales\"", "= \"orders\"")] {
+            repository.write("b/main.tf", after);
+            assert_eq!(
+                repository.new_findings(),
+                ["warning duplicate-identity b"],
+                "{after}"
+            );
+        }
+    }
+}
+
+#[test]
+fn changes_that_keep_the_topic_are_quiet() {
+    let other_address = TOPIC.replace("\"sales\" {", "\"new\" {");
+    let moved = "moved {\n  from = aws_sns_topic.sales\n  to = aws_sns_topic.new\n}\n";
+    let forgotten =
+        "removed {\n  from = aws_sns_topic.sales\n  lifecycle {\n    destroy = false\n  }\n}\n";
+    let repository = with_reader(TOPIC);
+    for content in [
+        &other_address,
+        &(other_address.clone() + moved),
+        forgotten,
+        &TOPIC.replace("= \"sales\"", "= data.external.name.result"),
+    ] {
+        repository.write("events/main.tf", content);
+        assert_eq!(repository.new_findings(), NOTHING, "{content}");
+    }
+
+    repository.write("events/main.tf", TOPIC);
+    repository.rename("events/main.tf", "events/topics.tf");
+    repository.rename("events", "live/events");
+    assert_eq!(repository.new_findings(), NOTHING);
+    repository.remove("live/events/topics.tf");
+    assert_eq!(
+        repository.new_findings(),
+        ["warning breaks-reader live/events"]
+    );
+    repository.write("orders/main.tf", "");
+    assert_eq!(repository.new_findings(), NOTHING);
+}
+
+#[test]
+fn a_reader_in_another_account_or_region_is_not_harmed() {
+    for (old, new) in [("111122223333", "444455556666"), ("eu-west-1", "us-east-1")] {
+        let repository = with_reader(TOPIC);
+        repository.edit("orders/setup.tf", old, new);
+        repository.commit();
+        repository.write("events/main.tf", "");
+        assert_eq!(repository.new_findings(), NOTHING);
+    }
+}
+
+#[test]
+fn without_a_scope_the_name_must_be_unique_and_the_login_equal() {
+    let account = "allowed_account_ids = [\"111122223333\"]";
+    for (logins, has_twin, is_found) in [
+        (["", ""], false, true),
+        ([account, ""], false, true),
+        (["", account], false, true),
+        (["profile = \"a\"", "profile = \"a\""], true, true),
+        (["profile = \"a\"", "profile = \"b\""], false, false),
+        (["", ""], true, false),
+    ] {
+        let twin = if has_twin { TOPIC } else { "" };
+        let repository = Repository::new(&[("events", TOPIC), ("orders", READER), ("twin", twin)]);
+        for (stack, login) in ["events", "orders", "twin"]
+            .iter()
+            .zip([logins[0], logins[1], ""])
+        {
+            repository.edit(&format!("{stack}/setup.tf"), account, login);
+        }
+        repository.commit();
+        repository.edit("events/main.tf", "= \"sales\"", "= \"orders\"");
+        let checked = repository.run("check --since=HEAD");
+        assert_eq!(
+            checked.code,
+            Some(is_found.into()),
+            "{logins:?} {checked:?}"
+        );
+        assert_eq!(checked.out.contains("a scope is unknown"), is_found);
+    }
+}
+
+#[test]
+fn a_deleted_stack_leaves_the_readers_of_its_objects_without_an_owner() {
+    let repository = with_reader(TOPIC);
+    repository.delete_directory("events");
+    assert_eq!(repository.new_findings(), ["warning missing-stack orders"]);
+    repository.write("other/topic.tf", TOPIC);
+    assert_eq!(repository.new_findings(), NOTHING);
+}
+
+fn alarm(extra: &str, arn: &str) -> String {
+    format!(
+        "resource \"aws_cloudwatch_metric_alarm\" \"x\" {{\n{extra}\nalarm_actions = [\"{arn}\"]\n}}\n"
+    )
+}
+
+/// Blocks that need the topic in different ways.
+fn list_users() -> [String; 6] {
+    let region = "variable \"region\" {\n  default = \"eu-west-1\"\n}\n";
+    let count = "count = length(data.external.on.result)";
+    let subscription = "resource \"aws_sns_topic_subscription\" \"s\"";
+    [
+        READER.to_owned(),
+        READER.replace("{\n", &format!("{{\n{count}\n")),
+        alarm("", TOPIC_ARN),
+        alarm(count, TOPIC_ARN),
+        alarm("", &TOPIC_ARN.replace("eu-west-1", "${var.region}")) + region,
+        format!("{subscription} {{\ntopic_arn = \"{TOPIC_ARN}\"\n}}\n"),
+    ]
+}
+
+#[test]
+fn each_kind_of_user_counts_for_a_deleted_block_and_a_deleted_stack() {
+    if !can_run_slow("many variants of a change") {
+        return;
+    }
+    for user in list_users() {
+        for (name, count) in [("sales", 1), ("other", 0)] {
+            let user = user.replace("sales", name);
+            let repository = Repository::new(&[("events", TOPIC), ("orders", &user)]);
+            repository.write("events/main.tf", "");
+            assert_eq!(repository.new_findings().len(), count, "{user}");
+            repository.delete_directory("events");
+            let expected = vec!["warning missing-stack orders"; count];
+            assert_eq!(repository.new_findings(), expected, "{user}");
+        }
+    }
+}
+
+#[test]
+fn a_recorded_id_of_a_deleted_stack_counts_until_its_block_gives_it_up() {
+    let repository = Repository::new(&[("events", TOPIC), ("orders", &alarm("", TOPIC_ARN))]);
+    let attributes = json!({ "alarm_actions": [TOPIC_ARN] });
+    repository.import_state("orders", &[("aws_cloudwatch_metric_alarm.x", attributes)]);
+    repository.delete_directory("events");
+    assert_eq!(repository.new_findings(), ["warning missing-stack orders"]);
+    let text = repository.run("check --since=HEAD").out;
+    assert!(
+        text.contains("orders uses a topic of the deleted stack events"),
+        "{text}"
+    );
+    repository.write(
+        "orders/main.tf",
+        alarm("", &TOPIC_ARN.replace("sales", "other")),
+    );
+    assert_eq!(repository.new_findings(), NOTHING);
+}
+
+#[test]
+fn a_deleted_stack_with_unknown_ids_is_a_gap() {
+    let network = "resource \"aws_vpc\" \"main\" {}\n";
+    for (content, has_state, is_gap) in [
+        (network, false, true),
+        (network, true, false),
+        (TOPIC, false, false),
+    ] {
+        let repository = with_reader(content);
+        if has_state {
+            repository.import_state(
+                "events",
+                &[("aws_vpc.main", json!({ "id": "vpc-0a1b2c3d" }))],
+            );
+        }
+        repository.delete_directory("events");
+        let report = json(&repository.run("check --since=HEAD --format json"));
+        let gaps = report["summary"]["coverage"]["gaps"].as_array().unwrap();
+        let gap = gaps.iter().find(|gap| gap["reason"] == "deleted-stack");
+        assert_eq!(gap.is_some(), is_gap, "{report}");
+        assert!(
+            gap.is_none_or(|it| it["message"].as_str().unwrap().contains("events")),
+            "{report}"
+        );
+    }
+}
+
+#[test]
+fn the_older_version_of_each_input_counts() {
+    let with_name = |name: &str| TOPIC.replace("= \"sales\"", &format!("= {name}"));
+    let variable = with_name("var.name") + "variable \"name\" {}\n";
+    let call = "module \"topic\" {\n  source = \"../modules/topic\"\n}\n".to_owned();
+    let from_file = with_name("yamldecode(file(\"${path.module}/names.yaml\")).topic");
+    let from_listing = with_name("one(fileset(\"${path.module}/topics\", \"*\"))");
+    let default = "variable \"name\" {\n  default = \"sales\"\n}\n";
+    for (content, file, text) in [
+        (&variable, "events/terraform.tfvars", "name = \"sales\"\n"),
+        (&with_name("var.name"), "events/variables.tf", default),
+        (&call, "modules/topic/main.tf", TOPIC),
+        (&from_file, "events/names.yaml", "topic: sales\n"),
+        (&from_listing, "events/topics/sales", ""),
+    ] {
+        let repository = with_reader(content);
+        repository.write(file, text);
+        repository.commit();
+        repository.remove(file);
+        let text = text
+            .replace("sales\"\n", "orders\"\n")
+            .replace(": sales", ": orders");
+        repository.write(&file.replace("sales", "orders"), text);
+        assert_eq!(repository.new_findings(), BREAKS, "{file}");
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn a_link_has_the_older_text_of_its_target() {
+    let repository = with_reader("");
+    repository.write("shared/topic.txt", TOPIC);
+    std::os::unix::fs::symlink("../shared/topic.txt", repository.path("events/topic.tf")).unwrap();
+    repository.commit();
+    repository.write("shared/topic.txt", "");
+    assert_eq!(repository.new_findings(), BREAKS);
+    repository.write("shared/topic.txt", TOPIC);
+    repository.remove("events/topic.tf");
+    assert_eq!(repository.new_findings(), BREAKS);
+}
+
+#[test]
+fn a_unit_has_the_older_version_of_its_files() {
+    let module = TOPIC.replace("= \"sales\"", "= var.name") + "variable \"name\" {}\n";
+    let repository = with_reader(&module);
+    let unit = "inputs = yamldecode(file(\"names.yaml\"))\n";
+    repository.write("events/terragrunt.hcl", unit);
+    repository.write("events/names.yaml", "name: sales\n");
+    repository.commit();
+    repository.write("events/names.yaml", "name: orders\n");
+    assert_eq!(repository.new_findings(), BREAKS);
+}
+
+#[test]
+fn other_kinds_of_harm_need_no_state_either() {
+    let policy = "resource \"aws_s3_bucket_policy\" \"p\" {\n  bucket = \"shop-logs\"\n}\n";
+    let alarm = format!(
+        "resource \"aws_cloudwatch_metric_alarm\" \"a\" {{\n  alarm_actions = [\"{TOPIC_ARN}\"]\n}}\n"
+    );
+    for (owner, user, expected) in [
+        (TOPIC, TOPIC, "warning duplicate-identity events"),
+        (BUCKET, policy, "warning destroys-parent events"),
+        (TOPIC, &alarm, "warning breaks-reader events"),
+        (
+            OUTPUT,
+            &remote_state("events"),
+            "warning breaks-reader events",
+        ),
+    ] {
+        let repository = Repository::new(&[("events", owner), ("user", user)]);
+        repository.write("events/main.tf", "");
+        let new = repository.new_findings();
+        assert_eq!(new.first().map(|it| &**it), Some(expected), "{new:?}");
+    }
+}
+
+#[test]
+fn a_finding_that_needs_no_assumption_stays_an_error() {
+    let other = TOPIC.replace("= \"sales\"", "= \"orders\"");
+    let repository = Repository::new(&[("events", TOPIC), ("orders", READER), ("other", &other)]);
+    repository.write("events/main.tf", other);
+    let new = repository.new_findings();
+    assert!(new.contains(&BREAKS[0].to_owned()), "{new:?}");
+    assert!(
+        new.iter()
+            .any(|it| it.starts_with("error duplicate-identity")),
+        "{new:?}"
+    );
+}
+
+#[test]
+fn a_deleted_stack_or_a_new_key_leaves_its_reader_without_a_state() {
+    let repository = Repository::new(&[("net", OUTPUT), ("web", &remote_state("net"))]);
+    repository.rename("net", "live/net");
+    assert_eq!(repository.new_findings(), NOTHING);
+    repository.edit("live/net/setup.tf", "key    = \"net\"", "");
+    assert_eq!(repository.new_findings(), NOTHING);
+
+    repository.add_stack("live/net", OUTPUT);
+    let text = repository.run("check --since=main").out;
+    assert!(text.contains("to the new state of live/net"), "{text}");
+    repository.delete_directory("live");
+    assert_eq!(repository.findings(""), NOTHING);
+    assert_eq!(repository.new_findings(), ["warning missing-stack web"]);
+    let text = repository.run("check --since=main").out;
+    assert!(text.contains("assumes that main is deployed"), "{text}");
+}
+
+#[test]
+fn assumed_rows_are_no_state() {
+    let repository = with_reader(TOPIC);
+    repository.write("events/main.tf", "");
+    let summary = |options: &str| {
+        let mut report = json(&repository.run(&format!("check --format=json{options}")));
+        let mut summary = report["summary"].take();
+        (summary["since"], summary["warnings"]) = (Value::Null, Value::Null);
+        summary
+    };
+    assert_eq!(summary(" --since=HEAD"), summary(""));
+    let required = repository.run("check --since=HEAD --require-states");
+    assert_eq!(required.code, Some(2));
+    assert!(
+        required.err.contains("events has no readable state"),
+        "{required:?}"
+    );
+
+    let cache = tempfile::tempdir().unwrap();
+    for (arguments, code) in [(&["check", "--since=HEAD"][..], 1), (&["check"], 0)].repeat(2) {
+        let mut command = crate::cli::binary(repository.root(), arguments);
+        command.env_remove("GANTRYCD_LS_NO_CACHE");
+        let output = command
+            .env("XDG_CACHE_HOME", cache.path())
+            .output()
+            .unwrap();
+        assert_eq!(output.status.code(), Some(code), "{output:?}");
+    }
+}
+
+#[test]
+fn a_real_state_wins() {
+    let repository = with_reader(TOPIC);
+    repository.write("events/main.tf", "");
+    repository.import_state("events", &[]);
+    let report = repository.run("check --since=HEAD").out;
+    assert!(
+        report.contains("no longer has") && !report.contains("destroys"),
+        "{report}"
+    );
+    repository.import_state(
+        "events --force",
+        &[("aws_sns_topic.sales", json!({ "arn": TOPIC_ARN }))],
+    );
+    assert_eq!(repository.new_findings(), BREAKS);
+}
+
+#[test]
+fn a_topic_moves_between_stacks_with_one_label() {
+    let import = format!("import {{\n  to = aws_sns_topic.sales\n  id = \"{TOPIC_ARN}\"\n}}\n");
+    let repository = Repository::new(&[("a", TOPIC), ("b", ""), ("c", "")]);
+    for stack in ["a", "b", "c"] {
+        repository.edit(&format!("{stack}/setup.tf"), "allowed_account_ids", "#");
+    }
+    repository.write("gantrycd.hcl", "scopes = { aws = \"prod\" }\n");
+    repository.commit();
+    let has_duplicate = |stack: &str| {
+        let end = format!("duplicate-identity {stack}");
+        repository
+            .new_findings()
+            .iter()
+            .any(|it| it.ends_with(&end))
+    };
+
+    repository.write("b/main.tf", format!("{TOPIC}{import}"));
+    assert!(has_duplicate("b"));
+    repository.write("a/main.tf", "");
+    assert!(has_duplicate("a"), "it destroys the imported topic");
+    repository.write("a/main.tf", TOPIC);
+    repository.commit();
+
+    repository.write("b/main.tf", TOPIC);
+    assert_eq!(repository.new_findings(), NOTHING);
+    repository.write("c/main.tf", TOPIC);
+    assert!(has_duplicate("c"));
+}
+
+#[test]
+fn a_deleted_namespace_was_in_the_cluster_of_its_alias() {
+    let providers = "provider \"kubernetes\" {\n  host = \"https://a.acme.example\"\n}\n\
+        provider \"kubernetes\" {\n  alias = \"dr\"\n  host = \"https://b.acme.example\"\n}\n";
+    let stack = |kind: &str, provider: &str, metadata: &str| {
+        format!(
+            "{providers}resource \"kubernetes_{kind}\" \"x\" {{\n  provider = {provider}\n  metadata {{\n{metadata}\n  }}\n}}\n"
+        )
+    };
+    let secret = stack(
+        "secret",
+        "kubernetes.dr",
+        "name = \"db\"\nnamespace = \"shop\"",
+    );
+    for (provider, count) in [("kubernetes.dr", 1), ("kubernetes", 0)] {
+        let namespace = stack("namespace", provider, "name = \"shop\"");
+        let repository = Repository::new(&[("a", &namespace), ("b", &secret)]);
+        repository.write("a/main.tf", providers);
+        assert_eq!(repository.new_findings().len(), count, "{provider}");
+    }
+}
+
+#[test]
+fn the_repair_of_a_collision_passes() {
+    let policy = r#"resource "aws_iam_policy" "x" { name = "shop-logs" }"#;
+    let secret = r#"resource "aws_secretsmanager_secret" "x" { name = "shop-logs" }"#;
+    let bucket = format!(
+        r#"{BUCKET}resource "aws_s3_bucket_policy" "p" {{ bucket = aws_s3_bucket.logs.id }}"#
+    );
+    for block in [policy, secret, &bucket] {
+        let repository = Repository::new(&[("a", block), ("b", block)]);
+        for repair in ["", &block.replace("shop-logs", "b-logs")] {
+            repository.write("b/main.tf", repair);
+            let checked = repository.run("check --since=HEAD");
+            assert_eq!(checked.code, Some(0), "{checked:?}");
+            assert!(checked.out.contains("only the first apply"), "{checked:?}");
+        }
+    }
+}
+
+#[test]
+fn an_object_that_a_stack_certainly_has_is_no_collision() {
+    let import = "import {\n  to = aws_s3_bucket.logs\n  id = \"shop-logs\"\n}\n";
+    let reader = BUCKET.replace("resource", "data");
+    for (b, c, emptied) in [
+        (import, "", &["b"][..]),
+        (import, "", &["a"]),
+        ("", &reader, &["a", "b"]),
+    ] {
+        let repository =
+            Repository::new(&[("a", BUCKET), ("b", &format!("{BUCKET}{b}")), ("c", c)]);
+        for stack in emptied {
+            repository.write(&format!("{stack}/main.tf"), "");
+        }
+        let checked = repository.run("check --since=HEAD");
+        assert_eq!(checked.code, Some(1), "{emptied:?} {checked:?}");
+    }
+}

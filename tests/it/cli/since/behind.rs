@@ -1,0 +1,349 @@
+//! A colleague has merged and applied work that the user's branch lacks.
+
+use gantrycd_support::client::{self, Client};
+
+use super::*;
+
+const REPORTS: &str = "resource \"aws_s3_bucket\" \"reports\" {\n  bucket = \"shop-reports\"\n}\n";
+const SINCE: &str = "--since=origin/main";
+
+/// A branch of the first commit. `work` makes the second one.
+fn behind(stacks: &[(&str, &str)], work: impl FnOnce(&Repository)) -> Repository {
+    let origin = Repository::new(stacks);
+    work(&origin);
+    origin.commit();
+    let repository = git::clone(&origin, "--quiet");
+    repository.git("checkout -b change HEAD^");
+    repository
+}
+
+fn bucket(name: &str) -> Value {
+    json!({ "arn": format!("arn:aws:s3:::shop-{name}"), "bucket": format!("shop-{name}") })
+}
+
+fn apply_topic_and_reader(repository: &Repository) {
+    let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
+    repository.import_state("a", &[("aws_sns_topic.sales", topic.clone())]);
+    repository.import_state("b", &[("data.aws_sns_topic.sales", topic)]);
+}
+
+/// The location, severity and code of each diagnostic.
+fn list_shown(client: &mut Client) -> Vec<String> {
+    let all = client.all_diagnostics();
+    Vec::from_iter(
+        all.iter()
+            .map(|it| it.split_once(": ").unwrap().0.to_owned()),
+    )
+}
+
+fn start(repository: &Repository) -> Client {
+    editor::start(repository, json!(null))
+}
+
+/// Unlike `Repository::run`, it does not expect each line of the report in the editor.
+fn check(repository: &Repository, option: &str) -> Run {
+    run(repository.root(), &["check", SINCE, option])
+}
+
+#[test]
+fn a_reader_that_only_the_tip_has_still_reads() {
+    let repository = behind(&[("a", TOPIC), ("b", "")], |it| {
+        it.write("b/main.tf", READER)
+    });
+    repository.write("a/main.tf", "\n");
+    assert_eq!(repository.findings(SINCE), ["warning breaks-reader a"]);
+    apply_topic_and_reader(&repository);
+    assert_eq!(repository.findings(SINCE), ["error breaks-reader a"]);
+    assert_eq!(repository.findings(""), NOTHING);
+    let shown = start(&repository).all_diagnostics().concat();
+    assert!(
+        shown.contains("only origin/main has this code in b/main.tf"),
+        "{shown}"
+    );
+    assert_eq!(
+        repository.run("affected --since=origin/main --order").out,
+        "a\n"
+    );
+}
+
+#[test]
+fn a_finished_move_is_never_moved_back() {
+    let repository = behind(&[("a", BUCKET), ("z", "")], |it| {
+        it.write("a/main.tf", "");
+        it.write("z/main.tf", BUCKET);
+    });
+    repository.import_state("a", &[]);
+    repository.import_state("z", &[("aws_s3_bucket.logs", bucket("logs"))]);
+    assert_eq!(repository.run("check").code, Some(1));
+    assert_eq!(
+        repository.findings(SINCE),
+        ["information branch-behind a", "information branch-behind z"]
+    );
+    let report = check(&repository, "--fail-on=hint");
+    assert!(
+        report.code == Some(0) && !report.out.contains("Already in"),
+        "{report:?}"
+    );
+    assert_eq!(repository.run("finish-move --since=origin/main").out, "");
+
+    let mut client = start(&repository);
+    client.open_with("a/main.tf", &format!("{BUCKET}{TOPIC}"));
+    assert_eq!(
+        list_shown(&mut client),
+        [
+            "a/main.tf:4 warning branch-behind",
+            "z/setup.tf:2 information branch-behind"
+        ]
+    );
+    let fixes = client.code_actions("a/main.tf", [0, 0, 5, 0], Some(&["quickfix"]));
+    assert!(fixes.iter().all(|it| it["edit"].is_null()), "{fixes:?}");
+
+    repository.write("a/main.tf", format!("{BUCKET}{TOPIC}"));
+    assert_eq!(
+        repository.run("affected --since=origin/main --order").code,
+        Some(0)
+    );
+}
+
+#[test]
+fn the_own_move_leaves_the_one_of_the_tip_alone() {
+    let repository = behind(&[("a", BUCKET), ("z", "")], |it| {
+        it.rename("a/main.tf", "z/logs.tf")
+    });
+    repository.import_state("a", &[]);
+    let rows = [
+        ("aws_s3_bucket.logs", bucket("logs")),
+        ("aws_s3_bucket.reports", bucket("reports")),
+    ];
+    repository.import_state("z", &rows);
+    repository.write("a/reports.tf", REPORTS);
+    assert!(
+        check(&repository, "--format=text")
+            .out
+            .contains("merge origin/main, and run")
+    );
+    let mut client = start(&repository);
+    client.all_diagnostics();
+    let fixes = client.code_actions("a/reports.tf", [0; 4], None);
+    let diff = repository.run("finish-move --since=origin/main").out;
+    for edits in [fixes[0]["edit"].to_string(), diff] {
+        assert!(
+            edits.contains("bucket.reports") && !edits.contains("bucket.logs"),
+            "{edits}"
+        );
+    }
+}
+
+#[test]
+fn a_name_that_the_tip_has_taken_is_a_duplicate() {
+    let repository = behind(&[("a", "")], |it| it.add_stack("b", BUCKET));
+    repository.import_state("a", &[]);
+    repository.write("a/main.tf", BUCKET);
+    assert_eq!(check(&repository, "--require-states").code, Some(1));
+    assert_eq!(
+        list_shown(&mut start(&repository)),
+        ["a/main.tf:1 error duplicate-identity"]
+    );
+    repository.write("a/main.tf", REPORTS);
+    assert_eq!(check(&repository, "--require-states").code, Some(0));
+}
+
+#[test]
+fn findings_and_fixes_have_the_lines_of_the_checkout() {
+    for line_end in ["\n", "\r\n"] {
+        let repository = behind(&[("a", TOPIC), ("b", READER)], |it| {
+            it.write("a/main.tf", [BUCKET, TOPIC, REPORTS].concat())
+        });
+        apply_topic_and_reader(&repository);
+        let text = TOPIC.replace("= \"sales", "= \"orders");
+        repository.write("a/main.tf", text.replace('\n', line_end));
+        assert!(
+            check(&repository, "--format=github")
+                .out
+                .contains("file=a/main.tf,line=2,")
+        );
+        let mut client = start(&repository);
+        assert_eq!(list_shown(&mut client), ["a/main.tf:2 error breaks-reader"]);
+        let actions = client.code_actions("a/main.tf", [1, 4, 1, 4], Some(&["quickfix"]));
+        let uri = client::uri(&repository.path("a/main.tf"));
+        let edit = &actions[0]["edit"]["changes"][&uri][0];
+        assert_eq!(
+            *edit,
+            json!({ "range": client::range([1, 10, 1, 16]), "newText": "sales" })
+        );
+    }
+}
+
+#[test]
+fn an_edit_follows_a_file_that_the_other_side_renames() {
+    let owner = [TOPIC, BUCKET].concat();
+    let repository = behind(&[("a", &owner), ("b", READER)], |it| {
+        it.rename("a/main.tf", "a/topics.tf")
+    });
+    repository.edit("a/main.tf", "= \"sales", "= \"orders");
+    assert_eq!(repository.findings(SINCE), ["warning breaks-reader a"]);
+
+    let repository = behind(&[("a", TOPIC), ("b", BUCKET)], |it| {
+        it.write("b/main.tf", [BUCKET, READER].concat())
+    });
+    repository.rename("b/main.tf", "b/buckets.tf");
+    assert_eq!(repository.findings(SINCE), NOTHING);
+    repository.write("a/main.tf", "\n");
+    assert_eq!(repository.findings(SINCE), ["warning breaks-reader a"]);
+}
+
+#[test]
+fn the_harm_stays_in_a_directory_that_the_tip_moves() {
+    let repository = behind(&[("a", TOPIC), ("b", READER)], |it| it.rename("a", "core"));
+    repository.edit("a/main.tf", "= \"sales", "= \"orders");
+    assert_eq!(
+        list_shown(&mut start(&repository)),
+        ["a/main.tf:1 warning breaks-reader"]
+    );
+}
+
+#[test]
+fn a_real_plan_is_applied_without_the_merge() {
+    let repository = behind(&[("a", "")], |it| it.write("a/main.tf", BUCKET));
+    let mut resource = json!({
+        "address": "aws_s3_bucket.logs", "mode": "managed", "type": "aws_s3_bucket", "name": "logs",
+        "provider_name": "registry.terraform.io/hashicorp/aws", "values": bucket("logs"),
+    });
+    let state = json!({ "format_version": "1.0", "values": { "root_module": { "resources": [resource] } } });
+    resource["change"] = json!({ "actions": ["delete"], "before": bucket("logs"), "after": null });
+    let plan = json!({ "format_version": "1.2", "planned_values": {}, "prior_state": state, "resource_changes": [resource] });
+    repository.write("a/plan.json", plan.to_string());
+    let report = check(&repository, "--plan=a=a/plan.json");
+    assert!(report.out.contains("[data-loss]"), "{report:?}");
+}
+
+#[test]
+fn a_conflict_is_a_gap_and_no_harm() {
+    let repository = behind(&[("a", BUCKET)], |it| {
+        it.edit("a/main.tf", "shop-logs", "shop-audit")
+    });
+    repository.import_state("a", &[("aws_s3_bucket.logs", bucket("audit"))]);
+    repository.edit("a/main.tf", "shop-logs\"", "shop-logs\" # keep");
+    assert_eq!(repository.findings(SINCE), ["information branch-behind a"]);
+    let report = check(&repository, "--format=text").out;
+    assert!(
+        report.contains("edits of a/main.tf that conflict with yours"),
+        "{report}"
+    );
+    assert_eq!(
+        list_shown(&mut start(&repository)),
+        ["a/main.tf:1 warning branch-behind"]
+    );
+}
+
+#[test]
+fn an_upgrade_in_the_tip_hides_no_harm_in_the_installed_module() {
+    let call = "module \"m\" {\n  source = \"git::https://example.com/m.git?ref=v1\"\n\n  name = \"sales\"\n}\n";
+    let repository = behind(&[("a", call), ("b", READER)], |it| {
+        it.edit("a/main.tf", "v1", "v2")
+    });
+    let entry = json!({ "Key": "m", "Source": "git::https://example.com/m.git?ref=v1", "Dir": ".terraform/modules/m" });
+    repository.write(
+        "a/.terraform/modules/modules.json",
+        json!({ "Modules": [entry] }).to_string(),
+    );
+    let module = TOPIC.replace("= \"sales\"", "= var.name") + "variable \"name\" {}\n";
+    repository.write("a/.terraform/modules/m/main.tf", module);
+    repository.edit("a/main.tf", "sales", "orders");
+    assert_eq!(repository.findings(SINCE), ["warning breaks-reader a"]);
+    let report = json(&check(&repository, "--format=json"));
+    assert!(
+        report["summary"]["since"]["gaps"]
+            .to_string()
+            .contains("other versions of modules")
+    );
+}
+
+#[test]
+fn a_partial_clone_without_the_files_of_the_tip_still_passes() {
+    let origin = Repository::new(&[("a", TOPIC)]);
+    origin.git("config uploadpack.allowFilter true");
+    origin.git("branch change");
+    origin.add_stack("b", READER);
+    origin.commit();
+    let repository = git::clone(&origin, "--filter=blob:none --branch=change");
+    repository.write("a/main.tf", "\n");
+    let report = check(&repository, "--quiet");
+    assert_eq!(report.code, Some(0));
+    bases::follow_advice(&repository, &report.err);
+    assert_eq!(check(&repository, "--quiet").code, Some(1));
+}
+
+#[test]
+fn a_state_can_be_ahead_of_the_tip() {
+    let repository = behind(&[("a", TOPIC), ("b", ""), ("c", BUCKET)], |it| {
+        it.write("README", "")
+    });
+    apply_topic_and_reader(&repository);
+    let rows = [
+        ("aws_s3_bucket.logs", bucket("logs")),
+        ("aws_s3_bucket.reports", bucket("reports")),
+    ];
+    repository.import_state("c", &rows);
+    let shown = start(&repository).all_diagnostics();
+    assert!(
+        shown.len() == 1 && shown[0].contains("help: pull first"),
+        "{shown:?}"
+    );
+
+    let fixes = start(&repository).code_actions("c/setup.tf", [0, 0, 9, 0], None);
+    assert!(
+        fixes[0]["title"]
+            .as_str()
+            .unwrap()
+            .ends_with("(pull first)"),
+        "{fixes:?}"
+    );
+
+    repository.import_state("c", &rows[..1]);
+    repository.write("c/main.tf", "\n");
+    repository.write("a/main.tf", "\n");
+    assert_eq!(
+        repository.findings(SINCE),
+        ["information breaks-reader a", "information data-loss c"]
+    );
+    let shown = start(&repository).all_diagnostics().concat();
+    assert!(
+        shown.contains("only the state of b has") && !shown.contains("pull first"),
+        "{shown}"
+    );
+}
+
+#[test]
+fn the_tip_of_another_repository_of_the_window_counts() {
+    let reading = Repository::new(&[("b", "")]);
+    reading.write("b/main.tf", READER);
+    reading.commit();
+    let window = Repository(Example::empty());
+    for (name, origin) in [("one", Repository::new(&[("a", TOPIC)])), ("two", reading)] {
+        window.git(&format!("clone {} {name}", origin.root().display()));
+    }
+    window.git("-C two checkout -b change HEAD^");
+    let mut client = Client::start_in(window.root(), &["one", "two"], json!({}));
+    client.open_with("one/a/main.tf", "\n");
+    assert_eq!(
+        list_shown(&mut client),
+        ["one/a/main.tf:1 warning breaks-reader"]
+    );
+}
+
+#[test]
+fn a_key_press_plans_no_stack_of_the_tip() {
+    let repository = behind(&[("own", "\n")], |it| {
+        for name in ["a", "b", "c", "d", "e", "f"] {
+            it.add_stack(name, &TOPIC.replace("sales", name));
+        }
+    });
+    let mut client = deployed::start_with_log(&repository);
+    let counts = ["# a\n", "# ab\n", "# abc\n"].map(|text| {
+        client.open_with("own/main.tf", text);
+        deployed::count_plans(&repository, &mut client)
+    });
+    // Once as it is, and once with its assumed state.
+    assert_eq!(counts[2] - counts[1], 2);
+}

@@ -1,0 +1,88 @@
+//! Reports and editors say each thing once.
+
+use gantrycd_support::client::uri;
+
+use super::{READER, Repository, TOPIC, editor, json};
+
+const CALL: &str = "module \"m\" {\n  source = \"../modules/m\"\n}\n";
+
+/// Two stacks get a bucket from one module, and a third reads both.
+fn shared_module() -> Repository {
+    let call = |name| CALL.replace('}', &format!("  name = \"{name}\"\n}}"));
+    let read = |name| format!("data \"aws_s3_bucket\" \"{name}\" {{ bucket = \"shop-{name}\" }}\n");
+    let reads = read("a") + &read("b");
+    let repository = Repository::new(&[("a", &call("a")), ("b", &call("b")), ("web", &reads)]);
+    repository.write("modules/m/variables.tf", "variable \"name\" {}\n");
+    repository.write(
+        "modules/m/main.tf",
+        "resource \"aws_s3_bucket\" \"it\" {\n  bucket = \"shop-${var.name}\"\n}\n",
+    );
+    repository.commit();
+    repository
+}
+
+#[test]
+fn a_story_has_each_assumption_and_each_address_once() {
+    let repository = shared_module();
+    repository.edit("modules/m/main.tf", "shop-", "store-");
+    let report = repository.run("check --since=HEAD").out;
+    assert_eq!(report.matches("this assumes").count(), 1, "{report}");
+    let loss = "the contents of module.m.aws_s3_bucket.it in a and b are lost";
+    assert!(report.contains(loss), "{report}");
+}
+
+#[test]
+fn a_line_with_two_harms_has_one_problem_and_one_lens() {
+    let repository = shared_module();
+    repository.edit("modules/m/main.tf", "${var.name}", "one");
+    let mut client = editor::start(&repository, json!({}));
+    let problems = editor::list_problems(&mut client);
+    let in_module = problems.iter().filter(|it| it.starts_with("modules/m/"));
+    assert_eq!(in_module.count(), 1, "{problems:#?}");
+    let file = uri(&repository.path("modules/m/main.tf"));
+    let document = json!({ "textDocument": { "uri": file } });
+    let lenses = client.request("textDocument/codeLens", document);
+    assert_eq!(lenses.as_array().unwrap().len(), 1, "{lenses}");
+    assert!(lenses.to_string().contains("replace 2 buckets"), "{lenses}");
+}
+
+#[test]
+fn the_first_action_at_a_deleted_block_is_for_that_block() {
+    let neighbour = TOPIC.replace("sales", "news");
+    let both = format!("{TOPIC}{neighbour}");
+    let repository = Repository::new(&[("a", &both), ("b", READER)]);
+    repository.write("a/main.tf", neighbour);
+    let mut client = editor::start(&repository, json!({}));
+    assert_eq!(editor::list_problems(&mut client).len(), 1);
+    let actions = client.code_actions("a/main.tf", [0; 4], None);
+    let titles = Vec::from_iter(actions.iter().map(|it| it["title"].as_str().unwrap()));
+    assert!(titles[0].starts_with("Keep the object"), "{titles:?}");
+    assert!(titles[1].contains("aws_sns_topic.news"), "{titles:?}");
+}
+
+#[test]
+fn imports_into_one_call_are_one_problem_if_one_remedy_helps() {
+    let repository = Repository::new(&[("a", CALL)]);
+    let block =
+        |name| format!("resource \"terraform_data\" \"{name}\" {{ triggers_replace = [1] }}\n");
+    repository.write("modules/m/main.tf", block("x") + &block("y"));
+    repository.write("a/own.tf", block("z"));
+    let addresses = [
+        "module.m.terraform_data.x",
+        "module.m.terraform_data.y",
+        "terraform_data.z",
+    ];
+    let imports = addresses.map(|to| format!("import {{\n  to = {to}\n  id = \"{to}\"\n}}\n"));
+    repository.write("a/imports.tf", imports.concat());
+
+    let report = repository.run("check --since=HEAD").out;
+    assert_eq!(report.matches("help: ").count(), 2, "{report}");
+    assert!(
+        report.contains("likewise for module.m.terraform_data.y\n"),
+        "{report}"
+    );
+    let details = repository.run("check --since=HEAD --details").out;
+    assert_eq!(details.matches("help: ").count(), 3, "{details}");
+    let all = json(&repository.run("check --since=HEAD --format=json"));
+    assert_eq!(all["findings"].as_array().unwrap().len(), 3);
+}

@@ -1,0 +1,115 @@
+//! A search that ends at a limit says so.
+
+use gantrycd_base::limits::LOWERING_VARIABLE;
+use gantrycd_support::example::Example;
+
+use super::Repository;
+use crate::cli::binary;
+
+const ROLE: &str = "resource \"aws_iam_role\" \"ci\" {\n  name = \"ci-prod\"\n}\n";
+
+/// The plan does not need `role`, so only the search for links evaluates it.
+const PROFILE: &str = "resource \"aws_iam_instance_profile\" \"p\" {\n  name = \"p\"\n  \
+                       role = [for it in range(900) : \"ci-prod\"][0]\n}\n";
+
+const FEW_STEPS: &str = r#"{"StackSteps": 500}"#;
+
+/// The exit code and both streams of a run with a cache.
+fn run_with_limits(
+    repository: &Repository,
+    cache: &Example,
+    limits: &str,
+    arguments: &str,
+) -> (Option<i32>, String) {
+    let output = binary(repository.root(), &Vec::from_iter(arguments.split(' ')))
+        .env_remove("GANTRYCD_LS_NO_CACHE")
+        .env("XDG_CACHE_HOME", cache.root())
+        .env(LOWERING_VARIABLE, limits)
+        .output()
+        .unwrap();
+    let text = String::from_utf8([output.stdout, output.stderr].concat());
+    (output.status.code(), text.unwrap())
+}
+
+#[test]
+fn a_cut_search_for_users_counts_while_an_object_is_removed() {
+    let (repository, cache) = (
+        Repository::new(&[("a", PROFILE), ("b", ROLE)]),
+        Example::empty(),
+    );
+    let run = |limits, arguments| run_with_limits(&repository, &cache, limits, arguments).1;
+    assert!(!run(FEW_STEPS, "check").contains("limit"));
+    assert!(run(FEW_STEPS, "graph").contains("links of a may be missing"));
+
+    repository.write("b/main.tf", "");
+    let cached = run(FEW_STEPS, "check --since=HEAD");
+    assert!(cached.contains("information[analysis-limit]"), "{cached}");
+    assert!(cached.contains("a complete analysis (a)"), "{cached}");
+    let details = run(FEW_STEPS, "check --since=HEAD --details");
+    assert!(
+        details.contains("a ends at 1 limit (500 steps in one stack)"),
+        "{details}"
+    );
+
+    // The cache must not keep the results of other limits.
+    let complete = run("", "check --since=HEAD");
+    assert!(
+        complete.contains("warning[breaks-reader]") && !complete.contains("limit"),
+        "{complete}"
+    );
+    assert_eq!(run(FEW_STEPS, "check --since=HEAD"), cached);
+}
+
+#[test]
+fn a_cut_search_for_moves_fails_if_data_may_move() {
+    let table =
+        |name| format!("resource \"aws_dynamodb_table\" \"t\" {{\n  name = \"{name}\"\n}}\n");
+    let repository = Repository::new(&[("dev/app", &table("dev")), ("prod/app", &table("prod"))]);
+    let cache = Example::empty();
+    let run = |limits| run_with_limits(&repository, &cache, limits, "check --since=HEAD");
+    let (none, one) = (r#"{"MoveOrigins": 0}"#, r#"{"MoveOrigins": 1}"#);
+    for name in ["dev", "prod"] {
+        repository.write(&format!("{name}/app/main.tf"), "");
+    }
+    // No stack gains a table.
+    assert!(!run(none).1.contains("limit"));
+
+    for name in ["dev", "prod"] {
+        repository.add_stack(&format!("{name}/db"), &table(name));
+    }
+    let (code, text) = run(none);
+    assert_eq!(
+        (code, text.matches("warning[analysis-limit]").count()),
+        (Some(1), 1),
+        "{text}"
+    );
+
+    // The names show both moves, although the address is too common.
+    let (_, text) = run(one);
+    assert!(
+        text.contains("unfinished-move") && !text.contains("limit"),
+        "{text}"
+    );
+}
+
+#[test]
+fn merges_beyond_the_limit_are_found_between_neighbours() {
+    let key = "resource \"aws_kms_key\" \"main\" {}\n";
+    let repository = Repository::new(&[
+        ("dev/old", key),
+        ("prod/old", key),
+        ("dev/new", ROLE),
+        ("prod/new", PROFILE),
+    ]);
+    for name in ["dev", "prod"] {
+        repository.delete_directory(&format!("{name}/old"));
+        repository.write(&format!("{name}/new/pasted.tf"), key);
+    }
+    let (limits, cache) = (r#"{"MoveOrigins": 1}"#, Example::empty());
+    let (_, text) = run_with_limits(&repository, &cache, limits, "check --since=HEAD");
+    assert_eq!(
+        text.matches("warning[unfinished-move]").count(),
+        2,
+        "{text}"
+    );
+}

@@ -1,0 +1,271 @@
+//! A whole stack gets another state address.
+
+use gantrycd_support::tools::can_run_slow;
+use serde_json::json;
+
+use super::{BUCKET, NOTHING, Repository, TOPIC, TOPIC_ARN, remote_state};
+
+const ABANDONED: [&str; 1] = ["warning abandoned-state a"];
+const KEY: &str = r#"key    = "a""#;
+const NEW_KEY: &str = r#"key = "live/a""#;
+
+const ROOT: &str = r#"remote_state {
+  backend  = "s3"
+  generate = { path = "backend.tf", if_exists = "overwrite" }
+  config   = { bucket = "states", key = path_relative_to_include(), region = "eu-west-1" }
+}
+"#;
+
+const UNIT: &str = r#"include "root" {
+  path = find_in_parent_folders("root.hcl")
+}
+"#;
+
+impl Repository {
+    fn import_topic(&self, stack: &str) {
+        let attributes = json!({ "arn": TOPIC_ARN, "name": "sales" });
+        self.import_state(stack, &[("aws_sns_topic.sales", attributes)]);
+    }
+
+    fn split_into_backend_files(&self, keys: [&str; 2]) {
+        self.edit("a/setup.tf", KEY, "");
+        for (name, key) in ["dev", "prod"].into_iter().zip(keys) {
+            self.write(&format!("a/{name}.tfbackend"), format!("key = {key:?}\n"));
+        }
+    }
+
+    fn abandoned(&self, options: &str) -> Vec<String> {
+        self.findings(&format!("--only=abandoned-state {options}"))
+    }
+}
+
+#[test]
+fn a_new_address_is_reported_until_it_has_the_state() {
+    if !can_run_slow("many variants of a change") {
+        return;
+    }
+    for (old, new) in [(KEY, NEW_KEY), ("states", "other"), ("s3", "oss")] {
+        for has_copy in [false, true] {
+            let repository = Repository::new(&[("a", TOPIC), ("b", BUCKET)]);
+            if has_copy {
+                repository.import_topic("a");
+            }
+            repository.edit("a/setup.tf", old, new);
+            assert_eq!(repository.findings("--since=HEAD a"), ABANDONED, "{new}");
+            assert_eq!(repository.findings("--since=HEAD b"), NOTHING);
+            assert_eq!(repository.findings("a").len(), usize::from(has_copy));
+            repository.import_topic("a");
+            assert_eq!(repository.new_findings(), NOTHING, "{new}");
+        }
+    }
+}
+
+#[test]
+fn an_empty_state_at_the_new_address_is_no_move() {
+    let repository = Repository::new(&[("a", TOPIC)]);
+    repository.edit("a/setup.tf", KEY, NEW_KEY);
+    let text = repository.run("check --since=HEAD").out;
+    assert!(text.contains("of a may create its resources"), "{text}");
+    repository.import_state("a", &[]);
+    let text = repository.run("check --since=HEAD").out;
+    assert!(text.contains("of a creates its resources"), "{text}");
+}
+
+#[test]
+fn a_new_workspace_name_is_a_reminder_to_rename_the_workspace() {
+    for block in ["cloud", "backend \"remote\""] {
+        let setup = format!(
+            "terraform {{\n  {block} {{\n    organization = \"acme\"\n    \
+             workspaces {{ name = \"old\" }}\n  }}\n}}\n"
+        );
+        let repository = Repository::new(&[("a", TOPIC)]);
+        repository.write("a/setup.tf", &setup);
+        repository.commit();
+        let check = || repository.run("check --since=HEAD");
+        let advice = "help: rename the workspace old to new";
+
+        repository.write("a/setup.tf", setup.replace("old", "new"));
+        let renamed = check();
+        assert!(
+            renamed.code == Some(0) && renamed.out.contains(advice),
+            "{}",
+            renamed.out
+        );
+        repository.import_state("a", &[]);
+        let empty = check();
+        assert!(
+            empty.code == Some(1) && empty.out.contains(advice),
+            "{}",
+            empty.out
+        );
+
+        repository.write("a/setup.tf", setup.replace("acme", "other"));
+        let moved = check();
+        assert!(
+            moved.code == Some(1) && moved.out.contains("help: copy the state"),
+            "{}",
+            moved.out
+        );
+    }
+}
+
+#[test]
+fn a_lost_backend_fails_only_with_recorded_resources() {
+    for has_copy in [false, true] {
+        let repository = Repository::new(&[("a", TOPIC)]);
+        if has_copy {
+            repository.import_topic("a");
+        }
+        repository.write("a/setup.tf", "");
+        let result = repository.run("check --since=HEAD");
+        assert!(
+            result.out.contains("its objects are orphaned"),
+            "{}",
+            result.out
+        );
+        assert_eq!(result.code, Some(i32::from(has_copy)), "{}", result.out);
+    }
+}
+
+#[test]
+fn a_moved_unit_is_reported_with_the_unit_that_depends_on_it() {
+    let repository = Repository::new(&[]);
+    let dependency = r#"dependencies { paths = ["../old"] }"#;
+    repository.write("root.hcl", ROOT);
+    repository.write("old/terragrunt.hcl", UNIT);
+    repository.write("old/main.tf", TOPIC);
+    repository.write("b/terragrunt.hcl", format!("{UNIT}{dependency}\n"));
+    repository.write("b/main.tf", BUCKET);
+    repository.commit();
+    repository.git("mv old a");
+    let expected = [ABANDONED[0], "warning missing-stack b"];
+    assert_eq!(repository.findings("--since=HEAD a"), expected);
+}
+
+#[test]
+fn a_stored_copy_follows_a_moved_directory_by_its_ids() {
+    let repository = Repository::new(&[("old", TOPIC), ("b", BUCKET)]);
+    repository.import_topic("old");
+    repository.rename("old", "a");
+    assert_eq!(repository.abandoned(""), NOTHING);
+    repository.add_stack("a", TOPIC);
+    assert_eq!(repository.abandoned(""), ABANDONED);
+    assert_eq!(repository.abandoned("--since=HEAD a"), ABANDONED);
+    // As after `state push`, the new state has another lineage.
+    repository.import_topic("a");
+    assert_eq!(repository.findings(""), NOTHING);
+}
+
+#[test]
+fn a_split_into_backend_files_is_one_finding() {
+    for has_copy in [false, true] {
+        let repository = Repository::new(&[("a", TOPIC), ("b", &remote_state("a"))]);
+        if has_copy {
+            repository.import_topic("a");
+        }
+        repository.split_into_backend_files(["dev/a", "prod/a"]);
+        let options = "--since=HEAD --only=missing-stack a";
+        let expected = ["warning abandoned-state a@dev", "warning missing-stack b"];
+        assert_eq!(repository.abandoned(options), expected, "{has_copy}");
+        repository.import_state("a@dev", &[]);
+        assert_eq!(repository.abandoned(options), expected, "{has_copy}");
+        repository.import_topic("a@prod");
+        let status = repository.run("status").out;
+        assert!(!status.starts_with("a "), "{status}");
+        assert_eq!(repository.abandoned("--since=HEAD"), NOTHING);
+    }
+}
+
+#[test]
+fn each_directory_of_a_split_is_reported() {
+    let repository = Repository::new(&[("old", &[TOPIC, BUCKET].concat())]);
+    repository.delete_directory("old");
+    repository.add_stack("a", TOPIC);
+    repository.add_stack("b", BUCKET);
+    assert_eq!(
+        repository.abandoned("--since=HEAD"),
+        [ABANDONED[0], "warning abandoned-state b"]
+    );
+}
+
+#[test]
+fn a_local_state_stays_behind_when_a_backend_is_added() {
+    let repository = Repository::new(&[]);
+    repository.write("a/main.tf", TOPIC);
+    repository.commit();
+    repository.add_stack("a", TOPIC);
+    assert_eq!(repository.new_findings(), NOTHING);
+    let state = include_str!("../../../example/live/legacy/terraform.tfstate");
+    repository.write("a/terraform.tfstate", state);
+    assert_eq!(repository.abandoned("--since=HEAD"), ABANDONED);
+}
+
+#[test]
+fn changes_that_leave_no_resources_behind_are_quiet() {
+    let changes: [fn(&Repository); 10] = [
+        |it| it.add_stack("new", BUCKET),
+        |it| it.rename("a", "live/a"),
+        |it| it.delete_directory("a"),
+        |it| it.edit("a/setup.tf", KEY, ""),
+        |it| it.split_into_backend_files(["dev/a", "a"]),
+        |it| it.write("a/dev.tfbackend", NEW_KEY),
+        |it| {
+            it.delete_directory("a");
+            it.add_stack("other", &TOPIC.replace(r#"= "sales""#, r#"= "orders""#));
+        },
+        |it| {
+            it.import_state("a", &[]);
+            it.edit("a/setup.tf", KEY, NEW_KEY);
+        },
+        |it| {
+            let import =
+                format!("import {{\n  to = aws_sns_topic.sales\n  id = {TOPIC_ARN:?}\n}}\n");
+            it.write("a/imports.tf", import);
+            it.edit("a/setup.tf", KEY, NEW_KEY);
+        },
+        |it| {
+            it.edit(
+                "a/setup.tf",
+                "backend",
+                "# gantrycd-ls: allow abandoned-state\n  backend",
+            );
+            it.edit("a/setup.tf", KEY, NEW_KEY);
+        },
+    ];
+    for (position, change) in changes.into_iter().enumerate() {
+        let repository = Repository::new(&[("a", TOPIC), ("b", "")]);
+        change(&repository);
+        assert_eq!(repository.abandoned("--since=HEAD"), NOTHING, "{position}");
+    }
+}
+
+#[test]
+fn a_new_prefix_counts_if_the_stack_uses_workspaces() {
+    let named = TOPIC.replace(r#"= "sales""#, "= terraform.workspace");
+    for (content, count) in [(&*named, 1), (TOPIC, 0)] {
+        let repository = Repository::new(&[("a", content)]);
+        repository.edit(
+            "a/setup.tf",
+            KEY,
+            &format!("{KEY}\nworkspace_key_prefix = \"new\""),
+        );
+        assert_eq!(repository.abandoned("--since=HEAD").len(), count);
+    }
+}
+
+#[test]
+fn a_unit_without_its_module_is_known_by_its_source_and_its_inputs() {
+    let unit = |version: &str, name: &str| {
+        let source = format!("git::https://example.com/m?ref={version}");
+        format!("{UNIT}terraform {{ source = {source:?} }}\ninputs = {{ name = {name:?} }}\n")
+    };
+    for (new, count) in [(unit("v2", "orders"), 1), (unit("v1", "billing"), 0)] {
+        let repository = Repository::new(&[]);
+        repository.write("root.hcl", ROOT);
+        repository.write("old/terragrunt.hcl", unit("v1", "orders"));
+        repository.commit();
+        repository.delete_directory("old");
+        repository.write("a/terragrunt.hcl", new);
+        assert_eq!(repository.abandoned("--since=HEAD").len(), count);
+    }
+}

@@ -1,0 +1,410 @@
+//! A report is about the change: one problem for each edit, the touched objects, and its own gaps.
+
+use gantrycd_support::tools::can_run_slow;
+use pulldown_cmark::{Event, Parser, Tag};
+use serde_json::Value;
+
+use super::{READER, Repository, TOPIC, json, remote_state};
+
+const NETWORK: &str = r#"resource "aws_vpc" "main" {
+  cidr_block = "10.0.0.0/16"
+}
+resource "aws_subnet" "jobs" {
+  vpc_id     = aws_vpc.main.id
+  cidr_block = "10.0.1.0/24"
+}
+"#;
+const USERS: [&str; 4] = ["billing", "data", "orders", "reports"];
+
+const TABLE: &str = r#"locals {
+  capacity = 5
+}
+resource "aws_dynamodb_table" "orders" {
+  name          = "orders"
+  read_capacity = local.capacity
+  tags          = { Team = "data" }
+}
+resource "aws_dynamodb_table" "private" {
+  name          = "private"
+  read_capacity = 7
+}
+data "aws_iam_policy_document" "read" {
+  statement {
+    actions = ["s3:GetObject"]
+  }
+}
+resource "aws_s3_bucket" "files" {
+  bucket = "shop-files"
+}
+resource "aws_s3_bucket_policy" "files" {
+  bucket = aws_s3_bucket.files.bucket
+  policy = data.aws_iam_policy_document.read.json
+}
+output "id" {
+  value = "first"
+}
+"#;
+const TABLE_READER: &str = "data \"aws_dynamodb_table\" \"orders\" {\n  name = \"orders\"\n}\n";
+const BUCKET_READER: &str = "data \"aws_s3_bucket\" \"files\" {\n  bucket = \"shop-files\"\n}\n";
+
+fn network() -> Repository {
+    let repository = Repository::new(&[("network", NETWORK)]);
+    let arn = |end: &str| format!("arn:aws:ec2:eu-west-1:111122223333:{end}");
+    let vpc = json!({ "arn": arn("vpc/vpc-0a0a0a0a"), "id": "vpc-0a0a0a0a", "cidr_block": "10.0.0.0/16" });
+    let subnet = json!({
+        "arn": arn("subnet/subnet-0b0b0b0b"), "id": "subnet-0b0b0b0b", "vpc_id": "vpc-0a0a0a0a", "cidr_block": "10.0.1.0/24",
+    });
+    repository.import_state(
+        "network",
+        &[("aws_vpc.main", vpc), ("aws_subnet.jobs", subnet)],
+    );
+    for (number, stack) in USERS.into_iter().enumerate() {
+        let code = "resource \"aws_security_group\" \"app\" {\n  vpc_id = \"vpc-0a0a0a0a\"\n}\n\
+                    resource \"aws_instance\" \"app\" {\n  subnet_id = \"subnet-0b0b0b0b\"\n}\n";
+        repository.add_stack(stack, code);
+        let group = json!({ "arn": arn(&format!("security-group/sg-0c0c0c0{number}")), "vpc_id": "vpc-0a0a0a0a" });
+        let instance = json!({ "arn": arn(&format!("instance/i-0d0d0d0{number}")), "subnet_id": "subnet-0b0b0b0b" });
+        repository.import_state(
+            stack,
+            &[
+                ("aws_security_group.app", group),
+                ("aws_instance.app", instance),
+            ],
+        );
+    }
+    repository.commit();
+    repository
+}
+
+fn tables() -> Repository {
+    let web = [BUCKET_READER, &remote_state("data")].concat();
+    Repository::new(&[
+        ("data", TABLE),
+        ("shop", TABLE_READER),
+        ("reports", TABLE_READER),
+        ("web", &web),
+    ])
+}
+
+impl Repository {
+    pub(super) fn report(&self, options: &str) -> String {
+        self.run(format!("check --since=HEAD {options}").trim_end())
+            .out
+    }
+
+    /// The lines of the text about touched objects.
+    pub(super) fn touched(&self) -> Vec<String> {
+        let report = self.report("");
+        let lines = report
+            .lines()
+            .skip_while(|line| !line.starts_with("The change touches"));
+        let lines = lines.skip(1).take_while(|line| !line.is_empty());
+        lines.map(|line| line.trim().to_owned()).collect()
+    }
+}
+
+#[test]
+fn the_new_range_of_a_vpc_is_one_short_problem_in_each_report() {
+    if !can_run_slow("many variants of a change") {
+        return;
+    }
+    let repository = network();
+    repository.edit("network/main.tf", "10.0.0.0/16", "10.9.0.0/16");
+    for format in ["text", "markdown", "github"] {
+        let report = repository
+            .report(&format!("--format={format}"))
+            .replace("%0A", "\n");
+        let unfolded = report.split("<details>").next().unwrap();
+        assert!(unfolded.split_whitespace().count() <= 300, "{report}");
+        assert_eq!(unfolded.matches("The next apply").count(), 1, "{report}");
+        for name in USERS.into_iter().chain(["replaces a VPC", "aws_vpc.main"]) {
+            assert!(unfolded.contains(name), "{name}: {report}");
+        }
+    }
+    let annotations = repository.report("--format=github");
+    assert!(
+        annotations.starts_with("::warning file=network/main.tf,line=2,"),
+        "{annotations}"
+    );
+    assert_eq!(annotations.lines().count(), 1);
+    for options in ["--details", "--format=markdown"] {
+        assert!(
+            repository.report(options).contains("aws_subnet.jobs"),
+            "{options}"
+        );
+    }
+
+    let report = json(&repository.run("check --since=HEAD --format=json"));
+    let findings = report["findings"].as_array().unwrap();
+    assert_eq!(
+        (findings.len(), &report["summary"]["warnings"]),
+        (2, &json!(2))
+    );
+    assert_eq!(findings[0]["group"], findings[1]["group"]);
+    assert_ne!(findings[0]["title"], findings[1]["title"]);
+
+    let comment = "  # gantrycd-ls: allow destroys-parent\n  cidr_block = \"10.9";
+    repository.edit("network/main.tf", "  cidr_block = \"10.9", comment);
+    assert_eq!(repository.run("check --since=HEAD").code, Some(0));
+}
+
+#[test]
+fn two_edits_are_two_problems_and_a_deleted_block_has_its_old_line() {
+    let second = |code: &str| code.replace("sales", "stock");
+    let owner = format!("{TOPIC}\n{}", second(TOPIC));
+    let repository = Repository::new(&[("a", &owner), ("b", READER), ("c", &second(READER))]);
+    repository.write(
+        "a/main.tf",
+        format!("{}\nlocals {{}}\n", TOPIC.replace("= \"sales", "= \"other")),
+    );
+    let annotations = repository.report("--format=github");
+    let places = Vec::from_iter(
+        annotations
+            .lines()
+            .map(|line| line.split(",endLine").next().unwrap()),
+    );
+    assert_eq!(
+        places,
+        [
+            "::warning file=a/main.tf,line=2",
+            "::warning file=a/main.tf,line=5"
+        ]
+    );
+}
+
+#[test]
+fn a_changed_object_is_listed_with_its_users_and_fails_no_gate() {
+    if !can_run_slow("many variants of a change") {
+        return;
+    }
+    let table = "data updates aws_dynamodb_table.orders, which reports and shop use (edited: read_capacity)";
+    let bucket =
+        "data updates aws_s3_bucket.files, which web uses (edited: aws_s3_bucket_policy.files)";
+    for (old, new, expected) in [
+        ("capacity = 5", "capacity = 6", &[table][..]),
+        ("s3:GetObject", "s3:ListBucket", &[bucket]),
+        (
+            "first",
+            "second",
+            &["data changes the output id, which web reads"],
+        ),
+        // A private object, tags, and another spelling of the same value.
+        ("capacity = 7", "capacity = 8", &[]),
+        ("Team = \"data\"", "Team = \"sales\"", &[]),
+        ("= local.capacity", "= 5 # as before", &[]),
+    ] {
+        let repository = tables();
+        repository.edit("data/main.tf", old, new);
+        assert_eq!(repository.touched(), expected, "{new}");
+        assert_eq!(
+            repository.run("check --since=HEAD --fail-on=hint").code,
+            Some(0)
+        );
+        let report = json(&repository.run("check --since=HEAD --format=json"));
+        assert_eq!(report["touched"].as_array().unwrap().len(), expected.len());
+    }
+}
+
+#[test]
+fn only_the_gaps_that_can_hide_an_effect_are_printed() {
+    if !can_run_slow("many variants of a change") {
+        return;
+    }
+    let repository = tables();
+    let gap_lines = || {
+        let report = repository.report("");
+        let lines = report
+            .lines()
+            .skip_while(|line| !line.contains(" Compared "));
+        Vec::from_iter(lines.skip(1)).join("\n")
+    };
+    assert_eq!(gap_lines(), "");
+
+    repository.write("data/topic.tf", TOPIC);
+    assert_eq!(
+        gap_lines(),
+        "  Missing: states (data). See `gantrycd-ls status`"
+    );
+
+    repository.edit("data/main.tf", "capacity = 7", "capacity = 8");
+    assert_eq!(gap_lines(), "  Missing: states. See `gantrycd-ls status`");
+
+    repository.edit("data/topic.tf", "= \"sales\"", "= var.name");
+    repository.write("data/variables.tf", "variable \"name\" {}\n");
+    assert_eq!(
+        gap_lines(),
+        "  Missing: values (var.name), states. See `gantrycd-ls status`"
+    );
+    assert_eq!(repository.report("").lines().count(), 2);
+    let details = repository.report("--details");
+    for remedy in ["`gantrycd-ls refresh --all`", "`var_files`"] {
+        assert!(details.contains(remedy), "{details}");
+    }
+
+    // JSON keeps all gaps.
+    repository.commit();
+    let report = json(&repository.run("check --since=HEAD --format=json"));
+    assert_eq!(report["summary"]["coverage"]["gaps"][1]["stacks"], 4);
+}
+
+#[test]
+fn a_deleted_table_is_reported_without_a_state_and_without_a_user() {
+    let repository = tables();
+    let private = "resource \"aws_dynamodb_table\" \"private\" {\n  name          = \"private\"\n  read_capacity = 7\n}\n";
+    repository.edit("data/main.tf", private, "");
+    assert_eq!(
+        repository.findings("--since=HEAD"),
+        ["information data-loss data"]
+    );
+    let report = repository.report("");
+    assert!(
+        report.contains("--> data/main.tf:9\n") && report.contains("assumes that HEAD is deployed"),
+        "{report}"
+    );
+}
+
+#[test]
+fn a_module_of_500_stacks_is_one_problem_and_names_stay_text() {
+    if !can_run_slow("large inputs") {
+        return;
+    }
+    let module = "variable \"name\" {}\nresource \"aws_sns_topic\" \"events\" {\n  name = \"${var.name}-events\"\n}\n\
+                  resource \"aws_sqs_queue\" \"jobs\" {\n  name          = \"${var.name}-jobs\"\n  delay_seconds = 1\n}\n";
+    let repository = Repository::new(&[]);
+    repository.write("modules/service/main.tf", module);
+    let mut reads = String::new();
+    for number in 0..500 {
+        let call = format!(
+            "module \"service\" {{\n  source = \"../modules/service\"\n  name   = \"s{number}\"\n}}\n"
+        );
+        repository.add_stack(&format!("[x](y) <b>*{number}* @all #1"), &call);
+        reads += &format!(
+            "data \"aws_sns_topic\" \"s{number}\" {{\n  name = \"s{number}-events\"\n}}\n\
+             data \"aws_sqs_queue\" \"s{number}\" {{\n  name = \"s{number}-jobs\"\n}}\n"
+        );
+    }
+    repository.add_stack("![hub](z)", &reads);
+    repository.commit();
+    repository.write(
+        "modules/service/main.tf",
+        module.replace("-events", "-news").replace("= 1", "= 2"),
+    );
+
+    let options = "--format=markdown --report=github=annotations --report=json=report";
+    let markdown = repository.report(options);
+    assert!(markdown.chars().count() < 65_536, "{}", markdown.len());
+    assert_eq!(
+        markdown
+            .matches("The applies of 500 stacks replace 500 topics")
+            .count(),
+        1,
+        "{markdown}"
+    );
+    assert!(
+        markdown.contains("<summary>490 more</summary>"),
+        "{markdown}"
+    );
+    for event in Parser::new(&markdown) {
+        match event {
+            Event::Start(Tag::Link { .. } | Tag::Image { .. } | Tag::Emphasis) => {
+                panic!("{event:?}")
+            }
+            Event::Html(html) | Event::InlineHtml(html) => {
+                assert!(html.contains("details>"), "{html}")
+            }
+            Event::Text(text) => assert!(!text.contains("@all") && !text.contains("#1"), "{text}"),
+            _ => {}
+        }
+    }
+    let annotations = repository.read("annotations");
+    assert!(
+        annotations.starts_with("::warning file=modules/service/main.tf,line=3,"),
+        "{annotations}"
+    );
+    assert!(
+        annotations.lines().count() == 1 && annotations.len() < 4096,
+        "{annotations}"
+    );
+    let report: Value = serde_json::from_str(&repository.read("report")).unwrap();
+    assert_eq!(report["findings"].as_array().unwrap().len(), 500);
+}
+
+#[test]
+fn a_new_key_in_the_root_file_of_all_units_is_one_problem() {
+    let repository = Repository::new(&[]);
+    let root = "remote_state {\n  backend = \"s3\"\n  config = {\n    bucket = \"states\"\n    \
+                key    = \"old/${path_relative_to_include()}\"\n    region = \"eu-west-1\"\n  }\n}\n";
+    repository.write("root.hcl", root);
+    repository.write(
+        "modules/topic/main.tf",
+        "terraform {\n  backend \"s3\" {}\n}\nresource \"aws_sns_topic\" \"t\" {}\n",
+    );
+    for unit in USERS {
+        let code = "include {\n  path = find_in_parent_folders(\"root.hcl\")\n}\n\
+                    terraform {\n  source = \"../modules/topic\"\n}\n";
+        repository.write(&format!("{unit}/terragrunt.hcl"), code);
+    }
+    repository.commit();
+    repository.edit("root.hcl", "old/", "new/");
+    let annotations = repository.report("--format=github");
+    assert!(
+        annotations.starts_with("::warning file=root.hcl,line=5,"),
+        "{annotations}"
+    );
+    assert_eq!(annotations.lines().count(), 1, "{annotations}");
+    assert!(
+        USERS.iter().all(|unit| annotations.contains(unit)),
+        "{annotations}"
+    );
+}
+
+#[test]
+fn equal_names_without_an_account_are_one_problem() {
+    let twice = TOPIC.to_owned() + &TOPIC.replacen("sales", "again", 1);
+    let other = TOPIC.replace("sales", "stock");
+    for (stacks, code, problems, findings) in [
+        (&[("a", &*twice)][..], "[duplicate-in-stack]", 1, 2),
+        (
+            &[("a", TOPIC), ("b", TOPIC), ("c", TOPIC)],
+            "[unknown-scope]",
+            1,
+            3,
+        ),
+        (
+            &[("a", TOPIC), ("b", TOPIC), ("c", &other), ("d", &other)],
+            "[unknown-scope]",
+            2,
+            4,
+        ),
+    ] {
+        let repository = Repository::new(stacks);
+        for (name, _) in stacks {
+            repository.edit(&format!("{name}/setup.tf"), "allowed_account_ids", "#");
+        }
+        let [text, details] = ["check", "check --details"].map(|it| repository.run(it).out);
+        assert_eq!(text.matches(code).count(), problems, "{text}");
+        assert_eq!(text.contains("likewise in b, c"), findings == 3, "{text}");
+        assert_eq!(details.matches(code).count(), findings, "{details}");
+        assert_eq!(repository.findings("").len(), findings);
+    }
+}
+
+#[test]
+fn sarif_and_gitlab_have_harm_at_the_edited_line() {
+    if !can_run_slow("many variants of a change") {
+        return;
+    }
+    for (edited, line) in [
+        (TOPIC.replace("= \"sales\"", "= \"orders\""), 2),
+        ("\n".to_owned(), 1),
+    ] {
+        let repository = Repository::new(&[("a", TOPIC), ("b", READER)]);
+        repository.write("a/main.tf", edited);
+        let [sarif, gitlab] = ["sarif", "gitlab"]
+            .map(|it| json(&repository.run(&format!("check --since=HEAD --format={it}"))));
+        let location = &sarif["runs"][0]["results"][0]["locations"][0]["physicalLocation"];
+        assert_eq!(location["artifactLocation"]["uri"], "a/main.tf");
+        assert_eq!(location["region"]["startLine"], line);
+        assert_eq!(gitlab[0]["location"]["path"], "a/main.tf");
+    }
+}

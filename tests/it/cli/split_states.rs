@@ -1,0 +1,222 @@
+//! The split test: each reference within a real state must still be found between two stacks.
+//!
+//! Terraform records on which resources a resource depends. If it also has the id or the name of one of
+//! them, both get a stack of their own, and the owner is deleted. A finding must then name the user.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
+
+use gantrycd_support::example::Example;
+use rayon::prelude::*;
+use serde_json::Value;
+
+use crate::cli::{json, run};
+
+/// The attributes by which other resources know an object.
+const NAMES: [&str; 3] = ["arn", "id", "name"];
+
+/// The attributes that describe a resource, or name its own object.
+const NO_REFERENCES: [&str; 7] = [
+    "arn",
+    "description",
+    "id",
+    "labels",
+    "name",
+    "tags",
+    "tags_all",
+];
+
+/// One instance, with the resource around it.
+#[derive(Clone)]
+struct Resource {
+    block: Value,
+    instance: Value,
+}
+
+/// An attribute of `user` has an id or a name of `owner`.
+struct Reference {
+    user: Resource,
+    attribute: String,
+    owner: Resource,
+}
+
+impl Resource {
+    fn text(&self, key: &str) -> &str {
+        self.block[key].as_str().unwrap_or_default()
+    }
+
+    /// As `dependencies` spells it, which has no keys.
+    fn address(&self) -> String {
+        let modules = self.text("module").split(['[', ']']).step_by(2);
+        let address = [
+            &String::from_iter(modules),
+            self.text("type"),
+            self.text("name"),
+        ]
+        .join(".");
+        address.trim_start_matches('.').to_owned()
+    }
+
+    fn names(&self) -> impl Iterator<Item = &str> {
+        NAMES
+            .iter()
+            .filter_map(|key| self.instance["attributes"][key].as_str())
+    }
+
+    /// A setting, such as the policy of a bucket, has the id of its object.
+    fn is_object(&self) -> bool {
+        self.text("mode") == "managed"
+            && self.text("type").starts_with("aws_")
+            && !self.text("type").starts_with("aws_default_")
+            && self.instance["attributes"]["arn"]
+                .as_str()
+                .is_some_and(|arn| !arn.is_empty())
+    }
+
+    fn to_state(&self, lineage: &str) -> String {
+        let instance = json!({ "attributes": self.instance["attributes"] });
+        let resource = json!({
+            "mode": "managed", "type": self.block["type"], "name": "it",
+            "provider": self.block["provider"], "instances": [instance],
+        });
+        json!({ "version": 4, "serial": 1, "lineage": lineage, "resources": [resource] })
+            .to_string()
+    }
+}
+
+fn has_text(value: &Value, text: &str) -> bool {
+    match value {
+        Value::String(own) if own.starts_with(['{', '[']) => {
+            own.parse().is_ok_and(|it| has_text(&it, text))
+        }
+        Value::String(own) => own == text,
+        Value::Array(elements) => elements.iter().any(|it| has_text(it, text)),
+        Value::Object(members) => {
+            let mut members = members.iter();
+            members.any(|(key, it)| !key.starts_with("tag") && has_text(it, text))
+        }
+        _ => false,
+    }
+}
+
+/// The states in the files below a path, also those inside of a case.
+fn read_states(path: &Path) -> Vec<Value> {
+    if let Ok(entries) = fs::read_dir(path) {
+        let mut paths = Vec::from_iter(entries.map(|entry| entry.unwrap().path()));
+        paths.sort();
+        return paths.iter().flat_map(|path| read_states(path)).collect();
+    }
+    // No rule compares the account of an emulator.
+    let text = fs::read_to_string(path)
+        .unwrap_or_default()
+        .replace("000000000000", "111122223333");
+    let files = text
+        .split("\n#- ")
+        .filter_map(|file| file[file.find('{')?..].parse().ok());
+    files
+        .filter(|state: &Value| state["version"] == 4)
+        .collect()
+}
+
+/// Adds the first reference of each kind.
+fn add_references(state: &Value, kinds: &mut BTreeMap<String, Reference>) {
+    let mut resources = Vec::new();
+    for block in state["resources"].as_array().into_iter().flatten() {
+        let instances = block["instances"].as_array().into_iter().flatten();
+        resources.extend(instances.map(|instance| Resource {
+            block: block.clone(),
+            instance: instance.clone(),
+        }));
+    }
+    for user in resources.iter().filter(|it| it.text("mode") == "managed") {
+        let owners = resources.iter().filter(|owner| {
+            owner.is_object() && has_text(&user.instance["dependencies"], &owner.address())
+        });
+        for owner in owners {
+            // A name of several objects does not show which one is meant.
+            let is_unique = |name: &&str| {
+                let objects = resources.iter().filter(|it| it.is_object());
+                objects
+                    .filter(|it| it.names().any(|own| own == *name))
+                    .count()
+                    == 1
+            };
+            let names = Vec::from_iter(owner.names().filter(is_unique));
+            for (attribute, value) in user.instance["attributes"]
+                .as_object()
+                .into_iter()
+                .flatten()
+            {
+                if NO_REFERENCES.contains(&&**attribute)
+                    || !names
+                        .iter()
+                        .any(|name| !name.is_empty() && has_text(value, name))
+                {
+                    continue;
+                }
+                let kind = format!(
+                    "{}.{attribute} -> {}",
+                    user.text("type"),
+                    owner.text("type")
+                );
+                kinds.entry(kind).or_insert_with(|| Reference {
+                    user: user.clone(),
+                    attribute: attribute.clone(),
+                    owner: owner.clone(),
+                });
+            }
+        }
+    }
+}
+
+fn is_named(reference: &Reference) -> bool {
+    let Reference {
+        user,
+        attribute,
+        owner,
+    } = reference;
+    let workspace = Example::empty();
+    let arn = owner.instance["attributes"]["arn"].as_str().unwrap();
+    let account = arn
+        .split(':')
+        .nth(4)
+        .filter(|it| it.len() == 12)
+        .unwrap_or("111122223333");
+    workspace.write(
+        "gantrycd.hcl",
+        format!("stack \"*\" {{\n  scopes = {{ aws = \"{account}\" }}\n}}\n"),
+    );
+    workspace.write("owner/main.tf", "locals {}\n");
+    workspace.write("owner/terraform.tfstate", owner.to_state("owner"));
+    let body = json!({ attribute: user.instance["attributes"][attribute] });
+    let block = json!({ "resource": { user.text("type"): { "it": body } } });
+    workspace.write("user/main.tf.json", block.to_string().replace("${", "$${"));
+    workspace.write("user/terraform.tfstate", user.to_state("user"));
+    let report = json(&run(workspace.root(), &["check", "--format", "json"]));
+    let mut findings = report["findings"].as_array().unwrap().iter();
+    findings.any(|finding| {
+        let mut related = finding["related"].as_array().unwrap().iter();
+        finding["stack"] == "owner"
+            && related.any(|it| it["path"].as_str().unwrap().starts_with("user/"))
+    })
+}
+
+#[test]
+fn a_finding_names_the_user_for_nearly_each_kind_of_reference() {
+    let (tests, mut kinds) = (
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("tests"),
+        BTreeMap::new(),
+    );
+    for folder in ["example", "data/cases/real", "data/cases/incidents"] {
+        for state in read_states(&tests.join(folder)) {
+            add_references(&state, &mut kinds);
+        }
+    }
+    let missed = kinds
+        .par_iter()
+        .filter(|(_, reference)| !is_named(reference));
+    let missed: Vec<_> = missed.map(|(kind, _)| kind).collect();
+    println!("of {} kinds, these are missed: {missed:#?}", kinds.len());
+    assert!(kinds.len() >= 50 && missed.len() * 100 <= kinds.len() * 3);
+}

@@ -1,0 +1,202 @@
+//! The commands in a workspace with Terragrunt units.
+
+use gantrycd_support::example::Example;
+
+use crate::cli::{json, run};
+
+fn workspace() -> Example {
+    let workspace = Example::empty();
+    let include = "include {\n  path = find_in_parent_folders(\"root.hcl\")\n}\n";
+    let unit = |source: &str, rest: &str| {
+        format!("{include}terraform {{\n  source = \"{source}\"\n}}\n{rest}")
+    };
+    let stack =
+        "stack \"s\" {\n  source = \"git::https://git.example.com/s.git\"\n  path = \"s\"\n}\n";
+    for (path, text) in [
+        ("gantrycd.hcl", ""),
+        (
+            "root.hcl",
+            "locals {\n  env = read_terragrunt_config(find_in_parent_folders(\"env.hcl\"))\n}\n",
+        ),
+        ("dev/env.hcl", ""),
+        ("prod/env.hcl", ""),
+        (
+            "modules/q/main.tf",
+            "locals {\n  policy = file(\"policy.json\")\n}\n",
+        ),
+        ("dev/q/terragrunt.hcl", &unit("../../modules/q", "")),
+        (
+            "prod/q/terragrunt.hcl",
+            &unit(
+                "../../modules/q",
+                "dependencies {\n  paths = [\"../vpc\"]\n}\n",
+            ),
+        ),
+        (
+            "prod/vpc/terragrunt.hcl",
+            &unit("tfr:///shop/vpc/aws?version=1.0.0", ""),
+        ),
+        ("more/terragrunt.stack.hcl", stack),
+    ] {
+        workspace.write(path, text);
+    }
+    workspace
+}
+
+#[test]
+fn affected_lists_the_units_that_read_or_copy_a_file() {
+    let workspace = workspace();
+    for (file, expected) in [
+        ("root.hcl", "dev/q prod/q prod/vpc"),
+        ("prod/env.hcl", "prod/q prod/vpc"),
+        ("dev/q/terragrunt.hcl", "dev/q"),
+        ("dev/q/deleted.tf", "dev/q"),
+        ("modules/q/main.tf", "dev/q prod/q"),
+        ("modules/q/deleted.auto.tfvars", "dev/q prod/q"),
+        ("modules/q/policy.json", "dev/q prod/q"),
+        ("dev/q/README.md", ""),
+        ("dev/other.hcl", ""),
+    ] {
+        let listed = run(workspace.root(), &["affected", file]);
+        assert_eq!(
+            Vec::from_iter(listed.out.lines()).join(" "),
+            expected,
+            "{file}"
+        );
+        assert_eq!(
+            listed.err.contains("no stack is known"),
+            file == "dev/other.hcl",
+            "{file}"
+        );
+    }
+}
+
+#[test]
+fn check_and_status_say_what_is_unknown() {
+    let workspace = workspace();
+    let text = run(workspace.root(), &["check"]).out;
+    assert!(
+        text.contains("1 module that is not installed (prod/vpc)\n")
+            && text.contains("for about 1 resource: run `gantrycd-ls refresh --modules`"),
+        "{text}"
+    );
+    assert!(
+        text.contains(
+            "unread units of 1 stack file with an error, or with a remote or unknown source (more/"
+        ),
+        "{text}"
+    );
+    let summary = &json(&run(workspace.root(), &["check", "--format", "json"]))["summary"];
+    let counts = ["stacks", "units_not_predicted", "unread_stack_files"].map(|it| &summary[it]);
+    assert_eq!(counts, [3, 1, 1]);
+    let status = run(workspace.root(), &["status"]).out;
+    let is_explained = |line: &str| line.contains("`gantrycd-ls refresh --modules`");
+    assert_eq!(
+        Vec::from_iter(status.lines().map(is_explained)),
+        [false, false, false, true],
+        "{status}"
+    );
+}
+
+#[test]
+fn a_declared_dependency_is_in_the_export_and_the_graph() {
+    let workspace = workspace();
+    let export = json(&run(workspace.root(), &["export", "--format", "json"]));
+    let dependency = &export["dependencies"][0];
+    assert_eq!(
+        [&dependency["kind"], &dependency["reader"]["stack"]],
+        ["declared", "prod/q"]
+    );
+    assert!(dependency["reader"]["address"].is_null() && dependency["owner"]["address"].is_null());
+    for format in ["dot", "svg", "json"] {
+        assert!(
+            run(workspace.root(), &["graph", "--format", format])
+                .out
+                .contains("declared")
+        );
+    }
+}
+
+#[test]
+fn a_wrong_plan_of_a_unit_gets_the_commands_of_terragrunt() {
+    let refused = run(workspace().root(), &["check", "--plan", "dev/q=root.hcl"]);
+    assert_eq!(refused.code, Some(2));
+    assert!(
+        refused
+            .err
+            .contains("terragrunt --working-dir=dev/q show -json"),
+        "{}",
+        refused.err
+    );
+}
+
+#[test]
+fn the_environment_variables_that_would_complete_a_unit_are_named() {
+    let workspace = workspace();
+    let unit = "terraform {\n  source = \"../../modules/${get_env(\"MODULE\")}\"\n}\n";
+    workspace.write("dev/q/terragrunt.hcl", unit);
+    let advice = "`environment = { MODULE = \"VALUE\" }`";
+    assert!(run(workspace.root(), &["status"]).err.contains(advice));
+    workspace.write("gantrycd.hcl", "environment = { MODULE = \"q\" }\n");
+    assert!(!run(workspace.root(), &["status"]).err.contains(advice));
+}
+
+#[test]
+fn a_dependency_without_an_owner_says_why() {
+    let workspace = workspace();
+    let text = r#"terraform { source = "../../modules/q" }
+dependency "found" { config_path = "../vpc" }
+dependency "absent" { config_path = "../db" }
+dependency "unknown" { config_path = get_env("PATH_OF_DB") }
+dependency "off" {
+  config_path = get_env("PATH_OF_DB")
+  enabled     = false
+}
+dependencies { paths = ["../vpc", run_cmd("pwd")] }
+"#;
+    workspace.write("prod/q/terragrunt.hcl", text);
+    let graph = json(&run(workspace.root(), &["graph", "--format", "json"]));
+    let readers = graph["readers_without_owner"].as_array().unwrap();
+    let found = readers.iter().map(|it| {
+        let line = it["source"]["range"]["start"]["line"].as_u64().unwrap();
+        (line, it["reasons"][0]["code"].as_str().unwrap())
+    });
+    assert_eq!(
+        Vec::from_iter(found),
+        [
+            (2, "no-stack"),
+            (3, "unknown-address"),
+            (8, "unknown-address")
+        ]
+    );
+    assert_eq!(
+        readers[0]["reasons"][0]["message"],
+        "prod/db is no unit of this workspace"
+    );
+}
+
+#[test]
+fn a_file_that_does_not_parse_fails_the_check_of_the_units_that_need_it() {
+    let nested = "stack \"s\" {\n  source = \"../catalog\"\n  path = \"s\"\n}\n";
+    for (file, failing, passing) in [
+        ("root.hcl", "dev/q", "more"),
+        ("prod/env.hcl", "prod/q", "dev/q"),
+        ("dev/q/terragrunt.hcl", "dev/q", "prod"),
+        ("catalog/terragrunt.stack.hcl", "more", "dev"),
+    ] {
+        let workspace = workspace();
+        workspace.write("more/terragrunt.stack.hcl", nested);
+        workspace.write("catalog/terragrunt.stack.hcl", "");
+        workspace.write(file, "locals {\n");
+        for (path, code) in [(".", 1), (failing, 1), (passing, 0)] {
+            let checked = run(workspace.root(), &["check", path]);
+            assert_eq!(checked.code, Some(code), "{file}, {path}: {}", checked.out);
+            assert_eq!(
+                checked.out.contains("[syntax]"),
+                code == 1,
+                "{}",
+                checked.out
+            );
+        }
+    }
+}

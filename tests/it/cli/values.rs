@@ -1,0 +1,49 @@
+//! `explain` for a local or a variable.
+
+use gantrycd_support::example::Example;
+use gantrycd_support::terraform::write_files;
+
+use super::{json, run};
+
+const FILES: &str = r#"
+#- m/main.tf
+variable "stage" {}
+locals { name = "shop-${var.stage}" }
+#- live/a/main.tf
+terraform {
+  backend "local" {}
+}
+variable "env" {}
+module "m" {
+  source = "../../m"
+  stage  = var.env
+}
+#- live/a/terraform.tfvars
+env = "prod"
+#- live/unit/terragrunt.hcl
+terraform { source = "../../m" }
+locals { team = upper("web") }
+"#;
+
+#[test]
+fn explain_prints_a_value_and_its_source() {
+    let workspace = Example::empty();
+    write_files(workspace.root(), FILES);
+    let explain =
+        |subject, format| run(workspace.root(), &["explain", subject, "--format", format]);
+    assert_eq!(
+        explain("live/a/module.m.local.name", "text").out,
+        "local.name\n\"shop-prod\" in live/a, from env in terraform.tfvars (live/a/terraform.tfvars:1)\n"
+    );
+    for (subject, value) in [
+        ("live/a/var.env", "\"prod\""),
+        ("var.env", "\"prod\""),
+        ("live/unit/local.team", "\"WEB\""),
+        ("live/unit/local.name", "\"shop-${…}\""),
+    ] {
+        let report = json(&explain(subject, "json"));
+        assert_eq!(report["asked"], "value");
+        assert_eq!(report["values"][0]["value"], value, "{subject}");
+    }
+    assert_eq!(explain("live/a/local.name", "text").code, Some(1));
+}

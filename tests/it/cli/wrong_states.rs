@@ -1,0 +1,384 @@
+//! A plan or a state that does not belong to a stack proves nothing about it.
+
+use gantrycd_support::example::Example;
+use serde_json::Value;
+
+use crate::cli::{Run, binary, json, run};
+
+const TOPIC: &str = "resource \"aws_sns_topic\" \"t\" { name = \"pages\" }\n";
+const QUEUE: &str = "resource \"aws_sqs_queue\" \"q\" { name = \"jobs\" }\n";
+const READER: &str = "data \"aws_sns_topic\" \"t\" { name = \"pages\" }\n";
+const REQUIRE: &str = "check --require-states";
+
+fn backend(key: &str) -> String {
+    format!(
+        "terraform {{\n  backend \"s3\" {{\n    bucket = \"b\"\n    key = \"{key}\"\n  }}\n}}\n"
+    )
+}
+
+/// A resource as `show -json` prints it.
+fn resource(address: &str, name: &str) -> Value {
+    let parts = Vec::from_iter(address.rsplit('.'));
+    let service = parts[1].split('_').nth(1).unwrap();
+    json!({
+        "address": address, "type": parts[1], "name": parts[0],
+        "mode": if parts.len() == 3 { "data" } else { "managed" },
+        "provider_name": "registry.terraform.io/hashicorp/aws",
+        "values": {
+            "arn": format!("arn:aws:{service}:eu-west-1:111122223333:{name}"),
+            "name": name, "tags": {}, "tags_all": {},
+        },
+    })
+}
+
+fn topic() -> Value {
+    resource("aws_sns_topic.t", "pages")
+}
+
+fn queue() -> Value {
+    resource("aws_sqs_queue.q", "jobs")
+}
+
+fn shown(resources: &[Value]) -> Value {
+    json!({ "format_version": "1.0", "values": { "root_module": { "resources": resources } } })
+}
+
+/// A plan without changes.
+fn plan(blocks: &[&str], prior: &[Value], year: u32) -> Value {
+    let blocks = blocks.iter();
+    let blocks = blocks.map(|it| json!({ "address": it, "provider_config_key": "aws" }));
+    json!({
+        "format_version": "1.2", "timestamp": format!("{year}-01-01T00:00:00Z"),
+        "planned_values": {}, "prior_state": shown(prior),
+        "configuration": { "root_module": { "resources": Vec::from_iter(blocks) } },
+    })
+}
+
+/// `a` manages a topic, which `b` reads. `b` manages a queue.
+struct TwoStacks(Example);
+
+impl TwoStacks {
+    fn new() -> Self {
+        let stacks = Self(Example::empty());
+        stacks.0.write("gantrycd.hcl", "");
+        stacks.configure("a", "a", &[TOPIC]);
+        stacks.configure("b", "b", &[READER, QUEUE]);
+        stacks.import("a", &shown(&[topic()]));
+        let reader = resource("data.aws_sns_topic.t", "pages");
+        stacks.import("b", &shown(&[reader, queue()]));
+        stacks.expect(REQUIRE, 0, "");
+        stacks
+    }
+
+    fn configure(&self, stack: &str, key: &str, blocks: &[&str]) {
+        let text = backend(key) + &blocks.concat();
+        self.0.write(&format!("{stack}/main.tf"), text);
+    }
+
+    fn run(&self, command: &str) -> Run {
+        run(self.0.root(), &Vec::from_iter(command.split(' ')))
+    }
+
+    fn import(&self, arguments: &str, state: &Value) -> Run {
+        self.0.write("input", state.to_string());
+        self.run(&format!("import-state {arguments} input"))
+    }
+
+    fn edit_inventory(&self, stack: &str, edit: impl FnOnce(&mut Value)) {
+        let path = format!(".gantrycd/state/{stack}.json");
+        let mut inventory: Value = self.0.read(&path).parse().unwrap();
+        inventory["checksum"].take();
+        edit(&mut inventory);
+        self.0.write(&path, inventory.to_string());
+    }
+
+    #[track_caller]
+    fn expect(&self, command: &str, code: i32, text: &str) {
+        let done = self.run(command);
+        let has_text = done.out.contains(text) || done.err.contains(text);
+        assert!(done.code == Some(code) && has_text, "{command}: {done:?}");
+    }
+}
+
+#[test]
+fn a_plan_that_does_not_fit_leaves_the_predicted_error() {
+    let stacks = TwoStacks::new();
+    stacks.configure("a", "a", &[]);
+    let other_topic = resource("aws_sns_topic.t", "other");
+    for (plan, reason) in [
+        (plan(&[], &[], 2999), "it was made without a state"),
+        (plan(&[], &[queue()], 2999), "it lacks most objects"),
+        (plan(&[], &[other_topic], 2999), "it lacks most objects"),
+        (
+            plan(&["aws_sns_topic.t"], &[topic()], 2999),
+            "most of its blocks",
+        ),
+    ] {
+        stacks.0.write("plan", plan.to_string());
+        stacks.expect("check --plan a=plan", 1, "breaks-reader");
+        stacks.expect("check --plan a=plan --require-states", 2, reason);
+    }
+}
+
+#[test]
+fn an_old_plan_is_refused_and_a_newer_one_passes() {
+    let stacks = TwoStacks::new();
+    let (both, objects) = (
+        ["aws_sqs_queue.q", "aws_sns_topic.t"],
+        [resource("aws_sqs_queue.q", "own"), topic()],
+    );
+    let own_queue = QUEUE.replace("jobs", "own");
+    let check = |blocks: &[&str], plan: Value, code, text| {
+        stacks.configure("a", "a", blocks);
+        stacks.0.write("plan", plan.to_string());
+        stacks.expect("check --plan a=plan --require-states", code, text);
+    };
+    // An apply has added the queue since the state was stored.
+    check(&[TOPIC, &own_queue], plan(&both, &objects, 2000), 0, "");
+    check(
+        &[TOPIC, &own_queue],
+        plan(&both[1..], &objects[1..], 2999),
+        2,
+        "it lacks aws_sqs_queue.q",
+    );
+
+    stacks.import("a", &shown(&objects));
+    check(
+        &[&own_queue],
+        plan(&both, &objects, 2999),
+        2,
+        "it still has aws_sns_topic.t",
+    );
+    check(
+        &[&own_queue],
+        plan(&both[..1], &objects[..1], 2000),
+        2,
+        "older than this stack's state",
+    );
+    // An apply has destroyed the queue since then.
+    check(&[TOPIC], plan(&both[1..], &objects[1..], 2999), 0, "");
+}
+
+#[test]
+fn a_plan_from_before_the_deletion_of_an_output_is_refused() {
+    let stacks = TwoStacks::new();
+    stacks.edit_inventory("a", |it| it["outputs"] = json!(["arn"]));
+    let mut plan = plan(&["aws_sns_topic.t"], &[topic()], 2999);
+    plan["configuration"]["root_module"]["outputs"] = json!({ "arn": {} });
+    stacks.0.write("plan", plan.to_string());
+    let command = "check --plan a=plan --require-states";
+    stacks.expect(command, 2, "it still has output.arn");
+    stacks.configure("a", "a", &[TOPIC, "output \"arn\" { value = 1 }\n"]);
+    stacks.expect(command, 0, "");
+}
+
+#[test]
+fn the_first_plan_of_a_stack_passes() {
+    let stacks = TwoStacks::new();
+    stacks.configure("new", "new", &[&TOPIC.replace("pages", "new")]);
+    let plan = plan(&["aws_sns_topic.t"], &[], 2000);
+    stacks.0.write("plan", plan.to_string());
+    stacks.expect("check --plan new=plan --require-states", 0, "");
+}
+
+#[test]
+fn a_stored_state_does_not_hide_a_changed_key() {
+    let stacks = TwoStacks::new();
+    stacks.configure("b", "a", &[QUEUE]);
+    stacks.expect("check", 1, "destroys 1 resource of a");
+    stacks.expect(
+        REQUIRE,
+        2,
+        "the backend of b has changed: its stored state is from s3:b/b",
+    );
+    stacks.expect("status", 0, "is from s3:b/b: run `gantrycd-ls refresh b`");
+
+    // Other arguments, an unknown key and a missing block do not prove another address.
+    for text in [
+        backend("b").replace("bucket", "encrypt = true\nbucket"),
+        backend("b").replace("key = \"b\"", ""),
+        String::new(),
+    ] {
+        stacks.0.write("b/main.tf", text + READER + QUEUE);
+        stacks.expect(REQUIRE, 0, "");
+    }
+    for text in [
+        backend("b").replace("bucket", "endpoint = \"https://other.test\"\nbucket"),
+        "terraform {\n  backend \"local\" {}\n}\n".to_owned(),
+    ] {
+        stacks.0.write("b/main.tf", text + READER + QUEUE);
+        stacks.expect(REQUIRE, 2, "the backend of b has changed");
+    }
+}
+
+#[test]
+fn the_digest_of_an_address_is_stable_and_an_inventory_needs_none() {
+    let stacks = TwoStacks::new();
+    stacks.edit_inventory("b", |inventory| {
+        assert_eq!(
+            inventory["backend"].take(),
+            json!({ "address": "s3:b/b", "digest": "5cc4026ce54b6d6a866847df5052b8d9" })
+        );
+    });
+    stacks.configure("b", "moved", &[READER, QUEUE]);
+    stacks.expect(REQUIRE, 0, "");
+}
+
+#[test]
+fn the_query_of_an_address_is_stored_nowhere() {
+    let (stacks, cache) = (TwoStacks::new(), Example::empty());
+    let configure = |query: &str| {
+        let address = format!("address = \"https://h.test/a?{query}\"");
+        let text = format!("terraform {{\n  backend \"http\" {{ {address} }}\n}}\n{TOPIC}");
+        stacks.0.write("a/main.tf", text);
+        let reader = format!(
+            "data \"terraform_remote_state\" \"a\" {{\n  backend = \"http\"\n  config = {{ {address} }}\n}}\n\
+             output \"o\" {{ value = data.terraform_remote_state.a.outputs.missing }}\n"
+        );
+        stacks.0.write("b/reader.tf", reader);
+    };
+    configure("env=1&private_token=hidden-heron");
+    stacks.import("a", &shown(&[topic()]));
+    // The cache takes only files that are some seconds old.
+    gantrycd_support::tools::wait_until("the stacks are cached", || {
+        let mut check = binary(stacks.0.root(), &["check"]);
+        check.env_remove("GANTRYCD_LS_NO_CACHE");
+        check.env("XDG_CACHE_HOME", cache.root()).output().unwrap();
+        read_all(cache.root()).contains("sqs:eu-west-1")
+    });
+    for directory in [cache.root(), &stacks.0.path(".gantrycd")] {
+        assert!(!read_all(directory).contains("hidden-heron"));
+    }
+
+    let required = format!("{REQUIRE} --fail-on never");
+    configure("env=1&private_token=new");
+    stacks.expect(&required, 0, "");
+    configure("env=2&private_token=new");
+    stacks.expect(&required, 2, "the backend of a has changed");
+}
+
+fn read_all(directory: &std::path::Path) -> String {
+    let mut walk = ignore::WalkBuilder::new(directory);
+    let files = walk.standard_filters(false).build().flatten();
+    let contents = files.filter_map(|entry| std::fs::read(entry.path()).ok());
+    String::from_utf8_lossy(&Vec::from_iter(contents.flatten())).into_owned()
+}
+
+#[test]
+fn an_import_that_loses_most_objects_needs_force() {
+    let stacks = TwoStacks::new();
+    let before = stacks.0.read(".gantrycd/state/b.json");
+    let other_environment = shown(&[resource("aws_sqs_queue.q", "jobs-dev")]);
+    for state in [&json!({ "format_version": "1.0" }), &other_environment] {
+        let refused = stacks.import("b", state);
+        assert_eq!(refused.code, Some(2));
+        assert!(
+            refused.err.contains("lacks 1 of 1 known resource"),
+            "{refused:?}"
+        );
+        assert_eq!(stacks.0.read(".gantrycd/state/b.json"), before);
+    }
+    let moved = shown(&[resource("aws_sqs_queue.moved", "jobs"), topic()]);
+    assert_eq!(stacks.import("b", &moved).code, Some(0));
+    assert_eq!(stacks.import("b@dev", &other_environment).code, Some(0));
+    assert_eq!(stacks.import("b --force", &other_environment).code, Some(0));
+
+    // The lineage proves that the stack was destroyed.
+    stacks.edit_inventory("b", |it| {
+        it["state"] = json!({ "lineage": "l", "serial": 1 })
+    });
+    let destroyed = json!({ "version": 4, "lineage": "l", "serial": 2, "resources": [] });
+    assert_eq!(stacks.import("b", &destroyed).code, Some(0));
+}
+
+#[test]
+fn an_import_that_loses_the_readers_of_a_stack_without_objects_needs_force() {
+    let stacks = TwoStacks::new();
+    let reads = |name| shown(&[resource("data.aws_sns_topic.t", name)]);
+    assert_eq!(stacks.import("b --force", &reads("pages")).code, Some(0));
+    for state in [json!({ "format_version": "1.0" }), reads("pages-dev")] {
+        assert_eq!(stacks.import("b", &state).code, Some(2), "{state}");
+    }
+    assert_eq!(stacks.import("b", &reads("pages")).code, Some(0));
+}
+
+#[test]
+fn a_left_over_file_is_no_current_state() {
+    let local = json!({ "version": 4, "lineage": "old", "serial": 1, "resources": [] });
+    for (file, content) in [
+        ("b/terraform.tfstate", local),
+        ("b/plan.json", plan(&[], &[], 2000)),
+    ] {
+        let stacks = TwoStacks::new();
+        stacks.0.write(file, content.to_string());
+        stacks.expect(REQUIRE, 0, "");
+        stacks.0.remove(".gantrycd/state/b.json");
+        stacks.expect(REQUIRE, 2, &format!("b has only {file}"));
+        stacks.expect("status", 0, "its backend: run `gantrycd-ls refresh b`");
+    }
+}
+
+#[test]
+fn an_external_path_must_match_a_file() {
+    let stacks = TwoStacks::new();
+    let settings = "states {\n  external \"x\" { path = \"other/*.txt\" }\n}\n";
+    stacks.0.write("gantrycd.hcl", settings);
+    stacks.expect("check", 0, "matches no file");
+    stacks.expect(REQUIRE, 2, "matches no file");
+    stacks.0.write("other/x.txt", shown(&[]).to_string());
+    stacks.expect(REQUIRE, 0, "");
+}
+
+#[test]
+fn the_copy_of_a_deleted_stack_is_named_and_can_be_deleted() {
+    let stacks = TwoStacks::new();
+    stacks.import("b", &shown(&[topic(), queue()]));
+    std::fs::remove_dir_all(stacks.0.path("b")).unwrap();
+    stacks.0.write("a/main.tf", "provider \"aws\" {}\n");
+    let command = "`gantrycd-ls refresh --force b`";
+    stacks.expect("check", 1, "the directory of b is gone");
+    for (asked, code) in [
+        ("check", 1),
+        ("status", 0),
+        ("refresh --all", 0),
+        ("refresh b", 2),
+    ] {
+        stacks.expect(asked, code, command);
+    }
+    stacks.expect("refresh --force b", 0, "deleted .gantrycd/state/b.json");
+    stacks.expect("check", 0, "");
+}
+
+#[test]
+fn the_older_state_of_a_former_owner_gets_the_advice_to_refresh() {
+    let stacks = TwoStacks::new();
+    stacks.configure("a", "a", &[]);
+    stacks.configure("b", "b", &[TOPIC, QUEUE]);
+    stacks.import("b", &shown(&[topic(), queue()]));
+    for (older, newer) in [("a", "b"), ("b", "a")] {
+        stacks.edit_inventory(older, |it| it["cached_at"] = json!(1000));
+        stacks.edit_inventory(newer, |it| it["cached_at"] = json!(2000));
+        let checked = stacks.run("check");
+        assert!(checked.out.contains("destroys"), "{checked:?}");
+        assert_eq!(checked.out.contains("gantrycd-ls refresh a`"), older == "a");
+    }
+}
+
+#[test]
+fn a_local_state_has_no_age() {
+    let stacks = TwoStacks::new();
+    stacks
+        .0
+        .write("gantrycd.hcl", "states {\n  max_age_days = 7\n}\n");
+    stacks.0.write("boot/main.tf", "");
+    let path = "boot/terraform.tfstate";
+    stacks
+        .0
+        .write(path, r#"{"version": 4, "serial": 3, "resources": []}"#);
+    let file = std::fs::File::open(stacks.0.path(path)).unwrap();
+    file.set_modified(std::time::UNIX_EPOCH).unwrap();
+    stacks.expect("status", 0, "boot: boot/terraform.tfstate, serial 3\n");
+    stacks.expect(REQUIRE, 0, "");
+    let status = json(&stacks.run("status --format json"));
+    assert!(status["stacks"][2]["state"]["cached_at"].is_null());
+}

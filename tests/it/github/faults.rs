@@ -1,0 +1,265 @@
+//! Errors, rate limits and redirects.
+
+use std::thread;
+use std::time::Duration;
+
+use gantrycd_support::tools::can_run_slow;
+use serde_json::Value;
+
+use crate::github::server::Response;
+use crate::github::*;
+
+fn reject(status: u16, message: &str) -> Fault {
+    Fault::Reject(Response::error(status, message))
+}
+
+/// A sandbox whose apply sends every kind of request.
+fn with_all_requests() -> Sandbox {
+    let sandbox = Sandbox::documented();
+    let mut repository = sandbox.repository();
+    let production = repository.environment("production");
+    production.reviewers = [1].into();
+    production.policy = custom_policy(&["branch master", "tag v*"]);
+    production.variables.extend(variables("UNDECLARED=1"));
+    drop(repository);
+    sandbox
+}
+
+/// The names of the changes that are not applied.
+fn open_changes(run: &Run) -> Vec<String> {
+    let document: Value = serde_json::from_str(&run.out).unwrap();
+    let changes = document["changes"].as_array().unwrap().iter();
+    let open = changes.filter(|change| change["outcome"] != "applied");
+    open.map(|change| format!("{} {}", change["environment"], change["name"]))
+        .collect()
+}
+
+#[test]
+fn after_a_fault_at_any_request_the_output_is_true_and_the_next_run_finishes() {
+    let undisturbed = with_all_requests();
+    let count = undisturbed.converge("").requests.len();
+    assert_eq!(count, 18);
+    let check = |number: usize, fault: Fault, fails: fn(&Request) -> bool| {
+        let sandbox = with_all_requests();
+        sandbox.github().read_delay = Duration::from_millis(900);
+        let context = format!("{fault:?} at request {number}");
+        sandbox.inject(move |at, _| (at == number).then(|| fault.clone()));
+        let run = sandbox.run("apply --yes --format json");
+        assert_eq!(
+            run.code != 0,
+            fails(&run.requests[number]),
+            "{context}: {}",
+            run.err
+        );
+
+        sandbox.github().read_delay = Duration::ZERO;
+        if run.code == 2 {
+            assert_eq!((&*run.out, run.writes()), ("", vec![]), "{context}");
+        } else {
+            let rest = open_changes(&sandbox.succeed("plan --format json"));
+            assert_eq!(open_changes(&run), rest, "{context}");
+            assert_eq!(run.out.matches("\"failed\"").count(), run.code as usize);
+        }
+        sandbox.succeed("apply --yes");
+        assert_eq!(
+            *sandbox.repository(),
+            *undisturbed.repository(),
+            "{context}"
+        );
+    };
+    // most of the time is spent in pauses
+    thread::scope(|scope| {
+        for number in 0..count {
+            scope.spawn(move || {
+                check(number, reject(403, "Forbidden"), |_| true);
+                check(number, reject(502, "Bad Gateway"), |request| {
+                    request.method != "GET"
+                });
+                check(number, Fault::Disconnect, |_| false);
+                check(number, Fault::Race, |_| false);
+            });
+        }
+    });
+}
+
+#[test]
+fn a_failure_names_the_declaration_the_permission_and_the_rest() {
+    let sandbox = Sandbox::documented();
+    sandbox.github().missing_permission = Some(("actions_variables=write", 403));
+    let run = sandbox.run("apply --yes");
+    let (_, progress) = run.out.split_once("to delete.\n\n").unwrap();
+    let terminal = progress.replacen("\n\n", &format!("\n{}\n", run.err), 1);
+    assert_eq!(
+        terminal,
+        documented_block("console\n$ gantrycd-ls github apply --yes\n…")
+    );
+    assert_eq!(run.code, 1);
+}
+
+#[test]
+fn a_missing_permission_is_not_a_missing_environment() {
+    for status in [403, 404] {
+        let sandbox = Sandbox::documented();
+        sandbox.github().missing_permission = Some(("environments=read", status));
+        let run = sandbox.run("plan --no-prune");
+        run.assert_fails(
+            2,
+            "cannot read the variables of environment production: GitHub: ",
+        );
+        run.assert_fails(2, "grant the token the permission `Environments: read`");
+        assert_eq!(run.out, "");
+    }
+}
+
+#[test]
+fn a_write_without_a_response_is_checked_after_30_seconds() {
+    if !can_run_slow("a silent GitHub") {
+        return;
+    }
+    let sandbox = Sandbox::new(YAML, &numbered_variables(1));
+    let run = sandbox
+        .inject(|at, _| (at == 1).then_some(Fault::Silence))
+        .succeed("apply --yes");
+    assert_eq!((run.requests.len(), run.writes().len()), (3, 1));
+    // The client starts its clock after the first response. The server may see the write later.
+    assert!(run.requests[2].time - run.requests[0].time >= Duration::from_secs(30));
+}
+
+#[test]
+fn a_read_has_three_attempts_and_an_unchecked_write_is_uncertain() {
+    let sandbox = Sandbox::new(YAML, &numbered_variables(1));
+    let run = sandbox
+        .inject(|at, _| (at > 0).then_some(Fault::Disconnect))
+        .run("apply --yes");
+    run.assert_fails(1, "GitHub may have applied this change");
+    assert_eq!(run.lines()[2..], ["GET actions/variables?per_page=30"; 3]);
+}
+
+#[test]
+fn a_variable_that_appeared_after_the_plan_is_updated() {
+    let sandbox = Sandbox::new(YAML, &numbered_variables(1));
+    sandbox.repository().variables = variables("V00=other");
+    let outdated = Response::new(200, serde_json::json!({ "variables": [] }));
+    sandbox
+        .inject(move |at, _| (at == 0).then(|| Fault::Reject(outdated.clone())))
+        .succeed("apply --yes");
+    assert_eq!(sandbox.repository().variables, variables("V00=1"));
+}
+
+#[test]
+fn short_rate_limits_are_awaited() {
+    let sandbox = Sandbox::new(YAML, &numbered_variables(1));
+    let limit =
+        |seconds| Fault::Reject(Response::error(429, "Slow down").with("retry-after", seconds));
+    let run = sandbox
+        .inject(move |at, _| (at == 1).then(|| limit("1")))
+        .run("apply --yes");
+    assert_eq!(
+        (run.code, &*run.err),
+        (0, "GitHub's rate limit is reached. Waiting 1 s.\n")
+    );
+    assert!(run.requests[2].time - run.requests[1].time >= Duration::from_secs(1));
+    for (seconds, requests, error) in [
+        ("0", 6, "Slow down"),
+        ("301", 1, "allows requests again in 6 min"),
+    ] {
+        let run = sandbox.inject(move |_, _| Some(limit(seconds))).run("plan");
+        run.assert_fails(2, error);
+        assert_eq!(run.requests.len(), requests);
+    }
+}
+
+#[test]
+fn more_than_60_writes_are_sent_one_a_second() {
+    let patterns = "environments: [{ name: a, deployment_branch_policy: { tags: [a, b] } }]";
+    let sandbox = Sandbox::new(YAML, &(numbered_variables(58) + patterns));
+    let run = sandbox
+        .inject(|at, _| (at == 3).then(|| reject(422, "Enough")))
+        .run("apply --yes");
+    assert!(run.requests[3].time - run.requests[2].time >= Duration::from_secs(1));
+
+    let run = Sandbox::new(YAML, &numbered_variables(60)).succeed("apply --yes");
+    let mut pauses = run.requests[1..=60]
+        .windows(2)
+        .map(|it| it[1].time - it[0].time);
+    assert!(pauses.any(|pause| pause < Duration::from_secs(1)));
+}
+
+#[test]
+fn a_renamed_repository_is_read_but_not_written() {
+    let sandbox = Sandbox::documented();
+    sandbox.github().is_renamed = true;
+    let run = sandbox.run("apply --yes");
+    run.assert_fails(1, "the repository is now called acme/platform");
+    assert_eq!(run.writes().len(), 1);
+}
+
+#[test]
+fn the_token_reaches_no_other_host() {
+    let (sandbox, other) = (Sandbox::new(YAML, &numbered_variables(1)), Server::start());
+    let redirect = |status| Response::error(status, "Moved").with("location", &other.url);
+    let page = Response::new(200, serde_json::json!({ "variables": [] }));
+    for (number, response, code, error) in [
+        (0, redirect(301), 2, "another host"),
+        (0, redirect(307), 2, "another host"),
+        (
+            0,
+            page.with("link", &format!("<{}/2>; rel=\"next\"", other.url)),
+            2,
+            "another host",
+        ),
+        (1, redirect(307), 1, "the repository has moved"),
+        (1, redirect(308), 1, "GitHub: Moved"),
+    ] {
+        sandbox.inject(move |at, _| (at == number).then(|| Fault::Reject(response.clone())));
+        sandbox.run("apply --yes").assert_fails(code, error);
+    }
+    let proxy = [
+        ("ALL_PROXY", &*other.url),
+        ("NO_PROXY", ""),
+        ("no_proxy", ""),
+    ];
+    assert_eq!(
+        sandbox
+            .run_command(sandbox.command("plan").envs(proxy))
+            .code,
+        0
+    );
+    assert_eq!(other.state().requests.len(), 0);
+}
+
+#[test]
+fn errors_name_the_source_of_the_token_but_never_the_token() {
+    let sandbox = Sandbox::documented();
+    let with_token =
+        |token: String| sandbox.run_command(sandbox.command("plan").env("GH_TOKEN", token));
+    with_token(format!("{TOKEN}-expired"))
+        .assert_fails(2, "the token from `GH_TOKEN` is not valid");
+    with_token(format!("{TOKEN}\nx")).assert_fails(2, "header");
+    let echo = sandbox.inject(|_, request| Some(reject(400, request.header("authorization"))));
+    echo.run("plan").assert_fails(2, "GitHub: Bearer ***");
+}
+
+#[test]
+fn a_response_cannot_send_control_characters_to_the_terminal() {
+    let sandbox = Sandbox::new(YAML, "environments: []\nvariables: []");
+    let text = "a\u{1b}[2J\n::error::b";
+    sandbox
+        .repository()
+        .variables
+        .insert(text.into(), text.into());
+    sandbox.repository().environment(text);
+    let planned = sandbox.succeed("plan --prune");
+    let refused = sandbox
+        .inject(move |_, _| Some(reject(400, text)))
+        .run("plan");
+    sandbox.inject(move |_, request| request.path.contains("secrets").then(|| reject(403, "No")));
+    let in_context = sandbox.run("plan --prune");
+    for output in [planned.out, refused.err, in_context.err] {
+        assert!(output.contains("::error::b"), "{output}");
+        assert!(
+            !output.contains('\u{1b}') && !output.contains("\n::"),
+            "{output}"
+        );
+    }
+}

@@ -1,0 +1,36 @@
+//! Awkward names and values on GitHub stay text in the output.
+
+use gantrycd_support::names::{AWKWARD_NAMES, assert_names_stay_text};
+
+use crate::github::{HCL, Sandbox};
+
+#[test]
+fn names_stay_text_in_plans_and_exports() {
+    let sandbox = Sandbox::new(HCL, "environments = []\nvariables = []\n");
+    let text = AWKWARD_NAMES.concat();
+    let mut repository = sandbox.repository();
+    repository.variables.insert("A".into(), text.clone());
+    repository.environment(&text);
+    drop(repository);
+    for command in [
+        "plan --prune",
+        "plan --prune --format json",
+        "export",
+        "export --format yaml",
+        "apply --prune --yes --format json",
+    ] {
+        let run = sandbox.run(command);
+        assert!(run.out.contains("BREAK"), "{run:?}");
+        assert_names_stay_text(&(run.out + &run.err));
+    }
+}
+
+#[test]
+fn an_escaped_export_declares_the_same_value() {
+    let sandbox = Sandbox::new(HCL, "");
+    let value = AWKWARD_NAMES.concat();
+    sandbox.repository().variables.insert("A".into(), value);
+    sandbox.checkout.write(HCL, &sandbox.run("export").out);
+    let plan = sandbox.run("plan --detailed-exitcode");
+    assert_eq!(plan.code, 0, "{plan:?}");
+}

@@ -1,0 +1,91 @@
+//! The programs that the commands run. Without a token, no request follows.
+
+#![cfg(unix)]
+
+use std::os::unix::fs::PermissionsExt as _;
+use std::{env, fs};
+
+use gantrycd_support::tools;
+
+use crate::github::*;
+
+/// Writes `git`, `ssh` and `gh` to `bin`. They record their calls in the file `calls`.
+fn write_programs(directory: &Example, server: &str) {
+    let calls = directory.path("calls");
+    for (name, answer) in [
+        ("git", "echo git@github-work:acme/infra".to_owned()),
+        ("ssh", format!("echo hostname {server}")),
+        ("gh", "exit 1".to_owned()),
+    ] {
+        let path = format!("bin/{name}");
+        let record = format!("echo {name} \"$@\" >> {}", calls.display());
+        directory.write(&path, format!("#!/bin/sh\n{record}\n{answer}\n"));
+        fs::set_permissions(directory.path(&path), fs::Permissions::from_mode(0o755)).unwrap();
+    }
+}
+
+fn plan_with_path(sandbox: &Sandbox, path: impl AsRef<std::ffi::OsStr>) -> Run {
+    let mut command = sandbox.command("plan --repo acme/infra");
+    sandbox.run_command(command.env_clear().env("PATH", path))
+}
+
+#[test]
+fn only_git_ssh_and_gh_run_and_an_alias_is_resolved() {
+    for (server, error) in [
+        ("github.com", "no token for github.com. Set GH_TOKEN,"),
+        ("github-work", "set GITHUB_API_URL"),
+    ] {
+        let (sandbox, outside) = (Sandbox::new(YAML, "variables: []"), Example::empty());
+        write_programs(&outside, server);
+        plan_with_path(&sandbox, outside.path("bin")).assert_fails(2, error);
+        assert_eq!(
+            outside.read("calls"),
+            format!(
+                "git -c core.fsmonitor=false remote get-url origin\nssh -G github-work\n\
+                 gh auth token --hostname {server}\n"
+            )
+        );
+    }
+}
+
+#[test]
+fn a_hook_of_another_repository_does_not_choose_the_host() {
+    if !tools::can_test("the remote of a repository", &["git"]) {
+        return;
+    }
+    let (sandbox, other) = (Sandbox::new(YAML, "variables: []"), Example::empty());
+    sandbox.checkout.remove(".git/HEAD");
+    for (directory, host) in [(&sandbox.checkout, "own.test"), (&other, "other.test")] {
+        let script = format!("git init -q && git remote add origin https://{host}/acme/infra");
+        tools::run(
+            Command::new("sh")
+                .args(["-c", &script])
+                .current_dir(directory.root()),
+        );
+    }
+    write_programs(&other, "unused");
+    other.remove("bin/git");
+    let path = format!(
+        "{}:{}",
+        other.path("bin").display(),
+        env::var("PATH").unwrap()
+    );
+    for variable in ["GIT_DIR", "GIT_COMMON_DIR"] {
+        let mut command = sandbox.command("plan");
+        command
+            .env_clear()
+            .env("PATH", &path)
+            .env(variable, other.path(".git"));
+        sandbox
+            .run_command(&mut command)
+            .assert_fails(2, "no token for own.test");
+    }
+}
+
+#[test]
+fn programs_in_the_repository_are_never_run() {
+    let sandbox = Sandbox::new(YAML, "variables: []");
+    write_programs(&sandbox.checkout, "github.com");
+    plan_with_path(&sandbox, "bin").assert_fails(2, "no token for github.com");
+    assert!(!sandbox.checkout.path("calls").exists());
+}

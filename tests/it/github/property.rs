@@ -1,0 +1,183 @@
+//! Random repositories and random files.
+
+use gantrycd_support::random::Random;
+use gantrycd_support::tools::{can_run_slow, full_or};
+use serde_json::{Value, json};
+
+use crate::github::fake::{Environment, REVIEWERS, fold};
+use crate::github::*;
+
+#[rustfmt::skip]
+const VALUES: &[&str] = &[
+    "eu", "eu ", "EU", "1.10", "true", "null", "${{ x }}", "$${a} %%{b} %{c}$", "a\r\n\t\"b\"\\",
+    "e\u{301} 🦀", "- [a]: #b", "\u{1}",
+];
+
+fn flip(random: &mut Random) -> bool {
+    random.below(2) == 0
+}
+
+fn subset<T: Copy>(random: &mut Random, all: &[T]) -> Vec<T> {
+    all.iter().copied().filter(|_| flip(random)).collect()
+}
+
+/// A list of variables. Also changes `current` as an apply of the list must.
+fn declare_variables(random: &mut Random, current: &mut Variables, prune: bool) -> Value {
+    current.retain(|_, _| !prune);
+    let items = subset(random, &["C", "a", "_B1"]).into_iter().map(|name| {
+        let value = random.pick(VALUES);
+        current.insert(name.to_uppercase(), value.to_owned());
+        json!({ "name": name, "value": value })
+    });
+    items.collect()
+}
+
+/// Some keys of an environment. Also changes `current` as an apply of them must.
+fn declare_environment(random: &mut Random, current: &mut Environment, prune: bool) -> Value {
+    let mut item = json!({});
+    if flip(random) {
+        current.wait_timer = [0, 5, 43_199][random.below(3)];
+        item["wait_timer"] = current.wait_timer.into();
+    }
+    if flip(random) {
+        current.reviewers = subset(random, &[0, 1, 2]).into_iter().collect();
+        current.prevent_self_review &= !current.reviewers.is_empty();
+        let reviewers = current.reviewers.iter().map(|id| REVIEWERS[*id]);
+        item["reviewers"] = reviewers
+            .map(|(kind, name)| json!({ kind.to_lowercase(): name.to_uppercase() }))
+            .collect();
+    }
+    if flip(random) {
+        current.prevent_self_review = random.below(4) > 0 && !current.reviewers.is_empty();
+        item["prevent_self_review"] = current.prevent_self_review.into();
+    }
+    if flip(random) {
+        current.prevent_bypass = flip(random);
+        item["can_admins_bypass"] = (!current.prevent_bypass).into();
+    }
+    if flip(random) {
+        let [branches, tags] = [(); 2].map(|()| subset(random, &["v/*", "main", "main"]));
+        let patterns = branches.iter().map(|name| format!("branch {name}"));
+        let patterns = patterns.chain(tags.iter().map(|name| format!("tag {name}")));
+        (current.policy, item["deployment_branch_policy"]) = match random.below(4) {
+            0 => (Policy::Any, Value::Null),
+            1 => (Policy::Protected, json!("protected")),
+            _ => (
+                Policy::Custom(patterns.collect()),
+                json!({ "branches": branches, "tags": tags }),
+            ),
+        };
+    }
+    if flip(random) {
+        item["variables"] = declare_variables(random, &mut current.variables, prune);
+    }
+    item
+}
+
+/// The sections of a file. Also changes `current` as an apply with `option` must.
+fn declare(
+    random: &mut Random,
+    current: &mut Repository,
+    option: &str,
+) -> Vec<(&'static str, Value)> {
+    let mut sections = Vec::new();
+    for section in ["variables", "environments"] {
+        if random.below(4) == 0 {
+            continue;
+        }
+        let flag = flip(random);
+        let prune = option == "--prune" || (flag && option != "--no-prune");
+        let items = if section == "variables" {
+            declare_variables(random, &mut current.variables, prune)
+        } else {
+            let names = [random.pick(&["cafe", "Café "]), "a/b ?#%", "10"];
+            let names = Vec::from_iter(names.into_iter().filter(|_| random.below(4) > 0));
+            current
+                .environments
+                .retain(|key, _| !prune || names.iter().any(|name| fold(name) == *key));
+            Value::from_iter(names.into_iter().map(|name| {
+                let mut item = declare_environment(random, current.environment(name), prune);
+                item["name"] = name.into();
+                item
+            }))
+        };
+        sections.push((
+            section,
+            if flag {
+                json!({ "prune": true, "items": items })
+            } else {
+                items
+            },
+        ));
+    }
+    sections
+}
+
+/// A sandbox with a random repository and a random file, and the repository after an apply.
+fn random_sandbox(random: &mut Random, option: &str) -> (Sandbox, Repository) {
+    let before = random_repository(random);
+    let mut after = before.clone();
+    let path = random.pick(&[HCL, YAML]);
+    let mut file = String::new();
+    // JSON is valid in both languages
+    for (name, value) in declare(random, &mut after, option) {
+        let json = if flip(random) {
+            format!("{value}")
+        } else {
+            format!("{value:#}")
+        };
+        file += &match path {
+            HCL => format!(
+                "{name} = {}\n",
+                json.replace("${", "$${").replace("%{", "%%{")
+            ),
+            _ => format!("{name}: {}\n", json.replace('\n', "\n  ")),
+        };
+    }
+    let sandbox = Sandbox::new(path, &file);
+    *sandbox.repository() = before;
+    (sandbox, after)
+}
+
+fn random_repository(random: &mut Random) -> Repository {
+    let mut repository = Repository::default();
+    declare(random, &mut repository, "--no-prune");
+    declare(random, &mut repository, "--no-prune");
+    repository
+}
+
+#[test]
+fn apply_changes_exactly_the_managed_settings_and_leaves_an_empty_plan() {
+    for seed in 0..full_or(120, 3) {
+        let random = &mut Random(seed);
+        let option = random.pick(&["", "", "--prune", "--no-prune"]);
+        let (sandbox, expected) = random_sandbox(random, option);
+        sandbox.converge(option);
+        assert_eq!(*sandbox.repository(), expected, "seed {seed}");
+    }
+}
+
+#[test]
+fn any_file_recreates_the_repository_after_export_writes_it() {
+    if !can_run_slow("any_file_recreates_the_repository_after_export_writes_it") {
+        return;
+    }
+    for seed in 0..80 {
+        let random = &mut Random(seed);
+        let (sandbox, _) = random_sandbox(random, "");
+        if flip(random) {
+            // the layout of `export` instead of JSON
+            sandbox.checkout.write(sandbox.path, "");
+            sandbox.succeed("export --write");
+            *sandbox.repository() = random_repository(random);
+        }
+        sandbox.succeed("export --write --prune");
+        let mut exported = std::mem::take(&mut *sandbox.repository());
+        sandbox.succeed("apply --yes");
+        for (key, environment) in &mut exported.environments {
+            // the file keeps its own spelling
+            environment.name = sandbox.repository().environments[key].name.clone();
+        }
+        assert_eq!(*sandbox.repository(), exported, "seed {seed}");
+    }
+}

@@ -1,0 +1,217 @@
+//! The workspaces of HCP Terraform, with the real tools.
+
+use gantrycd_support::example::Example;
+use gantrycd_support::mock::{ReadOnlyServer, init, isolated_command, state};
+use gantrycd_support::programs::{Tool, with_each_tool};
+use serde_json::{Value, json};
+
+use crate::refresh::{Run, run_binary};
+
+/// Name and tag of each workspace. The position is the serial of its state.
+const WORKSPACES: [(&str, &str); 3] = [("solo", "one"), ("app-dev", "two"), ("app-prod", "two")];
+
+fn workspace_json((name, tag): &(&str, &str)) -> Value {
+    let attributes = json!({ "name": name, "tag-names": [tag], "terraform-version": "latest" });
+    json!({ "type": "workspaces", "id": name, "attributes": attributes })
+}
+
+fn read_api(host: &str, path: &str, query: &str) -> Option<String> {
+    let position = |name: &str| WORKSPACES.iter().position(|it| it.0 == name);
+    let data = match Vec::from_iter(path.split('/').skip(1))[..] {
+        ["api", "ping"] => Value::Null,
+        ["api", "organizations", "acme", "entitlement-set"] => {
+            json!({ "type": "entitlement-sets", "id": "e", "attributes": { "operations": true } })
+        }
+        ["api", "organizations", "acme", "workspaces"] => {
+            let tag = query
+                .split('&')
+                .find_map(|it| it.strip_prefix("search[tags]="));
+            let matching = WORKSPACES
+                .iter()
+                .filter(|it| tag.is_none_or(|tag| tag == it.1));
+            matching.map(workspace_json).collect()
+        }
+        ["api", "organizations", "acme", "workspaces", name] => {
+            workspace_json(&WORKSPACES[position(name)?])
+        }
+        ["api", "workspaces", name, "current-state-version"] => {
+            let url = format!("http://{host}/states/{name}");
+            json!({ "type": "state-versions", "id": "s", "attributes": { "hosted-state-download-url": url } })
+        }
+        ["states", name] => return Some(state(name, position(name)? as u64)),
+        _ => return None,
+    };
+    let pagination = json!({ "current-page": 1, "total-pages": 1 });
+    Some(json!({ "data": data, "meta": { "pagination": pagination } }).to_string())
+}
+
+struct Service {
+    tool: Tool,
+    world: Example,
+    server: ReadOnlyServer,
+}
+
+impl Service {
+    fn start(tool: Tool) -> Self {
+        let (world, server) = (Example::empty(), ReadOnlyServer::start(read_api));
+        let host = &server.host;
+        // replaces the discovery, which needs TLS
+        let settings = format!(
+            "host \"{host}\" {{\n  services = {{\n    \"tfe.v2\" = \"http://{host}/api/\"\n    \
+             \"tfe.v2.1\" = \"http://{host}/api/\"\n  }}\n}}\n"
+        );
+        world.write("tool.tfrc", settings);
+        world.write("gantrycd.hcl", "");
+        Self {
+            tool,
+            world,
+            server,
+        }
+    }
+
+    /// Adds a setting in a syntax that only the tools read, so no state is read directly any more.
+    fn require_tool(&self) {
+        let settings = self.world.read("tool.tfrc") + "\"disable_checkpoint\" = true\n";
+        self.world.write("tool.tfrc", settings);
+    }
+
+    fn add_stack(&self, stack: &str, block: &str, workspaces: &str, selected: &str) {
+        let text = format!(
+            "terraform {{\n  {block} {{\n    hostname = \"{}\"\n    organization = \"acme\"\n    \
+             token = \"dummy\"\n    {workspaces}\n  }}\n}}\n",
+            self.server.host
+        );
+        self.world.write(&format!("{stack}/main.tf"), text);
+        init(self.tool, &self.world, stack, selected);
+    }
+
+    fn refresh(&self, arguments: &str, variable: Option<&str>) -> Run {
+        let mut command = isolated_command(self.tool, &self.world, &format!("refresh {arguments}"));
+        let run = run_binary(command.envs(variable.map(|name| ("TF_WORKSPACE", name))));
+        assert_eq!(self.server.take_writes(), [""; 0], "{arguments}");
+        run
+    }
+}
+
+#[test]
+fn tags_and_prefixes_stand_for_the_listed_workspaces() {
+    with_each_tool("refresh with real backends", |tool| {
+        let service = Service::start(tool);
+        let remote = "backend \"remote\"";
+        service.add_stack("one", "cloud", "workspaces { tags = [\"one\"] }", "solo");
+        service.add_stack("two", "cloud", "workspaces { tags = [\"two\"] }", "app-dev");
+        service.add_stack("prefix", remote, "workspaces { prefix = \"app-\" }", "dev");
+        let check = || {
+            run_binary(&mut isolated_command(
+                tool,
+                &service.world,
+                "check --require-states",
+            ))
+        };
+        assert_eq!(check().code, Some(2));
+        // the later runs find stored states
+        for (arguments, needs_tool) in [
+            ("--all", false),
+            ("--all", true),
+            ("--all --all-workspaces", true),
+        ] {
+            if needs_tool {
+                service.require_tool();
+            }
+            assert_eq!(
+                service.refresh(arguments, None).stack_messages(),
+                [
+                    "one@solo: 1 resource, serial 0",
+                    "prefix@dev: 1 resource, serial 1",
+                    "prefix@prod: 1 resource, serial 2",
+                    "two@app-dev: 1 resource, serial 1",
+                    "two@app-prod: 1 resource, serial 2",
+                ],
+                "{arguments}"
+            );
+        }
+        assert!(!check().err.contains("no readable state"));
+
+        // A state that is cached for `default` goes only if it was fetched under its real name.
+        for (lineage, stays) in [("solo", false), ("other", true)] {
+            let world = &service.world;
+            world.write("old.json", state(lineage, 0));
+            run_binary(&mut isolated_command(
+                tool,
+                world,
+                "import-state one old.json",
+            ));
+            let path = world.path(".gantrycd/state/one.json");
+            assert!(path.exists());
+            let run = service.refresh("one", None);
+            let has_note = run.err.contains("the stored state of one still counts");
+            assert_eq!((path.exists(), has_note), (stays, stays), "{run:?}");
+        }
+    });
+}
+
+#[test]
+fn a_name_stands_for_the_stack_itself() {
+    with_each_tool("refresh with real backends", |tool| {
+        let service = Service::start(tool);
+        service.require_tool();
+        let named = "workspaces { name = \"solo\" }";
+        service.add_stack("cloud", "cloud", named, "solo");
+        service.add_stack("remote", "backend \"remote\"", named, "default");
+        for arguments in ["--all", "--all --all-workspaces"] {
+            assert_eq!(
+                service.refresh(arguments, Some("other")).stack_messages(),
+                [
+                    "cloud: 1 resource, serial 0",
+                    "remote: 1 resource, serial 0"
+                ]
+            );
+        }
+        // a workspace that was deleted after `init` is not created again
+        for file in ["main.tf", ".terraform/terraform.tfstate"] {
+            let path = format!("cloud/{file}");
+            let text = service.world.read(&path).replace("solo", "gone");
+            service.world.write(&path, text);
+        }
+        service.world.write("cloud/.terraform/environment", "gone");
+        let gone = service.refresh("cloud", None);
+        assert!(gone.err.contains("failed to find workspace"), "{gone:?}");
+    });
+}
+
+#[test]
+fn without_a_workspaces_block_the_user_names_the_workspace() {
+    with_each_tool("refresh with real backends", |tool| {
+        let service = Service::start(tool);
+        service.require_tool();
+        service.add_stack("a", "cloud", "", "solo");
+        let unnamed = |name: &str| {
+            format!(
+                "{name}: its `cloud` block names no workspace: run `gantrycd-ls refresh {name}@NAME`"
+            )
+        };
+        assert_eq!(service.refresh("a", None).stack_messages(), [unnamed("a")]);
+        for (arguments, variable) in [
+            ("a", Some("solo")),
+            ("a --workspace solo", None),
+            ("--all", None),
+            ("--all --all-workspaces", None),
+        ] {
+            assert_eq!(
+                service.refresh(arguments, variable).stack_messages(),
+                ["a@solo: 1 resource, serial 0"],
+                "{arguments}"
+            );
+        }
+        assert_eq!(service.refresh("a@misspelt", None).code, Some(1));
+
+        // one variable cannot name the states of two directories
+        service
+            .world
+            .write("b/main.tf", service.world.read("a/main.tf"));
+        assert_eq!(
+            service.refresh("--all", Some("solo")).stack_messages(),
+            ["a@solo: 1 resource, serial 0".to_owned(), unnamed("b")]
+        );
+    });
+}

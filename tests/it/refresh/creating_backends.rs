@@ -1,0 +1,167 @@
+//! Backends that create a missing state when the tool reads it. The tool runs here, because the
+//! endpoint is in the repository and the token is the user's.
+
+use gantrycd_support::example::Example;
+use gantrycd_support::mock::{ReadOnlyServer, init, isolated_command, state};
+use gantrycd_support::programs::{Tool, with_each_tool};
+use serde_json::{Value, json};
+
+use crate::refresh::{World, run_binary};
+
+const OBJECTS: [&str; 4] = [
+    "net/prod.tfstate",
+    "both/default.tfstate",
+    "both/prod.tfstate",
+    "plain/default.tfstate",
+];
+
+/// The bucket `bk` in Cloud Storage.
+fn start_bucket() -> ReadOnlyServer {
+    ReadOnlyServer::start(|_, path, query| {
+        if path == "/storage/v1/b/bk/o" {
+            let prefix = query.split('&').find_map(|it| it.strip_prefix("prefix="))?;
+            let names = OBJECTS.iter().filter(|name| name.starts_with(prefix));
+            let items = Value::from_iter(names.map(|name| json!({ "name": name })));
+            return Some(json!({ "items": items }).to_string());
+        }
+        let name = OBJECTS.iter().find(|name| path.ends_with(**name))?;
+        Some(if query.contains("alt=json") {
+            json!({ "name": name }).to_string()
+        } else {
+            state(name, 1)
+        })
+    })
+}
+
+fn write_stack(world: &Example, bucket: &ReadOnlyServer, stack: &str, prefix: &str) {
+    let backend = format!(
+        "terraform {{\n  backend \"gcs\" {{\n    bucket = \"bk\"\n    {prefix}\n    \
+         storage_custom_endpoint = \"http://{}/storage/v1/\"\n  }}\n}}\n",
+        bucket.host
+    );
+    world.write(&format!("{stack}/main.tf"), backend);
+    world.write("gantrycd.hcl", "");
+    world.write("tool.tfrc", "");
+}
+
+const NOT_READ: &str = "the workspace `default` was not read, because that creates its state if it \
+                        has none. If it has one, use `--workspace default`";
+
+#[test]
+fn gcs_gets_no_state_in_the_default_workspace() {
+    with_each_tool("refresh with real backends", refresh_initialised);
+}
+
+fn refresh_initialised(tool: Tool) {
+    let (world, bucket) = (Example::empty(), start_bucket());
+    for (stack, workspace) in [("net", "prod"), ("both", "prod"), ("plain", "default")] {
+        write_stack(&world, &bucket, stack, &format!("prefix = \"{stack}\""));
+        init(tool, &world, stack, workspace);
+    }
+    let refresh = |arguments: &str| {
+        let run = run_binary(&mut isolated_command(tool, &world, arguments));
+        assert_eq!(bucket.take_writes(), [""; 0], "{arguments}");
+        run
+    };
+    let fetched = |name: &str| format!("{name}: 1 resource, serial 1");
+    let refused = |name: &str| {
+        format!(
+            "{name}: {NOT_READ}. Besides default, it has prod: fetch them with `--workspace NAME` \
+             or `--all-workspaces`"
+        )
+    };
+    let first = refresh("refresh --all");
+    assert_eq!(
+        first.stack_messages(),
+        [refused("both"), refused("net"), fetched("plain")]
+    );
+    assert_eq!(first.code, Some(1));
+
+    let requested = refresh("refresh both --workspace default");
+    assert_eq!(requested.stack_messages(), [fetched("both")]);
+    // the stored state shows that `default` exists
+    let all = refresh("refresh both net --all-workspaces");
+    assert_eq!(
+        all.stack_messages(),
+        [
+            fetched("both"),
+            fetched("both@prod"),
+            "net: skipped".to_owned(),
+            fetched("net@prod")
+        ]
+    );
+    assert_eq!(all.out, "3 of 4 stacks refreshed, 1 skipped\n");
+    assert!(all.err.contains(&format!("note: net: {NOT_READ}")));
+    assert_eq!(refresh("refresh --all").code, Some(0));
+
+    // The server does see the write that the guard prevents.
+    let arguments = "refresh net --workspace default";
+    run_binary(&mut isolated_command(tool, &world, arguments));
+    assert!(bucket.take_writes()[0].contains("net/default.tflock"));
+}
+
+#[test]
+fn init_creates_no_state_for_a_named_workspace_or_without_a_prefix() {
+    with_each_tool("refresh with real backends", refresh_fresh_clone);
+}
+
+fn refresh_fresh_clone(tool: Tool) {
+    let (world, bucket) = (Example::empty(), start_bucket());
+    write_stack(&world, &bucket, "net", "prefix = \"net\"");
+    write_stack(&world, &bucket, "both", "prefix = \"both\"");
+    write_stack(&world, &bucket, "plain", "prefix = \"plain\"");
+    write_stack(&world, &bucket, "partial", "");
+    let arguments = "refresh --init net@prod plain@prd partial both";
+    let run = run_binary(&mut isolated_command(tool, &world, arguments));
+    assert_eq!(bucket.take_writes(), [""; 0]);
+    let messages = run.stack_messages();
+    assert_eq!(messages[1], "net@prod: 1 resource, serial 1");
+    let partial = format!(
+        "partial: not initialised: run `{} init` in partial, or set `backend_files`",
+        tool.name()
+    );
+    assert!(messages[2].starts_with(&partial), "{messages:#?}");
+    assert_eq!(
+        messages[3],
+        "plain@prd: there is no workspace prd in plain: it has default"
+    );
+    let note = "note: both: besides the workspace `default`, it has prod";
+    assert!(run.err.contains(note), "{run:?}");
+}
+
+#[test]
+fn only_backends_that_create_a_state_are_listed_first() {
+    for (kind, command) in [
+        ("azurerm", "workspace list"),
+        ("kubernetes", "workspace list"),
+        ("consul", "state pull"),
+    ] {
+        let world = World::new(&["a"]);
+        let backend = format!("terraform {{\n  backend \"{kind}\" {{}}\n}}\n");
+        world.workspace.write("a/main.tf", backend);
+        // such an import can come from any workspace
+        let shown = r#"{"format_version":"1.0","values":{"root_module":{}}}"#;
+        world.outside.write("shown.json", shown);
+        let file = world.outside.path("shown.json");
+        let imported = world.run(&["import-state", "a", file.to_str().unwrap()]);
+        assert_eq!(imported.code, Some(0), "{imported:?}");
+        world.run(&["refresh", "a"]);
+        assert_eq!(
+            world.take_calls(),
+            [format!("a|{command} -no-color|default|1|0")]
+        );
+    }
+}
+
+#[test]
+fn an_empty_default_state_does_not_hide_other_workspaces() {
+    let world = World::new(&["a"]);
+    let backend = "terraform {\n  backend \"gcs\" {}\n}\n";
+    world.workspace.write("a/main.tf", backend);
+    let empty = json!({ "version": 4, "serial": 1, "lineage": "l", "resources": [] });
+    world.state("a", &empty);
+    world.run(&["refresh", "a", "--workspace", "default"]);
+    let run = world.run(&["refresh", "a"]);
+    assert_eq!(run.stack_messages(), ["a: 0 resources, serial 1"]);
+    assert!(run.err.contains("it has dev"), "{run:?}");
+}

@@ -1,0 +1,167 @@
+//! A mock of S3, STS and SSO. Each session token describes the login that led to it.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use gantrycd_support::mock::state;
+use parking_lot::Mutex;
+use serde_json::json;
+
+use super::gateway::{Gateway, Request, respond};
+use crate::refresh::SECRET;
+
+pub const SERVERS: [(&str, &str); 5] = [
+    ("AWS_ENDPOINT_URL_SSO", "https://login.cloud.test"),
+    ("AWS_ENDPOINT_URL_STS", "https://login.cloud.test"),
+    ("AWS_ENDPOINT_URL", "https://login.cloud.test"),
+    ("AWS_ENDPOINT_URL_S3", "https://blob.cloud.test"),
+    ("AWS_EC2_METADATA_DISABLED", "true"),
+];
+
+pub const LOGGED_IN: &[(&str, &str)] = &[
+    SERVERS[0],
+    SERVERS[1],
+    SERVERS[2],
+    SERVERS[3],
+    SERVERS[4],
+    ("AWS_ACCESS_KEY_ID", "environment"),
+    ("AWS_SECRET_ACCESS_KEY", "dummy"),
+];
+
+const SESSION_KEY: &str = "DUMMYSESSIONKEY00";
+
+const PAGE_SIZE: usize = 20;
+
+/// The bucket `states` in eu-west-1.
+#[derive(Default)]
+pub struct Bucket {
+    /// The serial of the state at each key.
+    pub serials: BTreeMap<String, u64>,
+    pub refuses_lists: bool,
+    /// The next responses for objects, from the last to the first.
+    pub faults: Vec<Vec<u8>>,
+}
+
+/// `None` if the test is skipped.
+pub fn start(keys: &[&str]) -> Option<(Gateway, Arc<Mutex<Bucket>>)> {
+    let serials = keys.iter().map(|key| (key.to_string(), 1)).collect();
+    let bucket = Arc::new(Mutex::new(Bucket {
+        serials,
+        ..Bucket::default()
+    }));
+    let served = bucket.clone();
+    let gateway = Gateway::start(
+        move |request| match request.place().split_once('/').unwrap() {
+            ("login.cloud.test", _) => log_in(request),
+            ("states.blob.cloud.test", key) => served.lock().answer(request, key),
+            _ => error("404", "NoSuchBucket"),
+        },
+    )?;
+    Some((gateway, bucket))
+}
+
+pub fn arguments(key: &str) -> String {
+    format!("bucket = \"states\";key = \"{key}\";region = \"eu-west-1\"")
+}
+
+pub fn backend(key: &str, more: &str) -> String {
+    format!("backend \"s3\" {{;{};{more};}}", arguments(key))
+}
+
+pub fn error(status: &str, code: &str) -> Vec<u8> {
+    respond(
+        status,
+        format!("<Error><Code>{code}</Code><Detail>{SECRET}</Detail></Error>"),
+    )
+}
+
+/// The access key and the session token of a request.
+pub fn identity(request: &Request) -> String {
+    let key = request
+        .header("authorization")
+        .split(['=', '/'])
+        .nth(1)
+        .unwrap_or_default();
+    key.replace(SESSION_KEY, "") + request.header("x-amz-security-token")
+}
+
+fn log_in(request: &Request) -> Vec<u8> {
+    let fields = [
+        "account_id",
+        "role_name",
+        "WebIdentityToken",
+        "RoleArn",
+        "RoleSessionName",
+        "ExternalId",
+        "Policy",
+        "PolicyArns.member.1.arn",
+        "Tags.member.1.Value",
+    ];
+    let mut parts = vec![
+        identity(request),
+        request.header("x-amz-sso_bearer_token").to_owned(),
+    ];
+    parts.extend(fields.map(|name| request.field(name).rsplit('/').next().unwrap().to_owned()));
+    parts.retain(|part| !part.is_empty());
+    let (token, action) = (parts.join("+"), request.field("Action"));
+    if token.contains("forbidden") {
+        return error("403", "AccessDenied");
+    }
+    if action.is_empty() {
+        let keys = json!({
+            "accessKeyId": SESSION_KEY, "secretAccessKey": "dummy", "sessionToken": token,
+            "expiration": 4_000_000_000_000_u64,
+        });
+        return respond("200", json!({ "roleCredentials": keys }));
+    }
+    let answer = format!(
+        "<{action}Response><{action}Result><Account>111122223333</Account>\
+         <Arn>arn:aws:iam::111122223333:user/ci</Arn><Credentials>\
+         <AccessKeyId>{SESSION_KEY}</AccessKeyId><SecretAccessKey>dummy</SecretAccessKey>\
+         <SessionToken>{token}</SessionToken><Expiration>2099-01-01T00:00:00Z</Expiration>\
+         </Credentials></{action}Result></{action}Response>"
+    );
+    respond("200", answer)
+}
+
+impl Bucket {
+    fn answer(&mut self, request: &Request, key: &str) -> Vec<u8> {
+        if !request.header("authorization").contains("/eu-west-1/s3/") {
+            return error("301\nx-amz-bucket-region: eu-west-1", "PermanentRedirect");
+        }
+        if key.is_empty() {
+            return self.list(request);
+        }
+        match (self.faults.pop(), self.serials.get(key)) {
+            (Some(fault), _) => fault,
+            (_, None) if request.method == "HEAD" => respond("404", ""),
+            (_, None) => error("404", "NoSuchKey"),
+            (_, Some(serial)) if request.header("if-none-match") == format!("\"{serial}\"") => {
+                respond("304", "")
+            }
+            (_, Some(serial)) => respond(&format!("200\nETag: \"{serial}\""), state(key, *serial)),
+        }
+    }
+
+    fn list(&self, request: &Request) -> Vec<u8> {
+        if self.refuses_lists {
+            return error("403", "AccessDenied");
+        }
+        let (prefix, start) = (request.field("prefix"), request.field("continuation-token"));
+        let mut objects = self
+            .serials
+            .range(start..)
+            .filter(|it| it.0.starts_with(&prefix));
+        let mut page = String::from_iter(objects.by_ref().take(PAGE_SIZE).map(|(key, serial)| {
+            format!("<Contents><Key>{key}</Key><ETag>&quot;{serial}&quot;</ETag></Contents>")
+        }));
+        if let Some((next, _)) = objects.next() {
+            page += "<IsTruncated>true</IsTruncated>";
+            page += &format!("<NextContinuationToken>{next}</NextContinuationToken>");
+        }
+        respond(
+            "200",
+            format!("<ListBucketResult>{page}</ListBucketResult>"),
+        )
+    }
+}

@@ -1,0 +1,299 @@
+//! The real tools and the binary present the same identity to S3.
+
+use std::collections::BTreeSet;
+
+use gantrycd_support::programs::with_each_tool;
+use serde_json::json;
+use sha1::{Digest as _, Sha1};
+
+use super::FreshClone;
+use super::aws::{self, SERVERS, backend, identity};
+use super::gateway::Gateway;
+
+const CONFIG: &str = "
+[default]
+s3 =
+  max_concurrent_requests = 2
+# The other file wins.
+[profile named]
+aws_access_key_id = config
+aws_secret_access_key = dummy
+[profile process]
+credential_process = /bin/cat \"$HOME/my keys.json\"
+[profile old-sso]
+sso_start_url = https://start.cloud.test
+sso_region = eu-west-1
+sso_account_id = 1
+sso_role_name = old
+[profile sso]
+sso_session = corp
+sso_account_id = 2
+sso_role_name = new
+[sso-session corp]
+sso_start_url = https://start.cloud.test
+sso_region = eu-west-1
+[profile web]
+web_identity_token_file = ~/token
+role_arn = ROLE/web
+role_session_name = s1
+[profile chain]
+source_profile = web
+role_arn = ROLE/chain
+role_session_name = s2
+external_id = id
+[profile own]
+source_profile = own
+role_arn = ROLE/self
+role_session_name = s1
+[profile over-own]
+source_profile = own
+role_arn = ROLE/over
+role_session_name = s2
+[profile machine]
+credential_source = Environment
+[profile cycle]
+source_profile = cycle2
+[profile cycle2]
+source_profile = cycle
+[profile comment]
+role_arn = ROLE/a # b
+";
+
+const KEYS: &str = "AWS_ACCESS_KEY_ID=environment AWS_SECRET_ACCESS_KEY=dummy AWS_SESSION_TOKEN=+t";
+
+const WEB: &str =
+    "AWS_WEB_IDENTITY_TOKEN_FILE=~/token AWS_ROLE_ARN=ROLE/job AWS_ROLE_SESSION_NAME=s1";
+
+/// The arguments of the backend, the environment, and the identity.
+const LOGINS: &[(&str, &[&str], &str)] = &[
+    ("allowed_account_ids = ['111122223333']", &[], "default"),
+    (
+        "",
+        &["AWS_PROFILE=named AWS_CA_BUNDLE=~/bundle SSL_CERT_FILE=/dev/null"],
+        "named",
+    ),
+    ("", &[KEYS, WEB, "AWS_PROFILE=named"], "environment+t"),
+    (
+        "access_key = 'block';secret_key = 'dummy'",
+        &[KEYS],
+        "block",
+    ),
+    ("profile = 'process'", &["AWS_PROFILE=named"], "process"),
+    ("profile = 'old-sso'", &[], "portal+1+old"),
+    ("profile = 'sso'", &[], "portal+2+new"),
+    ("", &[WEB, "AWS_PROFILE=named"], "jwt1+job+s1"),
+    ("profile = 'chain'", &[], "jwt1+web+s1+chain+s2+id"),
+    (
+        "profile = 'own'",
+        &["AWS_SSE_CUSTOMER_KEY=AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="],
+        "own+self+s1",
+    ),
+    (
+        "assume_role_with_web_identity = { role_arn = 'ROLE/block', \
+         web_identity_token_file = '~/token', session_name = 's2' }",
+        &[KEYS, WEB],
+        "jwt1+block+s2",
+    ),
+    (
+        "assume_role = { role_arn = 'ROLE/r', session_name = 's1', external_id = 'id', \
+         duration = '1h', policy = '{}', policy_arns = ['arn:aws:iam::111122223333:policy/p'], \
+         tags = { team = 'web' } }",
+        &[KEYS],
+        "environment+t+r+s1+id+{}+p+web",
+    ),
+    (
+        "encrypt = true;sse_customer_key = 'AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA='",
+        &[],
+        "defaultAES256AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=cLyPS3KoaSFGi/joRB3OUQ==",
+    ),
+];
+
+/// A clone with the stack `a` and all profiles, and the text for [`variables`].
+fn prepare<'a>(
+    gateway: &'a Gateway,
+    arguments: &str,
+    environment: &[&str],
+) -> (FreshClone<'a>, String) {
+    let clone = FreshClone::new(gateway);
+    let home = &clone.home;
+    let expand = |text: &str| {
+        let text = text
+            .replace("ROLE/", "arn:aws:iam::111122223333:role/")
+            .replace('\'', "\"");
+        text.replace('~', home.root().to_str().unwrap())
+    };
+    home.write(".aws/config", expand(CONFIG));
+    let keys = ["default", "named", "own"].map(|name| {
+        format!("[{name}]\r\naws_access_key_id={name}\r\naws_secret_access_key=dummy\r\n")
+    });
+    home.write(".aws/credentials", keys.concat());
+    home.write("bundle", gateway.keys.read("authority.pem"));
+    home.write("token", "jwt1");
+    let keys = json!({ "Version": 1, "AccessKeyId": "process", "SecretAccessKey": "dummy" });
+    home.write("my keys.json", keys.to_string());
+    for session in ["corp", "https://start.cloud.test"] {
+        let name = String::from_iter(Sha1::digest(session).iter().map(|it| format!("{it:02x}")));
+        let token = json!({ "accessToken": "portal", "expiresAt": "2099-01-01T00:00:00Z" });
+        home.write(&format!(".aws/sso/cache/{name}.json"), token.to_string());
+    }
+    std::os::unix::fs::symlink("/bin/sh", home.path("sh")).unwrap();
+    clone.add_stack("a", &backend("a", &expand(arguments)));
+    let environment =
+        expand(&format!("HOME=~ PATH=~ {}", environment.join(" ")).replace(' ', "\n"));
+    (clone, environment)
+}
+
+fn variables(text: &str) -> Vec<(&str, &str)> {
+    let own = text.lines().filter_map(|it| it.split_once('='));
+    SERVERS.into_iter().chain(own).collect()
+}
+
+/// The identities, with their customer keys, that have asked for the state since the last call.
+fn take_readers(gateway: &Gateway) -> Vec<String> {
+    let requests = gateway.take_requests();
+    let reads = requests
+        .iter()
+        .filter(|it| it.place() == "states.blob.cloud.test/a");
+    let readers = reads.map(|request| {
+        let header =
+            |name| request.header(&format!("x-amz-server-side-encryption-customer-{name}"));
+        identity(request) + &["algorithm", "key", "key-md5"].map(header).concat()
+    });
+    Vec::from_iter(BTreeSet::from_iter(readers))
+}
+
+#[test]
+fn each_login_for_aws_is_that_of_the_tool() {
+    with_each_tool("logins for S3", |tool| {
+        let Some((gateway, _)) = aws::start(&["a"]) else {
+            return;
+        };
+        let mut differences = Vec::new();
+        for (arguments, environment, expected) in LOGINS {
+            let (clone, environment) = prepare(&gateway, arguments, environment);
+            let variables = variables(&environment);
+            let run = clone.refresh("a", &variables);
+            let own = take_readers(&gateway);
+            clone.run_tool(tool, "a", "init -input=false", &variables);
+            let real = take_readers(&gateway);
+            // The record of `init` has all arguments, with the types of the schema.
+            let again = clone.refresh("a", &variables);
+            if [&own, &real, &take_readers(&gateway)] != [&[*expected]; 3] || again.code != Some(0)
+            {
+                differences.push(format!("{expected}: {own:?} {real:?} {run:?} {again:?}"));
+            }
+        }
+        assert!(differences.is_empty(), "{differences:#?}");
+    });
+}
+
+#[test]
+fn an_untrusted_or_uncertain_login_for_aws_sends_nothing() {
+    let Some((gateway, _)) = aws::start(&["a"]) else {
+        return;
+    };
+    for (arguments, environment, reason) in [
+        (
+            "endpoints = { s3 = 'https://other.cloud.test' }",
+            KEYS,
+            "set AWS_ENDPOINT_URL_S3",
+        ),
+        (
+            "sts_endpoint = 'https://other.cloud.test'",
+            WEB,
+            "set AWS_ENDPOINT_URL_STS",
+        ),
+        (
+            "endpoints = { sso = 'https://other.cloud.test' }",
+            "AWS_PROFILE=sso",
+            "set AWS_ENDPOINT_URL_SSO",
+        ),
+        (
+            "endpoint = 'https://other.cloud.test';access_key = 'a';secret_key = 'b'",
+            "AWS_SSE_CUSTOMER_KEY=AAAA",
+            "set AWS_ENDPOINT_URL_S3",
+        ),
+        (
+            "shared_config_files = ['config']",
+            "",
+            "set AWS_CONFIG_FILE",
+        ),
+        ("", "AWS_CONFIG_FILE=config", "no absolute path"),
+        (
+            "assume_role_with_web_identity = { web_identity_token_file = 'main.tf' }",
+            "",
+            "set AWS_WEB_IDENTITY_TOKEN_FILE",
+        ),
+        (
+            "https_proxy = 'https://other.cloud.test'",
+            "",
+            "`https_proxy`",
+        ),
+        ("profile = 'named'", KEYS, "only the tool can choose"),
+        (
+            "assume_role = { source_identity = 'ci' }",
+            "",
+            "an option of its `assume_role`",
+        ),
+        ("profile = 'sso'", "AWS_ENDPOINT_URL_SSO=", "is uncertain"),
+        ("profile = 'web'", "AWS_ENDPOINT_URL_STS=", "is uncertain"),
+        ("profile = 'over-own'", "", "only the tool can choose"),
+        (
+            "assume_role_with_web_identity = {}",
+            WEB,
+            "a new session name",
+        ),
+        ("profile = 'machine'", "", "`credential_source`"),
+        ("profile = 'cycle'", "", "too long"),
+        ("profile = 'comment'", "", "a comment after a value"),
+        ("profile = 'misspelt'", "", "was not found"),
+        (
+            "",
+            "AWS_SHARED_CREDENTIALS_FILE=/dev/null",
+            "no key, profile or web identity",
+        ),
+    ] {
+        let (clone, environment) = prepare(&gateway, arguments, &[environment]);
+        let run = clone.refresh("a", &variables(&environment));
+        assert!(
+            run.err.contains(reason) && run.out.contains("tool missing"),
+            "{reason}: {run:?}"
+        );
+        assert!(gateway.take_requests().is_empty(), "{reason}");
+    }
+}
+
+#[test]
+fn a_refused_login_for_aws_names_its_cause_and_is_tried_once() {
+    let Some((gateway, _)) = aws::start(&["a"]) else {
+        return;
+    };
+    for (arguments, cause, requests) in [
+        (
+            "role_arn = 'ROLE/forbidden'",
+            "could not be assumed: login.cloud.test answered 403 Forbidden (AccessDenied)",
+            1,
+        ),
+        (
+            "forbidden_account_ids = ['111122223333']",
+            "does not allow the AWS account",
+            1,
+        ),
+        ("profile = 'sso'", "needs `aws sso login`", 0),
+        (
+            "profile = 'process'",
+            "`credential_process` gave no keys",
+            0,
+        ),
+    ] {
+        let (clone, environment) = prepare(&gateway, arguments, &[]);
+        std::fs::remove_dir_all(clone.home.path(".aws/sso")).unwrap();
+        clone.home.write("my keys.json", crate::refresh::SECRET);
+        clone
+            .files
+            .write("b/main.tf", clone.files.read("a/main.tf"));
+        let run = clone.refresh("--all", &variables(&environment));
+        assert_eq!(run.err.matches(cause).count(), 2, "{run:?}");
+        assert_eq!(gateway.take_requests().len(), requests);
+    }
+}

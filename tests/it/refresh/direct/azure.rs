@@ -1,0 +1,235 @@
+//! The logins of Azure, against a mock.
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
+
+use gantrycd_support::mock::state;
+use serde_json::json;
+
+use super::FreshClone;
+use super::gateway::{Gateway, Request, respond};
+
+pub const CLOUD: (&str, &str) = ("ARM_METADATA_HOST", "manager.cloud.test");
+
+const FETCHED: &str = "a: 1 resource, serial 1";
+
+const LOGIN: &str = "login.cloud.test/tenant/oauth2/v2.0/token";
+
+const KEYS: &str = "manager.cloud.test/subscriptions/sub/resourceGroups/group/providers/\
+                    Microsoft.Storage/storageAccounts/account/listKeys";
+
+const PRINCIPAL: [(&str, &str); 4] = [
+    CLOUD,
+    ("ARM_TENANT_ID", "tenant"),
+    ("ARM_CLIENT_ID", "client"),
+    ("ARM_SUBSCRIPTION_ID", "sub"),
+];
+
+/// A fake of the Azure CLI. Its token is the scope.
+const CLI: &str = r#"#!/bin/sh
+echo "$*" >> "$HOME/calls"
+[ -e "$HOME/logged-out" ] && { echo "ERROR: Please run 'az login' to setup account." >&2; exit 1; }
+echo "{\"accessToken\": \"${4#--scope=}\", \"subscription\": \"sub\"}"
+"#;
+
+/// The answer to a request for the addresses of the cloud.
+pub fn describe_cloud() -> Vec<u8> {
+    let cloud = json!({
+        "name": "test",
+        "resourceManager": "https://manager.cloud.test/",
+        "microsoftGraphResourceId": "https://graph.cloud.test/",
+        "suffixes": { "storage": "cloud.test" },
+        "authentication": {
+            "loginEndpoint": "https://login.cloud.test",
+            "audiences": ["https://manager.cloud.test/"],
+            "tenant": "common",
+            "identityProvider": "AAD",
+        },
+    });
+    respond("200", cloud)
+}
+
+/// A token is its own scope, so each service can refuse the token of another one.
+fn answer(request: &Request) -> Vec<u8> {
+    let is_assertion = request
+        .field("client_assertion_type")
+        .ends_with("jwt-bearer");
+    let has_proof = request.field("client_secret") == "password"
+        || is_assertion && request.field("client_assertion") == "job";
+    let may_read = request.bearer() == "https://storage.azure.com/.default"
+        || request
+            .header("authorization")
+            .starts_with("SharedKey account:");
+    match &*request.place() {
+        "manager.cloud.test/metadata/endpoints" => describe_cloud(),
+        "pipeline.cloud.test/" if request.bearer() == "runner" => {
+            assert_eq!(request.field("audience"), "api://AzureADTokenExchange");
+            respond("200", json!({ "value": "job" }))
+        }
+        LOGIN if has_proof && request.field("client_id") == "client" => {
+            respond("200", json!({ "access_token": request.field("scope") }))
+        }
+        KEYS if request.bearer() == "https://manager.cloud.test/.default" => {
+            respond("200", json!({ "keys": [{ "value": "ZHVtbXk=" }] }))
+        }
+        "account.blob.cloud.test/states" if may_read => {
+            let (name, next) = match &*request.field("marker") {
+                "" => ("a", "<NextMarker>2</NextMarker>"),
+                _ => ("aenv:r&amp;d", "<NextMarker/>"),
+            };
+            let blobs = format!("<Blobs><Blob><Name>{name}</Name></Blob></Blobs>");
+            respond(
+                "200",
+                format!("\u{feff}<EnumerationResults>{blobs}{next}</EnumerationResults>"),
+            )
+        }
+        "account.blob.cloud.test/states/a" if may_read => respond("200", state("a", 1)),
+        _ => respond("401", json!({ "error": "invalid_client" })),
+    }
+}
+
+fn add_stack(clone: &FreshClone, stack: &str, arguments: &str) {
+    let block = format!(
+        "backend \"azurerm\" {{;storage_account_name = \"account\";container_name = \"states\";\
+         key = \"a\";resource_group_name = \"group\";{arguments};}}"
+    );
+    clone.add_stack(stack, &block);
+}
+
+#[test]
+fn each_login_of_a_service_principal_gives_a_token_or_the_key() {
+    let Some(gateway) = Gateway::start(answer) else {
+        return;
+    };
+    let clone = FreshClone::new(&gateway);
+    clone.home.write("job", "job\n");
+    let oidc = ("ARM_USE_OIDC", "true");
+    for login in [
+        &[("ARM_CLIENT_SECRET", "password")][..],
+        &[oidc, ("ARM_OIDC_TOKEN", "job")],
+        &[oidc, ("ARM_OIDC_TOKEN_FILE_PATH", "~/job")],
+        &[
+            oidc,
+            (
+                "ACTIONS_ID_TOKEN_REQUEST_URL",
+                "https://pipeline.cloud.test/?v=2",
+            ),
+            ("ACTIONS_ID_TOKEN_REQUEST_TOKEN", "runner"),
+        ],
+    ] {
+        for (arguments, posts) in [
+            ("use_azuread_auth = true", &[LOGIN][..]),
+            ("", &[LOGIN, KEYS]),
+        ] {
+            add_stack(&clone, "a", arguments);
+            assert_eq!(
+                clone.message(&[&PRINCIPAL, login].concat()),
+                FETCHED,
+                "{login:?}"
+            );
+            assert_eq!(gateway.take_posts(), posts);
+        }
+    }
+    add_stack(&clone, "b", "");
+    let wrong = [
+        &PRINCIPAL[..],
+        &[("ARM_CLIENT_SECRET", crate::refresh::SECRET)],
+    ]
+    .concat();
+    let run = clone.refresh("--all", &wrong);
+    let refused = "b: login.cloud.test answered 401 Unauthorized (invalid_client): log in again";
+    assert_eq!(run.stack_messages()[1], refused);
+    assert_eq!(gateway.take_posts(), [LOGIN]);
+}
+
+#[test]
+fn the_azure_cli_is_asked_once_for_all_stacks() {
+    let Some(gateway) = Gateway::start(answer) else {
+        return;
+    };
+    let clone = FreshClone::new(&gateway);
+    add_stack(&clone, "a", "");
+    let missing = "a: there is no login for Azure: run `az login`";
+    assert!(clone.message(&[CLOUD]).starts_with(missing));
+    clone.home.write("bin/az", CLI);
+    fs::set_permissions(clone.home.path("bin/az"), fs::Permissions::from_mode(0o755)).unwrap();
+    add_stack(&clone, "b", "");
+    add_stack(
+        &clone,
+        "c",
+        "use_azuread_auth = true;tenant_id = \"tenant\"",
+    );
+    let run = clone.refresh("--all", &[CLOUD]);
+    assert_eq!(run.out, "3 of 3 stacks refreshed\n", "{run:?}");
+    assert!(
+        run.err
+            .contains("note: a: besides the fetched workspaces, it has r&d")
+    );
+    let calls = clone.home.read("calls");
+    let mut calls = Vec::from_iter(calls.lines());
+    calls.sort_unstable();
+    let command = "account get-access-token --output=json --scope=https://";
+    assert_eq!(
+        calls,
+        [
+            format!("{command}manager.cloud.test/.default"),
+            format!("{command}storage.azure.com/.default --tenant=tenant"),
+        ]
+    );
+    clone.home.write("logged-out", "");
+    let run = clone.refresh("a", &[CLOUD]);
+    assert!(
+        run.stack_messages()[0].contains("Please run 'az login'"),
+        "{run:?}"
+    );
+}
+
+#[test]
+fn a_repository_cannot_redirect_direct_reading_for_azure() {
+    let Some(gateway) = Gateway::start(answer) else {
+        return;
+    };
+    let clone = FreshClone::new(&gateway);
+    let login = [
+        ("ARM_USE_OIDC", "true"),
+        ("ARM_OIDC_REQUEST_TOKEN", "runner"),
+    ];
+    let variables = [&PRINCIPAL[..], &login].concat();
+    let expect_refusal = |reason: &str| {
+        let run = clone.refresh("a", &variables);
+        assert!(run.err.contains(reason), "{run:?}");
+        for request in gateway.take_requests() {
+            assert_eq!(request.place(), "manager.cloud.test/metadata/endpoints");
+        }
+    };
+    for (arguments, reason) in [
+        (
+            "metadata_host = \"other.cloud.test\"",
+            "only the repository names its `metadata_host`",
+        ),
+        (
+            "oidc_request_url = \"https://other.cloud.test/\"",
+            "only the repository names its `oidc_request_url`",
+        ),
+        (
+            "oidc_token_file_path = \"~/job\"",
+            "only the repository names its `oidc_token_file_path`",
+        ),
+        ("use_msi = true", "only the tool supports `use_msi`"),
+        (
+            "client_certificate_path = \"a\"",
+            "only the tool supports `client_certificate_path`",
+        ),
+        (
+            "use_oidc = false;subscription_id = \"@a\"",
+            "`subscription_id` is not valid",
+        ),
+    ] {
+        add_stack(&clone, "a", arguments);
+        expect_refusal(reason);
+    }
+    let text = clone.files.read("a/main.tf");
+    let text = text.replace("\"account\"", "\"other.cloud.test/\"");
+    clone.files.write("a/main.tf", text);
+    expect_refusal("`storage_account_name` is not valid");
+}

@@ -1,0 +1,294 @@
+//! One fault in each request of `refresh`, for each backend that it reads directly.
+//!
+//! `a` removes a stream that `b` reads in its workspace `prod`. The gate is `refresh --all
+//! --all-workspaces`, then `check --require-states`. With `GANTRYCD_SEED`, each request gets all
+//! faults, one after another.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::sync::Arc;
+
+use gantrycd_support::random::Random;
+use parking_lot::Mutex;
+use serde_json::{Value, json};
+
+use super::gateway::{Gateway, Request, respond};
+use super::{FreshClone, aws, azure};
+
+const LOGINS: [(&str, &str); 5] = [
+    (
+        "GOOGLE_STORAGE_CUSTOM_ENDPOINT",
+        "https://storage.cloud.test/",
+    ),
+    ("GOOGLE_OAUTH_ACCESS_TOKEN", "dummy"),
+    azure::CLOUD,
+    ("ARM_SAS_TOKEN", "sig=dummy"),
+    ("TF_TOKEN_app_cloud_test", "dummy"),
+];
+
+const REFRESH: &str = "--all --all-workspaces";
+
+const COPIES: [&str; 2] = [".gantrycd/state/a.json", ".gantrycd/state/b@prod.json"];
+
+const READER: &str = "data \"aws_kinesis_stream\" \"s\" {\n  name = \"jobs\"\n}\n";
+
+#[derive(Clone, Copy, PartialEq, Debug)]
+enum Fault {
+    Denied,
+    Missing,
+    Empty,
+    CutOff,
+    Throttled,
+}
+
+const FAULTS: [Fault; 5] = [
+    Fault::Denied,
+    Fault::Missing,
+    Fault::Empty,
+    Fault::CutOff,
+    Fault::Throttled,
+];
+
+#[derive(Clone, Debug)]
+struct Injection {
+    /// A result of [`name_request`].
+    request: String,
+    fault: Fault,
+    /// Whether each repetition of the request fails too.
+    lasts: bool,
+    /// Whether a short body has a header with the real length.
+    has_length: bool,
+    /// The part of a body that arrives before it is cut off.
+    percent: usize,
+}
+
+#[derive(Default)]
+struct Services {
+    /// `b` gets its reader with serial 2.
+    serial: u64,
+    injection: Option<Injection>,
+    hits: usize,
+}
+
+fn name_request(request: &Request) -> String {
+    format!("{} {}", request.place(), request.field("prefix"))
+}
+
+fn not_found(request: &Request) -> Vec<u8> {
+    if request.place().starts_with("states.") {
+        return aws::error("404", "NoSuchKey");
+    }
+    respond("404\nx-ms-error-code: BlobNotFound", "")
+}
+
+impl Services {
+    fn answer(&mut self, request: &Request) -> Vec<u8> {
+        let response = self.answer_correctly(request);
+        let injection = self.injection.as_ref();
+        let Some(injection) = injection.filter(|it| it.request == name_request(request)) else {
+            return response;
+        };
+        self.hits += 1;
+        if self.hits > 1 && !injection.lasts {
+            return response;
+        }
+        let response = String::from_utf8(response).unwrap();
+        let (head, body) = response.split_once("\r\n\r\n").unwrap();
+        let short = |length: usize| {
+            let lines = head.split("\r\n");
+            let lines =
+                lines.filter(|it| injection.has_length || !it.starts_with("Content-Length"));
+            let head = Vec::from_iter(lines).join("\r\n");
+            format!("{head}\r\n\r\n{}", &body[..length]).into_bytes()
+        };
+        match injection.fault {
+            Fault::Denied => aws::error("403", "AccessDenied"),
+            Fault::Missing => not_found(request),
+            Fault::Empty if injection.has_length => respond("200", ""),
+            Fault::Empty => short(0),
+            Fault::CutOff => short(body.len() * injection.percent / 100),
+            Fault::Throttled => aws::error("429", "SlowDown"),
+        }
+    }
+
+    fn answer_correctly(&self, request: &Request) -> Vec<u8> {
+        let prefix = request.field("prefix");
+        let list =
+            |names: [&'static str; 2]| names.into_iter().filter(|it| it.starts_with(&prefix));
+        let workspace = |name: &str| {
+            let version = json!({ "current-state-version": { "data": { "id": "1" } } });
+            json!({ "id": name, "attributes": { "name": name }, "relationships": version })
+        };
+        let body = match Vec::from_iter(request.place().split('/'))[..] {
+            ["states.blob.cloud.test", ""] => {
+                let keys = list(["a", "env:/prod/b"]);
+                let keys = keys.map(|key| format!("<Contents><Key>{key}</Key></Contents>"));
+                format!(
+                    "<ListBucketResult>{}</ListBucketResult>",
+                    String::from_iter(keys)
+                )
+            }
+            ["storage.cloud.test", .., "o"] => {
+                let names = list(["a/default.tfstate", "b/prod.tfstate"]);
+                let items = Vec::from_iter(names.map(|name| json!({ "name": name })));
+                json!({ "items": items }).to_string()
+            }
+            ["manager.cloud.test", ..] => return azure::describe_cloud(),
+            ["account.blob.cloud.test", "states"] => {
+                let names = list(["a", "benv:prod"]);
+                let blobs = names.map(|name| format!("<Blob><Name>{name}</Name></Blob>"));
+                let blobs = String::from_iter(blobs);
+                format!("<EnumerationResults><Blobs>{blobs}</Blobs></EnumerationResults>")
+            }
+            [.., "terraform.json"] => json!({ "tfe.v2": "/api/" }).to_string(),
+            [.., "workspaces"] => json!({ "data": [workspace("b-prod")] }).to_string(),
+            [.., "workspaces", name] => json!({ "data": workspace(name) }).to_string(),
+            [.., name, "current-state-version"] => {
+                let attributes = json!({ "hosted-state-download-url": format!("/get/{name}") });
+                json!({ "data": { "id": self.serial.to_string(), "attributes": attributes } })
+                    .to_string()
+            }
+            [.., "a"] | [.., "a", "default.tfstate"] => self.state("a", "managed"),
+            [.., "prod", "b"] | [.., "prod.tfstate" | "benv:prod" | "b-prod"] => {
+                self.state("b", "data")
+            }
+            _ => return not_found(request),
+        };
+        respond("200", body)
+    }
+
+    fn state(&self, lineage: &str, mode: &str) -> String {
+        let arn = "arn:aws:kinesis:eu-west-1:111122223333:stream/jobs";
+        let stream = json!({
+            "mode": mode, "type": "aws_kinesis_stream", "name": "s",
+            "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+            "instances": [{ "attributes": { "arn": arn, "id": arn, "name": "jobs" } }],
+        });
+        let resources = Vec::from_iter((mode == "managed" || self.serial > 1).then_some(stream));
+        json!({ "version": 4, "serial": self.serial, "lineage": lineage, "resources": resources })
+            .to_string()
+    }
+}
+
+/// `backends` are those of `a` and `b`.
+fn inject_faults(backends: [String; 2]) {
+    let services = Arc::<Mutex<Services>>::default();
+    let served = services.clone();
+    let Some(gateway) = Gateway::start(move |request| served.lock().answer(request)) else {
+        return;
+    };
+    let clone = FreshClone::new(&gateway);
+    let (files, variables) = (&clone.files, [aws::LOGGED_IN, &LOGINS].concat());
+    clone.add_stack("a", &backends[0]);
+    clone.add_stack("b", &backends[1]);
+    files.write("b/reader.tf", READER);
+    let refresh_at = |serial| {
+        services.lock().serial = serial;
+        let run = clone.refresh(REFRESH, &variables);
+        assert_eq!(run.code, Some(0), "{run:?}");
+        COPIES.map(|path| files.read(path))
+    };
+    let old_copies = refresh_at(1);
+    gateway.take_requests();
+    refresh_at(2);
+    let requests = BTreeSet::from_iter(gateway.take_requests().iter().map(name_request));
+    let checked = clone.require_states();
+    assert!(checked.out.contains("error[breaks-reader]"), "{checked:?}");
+    assert!(requests.len() >= 4, "{requests:?}");
+
+    let given_seed = std::env::var("GANTRYCD_SEED").ok();
+    let seed = given_seed.as_ref().map_or(1, |it| it.parse().unwrap());
+    let mut random = Random(seed);
+    // The pauses between the repetitions take seconds, so only one request is throttled to the end.
+    let throttled = random.below(requests.len());
+    let offset = random.below(FAULTS.len());
+    for (position, request) in requests.iter().enumerate() {
+        use Fault::*;
+        // With two faults for the last request, four requests are enough to see all faults.
+        let count = match given_seed {
+            Some(_) => FAULTS.len(),
+            None => 1 + usize::from(position + 1 == requests.len()),
+        };
+        for fault in FAULTS
+            .into_iter()
+            .cycle()
+            .skip(offset + position)
+            .take(count)
+        {
+            let injection = Injection {
+                request: request.clone(),
+                fault,
+                lasts: match fault {
+                    Throttled => position == throttled,
+                    _ => random.below(4) > 0,
+                },
+                has_length: random.below(2) == 0,
+                percent: random.below(100),
+            };
+            fs::remove_dir_all(files.path(".gantrycd")).unwrap();
+            fs::create_dir(files.path(".gantrycd")).unwrap();
+            let has_copies = random.below(2) == 0;
+            if has_copies {
+                for (path, text) in COPIES.iter().zip(&old_copies) {
+                    files.write(path, text);
+                }
+            }
+            let case = format!("seed {seed}, copies: {has_copies}, {injection:?}");
+            *services.lock() = Services {
+                serial: 2,
+                injection: Some(injection),
+                hits: 0,
+            };
+            let refreshed = clone.refresh(REFRESH, &variables);
+            assert!(services.lock().hits > 0, "{case}");
+            if has_copies {
+                for path in COPIES {
+                    let copy: Value = files.read(path).parse().unwrap();
+                    assert!(copy["state"]["serial"].is_u64(), "{case}: {copy}");
+                }
+            }
+            if refreshed.code != Some(0) {
+                assert!(refreshed.out.contains(" failed ("), "{case}: {refreshed:?}");
+                continue;
+            }
+            let checked = clone.require_states();
+            let is_named = match checked.code {
+                // No request can tell this answer of S3 from the truth.
+                Some(0) => {
+                    (fault, has_copies) == (Missing, false)
+                        && request.trim() == "states.blob.cloud.test/a"
+                        && refreshed.err.contains("a: no state yet")
+                        && checked.out.contains("2 never applied")
+                }
+                Some(1) => checked.out.contains("error[breaks-reader]"),
+                _ => checked.err.contains("the stored state of a is outdated"),
+            };
+            assert!(is_named, "{case}: {refreshed:?} {checked:?}");
+        }
+    }
+}
+
+#[test]
+fn no_fault_of_s3_passes_the_gate_unnamed() {
+    inject_faults(["a", "b"].map(|key| aws::backend(key, "")));
+}
+
+#[test]
+fn no_fault_of_gcs_passes_the_gate() {
+    let backend = |name| format!("backend \"gcs\" {{;bucket = \"bk\";prefix = \"{name}\";}}");
+    inject_faults(["a", "b"].map(backend));
+}
+
+#[test]
+fn no_fault_of_azurerm_passes_the_gate() {
+    let container = "storage_account_name = \"account\";container_name = \"states\"";
+    let backend = |key| format!("backend \"azurerm\" {{;{container};key = \"{key}\";}}");
+    inject_faults(["a", "b"].map(backend));
+}
+
+#[test]
+fn no_fault_of_hcp_terraform_passes_the_gate() {
+    let location = "hostname = \"app.cloud.test\";organization = \"acme\"";
+    let backend = |choice| format!("backend \"remote\" {{;{location};workspaces {{;{choice};}};}}");
+    inject_faults(["name = \"a\"", "prefix = \"b-\""].map(backend));
+}

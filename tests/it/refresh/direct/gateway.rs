@@ -1,0 +1,215 @@
+//! A proxy on the loopback interface that answers for all hosts, with TLS. No request passes it.
+
+use std::collections::BTreeMap;
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::{TcpListener, TcpStream};
+use std::process::Command;
+use std::sync::Arc;
+use std::thread;
+
+use gantrycd_support::example::Example;
+use gantrycd_support::tools;
+use parking_lot::Mutex;
+use percent_encoding::percent_decode_str;
+use rustls::pki_types::pem::PemObject as _;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use rustls::{ServerConfig, ServerConnection, StreamOwned};
+
+const HOSTS: &str = "subjectAltName=DNS:*.cloud.test,DNS:*.blob.cloud.test";
+
+#[derive(Clone, Debug)]
+pub struct Request {
+    pub method: String,
+    /// The path and the query, as sent.
+    target: String,
+    /// The names are in lower case.
+    headers: BTreeMap<String, String>,
+    pub body: Vec<u8>,
+}
+
+impl Request {
+    fn read(stream: impl Read) -> Option<Self> {
+        let (mut reader, mut head) = (BufReader::new(stream), String::new());
+        while reader.read_line(&mut head).ok()? > "\r\n".len() {}
+        let mut words = head.split(' ');
+        let headers = head.lines().filter_map(|line| line.split_once(": "));
+        let headers = headers.map(|(name, value)| (name.to_lowercase(), value.to_owned()));
+        let mut request = Self {
+            method: words.next()?.to_owned(),
+            target: words.next()?.to_owned(),
+            headers: headers.collect(),
+            body: Vec::new(),
+        };
+        request.body = vec![0; request.header("content-length").parse().unwrap_or(0)];
+        reader.read_exact(&mut request.body).ok()?;
+        if request.headers.remove("transfer-encoding").is_some() {
+            request.body = read_chunks(reader)?;
+            let length = request.body.len().to_string();
+            request.headers.insert("content-length".into(), length);
+        }
+        Some(request)
+    }
+
+    pub fn header(&self, name: &str) -> &str {
+        self.headers.get(name).map_or("", |value| value)
+    }
+
+    /// The host and the decoded path.
+    pub fn place(&self) -> String {
+        let path = self.target.split('?').next().unwrap();
+        format!("{}{}", self.header("host"), decode(path))
+    }
+
+    /// A field of the query or of a form.
+    pub fn field(&self, name: &str) -> String {
+        let body = String::from_utf8_lossy(&self.body);
+        let fields = self.target.split(['?', '&']).chain(body.split('&'));
+        let mut fields = fields.filter_map(|field| field.split_once('='));
+        let field = fields.find(|field| decode(field.0) == name);
+        field.map(|field| decode(field.1)).unwrap_or_default()
+    }
+
+    pub fn bearer(&self) -> &str {
+        self.header("authorization").trim_start_matches("Bearer ")
+    }
+
+    /// The response of a server without TLS.
+    pub fn forward(&self, address: &str) -> Vec<u8> {
+        let mut head = format!("{} {} HTTP/1.1\r\n", self.method, self.target);
+        for (name, value) in self.headers.iter().filter(|it| it.0 != "connection") {
+            head += &format!("{name}: {value}\r\n");
+        }
+        head += "connection: close\r\n\r\n";
+        let (mut server, mut response) = (TcpStream::connect(address).unwrap(), Vec::new());
+        server
+            .write_all(&[head.as_bytes(), &self.body].concat())
+            .unwrap();
+        server.read_to_end(&mut response).unwrap();
+        response
+    }
+}
+
+fn read_chunks(mut reader: impl BufRead) -> Option<Vec<u8>> {
+    let mut body = Vec::new();
+    loop {
+        let line = reader.by_ref().lines().next()?.ok()?;
+        let length = usize::from_str_radix(&line, 16).ok()?;
+        let mut chunk = vec![0; length + "\r\n".len()];
+        reader.read_exact(&mut chunk).ok()?;
+        if length == 0 {
+            return Some(body);
+        }
+        body.extend(&chunk[..length]);
+    }
+}
+
+fn decode(text: &str) -> String {
+    percent_decode_str(text).decode_utf8_lossy().into_owned()
+}
+
+/// `status` can have lines with headers after the number.
+pub fn respond(status: &str, body: impl ToString) -> Vec<u8> {
+    let (code, headers) = status.split_at(3);
+    let body = body.to_string();
+    let response = format!(
+        "HTTP/1.1 {code} X{}\r\nContent-Type: application/json\r\nContent-Length: {}\r\n\
+         Connection: close\r\n\r\n{body}",
+        headers.replace('\n', "\r\n"),
+        body.len()
+    );
+    response.into_bytes()
+}
+
+pub struct Gateway {
+    address: String,
+    /// Has the certificate of the authority, and the RSA key `key.pem`.
+    pub keys: Example,
+    requests: Arc<Mutex<Vec<Request>>>,
+}
+
+impl Gateway {
+    /// `None` if the test is skipped.
+    pub fn start(answer: impl Fn(&Request) -> Vec<u8> + Send + Sync + 'static) -> Option<Self> {
+        if !tools::can_test("reading states directly", &["openssl"]) {
+            return None;
+        }
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let gateway = Self {
+            address: listener.local_addr().unwrap().to_string(),
+            keys: Example::empty(),
+            requests: Arc::default(),
+        };
+        let (tls, requests) = (create_certificates(&gateway.keys), gateway.requests.clone());
+        let answer = Arc::new(move |request: &Request| {
+            requests.lock().push(request.clone());
+            answer(request)
+        });
+        thread::spawn(move || {
+            for stream in listener.incoming().flatten() {
+                let (tls, answer) = (tls.clone(), answer.clone());
+                thread::spawn(move || serve(stream, tls, &*answer));
+            }
+        });
+        Some(gateway)
+    }
+
+    /// The environment that sends all requests here.
+    pub fn variables(&self) -> [(&str, String); 3] {
+        let proxy = format!("http://{}", self.address);
+        let authority = self.keys.path("authority.pem").display().to_string();
+        [
+            ("HTTP_PROXY", proxy.clone()),
+            ("HTTPS_PROXY", proxy),
+            ("SSL_CERT_FILE", authority),
+        ]
+    }
+
+    /// The requests since the last call.
+    pub fn take_requests(&self) -> Vec<Request> {
+        std::mem::take(&mut self.requests.lock())
+    }
+
+    /// The places of the requests since the last call that were not a `GET`.
+    pub fn take_posts(&self) -> Vec<String> {
+        let requests = self.take_requests().into_iter();
+        let posts = requests.filter(|request| request.method != "GET");
+        posts.map(|request| request.place()).collect()
+    }
+}
+
+fn serve(
+    mut stream: TcpStream,
+    tls: Arc<ServerConfig>,
+    answer: &impl Fn(&Request) -> Vec<u8>,
+) -> Option<()> {
+    let request = Request::read(&stream)?;
+    if request.method != "CONNECT" {
+        return stream.write_all(&answer(&request)).ok();
+    }
+    stream.write_all(b"HTTP/1.1 200 OK\r\n\r\n").ok()?;
+    let mut stream = StreamOwned::new(ServerConnection::new(tls).ok()?, stream);
+    let response = answer(&Request::read(&mut stream)?);
+    stream.write_all(&response).ok()?;
+    stream.conn.send_close_notify();
+    stream.flush().ok()
+}
+
+fn create_certificates(keys: &Example) -> Arc<ServerConfig> {
+    let common = "req -x509 -nodes -days 1";
+    for options in [
+        "-newkey rsa:2048 -keyout key.pem -out authority.pem -subj /CN=authority".to_owned(),
+        format!(
+            "-key key.pem -CA authority.pem -CAkey key.pem -out host.pem -subj /CN=host \
+             -addext basicConstraints=CA:FALSE -addext {HOSTS}"
+        ),
+    ] {
+        let mut command = Command::new("openssl");
+        command.args(common.split(' ').chain(options.split(' ')));
+        tools::run(command.current_dir(keys.root()));
+    }
+    let certificate = CertificateDer::from_pem_file(keys.path("host.pem")).unwrap();
+    let key = PrivateKeyDer::from_pem_file(keys.path("key.pem")).unwrap();
+    #[allow(deprecated)] // as in the product
+    let config = ServerConfig::builder().with_no_client_auth();
+    Arc::new(config.with_single_cert(vec![certificate], key).unwrap())
+}

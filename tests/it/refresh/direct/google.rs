@@ -1,0 +1,520 @@
+//! The `gcs` backend and the logins of Google Cloud, against a mock.
+
+use std::process::Stdio;
+use std::time::{Duration, Instant};
+
+use base64::Engine as _;
+use base64::prelude::BASE64_URL_SAFE_NO_PAD;
+use gantrycd_support::mock::state;
+use gantrycd_support::programs::Tool;
+use gantrycd_support::tools;
+use serde_json::{Value, json};
+
+use super::gateway::{Gateway, Request, respond};
+use super::{FreshClone, counts};
+use crate::refresh::{SECRET, search_secrets};
+
+const ENDPOINT: (&str, &str) = (
+    "GOOGLE_STORAGE_CUSTOM_ENDPOINT",
+    "https://storage.cloud.test/storage/v1/",
+);
+
+const LOGGED_IN: &[(&str, &str)] = &[ENDPOINT, ("GOOGLE_OAUTH_ACCESS_TOKEN", "reader")];
+
+const FETCHED: &str = "a: 1 resource, serial 1";
+
+const OBJECTS: [&str; 8] = [
+    "a/default.tfstate",
+    "both/default.tfstate",
+    "both/dev.tfstate",
+    "both/inner/other.tfstate",
+    "both/prod.tflock",
+    "both/prod.tfstate",
+    "default.tfstate",
+    "net/prod.tfstate",
+];
+
+/// The bucket `bk`, with one object on each page of a list, and Google's logins.
+fn answer(request: &Request) -> Vec<u8> {
+    let token = |token: &str| respond("200", json!({ "access_token": token }));
+    let place = request.place();
+    match &*place {
+        "login.cloud.test/token" if request.field("refresh_token") == "user" => token("reader"),
+        "login.cloud.test/token" if request.field("refresh_token") == "admin" => token("source"),
+        "login.cloud.test/token" if !request.field("assertion").is_empty() => token("reader"),
+        "login.cloud.test/token" if request.field("subject_token") == "job" => token("source"),
+        "login.cloud.test/token" => {
+            let error = json!({ "error": "invalid_grant", "error_description": SECRET });
+            respond("400", error)
+        }
+        "login.cloud.test/impersonate" if request.bearer() == "source" => {
+            respond("200", json!({ "accessToken": "reader" }))
+        }
+        "pipeline.cloud.test/" if request.bearer() == "runner" => {
+            respond("200", json!({ "value": "job" }))
+        }
+        _ if request.bearer() != "reader" => respond("401", request.header("authorization")),
+        "storage.cloud.test/storage/v1/b/bk/o" => {
+            let prefix = request.field("prefix");
+            let names = OBJECTS.iter().filter_map(|it| it.strip_prefix(&prefix));
+            let names = Vec::from_iter(names.filter(|name| !name.contains('/')));
+            let at: usize = request.field("pageToken").parse().unwrap_or(0);
+            let page = names.get(at).map_or(json!({}), |name| {
+                let items = json!([{ "name": format!("{prefix}{name}") }]);
+                json!({ "items": items, "nextPageToken": (at + 1).to_string() })
+            });
+            respond("200", page)
+        }
+        _ => match place.strip_prefix("storage.cloud.test/storage/v1/b/bk/o/") {
+            Some(name) if OBJECTS.contains(&name) => respond("200", state(name, 1)),
+            _ => respond("404", ""),
+        },
+    }
+}
+
+fn backend(arguments: &str) -> String {
+    format!("backend \"gcs\" {{;bucket = \"bk\";{arguments};}}")
+}
+
+fn clone_with_stack<'a>(gateway: &'a Gateway, arguments: &str) -> FreshClone<'a> {
+    let clone = FreshClone::new(gateway);
+    clone.add_stack("a", &backend(&format!("prefix = \"a\";{arguments}")));
+    clone
+}
+
+fn user(refresh_token: &str) -> Value {
+    json!({
+        "type": "authorized_user", "client_id": "c", "client_secret": "s",
+        "refresh_token": refresh_token, "token_uri": "https://login.cloud.test/token",
+    })
+}
+
+fn external_account(source: Value) -> Value {
+    json!({
+        "type": "external_account", "audience": "pool", "subject_token_type": "jwt",
+        "token_url": "https://login.cloud.test/token", "credential_source": source,
+        "service_account_impersonation_url": "https://login.cloud.test/impersonate",
+    })
+}
+
+#[test]
+fn gcs_is_read_without_a_write_and_other_workspaces_are_named() {
+    let Some(gateway) = Gateway::start(answer) else {
+        return;
+    };
+    let clone = FreshClone::new(&gateway);
+    for (stack, prefix) in [("both", "/x/../both//"), ("net", "net"), ("new", "new")] {
+        clone.add_stack(stack, &backend(&format!("prefix = \"{prefix}\"")));
+    }
+    let advice = "fetch them with `--workspace NAME` or `--all-workspaces`";
+    let first = clone.refresh("--all", LOGGED_IN);
+    assert_eq!(
+        counts(&first),
+        [
+            "both: 1 resource",
+            &format!("net: the workspace `default` has no state, but it has prod: {advice}"),
+            "new: no state yet",
+        ]
+    );
+    let note =
+        |names| format!("note: both: besides the fetched workspaces, it has {names}: {advice}");
+    assert!(first.err.contains(&note("dev, prod")), "{first:?}");
+
+    let named = clone.refresh("both@prod net@prod net@prd", LOGGED_IN);
+    assert_eq!(
+        counts(&named),
+        [
+            "both@prod: 1 resource",
+            "net@prd: there is no workspace prd in net: it has prod",
+            "net@prod: 1 resource",
+        ]
+    );
+    let known = clone.refresh("--all", LOGGED_IN);
+    assert!(known.err.contains(&note("dev")), "{known:?}");
+    assert_eq!(known.code, Some(0));
+
+    // The tool would create the state with each of these options.
+    let forced = clone.refresh("net new --init --workspace default", LOGGED_IN);
+    assert_eq!(counts(&forced), ["net: no state yet", "new: no state yet"]);
+    let all = clone.refresh("--all --all-workspaces", LOGGED_IN);
+    assert_eq!(all.out, "4 of 6 stacks refreshed, 2 without a state yet\n");
+    assert!(!all.err.contains("note"), "{all:?}");
+    assert_eq!(gateway.take_posts(), [""; 0]);
+    assert!(search_secrets(clone.files.root()) > 4);
+}
+
+#[test]
+fn the_location_comes_from_backend_files_or_from_the_last_init() {
+    let Some(gateway) = Gateway::start(answer) else {
+        return;
+    };
+    let clone = FreshClone::new(&gateway);
+    let record = |stack: &str, prefix: Value| {
+        let config = json!({ "bucket": "bk", "prefix": prefix, "future": null });
+        let record = json!({ "backend": { "type": "gcs", "config": config } });
+        let path = format!("{stack}/.terraform/terraform.tfstate");
+        clone.files.write(&path, record.to_string());
+    };
+    for (stack, arguments) in [
+        ("edited", "prefix = \"a\""),
+        ("files", ""),
+        ("future", "prefix = \"a\";future = 1"),
+        ("partial", ""),
+        ("passed", ""),
+        ("root", ""),
+        ("unknown", "prefix = var.x"),
+    ] {
+        clone.add_stack(stack, &backend(arguments));
+    }
+    clone.files.write("files/dev.tfbackend", "prefix = \"a\"\n");
+    for stack in ["edited", "files", "passed"] {
+        record(stack, json!("both"));
+    }
+    record("root", Value::Null);
+    let run = clone.refresh("--all", LOGGED_IN);
+    for (name, prefix) in [("files@dev", "a/"), ("passed", "both/"), ("root", "")] {
+        let inventory = clone.files.read(&format!(".gantrycd/state/{name}.json"));
+        assert!(inventory.contains(&format!("\"{prefix}default.tfstate\"")));
+    }
+    for (stack, reason) in [
+        ("edited", "the last `init` had another `prefix`"),
+        ("future", "only the tool supports `future`"),
+        ("partial", "its backend lacks `prefix`"),
+        ("unknown", "`prefix` of its backend is unknown"),
+    ] {
+        let note = format!("note: {stack}: not read directly, because {reason}\n");
+        assert!(run.err.contains(&note), "{note}{run:?}");
+    }
+    assert_eq!(
+        run.out,
+        "3 of 7 stacks refreshed, 4 failed (4 tool missing)\n"
+    );
+}
+
+#[test]
+fn a_unit_is_read_without_terragrunt() {
+    let Some(gateway) = Gateway::start(answer) else {
+        return;
+    };
+    let clone = FreshClone::new(&gateway);
+    let root = r#"
+remote_state {
+  backend = "gcs"
+  config = {
+    project  = get_env("PROJECT")
+    location = "eu"
+    bucket   = "bk"
+    prefix   = path_relative_to_include()
+  }
+}
+"#;
+    let unit = "include {\n  path = find_in_parent_folders(\"root.hcl\")\n}\n";
+    clone.files.write("root.hcl", root);
+    clone.files.write("a/terragrunt.hcl", unit);
+    clone.add_stack("a", "backend \"gcs\" {}");
+    assert_eq!(clone.message(LOGGED_IN), FETCHED);
+}
+
+#[test]
+fn each_login_of_google_cloud_gives_a_token() {
+    let Some(gateway) = Gateway::start(answer) else {
+        return;
+    };
+    let clone = clone_with_stack(&gateway, "");
+    let missing =
+        "a: there is no login for Google Cloud: run `gcloud auth application-default login`";
+    assert!(clone.message(&[ENDPOINT]).starts_with(missing));
+    assert!(gateway.take_requests().is_empty());
+
+    let default_file = ".config/gcloud/application_default_credentials.json";
+    clone.home.write(default_file, user("user").to_string());
+    assert_eq!(clone.message(&[ENDPOINT]), FETCHED);
+    // The list and the state share one token.
+    assert_eq!(gateway.take_posts(), ["login.cloud.test/token"]);
+    clone.home.write(default_file, user("expired").to_string());
+    assert_eq!(
+        clone.message(&[ENDPOINT]),
+        "a: login.cloud.test answered 400 Bad Request (invalid_grant): log in again"
+    );
+
+    clone.home.write("job", "job\n");
+    let from_pipeline = json!({
+        "url": "https://pipeline.cloud.test/", "headers": { "Authorization": "Bearer runner" },
+        "format": { "type": "json", "subject_token_field_name": "value" },
+    });
+    let impersonated = json!({
+        "type": "impersonated_service_account", "source_credentials": user("admin"),
+        "service_account_impersonation_url": "https://login.cloud.test/impersonate",
+    });
+    let file = clone.home.path("credentials.json").display().to_string();
+    for credentials in [
+        user("user"),
+        impersonated,
+        external_account(from_pipeline),
+        external_account(json!({ "file": clone.home.path("job") })),
+    ] {
+        let text = credentials.to_string();
+        clone.home.write("credentials.json", &text);
+        for variable in [
+            ("GOOGLE_APPLICATION_CREDENTIALS", &*file),
+            ("GOOGLE_BACKEND_CREDENTIALS", "~/credentials.json"),
+            ("GOOGLE_CREDENTIALS", &text),
+        ] {
+            assert_eq!(clone.message(&[ENDPOINT, variable]), FETCHED, "{text}");
+        }
+    }
+    let program = external_account(json!({ "executable": { "command": "x" } })).to_string();
+    let refused = clone.message(&[ENDPOINT, ("GOOGLE_CREDENTIALS", &program)]);
+    assert!(refused.contains("of an unsupported type"), "{refused}");
+}
+
+#[test]
+fn openssl_accepts_the_signature_of_a_service_account() {
+    let Some(gateway) = Gateway::start(answer) else {
+        return;
+    };
+    let (clone, keys) = (clone_with_stack(&gateway, ""), &gateway.keys);
+    let account = json!({
+        "type": "service_account", "client_email": "reader@cloud.test",
+        "private_key": keys.read("key.pem"), "token_uri": "https://login.cloud.test/token",
+    });
+    let variables = [ENDPOINT, ("GOOGLE_CREDENTIALS", &account.to_string())];
+    assert_eq!(clone.message(&variables), FETCHED);
+    let assertion = gateway.take_requests()[0].field("assertion");
+    let (message, signature) = assertion.rsplit_once('.').unwrap();
+    let decode = |part: &str| BASE64_URL_SAFE_NO_PAD.decode(part).unwrap();
+    keys.write("message", message);
+    keys.write("signature", decode(signature));
+    let verify = "dgst -sha256 -prverify key.pem -signature signature message";
+    let mut openssl = std::process::Command::new("openssl");
+    tools::run(openssl.current_dir(keys.root()).args(verify.split(' ')));
+    let claims: Value =
+        serde_json::from_slice(&decode(message.split_once('.').unwrap().1)).unwrap();
+    assert_eq!(claims["iss"], account["client_email"]);
+    assert_eq!(claims["aud"], account["token_uri"]);
+    assert!(claims["scope"].as_str().unwrap().ends_with("read_only"));
+}
+
+#[test]
+fn a_repository_cannot_redirect_direct_reading_for_google_cloud() {
+    let Some(gateway) = Gateway::start(answer) else {
+        return;
+    };
+    let endpoint = format!("storage_custom_endpoint = \"{}\"", ENDPOINT.1);
+    let own_token = format!("{endpoint};access_token = \"reader\"");
+    let token = ("GOOGLE_OAUTH_ACCESS_TOKEN", "reader");
+    let untrusted = "only the repository names the host storage.cloud.test";
+    for (arguments, variable, refusal) in [
+        (&*endpoint, token, untrusted),
+        (&own_token, ("GOOGLE_ENCRYPTION_KEY", "a2V5"), untrusted),
+        (
+            "credentials = \"user.json\"",
+            ENDPOINT,
+            "`credentials` with the host login.cloud.test",
+        ),
+        (
+            "credentials = \"external.json\"",
+            ENDPOINT,
+            "`credentials` of an external account",
+        ),
+    ] {
+        let clone = clone_with_stack(&gateway, arguments);
+        clone.files.write("a/user.json", user("user").to_string());
+        let external = external_account(json!({ "file": "~/job" }));
+        clone.files.write("a/external.json", external.to_string());
+        let message = clone.message(&[variable]);
+        assert!(message.contains(refusal), "{message}");
+        assert!(gateway.take_requests().is_empty());
+    }
+    assert_eq!(
+        clone_with_stack(&gateway, &endpoint).message(LOGGED_IN),
+        FETCHED
+    );
+    assert_eq!(clone_with_stack(&gateway, &own_token).message(&[]), FETCHED);
+}
+
+#[test]
+fn a_customer_supplied_key_goes_with_the_download() {
+    let Some(gateway) = Gateway::start(answer) else {
+        return;
+    };
+    let clone = clone_with_stack(&gateway, "encryption_key = \"key\"");
+    clone.files.write("a/key", "YWJj\n");
+    assert_eq!(clone.message(LOGGED_IN), FETCHED);
+    let download = gateway.take_requests().pop().unwrap();
+    assert_eq!(download.header("x-goog-encryption-key"), "YWJj");
+    let hash = "ungWv48Bz+pBQUDeXa4iI7ADYaOWF3qctBD/YfIAFa0=";
+    assert_eq!(download.header("x-goog-encryption-key-sha256"), hash);
+}
+
+/// Each bucket fails in the way that its name says.
+fn misbehave(request: &Request) -> Vec<u8> {
+    static BUSY: std::sync::Once = std::sync::Once::new();
+    let place = request.place();
+    let (is_list, mut is_busy) = (place.ends_with("/o"), false);
+    match place.split('/').nth(4).unwrap() {
+        "denied" => return respond("403", SECRET),
+        "missing" => return respond("404", ""),
+        "unlisted" if is_list => return respond("403", ""),
+        _ if is_list => return respond("200", "{}"),
+        "busy" => BUSY.call_once(|| is_busy = true),
+        "cut" => {
+            let response = respond("200", state("a", 1));
+            return response[..response.len() - 9].to_vec();
+        }
+        "moved" => return respond("307\nLocation: https://other.cloud.test/", ""),
+        "page" => return respond("200", format!("<html>{SECRET}")),
+        "silent" => std::thread::sleep(Duration::from_secs(3600)),
+        _ => {}
+    }
+    respond(if is_busy { "429" } else { "200" }, state("a", 1))
+}
+
+fn add_failing_stack(clone: &FreshClone, name: &str) {
+    let block = format!("backend \"gcs\" {{;bucket = \"{name}\";prefix = \"a\";}}");
+    clone.add_stack(name, &block);
+}
+
+#[test]
+fn a_failure_of_a_service_is_never_an_empty_state() {
+    let Some(gateway) = Gateway::start(misbehave) else {
+        return;
+    };
+    let clone = FreshClone::new(&gateway);
+    let expected = [
+        "busy: 1 resource",
+        "cut: storage.cloud.test sent no state",
+        "denied: storage.cloud.test answered 403 Forbidden: your login lacks a permission",
+        "missing: storage.cloud.test answered 404 Not Found: check the names in the backend",
+        "moved: storage.cloud.test answered 307 Temporary Redirect: the redirect is not followed",
+        "page: storage.cloud.test sent no state",
+        "unlisted: 1 resource",
+    ];
+    for line in expected {
+        add_failing_stack(&clone, line.split_once(':').unwrap().0);
+    }
+    for arguments in ["--all --workspace default", "--all"] {
+        let run = clone.refresh(arguments, LOGGED_IN);
+        assert_eq!(run.stack_messages().len(), expected.len());
+        for (message, start) in run.stack_messages().iter().zip(expected) {
+            assert!(message.starts_with(start), "{message}");
+        }
+        let has_note = run
+            .err
+            .contains("note: unlisted: its workspaces could not be listed");
+        assert_eq!(has_note, arguments == "--all");
+    }
+    let requests = gateway.take_requests();
+    assert!(requests.iter().all(|it| it.place().starts_with("storage.")));
+}
+
+#[test]
+fn a_silent_service_ends_at_the_time_limit_or_at_an_interrupt() {
+    let Some(gateway) = Gateway::start(misbehave) else {
+        return;
+    };
+    let clone = FreshClone::new(&gateway);
+    add_failing_stack(&clone, "silent");
+    let mut command = clone.command("--all --workspace default", LOGGED_IN);
+    let mut process = command.stderr(Stdio::null()).spawn().unwrap();
+    tools::wait_until("the request arrives", || {
+        !gateway.take_requests().is_empty()
+    });
+    let deadline = Instant::now() + Duration::from_secs(100);
+    tools::run(std::process::Command::new("kill").arg(process.id().to_string()));
+    assert_eq!(
+        tools::wait_or_kill(&mut process, deadline).code(),
+        Some(130)
+    );
+
+    let settings = "states {\n  timeout_seconds = 1\n}\n";
+    clone.files.write("gantrycd.hcl", settings);
+    let message = "silent: its backend or login did not answer within 1 s";
+    assert_eq!(clone.message(LOGGED_IN), message);
+}
+
+#[test]
+fn the_tool_runs_for_an_encrypted_state_and_the_note_says_so() {
+    let encrypted = json!({ "serial": 1, "encrypted_data": "eA==", "encryption_version": "v0" });
+    let gateway = Gateway::start(move |request| match request.place() {
+        place if place.ends_with(".tfstate") => respond("200", &encrypted),
+        _ => answer(request),
+    });
+    let Some(gateway) = gateway.filter(|_| Tool::OpenTofu.can_test("reading states directly"))
+    else {
+        return;
+    };
+    let clone = clone_with_stack(&gateway, "");
+    let path = Tool::OpenTofu.search_path();
+    let run = clone.refresh(
+        "a",
+        &[LOGGED_IN, &[("PATH", path.to_str().unwrap())]].concat(),
+    );
+    assert!(
+        run.stack_messages()[0].starts_with("a: `tofu` failed"),
+        "{run:?}"
+    );
+    assert!(
+        run.err
+            .contains("note: a: not read directly, because the state is encrypted")
+    );
+    assert_eq!(gateway.take_posts(), [""; 0]);
+}
+
+#[test]
+fn an_unchanged_generation_is_not_downloaded() {
+    let gateway = Gateway::start(|request| {
+        let generation = request.bearer();
+        if request.field("alt").is_empty() {
+            let object = json!({ "name": "a/default.tfstate", "generation": generation });
+            respond("200", json!({ "items": [object] }))
+        } else if request.field("ifGenerationNotMatch") == generation {
+            respond("304", "")
+        } else {
+            respond(
+                &format!("200\nx-goog-generation: {generation}"),
+                state("a", 1),
+            )
+        }
+    });
+    let Some(gateway) = gateway else {
+        return;
+    };
+    let clone = clone_with_stack(&gateway, "");
+    for (arguments, generation, expected) in [
+        ("a", "1", (false, 2)),
+        ("a", "1", (true, 1)),
+        ("a --workspace default", "1", (true, 1)),
+        ("a", "2", (false, 2)),
+    ] {
+        let run = clone.refresh(
+            arguments,
+            &[ENDPOINT, ("GOOGLE_OAUTH_ACCESS_TOKEN", generation)],
+        );
+        assert_eq!(run.stack_messages(), [FETCHED]);
+        assert_eq!(
+            (run.out.contains("unchanged"), gateway.take_requests().len()),
+            expected
+        );
+    }
+}
+
+#[test]
+fn the_proxy_the_universe_and_the_token_of_a_unit_count_as_for_the_tool() {
+    let (Some(gateway), Some(other)) = (Gateway::start(answer), Gateway::start(answer)) else {
+        return;
+    };
+    let clone = clone_with_stack(&gateway, "");
+    let refresh = |more: &[(&str, &str)]| clone.refresh("a", &[LOGGED_IN, more].concat()).err;
+    let [(_, proxy), ..] = other.variables();
+    assert!(refresh(&[("ALL_PROXY", &proxy), ("HTTP_PROXY", &proxy)]).contains(FETCHED));
+    assert!(other.take_requests().is_empty());
+    gateway.take_requests();
+    let universe = "GOOGLE_BACKEND_UNIVERSE_DOMAIN";
+    assert!(refresh(&[(universe, "cloud.test")]).contains(universe));
+    let unit = "terraform {\nextra_arguments \"login\" {\ncommands = [\"apply\"]\n\
+                env_vars = { GOOGLE_OAUTH_ACCESS_TOKEN = \"unit\" }\n}\n}\n";
+    clone.files.write("a/terragrunt.hcl", unit);
+    assert!(refresh(&[]).contains("Terragrunt sets `GOOGLE_OAUTH_ACCESS_TOKEN`"));
+    assert!(gateway.take_requests().is_empty());
+}

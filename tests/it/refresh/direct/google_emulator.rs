@@ -1,0 +1,74 @@
+//! The real tools write states into fake-gcs-server, and `refresh` reads them.
+
+use std::net::TcpListener;
+use std::process::Command;
+
+use gantrycd_support::example::Example;
+use gantrycd_support::programs::with_each_tool;
+use gantrycd_support::server::Server;
+
+use super::gateway::Gateway;
+use super::{FreshClone, counts};
+
+const VARIABLES: &[(&str, &str)] = &[
+    (
+        "GOOGLE_STORAGE_CUSTOM_ENDPOINT",
+        "https://storage.cloud.test/storage/v1/",
+    ),
+    ("GOOGLE_OAUTH_ACCESS_TOKEN", "dummy"),
+];
+
+/// Starts the emulator with the bucket `bk`.
+fn start_emulator(data: &Example) -> Server {
+    data.write("bk/README", "");
+    let free = TcpListener::bind("127.0.0.1:0").unwrap().local_addr();
+    let options = format!(
+        "-scheme http -host 127.0.0.1 -port {} -backend memory -public-host storage.cloud.test \
+         -external-url https://storage.cloud.test -data",
+        free.unwrap().port()
+    );
+    let mut command = Command::new("fake-gcs-server");
+    command.args(options.split(' ')).arg(data.root());
+    Server::start(&mut command, r"server started at http://(127\.0\.0\.1:\d+)")
+}
+
+#[test]
+#[ignore = "needs fake-gcs-server on the PATH, which takes minutes to build"]
+fn states_that_the_tools_wrote_to_cloud_storage_are_read_without_a_write() {
+    with_each_tool("reading states directly", |tool| {
+        let data = Example::empty();
+        let emulator = start_emulator(&data);
+        let address = emulator.address.clone();
+        let Some(gateway) = Gateway::start(move |request| request.forward(&address)) else {
+            return;
+        };
+        let clone = FreshClone::new(&gateway);
+        for (stack, prefix) in [
+            ("both", "/live/a b+é/"),
+            ("net", "live"),
+            ("new", "live/new"),
+        ] {
+            let block = format!("backend \"gcs\" {{;bucket = \"bk\";prefix = \"{prefix}\";}}");
+            clone.add_stack(stack, &block);
+        }
+        for (name, count) in [("both", 1), ("both@dev", 2), ("net@prod", 3)] {
+            clone.apply(tool, name, count, VARIABLES);
+        }
+        let count = |method: &str| emulator.log().matches(&format!("\"{method} /")).count();
+        let writes = || ["POST", "PUT", "PATCH", "DELETE"].map(count);
+        let (reads_before, writes_before) = (count("GET"), writes());
+        assert_ne!(writes_before, [0; 4]);
+        assert_eq!(
+            counts(&clone.refresh("--all --all-workspaces --init", VARIABLES)),
+            [
+                "both: 1 resource",
+                "both@dev: 2 resources",
+                "net: no state yet",
+                "net@prod: 3 resources",
+                "new: no state yet",
+            ]
+        );
+        assert!(count("GET") > reads_before);
+        assert_eq!(writes(), writes_before);
+    });
+}

@@ -1,0 +1,292 @@
+//! HCP Terraform, against a mock that the real tools accept too.
+
+use gantrycd_support::mock::state;
+use gantrycd_support::programs::with_each_tool;
+use serde_json::{Value, json};
+
+use super::gateway::{Gateway, Request, respond};
+use super::{FreshClone, counts};
+
+const HOST: &str = "my-app.cloud.test";
+
+const TOKEN: (&str, &str) = ("TF_TOKEN_my__app_cloud_test", "mine");
+
+/// The name, the value of the tag `team`, and the project. The position is the serial of the state.
+const WORKSPACES: [(&str, &str, &str); 8] = [
+    ("solo", "", "main"),
+    ("app-dev", "web", "main"),
+    ("app-prod", "web", "live"),
+    ("my-app-db", "data", "live"),
+    ("empty", "", "main"),
+    ("hidden", "", "main"),
+    ("plain", "", "main"),
+    ("signed", "", "main"),
+];
+
+fn workspace((name, team, _): &(&str, &str, &str)) -> Value {
+    let tags = Vec::from_iter((!team.is_empty()).then_some("team"));
+    let version = (*name != "empty").then(|| json!({ "type": "state-versions", "id": name }));
+    json!({
+        "type": "workspaces", "id": format!("ws-{name}"),
+        "attributes": { "name": name, "tag-names": tags, "terraform-version": "latest" },
+        "relationships": { "current-state-version": { "data": version } },
+    })
+}
+
+/// One workspace on each page.
+fn list_workspaces(request: &Request) -> Value {
+    let matches = |field: &str, value: &str| ["", value].contains(&&*request.field(field));
+    let matching = WORKSPACES.iter().filter(|(name, team, project)| {
+        name.contains(&request.field("search[name]"))
+            && matches("search[tags]", if team.is_empty() { "" } else { "team" })
+            && matches("filter[tagged][0][value]", team)
+            && matches("filter[project][id]", &format!("prj-{project}"))
+    });
+    let all = Vec::from_iter(matching.map(workspace));
+    let page: usize = request.field("page[number]").parse().unwrap_or(1);
+    let next = (page < all.len()).then_some(page + 1);
+    let pagination = json!({ "current-page": page, "next-page": next, "total-pages": all.len() });
+    json!({ "data": Vec::from_iter(all.get(page - 1)), "meta": { "pagination": pagination } })
+}
+
+fn answer(request: &Request) -> Vec<u8> {
+    let position = |name: &str| WORKSPACES.iter().position(|it| it.0 == name);
+    let place = request.place();
+    let data = match Vec::from_iter(place.split('/'))[..] {
+        [host, ".well-known", "terraform.json"] => {
+            let foreign = "https://other.cloud.test/api/v2/";
+            let api = if host == HOST { "/api/v2/" } else { foreign };
+            return respond("200", json!({ "tfe.v2": api, "tfe.v2.1": api }));
+        }
+        ["archive.cloud.test", name] => {
+            return respond("200", state(name, position(name).unwrap() as u64));
+        }
+        _ if request.bearer() != TOKEN.1 => return respond("401", ""),
+        [HOST, "download", name] => {
+            let scheme = if name == "plain" { "http" } else { "https" };
+            return respond(
+                &format!("302\nLocation: {scheme}://archive.cloud.test/{name}"),
+                "",
+            );
+        }
+        [HOST, "api", "v2", "ping"] => Value::Null,
+        [.., "acme", "entitlement-set"] => {
+            json!({ "type": "entitlement-sets", "id": "e", "attributes": { "operations": true } })
+        }
+        [.., "acme", "projects"] => {
+            json!([{ "type": "projects", "id": "prj-live", "attributes": { "name": "live" } }])
+        }
+        [.., "acme", "workspaces"] => return respond("200", list_workspaces(request)),
+        [.., "acme", "workspaces", name] if position(name).is_some() => {
+            workspace(&WORKSPACES[position(name).unwrap()])
+        }
+        [.., id, "current-state-version"] if !["ws-empty", "ws-hidden"].contains(&id) => {
+            let url = match &id["ws-".len()..] {
+                "signed" => "https://archive.cloud.test/signed".to_owned(),
+                name => format!("https://{HOST}/download/{name}"),
+            };
+            let attributes = json!({ "hosted-state-download-url": url });
+            json!({ "type": "state-versions", "id": "s", "attributes": attributes })
+        }
+        _ => return respond("404", ""),
+    };
+    let pagination = json!({ "current-page": 1, "total-pages": 1 });
+    let document = json!({ "data": data, "meta": { "pagination": pagination } });
+    respond("200\nTFP-API-Version: 2.6", document)
+}
+
+fn add_stack(clone: &FreshClone, stack: &str, block: &str, workspaces: &str) {
+    let location = format!("hostname = \"{HOST}\";organization = \"acme\"");
+    clone.add_stack(
+        stack,
+        &format!("{block} {{;{location};workspaces {{;{workspaces};}};}}"),
+    );
+}
+
+const REMOTE: &str = "backend \"remote\"";
+
+/// The stack, its block, and the arguments of `workspaces`.
+const SELECTIONS: [(&str, &str, &str); 4] = [
+    ("prefix", REMOTE, "prefix = \"app-\""),
+    ("project", "cloud", "tags = [\"team\"];project = \"live\""),
+    ("tags", "cloud", "tags = [\"team\"]"),
+    ("values", "cloud", "tags = { team = \"data\" }"),
+];
+
+#[test]
+fn hcp_terraform_is_read_without_a_write() {
+    let Some(gateway) = Gateway::start(answer) else {
+        return;
+    };
+    let clone = FreshClone::new(&gateway);
+    for (stack, block, workspaces) in SELECTIONS {
+        add_stack(&clone, stack, block, workspaces);
+    }
+    for (block, name) in [
+        ("cloud", "solo"),
+        ("cloud", "empty"),
+        (REMOTE, "gone"),
+        (REMOTE, "hidden"),
+    ] {
+        add_stack(&clone, name, block, &format!("name = \"{name}\""));
+    }
+    add_stack(&clone, "none", "cloud", "tags = [\"other\"]");
+    clone.add_stack("variable", "cloud {}");
+    let variables = [
+        TOKEN,
+        ("TF_CLOUD_HOSTNAME", HOST),
+        ("TF_CLOUD_ORGANIZATION", "acme"),
+        ("TF_WORKSPACE", "signed"),
+    ];
+    assert_eq!(
+        clone.refresh("--all --init", &variables).stack_messages(),
+        [
+            "empty: no state yet",
+            "gone: acme has no workspace gone that your token may see",
+            "hidden: your token may not read the state of the workspace hidden",
+            "none: its backend lists no workspace",
+            "prefix@dev: 1 resource, serial 1",
+            "prefix@prod: 1 resource, serial 2",
+            "project@app-prod: 1 resource, serial 2",
+            "project@my-app-db: 1 resource, serial 3",
+            "solo: 1 resource, serial 0",
+            "tags@app-dev: 1 resource, serial 1",
+            "tags@app-prod: 1 resource, serial 2",
+            "tags@my-app-db: 1 resource, serial 3",
+            "values@my-app-db: 1 resource, serial 3",
+            "variable@signed: 1 resource, serial 7",
+        ]
+    );
+    assert_eq!(
+        clone.refresh("values@solo", &variables).stack_messages(),
+        ["values@solo: there is no workspace solo in values: it has my-app-db"]
+    );
+    assert_eq!(gateway.take_posts(), [""; 0]);
+    assert!(crate::refresh::search_secrets(clone.files.root()) > 10);
+}
+
+#[test]
+fn the_tools_list_the_same_workspaces() {
+    with_each_tool("reading states directly", |tool| {
+        let Some(gateway) = Gateway::start(answer) else {
+            return;
+        };
+        let clone = FreshClone::new(&gateway);
+        for (stack, block, workspaces) in &SELECTIONS[..3] {
+            add_stack(&clone, stack, block, workspaces);
+            let fresh = counts(&clone.refresh(stack, &[TOKEN]));
+            let selected = if *block == REMOTE { "prod" } else { "app-prod" };
+            clone.run_tool(tool, stack, "init", &[TOKEN, ("TF_WORKSPACE", selected)]);
+            let mut list = tool.command(&clone.files.path(stack));
+            list.args(["workspace", "list"]).envs(gateway.variables());
+            let list = gantrycd_support::tools::run(list.envs([TOKEN]));
+            let names = list.split_whitespace().filter(|name| *name != "*");
+            let expected = Vec::from_iter(names.map(|name| format!("{stack}@{name}: 1 resource")));
+            assert_eq!(fresh, expected);
+            // The record of `init` agrees with the block.
+            assert_eq!(counts(&clone.refresh(stack, &[TOKEN])), expected);
+        }
+    });
+}
+
+#[test]
+fn the_token_of_hcp_terraform_reaches_no_other_host() {
+    let Some(gateway) = Gateway::start(answer) else {
+        return;
+    };
+    let clone = FreshClone::new(&gateway);
+    for name in ["solo", "signed", "plain"] {
+        add_stack(&clone, name, "cloud", &format!("name = \"{name}\""));
+    }
+    for host in ["other", "relay"] {
+        let text = clone.files.read("solo/main.tf").replace("my-app", host);
+        clone.files.write(&format!("{host}/main.tf"), text);
+    }
+    let run = clone.refresh("--all", &[TOKEN, ("TF_TOKEN_relay_cloud_test", "relayed")]);
+    let messages = counts(&run);
+    assert!(messages[0].starts_with("other: there is no token for other.cloud.test"));
+    assert_eq!(
+        messages[1],
+        format!("plain: {HOST} leads to an address without `https://`")
+    );
+    assert!(
+        run.err
+            .contains("relay: not read directly, because its API is on another host")
+    );
+    assert_eq!(messages[3..], ["signed: 1 resource", "solo: 1 resource"]);
+    let requests = gateway.take_requests();
+    let elsewhere = requests.iter().filter(|it| it.header("host") != HOST);
+    let mut elsewhere = Vec::from_iter(elsewhere.map(|it| it.place() + it.header("authorization")));
+    elsewhere.sort();
+    assert_eq!(
+        elsewhere,
+        [
+            "archive.cloud.test/signed",
+            "archive.cloud.test/solo",
+            "relay.cloud.test/.well-known/terraform.json"
+        ]
+    );
+}
+
+#[test]
+fn the_token_comes_from_the_settings_of_the_tools() {
+    let Some(gateway) = Gateway::start(answer) else {
+        return;
+    };
+    let clone = FreshClone::new(&gateway);
+    add_stack(&clone, "a", "cloud", "name = \"solo\"");
+    let block = |token: &str| {
+        format!(
+            "credentials \"other.test\" {{ token = \"x\" }}\ncredentials \"{HOST}\" {{\n  token = \"{token}\"\n}}\n"
+        )
+    };
+    let from_login = json!({ "credentials": { HOST: { "token": TOKEN.1 } } }).to_string();
+    let settings = clone.home.path("settings").display().to_string();
+    let fetched = "a: 1 resource, serial 0";
+    for (file, text) in [
+        (".terraformrc", block(TOKEN.1)),
+        (".tofurc", block(TOKEN.1)),
+        (".terraform.d/credentials.tfrc.json", from_login.clone()),
+        (
+            "settings/opentofu/credentials.tfrc.json",
+            from_login.clone(),
+        ),
+    ] {
+        clone.home.write(file, text);
+        assert_eq!(
+            clone.message(&[("XDG_CONFIG_HOME", &settings)]),
+            fetched,
+            "{file}"
+        );
+        clone.home.remove(file);
+    }
+    clone.home.write(".terraformrc", block("old"));
+    let refused = format!("a: {HOST} answered 401 Unauthorized: log in again");
+    assert_eq!(clone.message(&[]), refused);
+    assert_eq!(clone.message(&[TOKEN]), fetched);
+    clone
+        .home
+        .write(".terraform.d/credentials.tfrc.json", from_login);
+    assert_eq!(clone.message(&[]), fetched);
+    assert_eq!(
+        clone.message(&[("TF_CLI_CONFIG_FILE", "~/.terraformrc")]),
+        refused
+    );
+}
+
+#[test]
+fn an_unchanged_state_version_is_not_downloaded() {
+    let Some(gateway) = Gateway::start(answer) else {
+        return;
+    };
+    let clone = FreshClone::new(&gateway);
+    for (name, is_downloaded) in [("solo", true), ("solo", false), ("signed", true)] {
+        add_stack(&clone, "a", "cloud", &format!("name = \"{name}\""));
+        assert_eq!(clone.refresh("a", &[TOKEN]).code, Some(0));
+        let requests = gateway.take_requests();
+        assert_eq!(
+            requests.iter().any(|it| it.place().starts_with("archive.")),
+            is_downloaded
+        );
+    }
+}

@@ -1,0 +1,413 @@
+//! An apply shows up in the editor, or the editor says that it will not.
+
+use std::fs;
+use std::process::Command;
+
+use gantrycd_support::client::Client;
+use gantrycd_support::tools::{self, wait_until};
+use serde_json::json;
+use sha1::{Digest as _, Sha1};
+
+use super::FreshClone;
+use super::aws::{self, LOGGED_IN, SERVERS, backend};
+use super::editor::{
+    HTTP, assert_no_message, choose, keep_current, list_commands, receive_message, refresh,
+    wait_for_status,
+};
+use super::gateway::respond;
+
+const TOPIC: &str = "a/topic.tf";
+
+const PROCESS: &str =
+    "[default]\ncredential_process = echo login >> $HOME/calls && /bin/cat $HOME/keys\n";
+
+fn start(clone: &FreshClone, variables: &[(&str, &str)]) -> Client {
+    let mut client = clone.start_editor(&[""], variables);
+    client.open(TOPIC);
+    client
+}
+
+fn use_process(clone: &FreshClone, expiration: &str) {
+    clone.home.write(".aws/config", PROCESS);
+    let keys =
+        json!({ "AccessKeyId": "process", "SecretAccessKey": "dummy", "Expiration": expiration });
+    clone.home.write("keys", keys.to_string());
+}
+
+/// The status and the hover give the reason, without a message or a program.
+fn assert_not_kept_current(clone: &FreshClone, client: &mut Client, reason: &str) {
+    let status = wait_for_status(client, |it| {
+        it["notKeptCurrent"].to_string().contains(reason)
+    });
+    let (hover, _) = client.hover(TOPIC, 0, 12).unwrap();
+    assert!(
+        hover.contains(reason) && hover.contains("The stored state of a is "),
+        "{hover}"
+    );
+    assert_eq!(
+        list_commands(client, TOPIC)[0]["arguments"][0],
+        status["refresh"]
+    );
+    assert_no_message(client);
+    assert_eq!(clone.take_calls(), [""; 0]);
+}
+
+#[test]
+fn a_login_is_kept_until_it_expires() {
+    let Some((gateway, bucket)) = aws::start(&["a"]) else {
+        return;
+    };
+    let clone = FreshClone::new(&gateway);
+    clone.install_fake_tool();
+    use_process(&clone, "2099-01-01T00:00:00Z");
+    clone.add_s3_stack("a", "role_arn = \"arn:aws:iam::111122223333:role/r\"");
+    let mut client = start(&clone, &SERVERS);
+    assert_eq!(
+        keep_current(&mut client),
+        "gantrycd: 1 of 1 stack refreshed"
+    );
+    for serial in [2, 3] {
+        bucket.lock().serials.insert("a".into(), serial);
+        clone.wait_for_serial("a", serial);
+    }
+    assert_eq!(clone.take_calls(), ["login"]);
+    let requests = gateway.take_requests();
+    assert_eq!(
+        requests
+            .iter()
+            .filter(|it| it.place().starts_with("login"))
+            .count(),
+        1
+    );
+    drop(client);
+    assert_not_kept_current(&clone, &mut start(&clone, &SERVERS), "runs a program");
+
+    clone.add_s3_stack("a", "");
+    use_process(&clone, "2001-01-01T00:00:00Z");
+    let mut client = start(&clone, &SERVERS);
+    assert_not_kept_current(&clone, &mut client, "its backend is new");
+    refresh(&mut client, json!({}));
+    receive_message(&mut client);
+    assert_eq!(clone.take_calls(), ["login"]);
+    assert_not_kept_current(&clone, &mut client, "runs a program");
+}
+
+#[test]
+fn the_first_fetch_names_a_stack_that_no_round_can_follow() {
+    let Some((gateway, _)) = aws::start(&["a"]) else {
+        return;
+    };
+    for (block, reason) in [
+        (
+            HTTP.to_owned(),
+            "only OpenTofu or Terraform can read its backend",
+        ),
+        (
+            backend("a", "endpoints = { s3 = \"https://own.cloud.test\" }"),
+            "only the repository names",
+        ),
+        (
+            backend("a", "profile = \"default\""),
+            "only the tool can choose",
+        ),
+    ] {
+        let clone = FreshClone::new(&gateway);
+        clone.install_fake_tool();
+        clone.add_s3_stack("a", "");
+        clone.add_stack("a", &block);
+        let mut client = start(&clone, LOGGED_IN);
+        let message = keep_current(&mut client);
+        assert!(
+            message.starts_with("gantrycd: 1 stack cannot be kept current."),
+            "{message}"
+        );
+        refresh(&mut client, json!({}));
+        assert_eq!(
+            receive_message(&mut client),
+            "gantrycd: 1 of 1 stack refreshed"
+        );
+        clone.take_calls();
+        assert_not_kept_current(&clone, &mut client, reason);
+        drop(client);
+        assert_not_kept_current(&clone, &mut start(&clone, LOGGED_IN), reason);
+        assert!(gateway.take_requests().is_empty());
+    }
+}
+
+#[test]
+fn one_run_of_the_tool_renews_an_expired_token_of_sso() {
+    let stacks = ["a", "b", "c"];
+    let Some((gateway, bucket)) = aws::start(&stacks) else {
+        return;
+    };
+    let clone = FreshClone::new(&gateway);
+    clone.install_fake_tool();
+    stacks
+        .iter()
+        .for_each(|stack| clone.add_s3_stack(stack, ""));
+    clone.home.write(
+        ".aws/config",
+        "[default]\nsso_session = corp\nsso_account_id = 2\nsso_role_name = r\n\
+         [sso-session corp]\nsso_start_url = https://start.cloud.test\nsso_region = eu-west-1\n",
+    );
+    let name = String::from_iter(Sha1::digest("corp").iter().map(|it| format!("{it:02x}")));
+    let file = format!(".aws/sso/cache/{name}.json");
+    let token = |year| {
+        json!({ "accessToken": "portal", "expiresAt": format!("{year}-01-01T00:00:00Z") })
+            .to_string()
+    };
+    clone.home.write(&file, token(2001));
+    clone
+        .home
+        .write("hook", format!("echo '{}' > $HOME/{file}", token(2099)));
+    assert_eq!(
+        keep_current(&mut start(&clone, &SERVERS)),
+        "gantrycd: 3 of 3 stacks refreshed"
+    );
+    assert_eq!(clone.take_calls(), ["init", "workspace"]);
+
+    clone.home.write(&file, token(2001));
+    let mut client = start(&clone, &SERVERS);
+    assert_not_kept_current(&clone, &mut client, "its token for AWS SSO has expired");
+    assert_eq!(clone.home.read(&file), token(2001));
+
+    // An apply in a terminal renews it too.
+    clone.home.write(&file, token(2099));
+    bucket.lock().serials.insert("b".into(), 2);
+    clone.wait_for_serial("b", 2);
+    wait_for_status(&mut client, |it| it["notKeptCurrent"].is_null());
+}
+
+#[test]
+fn only_an_answer_of_the_backend_changes_a_stored_state() {
+    let Some((gateway, bucket)) = aws::start(&["a", "env:/prod/a"]) else {
+        return;
+    };
+    let clone = FreshClone::new(&gateway);
+    clone.add_s3_stack("a", "");
+    keep_current(&mut start(&clone, LOGGED_IN));
+    bucket.lock().serials.insert("env:/test/a".into(), 1);
+    clone.files.write(
+        "gantrycd.hcl",
+        "stack \"a\" { workspaces = [\"default\", \"prod\", \"test\"] }",
+    );
+    let read_all = || ["a", "a@prod", "a@test"].map(|stack| clone.stored("", stack));
+    let before = read_all();
+    let assert_unchanged = |variables: &[(&str, &str)], problem: &str| {
+        let mut client = start(&clone, variables);
+        let status = wait_for_status(&mut client, |it| it["refresh"].is_object());
+        assert!(status.to_string().contains(problem), "{status}");
+        assert_no_message(&mut client);
+        assert_eq!(read_all(), before, "{problem}");
+        refresh(&mut client, json!({ "workspaces": "all", "force": true }));
+        assert_eq!(read_all(), before, "{problem}");
+        assert_eq!(clone.require_states().code, Some(2));
+    };
+    assert_unchanged(&SERVERS, "no key, profile or web identity");
+    use_process(&clone, "2099-01-01T00:00:00Z");
+    assert_unchanged(&SERVERS, "runs a program");
+    bucket.lock().refuses_lists = true;
+    for (fault, problem) in [
+        (aws::error("403", "AccessDenied"), "lacks a permission"),
+        (aws::error("400", "ExpiredToken"), "login has expired"),
+        (aws::error("404", "NoSuchBucket"), "check the names"),
+        (respond("501", ""), "answered 501"),
+    ] {
+        bucket.lock().faults = vec![fault; 10_000];
+        assert_unchanged(LOGGED_IN, problem);
+    }
+
+    bucket.lock().faults.clear();
+    let _client = start(&clone, LOGGED_IN);
+    clone.wait_for_serial("a@test", 1);
+}
+
+#[test]
+fn deleted_states_come_back_with_their_workspaces() {
+    let Some((gateway, bucket)) = aws::start(&["a", "env:/prod/b"]) else {
+        return;
+    };
+    let clone = FreshClone::new(&gateway);
+    clone.add_s3_stack("a", "");
+    clone.add_s3_stack("b", "");
+    let mut client = clone.start_editor(&[""], LOGGED_IN);
+    keep_current(&mut client);
+    bucket.lock().faults = vec![aws::error("403", "AccessDenied")];
+    fs::rename(clone.files.path(".gantrycd"), clone.home.path("deleted")).unwrap();
+    client.disk_changed(".gantrycd");
+    clone.wait_for_serial("a", 1);
+    clone.wait_for_serial("b@prod", 1);
+    wait_until("all states are current", || {
+        clone.require_states().code == Some(0)
+    });
+    assert_no_message(&mut client);
+}
+
+#[test]
+fn a_new_and_a_deleted_workspace_show_up_also_in_a_closed_stack() {
+    let Some((gateway, bucket)) = aws::start(&["a"]) else {
+        return;
+    };
+    let clone = FreshClone::new(&gateway);
+    clone.add_s3_stack("a", "");
+    let variables = [LOGGED_IN, &[("GANTRYCD_LS_TEST_UNWATCHED_MS", "1")]].concat();
+    let mut client = clone.start_editor(&[""], &variables);
+    keep_current(&mut client);
+    bucket.lock().serials.insert("env:/blue/a".into(), 1);
+    clone.wait_for_serial("a@blue", 1);
+
+    bucket.lock().serials.remove("env:/blue/a");
+    wait_for_status(&mut client, |it| {
+        it.to_string().contains("there is no workspace blue")
+    });
+    let result = refresh(&mut client, json!({ "stacks": "outdated", "force": true }));
+    assert_eq!(result["failed"], json!([]));
+    assert_eq!(clone.stored("", "a@blue"), "");
+
+    // A denied list is not repeated in each round.
+    bucket.lock().refuses_lists = true;
+    for serial in [2, 3, 4] {
+        gateway.take_requests();
+        bucket.lock().serials.insert("a".into(), serial);
+        clone.wait_for_serial("a", serial);
+    }
+    assert!(
+        gateway
+            .take_requests()
+            .iter()
+            .all(|it| it.place().ends_with("/a"))
+    );
+}
+
+#[test]
+fn a_restored_or_deleted_state_can_replace_the_stored_one() {
+    let Some((gateway, bucket)) = aws::start(&[]) else {
+        return;
+    };
+    let clone = FreshClone::new(&gateway);
+    clone.add_s3_stack("a", "");
+    bucket.lock().serials.insert("a".into(), 5);
+    let mut client = start(&clone, LOGGED_IN);
+    keep_current(&mut client);
+    bucket.lock().serials.insert("a".into(), 4);
+    let status = wait_for_status(&mut client, |it| it["fetchFailure"].is_string());
+    refresh(&mut client, status["refresh"].clone());
+    assert!(clone.stored("", "a").contains("\"serial\":5"));
+    let message = choose(&mut client, "Replace the outdated states");
+    assert!(
+        !format!("{message} {status}").contains("--force"),
+        "{message}"
+    );
+    assert_eq!(
+        receive_message(&mut client),
+        "gantrycd: 1 of 1 stack refreshed"
+    );
+    clone.wait_for_serial("a", 4);
+
+    bucket.lock().serials.clear();
+    wait_for_status(&mut client, |it| {
+        it.to_string().contains("no longer has the state")
+    });
+    let replace = list_commands(&mut client, TOPIC).remove(1);
+    assert_eq!(replace["title"], "Replace the outdated states (a)");
+    refresh(&mut client, replace["arguments"][0].clone());
+    assert!(clone.stored("", "a").contains("no_state"));
+}
+
+#[test]
+fn the_stacks_of_open_modules_take_turns_and_open_settings_add_none() {
+    let names = Vec::from_iter((0..40).map(|number| format!("s{number:02}")));
+    let mut stacks = Vec::from_iter(names.iter().map(String::as_str));
+    stacks.push("closed");
+    let Some((gateway, bucket)) = aws::start(&stacks) else {
+        return;
+    };
+    let clone = FreshClone::new(&gateway);
+    stacks
+        .iter()
+        .for_each(|stack| clone.add_s3_stack(stack, ""));
+    for name in &names {
+        clone.files.write(
+            &format!("{name}/call.tf"),
+            "module \"m\" { source = \"../m\" }",
+        );
+    }
+    clone.files.write("m/main.tf", "");
+    let variables = [LOGGED_IN, &[("GANTRYCD_LS_TEST_UNWATCHED_MS", "86400000")]].concat();
+    let mut client = clone.start_editor(&[""], &variables);
+    keep_current(&mut client);
+    client.open("gantrycd.hcl");
+    client.open("m/main.tf");
+    for serial in [2, 3] {
+        bucket
+            .lock()
+            .serials
+            .values_mut()
+            .for_each(|it| *it = serial);
+        names
+            .iter()
+            .for_each(|name| clone.wait_for_serial(name, serial));
+    }
+    assert!(!clone.stored("", "closed").contains("\"serial\":3"));
+}
+
+/// The number of plans that the server has made, after it has seen two new dates of each state.
+fn count_plans_after_rounds(clone: &FreshClone, client: &mut Client) -> u64 {
+    assert_no_message(client);
+    let mut date = None;
+    for _ in 0..2 {
+        date =
+            wait_for_status(client, |it| it["oldestState"].as_u64() > date)["oldestState"].as_u64();
+    }
+    client.all_diagnostics();
+    let log = clone.home.read("log");
+    let mut counts = log
+        .lines()
+        .filter_map(|line| line.strip_suffix(" plans so far")?.rsplit(' ').next());
+    counts.next_back().map_or(0, |count| count.parse().unwrap())
+}
+
+#[test]
+fn an_unchanged_state_is_not_planned_after_a_round_or_a_restart() {
+    const MODULE: &str = "m/main.tf";
+    let stacks = ["a", "b", "c"];
+    let Some((gateway, bucket)) = aws::start(&stacks) else {
+        return;
+    };
+    let clone = FreshClone::new(&gateway);
+    for stack in stacks {
+        clone.add_stack(stack, &backend(stack, ""));
+        let blocks = "module \"m\" { source = \"../m\" }\nresource \"terraform_data\" \"d\" {}\n";
+        clone.files.write(&format!("{stack}/call.tf"), blocks);
+    }
+    clone.files.write(MODULE, "");
+    for arguments in [
+        "init",
+        "add .",
+        "-c user.name=test -c user.email=test@example.com commit -m first",
+    ] {
+        tools::run(
+            Command::new("git")
+                .args(arguments.split(' '))
+                .current_dir(clone.files.root()),
+        );
+    }
+    let path = std::env::var("PATH").unwrap();
+    let variables = [LOGGED_IN, &[("PATH", &path)]].concat();
+    let mut client = clone.start_editor(&[""], &variables);
+    client.open(MODULE);
+    keep_current(&mut client);
+    let first = count_plans_after_rounds(&clone, &mut client);
+    bucket.lock().serials.insert("b".into(), 2);
+    clone.wait_for_serial("b", 2);
+    assert_eq!(count_plans_after_rounds(&clone, &mut client), first + 1);
+
+    client.edit(MODULE, 2, &[([0, 0, 0, 0], "locals { a = 1 }\n")]);
+    let edited = count_plans_after_rounds(&clone, &mut client);
+    assert_eq!(count_plans_after_rounds(&clone, &mut client), edited);
+    drop(client);
+
+    let mut client = clone.start_editor(&[""], &variables);
+    client.open(MODULE);
+    assert_eq!(count_plans_after_rounds(&clone, &mut client), 0);
+}

@@ -1,0 +1,276 @@
+//! The `s3` backend against a mock: unchanged states, workspaces, errors and units.
+
+use gantrycd_support::mock::state;
+use gantrycd_support::programs::{self, Tool};
+use serde_json::Value;
+
+use super::FreshClone;
+use super::aws::{self, LOGGED_IN, backend, error, identity};
+use super::gateway::respond;
+
+const FETCHED: &str = "a: 1 resource, serial 1";
+
+const INVENTORY: &str = ".gantrycd/state/a.json";
+
+#[test]
+fn many_stacks_share_one_login_and_one_list() {
+    let Some((gateway, bucket)) = aws::start(&["env:/dev/live/0", "env:/dev/x/live/1"]) else {
+        return;
+    };
+    let clone = FreshClone::new(&gateway);
+    let role = "assume_role = { role_arn = \"arn:aws:iam::111122223333:role/r\" }";
+    for key in (0..25).map(|number| format!("live/{number}")) {
+        clone.add_stack(&key, &backend(&key, role));
+        bucket.lock().serials.insert(key, 1);
+    }
+    // The numbers of logins, pages of lists, and requests for objects.
+    let expect = |arguments, summary: &str, expected: [usize; 3]| {
+        let run = clone.refresh(arguments, LOGGED_IN);
+        assert_eq!(run.out.trim(), summary, "{run:?}");
+        let requests = gateway.take_requests();
+        let count = |place| requests.iter().filter(|it| it.place() == place).count();
+        let [logins, pages] = ["login.cloud.test/", "states.blob.cloud.test/"].map(count);
+        assert_eq!([logins, pages, requests.len() - logins - pages], expected);
+        run.err
+    };
+    let log = expect(
+        "--all --all-workspaces",
+        "26 of 26 stacks refreshed",
+        [1, 1, 26],
+    );
+    assert!(log.starts_with("listed the workspaces of 25 of 25 stacks\n"));
+    bucket.lock().serials.insert("live/7".into(), 2);
+    let log = expect(
+        "--all",
+        "26 of 26 stacks refreshed (25 unchanged)",
+        [1, 3, 1],
+    );
+    assert!(log.contains("live/7: 1 resource, serial 2"));
+    bucket.lock().refuses_lists = true;
+    bucket.lock().serials.insert("live/7".into(), 3);
+    expect(
+        "--all --workspace default",
+        "25 of 25 stacks refreshed (24 unchanged)",
+        [1, 1, 25],
+    );
+}
+
+#[test]
+fn only_a_whole_copy_with_the_same_inputs_is_current_again() {
+    let Some((gateway, bucket)) = aws::start(&["a", "b"]) else {
+        return;
+    };
+    let clone = FreshClone::new(&gateway);
+    let files = &clone.files;
+    clone.add_stack("a", &backend("a", ""));
+    let is_kept = || {
+        let run = clone.refresh("a", LOGGED_IN);
+        assert_eq!(run.stack_messages(), [FETCHED]);
+        run.out.contains("unchanged")
+    };
+    let date = || files.read(INVENTORY).parse::<Value>().unwrap()["cached_at"].to_string();
+    assert!(!is_kept());
+    let old = files.read(INVENTORY).replace(&date(), "1000000000");
+    files.write(INVENTORY, &old);
+    assert!(is_kept() && date() != "1000000000");
+    assert_eq!(files.read(INVENTORY).replace(&date(), "1000000000"), old);
+
+    let comment = "# gantrycd:resource-identity: ignore=true\nresource \"aws_vpc\" \"v\" {}\n";
+    for (path, text) in [
+        (INVENTORY, &old[..old.len() - 9]),
+        (INVENTORY, &old.replace("\"mentions\",", "")),
+        ("a/vpc.tf", comment),
+        ("gantrycd.hcl", "identity {\n  google = \"off\"\n}\n"),
+        // Both objects have the same ETag.
+        (
+            "a/main.tf",
+            &files.read("a/main.tf").replace("\"a\"", "\"b\""),
+        ),
+    ] {
+        files.write(path, text);
+        assert_eq!([is_kept(), is_kept()], [false, true], "{text}");
+    }
+    bucket.lock().serials.clear();
+    assert_eq!(clone.message(LOGGED_IN), "a: no state yet");
+}
+
+#[test]
+fn temporary_errors_are_retried_and_others_keep_the_copy() {
+    let Some((gateway, bucket)) = aws::start(&["a"]) else {
+        return;
+    };
+    let clone = FreshClone::new(&gateway);
+    clone.add_stack("a", &backend("a", "").replace("eu-west-1", "us-east-2"));
+    let cut_off = respond("200", state("a", 2))[..200].to_vec();
+    bucket.lock().faults = vec![
+        respond("408", ""),
+        cut_off.clone(),
+        error("503", "SlowDown"),
+    ];
+    assert_eq!(clone.message(LOGGED_IN), FETCHED);
+    let stored = clone.files.read(INVENTORY);
+    for (fault, cause) in [
+        (error("403", "AccessDenied"), "403 Forbidden (AccessDenied)"),
+        (error("404", "NoSuchBucket"), "404 Not Found (NoSuchBucket)"),
+        (
+            respond("307\nLocation: https://other.cloud.test/", ""),
+            "the redirect is not followed",
+        ),
+        (respond("200", &stored), "sent no state"),
+        (cut_off, "the download was cut off"),
+    ] {
+        bucket.lock().faults = vec![fault; 3];
+        let message = clone.message(LOGGED_IN);
+        assert!(message.contains(cause), "{message}");
+        // S3 sends a body only if the state has changed.
+        let is_outdated = cause == "sent no state" || cause.ends_with("cut off");
+        let mark = format!("\"outdated\":{is_outdated:<5}");
+        assert_eq!(
+            clone.files.read(INVENTORY),
+            stored.replace("\"outdated\":false", &mark)
+        );
+    }
+    // It is too long for the buffer.
+    let long = state("a", 2).replacen(',', &format!(",{}", " ".repeat(9 << 20)), 1);
+    bucket.lock().faults = vec![respond("200", long)];
+    assert_eq!(clone.message(LOGGED_IN), "a: 1 resource, serial 2");
+
+    if Tool::OpenTofu.can_test("the tool after a refusal of S3") {
+        clone.add_stack("a", &backend("a", ""));
+        bucket.lock().faults = vec![error("403", "AccessDenied")];
+        let path = Tool::OpenTofu.search_path();
+        let variables = [LOGGED_IN, &[("PATH", path.to_str().unwrap())]].concat();
+        assert_eq!(clone.message(&variables), FETCHED);
+    }
+}
+
+#[test]
+fn a_missing_object_does_not_hide_other_workspaces() {
+    let Some((gateway, bucket)) = aws::start(&["env:/prod/a"]) else {
+        return;
+    };
+    let clone = FreshClone::new(&gateway);
+    clone.add_stack("a", &backend("a", ""));
+    assert!(
+        clone
+            .message(LOGGED_IN)
+            .contains("has no state, but it has prod")
+    );
+    assert!(
+        clone
+            .refresh("a@prd", LOGGED_IN)
+            .out
+            .contains("no such workspace")
+    );
+    bucket.lock().refuses_lists = true;
+    assert!(
+        clone
+            .refresh("a", LOGGED_IN)
+            .err
+            .contains("could not be listed")
+    );
+}
+
+#[test]
+fn declared_workspaces_are_fetched_with_default() {
+    let Some((gateway, _bucket)) = aws::start(&["env:/prod/a", "env:/prod/b", "b"]) else {
+        return;
+    };
+    let declare = |names: &str| {
+        let clone = FreshClone::new(&gateway);
+        for name in ["a", "b"] {
+            clone.add_stack(name, &backend(name, ""));
+        }
+        let settings = format!("stack \"*\" {{ workspaces = [{names}] }}\n");
+        clone.files.write("gantrycd.hcl", settings);
+        clone
+    };
+    for options in ["--all", "a b", "--all --all-workspaces"] {
+        let clone = declare(r#""new", "prod""#);
+        assert_eq!(clone.require_states().code, Some(2));
+        let run = clone.refresh(options, LOGGED_IN);
+        assert_eq!(run.code, Some(0), "{run:?}");
+        assert_ne!(clone.require_states().code, Some(2), "{options}");
+        assert!(
+            clone
+                .files
+                .read(".gantrycd/state/b.json")
+                .contains("lineage")
+        );
+    }
+    // The name may be a mistake for `prod`, so it does not count as never applied.
+    let clone = declare(r#""prd""#);
+    assert!(
+        clone
+            .refresh("--all", LOGGED_IN)
+            .out
+            .contains("no such workspace")
+    );
+    assert_eq!(clone.require_states().code, Some(2));
+}
+
+const MOCKS: &str = r#"dependency "new" {;config_path = "../new";mock_outputs = { id = "m" }
+mock_outputs_allowed_terraform_commands = ["init", "plan"];};inputs = { id = dependency.new.outputs.id }"#;
+
+const EXCLUDE: &str = r#"exclude {;if = true;actions = ["all_except_output"];no_run = true;}"#;
+
+const OWN_KEY: &str = r#"terraform {;extra_arguments "login" {;commands = ["init", "state"]
+env_vars = { AWS_ACCESS_KEY_ID = "unit" };};}"#;
+
+fn add_unit(clone: &FreshClone, name: &str, more: &str) {
+    let config = aws::arguments(name) + ";skip_bucket_versioning = true";
+    let unit = format!("remote_state {{;backend = \"s3\";config = {{;{config};}};}};{more};");
+    clone
+        .files
+        .write(&format!("{name}/terragrunt.hcl"), unit.replace(';', "\n"));
+    clone.add_stack(name, "backend \"s3\" {}");
+}
+
+#[test]
+fn a_unit_needs_terragrunt_only_for_a_login_of_its_own() {
+    let Some((gateway, _)) = aws::start(&["a"])
+        .filter(|_| programs::can_test("units on S3", &["terragrunt", "opentofu"]))
+    else {
+        return;
+    };
+    let clone = FreshClone::new(&gateway);
+    let refresh = |more: &[(&str, &str)]| clone.refresh("a --force", &[LOGGED_IN, more].concat());
+    add_unit(&clone, "new", "");
+    add_unit(&clone, "a", &format!("{MOCKS};{EXCLUDE}"));
+    assert_eq!(refresh(&[]).stack_messages(), [FETCHED]);
+    let tofu = Tool::OpenTofu.search_path();
+    let run = refresh(&[
+        ("PATH", tofu.to_str().unwrap()),
+        ("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "false"),
+    ]);
+    assert!(
+        run.err.contains(FETCHED) && run.err.contains("not read directly"),
+        "{run:?}"
+    );
+
+    gateway.take_requests();
+    clone
+        .files
+        .write("gantrycd.hcl", "environment = { AWS_PROFILE = \"unit\" }\n");
+    assert!(refresh(&[]).err.contains("Terragrunt sets `AWS_PROFILE`"));
+    clone.files.write("gantrycd.hcl", "");
+    add_unit(&clone, "a", "iam_role = \"r\"");
+    assert!(refresh(&[]).err.contains("Terragrunt sets `iam_role`"));
+    assert!(gateway.take_requests().is_empty());
+
+    let path = gantrycd_support::terragrunt::search_path();
+    let with_terragrunt = |more: &str| {
+        add_unit(&clone, "a", &format!("{OWN_KEY};{more}"));
+        refresh(&[("PATH", path.to_str().unwrap())]).stack_messages()
+    };
+    assert_eq!(with_terragrunt(""), [FETCHED]);
+    assert_eq!(identity(gateway.take_requests().last().unwrap()), "unit");
+    let stored = clone.files.read(INVENTORY);
+    assert_eq!(with_terragrunt(EXCLUDE), ["a: skipped"]);
+    let failure = with_terragrunt(MOCKS);
+    assert!(
+        failure[0].contains("allow its `mock_outputs`"),
+        "{failure:?}"
+    );
+    assert_eq!(clone.files.read(INVENTORY), stored);
+}

@@ -1,0 +1,77 @@
+//! States that the real tools wrote to moto and to `rclone serve s3`. rclone checks signatures.
+
+use std::process::Command;
+
+use gantrycd_support::example::Example;
+use gantrycd_support::programs::{self, Tool};
+use gantrycd_support::server::Server;
+
+use super::gateway::{Gateway, respond};
+use super::{FreshClone, counts};
+
+#[test]
+fn states_in_rclone_are_read_with_a_valid_signature() {
+    if !programs::can_test("reading states from rclone", &["rclone", "opentofu"]) {
+        return;
+    }
+    let disk = Example::empty();
+    disk.write("states/other", "");
+    let mut command = Command::new(programs::directory("rclone").join("bin/rclone"));
+    let arguments = "serve s3 --addr 127.0.0.1:0 --auth-key dummy,dummy".split(' ');
+    command.env_clear().args(arguments).arg(disk.root());
+    let server = Server::start(&mut command, r"(http://127\.0\.0\.1:\d+)/");
+    let arguments = "workspace_key_prefix = \"my/spaces\";skip_s3_checksum = true;\
+                     skip_credentials_validation = true;skip_requesting_account_id = true";
+    write_and_read(Tool::OpenTofu, &server, arguments);
+}
+
+#[test]
+fn states_in_moto_are_read_with_a_role() {
+    if !programs::can_test("reading states from moto", &["moto", "terraform"]) {
+        return;
+    }
+    let mut command = Command::new(programs::directory("moto").join("bin/moto_server"));
+    command.env_clear().args(["-H", "127.0.0.1", "-p", "0"]);
+    let server = Server::start(&mut command, r"Running on (http://127\.0\.0\.1:\d+)\s");
+    let bucket = ureq::put(format!("{}/states", server.address));
+    bucket.config().proxy(None).build().send_empty().unwrap();
+    let arguments = "assume_role = { role_arn = \"arn:aws:iam::123456789012:role/reader\" };\
+                     allowed_account_ids = [\"123456789012\"]";
+    write_and_read(Tool::Terraform, &server, arguments);
+}
+
+fn write_and_read(tool: Tool, server: &Server, arguments: &str) {
+    let Some(gateway) = Gateway::start(|_| respond("403", "")) else {
+        return;
+    };
+    let variables = &[
+        ("AWS_ENDPOINT_URL", &*server.address),
+        ("AWS_ACCESS_KEY_ID", "dummy"),
+        ("AWS_SECRET_ACCESS_KEY", "dummy"),
+        ("AWS_EC2_METADATA_DISABLED", "true"),
+    ];
+    let clone = FreshClone::new(&gateway);
+    for (stack, key) in [("both", "live/a b+é=.tfstate"), ("new", "live/a")] {
+        clone.add_stack(stack, &super::aws::backend(key, arguments));
+    }
+    clone.apply(tool, "both@dev", 4, variables);
+    for (count, summary) in [(2, "refreshed,"), (3, "refreshed (1 unchanged),")] {
+        clone.apply(tool, "both", count, variables);
+        let run = clone.refresh("--all --all-workspaces", variables);
+        let default = format!("both: {count} resources");
+        assert_eq!(
+            counts(&run),
+            [&*default, "both@dev: 4 resources", "new: no state yet"],
+            "{run:?}"
+        );
+        assert!(run.out.contains(summary), "{run:?}");
+    }
+    assert!(
+        clone
+            .refresh("--all", variables)
+            .out
+            .contains("(2 unchanged)")
+    );
+    assert!(gateway.take_requests().is_empty());
+    crate::refresh::search_secrets(clone.files.root());
+}

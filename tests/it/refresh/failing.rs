@@ -1,0 +1,328 @@
+//! Errors of `tofu`: each has a clear message, keeps the stored state, leaves no process behind,
+//! and does not affect other stacks.
+
+use std::ffi::OsStr;
+use std::os::unix::ffi::OsStrExt as _;
+use std::os::unix::fs::{PermissionsExt as _, symlink};
+use std::{fs, thread};
+
+use gantrycd_support::states::bucket;
+
+use crate::refresh::{World, arn};
+
+#[test]
+fn each_error_has_its_message_and_affects_one_stack() {
+    let failing = [
+        ("deaf", "`tofu` did not finish within 1 s and was stopped"),
+        (
+            "denied",
+            "`tofu` failed (exit status: 1): Error: AccessDenied: Access Denied",
+        ),
+        ("fail", "`tofu` failed (exit status: 3): Error: it broke"),
+        ("flood", "`tofu` failed (exit status: 1): Error: flooded"),
+        (
+            "fork-and-hang",
+            "`tofu` did not finish within 1 s and was stopped",
+        ),
+        (
+            "half",
+            "`tofu state pull` printed no state: truncated: the file ends before its JSON does",
+        ),
+        (
+            "half-and-fail",
+            "`tofu` failed (exit status: 1): Error: the connection broke",
+        ),
+        ("hang", "`tofu` did not finish within 1 s and was stopped"),
+        (
+            "locked",
+            "`tofu` failed (exit status: 1): Error: Error acquiring the state lock",
+        ),
+        (
+            "secrets",
+            "`tofu` failed (exit status: 1): Error: no, password=*** is not it",
+        ),
+        (
+            "uninitialised",
+            "not initialised: run `tofu init` in uninitialised, or set `backend_files` or \
+             `backend_config` in gantrycd.hcl: Error: Backend initialization \
+             required, please run \"tofu init\"",
+        ),
+    ];
+    let well = ["fork", "good", "nothing"];
+    let names: Vec<_> = failing.iter().map(|it| it.0).chain(well).collect();
+    let world = World::new(&names);
+    world.outside.write("workspaces", "* default\n");
+    let first = world.run(&["refresh", "--all"]);
+    assert_eq!(first.code, Some(0), "{first:?}");
+    assert_eq!(first.out, "14 of 14 stacks refreshed\n");
+
+    for name in &names {
+        world.set_behaviour(name, name);
+        world.state(name, &bucket(&arn(name), 2));
+    }
+    let before: Vec<_> = failing.iter().map(|it| world.cached(it.0)).collect();
+    // Only tools that never end get a short time limit. On a busy machine, others would reach it too.
+    let hanging = ["deaf", "fork-and-hang", "hang"];
+    let mut ending = names.clone();
+    ending.retain(|name| !hanging.contains(name));
+    let second = world.run(&[&["refresh"], &ending[..]].concat());
+    let settings = "states {\n  timeout_seconds = 1\n}\n";
+    world.workspace.write("gantrycd.hcl", settings);
+    let third = world.run(&[&["refresh"], &hanging[..]].concat());
+    assert_eq!((second.code, third.code), (Some(1), Some(1)));
+    let mut expected: Vec<_> = failing
+        .iter()
+        .map(|(name, what)| format!("{name}: {what}"))
+        .collect();
+    expected.push("fork: 2 resources, serial 2".to_owned());
+    expected.push("good: 2 resources, serial 2".to_owned());
+    expected.push("nothing: no state yet".to_owned());
+    expected.sort();
+    let mut messages = [second.stack_messages(), third.stack_messages()].concat();
+    messages.sort();
+    assert_eq!(messages, expected);
+    assert_eq!(
+        second.out,
+        "2 of 11 stacks refreshed, 1 without a state yet, 8 failed (1 not initialised, 1 \
+         unreadable, 6 other)\n"
+    );
+    assert_eq!(third.out, "0 of 3 stacks refreshed, 3 failed (3 timeout)\n");
+    let after: Vec<_> = failing.iter().map(|it| world.cached(it.0)).collect();
+    assert!(before == after, "an error changed a stored state");
+    assert!(world.cached("nothing").is_some());
+    world.expect_no_processes();
+    world.expect_no_secrets();
+}
+
+#[test]
+fn only_reading_commands_are_run() {
+    let world = World::new(&["a"]);
+    world.workspace.write("a/.terraform.lock.hcl", "");
+    world.state("a", &bucket(&arn("a"), 1));
+    let commands = [
+        &["refresh", "--all"][..],
+        &["refresh", "--changed"],
+        &["refresh", "a", "--force"],
+        &["refresh", "a", "--all-workspaces"],
+        &["refresh", "a", "--workspace", "dev"],
+        &["refresh", "a@nope"],
+        &["check"],
+        &["status"],
+    ];
+    for command in commands {
+        world.run(command);
+    }
+    let mut asked = world.take_calls();
+    asked.dedup();
+    assert_eq!(
+        asked,
+        [
+            "a|state pull -no-color|default|1|0",
+            "a|state pull -no-color|dev|1|0",
+            "a|workspace list -no-color|default|1|0",
+        ]
+    );
+    let none = world.run(&["refresh", "a@nope"]);
+    assert_eq!(none.code, Some(1));
+    assert_eq!(
+        none.stack_messages(),
+        ["a@nope: there is no workspace nope in a: it has default, dev"]
+    );
+    // `state pull` would have created the workspace
+    assert_eq!(
+        world.take_calls(),
+        ["a|workspace list -no-color|default|1|0"]
+    );
+    world.outside.write("workspaces", "");
+    let none = world.run(&["refresh", "a", "--all-workspaces"]);
+    assert_eq!(none.code, Some(1));
+    assert_eq!(none.stack_messages(), ["a: its backend lists no workspace"]);
+}
+
+#[test]
+fn a_missing_tool_is_reported() {
+    let world = World::new(&["a", "b"]);
+    world.workspace.write("b/.terraform-version", "1.11.4\n");
+    let empty = world.workspace.path("empty");
+    fs::create_dir(&empty).unwrap();
+    let run = |path: &std::path::Path| {
+        crate::refresh::run_binary(world.command(&["refresh", "--all"]).env("PATH", path))
+    };
+    let none = run(&empty);
+    assert_eq!(
+        none.stack_messages(),
+        [
+            "a: neither `tofu` nor `terraform` is on the path",
+            "b: `terraform`, which `.terraform-version` asks for, is not on the path",
+        ]
+    );
+    assert_eq!(
+        none.out,
+        "0 of 2 stacks refreshed, 2 failed (2 tool missing)\n"
+    );
+    let system = |name: &str| world.workspace.path(&format!("empty/{name}"));
+    for name in ["sh", "cat", "sed", "printf"] {
+        let there = ["/bin", "/usr/bin"].map(|it| format!("{it}/{name}"));
+        let there = there.iter().find(|it| fs::exists(it).unwrap()).unwrap();
+        symlink(there, system(name)).unwrap();
+    }
+    fs::copy(world.outside.path("bin/tofu"), system("tofu")).unwrap();
+    let one = run(&empty);
+    assert_eq!(one.code, Some(1));
+    assert_eq!(one.stack_messages()[0], "a: 2 resources, serial 1");
+}
+
+#[test]
+fn only_the_user_can_read_cached_states() {
+    let world = World::new(&["live/a"]);
+    // the directory exists already, and others can read it
+    fs::create_dir_all(world.workspace.path(".gantrycd/state/live")).unwrap();
+    fs::set_permissions(
+        world.workspace.path(".gantrycd/state"),
+        fs::Permissions::from_mode(0o755),
+    )
+    .unwrap();
+    assert_eq!(world.run(&["refresh", "--all"]).code, Some(0));
+    let mode = |path: &str| {
+        let metadata = fs::metadata(world.workspace.path(path)).unwrap();
+        metadata.permissions().mode() & 0o777
+    };
+    assert_eq!(mode(".gantrycd"), 0o700);
+    assert_eq!(mode(".gantrycd/state"), 0o700);
+    assert_eq!(mode(".gantrycd/state/live"), 0o700);
+    assert_eq!(mode(".gantrycd/state/live/a.json"), 0o600);
+    let ignored = world.workspace.read(".gantrycd/.gitignore");
+    assert!(ignored.lines().any(|it| it == "*"), "{ignored}");
+    // a user may want to commit the cache
+    world.workspace.write(".gantrycd/.gitignore", "");
+    assert_eq!(world.run(&["refresh", "--all"]).code, Some(0));
+    assert_eq!(world.workspace.read(".gantrycd/.gitignore"), "");
+
+    let elsewhere = world.outside.path("elsewhere");
+    fs::create_dir(&elsewhere).unwrap();
+    fs::remove_dir_all(world.workspace.path(".gantrycd")).unwrap();
+    symlink(&elsewhere, world.workspace.path(".gantrycd")).unwrap();
+    let refused = world.run(&["refresh", "--all"]);
+    assert_eq!(refused.code, Some(1));
+    assert!(
+        refused.stack_messages()[0].contains(".gantrycd is no directory"),
+        "{refused:?}"
+    );
+    assert_eq!(fs::read_dir(&elsewhere).unwrap().count(), 0);
+}
+
+#[test]
+fn an_older_state_replaces_a_newer_one_only_with_force() {
+    let world = World::new(&["a"]);
+    world.state("a", &bucket(&arn("a"), 7));
+    assert_eq!(world.run(&["refresh", "a"]).code, Some(0));
+    world.state("a", &bucket(&arn("a"), 6));
+    let older = world.run(&["refresh", "a"]);
+    assert_eq!(older.code, Some(1));
+    assert_eq!(
+        older.stack_messages(),
+        [
+            "a: the state has serial 6, but the stored state has serial 7: to replace it, use `--force`"
+        ]
+    );
+    assert!(
+        older.out.contains("1 older than the stored state"),
+        "{older:?}"
+    );
+    assert_eq!(
+        world.run(&["refresh", "a", "--force"]).stack_messages(),
+        ["a: 2 resources, serial 6"]
+    );
+}
+
+#[test]
+fn stacks_can_be_selected_by_name_glob_and_change() {
+    let world = World::new(&["live/a", "live/b", "test/a"]);
+    world.workspace.write(
+        "local/main.tf",
+        "terraform {\n  backend \"local\" {}\n}\nresource \"aws_vpc\" \"v\" {}\n",
+    );
+    world.state("local", &bucket(&arn("local"), 1));
+    let names = |arguments: &[&str]| {
+        let run = world.run(&[&["refresh"], arguments].concat());
+        let names = run
+            .stack_messages()
+            .into_iter()
+            .map(|it| it.split_once(": ").unwrap().0.to_owned());
+        names.collect::<Vec<_>>()
+    };
+    assert_eq!(names(&["--all"]), ["live/a", "live/b", "test/a"]);
+    assert_eq!(names(&["live/*"]), ["live/a", "live/b"]);
+    assert_eq!(
+        names(&["local", "**/a", "live/a/"]),
+        ["live/a", "local", "test/a"]
+    );
+    assert_eq!(names(&["--changed"]), [""; 0]);
+    thread::sleep(std::time::Duration::from_millis(1100));
+    world.stack("live/b");
+    fs::remove_file(world.inventory("test/a")).unwrap();
+    assert_eq!(names(&["--changed"]), ["live/b", "test/a"]);
+    assert_eq!(
+        names(&["live/a", "--workspace", "dev", "--workspace", "default"]),
+        ["live/a", "live/a@dev"]
+    );
+    assert_eq!(names(&["live/a@dev"]), ["live/a@dev"]);
+    // cached workspaces are refreshed from now on
+    assert_eq!(
+        names(&["--all"]),
+        ["live/a", "live/a@dev", "live/b", "test/a"]
+    );
+    let unknown = world.run(&["refresh", "live/c"]);
+    assert_eq!(unknown.code, Some(2));
+    assert_eq!(
+        unknown.err,
+        "error: no stack of this workspace is called live/c: did you mean live/a?\n"
+    );
+    let set = "states {\n  all_workspaces = true\n}\n";
+    world.workspace.write("gantrycd.hcl", set);
+    assert_eq!(names(&["live/b"]), ["live/b", "live/b@dev"]);
+}
+
+#[test]
+fn without_a_selection_only_changed_stacks_are_fetched() {
+    let world = World::new(&["a", "b"]);
+    world.run(&["refresh", "a"]);
+    for option in ["--force", "--init"] {
+        assert_eq!(world.run(&["refresh", option]).code, Some(2));
+    }
+    assert!(world.cached("b").is_none());
+
+    let first = world.run(&["refresh"]);
+    assert_eq!(first.code, Some(0), "{first:?}");
+    assert_eq!(first.stack_messages().len(), 1, "{first:?}");
+    assert!(world.cached("b").is_some());
+    let second = world.run(&["refresh"]);
+    assert!(second.out.contains("are newer than"), "{second:?}");
+}
+
+#[test]
+fn only_force_deletes_the_cache_of_a_state_that_is_gone() {
+    let world = World::new(&["a"]);
+    world.run(&["refresh", "a"]);
+    world.set_behaviour("a", "nothing");
+    world.outside.write("workspaces", "* default\n");
+    let run = world.run(&["refresh", "a"]);
+    assert!(
+        run.err
+            .ends_with("the stored state of a still counts: to delete it, use `--force`\n"),
+        "{run:?}"
+    );
+    assert!(world.cached("a").is_some());
+    let forced = world.run(&["refresh", "--force", "a"]);
+    assert_eq!(forced.stack_messages(), ["a: no state yet"]);
+    assert!(world.run(&["status"]).out.starts_with("a: never applied"));
+    assert!(!world.run(&["export"]).out.contains(&arn("a")));
+}
+
+#[test]
+fn the_environment_need_not_be_utf_8() {
+    let world = World::new(&["a"]);
+    let mut command = world.command(&["refresh", "a"]);
+    let run = crate::refresh::run_binary(command.env("A_TOKEN", OsStr::from_bytes(b"\xff")));
+    assert_eq!(run.code, Some(0), "{run:?}");
+}

@@ -1,0 +1,215 @@
+//! Refresh of stacks that are not initialised, and of several states of one directory.
+
+use gantrycd_support::example::Example;
+use gantrycd_support::programs::{Tool, with_each_tool};
+use gantrycd_support::states::{StateServer, bucket};
+use serde_json::json;
+
+use crate::refresh::real::{push, run};
+use crate::refresh::{World, arn};
+
+#[test]
+fn each_backend_file_is_fetched_without_a_write() {
+    with_each_tool("refresh in a fresh clone", refresh_fresh_clone);
+}
+
+fn refresh_fresh_clone(tool: Tool) {
+    let (pipeline, clone, server) = (Example::empty(), Example::empty(), StateServer::start());
+    for name in ["web", "prod"] {
+        pipeline.write(&format!("{name}/main.tf"), server.backend(name));
+        push(tool, &pipeline, name, &bucket(&arn(name), 1));
+    }
+    let module = "module \"m\" {\n  source = \"example.invalid/a/b/c\"\n}\n";
+    clone.write("web/main.tf", server.backend("web") + module);
+    clone.write("api/main.tf", "terraform {\n  backend \"http\" {}\n}\n");
+    for name in ["dev", "prod"] {
+        let backend = server.backend(name);
+        let arguments: Vec<_> = backend.lines().filter(|it| it.contains('=')).collect();
+        clone.write(&format!("api/{name}.http.tfbackend"), arguments.join("\n"));
+    }
+    server.requests();
+
+    let refreshed = run(tool, &clone, &["refresh", "--all", "--all-workspaces"]);
+    assert_eq!(
+        refreshed.stack_messages(),
+        [
+            "api@dev: no state yet",
+            "api@prod: 2 resources, serial 1",
+            "web: 2 resources, serial 1"
+        ]
+    );
+    assert!(
+        clone
+            .read(".gantrycd/state/api@prod.json")
+            .contains(&arn("prod"))
+    );
+    let requests = server.requests();
+    assert!(
+        requests.iter().all(|it| it.starts_with("GET ")),
+        "{requests:?}"
+    );
+    assert_eq!(std::fs::read_dir(clone.path("web")).unwrap().count(), 1);
+}
+
+#[test]
+fn a_passphrase_from_a_variable_needs_no_init() {
+    let tool = Tool::OpenTofu;
+    if !tool.can_test("refresh in a fresh clone") {
+        return;
+    }
+    let (clone, server) = (Example::empty(), StateServer::start());
+    let encryption = r#"
+variable "p" { sensitive = true }
+variable "unrelated" {}
+terraform {
+  encryption {
+    key_provider "pbkdf2" "k" {
+      passphrase = var.p
+      iterations = 200000
+    }
+    method "aes_gcm" "m" { keys = key_provider.pbkdf2.k }
+    state { method = method.aes_gcm.m }
+  }
+}
+resource "terraform_data" "d" {}
+"#;
+    clone.write("a/main.tf", server.backend("a") + encryption);
+    let passphrase = [("TF_VAR_p", crate::refresh::SECRET)];
+    let variables = [&StateServer::credentials()[..], &passphrase].concat();
+    for arguments in [
+        &["init"][..],
+        &["apply", "-auto-approve", "-var=unrelated=x"],
+    ] {
+        tool.run(&clone.path("a"), arguments, &variables);
+    }
+    std::fs::remove_dir_all(clone.path("a/.terraform")).unwrap();
+    clone.write("tool.tfrc", "");
+    let mut refresh = gantrycd_support::mock::isolated_command(tool, &clone, "refresh --all");
+    let run = crate::refresh::run_binary(refresh.envs(variables));
+    assert_eq!(run.stack_messages(), ["a: 1 resource, serial 1"]);
+}
+
+/// The stack `a` with this backend and its `key`.
+fn world_with_backend(kind: &str, key: &str) -> World {
+    let world = World::new(&["a"]);
+    let text = format!(
+        "terraform {{\n  backend \"{kind}\" {{\n    bucket = \"b\"\n    prefix = \"p\"\n    key = {key}\n  }}\n}}\n"
+    );
+    world.workspace.write("a/main.tf", text);
+    world
+}
+
+fn record_init(world: &World, kind: &str, key: &str) {
+    let record = json!({ "backend": { "type": kind, "config": { "key": key, "unset": null } } });
+    world
+        .workspace
+        .write("a/.terraform/terraform.tfstate", record.to_string());
+}
+
+#[test]
+fn init_runs_only_if_the_backend_is_complete_and_is_not_written() {
+    for (kind, key, recorded, option, runs_init) in [
+        ("s3", "\"k\"", None, None, true),
+        ("s3", "\"k\"", Some("k"), None, true),
+        ("s3", "\"k\"", Some("passed to init"), None, false),
+        ("s3", "var.key", None, Some("--init"), false),
+        ("s3", "\"\"", None, None, false),
+        ("http", "\"k\"", None, None, false),
+        ("pg", "\"k\"", None, None, false),
+        ("gcs", "\"k\"", None, None, false),
+        ("gcs", "\"k\"", None, Some("--init"), true),
+    ] {
+        let world = world_with_backend(kind, key);
+        recorded.inspect(|key| record_init(&world, kind, key));
+        let arguments: Vec<_> = ["refresh", "a", "--workspace=default"]
+            .into_iter()
+            .chain(option)
+            .collect();
+        assert_eq!(world.run(&arguments).code, Some(0));
+        let calls = world.take_calls();
+        assert_eq!(
+            calls.len(),
+            1 + usize::from(runs_init),
+            "{kind} {key} {calls:?}"
+        );
+        if runs_init {
+            let (directory, command) = calls[0]
+                .strip_prefix("a|-chdir=")
+                .unwrap()
+                .split_once(' ')
+                .unwrap();
+            let workspace = if kind == "gcs" { "" } else { "default" };
+            assert_eq!(
+                command,
+                format!("init -input=false -plugin-dir=. -no-color|{workspace}|1|0")
+            );
+            assert!(!std::path::Path::new(directory).exists());
+        }
+    }
+}
+
+#[test]
+fn an_initialised_directory_serves_only_its_own_backend_file() {
+    let world = world_with_backend("gcs", "\"\"");
+    world.workspace.write("a/dev.tfbackend", "key = \"dev\"\n");
+    world
+        .workspace
+        .write("a/prod.tfbackend", "key = \"prod\"\n");
+    world.workspace.write("a/secret.tfbackend", "\0GITCRYPT\0");
+    record_init(&world, "gcs", "dev");
+    world.outside.write("workspaces", "* default\n");
+    assert_eq!(
+        world.run(&["refresh", "a"]).stack_messages(),
+        [
+            "a@dev: 2 resources, serial 1",
+            "a@prod: not initialised: run `tofu init` in a with the backend file a/prod.tfbackend, \
+             or use `gantrycd-ls refresh --init`, which creates the state if it is missing",
+            "a@secret: its backend file a/secret.tfbackend cannot be read",
+        ]
+    );
+    let misspelt = "error: no stack of this workspace is called a@prd: did you mean a@prod?\n";
+    assert_eq!(world.run(&["refresh", "a@prd"]).err, misspelt);
+}
+
+#[test]
+fn a_path_selects_the_stacks_below_it() {
+    let world = World::new(&["live/a", "live/a/inner", "live/b", "lively"]);
+    let refreshed = |arguments: &[&str]| {
+        let messages = world
+            .run(&[&["refresh"], arguments].concat())
+            .stack_messages();
+        messages.join(" ").replace(": 2 resources, serial 1", "")
+    };
+    assert_eq!(refreshed(&["live"]), "live/a/inner live/a live/b");
+    assert_eq!(refreshed(&["live/a"]), "live/a");
+    assert_eq!(refreshed(&["-C", "live/a", "."]), "live/a/inner live/a");
+    assert_eq!(refreshed(&["-C", "live/a", "../b"]), "live/b");
+    world.workspace.write("docs/README.md", "");
+    assert_eq!(world.run(&["refresh", "docs"]).code, Some(2));
+}
+
+#[test]
+fn another_lineage_replaces_a_cached_state_only_by_force() {
+    let world = World::new(&["a"]);
+    world.run(&["refresh", "a"]);
+    let read_copy = || world.workspace.read(".gantrycd/state/a.json");
+    let marked = read_copy().replace("\"outdated\":false", "\"outdated\":true ");
+    let mut other = bucket(&arn("other"), 9);
+    other["lineage"] = json!("another");
+    world.state("a", &other);
+    let file = world.outside.path("states/a.json");
+    let import = |name| world.run(&["import-state", name, file.to_str().unwrap()]);
+    let reason = "the state has another lineage than the stored state, so it may belong to another \
+                  environment: to keep both, import it as a@NAME; to replace it, use `--force`";
+    assert_eq!(
+        world.run(&["refresh", "a"]).stack_messages(),
+        [format!("a: {reason}")]
+    );
+    assert_eq!(import("a").err, format!("error: {reason}\n"));
+    assert_eq!(import("a@prod").code, Some(0));
+    assert_eq!(read_copy(), marked);
+    assert_eq!(
+        world.run(&["refresh", "a", "--force"]).stack_messages(),
+        ["a: 2 resources, serial 9"]
+    );
+}

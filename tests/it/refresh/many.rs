@@ -1,0 +1,97 @@
+//! A refresh of two hundred stacks.
+
+use std::fs;
+use std::io::{BufRead as _, BufReader, Read as _};
+use std::process::{Command, Stdio};
+
+use gantrycd_support::tools::wait_until;
+
+use crate::refresh::World;
+
+/// The first downloads wait for each other, so that a busy machine reaches the parallelism too.
+fn world(parallelism: usize) -> World {
+    let names: Vec<_> = (0..200).map(|it| format!("s/{it:03}")).collect();
+    let names: Vec<_> = names.iter().map(|it| &**it).collect();
+    let world = World::new(&names);
+    for name in names {
+        world.set_behaviour(name, "slow");
+    }
+    world.outside.write("parallelism", parallelism.to_string());
+    let settings =
+        format!("states {{\n  parallelism = {parallelism}\n  timeout_seconds = 3600\n}}\n");
+    world.workspace.write("gantrycd.hcl", settings);
+    world
+}
+
+#[test]
+fn the_number_of_parallel_downloads_is_limited() {
+    let world = world(6);
+    let run = world.run(&["refresh", "--all"]);
+    assert_eq!(
+        (run.code, &*run.out),
+        (Some(0), "200 of 200 stacks refreshed\n")
+    );
+    let counts: Vec<_> = run
+        .err
+        .lines()
+        .filter_map(|it| it.split_once(']'))
+        .collect();
+    let counts: Vec<_> = counts.iter().map(|it| it.0.to_owned()).collect();
+    let expected: Vec<_> = (1..=200).map(|it| format!("[{it}/200")).collect();
+    assert_eq!(counts, expected);
+    let work = fs::read_to_string(world.outside.path("work")).unwrap();
+    let (mut now, mut most) = (0, 0);
+    for line in work.lines() {
+        match line {
+            "begin" => now += 1,
+            _ => now -= 1,
+        }
+        most = most.max(now);
+    }
+    assert_eq!((now, most), (0, 6));
+    world.expect_no_processes();
+}
+
+#[test]
+fn an_interrupted_refresh_does_not_wait_for_its_tools() {
+    let world = world(4);
+    world.set_behaviour("s/100", "hang");
+    let mut refresh = world.command(&["refresh", "--all"]);
+    let mut refresh = refresh
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped())
+        .spawn()
+        .unwrap();
+    let mut lines = BufReader::new(refresh.stderr.take().unwrap()).lines();
+    let half = lines.find(|it| it.as_ref().is_ok_and(|it| it.starts_with("[100/200]")));
+    assert!(half.is_some());
+    // `kill` is part of every shell, but not a program on every system
+    let interrupt = format!("kill -INT {}", refresh.id());
+    assert!(
+        Command::new("sh")
+            .args(["-c", &interrupt])
+            .status()
+            .unwrap()
+            .success()
+    );
+    wait_until("the refresh has ended", || {
+        refresh.try_wait().unwrap().is_some()
+    });
+    let code = refresh.wait().unwrap().code();
+    assert_eq!(code, Some(130));
+    let mut out = String::new();
+    refresh.stdout.unwrap().read_to_string(&mut out).unwrap();
+    assert!(
+        out.contains("of 200 stacks refreshed") && out.contains("cancelled"),
+        "{out}"
+    );
+    assert!(!out.contains("failed"), "{out}");
+    world.expect_no_processes();
+    // finished downloads are kept
+    assert!(
+        fs::read_dir(world.workspace.path(".gantrycd/state/s"))
+            .unwrap()
+            .count()
+            >= 100
+    );
+}

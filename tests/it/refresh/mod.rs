@@ -1,0 +1,275 @@
+//! Downloads of states, with the real tools and with a fake `tofu` that can fail in many ways.
+
+#![cfg(unix)]
+
+mod backend_config;
+mod cached_rows;
+mod cloud_workspaces;
+mod creating_backends;
+#[cfg(target_os = "linux")] // other systems ignore `SSL_CERT_FILE`
+mod direct;
+mod editor;
+mod failing;
+mod fresh_clone;
+mod importing;
+mod keep_current;
+mod many;
+mod modules;
+mod moved_unit;
+mod never_applied;
+mod postgres;
+mod reach;
+mod real;
+mod remedies;
+mod schemas;
+mod stored_copies;
+mod terragrunt;
+mod wrappers;
+
+use std::collections::BTreeSet;
+use std::ffi::OsString;
+use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Output, Stdio};
+
+use gantrycd_support::client::PATIENCE;
+use gantrycd_support::example::Example;
+use gantrycd_support::states::{self, SECRET};
+use gantrycd_support::tools::wait_until;
+use serde_json::Value;
+
+/// A workspace with a fake `tofu`, and a user's cache.
+struct World {
+    workspace: Example,
+    outside: Example,
+}
+
+/// The result of a run.
+#[derive(Debug)]
+struct Run {
+    code: Option<i32>,
+    out: String,
+    err: String,
+}
+
+/// A fake `tofu`. It records its calls, and behaves as the file `does/STACK` says, with `_` for
+/// `/`.
+const TOOL: &str = r#"#!/bin/sh
+world=WORLD
+name=$(printf '%s' "${PWD#"$world_root"}" | sed 's|^/||; s|/|_|g')
+echo "$name|$*|$TF_WORKSPACE|$TF_IN_AUTOMATION|$TF_INPUT" >> "$world/asked"
+case "$1" in
+  workspace) cat "$world/workspaces"; exit 0 ;;
+  providers) cat "$world/schemas.json"; exit 0 ;;
+esac
+state="$world/states/$name.json"
+case "$(cat "$world/does/$name" 2>/dev/null)" in
+  hang) sleep 1000 ;;
+  flood) head -c 30000000 /dev/zero | tr '\0' 'x' >&2; echo >&2; echo 'Error: flooded' >&2; exit 1 ;;
+  half) head -c 200 "$state" ;;
+  half-and-fail) head -c 200 "$state"; echo 'Error: the connection broke' >&2; exit 1 ;;
+  secrets) echo "Error: no, password=$(cat "$world/secret") is not it" >&2; exit 1 ;;
+  fail) echo 'Error: it broke' >&2; exit 3 ;;
+  fork) sleep 1000 & cat "$state" ;;
+  fork-and-hang) sleep 1000 & sleep 1000 ;;
+  deaf) trap '' TERM INT HUP; while :; do sleep 1; done ;;
+  uninitialised) echo 'Error: Backend initialization required, please run "tofu init"' >&2; exit 1 ;;
+  denied) echo 'Error: AccessDenied: Access Denied' >&2; exit 1 ;;
+  locked) echo 'Error: Error acquiring the state lock' >&2; exit 1 ;;
+  nothing) ;;
+  wrapper) tee -a "${GITHUB_OUTPUT:?}" $GITHUB_ENV $GITHUB_PATH $GITHUB_STATE $GITHUB_STEP_SUMMARY \
+    $TF_LOG_PATH $TF_TEMP_LOG_PATH < "$state" ;;
+  slow) echo begin >> "$world/work"; sleep 0.1
+    until [ "$(grep -c begin "$world/work")" -ge "$(cat "$world/parallelism")" ]; do sleep 0.1; done
+    cat "$state"; echo end >> "$world/work" ;;
+  *) cat "$state" ;;
+esac
+"#;
+
+impl World {
+    /// Creates stacks with a remote backend and a bucket.
+    fn new(stacks: &[&str]) -> Self {
+        let world = Self {
+            workspace: Example::empty(),
+            outside: Example::empty(),
+        };
+        let tool = TOOL
+            .replace("WORLD", world.outside.root().to_str().unwrap())
+            .replace("$world_root", world.workspace.root().to_str().unwrap());
+        world.outside.write("bin/tofu", tool);
+        let executable = fs::Permissions::from_mode(0o755);
+        fs::set_permissions(world.outside.path("bin/tofu"), executable).unwrap();
+        world.outside.write("workspaces", "* default\n  dev\n");
+        world.outside.write("secret", SECRET);
+        world.workspace.write("gantrycd.hcl", "");
+        for stack in stacks {
+            world.stack(stack);
+            world.state(stack, &states::bucket(&arn(stack), 1));
+        }
+        world
+    }
+
+    fn stack(&self, stack: &str) {
+        let text = "terraform {\n  backend \"s3\" {}\n}\nresource \"aws_s3_bucket\" \"b\" {}\n";
+        self.workspace.write(&format!("{stack}/main.tf"), text);
+    }
+
+    /// Sets the remote state of a stack.
+    fn state(&self, stack: &str, state: &Value) {
+        let name = stack.replace('/', "_");
+        self.outside
+            .write(&format!("states/{name}.json"), state.to_string());
+    }
+
+    /// Makes the tool misbehave for a stack.
+    fn set_behaviour(&self, stack: &str, what: &str) {
+        let name = stack.replace('/', "_");
+        self.outside.write(&format!("does/{name}"), what);
+    }
+
+    /// The calls since the last time: stack, arguments, workspace, and two more environment
+    /// variables.
+    fn take_calls(&self) -> Vec<String> {
+        let take_calls = fs::read_to_string(self.outside.path("asked")).unwrap_or_default();
+        _ = fs::remove_file(self.outside.path("asked"));
+        let mut take_calls: Vec<_> = take_calls.lines().map(str::to_owned).collect();
+        take_calls.sort();
+        take_calls
+    }
+
+    /// The number of calls.
+    fn call_count(&self) -> usize {
+        let take_calls = fs::read_to_string(self.outside.path("asked")).unwrap_or_default();
+        take_calls.lines().count()
+    }
+
+    fn path(&self) -> OsString {
+        let mut path = self.outside.path("bin").into_os_string();
+        path.push(":");
+        path.push(std::env::var_os("PATH").unwrap_or_default());
+        path
+    }
+
+    /// The command of the binary, with the fake tool on the `PATH`.
+    fn command(&self, arguments: &[&str]) -> Command {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
+        command
+            .current_dir(self.workspace.root())
+            .args(arguments)
+            .stdin(Stdio::null())
+            .envs(PATIENCE)
+            // Without a region, an `s3` backend is left to the fake tool, whatever login the user has.
+            .env_remove("AWS_REGION")
+            .env_remove("AWS_DEFAULT_REGION")
+            .env("AWS_EC2_METADATA_DISABLED", "true")
+            .env("PATH", self.path())
+            .env("XDG_CACHE_HOME", self.outside.path("cache"))
+            .env("CHECKPOINT_DISABLE", "1");
+        command
+    }
+
+    fn run(&self, arguments: &[&str]) -> Run {
+        run_binary(&mut self.command(arguments))
+    }
+
+    /// The stored state of a stack.
+    fn cached(&self, stack: &str) -> Option<Vec<u8>> {
+        fs::read(self.inventory(stack)).ok()
+    }
+
+    /// The path of the stored state of a stack.
+    fn inventory(&self, stack: &str) -> PathBuf {
+        self.workspace
+            .path(&format!(".gantrycd/state/{stack}.json"))
+    }
+
+    /// Fails if processes still run in the workspace.
+    fn expect_no_processes(&self) {
+        wait_until("no process is left", || {
+            processes_in(self.workspace.root()).is_empty()
+        });
+    }
+
+    /// Fails if the workspace or the cache contains a secret of a state.
+    fn expect_no_secrets(&self) {
+        let mut scanned = search_secrets(self.workspace.root());
+        let cache = self.outside.path("cache");
+        if cache.exists() {
+            scanned += search_secrets(&cache);
+        }
+        assert!(scanned > 2, "only {scanned} files were there to be scanned");
+    }
+}
+
+/// The ARN of a stack's own bucket.
+fn arn(stack: &str) -> String {
+    format!("arn:aws:s3:::{}", stack.replace('/', "-"))
+}
+
+/// Runs a command, and checks that it prints no secret.
+fn run_binary(command: &mut Command) -> Run {
+    let Output {
+        status,
+        stdout,
+        stderr,
+    } = command.output().unwrap();
+    let run = Run {
+        code: status.code(),
+        out: String::from_utf8(stdout).unwrap(),
+        err: String::from_utf8(stderr).unwrap(),
+    };
+    for stream in [&run.out, &run.err] {
+        assert!(!stream.contains(SECRET), "a secret of a state: {stream}");
+        assert!(!stream.contains("panicked"), "{stream}");
+    }
+    run
+}
+
+impl Run {
+    /// The sorted messages about stacks, without the progress numbers.
+    fn stack_messages(&self) -> Vec<String> {
+        let lines = self.err.lines().filter_map(|it| it.strip_prefix('['));
+        let stack_messages = lines.filter_map(|it| Some(it.split_once("] ")?.1.to_owned()));
+        stack_messages
+            .collect::<BTreeSet<_>>()
+            .into_iter()
+            .collect()
+    }
+}
+
+/// Searches all files of a directory for secrets, and returns their number.
+fn search_secrets(directory: &Path) -> usize {
+    let mut scanned = 0;
+    for entry in fs::read_dir(directory).unwrap() {
+        let path = entry.unwrap().path();
+        if path.is_dir() {
+            scanned += search_secrets(&path);
+        } else {
+            let bytes = fs::read(&path).unwrap();
+            let secrets = [SECRET.as_bytes(), b"bm90LWEtcmVhbC1zZWNyZXQ"];
+            for secret in secrets {
+                let found = bytes.windows(secret.len()).any(|it| it == secret);
+                assert!(!found, "a secret in {}", path.display());
+            }
+            scanned += 1;
+        }
+    }
+    scanned
+}
+
+/// The processes in a directory, except the server. Always empty on systems other than Linux.
+fn processes_in(directory: &Path) -> Vec<String> {
+    let processes = fs::read_dir("/proc").into_iter().flatten().flatten();
+    let here = processes.filter(|it| {
+        let cwd = fs::read_link(it.path().join("cwd"));
+        cwd.is_ok_and(|it| it.starts_with(directory))
+    });
+    let named = here.map(|it| {
+        let command = fs::read_to_string(it.path().join("cmdline")).unwrap_or_default();
+        command.replace('\0', " ")
+    });
+    let server = env!("CARGO_BIN_EXE_gantrycd-ls");
+    let others = named.filter(|it| !it.is_empty() && !it.starts_with(server));
+    others.collect()
+}

@@ -1,0 +1,194 @@
+//! `refresh --modules` with the real tools. All packages come from `file://` and from loopback.
+
+mod copies;
+mod editor;
+mod host;
+mod safety;
+mod since;
+mod sources;
+mod units;
+mod versions;
+
+use std::fs;
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+use gantrycd_support::client::PATIENCE;
+use gantrycd_support::example::Example;
+use gantrycd_support::programs::Tool;
+use gantrycd_support::states::SECRET;
+use gantrycd_support::tools;
+use host::PackageHost;
+use serde_json::Value;
+
+use crate::refresh::{Run, run_binary};
+
+/// A module whose bucket has the name of an input.
+const BUCKET: &str =
+    "variable \"name\" {}\nresource \"aws_s3_bucket\" \"b\" { bucket = var.name }\n";
+
+/// A workspace, and the repositories and archives of its modules.
+struct Shop {
+    tool: Tool,
+    workspace: Example,
+    outside: Example,
+    server: PackageHost,
+}
+
+impl Shop {
+    fn new(tool: Tool) -> Self {
+        let (workspace, outside) = (Example::empty(), Example::empty());
+        let server = PackageHost::start(outside.path("served"));
+        workspace.write("gantrycd.hcl", "");
+        outside.write("tool.tfrc", server.tool_settings());
+        let repositories = outside.path("git").display().to_string();
+        let git = format!(
+            "[user]\nname = test\nemail = test@example.test\n[url \"file://{repositories}/\"]\n\
+             insteadOf = https://github.com/acme/\ninsteadOf = https://me:{SECRET}@github.com/acme/\n"
+        );
+        outside.write(".gitconfig", git);
+        for directory in ["served", "tmp"] {
+            fs::create_dir(outside.path(directory)).unwrap();
+        }
+        Self {
+            tool,
+            workspace,
+            outside,
+            server,
+        }
+    }
+
+    /// A shop for a test that does not depend on the tool.
+    fn with_opentofu() -> Option<Self> {
+        let tool = Tool::OpenTofu;
+        tool.can_test("remote modules").then(|| Self::new(tool))
+    }
+
+    /// A command without the user's credentials. Git can reach no host.
+    fn command(&self, program: &str, directory: &Path) -> Command {
+        let mut command = Command::new(program);
+        let mut path = self.tool.search_path().into_os_string();
+        path.push(":/usr/local/bin:/usr/bin:/bin");
+        command
+            .current_dir(directory)
+            .stdin(Stdio::null())
+            .env_clear()
+            .envs(PATIENCE)
+            .env("PATH", path)
+            .env("HOME", self.outside.root())
+            .env("TMPDIR", self.outside.path("tmp"))
+            .env("XDG_CACHE_HOME", self.outside.path("cache"))
+            .env("TF_CLI_CONFIG_FILE", self.outside.path("tool.tfrc"))
+            .env("CHECKPOINT_DISABLE", "1")
+            .env("GIT_ALLOW_PROTOCOL", "file");
+        command
+    }
+
+    fn gantrycd_ls(&self) -> Command {
+        self.command(env!("CARGO_BIN_EXE_gantrycd-ls"), self.workspace.root())
+    }
+
+    fn run(&self, arguments: &str) -> Run {
+        run_binary(self.gantrycd_ls().args(arguments.split(' ')))
+    }
+
+    /// Runs `refresh --modules`, which must succeed with this summary.
+    #[track_caller]
+    fn refresh(&self, summary: &str) {
+        let run = self.run("refresh --modules");
+        assert_eq!((run.code, run.out.trim()), (Some(0), summary), "{run:?}");
+    }
+
+    fn shell(&self, directory: &Path, script: &str) {
+        tools::run(self.command("sh", directory).args(["-ec", script]));
+    }
+
+    /// Commits files to the branch `main` of `github.com/acme/NAME`, and tags the commit.
+    fn publish(&self, name: &str, tag: &str, files: &[(&str, &str)]) {
+        for (file, text) in files {
+            self.outside.write(&format!("git/{name}.git/{file}"), text);
+        }
+        let script = format!("git init -qb main; git add -A; git commit -qm {tag}; git tag {tag}");
+        self.shell(&self.outside.path(&format!("git/{name}.git")), &script);
+    }
+
+    /// Serves files as `NAME.tgz`, in the directory `top`. Returns the address of the archive.
+    fn archive(&self, name: &str, files: &[(&str, &str)]) -> String {
+        for (file, text) in files {
+            self.outside.write(&format!("{name}/top/{file}"), text);
+        }
+        let script = format!("tar czf served/{name}.tgz -C {name} top");
+        self.shell(self.outside.root(), &script);
+        format!("http://{}/{name}.tgz", self.server.host)
+    }
+
+    /// Writes a stack with the call `m`. Its backend has no state.
+    fn stack(&self, name: &str, source: &str, arguments: &str) {
+        let (host, call) = (&self.server.host, call(source, arguments));
+        let text = format!(
+            "{call}terraform {{\n  backend \"http\" {{ address = \"http://{host}/{name}\" }}\n}}\n\
+             provider \"aws\" {{ region = \"eu-west-1\" }}\n"
+        );
+        self.workspace.write(&format!("{name}/main.tf"), text);
+    }
+
+    /// Writes an applied stack that reads the bucket `extra`.
+    fn reader(&self) {
+        let text = "data \"aws_s3_bucket\" \"b\" { bucket = \"extra\" }\n";
+        self.workspace.write("reader/main.tf", text);
+        let state = state(&[("", "extra")]).replace("managed", "data");
+        (self.workspace).write("reader/terraform.tfstate", state.replace("owner", "reader"));
+    }
+
+    fn check(&self) -> Value {
+        let run = self.run("check --format=json --exclude=data-loss");
+        serde_json::from_str(&run.out).expect(&run.err)
+    }
+
+    /// The stacks with a gap for this reason.
+    fn stacks_with_gap(&self, reason: &str) -> Vec<String> {
+        let report = self.check();
+        let gaps = report["summary"]["coverage"]["gaps"].as_array().unwrap();
+        let gaps = gaps.iter().filter(|gap| gap["reason"] == reason);
+        let names = gaps.flat_map(|gap| gap["stack_names"].as_array().unwrap());
+        names.map(|it| it.as_str().unwrap().to_owned()).collect()
+    }
+
+    /// The path and the code of each finding.
+    fn findings(&self) -> Vec<String> {
+        let report = self.check();
+        let findings = report["findings"].as_array().unwrap().iter();
+        let describe = |it: &Value| format!("{} {}", it["path"], it["code"]).replace('"', "");
+        findings.map(describe).collect()
+    }
+
+    /// The names of the directories in the store, without their hashes.
+    fn stored_packages(&self) -> Vec<String> {
+        let entries = fs::read_dir(self.workspace.path(".gantrycd/modules")).unwrap();
+        let directories = entries.flatten().filter(|it| it.path().is_dir());
+        let names = directories.map(|it| it.file_name().into_string().unwrap());
+        let mut names = Vec::from_iter(names.map(|it| it.rsplit_once('-').unwrap().0.to_owned()));
+        names.sort();
+        names
+    }
+}
+
+fn call(source: &str, arguments: &str) -> String {
+    format!("module \"m\" {{\n  source = \"{source}\"\n  {arguments}\n}}\n")
+}
+
+/// A state with buckets, each with the address of its module and its name.
+fn state(buckets: &[(&str, &str)]) -> String {
+    let resources = buckets.iter().map(|(module, name)| {
+        let attributes =
+            serde_json::json!({ "arn": format!("arn:aws:s3:::{name}"), "bucket": name });
+        serde_json::json!({
+            "module": module, "mode": "managed", "type": "aws_s3_bucket", "name": "b",
+            "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+            "instances": [{ "schema_version": 0, "attributes": attributes }],
+        })
+    });
+    let resources = Vec::from_iter(resources);
+    serde_json::json!({ "version": 4, "serial": 1, "lineage": "owner", "resources": resources })
+        .to_string()
+}

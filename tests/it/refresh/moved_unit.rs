@@ -1,0 +1,63 @@
+//! The help of `abandoned-state` is followed with the real Terragrunt and OpenTofu.
+
+use gantrycd_support::organization::Outcome;
+use gantrycd_support::terragrunt::AppliedUnits;
+use gantrycd_support::tools;
+
+#[test]
+fn a_moved_unit_is_reported_until_its_state_is_pushed() {
+    let Some(units) = AppliedUnits::create() else {
+        return;
+    };
+    let git = |arguments: &str| {
+        let mut git = std::process::Command::new("git");
+        git.args(["-c", "user.name=test", "-c", "user.email=test@example.com"]);
+        tools::run(
+            git.args(arguments.split(' '))
+                .current_dir(units.workspace.root()),
+        )
+    };
+    let terragrunt =
+        |unit: &str, arguments: &[&str]| tools::run(units.terragrunt(unit).args(arguments));
+    let check = || {
+        tools::run(units.gantrycd_ls("").args(["refresh", "--all"]));
+        Outcome::new(
+            units
+                .gantrycd_ls("")
+                .args(["check", "--since=HEAD", "live/web"]),
+        )
+    };
+    // The hook and `run_cmd` would print into the pulled state.
+    let root = units.workspace.read("root.hcl");
+    units
+        .workspace
+        .write("root.hcl", &root[root.find("remote_state").unwrap()..]);
+    for arguments in [
+        "init",
+        "add --all",
+        "commit --message=units",
+        "mv live/app live/web",
+    ] {
+        git(arguments);
+    }
+    let checked = check();
+    let title = "The next apply of live/web creates its resources again";
+    assert!(
+        checked.code == 1 && checked.stdout.contains(title),
+        "{checked:?}"
+    );
+
+    git("mv live/web live/app");
+    terragrunt("live/app", &["init", "-reconfigure"]);
+    units
+        .workspace
+        .write(".git/pulled", terragrunt("live/app", &["state", "pull"]));
+    git("mv live/app live/web");
+    terragrunt("live/web", &["init", "-reconfigure"]);
+    let pulled = units.workspace.path(".git/pulled");
+    terragrunt("live/web", &["state", "push", pulled.to_str().unwrap()]);
+
+    terragrunt("live/web", &["plan", "-detailed-exitcode"]);
+    let checked = check();
+    assert_eq!(checked.code, 0, "{checked:?}");
+}

@@ -1,0 +1,136 @@
+//! Stacks whose backend has no state, or has one only in other Terraform workspaces.
+
+use gantrycd_support::example::Example;
+use gantrycd_support::mock::{StateBucket, isolated_command, state};
+use gantrycd_support::programs::with_each_tool;
+use gantrycd_support::states::bucket;
+use serde_json::{Value, json};
+
+use crate::refresh::{World, arn, run_binary};
+
+const REQUIRE: [&str; 2] = ["check", "--require-states"];
+
+#[test]
+fn an_empty_default_workspace_does_not_hide_the_others() {
+    with_each_tool("workspaces in S3", |tool| {
+        let states = StateBucket::start(vec![("env:/prod/named", state("prod", 1))]);
+        let files = Example::empty();
+        files.write("tool.tfrc", "");
+        for name in ["named", "new"] {
+            files.write(&format!("{name}/main.tf"), states.backend(name));
+        }
+        let run = |arguments| run_binary(&mut isolated_command(tool, &files, arguments));
+        assert_eq!(
+            run("refresh --all").stack_messages(),
+            [
+                "named: the workspace `default` has no state, but it has prod: fetch them with \
+                 `--workspace NAME` or `--all-workspaces`",
+                "new: no state yet",
+            ]
+        );
+        let checked = run("check --require-states");
+        assert_eq!(checked.code, Some(2));
+        assert!(checked.err.contains("named has no") && !checked.err.contains("new has no"));
+
+        assert_eq!(run("refresh named@prod named").code, Some(0));
+        assert_eq!(run("check --require-states").code, Some(0));
+        assert_eq!(states.0.take_writes(), [""; 0]);
+    });
+}
+
+fn set_key(world: &World, key: &str) {
+    let backend = format!("backend \"s3\" {{\nbucket = \"b\"\nkey = \"{key}\"\n}}");
+    (world.workspace).write("a/main.tf", format!("terraform {{\n{backend}\n}}\n"));
+}
+
+/// The stack `a` after a `refresh` that found no state.
+fn never_applied() -> World {
+    let world = World::new(&["a"]);
+    set_key(&world, "a");
+    world.outside.write("workspaces", "* default\n");
+    world.outside.write("states/a.json", "");
+    let run = world.run(&["refresh", "--all"]);
+    assert_eq!(run.stack_messages(), ["a: no state yet"]);
+    world
+}
+
+#[test]
+fn the_record_of_a_missing_state_ages_like_a_state() {
+    let world = never_applied();
+    assert_eq!(world.run(&REQUIRE).code, Some(0));
+    let status = world.run(&["status"]).out;
+    assert!(status.starts_with("a: never applied, checked ") && !status.contains("run `"));
+    let status: Value = world.run(&["status", "--format=json"]).out.parse().unwrap();
+    assert!(status["stacks"][0]["state"].is_null());
+    assert!(status["stacks"][0]["never_applied"]["checked_at"].is_u64());
+
+    let mut record: Value = serde_json::from_slice(&world.cached("a").unwrap()).unwrap();
+    assert_eq!(record["backend"]["address"], "s3:b/a");
+    // Older releases refuse this version.
+    assert_eq!(record["version"], 2);
+    record["cached_at"] = json!(1);
+    record["checksum"].take();
+    std::fs::write(world.inventory("a"), record.to_string()).unwrap();
+    (world.workspace).write("gantrycd.hcl", "states {\n  max_age_days = 7\n}\n");
+    assert!(world.run(&REQUIRE).err.contains("older than 7 days"));
+    world.run(&["refresh", "--all"]);
+    assert_eq!(world.run(&REQUIRE).code, Some(0));
+}
+
+#[test]
+fn the_record_holds_only_for_its_address_and_hides_no_state() {
+    let world = never_applied();
+    set_key(&world, "other");
+    assert_eq!(world.run(&REQUIRE).code, Some(2));
+    set_key(&world, "a");
+
+    // The user has added the backend, but not moved the state there.
+    let state = bucket(&arn("a"), 1);
+    (world.workspace).write("a/terraform.tfstate", state.to_string());
+    assert!(world.run(&["export"]).out.contains(&arn("a")));
+    assert_eq!(world.run(&REQUIRE).code, Some(2));
+    world.workspace.remove("a/terraform.tfstate");
+
+    world.workspace.write("b/main.tf", "provider \"aws\" {}\n");
+    world.workspace.remove("a/main.tf");
+    assert!(!world.run(&["status"]).out.contains("a: "));
+    set_key(&world, "a");
+
+    world.state("a", &state);
+    assert_eq!(world.run(&["refresh", "a"]).code, Some(0));
+    assert!(world.run(&["export"]).out.contains(&arn("a")));
+}
+
+#[test]
+fn a_new_key_without_a_state_needs_force_and_one_with_a_state_does_not() {
+    let world = never_applied();
+    world.state("a", &bucket(&arn("a"), 5));
+    world.run(&["refresh", "a"]);
+    set_key(&world, "second");
+    let mut other = bucket(&arn("other"), 1);
+    other["lineage"] = json!("another");
+    world.state("a", &other);
+    assert_eq!(world.run(&["refresh", "a"]).code, Some(0));
+
+    set_key(&world, "third");
+    world.outside.write("states/a.json", "");
+    let run = world.run(&["refresh", "a"]);
+    assert!(run.err.contains("is from s3:b/second: copy"), "{run:?}");
+    assert_eq!(world.run(&REQUIRE).code, Some(2));
+    world.run(&["refresh", "a", "--force"]);
+    assert_eq!(world.run(&REQUIRE).code, Some(0));
+}
+
+#[test]
+fn the_copy_of_a_deleted_workspace_is_named_and_deleted_by_force() {
+    for selection in ["--all-workspaces", "--workspace=dev"] {
+        let world = World::new(&["a"]);
+        world.run(&["refresh", "a@dev"]);
+        world.outside.write("workspaces", "* default\n");
+        let run = world.run(&["refresh", "a", selection]);
+        assert!(run.err.contains("state of a@dev still counts"), "{run:?}");
+        assert!(world.cached("a@dev").is_some());
+        world.run(&["refresh", "a", selection, "--force"]);
+        assert_eq!(world.cached("a@dev"), None);
+    }
+}

@@ -1,0 +1,118 @@
+//! What a repository, a backend and the environment can make `refresh` do.
+
+use std::fs;
+
+use gantrycd_support::example::Example;
+use gantrycd_support::mock::{ReadOnlyServer, StateBucket, isolated_command, state};
+use gantrycd_support::programs::Tool;
+
+use crate::refresh::{World, run_binary};
+
+/// The manual warns of this. `check` must stay free of it.
+#[test]
+fn the_tool_runs_a_program_that_the_configuration_names() {
+    if !Tool::OpenTofu.can_test("refresh with real backends") {
+        return;
+    }
+    let (world, server) = (Example::empty(), ReadOnlyServer::start(|_, _, _| None));
+    let configuration = r#"
+terraform {
+  backend "http" { address = "http://HOST/a" }
+  encryption {
+    key_provider "external" "k" { command = ["/bin/sh", "-c", ": > ran"] }
+    method "aes_gcm" "m" { keys = key_provider.external.k }
+    state { method = method.aes_gcm.m }
+  }
+}
+"#;
+    world.write("a/main.tf", configuration.replace("HOST", &server.host));
+    world.write("tool.tfrc", "");
+    for (arguments, runs_program) in [("check", false), ("status", false), ("refresh a", true)] {
+        let run = run_binary(&mut isolated_command(Tool::OpenTofu, &world, arguments));
+        assert_eq!(world.path("a/ran").exists(), runs_program, "{run:?}");
+    }
+}
+
+/// Direct reading refuses both arguments, so the note must say that the tool does not.
+#[test]
+fn the_tool_uses_the_server_and_the_profile_that_the_repository_names() {
+    if !Tool::OpenTofu.can_test("refresh with real backends") {
+        return;
+    }
+    let (world, bucket) = (
+        Example::empty(),
+        StateBucket::start(vec![("a", state("a", 1))]),
+    );
+    world.write("tool.tfrc", "");
+    let keys = r#"{"Version": 1, "AccessKeyId": "dummy", "SecretAccessKey": "dummy"}"#;
+    let (ran, login, config) = (world.path("ran"), world.path("login"), world.path("config"));
+    fs::write(&login, format!(": > '{}'\necho '{keys}'\n", ran.display())).unwrap();
+    let process = format!("credential_process = /bin/sh '{}'", login.display());
+    fs::write(&config, format!("[profile p]\n{process}\n")).unwrap();
+    let refresh = |arguments: &str, variables: &[(&str, &str)]| {
+        let backend = bucket.backend("a").replace("access_key = \"dummy\"", "");
+        world.write(
+            "a/main.tf",
+            backend.replace("secret_key = \"dummy\"", arguments),
+        );
+        let mut command = isolated_command(Tool::OpenTofu, &world, "refresh a");
+        let run = run_binary(command.envs(variables.iter().copied()));
+        assert_eq!(run.code, Some(0), "{run:?}");
+        run.err
+    };
+
+    let own_keys = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"].map(|name| (name, "dummy"));
+    let note = refresh("", &own_keys);
+    let warning = "the host 127.0.0.1. If the tool runs instead, it uses your login there";
+    assert!(note.contains(warning), "{note}");
+
+    let profile = format!("profile = \"p\"\nshared_config_files = [{config:?}]");
+    // The tool starts the process with `sh`.
+    let path = format!("{}:/bin", Tool::OpenTofu.search_path().display());
+    let note = refresh(&profile, &[("PATH", &path)]);
+    assert!(note.contains("it runs a `credential_process`"), "{note}");
+    assert!(ran.exists());
+}
+
+#[test]
+fn the_environment_adds_no_argument_and_selects_no_other_workspace() {
+    let world = World::new(&["a"]);
+    let script = "#!/bin/sh\nenv | grep ^TF_ | sort > ../seen\n";
+    fs::write(world.outside.path("bin/tofu"), script).unwrap();
+    let mut command = world.command(&["refresh", "a"]);
+    command.env_clear().env("PATH", world.path());
+    for name in [
+        "TF_CLI_ARGS",
+        "TF_CLI_ARGS_state",
+        "TF_HTTP_USERNAME",
+        "TF_LOG",
+        "TF_WORKSPACE",
+    ] {
+        command.env(name, "x");
+    }
+    run_binary(command.env("GANTRYCD_LS_NO_CACHE", "1"));
+    let seen = world.workspace.read("seen");
+    let mut seen = Vec::from_iter(seen.lines());
+    seen.sort_unstable();
+    assert_eq!(
+        seen,
+        [
+            "TF_HTTP_USERNAME=x",
+            "TF_INPUT=0",
+            "TF_IN_AUTOMATION=1",
+            "TF_WORKSPACE=default"
+        ]
+    );
+}
+
+#[test]
+fn the_name_of_a_workspace_cannot_leave_the_cache() {
+    let world = World::new(&["a"]);
+    let list = "  ..\n  ../../../x\n  /x\n  a\u{1b}[2J\n";
+    world.outside.write("workspaces", list);
+    let run = world.run(&["refresh", "a", "--all-workspaces"]);
+    assert_eq!(run.stack_messages(), ["a@..: 2 resources, serial 1"]);
+    let cached = fs::read_dir(world.workspace.path(".gantrycd/state")).unwrap();
+    let names = Vec::from_iter(cached.map(|entry| entry.unwrap().file_name()));
+    assert_eq!(names, ["a@.%2E.json"]);
+}

@@ -1,0 +1,532 @@
+//! Follows each remedy that the summary can print, and sees its gap shrink.
+
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+use gantrycd_support::example::Example;
+use gantrycd_support::mock::StateBucket;
+use gantrycd_support::programs::Tool;
+use gantrycd_support::terraform::write_files;
+use gantrycd_support::{states, tools};
+use regex::Regex;
+use serde_json::{Value, json};
+
+const REGION: &str = "provider \"aws\" { region = \"eu-west-1\" }\n";
+const ACCOUNT: &str =
+    "provider \"aws\" {\nregion = \"eu-west-1\"\nallowed_account_ids = [\"111122223333\"]\n}\n";
+const QUEUE: &str = "resource \"aws_sqs_queue\" \"q\" { name = \"jobs\" }\n";
+const BUCKET: &str = "resource \"aws_s3_bucket\" \"b\" { bucket = \"logs\" }\n";
+const NAMESPACE: &str =
+    "resource \"kubernetes_namespace\" \"n\" {\nmetadata { name = \"shop\" }\n}\n";
+
+/// A user who reads the summary.
+struct User {
+    files: Example,
+    home: Example,
+    bucket: StateBucket,
+    /// Further options of `check`.
+    options: &'static str,
+    /// The messages that the user has followed in any workspace.
+    followed: Vec<String>,
+}
+
+impl User {
+    fn new() -> Self {
+        let state = states::bucket("arn:aws:s3:::logs", 1).to_string();
+        Self {
+            files: Example::empty(),
+            home: Example::empty(),
+            bucket: StateBucket::start(vec![("a", state.clone()), ("env:/prod/w", state)]),
+            options: "",
+            followed: Vec::new(),
+        }
+    }
+
+    /// Starts again in a new workspace.
+    fn open(&mut self, files: &str) {
+        (self.files, self.options) = (Example::empty(), "");
+        self.write(&format!("#- gantrycd.hcl\n{files}"));
+    }
+
+    /// Starts again with the stack `a`, whose state is not fetched.
+    fn open_stack(&mut self, blocks: &str) {
+        self.open(&format!(
+            "#- a/backend.tf\n{}#- a/main.tf\n{blocks}",
+            self.bucket.backend("a")
+        ));
+    }
+
+    fn write(&self, files: &str) {
+        write_files(self.files.root(), files);
+    }
+
+    fn shell(&self, script: &str) -> String {
+        let binary = Path::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
+        let [own, tool] = [binary.parent().unwrap(), &Tool::Terraform.search_path()]
+            .map(|directory| directory.display().to_string());
+        let mut command = Command::new("sh");
+        command
+            .args(["-ec", script])
+            .current_dir(self.files.root())
+            .stdin(Stdio::null())
+            .env_clear()
+            .env("PATH", format!("{own}:{tool}:/usr/local/bin:/usr/bin:/bin"))
+            .env("HOME", self.home.root())
+            .env("GIT_ALLOW_PROTOCOL", "file")
+            .env("AWS_EC2_METADATA_DISABLED", "true")
+            .env("CHECKPOINT_DISABLE", "1");
+        tools::run(&mut command)
+    }
+
+    fn gaps(&self) -> Vec<Value> {
+        let check = format!(
+            "gantrycd-ls check --format json --fail-on never {}",
+            self.options
+        );
+        let mut report: Value = self.shell(&check).parse().unwrap();
+        serde_json::from_value(report["summary"]["coverage"]["gaps"].take()).unwrap()
+    }
+
+    /// `step` gets the message that has the text `advice`.
+    #[track_caller]
+    fn follow(&mut self, advice: &str, step: impl FnOnce(&mut Self, &str)) {
+        let before = self.gaps();
+        let message = |gap: &Value| gap["message"].as_str().unwrap().to_owned();
+        let Some(gap) = before.iter().find(|gap| message(gap).contains(advice)) else {
+            panic!("no gap has the advice {advice:?}: {before:#?}");
+        };
+        step(self, &message(gap));
+        let size = |gaps: &[Value]| -> u64 {
+            let alike = gaps.iter().filter(|it| it["reason"] == gap["reason"]);
+            let sizes =
+                alike.map(|it| ["resources", "stacks"].map(|key| it[key].as_u64().unwrap()));
+            sizes
+                .map(|[resources, stacks]| 1 + resources + stacks)
+                .sum()
+        };
+        let after = self.gaps();
+        assert!(
+            size(&after) < size(&before),
+            "{before:#?} became {after:#?}"
+        );
+        self.followed.push(message(gap));
+    }
+
+    /// Runs the command that the message has.
+    #[track_caller]
+    fn run_command(&mut self, start: &str) {
+        self.follow(&format!("`{start}"), |user, message| {
+            user.shell(&find_code(message, start).replace("STACK", "a"));
+        });
+    }
+
+    /// Pastes the settings that the message has.
+    #[track_caller]
+    fn paste(&mut self, start: &str) {
+        self.follow(&format!("`{start}"), |user, message| {
+            user.files.write("gantrycd.hcl", find_code(message, start));
+        });
+    }
+
+    #[track_caller]
+    fn edit(&mut self, advice: &str, files: &str) {
+        self.follow(advice, |user, _| user.write(files));
+    }
+
+    fn import(&self, stack: &str, state: &Value) {
+        self.home.write("state.json", state.to_string());
+        self.shell(&format!("gantrycd-ls import-state {stack} ~/state.json"));
+    }
+
+    /// Makes a repository in the home directory, and returns its URL.
+    fn publish(&self, name: &str, files: &str) -> String {
+        write_files(&self.home.path(name), files);
+        self.shell(&format!("cd ~/{name}; {COMMIT}"));
+        format!("file://{}", self.home.path(name).display())
+    }
+}
+
+const COMMIT: &str =
+    "git init -q; git add -A; git -c user.name=test -c user.email=test@example.test commit -qm all";
+
+fn find_code<'a>(message: &'a str, start: &str) -> &'a str {
+    let mut spans = message.split('`').skip(1).step_by(2);
+    spans.find(|span| span.starts_with(start)).unwrap()
+}
+
+fn logs_state() -> Value {
+    states::bucket("arn:aws:s3:::logs", 1)
+}
+
+fn get_states(user: &mut User) {
+    user.open_stack(BUCKET);
+    user.run_command("gantrycd-ls refresh --all");
+
+    let path = ".gantrycd/state/a.json";
+    let mut inventory: Value = user.files.read(path).parse().unwrap();
+    inventory["checksum"].take();
+    (inventory["facts"].as_array_mut().unwrap()).retain(|fact| fact != "mentions");
+    user.files.write(path, inventory.to_string());
+    user.run_command("gantrycd-ls refresh --changed");
+
+    user.shell("rm -r a");
+    user.run_command("gantrycd-ls refresh --force");
+
+    let backend = user.bucket.backend("w");
+    user.open(&format!(
+        "#- a/main.tf\n{backend}locals {{ name = terraform.workspace }}\n"
+    ));
+    user.run_command("gantrycd-ls refresh --all --all-workspaces");
+
+    let queue = QUEUE.replace("\"jobs\"", "var.names[terraform.workspace]");
+    user.open_stack(&format!(
+        "{ACCOUNT}{queue}variable \"names\" {{}}\n#- a/prod.tfvars\nnames = {{ prod = \"jobs\" }}\n"
+    ));
+    user.run_command("gantrycd-ls init");
+
+    let partial = user.bucket.backend("a").replace("bucket = \"states\"", "");
+    user.open(&format!(
+        "#- a/main.tf\n{partial}#- a/backend.hcl\nbucket = \"states\"\n"
+    ));
+    user.follow("to add the backend files", |user, message| {
+        user.shell(find_code(message, "gantrycd-ls init"));
+        user.run_command("gantrycd-ls refresh --all");
+    });
+
+    user.open(&format!("#- a/main.tf\n{partial}"));
+    user.follow("`-backend-config` of each stack", |user, message| {
+        let block = find_code(message, "stack \"a\"");
+        user.files
+            .write("gantrycd.hcl", block.replace("BUCKET", "states"));
+        user.run_command("gantrycd-ls refresh --all");
+    });
+
+    user.open_stack(BUCKET);
+    let mut legacy = logs_state();
+    legacy["resources"][0]["provider"] = "provider.aws".into();
+    user.import("a", &legacy);
+    user.follow("Terraform 0.13", |user, _| {
+        user.import("a", &states::bucket("arn:aws:s3:::logs", 2))
+    });
+
+    user.open(&format!("#- atmos.yaml\n#- a/main.tf\n{BUCKET}"));
+    user.follow("Atmos", |user, _| user.import("a@dev", &logs_state()));
+    user.write("#- gantrycd.hcl\nstack \"a@prod\" {}\n");
+    user.follow("Atmos", |user, _| user.import("a@prod", &logs_state()));
+
+    let network = "resource \"aws_vpc\" \"v\" {}\n";
+    user.open(&format!("#- a/main.tf\n{REGION}{QUEUE}{network}"));
+    user.paste("stack \"a\"");
+    user.follow("): import each state", |user, _| {
+        user.import("a", &logs_state())
+    });
+
+    user.open_stack(&format!("{REGION}{network}#- b/main.tf\n{REGION}{QUEUE}"));
+    user.shell(&format!("{COMMIT}; git rm -qr a; {COMMIT}"));
+    user.options = "--since HEAD~1";
+    user.follow("check out the older revision", |user, message| {
+        let refresh = find_code(message, "gantrycd-ls refresh");
+        user.shell(&format!(
+            "git checkout -q HEAD~1; {refresh}; git checkout -q -"
+        ));
+    });
+
+    // Each group of stacks gets the step that helps it.
+    user.open_stack(&format!("{BUCKET}#- b/main.tf\n{REGION}{QUEUE}"));
+    user.follow(
+        "for 1 stack, run `gantrycd-ls refresh --all`; for 1 stack, ",
+        |user, _| {
+            user.run_command("gantrycd-ls refresh --all");
+            user.paste("stack \"b\"");
+        },
+    );
+}
+
+fn get_files(user: &mut User) {
+    let url = user.publish("lib", &format!("#- main.tf\n#- bucket/main.tf\n{BUCKET}"));
+    user.open_stack(&format!(
+        "module \"lib\" {{ source = \"git::{url}\" }}\n\
+         module \"logs\" {{ source = \"./.terraform/modules/lib/bucket\" }}\n"
+    ));
+    user.run_command("gantrycd-ls refresh --modules");
+    user.follow("`terraform get` in the directory", |user, _| {
+        user.shell("cd a; terraform get || terraform get");
+    });
+
+    let call = |source| format!("module \"m\" {{ source = \"{source}\" }}\n");
+    user.open_stack(&format!("{}#- m/main.tf\n{BUCKET}", call("../n")));
+    user.edit(
+        "check the `source`",
+        &format!("#- a/main.tf\n{}", call("../m")),
+    );
+
+    user.open_stack("resource \"aws_s3_bucket\" \"b\" {\n");
+    user.follow("correct the findings", |user, message| {
+        let command = find_code(message, "gantrycd-ls check");
+        assert!(
+            user.shell(&format!("{command} --fail-on never"))
+                .contains("--> a/main.tf")
+        );
+        user.files.write("a/main.tf", BUCKET);
+    });
+
+    user.open_stack(&format!("{BUCKET}#- b/main.tf\n{QUEUE}"));
+    user.run_command("gantrycd-ls init");
+    user.open_stack(&format!(
+        "{BUCKET}#- b/main.tf\nvariable \"name\" {{}}\n{QUEUE}"
+    ));
+    user.follow("if you apply one", |user, message| {
+        user.files
+            .write("gantrycd.hcl", find_code(message, "stack \"b\""));
+    });
+
+    // The command replaces the file by its plain text.
+    user.open_stack("\0GITCRYPT\0");
+    user.edit("git-crypt unlock", &format!("#- a/main.tf\n{BUCKET}"));
+
+    user.open_stack(&format!("{BUCKET}#- b/main.tf\n{REGION}{QUEUE}"));
+    user.shell(&format!("{COMMIT}; git sparse-checkout set a"));
+    user.run_command("git sparse-checkout disable");
+
+    user.shell(&format!(
+        "git submodule -q add {url} team; git submodule -q deinit -f team"
+    ));
+    user.run_command("git submodule update");
+}
+
+fn complete_units(user: &mut User) {
+    let open = |user: &mut User, unit: &str| {
+        user.open(&format!(
+            "#- m/main.tf\n{BUCKET}#- a/terragrunt.hcl\n{unit}"
+        ));
+    };
+    open(user, "terraform { source = \"../${get_env(\"KIND\")}\" }\n");
+    user.edit(
+        "environment = { KIND",
+        "#- gantrycd.hcl\nenvironment = { KIND = \"m\" }\n",
+    );
+
+    let hook = "before_hook \"lint\" {\ncommands = [\"apply\"]\nexecute = [\"./lint.sh\"]\n}";
+    open(
+        user,
+        &format!("terraform {{\nsource = \"../m\"\n{hook}\n}}\n"),
+    );
+    user.paste("harmless_hooks");
+
+    let source = "terraform { source = \"git::file:///absent?ref=v1\" }\n";
+    open(
+        user,
+        &format!("download_dir = run_cmd(\"mktemp\")\n{source}"),
+    );
+    user.edit(
+        "TG_DOWNLOAD_DIR",
+        "#- gantrycd.hcl\nenvironment = { TG_DOWNLOAD_DIR = \"copies\" }\n",
+    );
+
+    let unit = |rule| {
+        format!(
+            "terraform {{ source = \"../m\" }}\ngenerate \"main\" {{\npath = \"main.tf\"\n\
+             if_exists = \"{rule}\"\ncontents = \"\"\n}}\n"
+        )
+    };
+    open(user, &unit("error"));
+    user.edit(
+        "Terragrunt refuses",
+        &format!("#- a/terragrunt.hcl\n{}", unit("skip")),
+    );
+}
+
+fn name_scopes(user: &mut User) {
+    user.open_stack(&format!("{REGION}{QUEUE}"));
+    user.paste("stack \"a\"");
+
+    // One block reaches all Terraform workspaces of a directory.
+    user.open_stack(&format!("{REGION}{QUEUE}"));
+    for stack in ["a", "a@sandbox"] {
+        user.import(
+            stack,
+            &json!({ "version": 4, "serial": 1, "lineage": stack, "resources": [] }),
+        );
+    }
+    user.paste("stack \"{a,a@*}\"");
+    assert_eq!(user.gaps(), [Value::Null; 0]);
+
+    user.open_stack(&format!(
+        "provider \"aws\" {{\nregion = \"eu-west-1\"\nprofile = \"shop\"\n}}\n{QUEUE}"
+    ));
+    user.run_command("gantrycd-ls init");
+
+    user.open_stack(QUEUE);
+    user.write("#- gantrycd.hcl\nscopes = { aws = \"111122223333\" }\n");
+    user.edit("the `region`", &format!("#- a/provider.tf\n{REGION}"));
+
+    let google = |zone| {
+        format!("#- a/provider.tf\nprovider \"google\" {{\nproject = \"shop-prod\"\n{zone}\n}}\n")
+    };
+    user.open_stack(&format!(
+        "resource \"google_compute_instance\" \"i\" {{ name = \"web\" }}\n{}",
+        google("")
+    ));
+    user.edit("the `zone`", &google("zone = \"europe-west1-b\""));
+
+    let call = "module \"m\" { source = \"../m\" }\n";
+    user.open_stack(&format!("{call}#- m/main.tf\n{REGION}{QUEUE}"));
+    user.paste("stack \"a\"");
+
+    let login = "provider \"aws\" {\nregion = \"eu-west-1\"\nprofile = \"other\"\n}\n";
+    user.open_stack(&format!("{call}#- m/main.tf\n{login}{QUEUE}"));
+    user.edit(
+        "`allowed_account_ids`",
+        &format!("#- m/main.tf\n{ACCOUNT}{QUEUE}"),
+    );
+
+    user.open_stack(NAMESPACE);
+    user.paste("stack \"a\"");
+
+    user.open_stack(&format!(
+        "{call}#- m/main.tf\nprovider \"kubernetes\" {{ config_path = \"c\" }}\n{NAMESPACE}"
+    ));
+    let provider = "provider \"kubernetes\" { host = \"https://k8s.example.com\" }\n";
+    user.edit(
+        "of the root module",
+        &format!("#- a/provider.tf\n{provider}#- m/main.tf\n{NAMESPACE}"),
+    );
+}
+
+fn give_values(user: &mut User) {
+    let settings = "#- gantrycd.hcl\nvariables = { v = \"eu-west-1\" }\n";
+    let provider = ACCOUNT.replace("\"eu-west-1\"", "var.v");
+    user.open_stack(&format!("variable \"v\" {{}}\n{provider}{QUEUE}"));
+    user.edit("unknown values (var.v): set", settings);
+
+    user.open_stack(&format!(
+        "variable \"v\" {{}}\n{provider}{QUEUE}#- a/common.tfvars\nv = \"eu-west-1\"\n"
+    ));
+    user.files.remove("gantrycd.hcl");
+    user.run_command("gantrycd-ls init");
+
+    user.write("#- gantrycd.hcl\nstack \"a\" { var_files = [\"*.tfvars\"] }\n");
+    user.edit(
+        "create a/default.tfvars",
+        "#- gantrycd.hcl\nstack \"a\" { var_files = [\"common.tfvars\"] }\n",
+    );
+
+    // HCP Terraform usually sets variables, so no default counts.
+    user.open(&format!(
+        "#- a/main.tf\nterraform {{\ncloud {{}}\n}}\nvariable \"v\" {{ default = \"eu-west-1\" }}\n\
+         variable \"other\" {{ default = 1 }}\n{provider}{QUEUE}"
+    ));
+    user.edit("may override (var.v): set", settings);
+
+    user.open_stack(&BUCKET.replace("\"logs\"", "uuid()"));
+    user.import("a", &logs_state());
+    user.follow("(a): check a plan", |user, _| {
+        let values = json!({ "arn": "arn:aws:s3:::logs", "bucket": "logs" });
+        let resource = json!({
+            "address": "aws_s3_bucket.b", "mode": "managed", "type": "aws_s3_bucket", "name": "b",
+            "provider_name": "registry.terraform.io/hashicorp/aws", "values": values,
+            "change": { "actions": ["no-op"], "before": values, "after": values },
+        });
+        let plan = json!({
+            "format_version": "1.2", "planned_values": {}, "resource_changes": [resource],
+            "prior_state": { "values": { "root_module": { "resources": [resource] } } },
+        });
+        user.home.write("plan.json", plan.to_string());
+        user.options = "--plan a=$HOME/plan.json";
+    });
+
+    let empty = |lineage| json!({ "version": 4, "serial": 1, "lineage": lineage, "resources": [] });
+    let open_user = |user: &mut User, owner: &str, state: &Value, blocks: &str| {
+        let backend = user.bucket.backend("b");
+        user.open_stack(&format!(
+            "{owner}#- b/main.tf\n{backend}variable \"v\" {{}}\n{blocks}"
+        ));
+        user.import("a", state);
+        user.import("b", &empty("b"));
+    };
+    let policy = "resource \"aws_iam_role_policy\" \"p\" { policy = var.v }\n";
+    open_user(user, "", &logs_state(), policy);
+    user.edit("put the value into", "#- b/terraform.tfvars\nv = \"{}\"\n");
+
+    let one_row = |lineage, resource_type, instance| {
+        let mut state = empty(lineage);
+        state["resources"] = json!([{
+            "mode": "managed", "type": resource_type, "name": "r", "instances": [instance],
+            "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
+        }]);
+        state
+    };
+    let policy = format!("{ACCOUNT}resource \"aws_s3_bucket_policy\" \"r\" {{}}\n");
+    let mut instance = json!({ "attributes": { "bucket": "logs" } });
+    instance["sensitive_attributes"] = json!([[{ "type": "get_attr", "value": "bucket" }]]);
+    let mut logs = logs_state();
+    logs["resources"][0]["instances"][0]["attributes"]["bucket"] = "logs".into();
+    open_user(user, "", &logs, &policy);
+    user.import("b", &one_row("b", "aws_s3_bucket_policy", instance.clone()));
+    // After such an apply, the state no longer marks the attribute.
+    user.follow("`nonsensitive()`", |user, _| {
+        instance["sensitive_attributes"] = json!([]);
+        user.import("b", &one_row("b", "aws_s3_bucket_policy", instance));
+    });
+
+    let mut state = empty("a");
+    state["outputs"] = json!({ "ids": { "value": { "old": 1, "kept": 1 } } });
+    let host = &user.bucket.0.host;
+    let reader = format!(
+        "data \"terraform_remote_state\" \"a\" {{\nbackend = \"s3\"\n\
+         config = {{ bucket = \"states\", key = \"a\", endpoints = {{ s3 = \"http://{host}\" }} }}\n}}\n\
+         output \"id\" {{ value = data.terraform_remote_state.a.outputs.ids[var.v] }}\n"
+    );
+    open_user(
+        user,
+        "output \"ids\" { value = { kept = 1 } }\n",
+        &state,
+        &reader,
+    );
+    user.edit("compare each use", "#- b/terraform.tfvars\nv = \"kept\"\n");
+}
+
+/// A pattern for the end of a message with each variant of `Remedy`.
+fn read_remedies() -> Vec<Regex> {
+    let source = include_str!("../../../src/views/setup/remedy.rs");
+    let [attribute, line_break, field] =
+        [r#"#\[error\(\s*"([^"]*)"\s*\)\]"#, r"\\\n\s*", r"\{\d\}"]
+            .map(|pattern| Regex::new(pattern).unwrap());
+    let remedies = Vec::from_iter(attribute.captures_iter(source).map(|found| {
+        let text = line_break.replace_all(&found[1], "");
+        let parts = Vec::from_iter(
+            field
+                .split(&text)
+                .map(|part| regex::escape(&part.replace("{{", "{").replace("}}", "}"))),
+        );
+        Regex::new(&format!(": {}$", parts.join(".+"))).unwrap()
+    }));
+    assert_eq!(remedies.len(), source.matches("#[error").count());
+    remedies
+}
+
+#[test]
+fn each_remedy_shrinks_its_gap() {
+    if !Tool::Terraform.can_test("remedies") {
+        return;
+    }
+    let groups: [fn(&mut User); 5] = [
+        get_states,
+        get_files,
+        complete_units,
+        name_scopes,
+        give_values,
+    ];
+    let threads = groups.map(|cases| {
+        std::thread::spawn(move || {
+            let mut user = User::new();
+            cases(&mut user);
+            user.followed
+        })
+    });
+    let results = threads.map(|thread| thread.join());
+    let followed = Vec::from_iter(results.into_iter().flat_map(Result::unwrap));
+    let mut untested = read_remedies();
+    untested.retain(|remedy| !followed.iter().any(|message| remedy.is_match(message)));
+    assert!(untested.is_empty(), "no case follows {untested:#?}");
+}

@@ -1,0 +1,270 @@
+//! Terragrunt units, with the real Terragrunt and OpenTofu, and with a fake `terragrunt`.
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
+use std::process::Command;
+
+use gantrycd_support::states::bucket;
+use gantrycd_support::terragrunt::AppliedUnits;
+use gantrycd_support::tools;
+use serde_json::Value;
+
+use crate::refresh::{Run, World, run_binary};
+
+fn codes(checked: &Run) -> Vec<String> {
+    let report: Value = serde_json::from_str(&checked.out).expect(&checked.err);
+    let findings = report["findings"].as_array().unwrap().iter();
+    let describe = |it: &Value| format!("{} {}", it["path"], it["code"]).replace('"', "");
+    findings.map(describe).collect()
+}
+
+const BROKEN_READER: [&str; 2] = [
+    "live/app/terragrunt.hcl missing-output",
+    "live/network/terragrunt.hcl breaks-reader",
+];
+
+#[test]
+fn a_fresh_clone_gets_its_states_and_terragrunt_confirms_the_harm() {
+    let Some(units) = AppliedUnits::create() else {
+        return;
+    };
+    let refreshed = run_binary(units.gantrycd_ls("").args(["refresh", "--all"]));
+    assert_eq!(refreshed.code, Some(0), "{refreshed:?}");
+    assert!(
+        refreshed.out.contains("2 of 2 stacks refreshed"),
+        "{refreshed:?}"
+    );
+    let requests = units.server.requests();
+    assert!(
+        requests.iter().all(|it| it.starts_with("GET")),
+        "{requests:?}"
+    );
+    let check = |arguments: &[&str]| {
+        run_binary(
+            units
+                .gantrycd_ls("live/network")
+                .args(["check", "../..", "--format=json"])
+                .args(arguments),
+        )
+    };
+    assert_eq!(codes(&check(&["--require-states"])), [""; 0]);
+
+    let module = "modules/network/main.tf";
+    units.workspace.write(
+        module,
+        units.workspace.read(module).replace("\"vpc_id\"", "\"id\""),
+    );
+    assert_eq!(codes(&check(&[])), BROKEN_READER);
+
+    tools::run(
+        units
+            .terragrunt("live/network")
+            .args(["plan", "-out=plan.bin"]),
+    );
+    let plan = tools::run(
+        units
+            .terragrunt("live/network")
+            .args(["show", "-json", "plan.bin"]),
+    );
+    // The first line is the JSON of `run_cmd`.
+    units
+        .workspace
+        .write("live/network/shown.txt", plan.split_once('\n').unwrap().1);
+    // Only the plan shows the harm now.
+    let edited = units.workspace.read(module);
+    units.workspace.write(
+        module,
+        format!("{edited}output \"vpc_id\" {{ value = 1 }}\n"),
+    );
+    let with_plan = codes(&check(&["--plan", ".=shown.txt"]));
+    assert!(
+        with_plan.iter().any(|it| it.ends_with("breaks-reader")),
+        "{with_plan:?}"
+    );
+
+    tools::run(units.terragrunt("live/network").args(["apply", "plan.bin"]));
+    let reader = units.terragrunt("live/app").arg("plan").output().unwrap();
+    assert!(
+        String::from_utf8_lossy(&reader.stderr)
+            .contains("does not have an attribute named \"vpc_id\"")
+    );
+}
+
+#[test]
+fn all_workspaces_are_fetched_from_a_backend_that_has_only_the_default() {
+    let Some(units) = AppliedUnits::create() else {
+        return;
+    };
+    let arguments = ["refresh", "--all", "--all-workspaces"];
+    let refreshed = run_binary(units.gantrycd_ls("").args(arguments));
+    assert_eq!(refreshed.code, Some(0), "{refreshed:?}");
+    assert!(refreshed.out.contains("2 of 2 stacks"), "{refreshed:?}");
+}
+
+/// Each form of a mock, with an owner that has other outputs.
+#[test]
+fn a_mock_counts_exactly_when_terragrunt_uses_it() {
+    let Some(units) = AppliedUnits::refreshed() else {
+        return;
+    };
+    let (path, mock) = (
+        "live/app/terragrunt.hcl",
+        "mock_outputs = { other = \"m\" }",
+    );
+    let original = units
+        .workspace
+        .read(path)
+        .replace("outputs.vpc_id", "outputs.other");
+    let merged = "mock_outputs_merge_strategy_with_state = \"shallow\"";
+    let only_plan = "mock_outputs_allowed_terraform_commands = [\"plan\"]";
+    for (arguments, is_broken) in [
+        (vec![mock], true),
+        (vec![mock, merged], false),
+        (vec![mock, merged, only_plan], true),
+    ] {
+        let arguments = format!("{}\n  config_path", arguments.join("\n"));
+        units
+            .workspace
+            .write(path, original.replace("config_path", &arguments));
+        let checked = run_binary(units.gantrycd_ls("").args(["check", "--format=json"]));
+        let applied = units
+            .terragrunt("live/app")
+            .args(["apply", "-auto-approve"])
+            .output();
+        let verdicts = [
+            !codes(&checked).is_empty(),
+            !applied.unwrap().status.success(),
+        ];
+        assert_eq!(verdicts, [is_broken; 2], "{arguments}");
+    }
+}
+
+#[test]
+fn a_downloaded_module_counts_until_its_version_changes() {
+    let Some(units) = AppliedUnits::create() else {
+        return;
+    };
+    let workspace = &units.workspace;
+    let catalog = crate::refresh::Example::empty();
+    catalog.write("network/main.tf", "output \"subnet_id\" { value = 1 }\n");
+    let git = |arguments: &[&str]| {
+        let identity = ["-c", "user.name=test", "-c", "user.email=test@example.com"];
+        tools::run(
+            Command::new("git")
+                .current_dir(catalog.root())
+                .args(identity)
+                .args(arguments),
+        );
+    };
+    git(&["init", "--quiet"]);
+    git(&["add", "."]);
+    git(&["commit", "--quiet", "--message=network"]);
+    git(&["tag", "network/v1"]);
+    let path = "live/network/terragrunt.hcl";
+    let source = format!(
+        "git::file://{}//network?ref=network/v1",
+        catalog.root().display()
+    );
+    workspace.write(
+        path,
+        workspace
+            .read(path)
+            .replace("../../modules/network", &source),
+    );
+    workspace.write("live/network/own.tf", "output \"vpc_id\" { value = 1 }\n");
+    tools::run(units.gantrycd_ls("").args(["refresh", "live/network"]));
+    let check = || run_binary(units.gantrycd_ls("").args(["check", "--format=json"]));
+    assert_eq!(codes(&check()), [""; 0]);
+
+    // Terragrunt's copy of this file does not count.
+    workspace.remove("live/network/own.tf");
+    assert_eq!(codes(&check()), BROKEN_READER);
+    workspace.write(path, workspace.read(path).replace("/v1", "/v2"));
+    assert_eq!(codes(&check()), [""; 0]);
+    let text = run_binary(units.gantrycd_ls("").arg("check")).out;
+    assert!(
+        text.contains("for about 1 resource: run `gantrycd-ls refresh --modules`"),
+        "{text}"
+    );
+}
+
+/// A workspace with the unit `a`. The fake prints its version, or runs a script.
+fn with_fake(version: &str, script: &str) -> World {
+    let world = World::new(&[]);
+    let unit =
+        "terraform { source = \"tfr:///shop/bucket/aws\" }\nremote_state { backend = \"s3\" }\n";
+    world.workspace.write("a/terragrunt.hcl", unit);
+    world.state("a", &bucket("arn:aws:s3:::a", 1));
+    let state = world.outside.path("states/a.json");
+    let script = script.replace("STATE", state.to_str().unwrap());
+    let fake = format!(
+        "#!/bin/sh\n[ \"$1\" = --version ] && exec echo 'terragrunt version {version}'\n\
+         [ \"$1\" = run ] && exec echo '* default'\n\
+         [ \"$1 $2 $TG_NON_INTERACTIVE $TG_BACKEND_BOOTSTRAP\" = 'state pull true false' ] || exit 9\n{script}\n"
+    );
+    world.outside.write("bin/terragrunt", fake);
+    fs::set_permissions(
+        world.outside.path("bin/terragrunt"),
+        fs::Permissions::from_mode(0o755),
+    )
+    .unwrap();
+    world
+}
+
+#[test]
+fn an_old_terragrunt_is_refused() {
+    for (version, is_refused) in [
+        ("v0.86.2", true),
+        ("v0.87.0", false),
+        ("1.0.6", false),
+        ("latest", false),
+    ] {
+        let world = with_fake(version, "cat STATE");
+        let run = world.run(&["refresh", "--all"]);
+        let message = "Terragrunt 0.86.2 creates missing state buckets without asking";
+        assert_eq!(
+            [run.err.contains(message), world.cached("a").is_none()],
+            [is_refused; 2],
+            "{run:?}"
+        );
+        assert_eq!(world.call_count(), 0, "`tofu` ran");
+    }
+}
+
+#[test]
+fn only_one_whole_state_in_the_output_counts() {
+    for (script, expected) in [
+        (
+            "printf '{\"version\": 1}'; cat STATE; echo '}'",
+            "1 of 1 stack refreshed",
+        ),
+        ("echo '{\"version\": 1}'", "1 without a state yet"),
+        ("head -c 400 STATE", "1 unreadable"),
+        ("cat STATE; sed s/of/from/ STATE", "1 unreadable"),
+        ("echo 'ERROR run terragrunt init' >&2; exit 1", "1 other"),
+    ] {
+        let world = with_fake("v1.0.0", script);
+        let run = world.run(&["refresh", "a"]);
+        assert!(
+            format!("{}{}", run.out, run.err).contains(expected),
+            "{script}: {run:?}"
+        );
+        assert!(!format!("{run:?}").contains(crate::refresh::SECRET));
+    }
+}
+
+#[test]
+fn terragrunt_does_not_run_where_its_init_would_create_a_state() {
+    let world = with_fake("v1.0.0", "cat STATE");
+    let path = "a/terragrunt.hcl";
+    world
+        .workspace
+        .write(path, world.workspace.read(path).replace("s3", "kubernetes"));
+    let run = world.run(&["refresh", "--all"]);
+    assert!(
+        world.cached("a").is_none() && run.err.contains("use `--init`"),
+        "{run:?}"
+    );
+    world.run(&["refresh", "--all", "--init"]);
+    assert!(world.cached("a").is_some());
+}

@@ -1,0 +1,483 @@
+//! Features that lead from one stack to another: definitions, references, links, lenses, symbols.
+
+use gantrycd_support::client::{Client, format_range, range, uri};
+use gantrycd_support::example::Example;
+use serde_json::{Value, json};
+
+/// The number of files with diagnostics in the example.
+const FILES: usize = 6;
+
+const DATA: &str = "live/web/data.tf";
+const OWNER: &str = "live/account/dns.tf";
+const CERTIFICATE: &str =
+    "arn:aws:acm:eu-west-1:111122223333:certificate/06298432-e806-4b29-a222-3bcc23aa9504";
+
+/// A client that supports links to definitions, and reloads lenses and hints on request.
+fn modern_capabilities() -> Value {
+    json!({
+        "textDocument": { "definition": { "linkSupport": true } },
+        "workspace": {
+            "codeLens": { "refreshSupport": true },
+            "inlayHint": { "refreshSupport": true },
+        },
+    })
+}
+
+/// Starts a client on a copy of the example, and receives all diagnostics.
+fn start(capabilities: Value, settings: Value) -> (Example, Client) {
+    let example = Example::copy();
+    let refreshes = capabilities["workspace"].get("codeLens").is_some();
+    let mut client = Client::start_with(example.root(), capabilities, settings);
+    client.receive_all_diagnostics(FILES);
+    if refreshes {
+        client.answer_request(LENSES);
+        client.answer_request(HINTS);
+    }
+    (example, client)
+}
+
+const LENSES: &str = "workspace/codeLens/refresh";
+const HINTS: &str = "workspace/inlayHint/refresh";
+
+fn position(example: &Example, file: &str, line: u32, character: u32) -> Value {
+    json!({
+        "textDocument": { "uri": uri(&example.path(file)) },
+        "position": { "line": line, "character": character },
+    })
+}
+
+fn text_document(example: &Example, file: &str) -> Value {
+    json!({ "textDocument": { "uri": uri(&example.path(file)) } })
+}
+
+/// Locations as `file range`.
+fn format_locations(example: &Example, locations: &Value) -> Vec<String> {
+    let locations = locations.as_array().into_iter().flatten();
+    let format_location = |it: &Value| {
+        let file = relative_path(example, &it["uri"]);
+        format!("{file} {}", format_range(&it["range"]))
+    };
+    locations.map(format_location).collect()
+}
+
+fn relative_path(example: &Example, uri_of: &Value) -> String {
+    let root = uri(example.root());
+    let path = uri_of.as_str().unwrap().strip_prefix(&root);
+    path.unwrap().trim_start_matches('/').to_owned()
+}
+
+// ------------------------------------------------------------------------------------------------
+// Definition and references
+
+#[test]
+fn the_definition_of_a_data_source_is_the_resource_in_another_stack() {
+    let (example, mut client) = start(modern_capabilities(), json!(null));
+    client.open(DATA);
+    let answer = client.request("textDocument/definition", position(&example, DATA, 1, 10));
+    let link = json!([{
+        "originSelectionRange": range([1, 0, 1, 37]),
+        "targetUri": uri(&example.path(OWNER)),
+        "targetRange": range([6, 0, 17, 1]),
+        "targetSelectionRange": range([6, 0, 6, 41]),
+    }]);
+    assert_eq!(answer, link);
+    let nowhere = client.request("textDocument/definition", position(&example, DATA, 1, 39));
+    assert_eq!(nowhere, json!(null));
+    let unmanaged = client.request("textDocument/definition", position(&example, DATA, 12, 3));
+    assert_eq!(unmanaged, json!(null), "no stack manages the network");
+    client.finish();
+}
+
+#[test]
+fn definitions_are_plain_locations_if_the_client_has_no_links() {
+    let (example, mut client) = start(json!({}), json!(null));
+    // for a file that is not open
+    let answer = client.request("textDocument/definition", position(&example, DATA, 1, 0));
+    assert_eq!(
+        format_locations(&example, &answer),
+        [format!("{OWNER} 6:0-6:41")]
+    );
+    client.finish();
+}
+
+#[test]
+fn references_are_readers_users_and_duplicates() {
+    let (example, mut client) = start(json!({}), json!(null));
+    let mut ask = |file: &str, line: u32, declaration: bool| {
+        let mut params = position(&example, file, line, 3);
+        params["context"] = json!({ "includeDeclaration": declaration });
+        let answer = client.request("textDocument/references", params);
+        format_locations(&example, &answer)
+    };
+    let reader = format!("{DATA} 1:0-1:37");
+    let owner = format!("{OWNER} 6:0-6:41");
+    let user = "live/web/loadbalancer.tf 23:0-23:34";
+    assert_eq!(ask(OWNER, 6, false), [&reader, user]);
+    assert_eq!(ask(OWNER, 6, true), [&owner, &reader, user]);
+    let duplicate = "live/legacy/main.tf 3:0-3:43";
+    assert_eq!(ask("live/account/storage.tf", 1, false), [duplicate]);
+    assert_eq!(ask("live/legacy/main.tf", 20, true), [""; 0], "it opts out");
+    client.finish();
+}
+
+/// Also with Windows line ends and positions in UTF-16 units.
+#[test]
+fn definitions_follow_unsaved_changes_in_both_stacks() {
+    let (example, mut client) = start(modern_capabilities(), json!(null));
+    let text = example.read(OWNER).replace('\n', "\r\n");
+    let header = "resource \"aws_acm_certificate\"";
+    let moved = text.replace(header, &format!("/* 🌍é */ {header}"));
+    client.open_with(OWNER, &format!("\u{feff}# é\r\n{moved}"));
+    client.open(DATA);
+    client.edit(DATA, 2, &[([1, 0, 1, 0], "/* 🌍 */ ")]);
+    let answer = client.request("textDocument/definition", position(&example, DATA, 1, 9));
+    let link = json!([{
+        "originSelectionRange": range([1, 9, 1, 46]),
+        "targetUri": uri(&example.path(OWNER)),
+        "targetRange": range([7, 10, 18, 1]),
+        "targetSelectionRange": range([7, 10, 7, 51]),
+    }]);
+    assert_eq!(answer, link);
+
+    // an unsaved ignore comment in either stack removes the dependency
+    let ignore = "# gantrycd:resource-identity: ignore=true\n";
+    client.edit(DATA, 3, &[([1, 0, 1, 0], ignore)]);
+    let answer = client.request("textDocument/definition", position(&example, DATA, 2, 9));
+    assert_eq!(answer, json!(null));
+    client.edit(DATA, 4, &[([1, 0, 2, 0], "")]);
+    client.edit(OWNER, 2, &[([7, 0, 7, 0], ignore)]);
+    let answer = client.request("textDocument/definition", position(&example, DATA, 1, 9));
+    assert_eq!(answer, json!(null));
+    client.edit(OWNER, 3, &[([7, 0, 8, 0], "")]);
+    let answer = client.request("textDocument/definition", position(&example, DATA, 1, 9));
+    assert_eq!(answer, link);
+    client.answer_request(LENSES);
+    client.notify("textDocument/didClose", text_document(&example, OWNER));
+    drop(client);
+}
+
+#[test]
+fn an_arn_in_a_file_links_to_the_resource() {
+    let (example, mut client) = start(json!({}), json!(null));
+    let text = format!("# é {CERTIFICATE}.\nlocals {{\n  a = \"{CERTIFICATE}/x\"\n}}\n");
+    client.open_with("live/web/notes.tf", &text);
+    let links = client.request(
+        "textDocument/documentLink",
+        text_document(&example, "live/web/notes.tf"),
+    );
+    let link = json!([{
+        "range": range([0, 4, 0, 4 + CERTIFICATE.len() as u32]),
+        "target": format!("{}#L7", uri(&example.path(OWNER))),
+        "tooltip": "Owned by aws_acm_certificate.wildcard of live/account",
+    }]);
+    assert_eq!(links, link);
+    let answer = client.request(
+        "textDocument/definition",
+        position(&example, "live/web/notes.tf", 0, 9),
+    );
+    assert_eq!(
+        format_locations(&example, &answer),
+        [format!("{OWNER} 6:0-6:41")]
+    );
+    client.finish();
+}
+
+// ------------------------------------------------------------------------------------------------
+// Call hierarchy
+
+#[test]
+fn the_call_hierarchy_shows_which_stacks_read_each_other() {
+    let (example, mut client) = start(json!({}), json!(null));
+    let prepared = |client: &mut Client, file: &str, line: u32| {
+        let position = position(&example, file, line, 0);
+        let items = client.request("textDocument/prepareCallHierarchy", position);
+        items.as_array().cloned().unwrap_or_default()
+    };
+    let item = &prepared(&mut client, OWNER, 6)[0];
+    assert_eq!(item["name"], "live/account");
+    assert_eq!(item["kind"], 2, "a module");
+    assert_eq!(item["selectionRange"], range([6, 0, 6, 41]));
+    let incoming = client.request("callHierarchy/incomingCalls", json!({ "item": item }));
+    let calls = |calls: &Value, other: &str| -> Vec<String> {
+        let call = |it: &Value| {
+            let spans = it["fromRanges"]
+                .as_array()
+                .unwrap()
+                .iter()
+                .map(format_range);
+            let spans: Vec<_> = spans.collect();
+            let name = it[other]["name"].as_str().unwrap();
+            let file = relative_path(&example, &it[other]["uri"]);
+            assert_eq!(it[other]["detail"], *file);
+            format!("{name} {file} {}", spans.join(" "))
+        };
+        calls.as_array().unwrap().iter().map(call).collect()
+    };
+    assert_eq!(
+        calls(&incoming, "from"),
+        [
+            "live/web live/web/artifacts.tf 0:0-0:28",
+            "live/web live/web/data.tf 1:0-1:37 7:0-7:32",
+        ]
+    );
+
+    // the opposite direction
+    let item = json!({ "item": incoming[1]["from"] });
+    let outgoing = client.request("callHierarchy/outgoingCalls", item);
+    assert_eq!(
+        calls(&outgoing, "to"),
+        ["live/account live/account/dns.tf 1:0-1:37 7:0-7:32"]
+    );
+    assert_eq!(
+        prepared(&mut client, OWNER, 8),
+        [json!(null); 0],
+        "no header"
+    );
+
+    // a stack that no longer exists has no calls
+    let mut gone = prepared(&mut client, OWNER, 6).remove(0);
+    gone["data"]["stack"] = json!("live/gone");
+    let calls = client.request("callHierarchy/incomingCalls", json!({ "item": gone }));
+    assert_eq!(calls, json!(null));
+    client.finish();
+}
+
+// ------------------------------------------------------------------------------------------------
+// Code lenses and inlay hints
+
+/// The resolved lenses of a file as `range: title -> locations`.
+fn lenses(client: &mut Client, example: &Example, file: &str) -> Vec<String> {
+    let lenses = client.request("textDocument/codeLens", text_document(example, file));
+    let lenses = lenses.as_array().cloned().unwrap_or_default();
+    let lenses = lenses.into_iter().map(|lens| {
+        assert_eq!(lens.get("command"), None);
+        let position = format_range(&lens["range"]);
+        let start = lens["range"]["start"].clone();
+        let lens = client.request("codeLens/resolve", lens);
+        let command = &lens["command"];
+        assert_eq!(command["command"], "gantrycd.showReferences");
+        assert_eq!(relative_path(example, &command["arguments"][0]), file);
+        assert_eq!(command["arguments"][1], start);
+        let locations = format_locations(example, &command["arguments"][2]).join(", ");
+        format!(
+            "{position}: {} -> {locations}",
+            command["title"].as_str().unwrap()
+        )
+    });
+    lenses.collect()
+}
+
+#[test]
+fn lenses_show_readers_duplicates_and_owners() {
+    let (example, mut client) = start(json!({}), json!(null));
+    assert_eq!(
+        lenses(&mut client, &example, OWNER),
+        [
+            "0:0-0:36: read and used by live/web -> live/web/data.tf 7:0-7:32, live/web/loadbalancer.tf 36:0-36:35",
+            "6:0-6:41: read and used by live/web -> live/web/data.tf 1:0-1:37, live/web/loadbalancer.tf 23:0-23:34",
+        ]
+    );
+    assert_eq!(
+        lenses(&mut client, &example, DATA),
+        [
+            "1:0-1:37: owned by live/account → aws_acm_certificate.wildcard -> \
+             live/account/dns.tf 6:0-6:41",
+            "7:0-7:32: owned by live/account → aws_route53_zone.public -> \
+             live/account/dns.tf 0:0-0:36",
+        ]
+    );
+    let storage = lenses(&mut client, &example, "live/account/storage.tf");
+    assert_eq!(
+        storage,
+        [
+            "1:0-1:34: also managed by live/legacy -> live/legacy/main.tf 3:0-3:43",
+            "19:0-19:31: used by live/web -> live/web/loadbalancer.tf 0:0-0:23"
+        ]
+    );
+    client.finish();
+}
+
+#[test]
+fn a_lens_is_refused_after_the_text_changed() {
+    let (example, mut client) = start(json!({}), json!(null));
+    client.open(OWNER);
+    let all = client.request("textDocument/codeLens", text_document(&example, OWNER));
+    client.edit(OWNER, 2, &[([0, 0, 0, 0], "\n")]);
+    const CONTENT_MODIFIED: i64 = -32801;
+    assert_eq!(
+        client.request_error("codeLens/resolve", all[0].clone()),
+        CONTENT_MODIFIED
+    );
+    let broken = json!({ "range": range([0, 0, 0, 1]), "data": { "uri": 7 } });
+    assert_eq!(
+        client.request_error("codeLens/resolve", broken),
+        CONTENT_MODIFIED
+    );
+    client.finish();
+}
+
+fn hints(client: &mut Client, example: &Example, file: &str) -> Vec<String> {
+    let mut params = text_document(example, file);
+    params["range"] = range([0, 0, 1000, 0]);
+    let hints = client.request("textDocument/inlayHint", params);
+    let hints = hints.as_array().cloned().unwrap_or_default();
+    let hint = |it: &Value| {
+        let position = &it["position"];
+        let label = it["label"].as_str().unwrap();
+        format!("{}:{} {label}", position["line"], position["character"])
+    };
+    hints.iter().map(hint).collect()
+}
+
+#[test]
+fn inlay_hints_are_off_by_default() {
+    let (example, mut client) = start(json!({}), json!(null));
+    assert_eq!(hints(&mut client, &example, DATA), [""; 0]);
+    client.configure(json!({ "gantrycd": { "inlayHints": { "enable": true } } }));
+    assert_eq!(
+        hints(&mut client, &example, DATA),
+        [
+            "1:37 reads acm:…:certificate/06298432-e806-4b29-a222-3bcc23aa9504",
+            "7:32 reads route53:…:hostedzone/Z08423091KQXN5R7V2M4T",
+            "12:21 reads ec2:…:vpc/vpc-038faba71b3a6cfc9",
+        ]
+    );
+    client.finish();
+}
+
+#[test]
+fn harm_replaces_the_lens_of_its_block() {
+    let (example, file) = (Example::copy(), "live/web/security.tf");
+    let text = example.read(file);
+    example.write(
+        file,
+        text.replacen("description = \"", "description = \"New ", 1),
+    );
+    let mut client = Client::start(example.root(), json!({}));
+    client.receive("the harm", |it| it.to_string().contains("breaks-reader"));
+    let all = client.request("textDocument/codeLens", text_document(&example, file));
+    let lines = all
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|it| it["range"]["start"]["line"].as_u64().unwrap());
+    assert_eq!(Vec::from_iter(lines.filter(|line| *line < 9)), [2]);
+}
+
+#[test]
+fn lenses_can_be_turned_off() {
+    let (example, mut client) = start(
+        modern_capabilities(),
+        json!({ "codeLens": { "enable": false } }),
+    );
+    assert_eq!(lenses(&mut client, &example, OWNER), [""; 0]);
+    client.configure(json!({ "gantrycd": {} }));
+    client.answer_request(LENSES);
+    client.answer_request(HINTS);
+    assert_eq!(lenses(&mut client, &example, OWNER).len(), 2);
+    client.finish();
+}
+
+/// The server asks for it when the user stops typing.
+#[test]
+fn the_client_reloads_lenses_after_a_change_between_stacks() {
+    let (example, mut client) = start(
+        modern_capabilities(),
+        json!({ "inlayHints": { "enable": true } }),
+    );
+    client.open(DATA);
+    client.edit(
+        DATA,
+        2,
+        &[([1, 0, 1, 0], "# gantrycd:resource-identity: ignore=true\n")],
+    );
+    client.answer_request(LENSES);
+    client.answer_request(HINTS);
+    assert!(lenses(&mut client, &example, OWNER)[1].contains(": used by live/web"));
+    client.finish();
+}
+
+// ------------------------------------------------------------------------------------------------
+// Symbols
+
+fn symbols(client: &mut Client, example: &Example, query: &str) -> Vec<String> {
+    let symbols = client.request("workspace/symbol", json!({ "query": query }));
+    let symbol = |it: &Value| {
+        let location = format_locations(example, &json!([it["location"]])).remove(0);
+        let container = it["containerName"].as_str().unwrap_or("-");
+        format!(
+            "{} {} | {container} | {location}",
+            it["kind"],
+            it["name"].as_str().unwrap()
+        )
+    };
+    symbols.as_array().unwrap().iter().map(symbol).collect()
+}
+
+#[test]
+fn symbol_search_finds_resources_by_arn_id_and_address() {
+    let (example, mut client) = start(json!({}), json!(null));
+    let owner =
+        format!("5 aws_acm_certificate.wildcard | live/account: {CERTIFICATE} | {OWNER} 6:0-6:41");
+    let reader = format!(
+        "13 data.aws_acm_certificate.wildcard | live/web: reads {CERTIFICATE} | {DATA} 1:0-1:37"
+    );
+    assert_eq!(
+        symbols(&mut client, &example, CERTIFICATE),
+        [&*owner, &*reader]
+    );
+    assert_eq!(symbols(&mut client, &example, "06298432-E806"), [&*owner]);
+    let by_address = symbols(
+        &mut client,
+        &example,
+        "live/account/aws_acm_certificate.wildcard",
+    );
+    assert_eq!(by_address, [&*owner]);
+    assert_eq!(
+        symbols(&mut client, &example, "nothing of the kind"),
+        [""; 0]
+    );
+
+    // unsaved changes move the symbol
+    client.open(OWNER);
+    client.edit(OWNER, 2, &[([0, 0, 0, 0], "\n\n")]);
+    let moved = owner.replace("6:0-6:41", "8:0-8:41");
+    assert_eq!(symbols(&mut client, &example, "06298432"), [moved]);
+    client.finish();
+}
+
+#[test]
+fn symbol_search_covers_all_folders() {
+    let example = Example::copy();
+    let folders = ["live/account", "live/web"];
+    let mut client = Client::start_in(example.root(), &folders, json!({}));
+    let found = symbols(&mut client, &example, "aws_acm_certificate.wildcard");
+    let names: Vec<_> = found
+        .iter()
+        .map(|it| it.split(" | ").next().unwrap())
+        .collect();
+    assert_eq!(
+        names,
+        [
+            "5 aws_acm_certificate.wildcard",
+            "13 data.aws_acm_certificate.wildcard"
+        ]
+    );
+    client.finish();
+}
+
+#[test]
+fn a_symbol_search_can_be_cancelled() {
+    let (example, mut client) = start(json!({}), json!(null));
+    let id = client.send_request("workspace/symbol", json!({ "query": "aws" }));
+    client.notify("$/cancelRequest", json!({ "id": id }));
+    let answer = client.receive("an answer", |it| {
+        it["id"] == id && it.get("method").is_none()
+    });
+    // the answer may have been sent before
+    if let Some(error) = answer.get("error") {
+        assert_eq!(error["code"], -32800);
+    }
+    assert!(!symbols(&mut client, &example, "aws").is_empty());
+    client.finish();
+}

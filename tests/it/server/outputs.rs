@@ -1,0 +1,259 @@
+//! Outputs that other stacks read: findings, lenses, references, completion and fixes.
+
+use gantrycd_support::client::{Client, range, uri};
+use gantrycd_support::example::Example;
+use serde_json::{Value, json};
+
+use crate::cli;
+
+const OUTPUTS: &str = "net/outputs.tf";
+const READER: &str = "app/main.tf";
+
+const SOURCE: &str = r#"
+terraform {
+  backend "local" {}
+}
+data "terraform_remote_state" "net" {
+  backend = "local"
+  config  = { path = "../net/terraform.tfstate" }
+}
+locals { net = data.terraform_remote_state.net.outputs }
+"#;
+
+/// `app` needs the output `vpc` of `net`, and `web` reads it with a fallback.
+fn workspace() -> Example {
+    let example = Example::empty();
+    example.write("net/main.tf", "terraform {\n  backend \"local\" {}\n}\n");
+    example.write(
+        OUTPUTS,
+        "output \"unread\" { description = \"Spare.\" }\noutput \"vpc\" { value = 1 }\n",
+    );
+    example.write("app/source.tf", SOURCE);
+    example.write(READER, "locals { a = local.net.vpc }\n");
+    example.write("web/source.tf", SOURCE);
+    example.write("web/main.tf", "locals { a = try(local.net[\"vpc\"], 1) }\n");
+    example
+}
+
+#[test]
+fn an_output_has_a_lens_and_references() {
+    let example = workspace();
+    let mut client = Client::start(example.root(), json!({}));
+    client.open(OUTPUTS);
+    client.open(READER);
+    let reads = json!([
+        { "uri": uri(&example.path(READER)), "range": range([0, 23, 0, 26]) },
+        { "uri": uri(&example.path("web/main.tf")), "range": range([0, 28, 0, 31]) },
+    ]);
+    let document = json!({ "textDocument": { "uri": uri(&example.path(OUTPUTS)) } });
+    let lenses = client.request("textDocument/codeLens", document);
+    assert_eq!(lenses.as_array().unwrap().len(), 1);
+    let lens = client.request("codeLens/resolve", lenses[0].clone());
+    assert_eq!(lens["range"], range([1, 0, 1, 12]));
+    assert_eq!(lens["command"]["title"], "read by 2 stacks");
+    assert_eq!(lens["command"]["arguments"][2], reads);
+    for (file, line, character) in [(OUTPUTS, 1, 9), (READER, 0, 24)] {
+        let params = json!({
+            "textDocument": { "uri": uri(&example.path(file)) },
+            "position": { "line": line, "character": character },
+            "context": { "includeDeclaration": false },
+        });
+        assert_eq!(client.request("textDocument/references", params), reads);
+    }
+}
+
+#[test]
+fn the_outputs_of_the_owner_are_completed() {
+    let example = workspace();
+    let mut client = Client::start(example.root(), json!({}));
+    for (value, is_completed) in [
+        ("data.terraform_remote_state.net.outputs.|", true),
+        ("local.alias.|", true),
+        ("local.net.v|p", true),
+        ("local.net[\"|\"]", true),
+        ("lookup(local.net, \"|\", 1)", true),
+        ("\"a-${local.net.|}\"", true),
+        ("[for net in [local.net] : net.|]", true),
+        ("upper(local.net.|", true),
+        ("[\"a-${local.net.|", true),
+        ("local.net.vpc.|", false),
+        ("local.|", false),
+        ("1 # local.net.|", false),
+    ] {
+        let text = format!(
+            "locals {{\n  a = {}\n  alias = local.net\n}}\n",
+            value.replace('|', "")
+        );
+        client.open_with(READER, &text);
+        let found = client.complete(READER, 1, 6 + value.find('|').unwrap() as u32);
+        client.close(READER);
+        let items = found["items"].as_array().into_iter().flatten();
+        let labels: Vec<_> = items.map(|item| &item["label"]).collect();
+        assert_eq!(
+            labels,
+            ["unread", "vpc"].repeat(is_completed.into()),
+            "{value}"
+        );
+        assert_eq!(found.to_string().contains("Spare."), is_completed);
+    }
+}
+
+/// Waits until a file has this number of diagnostics.
+fn wait_for_diagnostics(client: &mut Client, file: &str, count: usize) -> Value {
+    let mut message = client.receive(file, |message| {
+        let params = &message["params"];
+        params["uri"]
+            .as_str()
+            .is_some_and(|uri| uri.ends_with(file))
+            && params["diagnostics"].as_array().map(Vec::len) == Some(count)
+    });
+    message["params"]["diagnostics"].take()
+}
+
+#[test]
+fn a_renamed_output_is_marked_in_its_file_and_a_fix_updates_the_readers() {
+    for (has_state, code) in [(true, "breaks-reader"), (false, "missing-output")] {
+        let example = workspace();
+        if has_state {
+            let state =
+                json!({ "version": 4, "lineage": "l", "outputs": { "vpc": {} }, "resources": [] });
+            example.write("net/terraform.tfstate", state.to_string());
+        }
+        let mut client = Client::start(example.root(), json!({}));
+        client.open(OUTPUTS);
+        // The answer shows that the server has analysed the old text.
+        client.hover(OUTPUTS, 0, 0);
+        client.edit(OUTPUTS, 2, &[([1, 8, 1, 11], "network")]);
+        let found = &wait_for_diagnostics(&mut client, OUTPUTS, 1)[0];
+        assert_eq!(found["code"], code);
+        assert_eq!(found["range"]["start"]["line"], 1);
+        assert!(
+            found["message"]
+                .as_str()
+                .unwrap()
+                .contains("breaks app: it removes the output vpc")
+        );
+        assert_eq!(
+            wait_for_diagnostics(&mut client, READER, 1)[0]["range"],
+            range([0, 23, 0, 26])
+        );
+
+        let fix = &client.code_actions(OUTPUTS, [1, 15, 1, 15], None)[0];
+        assert_eq!(
+            fix["title"],
+            "Update the readers of vpc to network (apply net first)"
+        );
+        let edits = json!({
+            uri(&example.path(READER)): [{ "range": range([0, 23, 0, 26]), "newText": "network" }],
+            uri(&example.path("web/main.tf")): [{ "range": range([0, 28, 0, 31]), "newText": "network" }],
+        });
+        assert_eq!(fix["edit"]["changes"], edits);
+        client.open_with(READER, "locals { a = local.net.network }\n");
+        wait_for_diagnostics(&mut client, READER, 0);
+        assert!(client.code_actions(OUTPUTS, [1, 0, 1, 15], None).is_empty());
+    }
+}
+
+/// The units `dev/net` and `prod/net` share the module `net`. Each has a reader of `output`.
+fn units_with_one_module(output: &str) -> Example {
+    let example = Example::empty();
+    example.write(OUTPUTS, "output \"vpc\" { value = 1 }\n");
+    for stage in ["dev", "prod"] {
+        example.write(
+            &format!("{stage}/net/terragrunt.hcl"),
+            "terraform { source = \"../../net\" }\n",
+        );
+        example.write(&format!("{stage}/app/main.tf"), "variable \"a\" {}\n");
+        let reader = format!(
+            "dependency \"net\" {{ config_path = \"../net\" }}\n\
+             inputs = {{ a = dependency.net.outputs.{output} }}\n"
+        );
+        example.write(&format!("{stage}/app/terragrunt.hcl"), reader);
+    }
+    example
+}
+
+#[test]
+fn a_renamed_output_of_a_shared_module_has_one_diagnostic_and_one_fix() {
+    let example = units_with_one_module("vpc");
+    let mut client = Client::start(example.root(), json!({}));
+    client.open(OUTPUTS);
+    client.hover(OUTPUTS, 0, 0);
+    client.edit(OUTPUTS, 2, &[([0, 8, 0, 11], "network")]);
+    let found = &wait_for_diagnostics(&mut client, OUTPUTS, 1)[0];
+    let lines = Vec::from_iter(found["message"].as_str().unwrap().lines());
+    let title = "The applies of 2 stacks remove the output vpc that dev/app and prod/app need";
+    assert_eq!((lines[0], lines.len()), (title, 3));
+
+    let mut fixes = client.code_actions(OUTPUTS, [0, 9, 0, 9], None);
+    assert_eq!(fixes.pop().unwrap()["title"], "Fetch the states");
+    fixes.retain(|fix| !fix["title"].as_str().unwrap().starts_with("Allow"));
+    assert_eq!(fixes.len(), 1);
+    assert_eq!(
+        fixes[0]["title"],
+        "Update the readers of vpc to network (apply dev/net and prod/net first)"
+    );
+    assert_eq!(fixes[0]["edit"]["changes"].as_object().unwrap().len(), 2);
+}
+
+#[test]
+fn check_reports_the_output_of_a_shared_module_once_and_json_keeps_each_finding() {
+    let example = units_with_one_module("subnet");
+    let text = cli::run(example.root(), &["check"]).out;
+    assert_eq!(text.matches("[missing-output]").count(), 1, "{text}");
+    assert!(text.contains("with the same module: prod/net"), "{text}");
+    assert!(text.contains("prod/app/terragrunt.hcl:2"), "{text}");
+    let report = cli::json(&cli::run(example.root(), &["check", "--format", "json"]));
+    assert_eq!(report["findings"].as_array().unwrap().len(), 2);
+}
+
+#[test]
+fn a_file_has_one_diagnostic_and_one_fix_for_each_missing_output() {
+    let example = workspace();
+    example.write(
+        READER,
+        "locals {\na = local.net.unred\nb = local.net.unred\nc = local.net.zone\n}\n",
+    );
+    let diagnostics = json!({ "publishDiagnostics": { "relatedInformation": true } });
+    let mut client = Client::start(example.root(), json!({ "textDocument": diagnostics }));
+    client.open(READER);
+    let found = wait_for_diagnostics(&mut client, READER, 2);
+    let further = &found[0]["relatedInformation"][0]["location"];
+    assert_eq!(further["range"], range([2, 14, 2, 19]));
+    assert_eq!(found[1]["range"], range([3, 14, 3, 18]));
+    let fix = &client.code_actions(READER, [1, 15, 1, 15], None)[0];
+    let edits = json!([
+        { "range": range([1, 14, 1, 19]), "newText": "unread" },
+        { "range": range([2, 14, 2, 19]), "newText": "unread" },
+    ]);
+    assert_eq!(
+        fix["edit"]["changes"],
+        json!({ uri(&example.path(READER)): edits })
+    );
+}
+
+#[test]
+fn the_cause_of_a_diagnostic_has_the_reason_for_doubt() {
+    let example = workspace();
+    let state = json!({ "version": 4, "lineage": "l", "outputs": { "old": {} }, "resources": [] });
+    example.write("net/terraform.tfstate", state.to_string());
+    example.write(
+        READER,
+        "variable \"on\" {}\nlocals { a = var.on ? local.net.old : 1 }\n",
+    );
+    let mut client = Client::start(example.root(), json!({}));
+    let found = &wait_for_diagnostics(&mut client, "net/main.tf", 1)[0];
+    let lines = Vec::from_iter(found["message"].as_str().unwrap().lines());
+    let doubt = "it is unknown whether app still needs it";
+    assert!(lines.len() == 4 && lines[1].ends_with(doubt), "{lines:?}");
+    assert!(
+        lines[3].starts_with(&format!("note: {doubt}: ")),
+        "{lines:?}"
+    );
+
+    let diagnostics = json!({ "publishDiagnostics": { "relatedInformation": true } });
+    let mut client = Client::start(example.root(), json!({ "textDocument": diagnostics }));
+    let short = &wait_for_diagnostics(&mut client, "net/main.tf", 1)[0];
+    assert_eq!(short["message"], lines[..3].join("\n"));
+    assert_eq!(short["relatedInformation"][0]["message"], lines[3]);
+}

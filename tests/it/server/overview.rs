@@ -1,0 +1,345 @@
+//! Extensions of the protocol: the status, the tree of stacks, and explanations.
+
+use gantrycd_support::client::{Client, range, uri};
+use gantrycd_support::example::Example;
+use serde_json::{Value, json};
+
+const LEGACY: &str = "live/legacy/main.tf";
+
+/// The number of files with diagnostics in the example.
+const FILES: usize = 6;
+
+/// A client that shows the status of the workspace.
+fn status_capabilities() -> Value {
+    json!({ "experimental": { "gantrycd": { "status": true } } })
+}
+
+/// Starts a client on a copy of the example, and receives all diagnostics.
+fn start(capabilities: Value) -> (Example, Client) {
+    let example = Example::copy();
+    let mut client = Client::start(example.root(), capabilities);
+    client.receive_all_diagnostics(FILES);
+    (example, client)
+}
+
+/// Waits for a status that meets a condition.
+fn wait_for_status(client: &mut Client, condition: impl Fn(&Value) -> bool) -> Value {
+    loop {
+        let mut status = client.receive("a status", |it| it["method"] == "gantrycd/status");
+        if condition(&status["params"]) {
+            return status["params"].take();
+        }
+    }
+}
+
+fn request_tree(client: &mut Client, node: Option<&Value>) -> Vec<Value> {
+    let params = node.map_or_else(|| json!({}), |it| json!({ "node": it }));
+    let items = client.request("gantrycd/tree", params);
+    items.as_array().unwrap().clone()
+}
+
+/// The child of a node with this label.
+fn find_node(client: &mut Client, node: Option<&Value>, label: &str) -> Value {
+    let items = request_tree(client, node);
+    let found = items.iter().find(|it| it["label"] == label);
+    found
+        .unwrap_or_else(|| panic!("no {label} in {items:#?}"))
+        .clone()
+}
+
+fn command(name: &str, arguments: Value) -> Value {
+    json!({ "command": name, "arguments": arguments })
+}
+
+// ------------------------------------------------------------------------------------------------
+// The status
+
+#[test]
+fn the_status_has_the_number_of_stacks_and_findings() {
+    let (example, mut client) = start(status_capabilities());
+    let mut status = wait_for_status(&mut client, |it| {
+        it["loading"] == false && it["errors"] == 5
+    });
+    let oldest = ["live/web", "live/account", "emulators/bob"].map(|it| {
+        let state = example.path(&format!("{it}/terraform.tfstate"));
+        let written = std::fs::metadata(state).unwrap().modified().unwrap();
+        let since = written.duration_since(std::time::UNIX_EPOCH).unwrap();
+        since.as_secs()
+    });
+    let state = status["oldestState"].take().as_u64().unwrap();
+    // the test wrote all states at nearly the same time
+    assert!(oldest.iter().any(|it| it.abs_diff(state) <= 5), "{state}");
+    status["tree"].take();
+    let gaps = status["coverage"]["gaps"].take();
+    assert_eq!(
+        gaps[0],
+        "3 resources have an invalid gantrycd tag (emulators/bob)"
+    );
+    assert_eq!(
+        status,
+        json!({
+            "stacks": 8, "duplicates": 2, "oldestState": null, "unreadable": 0, "loading": false,
+            "errors": 5, "warnings": 0, "tree": null,
+            "coverage": { "compared": 45, "total": 50, "stacksWithoutState": 0, "gaps": null },
+            "index": { "state": "off", "since": null, "answered_at": null },
+        })
+    );
+    client.finish();
+}
+
+#[test]
+fn clients_that_do_not_show_the_status_do_not_get_it() {
+    let (_example, client) = start(json!({ "experimental": { "gantrycd": {} } }));
+    // fails if the server sent a status
+    client.finish();
+}
+
+#[test]
+fn edits_and_changed_files_update_the_status() {
+    let (example, mut client) = start(status_capabilities());
+    let before = wait_for_status(&mut client, |it| it["errors"] == 5);
+    client.open(LEGACY);
+    client.edit(
+        LEGACY,
+        2,
+        &[([3, 0, 3, 0], "# gantrycd:resource-identity: ignore=true\n")],
+    );
+    let after = wait_for_status(&mut client, |it| it["errors"] == 3);
+    assert_eq!(after["duplicates"], 1);
+    assert_ne!(after["tree"], before["tree"]);
+
+    example.write("live/web/terraform.tfstate", "{ \"version\": 4,");
+    client.disk_changed("live/web/terraform.tfstate");
+    let after = wait_for_status(&mut client, |it| it["unreadable"] == 1);
+    assert_eq!(
+        after["stacks"], 8,
+        "the resources of its last state are used"
+    );
+    assert_eq!(after["warnings"], 1);
+}
+
+#[test]
+fn the_status_and_the_tree_name_the_harm_first() {
+    let (_example, mut client) = start(status_capabilities());
+    wait_for_status(&mut client, |it| it["errors"] == 5);
+    client.open(LEGACY);
+    client.edit(LEGACY, 2, &[([3, 0, 10, 0], "")]);
+    wait_for_status(&mut client, |it| it["harm"] == "1 destruction");
+    let first = &request_tree(&mut client, None)[0];
+    assert_eq!(
+        [&first["kind"], &first["description"]],
+        ["harms", "1 destruction"]
+    );
+    let harm = &request_tree(&mut client, Some(&first["id"]))[0];
+    assert_eq!(harm["label"], "live/legacy: bucket customer_uploads");
+    assert_eq!(
+        harm["description"],
+        "The next apply destroys a bucket of live/account (aws_s3_bucket.customer_uploads is deleted)"
+    );
+
+    let forget = "removed {\n  from = aws_s3_bucket.customer_uploads\n  lifecycle {\n    destroy = false\n  }\n}\n";
+    client.edit(LEGACY, 3, &[([3, 0, 3, 0], forget)]);
+    wait_for_status(&mut client, |it| it.get("harm").is_none());
+    assert_eq!(request_tree(&mut client, None)[0]["kind"], "duplicates");
+}
+
+#[test]
+fn files_without_a_meaning_do_not_update_the_status() {
+    let (example, mut client) = start(status_capabilities());
+    wait_for_status(&mut client, |it| it["errors"] == 5);
+    example.write("README.md", "# Stacks\n");
+    client.disk_changed("README.md");
+    request_tree(&mut client, None);
+    client.finish();
+}
+
+// ------------------------------------------------------------------------------------------------
+// The tree
+
+#[test]
+fn the_tree_loads_each_node_on_request() {
+    let (example, mut client) = start(json!({}));
+    let top = request_tree(&mut client, None);
+    let labels: Vec<_> = top.iter().map(|it| it["label"].as_str().unwrap()).collect();
+    assert_eq!(labels, ["Duplicates", "Stacks", "Compared"]);
+    assert_eq!(top[0]["isOpen"], true);
+
+    let bucket = find_node(&mut client, Some(&top[0]["id"]), "aws_s3_bucket");
+    let claimants = request_tree(&mut client, Some(&bucket["id"]));
+    let legacy = &claimants[1];
+    assert_eq!(
+        *legacy,
+        json!({
+            "id": null,
+            "label": "aws_s3_bucket.customer_uploads",
+            "description": "live/legacy",
+            "tooltip": "aws_s3_bucket.customer_uploads of live/legacy\n\
+                arn:aws:s3:::example-shop-uploads-eu-west-1",
+            "kind": "duplicate-resource",
+            "location": { "uri": uri(&example.path(LEGACY)), "range": range([3, 0, 3, 43]) },
+            "hasChildren": false,
+            "isOpen": false,
+        })
+    );
+    client.finish();
+}
+
+#[test]
+fn tree_nodes_keep_their_id_after_an_edit() {
+    let (_example, mut client) = start(json!({}));
+    let top = request_tree(&mut client, None);
+    let stack = find_node(&mut client, Some(&top[1]["id"]), "live/legacy");
+    let duplicates = find_node(&mut client, Some(&stack["id"]), "Duplicates");
+    assert_eq!(request_tree(&mut client, Some(&duplicates["id"])).len(), 1);
+
+    client.open(LEGACY);
+    client.edit(
+        LEGACY,
+        2,
+        &[([3, 0, 3, 0], "# gantrycd:resource-identity: ignore=true\n")],
+    );
+    assert_eq!(
+        request_tree(&mut client, Some(&duplicates["id"])),
+        [json!(null); 0]
+    );
+    assert_eq!(
+        find_node(&mut client, Some(&top[1]["id"]), "live/legacy"),
+        stack
+    );
+    client.receive_diagnostics_of_version(LEGACY, 2);
+    client.receive_diagnostics("live/account/storage.tf");
+    client.finish();
+}
+
+#[test]
+fn a_window_has_one_tree() {
+    let example = Example::copy();
+    let mut client = Client::start_in(example.root(), &["emulators", "live"], json!({}));
+    client.receive_all_diagnostics(FILES);
+    let top = request_tree(&mut client, None);
+    let kinds = Vec::from_iter(top.iter().map(|it| &it["kind"]));
+    assert_eq!(kinds, ["duplicates", "stacks", "gaps"]);
+    for stack in ["live/web", "emulators/bob"] {
+        assert_eq!(
+            find_node(&mut client, Some(&top[1]["id"]), stack)["kind"],
+            "stack"
+        );
+    }
+    client.finish();
+}
+
+#[test]
+fn an_invalid_tree_node_is_refused() {
+    let (_example, mut client) = start(json!({}));
+    for node in [
+        "",
+        "live/web",
+        "{}",
+        "{\"root\":\"/\",\"node\":{\"stack\":1}}",
+    ] {
+        let refused = client.request_error("gantrycd/tree", json!({ "node": node }));
+        assert_eq!(refused, -32602, "{node}");
+    }
+    let elsewhere = json!("{\"root\":\"/nowhere\",\"node\":\"duplicates\"}");
+    assert_eq!(
+        request_tree(&mut client, Some(&elsewhere)),
+        [json!(null); 0]
+    );
+    client.finish();
+}
+
+// ------------------------------------------------------------------------------------------------
+// Explanations
+
+#[test]
+fn explain_accepts_a_position_or_an_address() {
+    let (example, mut client) = start(json!({}));
+    let at = json!([{
+        "uri": uri(&example.path(LEGACY)),
+        "position": { "line": 4, "character": 3 },
+    }]);
+    let subject = json!([{ "subject": "live/legacy/aws_s3_bucket.customer_uploads" }]);
+    for asked in [at, subject] {
+        let asked = command("gantrycd.explain", asked);
+        let answer = client.request("workspace/executeCommand", asked);
+        assert_eq!(answer["title"], "aws_s3_bucket.customer_uploads");
+        assert_eq!(answer["root"], uri(example.root()));
+        let text = answer["text"].as_str().unwrap();
+        assert!(
+            text.starts_with("aws_s3_bucket.customer_uploads of live/legacy\n──"),
+            "{text}"
+        );
+        assert!(text.contains("live/legacy/main.tf:4:1"), "{text}");
+        assert!(text.contains("duplicate-identity"), "its findings: {text}");
+        assert!(!text.contains('\u{1b}'), "colours are for terminals");
+    }
+    client.finish();
+}
+
+#[test]
+fn explain_returns_a_reason_if_there_is_no_resource() {
+    let (example, mut client) = start(json!({}));
+    let at = |file: &str, line: u32| {
+        let position = json!({ "line": line, "character": 0 });
+        json!([{ "uri": uri(&example.path(file)), "position": position }])
+    };
+    let cases = [
+        (at(LEGACY, 2), "there is no block at live/legacy/main.tf:3"),
+        (
+            at("README.md", 0),
+            "this file does not belong to an open workspace",
+        ),
+        (
+            json!([{ "subject": "aws_sqs_queue.missing" }]),
+            "aws_sqs_queue.missing was not found; did you mean aws_sqs_queue.orders?",
+        ),
+    ];
+    for (asked, why) in cases {
+        let asked = command("gantrycd.explain", asked);
+        let answer = client.request("workspace/executeCommand", asked);
+        assert_eq!(answer, json!({ "why": why }));
+    }
+    client.finish();
+}
+
+#[test]
+fn unknown_commands_and_invalid_arguments_are_refused() {
+    let example = Example::copy();
+    let mut client = Client::spawn(example.root());
+    let server = client.initialize(json!({}));
+    let commands = server["executeCommandProvider"]["commands"].as_array();
+    assert!(commands.unwrap().contains(&json!("gantrycd.explain")));
+    client.notify("initialized", json!({}));
+    client.receive_all_diagnostics(FILES);
+    for asked in [
+        command("gantrycd.nothing", json!([])),
+        command("gantrycd.explain", json!([])),
+        command("gantrycd.explain", json!([{ "uri": "file:///x" }])),
+    ] {
+        let refused = client.request_error("workspace/executeCommand", asked.clone());
+        assert_eq!(refused, -32602, "{asked}");
+    }
+    client.finish();
+}
+
+#[test]
+fn a_gap_in_the_tree_has_the_fetch_that_closes_it() {
+    let complete = "bucket = \"states\"\nkey = \"a\"";
+    for (arguments, mut refresh) in [(complete, json!({ "stacks": "all" })), ("", Value::Null)] {
+        let example = Example::empty();
+        example.write(
+            "a/main.tf",
+            format!("terraform {{\nbackend \"s3\" {{\n{arguments}\n}}\n}}\n"),
+        );
+        let mut client = Client::start(example.root(), status_capabilities());
+        wait_for_status(&mut client, |status| status["stacks"] == 1);
+        if refresh.is_object() {
+            refresh["uri"] = gantrycd_support::client::uri(example.root()).into();
+        }
+        let gaps = find_node(&mut client, None, "Compared");
+        assert_eq!(
+            request_tree(&mut client, Some(&gaps["id"]))[0]["refresh"],
+            refresh
+        );
+    }
+}

@@ -1,0 +1,226 @@
+//! Commands that a client can run.
+
+use std::path::Path;
+
+use serde_json::{Value, json};
+
+use super::{Client, Example, modern_capabilities};
+
+const INVALID: i64 = -32602;
+const FAILED: i64 = -32803;
+
+fn start(capabilities: Value) -> (Example, Client) {
+    let example = Example::copy();
+    let mut client = Client::start(example.root(), capabilities);
+    // the number of files with diagnostics in the example
+    client.receive_all_diagnostics(6);
+    (example, client)
+}
+
+fn graph_command(arguments: &Value) -> Value {
+    json!({ "command": "gantrycd.showGraph", "arguments": [arguments] })
+}
+
+fn show_graph(client: &mut Client, arguments: &Value) -> Value {
+    client.request("workspace/executeCommand", graph_command(arguments))
+}
+
+#[test]
+fn the_server_announces_its_commands() {
+    let example = Example::empty();
+    let mut client = Client::spawn(example.root());
+    let capabilities = client.initialize(json!({}));
+    let commands = &capabilities["executeCommandProvider"]["commands"];
+    let all = [
+        "gantrycd.explain",
+        "gantrycd.showGraph",
+        "gantrycd.refresh",
+        "gantrycd.status",
+        "gantrycd.openLink",
+    ];
+    assert_eq!(*commands, json!(all));
+}
+
+#[test]
+fn the_graph_has_several_formats() {
+    let (example, mut client) = start(modern_capabilities());
+    let begins = [
+        ("html", "<!DOCTYPE html>\n"),
+        ("svg", "<svg xmlns=\"http://www.w3.org/2000/svg\" "),
+        ("dot", "digraph stacks {\n"),
+        ("mermaid", "flowchart RL\n"),
+        ("json", "{\n  \"coverage\": "),
+    ];
+    for (format, begin) in begins {
+        let answer = show_graph(&mut client, &json!({ "format": format, "open": false }));
+        assert_eq!(answer["format"], format);
+        assert!(
+            answer["text"].as_str().unwrap().starts_with(begin),
+            "{answer}"
+        );
+        assert_eq!(
+            answer["root"],
+            gantrycd_support::client::uri(example.root())
+        );
+        assert_eq!(answer.as_object().unwrap().len(), 3);
+    }
+    // HTML is the default
+    let nothing = json!({ "command": "gantrycd.showGraph" });
+    let answer = client.request("workspace/executeCommand", nothing);
+    assert_eq!(answer["format"], "html");
+    client.finish();
+}
+
+#[test]
+fn the_graph_can_be_limited_to_some_stacks() {
+    let (example, mut client) = start(modern_capabilities());
+    let mut stacks = |arguments: Value| -> Vec<String> {
+        let mut asked = json!({ "format": "json" });
+        for (key, value) in arguments.as_object().unwrap() {
+            asked[key] = value.clone();
+        }
+        let answer = show_graph(&mut client, &asked);
+        let document: Value = serde_json::from_str(answer["text"].as_str().unwrap()).unwrap();
+        let stacks = document["stacks"].as_array().unwrap().iter();
+        stacks
+            .map(|it| it["name"].as_str().unwrap().to_owned())
+            .collect()
+    };
+    let near = ["live/account", "live/orders", "live/web"];
+    assert_eq!(stacks(json!({ "stack": "live/web" })), near);
+    assert_eq!(
+        stacks(json!({ "stack": "live/web", "depth": 0 })),
+        ["live/web"]
+    );
+    let alone = json!({ "realm": "localstack-alice" });
+    assert_eq!(stacks(alone), [""; 0]);
+    let uri = gantrycd_support::client::uri(&example.path("live/web/main.tf"));
+    assert_eq!(stacks(json!({ "uri": uri, "stack": "live/web" })), near);
+    client.finish();
+}
+
+#[test]
+fn the_graph_contains_unsaved_changes() {
+    let (_example, mut client) = start(modern_capabilities());
+    let groups = |client: &mut Client| -> Vec<String> {
+        let answer = show_graph(client, &json!({ "format": "json" }));
+        let document: Value = serde_json::from_str(answer["text"].as_str().unwrap()).unwrap();
+        let groups = document["duplicates"].as_array().unwrap().iter();
+        groups
+            .map(|it| it["when"].as_str().unwrap().to_owned())
+            .collect()
+    };
+    assert_eq!(groups(&mut client), ["now", "now"]);
+    let file = "live/legacy/main.tf";
+    client.open(file);
+    client.receive_diagnostics(file);
+    let comment = "# gantrycd:resource-identity: ignore=true\n";
+    client.edit(file, 2, &[([3, 0, 3, 0], comment)]);
+    assert_eq!(groups(&mut client), ["now"]);
+}
+
+#[test]
+fn invalid_graph_arguments_are_refused() {
+    let (_example, mut client) = start(modern_capabilities());
+    let mut refused = |params: Value| client.request_error("workspace/executeCommand", params);
+    assert_eq!(refused(json!({ "command": "gantrycd.other" })), INVALID);
+    assert_eq!(refused(graph_command(&json!({ "format": "png" }))), INVALID);
+    assert_eq!(refused(graph_command(&json!({ "stacks": "*" }))), INVALID);
+    assert_eq!(refused(graph_command(&json!({ "stack": "[" }))), INVALID);
+    assert_eq!(refused(graph_command(&json!({ "depth": -1 }))), INVALID);
+    assert_eq!(
+        refused(graph_command(&json!({ "stack": "missing" }))),
+        FAILED
+    );
+    assert_eq!(refused(graph_command(&json!({ "realm": "other" }))), FAILED);
+    assert_eq!(
+        refused(graph_command(&json!({ "uri": "file:///elsewhere/a.tf" }))),
+        FAILED
+    );
+    client.finish();
+
+    let nowhere = Example::empty();
+    let mut client = Client::start_in(nowhere.root(), &[], modern_capabilities());
+    assert_eq!(
+        client.request_error("workspace/executeCommand", graph_command(&json!({}))),
+        FAILED
+    );
+    client.finish();
+}
+
+/// Starts a client with an empty cache directory.
+fn start_with_cache(capabilities: Value) -> (Example, Example, Client) {
+    let (example, cache) = (Example::copy(), Example::empty());
+    let mut client = Client::spawn_caching_in(example.root(), cache.root());
+    client.initialize(capabilities);
+    client.notify("initialized", json!({}));
+    client.receive_all_diagnostics(6);
+    (example, cache, client)
+}
+
+#[track_caller]
+fn check_page(path: &str, cache: &Example) {
+    assert!(
+        Path::new(path).starts_with(cache.path("gantrycd-ls")),
+        "{path}"
+    );
+    let page = std::fs::read_to_string(path).unwrap();
+    assert!(page.contains("live/account"), "{path}");
+    #[cfg(unix)]
+    {
+        use std::os::unix::fs::PermissionsExt as _;
+        let mode = std::fs::metadata(path).unwrap().permissions().mode();
+        assert_eq!(mode & 0o777, 0o600, "other users can read it");
+    }
+}
+
+#[test]
+fn the_client_opens_the_graph_page() {
+    let mut capabilities = modern_capabilities();
+    capabilities["window"] = json!({ "showDocument": { "support": true } });
+    let (_example, cache, mut client) = start_with_cache(capabilities.clone());
+    let answer = show_graph(&mut client, &json!({ "open": true }));
+    let path = answer["path"].as_str().unwrap().to_owned();
+    assert_eq!(answer, json!({ "path": path }));
+    check_page(&path, &cache);
+    let shown = json!({ "success": true });
+    let request = client.answer_request_with("window/showDocument", shown);
+    let uri = gantrycd_support::client::uri(Path::new(&path));
+    assert_eq!(
+        request,
+        json!({ "uri": uri, "external": true, "takeFocus": true })
+    );
+    client.finish();
+
+    // a client that fails to open it
+    let (_example, cache, mut client) = start_with_cache(capabilities);
+    let answer = show_graph(&mut client, &json!({ "open": true, "format": "mermaid" }));
+    let path = answer["path"].as_str().unwrap().to_owned();
+    assert!(path.ends_with(".mmd"), "{path}");
+    check_page(&path, &cache);
+    client.answer_request_with("window/showDocument", json!({ "success": false }));
+    expect_message(&mut client, &path);
+    client.finish();
+}
+
+#[track_caller]
+fn expect_message(client: &mut Client, path: &str) {
+    let shown = client.receive("a message", |it| it["method"] == "window/showMessage");
+    assert_eq!(shown["params"]["type"], 3);
+    let message = format!("The graph of the stacks is in {path}");
+    assert_eq!(shown["params"]["message"], *message);
+}
+
+#[test]
+fn the_user_gets_the_path_if_the_client_cannot_open_documents() {
+    let (_example, cache, mut client) = start_with_cache(modern_capabilities());
+    let answer = show_graph(&mut client, &json!({ "open": true }));
+    let path = answer["path"].as_str().unwrap().to_owned();
+    check_page(&path, &cache);
+    expect_message(&mut client, &path);
+    // the file is reused
+    let again = show_graph(&mut client, &json!({ "open": true }));
+    assert_eq!(again, answer);
+    expect_message(&mut client, &path);
+    client.finish();
+}

@@ -1,0 +1,92 @@
+//! The capabilities, commands and requests that releases offered to editors, and the commands and
+//! settings of their plugins.
+
+use gantrycd_support::client::Client;
+use gantrycd_support::released::{RELEASES_WITH_SERVER, assert_has_fields, read_json, stored_by};
+use serde_json::{Value, json};
+
+#[test]
+fn all_commands_and_requests_answer_with_their_fields() {
+    for release in RELEASES_WITH_SERVER {
+        assert_answers(release);
+    }
+}
+
+fn assert_answers(release: &str) {
+    let workspace = stored_by(release);
+    let recorded = |name: &str| format!("{release}/server/{name}.json");
+    let mut client = Client::spawn(workspace.root());
+    let new = client.initialize(json!({ "experimental": { "gantrycd": { "status": true } } }));
+    client.notify("initialized", json!({}));
+    assert_has_fields(&new, &recorded("capabilities"));
+    let old = read_json(&recorded("capabilities"));
+    for list in [
+        "/executeCommandProvider/commands",
+        "/codeActionProvider/codeActionKinds",
+    ] {
+        let [old, new] = [&old, &new].map(|it| it.pointer(list).unwrap().as_array().unwrap());
+        assert!(old.iter().all(|name| new.contains(name)), "{new:?}");
+    }
+
+    let status = client.receive("a status with errors", |message| {
+        message["method"] == "gantrycd/status" && message["params"]["errors"] != 0
+    });
+    assert_has_fields(&status["params"], &recorded("notification"));
+    assert_has_fields(
+        &client.request("gantrycd/tree", json!({})),
+        &recorded("tree"),
+    );
+    for (name, argument) in [
+        ("status", json!({})),
+        ("explain", json!({ "subject": "a/aws_s3_bucket.files" })),
+        ("showGraph", json!({ "format": "dot" })),
+    ] {
+        let command = json!({ "command": format!("gantrycd.{name}"), "arguments": [argument] });
+        assert_has_fields(
+            &client.request("workspace/executeCommand", command),
+            &recorded(name),
+        );
+    }
+}
+
+#[test]
+fn the_stored_variables_of_github_are_shown() {
+    const WORKFLOW: &str = ".github/workflows/apply.yml";
+    for release in [
+        "344ec98", "1aa028a", "8bb9138", "5e8e99f", "8ba7de5", "16be018",
+    ] {
+        let workspace = stored_by(release);
+        workspace.write(
+            ".git/config",
+            "[remote \"origin\"]\nurl = git@github.com:acme/infra.git\n",
+        );
+        workspace.write(WORKFLOW, "jobs:\n  apply:\n    name: ${{ vars.REALM }}\n");
+        let mut client = Client::start(workspace.root(), json!({}));
+        client.open(WORKFLOW);
+        let (text, _) = client.hover(WORKFLOW, 2, 21).expect(release);
+        assert!(text.contains("a/b"), "{release}: {text}");
+    }
+}
+
+#[test]
+fn all_commands_and_settings_of_vscode_remain() {
+    let manifest = include_str!("../../../editors/vscode/package.json");
+    let manifest: Value = manifest.parse().unwrap();
+    let commands = manifest["contributes"]["commands"].as_array().unwrap();
+    for id in include_str!("../../released/16be018/editors/vscode-commands.txt").lines() {
+        let exists = commands.iter().any(|command| command["command"] == id);
+        assert!(exists, "{id}");
+    }
+    let settings = &manifest["contributes"]["configuration"]["properties"];
+    for key in include_str!("../../released/16be018/editors/vscode-settings.txt").lines() {
+        assert!(settings.get(key).is_some(), "{key}");
+    }
+}
+
+#[test]
+fn all_commands_of_neovim_remain() {
+    let source = include_str!("../../../editors/neovim/lua/gantrycd/commands.lua");
+    for name in include_str!("../../released/16be018/editors/neovim-commands.txt").lines() {
+        assert!(source.contains(&format!("command('{name}',")), "{name}");
+    }
+}

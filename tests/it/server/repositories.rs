@@ -1,0 +1,236 @@
+//! Several repositories in one window, files outside of the folders, and paths through links.
+
+use std::fs;
+use std::os::unix::fs::symlink;
+
+use gantrycd_support::client::{Client, server, uri};
+use gantrycd_support::example::Example;
+use gantrycd_support::repositories::*;
+use serde_json::{Value, json};
+
+const NOTHING: [&str; 0] = [];
+const HARM: &str = "warning breaks-reader: The next apply destroys a topic that shop/orders reads";
+const OWNER: &str = "platform/events/main.tf";
+
+fn start(parent: &Example, folders: &[&str]) -> Client {
+    Client::start_in(parent.root(), folders, json!({}))
+}
+
+/// The first line of each error and warning.
+fn list_problems(client: &mut Client) -> Vec<String> {
+    let all = client.all_diagnostics().into_iter();
+    let problems = all.filter(|it| matches!(it.split(' ').nth(1), Some("error" | "warning")));
+    problems
+        .map(|it| it.lines().next().unwrap().to_owned())
+        .collect()
+}
+
+fn rename_topic(client: &mut Client, file: &str) {
+    client.open(file);
+    client.edit(file, 2, &[([1, 10, 1, 16], "sales")]);
+}
+
+/// Waits until a file gets a list with this code, or an empty one.
+fn wait_for_code(client: &mut Client, parent: &Example, file: &str, code: Option<&str>) {
+    let uri = uri(&parent.path(file));
+    client.receive(file, |it| {
+        it["params"]["uri"] == uri && it["params"]["diagnostics"][0]["code"].as_str() == code
+    });
+}
+
+#[test]
+fn an_edit_in_any_checkout_warns_of_harm_to_another_repository() {
+    let parent = with_second_checkouts();
+    let mut client = start(&parent, &["fix", "platform", "platform-clone", "shop"]);
+    assert_eq!(list_problems(&mut client), NOTHING);
+    for checkout in ["fix", "platform", "platform-clone"] {
+        let file = format!("{checkout}/events/main.tf");
+        rename_topic(&mut client, &file);
+        assert_eq!(list_problems(&mut client), [format!("{file}:2 {HARM}")]);
+        client.close(&file);
+    }
+    rename_topic(&mut client, OWNER);
+    wait_for_code(&mut client, &parent, OWNER, Some("breaks-reader"));
+    client.change_folders(&[], &["shop"]);
+    assert_eq!(list_problems(&mut client), NOTHING);
+}
+
+#[test]
+fn the_parent_directory_has_the_base_of_each_repository() {
+    let parent = with_second_checkouts();
+    let mut client = Client::start(parent.root(), json!({}));
+    rename_topic(&mut client, OWNER);
+    assert_eq!(list_problems(&mut client), [format!("{OWNER}:2 {HARM}")]);
+}
+
+#[test]
+fn findings_within_one_repository_appear_once() {
+    let parent = two_repositories();
+    for name in ["a", "b"] {
+        write_stack(
+            &parent,
+            &format!("shop/{name}"),
+            name,
+            &TOPIC.replace("events", "own"),
+        );
+    }
+    write_stack(&parent, "not-open", "not-open", TOPIC);
+    let alone = list_problems(&mut start(&parent, &["shop"]));
+    assert_eq!(alone.len(), 2);
+    let mut client = start(&parent, &["platform", "shop"]);
+    let together = list_problems(&mut client).into_iter();
+    assert_eq!(
+        Vec::from_iter(together.map(|it| it.replace(" shop/", " "))),
+        alone
+    );
+
+    write_stack(&parent, "shop/c", "c", TOPIC);
+    wait_for_code(&mut client, &parent, OWNER, Some("duplicate-identity"));
+    fs::remove_dir_all(parent.path("shop/c")).unwrap();
+    wait_for_code(&mut client, &parent, OWNER, None);
+}
+
+#[test]
+fn a_lens_and_the_references_lead_to_the_other_repository() {
+    let parent = two_repositories();
+    let capabilities = json!({ "experimental": { "gantrycd": { "resolvedLenses": true } } });
+    let mut client = Client::start_in(parent.root(), &["platform", "shop"], capabilities);
+    client.open(OWNER);
+    assert_eq!(list_problems(&mut client), NOTHING);
+    let at = json!({
+        "textDocument": { "uri": uri(&parent.path(OWNER)) },
+        "position": { "line": 0, "character": 28 },
+        "context": { "includeDeclaration": false },
+    });
+    assert_eq!(
+        client.request("textDocument/codeLens", at.clone())[0]["command"]["title"],
+        "used by shop/orders"
+    );
+    assert_eq!(
+        client.request("textDocument/references", at)[0]["uri"],
+        uri(&parent.path("shop/orders/main.tf"))
+    );
+}
+
+#[test]
+fn a_window_lets_no_stack_read_outside_of_its_repository() {
+    let parent = two_repositories();
+    for (path, count) in [("../name", 2), ("../../name", 0)] {
+        parent.write(&format!("shop/orders/{path}"), "events");
+        parent.write(
+            "shop/orders/main.tf",
+            TOPIC.replace("= \"events\"", &format!("= file({path:?})")),
+        );
+        assert_eq!(
+            list_problems(&mut start(&parent, &["platform", "shop"])).len(),
+            count,
+            "{path}"
+        );
+    }
+}
+
+#[test]
+fn a_file_outside_of_the_folders_brings_its_repository() {
+    let parent = two_repositories();
+    git(&parent, "platform", "worktree add inner");
+    for (folders, file) in [
+        (&["shop"][..], OWNER),
+        (&["platform", "shop"], "platform/inner/events/main.tf"),
+    ] {
+        let mut client = start(&parent, folders);
+        rename_topic(&mut client, file);
+        assert_eq!(list_problems(&mut client), [format!("{file}:2 {HARM}")]);
+        assert!(client.hover(file, 0, 28).is_some());
+    }
+}
+
+#[test]
+fn each_open_spelling_of_a_file_gets_its_findings() {
+    let parent = two_repositories();
+    symlink("platform", parent.path("link")).unwrap();
+    let linked = "link/events/main.tf";
+    for (folder, [edited, other]) in [("link", [OWNER, linked]), ("platform", [linked, OWNER])] {
+        let mut client = start(&parent, &[folder, "shop"]);
+        client.open(other);
+        rename_topic(&mut client, edited);
+        for file in [edited, other] {
+            wait_for_code(&mut client, &parent, file, Some("breaks-reader"));
+        }
+        assert!(client.hover(edited, 0, 28).is_some());
+        client.close(edited);
+        for file in [edited, other] {
+            wait_for_code(&mut client, &parent, file, None);
+        }
+        client.edit(other, 2, &[([1, 10, 1, 16], "sales")]);
+        wait_for_code(&mut client, &parent, other, Some("breaks-reader"));
+    }
+}
+
+#[test]
+fn the_target_of_a_link_shows_the_harm_of_its_edit() {
+    for directory in ["shared", "reader"] {
+        let (parent, file) = (two_repositories(), format!("platform/{directory}/names.tf"));
+        write_stack(&parent, "platform/reader", "reader", READER);
+        parent.write(OWNER, TOPIC.replace("= \"events\"", "= local.name"));
+        parent.write(&file, "locals {\n  name = \"events\"\n}\n");
+        symlink(
+            format!("../{directory}/names.tf"),
+            parent.path("platform/events/names.tf"),
+        )
+        .unwrap();
+        commit(&parent, "platform");
+        let mut client = start(&parent, &["platform"]);
+        rename_topic(&mut client, &file);
+        let shown = list_problems(&mut client);
+        assert!(
+            shown
+                .iter()
+                .any(|it| it.starts_with(&format!("{file}:2 warning breaks-reader"))),
+            "{shown:?}"
+        );
+    }
+}
+
+#[test]
+fn a_loose_file_starts_no_search_of_the_home_directory() {
+    let home = two_repositories();
+    write_stack(&home, "Downloads/old", "old", TOPIC);
+    home.write(
+        "scratch.tf",
+        TOPIC.replace(
+            "name =",
+            "tags = { \"gantrycd:resource-identity-realm\" = \"a b\" }\n  name =",
+        ),
+    );
+    for folders in [&[][..], &["."]] {
+        let mut client = Client::run(server().env("HOME", home.root()), home.root());
+        client.initialize_with(folders, json!({}), Value::Null);
+        client.notify("initialized", json!({}));
+        client.open("scratch.tf");
+        let shown = list_problems(&mut client);
+        assert!(
+            shown.len() == 1 && shown[0].starts_with("scratch.tf"),
+            "{shown:?}"
+        );
+    }
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn an_ignored_tree_is_watched_only_with_a_stack() {
+    let parent = two_repositories();
+    parent.write("platform/.gitignore", "out\n");
+    write_stack(&parent, "platform/out/generated", "generated", TOPIC);
+    for number in 0..50 {
+        parent.write(&format!("platform/out/{number}/file"), "");
+    }
+    let mut client = start(&parent, &["platform"]);
+    wait_for_code(&mut client, &parent, OWNER, Some("duplicate-identity"));
+    let files = fs::read_dir(format!("/proc/{}/fdinfo", client.process()))
+        .unwrap()
+        .flatten();
+    let lines = String::from_iter(files.flat_map(|it| fs::read_to_string(it.path())));
+    assert_eq!(lines.matches("inotify wd").count(), 4);
+    parent.write("platform/out/generated/main.tf", "");
+    wait_for_code(&mut client, &parent, OWNER, None);
+}

@@ -1,0 +1,225 @@
+//! The quick fixes for `unknown-scope`, and edits of `scopes`.
+
+use gantrycd_support::client::Client;
+use gantrycd_support::example::Example;
+use serde_json::json;
+
+#[test]
+fn the_fix_creates_the_settings_and_the_server_follows_them() {
+    let workspace = Example::empty();
+    for name in ["a", "b"] {
+        let text = format!(
+            "terraform {{\n  backend \"gcs\" {{ bucket = \"{name}\" }}\n}}\n\
+             resource \"aws_iam_policy\" \"p\" {{ name = \"uploads\" }}\n"
+        );
+        workspace.write(&format!("{name}/main.tf"), text);
+    }
+    let resolves = json!({ "dataSupport": true, "resolveSupport": { "properties": ["edit"] } });
+    let mut without_files = Client::start(
+        workspace.root(),
+        json!({ "textDocument": { "codeAction": resolves } }),
+    );
+    let offered = json!(without_files.code_actions("b/main.tf", [1, 3, 1, 3], None));
+    assert!(!offered.to_string().contains("Declare"), "{offered}");
+
+    let edits = json!({ "documentChanges": true, "resourceOperations": ["create"] });
+    let capabilities = json!({ "workspace": { "workspaceEdit": edits } });
+    let mut client = Client::start(workspace.root(), capabilities);
+    let receive = |client: &mut Client, code: &str| {
+        for _ in ["a", "b"] {
+            client.receive(code, |it| it["params"]["diagnostics"][0]["code"] == code);
+        }
+    };
+    receive(&mut client, "unknown-scope");
+    client.open("b/main.tf");
+    client.receive_diagnostics_of_version("b/main.tf", 1);
+
+    let actions = client.code_actions("b/main.tf", [1, 3, 1, 3], None);
+    assert_eq!(
+        actions[0]["title"],
+        "Declare that b has the same account as a"
+    );
+    let changes = &actions[0]["edit"]["documentChanges"];
+    assert_eq!(changes[0]["kind"], "create");
+    workspace.write(
+        "gantrycd.hcl",
+        changes[1]["edits"][0]["newText"].as_str().unwrap(),
+    );
+    client.disk_changed("gantrycd.hcl");
+    receive(&mut client, "duplicate-identity");
+    client.finish();
+}
+
+const PROVIDER: &str = "provider \"aws\" { region = \"eu-west-1\" }\n";
+const QUEUE: &str = "resource \"aws_sqs_queue\" \"q\" { name = \"orders\" }\n";
+
+/// The user types a block into `b`. Returns the diagnostics of all files.
+fn type_block(workspace: &Example, block: &str) -> (Client, String) {
+    let edits = json!({ "documentChanges": true, "resourceOperations": ["create"] });
+    let capabilities = json!({ "workspace": { "workspaceEdit": edits } });
+    let mut client = Client::start(workspace.root(), capabilities);
+    assert_eq!(client.all_diagnostics(), [""; 0]);
+    client.open_with(
+        "b/main.tf",
+        &format!("{block}{}", workspace.read("b/main.tf")),
+    );
+    let diagnostics = client.all_diagnostics().join("\n");
+    (client, diagnostics)
+}
+
+#[test]
+fn one_answer_decides_a_copy_between_stacks_without_a_backend() {
+    for (title, is_duplicate) in [
+        ("the same account as", true),
+        ("another account than", false),
+    ] {
+        let workspace = Example::empty();
+        workspace.write("a/main.tf", format!("{QUEUE}{PROVIDER}"));
+        workspace.write("b/main.tf", PROVIDER);
+        let (mut client, note) = type_block(&workspace, QUEUE);
+        let expected = "b/main.tf:1 information unknown-scope: This queue may collide with a\n";
+        assert!(note.starts_with(expected), "{note}");
+
+        let actions = client.code_actions("b/main.tf", [0, 3, 0, 3], None);
+        let fix = actions
+            .iter()
+            .find(|it| it["title"] == format!("Declare that b has {title} a"));
+        let edit = &fix.unwrap()["edit"]["documentChanges"][1]["edits"][0];
+        workspace.write("gantrycd.hcl", edit["newText"].as_str().unwrap());
+        client.disk_changed("gantrycd.hcl");
+        let after = client.all_diagnostics().concat();
+        assert_eq!(after.contains("duplicate-identity"), is_duplicate);
+        assert!(!after.contains("unknown-scope"), "{after}");
+    }
+}
+
+#[test]
+fn a_typed_name_is_marked_unless_something_tells_the_objects_apart() {
+    let block = |kind: &str, rest: &str| {
+        format!("resource \"aws_{kind}\" \"x\" {{\n  name = \"shop\"\n  {rest}\n}}\n")
+    };
+    let group = |vpc: &str| block("security_group", &format!("vpc_id = {vpc}"));
+    let queue = |rest: &str| block("sqs_queue", rest);
+    let ignored = "# gantrycd:resource-identity: ignore=true\n".to_owned() + &queue("");
+    for (owner, typed, is_marked) in [
+        (group("aws_vpc.v.id"), group("data.aws_vpc.d.id"), true),
+        (group("aws_vpc.v.id"), group("aws_vpc.v.id"), false),
+        (group("aws_vpc.v.id"), group("one(aws_vpc.v[*].id)"), false),
+        (group("\"vpc-1\""), group("\"vpc-2\""), false),
+        (queue(""), queue("delay_seconds = 1"), true),
+        (queue(""), QUEUE.to_owned(), false),
+        (queue(""), queue("region = \"us-east-1\""), false),
+        (queue(""), queue("count = 0"), false),
+        (
+            queue(""),
+            queue("tags = { \"gantrycd:resource-identity-realm\" = \"b\" }"),
+            false,
+        ),
+        (queue(""), ignored, false),
+        (queue(""), block("sns_topic", ""), false),
+        (block("route53_zone", ""), block("route53_zone", ""), false),
+    ] {
+        let rest =
+            format!("{PROVIDER}resource \"aws_vpc\" \"v\" {{}}\ndata \"aws_vpc\" \"d\" {{}}\n");
+        let workspace = Example::empty();
+        workspace.write("a/main.tf", owner + &rest);
+        workspace.write("b/main.tf", rest);
+        let (_, found) = type_block(&workspace, &typed);
+        assert_eq!(found.contains("may collide"), is_marked, "{typed}{found}");
+    }
+}
+
+#[test]
+fn the_note_names_the_unknown_parts_and_asks_only_for_an_open_scope() {
+    let account = "provider \"aws\" { allowed_account_ids = [\"111122223333\"] }\n";
+    let google = "provider \"google\" { region = \"europe-west1\" }\n";
+    for (provider, kind, arguments, doubt, asks) in [
+        (
+            "provider \"aws\" { profile = \"p\" }\n",
+            "aws_sqs_queue",
+            "name = \"x\"",
+            "the account and the region are unknown",
+            true,
+        ),
+        (
+            account,
+            "aws_sqs_queue",
+            "name = \"x\"",
+            "the region is unknown",
+            false,
+        ),
+        (
+            account,
+            "aws_iam_user",
+            "name = \"x\"\ntags = var.v",
+            "a tag that could set a realm is unknown",
+            false,
+        ),
+        (
+            PROVIDER,
+            "aws_s3_bucket",
+            "bucket = \"logs\"",
+            "b may be an example",
+            true,
+        ),
+        (
+            google,
+            "google_pubsub_topic",
+            "name = \"x\"\nproject = var.v",
+            "`project` is unknown",
+            false,
+        ),
+    ] {
+        let block = format!("resource {kind:?} \"x\" {{\n{arguments}\n}}\n");
+        let workspace = Example::empty();
+        workspace.write(
+            "a/main.tf",
+            format!("{block}{provider}variable \"v\" {{}}\n"),
+        );
+        workspace.write("b/main.tf", format!("{provider}variable \"v\" {{}}\n"));
+        let (mut client, note) = type_block(&workspace, &block);
+        assert!(note.contains(&format!("; {doubt}")), "{note}");
+        let actions = json!(client.code_actions("b/main.tf", [0, 3, 0, 3], None));
+        assert_eq!(actions.to_string().contains("Declare"), asks, "{note}");
+    }
+}
+
+#[test]
+fn the_note_names_the_likeliest_stack_and_yields_to_an_error() {
+    let workspace = Example::empty();
+    workspace.write(
+        "a/main.tf",
+        format!("{QUEUE}provider \"aws\" {{ profile = \"p\" }}\n"),
+    );
+    workspace.write("b/main.tf", PROVIDER);
+    workspace.write("c/main.tf", format!("{QUEUE}{PROVIDER}"));
+    let (_, note) = type_block(&workspace, QUEUE);
+    assert!(note.contains("may collide with c\n"), "{note}");
+
+    workspace.write(
+        "gantrycd.hcl",
+        "stack \"{b,c}\" { scopes = { aws = \"one\" } }\n",
+    );
+    let (_, error) = type_block(&workspace, QUEUE);
+    assert!(
+        error.contains("duplicate-identity") && !error.contains("unknown-scope"),
+        "{error}"
+    );
+}
+
+#[test]
+fn a_slot_with_a_hidden_name_is_not_called_the_only_one() {
+    let user = "resource \"aws_iam_user\" \"u\" {\n  name = \"ci\"\n}\n";
+    let workspace = Example::empty();
+    workspace.write(
+        "gantrycd.hcl",
+        "stack \"*\" { scopes = { aws = \"one\" } }\n",
+    );
+    workspace.write("a/main.tf", format!("{user}{PROVIDER}"));
+    workspace.write("b/main.tf", PROVIDER);
+    let (_, error) = type_block(&workspace, &user.replace('}', "  path = \"/b/\"\n}"));
+    assert!(
+        error.contains("only one user can exist with this name in an account"),
+        "{error}"
+    );
+}

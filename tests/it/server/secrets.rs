@@ -1,0 +1,205 @@
+//! No answer depends on a secret, whichever expressions it passes through.
+//!
+//! A search for the secret would miss its encodings. So two workspaces differ only in the secret,
+//! and all their answers must be equal.
+
+use gantrycd_support::client::{Client, uri};
+use gantrycd_support::{example::Example, random::Random, terraform::write_files};
+use regex::Regex;
+use serde_json::{Value, json};
+
+const FILES: &str = r#"
+#- m/main.tf
+variable "hidden" { sensitive = true }
+variable "passed" { type = any }
+#- a/inputs.tf
+terraform {
+  backend "local" {}
+}
+variable "marked" { sensitive = true }
+variable "DB_PASS" {}
+#- a/terraform.tfvars
+marked  = "SECRET"
+DB_PASS = "SECRET"
+#- data/app.yaml
+db: { host: visible, password: SECRET }
+#- data/app.json
+{"host": "visible", "env": [{"name": "API_TOKEN", "value": "SECRET"}]}
+#- data/pod.yaml
+automountServiceAccountToken: false
+host: visible
+#- data/id.pem
+-----BEGIN PRIVATE KEY-----SECRET
+#- data/password.txt
+SECRET
+#- data/wrap.tpl
+<${text}>
+#- data/read.tpl
+${upper(yamldecode(file("../data/app.yaml")).db.password)}!
+"#;
+
+/// Texts with a secret that Terraform does not mark.
+const SOURCES: [&str; 15] = [
+    r#""use_token: true\ntoken: no,SECRET""#,
+    r#"jsonencode({ password = "SECRET" })"#,
+    r#"jsonencode([{ name = "DB_PASSWORD", value = "SECRET" }])"#,
+    r#"jsonencode({ ParameterKey = "DBPassword", ParameterValue = "SECRET" })"#,
+    r#"{ for key in ["token"] : key => "SECRET" }["token"]"#,
+    r#"values(zipmap(["dbPass"], ["SECRET"]))[0]"#,
+    r#""x-${yamldecode(file("../data/app.yaml")).db.password}""#,
+    r#"jsondecode(file("../data/app.json")).env[0].value"#,
+    r#"file("../data/app.yaml")"#,
+    r#"file("../data/app.json")"#,
+    r#"file("../data/id.pem")"#,
+    r#"filebase64("../data/id.pem")"#,
+    r#"file("../data/password.txt")"#,
+    r#"templatefile("../data/read.tpl", {})"#,
+    r#""postgres://app:SECRET@db""#,
+];
+
+/// Each makes a text from the text `X`.
+const STEPS: [&str; 18] = [
+    "base64encode(X)",
+    "upper(X)",
+    "md5(X)",
+    "urlencode(X)",
+    r#""a-${X}""#,
+    r#""${X}-${timestamp()}""#,
+    r#"format("%s-%s", X, timestamp())"#,
+    r#"join("_", split("", X))"#,
+    r#"join("", [for part in [X] : strrev(part)])"#,
+    "yamlencode([X])",
+    "jsondecode(jsonencode([X]))[0]",
+    "keys({ (X) = 1 })[0]",
+    r#"lookup(zipmap(["k"], [X]), "k")"#,
+    "one(toset([X]))",
+    "coalesce([X]...)",
+    r#"(true ? X : "")"#,
+    r#"try(X, "")"#,
+    r#"templatefile("../data/wrap.tpl", { text = X })"#,
+];
+
+fn transform(random: &mut Random, source: &str, depth: usize) -> String {
+    (0..depth).fold(source.to_owned(), |inner, _| {
+        random.pick(&STEPS).replace('X', &inner)
+    })
+}
+
+/// Arguments `v0`, `v1` and so on, with each source at each depth.
+fn generate_arguments(random: &mut Random, own_sources: &[&str]) -> String {
+    let mut lines = Vec::new();
+    for source in SOURCES.iter().chain(own_sources) {
+        for depth in 0..4 {
+            lines.push(format!(
+                "v{} = {}\n",
+                lines.len(),
+                transform(random, source, depth)
+            ));
+        }
+    }
+    lines.concat()
+}
+
+fn generate_files(random: &mut Random) -> String {
+    let in_module = generate_arguments(
+        random,
+        &["var.marked", "var.DB_PASS", "nonsensitive(var.DB_PASS)"],
+    );
+    let in_unit = generate_arguments(random, &["local.plain"]);
+    let mut files = format!(
+        r#"{FILES}#- unit/terragrunt.hcl
+terraform {{ source = "../m" }}
+locals {{
+plain = "of-unit-SECRET"
+{in_unit}}}
+inputs = {{ hidden = local.plain, passed = {{ a = upper(local.plain), b = upper(local.v0), c = 1 }} }}
+#- a/main.tf
+locals {{
+yaml = upper(yamldecode(file("../data/app.yaml")).db.host)
+json = upper(jsondecode(file("../data/app.json")).host)
+urls = upper("https://visible:443/a@b arn:aws:secretsmanager:::secret:db secret_name=db")
+pod = upper(file("../data/pod.yaml"))
+switches = upper(jsonencode([{{ use_token = "yes" }}, {{ name = "USE_TOKEN", value = "no" }}, "visible"]))
+{in_module}}}
+"#
+    );
+    for number in 0..12 {
+        let name = transform(random, "var.marked", number % 3);
+        files += &format!(
+            r#"resource "aws_s3_bucket" "b{number}" {{
+  bucket = {name}
+  tags   = {{ "gantrycd:resource-identity-realm" = "a/${{{name}}}" }}
+}}
+"#
+        );
+    }
+    files
+}
+
+fn explain(client: &mut Client, subject: &str) -> Value {
+    let params = json!({ "command": "gantrycd.explain", "arguments": [{ "subject": subject }] });
+    client.request("workspace/executeCommand", params)["text"].take()
+}
+
+/// The hover of each argument and key, `explain`, the diagnostics with their fixes, and the tree.
+fn collect_answers(files: &str) -> Vec<String> {
+    let workspace = Example::empty();
+    write_files(workspace.root(), files);
+    let mut client = Client::start(workspace.root(), json!({}));
+    let mut answers = Vec::new();
+    let key = Regex::new(r"\w+ += ").unwrap();
+    for file in ["a/main.tf", "a/terraform.tfvars", "unit/terragrunt.hcl"] {
+        for (line, text) in (0..).zip(workspace.read(file).lines()) {
+            for found in key.find_iter(text) {
+                answers.push(json!(client.hover(file, line, found.start() as u32)));
+            }
+        }
+        let params = json!({ "textDocument": { "uri": uri(&workspace.path(file)) } });
+        answers.push(client.request("textDocument/diagnostic", params));
+        answers.extend(client.code_actions(file, [0, 0, 1000, 0], None));
+    }
+    for number in 0..12 {
+        answers.push(explain(
+            &mut client,
+            &format!("a/local.v{}", 4 * number + 1),
+        ));
+        answers.push(explain(&mut client, &format!("aws_s3_bucket.b{number}")));
+    }
+    for (subject, visible) in [
+        ("a/local.yaml", "VISIBLE"),
+        ("a/local.json", "VISIBLE"),
+        ("a/local.urls", "VISIBLE"),
+        ("a/local.pod", "VISIBLE"),
+        ("a/local.switches", "VISIBLE"),
+        ("unit/var.passed", "{ a = sensitive, b = sensitive, c = 1 }"),
+    ] {
+        let text = explain(&mut client, subject).to_string();
+        assert!(text.contains(visible), "{text}");
+    }
+    let mut nodes = vec![json!({})];
+    while let Some(node) = nodes.pop() {
+        let lines = client.request("gantrycd/tree", node);
+        let parents = lines
+            .as_array()
+            .unwrap()
+            .iter()
+            .filter(|line| line["hasChildren"] == true);
+        nodes.extend(parents.map(|line| json!({ "node": line["id"] })));
+        answers.push(lines);
+    }
+    let root = workspace.root().to_str().unwrap();
+    Vec::from_iter(answers.iter().map(|it| it.to_string().replace(root, "")))
+}
+
+#[test]
+fn no_answer_depends_on_a_secret() {
+    let seed = std::env::var("GANTRYCD_SEED").map_or(1, |it| it.parse().unwrap());
+    let files = generate_files(&mut Random(seed));
+    let [first, second] =
+        ["hunter2", "qwzxjk7"].map(|it| collect_answers(&files.replace("SECRET", it)));
+    assert!(first.iter().filter(|it| it.contains("`sensitive`")).count() > 100);
+    assert_eq!(first.len(), second.len());
+    for (first, second) in first.iter().zip(&second) {
+        assert_eq!(first, second, "{files}");
+    }
+}

@@ -1,0 +1,117 @@
+//! No answer of the server shows an id whose name a state marks as sensitive.
+
+use std::process::Command;
+
+use gantrycd_support::client::{Client, range, uri};
+use gantrycd_support::example::Example;
+use gantrycd_support::tools;
+use serde_json::{Value, json};
+
+const SECRET: &str = "hidden-heron";
+
+/// Gives a stack a stored state with one topic. That state marks one attribute.
+fn add_stack(workspace: &Example, stack: &str, name: &str, marked: &str) {
+    let text = "resource \"aws_sns_topic\" \"t\" {\n  name = var.name\n}\nvariable \"name\" {}\n";
+    let backend =
+        format!("terraform {{\nbackend \"s3\" {{\nbucket = \"b\"\nkey = \"{stack}\"\n}}\n}}\n");
+    workspace.write(&format!("{stack}/main.tf"), format!("{text}{backend}"));
+    let arn = format!("arn:aws:sns:eu-west-1:111122223333:{name}");
+    let state = json!({ "version": 4, "serial": 1, "lineage": stack, "resources": [{
+        "mode": "managed", "type": "aws_sns_topic", "name": "t",
+        "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+        "instances": [{
+            "attributes": { "arn": arn, "id": arn, "name": name },
+            "identity": { "arn": arn },
+            "sensitive_attributes": [[{ "type": "get_attr", "value": marked }]],
+        }],
+    }]});
+    workspace.write("state", state.to_string());
+    tools::run(binary(workspace).args(["import-state", stack, "state"]));
+}
+
+fn binary(workspace: &Example) -> Command {
+    let mut command = gantrycd_support::client::server();
+    command.current_dir(workspace.root());
+    command
+}
+
+/// The texts of all items below a node.
+fn read_tree(client: &mut Client, node: &Value) -> String {
+    let mut text = String::new();
+    for item in client
+        .request("gantrycd/tree", json!({ "node": node }))
+        .as_array()
+        .unwrap()
+    {
+        text.extend(["label", "description", "tooltip"].map(|key| item[key].to_string()));
+        if item["hasChildren"] == true {
+            text += &read_tree(client, &item["id"]);
+        }
+    }
+    text
+}
+
+#[test]
+fn each_request_hides_the_id_only_if_a_state_marks_its_name() {
+    for (marked, is_shown) in [("name", false), ("policy", true)] {
+        let workspace = Example::empty();
+        workspace.write("gantrycd.hcl", "");
+        add_stack(&workspace, "a", SECRET, marked);
+        add_stack(&workspace, "b", SECRET, "policy");
+        add_stack(&workspace, "c", &format!("{SECRET}-dlq"), "policy");
+        let mut client = Client::start_with(
+            workspace.root(),
+            json!({}),
+            json!({ "inlayHints": { "enable": true } }),
+        );
+        client.open("b/main.tf");
+        let document = json!({ "uri": uri(&workspace.path("b/main.tf")) });
+        let command = |name: &str, argument| {
+            (
+                "workspace/executeCommand",
+                json!({ "command": name, "arguments": [argument] }),
+            )
+        };
+        let requests = [
+            (
+                "textDocument/inlayHint",
+                json!({ "textDocument": document, "range": range([0, 0, 3, 0]) }),
+            ),
+            ("workspace/symbol", json!({ "query": "aws_sns_topic" })),
+            command("gantrycd.explain", json!({ "subject": "aws_sns_topic.t" })),
+            command("gantrycd.showGraph", json!({ "format": "html" })),
+        ];
+        let mut answers = requests
+            .map(|(method, params)| client.request(method, params).to_string())
+            .to_vec();
+        answers.push(client.hover("b/main.tf", 0, 12).unwrap().0);
+        answers.push(read_tree(&mut client, &Value::Null));
+        for answer in answers {
+            assert_eq!(
+                answer.contains(SECRET) || answer.contains("-dlq"),
+                is_shown,
+                "{answer}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_sensitive_id_costs_a_warm_check_no_plan() {
+    let workspace = Example::empty();
+    workspace.write("gantrycd.hcl", "");
+    add_stack(&workspace, "a", SECRET, "name");
+    add_stack(&workspace, "b", "other", "policy");
+    let counts = [(); 2].map(|()| {
+        let output = binary(&workspace)
+            .args(["check", "--stats"])
+            .output()
+            .unwrap();
+        let stats = String::from_utf8(output.stderr).unwrap();
+        let count = stats
+            .lines()
+            .find_map(|line| line.trim().strip_prefix("plans"));
+        count.expect(&stats).trim().to_owned()
+    });
+    assert_eq!(counts, ["2", "0"]);
+}

@@ -1,0 +1,201 @@
+//! The hover and a typed duplicate in a fresh clone, where no account is known.
+
+use gantrycd_support::client::Client;
+use gantrycd_support::example::Example;
+use gantrycd_support::repositories::{commit, git};
+use serde_json::json;
+
+const QUEUE: &str = "resource \"aws_sqs_queue\" \"q\" {\n  name = \"orders\"\n}\n";
+
+/// Three stacks have their states in one bucket. Only the first has the queue.
+fn fresh_clone() -> Example {
+    let clone = Example::empty();
+    for (stack, bucket) in [
+        ("live/a", "one"),
+        ("live/b", "one"),
+        ("live/c", "one"),
+        ("other", "two"),
+    ] {
+        let setup = format!(
+            "terraform {{\n  backend \"s3\" {{\n    bucket = {bucket:?}\n    key = {stack:?}\n  }}\n}}\n\
+             provider \"aws\" {{\n  region = \"eu-west-1\"\n}}\n\
+             resource \"aws_sns_topic\" \"t\" {{\n  name = {:?}\n}}\n",
+            stack.replace('/', "-")
+        );
+        clone.write(&format!("{stack}/setup.tf"), setup);
+        clone.write(&format!("{stack}/main.tf"), "");
+    }
+    clone.write("live/a/main.tf", QUEUE);
+    git(&clone, ".", "init --initial-branch=main");
+    commit(&clone, ".");
+    clone
+}
+
+#[test]
+fn the_hover_has_the_known_part_the_missing_part_and_one_remedy() {
+    let clone = fresh_clone();
+    let mut client = Client::start(clone.root(), json!({}));
+    let variables = "variable \"open\" {}\nvariable \"env\" {\n  default = \"dev\"\n}\n\
+                     variable \"secret\" {\n  default = \"hidden\"\n  sensitive = true\n}\n";
+    for (resource_type, argument, start) in [
+        (
+            "aws_sqs_queue",
+            "name = \"jobs\"",
+            "Queue `jobs` in eu-west-1. Its identity needs the account.",
+        ),
+        (
+            "aws_iam_role",
+            "name = \"${var.env}-ci\"",
+            "Role `dev-ci`, with the defaults of its variables. ",
+        ),
+        (
+            "aws_iam_role",
+            "name = lower(join(\"-\", [var.open, \"CI\"]))",
+            "Role `*-ci`. Its identity needs values",
+        ),
+        (
+            "aws_iam_role",
+            "name = format(\"%s-ci\", var.secret)",
+            "Its identity needs values",
+        ),
+        (
+            "fastly_service_vcl",
+            "name = upper(\"cdn\")",
+            "Name `CDN`. Its provider has no identities.",
+        ),
+        (
+            "kubernetes_namespace",
+            "metadata {\n name = \"web\"\n}",
+            "Name `web`.",
+        ),
+        (
+            "aws_vpc",
+            "",
+            "Its identity needs the id that an apply records.",
+        ),
+        (
+            "aws_s3_bucket",
+            "bucket = \"files\"",
+            "After the next apply: `arn:aws:s3:::files`",
+        ),
+        (
+            "google_project_iam_member",
+            "project = \"shop-prod\"\nrole = \"r\"\nmember = \"m\"",
+            "Grant `m`. Its provider gives this type no identity.",
+        ),
+    ] {
+        client.open_with(
+            "live/b/main.tf",
+            &format!("resource {resource_type:?} \"r\" {{\n{argument}\n}}\n{variables}"),
+        );
+        let (text, _) = client.hover("live/b/main.tf", 0, 12).unwrap();
+        assert!(text.starts_with(start), "{text}");
+        assert_eq!(
+            text.lines().filter(|it| it.contains("state")).count(),
+            1,
+            "{text}"
+        );
+        assert!(text.ends_with("Quick fix: \"Fetch the states\""), "{text}");
+    }
+    client.open_with("live/a/setup.tf", "terraform {\n  backend \"s3\" {}\n}\n");
+    let (text, _) = client.hover("live/a/main.tf", 0, 12).unwrap();
+    assert!(
+        text.contains("needs the account and the region")
+            && text.ends_with("run `gantrycd-ls init`"),
+        "{text}"
+    );
+}
+
+#[test]
+fn a_typed_copy_is_marked_at_its_block_and_one_answer_decides_it() {
+    let clone = fresh_clone();
+    let capabilities = json!({ "workspace": { "workspaceEdit": { "documentChanges": true, "resourceOperations": ["create"] } } });
+    let mut client = Client::start(clone.root(), capabilities);
+    client.open_with("live/b/main.tf", QUEUE);
+    let shown = client.all_diagnostics();
+    assert!(
+        shown.len() == 1 && shown[0].starts_with("live/b/main.tf:1 information unknown-scope"),
+        "{shown:#?}"
+    );
+
+    let actions = client.code_actions("live/b/main.tf", [0; 4], None);
+    assert_eq!(
+        actions[0]["title"],
+        "Declare that live/b has the same account as live/a"
+    );
+    assert_eq!(
+        actions[2]["title"],
+        "Declare one account of aws for 3 stacks: live/*"
+    );
+    let settings = &actions[2]["edit"]["documentChanges"][1]["edits"][0]["newText"];
+    client.open_with("gantrycd.hcl", settings.as_str().unwrap());
+    let shown = client.all_diagnostics().concat();
+    assert!(
+        shown.contains("duplicate-identity") && !shown.contains("unknown-scope"),
+        "{shown}"
+    );
+}
+
+#[test]
+fn another_edit_of_a_block_does_not_move_its_note() {
+    let clone = fresh_clone();
+    clone.write("live/b/main.tf", QUEUE);
+    commit(&clone, ".");
+    let mut client = Client::start(clone.root(), json!({}));
+    let before = client.all_diagnostics();
+    client.open_with(
+        "live/b/main.tf",
+        &QUEUE.replace('}', "  delay_seconds = 1\n}"),
+    );
+    assert_eq!((client.all_diagnostics(), before.len()), (before, 2));
+}
+
+#[test]
+fn a_copy_in_a_module_is_marked_there_but_its_environments_are_no_copies() {
+    let clone = fresh_clone();
+    clone.write("shared/main.tf", "");
+    for name in ["dev", "prod"] {
+        let text = format!(
+            "terraform {{\n  backend \"gcs\" {{ bucket = {name:?} }}\n}}\n\
+             provider \"aws\" {{\n  region = \"eu-west-1\"\n  profile = {name:?}\n}}\n\
+             module \"m\" {{ source = \"../shared\" }}\n"
+        );
+        clone.write(&format!("{name}/main.tf"), text);
+    }
+    commit(&clone, ".");
+    for (text, expected) in [
+        (
+            QUEUE.to_owned(),
+            Some("1 new resource may collide with live/a"),
+        ),
+        (
+            QUEUE.replace('}', "  region = var.unknown\n}"),
+            Some("This queue may collide with live/a"),
+        ),
+        (QUEUE.replace("orders", "jobs"), None),
+    ] {
+        let mut client = Client::start(clone.root(), json!({}));
+        client.open_with("shared/main.tf", &text);
+        let shown = client.all_diagnostics();
+        let expected =
+            expected.map(|it| format!("shared/main.tf:1 information unknown-scope: {it}"));
+        assert_eq!(
+            Vec::from_iter(shown.iter().filter_map(|it| it.lines().next())),
+            expected.as_slice()
+        );
+    }
+}
+
+#[test]
+fn a_copy_of_a_slot_is_told_from_the_typed_side() {
+    let clone = fresh_clone();
+    let template = QUEUE.replace("sqs_queue", "launch_template");
+    clone.write("live/a/main.tf", &template);
+    clone.write("gantrycd.hcl", "scopes = { aws = \"111122223333\" }\n");
+    commit(&clone, ".");
+    let mut client = Client::start(clone.root(), json!({}));
+    client.open_with("live/b/main.tf", &template);
+    let shown = client.all_diagnostics().concat();
+    let expected = "live/b/main.tf:1 error same-slot: The second apply fails: this launch template is also in live/a\n";
+    assert!(shown.starts_with(expected), "{shown}");
+}

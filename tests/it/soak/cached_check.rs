@@ -1,0 +1,142 @@
+//! `check` prints the same bytes with and without its cache, after every step.
+//!
+//! Each file of a small workspace has some versions, and each step gives one file another version.
+//! First all versions appear in order, then at random. `GANTRYCD_SOAK_CHECKS` sets the number of random
+//! steps.
+
+mod versions;
+
+use std::collections::BTreeSet;
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Output};
+use std::time::{Duration, UNIX_EPOCH};
+
+use gantrycd_support::tools::can_run_slow;
+use versions::{EMPTY_STACKS, FIXED_FILES, Version, changing_files, state};
+
+use crate::soak::generate::Random;
+use crate::soak::number_from_environment;
+
+struct Workspace(tempfile::TempDir);
+
+impl Workspace {
+    fn root(&self) -> PathBuf {
+        self.0.path().join("workspace")
+    }
+
+    /// Every version of a file has the same time, as if `cp -p` had restored it.
+    fn write(&self, file: &str, version: &Version) {
+        let path = self.root().join(file);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        if path.is_symlink() || matches!(version, Version::Missing | Version::Link(_)) {
+            _ = fs::remove_file(&path);
+        }
+        match version {
+            Version::Missing => {}
+            Version::Link(target) => link(target, &path),
+            Version::Text(text) => {
+                fs::write(&path, text).unwrap();
+                let file = File::options().write(true).open(path).unwrap();
+                let time = UNIX_EPOCH + Duration::from_secs(1_700_000_000);
+                file.set_modified(time).unwrap();
+            }
+        }
+    }
+
+    /// Returns the output, and the number of stacks that the cached run has planned.
+    fn compare(&self, format: &str, step: &str) -> (String, usize) {
+        let cached = check(&self.root(), Some(&self.0.path().join("cache")), format);
+        let fresh = check(&self.root(), None, format);
+        let [cached_text, text] = [&cached, &fresh].map(|it| String::from_utf8_lossy(&it.stdout));
+        assert_eq!(cached_text, text, "{step}");
+        assert_eq!(cached.status.code(), Some(1), "{step}: {cached:?}");
+        let stats = String::from_utf8_lossy(&cached.stderr);
+        let planned = stats
+            .lines()
+            .find_map(|it| it.strip_prefix("stacks planned"));
+        (text.into_owned(), planned.unwrap().trim().parse().unwrap())
+    }
+}
+
+#[cfg(unix)]
+fn link(target: &str, path: &Path) {
+    std::os::unix::fs::symlink(target, path).unwrap();
+}
+
+/// Links need a privilege on Windows.
+#[cfg(not(unix))]
+fn link(target: &str, path: &Path) {
+    fs::copy(path.parent().unwrap().join(target), path).unwrap();
+}
+
+pub fn check(root: &Path, cache: Option<&Path>, format: &str) -> Output {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
+    command
+        .args(["check", "--stats", "--format", format])
+        .arg(root);
+    command.env_remove("GANTRYCD_LS_NO_CACHE");
+    match cache {
+        Some(cache) => command.env("XDG_CACHE_HOME", cache),
+        None => command.env("GANTRYCD_LS_NO_CACHE", "1"),
+    };
+    command.output().unwrap()
+}
+
+/// The cache omits states that changed within two seconds, and a test cannot set `ctime`.
+pub fn wait_until_cacheable() {
+    std::thread::sleep(Duration::from_millis(2100));
+}
+
+#[test]
+fn the_output_is_the_same_with_and_without_the_cache() {
+    if !can_run_slow("random edits with the cache") {
+        return;
+    }
+    let (workspace, files) = (Workspace(tempfile::tempdir().unwrap()), changing_files());
+    for (file, text) in FIXED_FILES {
+        workspace.write(file, &Version::Text((*text).into()));
+    }
+    for stack in EMPTY_STACKS {
+        workspace.write(&format!("{stack}/terraform.tfstate"), &state(stack, &[]));
+    }
+    for (file, versions) in &files {
+        workspace.write(file, &versions[0]);
+    }
+    wait_until_cacheable();
+    let (mut last, all_stacks) = workspace.compare("json", "first check");
+    // Two stacks have a duplicate. The other formats also plan the stacks of their fixes.
+    assert_eq!(workspace.compare("text", "second check").1, 2);
+    workspace.compare("sarif", "third check");
+
+    let mut without_effect = BTreeSet::new();
+    for (file, versions) in &files {
+        for (number, version) in versions.iter().enumerate().skip(1) {
+            let step = format!("version {number} of {file}");
+            workspace.write(file, version);
+            let (_, planned) = workspace.compare("text", &step);
+            let (output, _) = workspace.compare("json", &step);
+            if ["b/main.tf", "b/terraform.tfstate", "module/main.tf"].contains(file) {
+                assert!(planned < all_stacks, "{step}");
+            }
+            if std::mem::replace(&mut last, output) == last {
+                without_effect.insert(step);
+            }
+        }
+    }
+    assert_eq!(without_effect, BTreeSet::new(), "these steps prove nothing");
+
+    let seed = number_from_environment("GANTRYCD_SOAK_SEED", 1);
+    let mut random = Random::new(seed as u64);
+    for step in 0..number_from_environment("GANTRYCD_SOAK_CHECKS", 30) {
+        let (file, versions) = &files[random.below(files.len())];
+        let number = random.below(versions.len());
+        workspace.write(file, &versions[number]);
+        if step % 10 == 0 {
+            wait_until_cacheable();
+        }
+        let format = ["json", "json", "text"][random.below(3)];
+        let step = format!("seed {seed}, step {step}: version {number} of {file}");
+        workspace.compare(format, &step);
+    }
+}

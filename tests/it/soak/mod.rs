@@ -1,0 +1,229 @@
+//! A server after a long session gives the same results as a new one.
+//!
+//! A random script edits, opens, closes and saves documents, replaces states, renames and deletes
+//! files, adds and removes folders, and cancels requests. After a number of steps, the client's
+//! diagnostics must equal those of a new server, every request must have an answer, and the server
+//! must not use more memory.
+//!
+//! The seed decides everything. If it is even, the server watches files. If it is divisible by
+//! three, the client requests diagnostics. To run the test longer: `GANTRYCD_SOAK_STEPS=50000
+//! GANTRYCD_SOAK_SEED=7 GANTRYCD_SOAK_EVERY=500 cargo test --release --test quick soak:: -- --nocapture`. A
+//! failure prints its seed and step. To find the step that caused it, set `GANTRYCD_SOAK_STEPS` to
+//! this step, and `GANTRYCD_SOAK_EVERY` to a smaller number.
+
+mod cached_check;
+mod changes;
+mod disk;
+mod edits;
+#[path = "../../../benches/generate/mod.rs"]
+mod generate;
+#[cfg(unix)]
+mod pull_requests;
+mod script;
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::thread::panicking;
+use std::time::Duration;
+
+use gantrycd_support::editor::Editor;
+use gantrycd_support::tools::{are_slow_tests_on, can_run_slow, full_or};
+use script::Script;
+use serde_json::{Value, json};
+
+/// Longer than any answer takes, on the slowest machine.
+const TIMEOUT: Duration = Duration::from_secs(120);
+
+/// A server that still has work is never silent for this long.
+const SILENCE: Duration = Duration::from_millis(400);
+
+/// The memory check needs this many comparisons: three for each third of the session.
+const MEMORY_SAMPLES: usize = 9;
+
+#[test]
+fn after_a_long_session_diagnostics_equal_those_of_a_new_server() {
+    let seed = number_from_environment("GANTRYCD_SOAK_SEED", 1);
+    run_session(seed, false);
+}
+
+#[test]
+fn the_same_for_a_client_that_requests_diagnostics() {
+    if !can_run_slow("long editor sessions") {
+        return;
+    }
+    let seed = number_from_environment("GANTRYCD_SOAK_SEED", 1);
+    // the other test already runs such a client
+    if !seed.is_multiple_of(3) {
+        run_session(3 * seed, false);
+    }
+}
+
+#[test]
+fn the_same_with_a_base() {
+    run_session(number_from_environment("GANTRYCD_SOAK_SEED", 1), true);
+}
+
+fn run_session(seed: usize, has_base: bool) {
+    let interval = number_from_environment("GANTRYCD_SOAK_EVERY", 50);
+    let step_limit = number_from_environment(
+        "GANTRYCD_SOAK_STEPS",
+        full_or(MEMORY_SAMPLES * interval, 20),
+    );
+    let mut script = Script::begin(seed as u64, has_base);
+    let mut last = Last {
+        seed,
+        step: 0,
+        steps: VecDeque::new(),
+    };
+    let mut memory = Vec::new();
+    while last.step < step_limit {
+        last.step += 1;
+        last.steps.push_back(script.step());
+        if last.steps.len() > interval {
+            last.steps.pop_front();
+        }
+        if last.step.is_multiple_of(interval) || last.step == step_limit {
+            compare(&mut script);
+            memory.push(gantrycd_support::process::memory(
+                script.editor.client.process(),
+            ));
+            let megabytes = memory[memory.len() - 1] as f64 / 1e6;
+            println!("{} steps, {megabytes:.1} MB", last.step);
+        }
+    }
+    // With a base, the change under review grows all the time, so more memory need not be a leak.
+    if are_slow_tests_on() && !has_base {
+        check_memory(&memory);
+    }
+}
+
+fn number_from_environment(name: &str, default: usize) -> usize {
+    let text = std::env::var(name).ok();
+    text.map_or(default, |it| it.parse().unwrap())
+}
+
+/// Compares the client's diagnostics with those of a new server.
+fn compare(script: &mut Script) {
+    script.repair_states();
+    script.edit_differing_documents();
+    let mut fresh = script.fresh();
+    let warm = &mut script.editor;
+    for editor in [&mut *warm, &mut fresh] {
+        // the server answers after it has handled all earlier messages
+        let document = json!({ "uri": "file:///nowhere.tf" });
+        let at = json!({ "line": 0, "character": 0 });
+        let id = editor.send_request(
+            "textDocument/hover",
+            json!({ "textDocument": document, "position": at }),
+        );
+        editor.answer(id, TIMEOUT);
+    }
+    loop {
+        let quiet = warm.silence().min(fresh.silence());
+        let is_same = all_diagnostics(warm) == all_diagnostics(&fresh);
+        if is_same && quiet > SILENCE {
+            break;
+        }
+        if quiet > TIMEOUT {
+            panic!(
+                "{}",
+                difference(&all_diagnostics(warm), &all_diagnostics(&fresh))
+            );
+        }
+        warm.read_message(Duration::from_millis(20));
+        fresh.read_message(Duration::from_millis(20));
+    }
+    let answered = warm.read_until(TIMEOUT, |it| it.unanswered().is_empty());
+    assert!(answered, "no answer: {:?}", warm.unanswered());
+    warm.forget_answers();
+    fresh.finish();
+}
+
+type Diagnostics = BTreeMap<String, Vec<Value>>;
+
+/// All diagnostics, sorted. Only the server that saw an edit knows where a deleted block was, so
+/// findings about such blocks are compared by their titles.
+fn all_diagnostics(editor: &Editor) -> Diagnostics {
+    let mut all = Diagnostics::new();
+    let mut deletions = BTreeSet::new();
+    for (file, list) in editor.all_diagnostics() {
+        for diagnostic in list {
+            let range = &diagnostic["range"];
+            if diagnostic["code"] == "breaks-reader"
+                || diagnostic.to_string().contains("its block is gone")
+            {
+                deletions.extend(diagnostic["message"].as_str().unwrap().lines().next());
+            } else if diagnostic["code"] != "missing-output" || range["start"] != range["end"] {
+                all.entry(file.to_owned())
+                    .or_default()
+                    .push(diagnostic.clone());
+            }
+        }
+    }
+    all.insert(
+        "deleted blocks".into(),
+        deletions.into_iter().map(Value::from).collect(),
+    );
+    for list in all.values_mut() {
+        list.sort_by_cached_key(Value::to_string);
+    }
+    all
+}
+
+fn difference(warm: &Diagnostics, fresh: &Diagnostics) -> String {
+    let mut text = String::from("the diagnostics differ from those of a new server:\n");
+    let mut files: Vec<_> = warm.keys().chain(fresh.keys()).collect();
+    files.sort();
+    files.dedup();
+    for file in files {
+        let of =
+            |all_diagnostics: &Diagnostics| all_diagnostics.get(file).cloned().unwrap_or_default();
+        let (warm, fresh) = (of(warm), of(fresh));
+        for (whose, these, others) in [("old server", &warm, &fresh), ("new server", &fresh, &warm)]
+        {
+            for it in these.iter().filter(|it| !others.contains(it)) {
+                text += &format!("  {file}: only {whose}: {it:#}\n");
+            }
+        }
+    }
+    text
+}
+
+/// Checks that the server does not use more memory at the end than at the beginning.
+fn check_memory(memory: &[u64]) {
+    assert!(
+        memory.len() >= MEMORY_SAMPLES,
+        "the session is too short to compare its memory: lower GANTRYCD_SOAK_EVERY"
+    );
+    let third = memory.len() / 3;
+    let median = |part: &[u64]| {
+        let mut part = part.to_vec();
+        part.sort();
+        part[part.len() / 2]
+    };
+    let (first, last) = (
+        median(&memory[..third]),
+        median(&memory[memory.len() - third..]),
+    );
+    println!("{first} bytes of memory in the first third, {last} in the last");
+    // at the beginning the server still fills its caches, and the allocator keeps some memory
+    assert!(last < first + first / 5 + 8_000_000, "the memory grows");
+}
+
+/// Prints the last steps after a failure.
+struct Last {
+    seed: usize,
+    step: usize,
+    steps: VecDeque<String>,
+}
+
+impl Drop for Last {
+    fn drop(&mut self) {
+        if panicking() {
+            println!("the last steps:");
+            for step in &self.steps {
+                println!("  {step}");
+            }
+            println!("seed {}, step {}", self.seed, self.step);
+        }
+    }
+}

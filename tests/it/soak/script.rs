@@ -1,0 +1,281 @@
+//! The steps of a session. They depend only on the seed.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::time::Duration;
+
+use gantrycd_support::editor::{CHANGED, Editor, EditorOptions};
+use serde_json::Value;
+
+use crate::soak::cached_check::{check, wait_until_cacheable};
+use crate::soak::disk::{Disk, FOLDERS};
+use crate::soak::generate::Random;
+
+/// The highest number of open documents.
+const MAX_OPEN: usize = 6;
+
+/// A session with a server.
+pub struct Script {
+    pub(super) random: Random,
+    pub(super) disk: Disk,
+    folders: BTreeSet<&'static str>,
+    options: EditorOptions,
+    /// Never reused, so that diagnostics for an earlier document can be recognised.
+    version: i64,
+    pub editor: Editor,
+}
+
+impl Script {
+    pub fn begin(seed: u64, has_base: bool) -> Self {
+        let disk = Disk::new(seed);
+        let folders = BTreeSet::from(["one", "two"]);
+        let options = EditorOptions {
+            watches_files: !seed.is_multiple_of(2),
+            requests_diagnostics: seed.is_multiple_of(3),
+        };
+        if has_base {
+            // The other repository has none.
+            for arguments in [
+                "init --initial-branch=main",
+                "add --all",
+                "commit --message=base",
+            ] {
+                let mut git = std::process::Command::new("git");
+                git.args(["-c", "user.name=test", "-c", "user.email=test@example.com"]);
+                gantrycd_support::tools::run(
+                    git.args(arguments.split(' ')).current_dir(disk.path("one")),
+                );
+            }
+        }
+        fill_cache(&disk);
+        Self {
+            random: Random::new(seed),
+            editor: start(&disk, &folders, "cache", options),
+            disk,
+            folders,
+            options,
+            version: 0,
+        }
+    }
+
+    /// Starts a new server for the same files, folders and documents.
+    pub fn fresh(&self) -> Editor {
+        // without the cache of another server
+        let cache = "empty-cache";
+        _ = fs::remove_dir_all(self.disk.cache(cache));
+        let options = EditorOptions {
+            requests_diagnostics: false,
+            ..self.options
+        };
+        let mut fresh = start(&self.disk, &self.folders, cache, options);
+        for (file, version, text) in self.editor.documents() {
+            if self.disk.path(file).exists() {
+                fresh.open(file, version, text);
+            } else {
+                // A document without a file counts only after an edit.
+                fresh.open(file, version - 1, "");
+                fresh.replace(file, 0..0, text);
+            }
+        }
+        fresh
+    }
+
+    /// Runs a step, and returns its description.
+    pub fn step(&mut self) -> String {
+        let did = match self.random.below(100) {
+            0..=24 => self.typing(),
+            25..=36 => self.snippet(),
+            37..=41 => self.paste(),
+            42..=46 => self.delete(),
+            47..=49 => self.take_back(),
+            50..=57 => self.open(),
+            58..=61 => self.close(),
+            62..=66 => self.save(),
+            67..=73 => self.state(),
+            74..=77 => self.file(),
+            78..=79 => self.directory(),
+            80..=83 => self.put_back(),
+            84..=85 => self.settings(),
+            86..=87 => self.folder(),
+            88 => self.report_unchanged_file(),
+            _ => self.request(),
+        };
+        let pause = match self.random.below(4) {
+            0 => self.random.below(60),
+            _ => 0,
+        };
+        self.editor
+            .read_message(Duration::from_millis(pause as u64));
+        did.unwrap_or_else(|| "nothing to do".into())
+    }
+
+    /// Repairs all states. A server that has read a state before its damage knows more than a new
+    /// one.
+    pub fn repair_states(&mut self) {
+        for file in self.disk.files(".tfstate") {
+            let state = serde_json::from_str::<Value>(&self.disk.text(&file));
+            if state.is_ok_and(|it| it["version"] == 4) {
+                continue;
+            }
+            let first = self.disk.original.iter();
+            let mut states = first.filter(|(it, _)| is_state(it));
+            let own = self.disk.original.get(&file);
+            let state = own.or_else(|| states.next().map(|it| it.1));
+            self.disk.replace(&file, state.expect("there are states"));
+            self.report_changes(&[(&file, CHANGED)]);
+        }
+    }
+
+    /// Gives an unsaved edit to each document that differs from its file. A new server cannot know
+    /// that such a document is only outdated.
+    pub fn edit_differing_documents(&mut self) {
+        let documents = self.editor.documents();
+        let differing = documents.filter(|(file, _, text)| {
+            fs::read(self.disk.path(file)).ok().as_deref() != Some(text.as_bytes())
+        });
+        for (file, version) in Vec::from_iter(differing.map(|it| (it.0.to_owned(), it.1))) {
+            let end = self.editor.text(&file).len();
+            self.editor
+                .replace(&file, end..end, &format!("\n# {version}\n"));
+        }
+    }
+
+    /// An open document. Opens one if there is none.
+    pub(super) fn document(&mut self) -> Option<String> {
+        if self.editor.documents().next().is_none() {
+            self.open();
+        }
+        let all: Vec<_> = self.editor.documents().map(|it| it.0.to_owned()).collect();
+        self.one_of(&all)
+    }
+
+    pub(super) fn one_of(&mut self, all: &[String]) -> Option<String> {
+        match all.len() {
+            0 => None,
+            some => Some(all[self.random.below(some)].clone()),
+        }
+    }
+
+    /// A random offset in a text.
+    pub(super) fn random_offset(&mut self, text: &str) -> usize {
+        let mut at = self.random.below(text.len() + 1);
+        while !text.is_char_boundary(at) {
+            at -= 1;
+        }
+        at
+    }
+
+    /// The start of a random line, often of one inside of `tags`.
+    pub(super) fn random_line(&mut self, text: &str) -> usize {
+        let starts = |wanted: &[&str]| -> Vec<usize> {
+            let ends = text.match_indices('\n').map(|(at, _)| at);
+            let lines = ends.filter(|at| {
+                let random_line = text[..*at].rsplit('\n').next().unwrap_or_default();
+                wanted.iter().any(|it| random_line.contains(it))
+            });
+            lines.map(|it| it + 1).collect()
+        };
+        let mut lines = starts(&["tags ", "default_tags", "terraform {"]);
+        if lines.is_empty() || self.random.below(2) == 0 {
+            lines = starts(&[""]);
+        }
+        match lines.len() {
+            0 => 0,
+            some => lines[self.random.below(some)],
+        }
+    }
+
+    fn open(&mut self) -> Option<String> {
+        let open: Vec<_> = self.editor.documents().map(|it| it.0.to_owned()).collect();
+        if open.len() >= MAX_OPEN {
+            return self.close();
+        }
+        let mut files = self.disk.files(".tf");
+        files.extend(self.disk.files("gantrycd.hcl"));
+        files.retain(|it| !open.contains(it));
+        let file = self.one_of(&files)?;
+        let text = self.disk.text(&file);
+        self.version += 1000;
+        self.editor.open(&file, self.version, &text);
+        Some(format!("opened {file}"))
+    }
+
+    fn close(&mut self) -> Option<String> {
+        let file = self.document()?;
+        self.editor.close(&file);
+        Some(format!("closed {file}"))
+    }
+
+    fn save(&mut self) -> Option<String> {
+        let file = self.document()?;
+        self.editor.save(&file);
+        Some(format!("saved {file}"))
+    }
+
+    fn folder(&mut self) -> Option<String> {
+        let folder = FOLDERS[self.random.below(FOLDERS.len())];
+        if !self.disk.path(folder).exists() {
+            return None;
+        }
+        if self.folders.insert(folder) {
+            self.editor.client.change_folders(&[folder], &[]);
+            return Some(format!("added the folder {folder}"));
+        }
+        if self.folders.len() == 1 {
+            return None;
+        }
+        self.folders.remove(folder);
+        self.editor.client.change_folders(&[], &[folder]);
+        Some(format!("removed the folder {folder}"))
+    }
+
+    /// Reports a change of a file that has not changed.
+    fn report_unchanged_file(&mut self) -> Option<String> {
+        let file = self.one_of(&self.disk.files(""))?;
+        self.report_changes(&[(&file, CHANGED)]);
+        Some(format!("touched {file}"))
+    }
+
+    fn request(&mut self) -> Option<String> {
+        const METHODS: [&str; 3] = [
+            "textDocument/hover",
+            "textDocument/codeAction",
+            "textDocument/completion",
+        ];
+        let file = self.document()?;
+        let text = self.editor.text(&file).to_owned();
+        let at = self.random_offset(&text);
+        let method = METHODS[self.random.below(METHODS.len())];
+        let id = self.editor.send_request_at(method, &file, at);
+        if self.random.below(2) == 0 {
+            self.editor.cancel(id);
+        }
+        Some(format!("asked for {method} at {at} of {file}"))
+    }
+
+    pub(super) fn report_changes(&mut self, changes: &[(&str, u32)]) {
+        self.editor.disk_changed(changes);
+    }
+}
+
+pub fn is_state(file: &str) -> bool {
+    file.ends_with(".tfstate")
+}
+
+/// The session then begins with stacks that are planned only when they are needed.
+fn fill_cache(disk: &Disk) {
+    wait_until_cacheable();
+    for folder in ["one", "two"] {
+        check(&disk.path(folder), Some(&disk.cache("cache")), "json");
+    }
+}
+
+fn start(
+    disk: &Disk,
+    folders: &BTreeSet<&'static str>,
+    cache: &str,
+    options: EditorOptions,
+) -> Editor {
+    let folders: Vec<_> = folders.iter().copied().collect();
+    Editor::start(disk.root(), &folders, &disk.cache(cache), options)
+}

@@ -1,0 +1,30 @@
+//! `cargo run` and `cargo test` share one build of the library and of its dependencies.
+
+use std::collections::BTreeSet;
+use std::process::Command;
+
+use gantrycd_support::tools;
+
+/// Each crate with its version and its features, if cargo follows these kinds of dependencies.
+fn list_crates(kinds: &str) -> BTreeSet<String> {
+    let mut cargo = Command::new(env!("CARGO"));
+    cargo
+        .current_dir(env!("CARGO_MANIFEST_DIR"))
+        .args(["tree", "--frozen", "--color=never", "--prefix=none"])
+        .args(["--format={p} {f}", "--edges", kinds]);
+    let tree = tools::run(&mut cargo);
+    let crates = tree.lines().map(|line| line.trim_end_matches(" (*)"));
+    crates.map(str::to_owned).collect()
+}
+
+#[test]
+fn no_development_dependency_adds_a_feature_to_the_product() {
+    let (product, tests) = (list_crates("normal,build"), list_crates("normal,build,dev"));
+    assert!(product.iter().any(|line| line.starts_with("tokio ")));
+    let changed = Vec::from_iter(product.difference(&tests));
+    assert!(
+        changed.is_empty(),
+        "Tests get other features of these crates, so `cargo test` compiles the library again. \
+         `cargo tree --edges features --invert CRATE` shows the cause: {changed:#?}"
+    );
+}

@@ -1,0 +1,389 @@
+//! The folders of `src/` are layers: each may use those before it in the list, and none after it.
+//!
+//! Cargo enforces the order of the crates. These tests add that of the folders inside of them.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+use std::sync::LazyLock;
+
+use gantrycd_support::tools;
+use regex::Regex;
+use serde_json::Value as Json;
+
+const LAYERS: &[&str] = &[
+    "base/limits",
+    "base/durations",
+    "base/work",
+    "base/lazy_list",
+    "base/pool",
+    "base/text",
+    "base/files",
+    "base/cache",
+    "language/syntax",
+    "language/eval",
+    "identity",
+    "inputs/state",
+    "inputs/published",
+    "inputs/config",
+    "inputs/packages",
+    "inputs/settings",
+    "inputs/github",
+    "inputs/terragrunt",
+    "inputs/project",
+    "engine/plan",
+    "engine/claims",
+    "engine/analysis",
+    "engine/checks",
+    "views/report",
+    "views/setup",
+    "views/ide",
+    "views/graph",
+    "network/organization_index",
+    "network/fetch",
+    "network/git",
+    "network/github_sync",
+    "network/elsewhere",
+    "lsp/protocol",
+    "lsp/session",
+    "lsp/analysis",
+    "lsp/sources",
+    "lsp/publish",
+    "lsp/requests",
+    "lsp",
+    "cli",
+];
+
+/// The first folder must not use the second one, although their order would allow it.
+const SEPARATE: &[(&str, &str)] = &[
+    ("inputs/state", "language"),
+    ("inputs/published", "language"),
+    ("views/graph", "views/ide"),
+    ("network", "views/ide"),
+    ("network", "views/graph"),
+    ("network/organization_index", "language"),
+    ("network/organization_index", "engine"),
+    ("network/organization_index", "views"),
+    ("cli", "lsp"),
+];
+
+/// The folders of `engine/plan`. Each may use those before it, so their imports have no circle.
+const PLAN_FOLDERS: &[&str] = &[
+    "model",
+    "evaluation",
+    "overlaps",
+    "real_plan",
+    "predict",
+    "outputs",
+    "uses",
+    "moves",
+    "causes",
+    "stacks",
+    "assumed",
+];
+
+/// A file of `src/`.
+struct SourceFile {
+    /// Such as `engine/plan/outputs`.
+    module: String,
+    text: String,
+}
+
+impl SourceFile {
+    fn is_in(&self, folder: &str) -> bool {
+        is_in(&self.module, folder)
+    }
+
+    /// The text without tests and comments.
+    fn product_code(&self) -> String {
+        // Clippy refuses items after a module of tests.
+        static TESTS: LazyLock<Regex> = LazyLock::new(|| {
+            Regex::new(r"(?m)^(#\[cfg\((all\()?test\b.*\]\r?\nmod tests|pub mod internals) \{")
+                .unwrap()
+        });
+        if self.module.split('/').any(|name| name == "tests") {
+            return String::new();
+        }
+        let lines = TESTS.split(&self.text).next().unwrap().lines();
+        let lines = lines.filter(|line| !line.trim_start().starts_with("//"));
+        lines.collect::<Vec<_>>().join("\n")
+    }
+
+    /// The items of all layers that the product code names, such as `base/text/Span`.
+    fn used_items(&self) -> Vec<String> {
+        static PATH: LazyLock<Regex> = LazyLock::new(|| {
+            Regex::new(r"\b(crate|super|gantrycd_\w+)(::\w+)*(::\{[^;]*)?").unwrap()
+        });
+        let code = self.product_code();
+        let mut items = Vec::new();
+        for found in PATH.find_iter(&code) {
+            let mut path: Vec<_> = self.module.split('/').collect();
+            let mut open_braces = Vec::new();
+            for part in found.as_str().split_inclusive(['{', ',', '}']) {
+                for name in part.split([':', '{', ',', '}']).map(str::trim) {
+                    match name {
+                        "" => {}
+                        "crate" => path.truncate(if self.is_in("engine") { 2 } else { 1 }),
+                        name if name.starts_with("gantrycd_") => path = crate_folder(name),
+                        "super" => _ = path.pop(),
+                        name => path.push(name.split(' ').next().unwrap()),
+                    }
+                }
+                // `pub(crate)` and the start of a list name no item.
+                if found.as_str().contains("::") && !part.ends_with('{') {
+                    items.push(path.join("/"));
+                }
+                match part.chars().last() {
+                    Some('{') => open_braces.push(path.len()),
+                    Some(',') => path.truncate(*open_braces.last().unwrap()),
+                    Some('}') => path.truncate(open_braces.pop().unwrap()),
+                    _ => {}
+                }
+            }
+        }
+        items
+    }
+
+    /// The layers that the product code uses and must not use.
+    fn forbidden_layers(&self) -> Vec<&'static str> {
+        let is_forbidden = |other: &usize| {
+            let separates =
+                |(user, used): &(&str, &str)| self.is_in(user) && is_in(LAYERS[*other], used);
+            // The file of a group has no rank, so it may use no layer.
+            Some(*other) > rank(&self.module) || SEPARATE.iter().any(separates)
+        };
+        let items = self.used_items();
+        let ranks = items.iter().filter_map(|item| rank(item));
+        let mut layers = Vec::from_iter(ranks.filter(is_forbidden).map(|rank| LAYERS[rank]));
+        layers.dedup();
+        layers
+    }
+}
+
+/// `["engine", "plan"]` for `gantrycd_plan`.
+fn crate_folder(name: &str) -> Vec<&str> {
+    let name = name.trim_start_matches("gantrycd_");
+    if LAYERS.contains(&&*format!("engine/{name}")) {
+        vec!["engine", name]
+    } else {
+        vec![name]
+    }
+}
+
+fn is_in(path: &str, folder: &str) -> bool {
+    Path::new(path).starts_with(folder)
+}
+
+fn rank(path: &str) -> Option<usize> {
+    LAYERS.iter().position(|layer| is_in(path, layer))
+}
+
+fn repository() -> &'static Path {
+    Path::new(env!("CARGO_MANIFEST_DIR"))
+}
+
+/// The files of `src/`, except those of the binary.
+fn source_files() -> Vec<SourceFile> {
+    let root = repository().join("src");
+    let paths = ignore::Walk::new(&root).map(|entry| entry.unwrap().into_path());
+    let paths = paths.filter(|path| path.extension().is_some_and(|it| it == "rs"));
+    let files = paths.map(|path| {
+        let module = path.strip_prefix(&root).unwrap().with_extension("");
+        let module = module.to_str().unwrap().replace('\\', "/");
+        SourceFile {
+            module: module
+                .trim_end_matches("/mod")
+                .trim_end_matches("/lib")
+                .to_owned(),
+            text: fs::read_to_string(&path).unwrap(),
+        }
+    });
+    let is_outside = |file: &SourceFile| ["main", "build"].iter().any(|it| file.is_in(it));
+    files.filter(|file| !is_outside(file)).collect()
+}
+
+#[test]
+fn each_layer_uses_only_those_before_it() {
+    let files = source_files();
+    let mut errors = Vec::new();
+    for file in &files {
+        let module = &file.module;
+        let is_group = LAYERS.iter().any(|layer| is_in(layer, module));
+        assert!(rank(module).is_some() || is_group, "{module} is no layer");
+        let layers = file.forbidden_layers().into_iter();
+        errors.extend(layers.map(|layer| format!("{module} must not use {layer}")));
+    }
+    assert!(errors.is_empty(), "{errors:#?}");
+    for layer in LAYERS {
+        assert!(files.iter().any(|it| it.is_in(layer)), "{layer} is empty");
+    }
+}
+
+#[test]
+fn each_folder_of_the_plan_answers_a_question_with_those_before_it() {
+    let rank = |path: &str| {
+        let has_path = |folder: &&str| is_in(path, &format!("engine/plan/{folder}"));
+        PLAN_FOLDERS.iter().position(has_path)
+    };
+    for file in source_files() {
+        let module = &file.module;
+        let Some(rest) = module.strip_prefix("engine/plan/") else {
+            continue;
+        };
+        let own = rank(module).unwrap_or_else(|| panic!("{module} is in no folder of the list"));
+        if rest == PLAN_FOLDERS[own] {
+            let first_line = file.text.lines().next().unwrap();
+            assert!(first_line.contains('?'), "{module} names no question");
+        }
+        for item in file.used_items() {
+            // An item of `plan` itself could come from any folder.
+            let is_allowed =
+                !item.starts_with("engine/plan/") || rank(&item).is_some_and(|it| it <= own);
+            assert!(is_allowed, "{module} must not use {item}");
+        }
+    }
+}
+
+#[test]
+fn each_form_of_a_forbidden_use_is_found() {
+    let forbidden = |text: &str| {
+        let (module, text) = ("inputs/state/rows".to_owned(), text.to_owned());
+        SourceFile { module, text }.forbidden_layers()
+    };
+    for text in [
+        "use crate::config::Module;",
+        "fn read() { crate::config::read(a, b) }",
+        "use crate::config as modules;",
+        "use crate::{\n    state::{json, rows},\n    config::{self as modules},\n};",
+        "use super::super::config::Module;",
+        "#[cfg(test)]\nmod tests;\n\nuse crate::config::Module;",
+    ] {
+        assert_eq!(forbidden(text), ["inputs/config"], "{text}");
+    }
+    assert_eq!(forbidden("use gantrycd_language::eval;"), ["language/eval"]);
+    assert_eq!(forbidden("use gantrycd_plan::Stack;"), ["engine/plan"]);
+    for text in [
+        "use gantrycd_base::{files, text};",
+        "use super::config::Module;",
+        "/// See [`crate::config`].",
+        "#[cfg(test)]\nmod tests {\n    use crate::config;\n}",
+    ] {
+        assert!(forbidden(text).is_empty(), "{text}");
+    }
+}
+
+#[test]
+fn the_architecture_page_lists_the_layers_in_their_order() {
+    let page = fs::read_to_string(repository().join("docs/architecture.md")).unwrap();
+    let section = page.split("\n## ").find(|it| it.starts_with("Folders"));
+    let row = Regex::new(r"(?m)^\| `([\w/]+)` \|").unwrap();
+    let rows = row.captures_iter(section.unwrap());
+    let folders: Vec<_> = rows.map(|row| row[1].to_owned()).collect();
+    assert_eq!(folders, LAYERS);
+}
+
+#[test]
+fn only_the_last_layers_use_types_of_the_protocol() {
+    for file in source_files() {
+        let is_allowed = file.is_in("lsp") || file.is_in("cli");
+        assert!(
+            is_allowed || !file.text.contains("tower_lsp"),
+            "{}",
+            file.module
+        );
+    }
+}
+
+#[test]
+fn only_the_command_line_sends_requests_to_github() {
+    let client = Regex::new(r"\bapi::|::api\b|\bureq\b").unwrap();
+    let mut files = source_files();
+    files.retain(|file| client.is_match(&file.text));
+    assert!(!files.is_empty());
+    // `fetch` has a client of its own, for states
+    let allowed = [
+        "network/github_sync/api",
+        "cli/github",
+        "network/fetch/direct",
+        "network/fetch/https",
+    ];
+    for file in files {
+        assert!(allowed.iter().any(|it| file.is_in(it)), "{}", file.module);
+    }
+}
+
+/// Any other call would lack the guards of `Git::command`.
+#[test]
+fn only_one_module_starts_git() {
+    let mut files = source_files();
+    files.retain(|file| file.product_code().contains("\"git\""));
+    let modules = Vec::from_iter(files.iter().map(|file| &file.module));
+    assert_eq!(modules, ["network/git"]);
+}
+
+#[test]
+fn the_planner_names_no_cloud() {
+    let mut files = source_files();
+    files.retain(|file| file.is_in("engine/plan"));
+    assert!(!files.is_empty());
+    let cloud = Regex::new(r"(?i:(\b|_)(aws|arn|google|azure))|Aws|Arn|Google|Azure").unwrap();
+    for file in files {
+        for line in file.product_code().lines() {
+            assert!(
+                !cloud.is_match(line),
+                "{}: move this to the provider's folder in identity/: {line}",
+                file.module
+            );
+        }
+    }
+}
+
+/// Cargo does not search `tests/`, so it would skip an undeclared file without a word.
+#[test]
+fn each_file_and_folder_of_tests_is_part_of_a_program() {
+    let declarations = ["Cargo.toml", "tests/it/main.rs", "tests/real/main.rs"];
+    let declarations = declarations.map(|it| fs::read_to_string(repository().join(it)).unwrap());
+    let declarations = declarations.concat();
+    for entry in fs::read_dir(repository().join("tests")).unwrap() {
+        let path = entry.unwrap().path();
+        let has_root = ["mod.rs", "main.rs"]
+            .iter()
+            .any(|it| path.join(it).exists());
+        if path.ends_with("unit") {
+            // It is a package of its own.
+            continue;
+        }
+        if has_root || path.extension().is_some_and(|it| it == "rs") {
+            let name = path.file_stem().unwrap().display();
+            let forms = [format!("mod {name};"), format!("\"tests/{name}.rs\"")];
+            assert!(forms.iter().any(|it| declarations.contains(it)), "{path:?}");
+        }
+    }
+}
+
+/// `cargo test` would skip the tests of any other crate without a word.
+#[test]
+fn each_crate_is_a_default_member() {
+    let mut cargo = Command::new(env!("CARGO"));
+    cargo.args(["metadata", "--no-deps", "--frozen", "--format-version=1"]);
+    let metadata: Json = tools::run(cargo.current_dir(repository())).parse().unwrap();
+    let count = |key: &str| metadata[key].as_array().unwrap().len();
+    assert_eq!(
+        count("workspace_default_members"),
+        count("workspace_members")
+    );
+}
+
+/// These crates have `test = false`, so that they compile only once.
+#[test]
+fn the_tests_of_the_engine_and_the_views_are_in_tests_unit() {
+    for file in source_files() {
+        if file.is_in("engine") || file.is_in("views") {
+            assert!(
+                !file.text.contains("#[test]"),
+                "{} has a test that never runs",
+                file.module
+            );
+        }
+    }
+}

@@ -1,0 +1,7 @@
+//! The repository's own files: its manual, its layers and its dependencies.
+
+mod dependencies;
+mod docs;
+mod layers;
+mod settings_reference;
+mod words;

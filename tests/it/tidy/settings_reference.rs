@@ -1,0 +1,297 @@
+//! `docs/reference/settings.md` and the settings of the VS Code extension are generated from the
+//! table of settings.
+//!
+//! After a change of the table, run `GANTRYCD_REGENERATE=1 cargo test --test quick settings_reference`.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use gantrycd_checks::{self as checks, CHECK_CODES, Check, read_editor_settings};
+use gantrycd_identity::IdentityRegistry;
+use gantrycd_inputs::project::Workspace;
+use gantrycd_inputs::settings::keys::{
+    SettingsKey, SettingsKeys, SettingsSource, SettingsValue, SettingsWord,
+};
+use gantrycd_support::example::Example;
+use serde_json::{Value, json};
+
+fn file_keys() -> SettingsKeys {
+    SettingsKeys::new(SettingsSource::File, CHECK_CODES)
+}
+
+fn editor_keys() -> SettingsKeys {
+    SettingsKeys::new(SettingsSource::Editor, CHECK_CODES)
+}
+
+const FILE_EXAMPLE: &str = r#"checks {
+  untaggable-type    = "off" # off | hint | information | warning | error
+  duplicate-identity = { severity = "error", exclude = ["sandbox/**"] }
+}
+
+states {
+  tool         = "tofu"
+  max_age_days = 7
+  external "billing" { path = "../billing/.gantrycd/state/**/*.json" }
+}
+
+variables = { region = "eu-west-1" }
+
+stack "live/account" {
+  tool      = "tofu"
+  variables = { developer = "alice" }
+}
+"#;
+
+fn editor_example() -> Value {
+    json!({
+        "checks": {
+            "untaggable-type": "off",
+            "duplicate-identity": { "severity": "error", "exclude": ["sandbox/**"] },
+        },
+        "states": { "refresh_on_save": true, "max_age_days": 1 },
+        "variables": { "developer": "alice" },
+    })
+}
+
+#[test]
+fn the_page_says_what_can_be_set() {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/settings.md");
+    let page = page();
+    if std::env::var_os("GANTRYCD_REGENERATE").is_some() {
+        std::fs::write(&path, &page).unwrap();
+    }
+    assert_eq!(std::fs::read_to_string(path).unwrap_or_default(), page);
+}
+
+#[test]
+fn the_page_about_github_ends_with_all_keys() {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/guide/github.md");
+    let old = std::fs::read_to_string(&path).unwrap();
+    let (text, _) = old.split_once("-->\n").unwrap();
+    let rows = table_rows(gantrycd_inputs::github::file::keys::keys(), "");
+    let page = format!("{text}-->\n\n| key | takes | meaning |\n|---|---|---|\n{rows}");
+    if std::env::var_os("GANTRYCD_REGENERATE").is_some() {
+        std::fs::write(&path, &page).unwrap();
+    }
+    assert_eq!(std::fs::read_to_string(path).unwrap(), page);
+}
+
+/// One row for each key, and for each key within it.
+fn table_rows(keys: SettingsKeys, prefix: &str) -> String {
+    let mut rows = String::new();
+    for (name, key) in keys.iter() {
+        let required = if key.is_required { "; required" } else { "" };
+        rows += &format!(
+            "| `{prefix}{name}` | {}{required} | {} |\n",
+            key.value, key.about
+        );
+        let inner = match key.value {
+            SettingsValue::Objects(_) => format!("{prefix}{name}[].").replace(".items", ""),
+            _ => format!("{prefix}{name}."),
+        };
+        rows += &table_rows(keys.within(key), &inner);
+    }
+    rows
+}
+
+#[test]
+fn its_examples_have_no_fault() {
+    let example = Example::empty();
+    example.write("gantrycd.hcl", FILE_EXAMPLE);
+    example.write("live/account/main.tf", "");
+    let mut workspace = Workspace::open(example.root(), Arc::new(IdentityRegistry::built_in()));
+    let (editor, faults) = read_editor_settings(&editor_example());
+    assert_eq!(faults, [""; 0]);
+    let findings = checks::run(&gantrycd_analysis::analyze(&mut workspace), &editor);
+    assert!(findings.is_empty(), "{findings:#?}");
+}
+
+#[test]
+fn the_extension_says_what_can_be_set() {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("editors/vscode/package.json");
+    let package = std::fs::read_to_string(&path).unwrap();
+    let (before, rest) = package
+        .split_once("    \"configuration\": {\n")
+        .expect("package.json contributes a configuration");
+    let (_, after) = rest.split_once("\n    }").expect("the configuration ends");
+    let configuration = written(&configuration()).replace('\n', "\n    ");
+    let new = format!("{before}    \"configuration\": {configuration}{after}");
+    if std::env::var_os("GANTRYCD_REGENERATE").is_some() {
+        std::fs::write(&path, &new).unwrap();
+    }
+    assert_eq!(std::fs::read_to_string(path).unwrap(), new);
+    serde_json::from_str::<Value>(&new).expect("package.json is JSON");
+}
+
+/// JSON with alternatives on one line each: they are the same for every check.
+fn written(json: &Value) -> String {
+    let pretty = serde_json::to_string_pretty(json).unwrap();
+    let mut lines = String::new();
+    let mut rest = &*pretty;
+    while let Some((before, from)) = rest.split_once("\"anyOf\": ") {
+        let mut values = serde_json::Deserializer::from_str(from).into_iter::<Value>();
+        let alternatives = values.next().unwrap().unwrap();
+        lines += &format!("{before}\"anyOf\": {alternatives}");
+        rest = &from[values.byte_offset()..];
+    }
+    lines + rest
+}
+
+/// What the extension contributes: what an editor can set, and what concerns its own client alone.
+fn configuration() -> Value {
+    let mut properties = json!({
+        "gantrycd.server.extraEnv": {
+            "type": "object",
+            "additionalProperties": { "type": "string" },
+            "default": {},
+            "scope": "machine",
+            "markdownDescription": "Environment variables for the server and its fetches, such as \
+                `{ \"AWS_PROFILE\": \"dev\" }`. Only your user settings count.",
+        },
+        "gantrycd.server.path": {
+            "type": "string",
+            "default": "",
+            "scope": "machine-overridable",
+            "markdownDescription": "Path of the `gantrycd-ls` to use. Without it, the extension uses \
+                its own server, or else the first on the `PATH`. A workspace can set it only if it \
+                is trusted.",
+        },
+        "gantrycd.trace.server": {
+            "type": "string",
+            "enum": ["off", "messages", "verbose"],
+            "default": "off",
+            "scope": "window",
+            "description": "Whether messages between the editor and the server are logged.",
+        },
+    });
+    let keys = editor_keys();
+    for (name, key) in keys.iter() {
+        let inner = keys.within(key);
+        // VS Code shows a checkbox for each flag
+        // and a field for each text
+        let is_flag =
+            |key: &SettingsKey| matches!(key.value, SettingsValue::Bool(_) | SettingsValue::Text);
+        if inner.iter().count() > 0 && inner.iter().all(|(_, key)| is_flag(key)) {
+            for (flag, key) in inner.iter() {
+                properties[format!("gantrycd.{name}.{flag}")] = schema(inner, key, key.about);
+            }
+            continue;
+        }
+        let mut schema = schema(keys, key, key.about);
+        schema["default"] = if is_flag(key) { json!("") } else { json!({}) };
+        properties[format!("gantrycd.{name}")] = schema;
+    }
+    for (name, property) in properties.as_object_mut().expect("it is one") {
+        if name == "gantrycd.index.server" {
+            // a repository must not choose where the user's password is sent
+            property["scope"] = json!("machine");
+        } else if !name.starts_with("gantrycd.server.") {
+            property["scope"] = json!("window");
+        }
+    }
+    json!({ "title": "gantrycd", "properties": properties })
+}
+
+/// The JSON schema of a key in this section.
+fn schema(keys: SettingsKeys, key: &SettingsKey, about: &str) -> Value {
+    let word = |words: &[SettingsWord]| {
+        json!({
+            "type": "string",
+            "enum": words.iter().map(|it| it.name).collect::<Vec<_>>(),
+            "markdownEnumDescriptions": words.iter().map(|it| it.about).collect::<Vec<_>>(),
+        })
+    };
+    let object = || {
+        let inner = keys.within(key);
+        let properties = inner.iter().map(|(name, key)| {
+            let schema = schema(inner, key, &about_key(name, key));
+            (name.to_owned(), schema)
+        });
+        json!({
+            "type": "object",
+            "properties": properties.collect::<serde_json::Map<_, _>>(),
+            "additionalProperties": false,
+        })
+    };
+    let mut schema = match &key.value {
+        SettingsValue::Block(None, _) => object(),
+        SettingsValue::Word(words, []) => word(words),
+        SettingsValue::Word(words, _) => json!({ "anyOf": [word(words), object()] }),
+        SettingsValue::Globs => json!({ "type": "array", "items": { "type": "string" } }),
+        SettingsValue::Variables | SettingsValue::Environment => json!({ "type": "object" }),
+        SettingsValue::Bool(default) => json!({ "type": "boolean", "default": default }),
+        SettingsValue::Text => json!({ "type": ["string", "null"], "default": null }),
+        SettingsValue::Number(range) => json!({ "type": "integer", "minimum": range.start() }),
+        _ => panic!("an editor cannot set {}", key.name),
+    };
+    schema["markdownDescription"] = json!(about);
+    schema
+}
+
+/// What a key does. For the code of a check, what the check finds.
+fn about_key(name: &str, key: &SettingsKey) -> String {
+    match Check::by_code(name) {
+        Some(check) => {
+            let severity = check.severity_in_editor().as_str();
+            format!("{} By default: {severity}.", check.summary())
+        }
+        None => key.about.to_owned(),
+    }
+}
+
+fn page() -> String {
+    let head = "| key | takes | meaning |\n|---|---|---|\n";
+    let in_file = setting_rows(file_keys(), "");
+    let mut only_in_editor = setting_rows(editor_keys(), "");
+    only_in_editor.retain(|row| !in_file.contains(row));
+    let (in_file, only_in_editor) = (in_file.concat(), only_in_editor.concat());
+    let editor = editor_example();
+    let members = editor.as_object().unwrap().iter();
+    let members = members.map(|(name, value)| format!("  \"gantrycd.{name}\": {value}"));
+    let editor = Vec::from_iter(members).join(",\n");
+    format!(
+        "# Settings\n\n\
+         <!-- Made by `GANTRYCD_REGENERATE=1 cargo test --test quick settings_reference`. -->\n\n\
+         The optional file `gantrycd.hcl` at [the root](../guide/repository.md#the-root) configures the editor \
+         and the command line. Below the root, only that of a nested repository is read.\n\n\
+         ```hcl\n{FILE_EXAMPLE}```\n\n\
+         Values must be constant. A mistake is reported and ignored, and so is a block with a syntax \
+         error. The rest of the file still counts.\n\n\
+         {head}{in_file}\n\
+         ## In an editor\n\n\
+         An editor can also set `checks`, `variables` and `states`, except for `states.external`. Its \
+         settings win over the file, key by key, except over those of a `stack` block. In the \
+         `settings.json` of VS Code:\n\n\
+         ```json\n{{\n{editor}\n}}\n```\n\n\
+         The plugin for Neovim takes them without `gantrycd.`, as `settings` in `vim.g.gantrycd`. \
+         Without the plugin, use `settings = {{ gantrycd = {{ … }} }}` in `vim.lsp.config`.\n\n\
+         Only an editor can set these keys, so that a repository cannot make the server run \
+         programs:\n\n\
+         {head}{only_in_editor}",
+    )
+}
+
+/// One row with an anchor for each setting, and for each setting within it.
+fn setting_rows(keys: SettingsKeys, prefix: &str) -> Vec<String> {
+    let mut distinct = Vec::from_iter(keys.iter().map(|(_, key)| key));
+    // all codes of checks share one key
+    distinct.dedup_by_key(|key| key.name);
+    let mut rows = Vec::new();
+    for key in distinct {
+        let (label, takes) = match &key.value {
+            SettingsValue::Block(Some(_), _) => (" \"NAME\"", "a block".to_owned()),
+            SettingsValue::Block(None, _) => ("", "a block".to_owned()),
+            SettingsValue::Bool(default) => ("", format!("{}; default: {default}", key.value)),
+            value if key.is_required => ("", format!("{value}; required")),
+            value => ("", value.to_string()),
+        };
+        let (path, about) = (format!("{prefix}{}{label}", key.name), key.about);
+        let anchor = path.to_lowercase().replace(['.', '"'], "");
+        let anchor = anchor.replace(' ', "-");
+        rows.push(format!(
+            "| <a id=\"{anchor}\"></a>`{path}` | {takes} | {about} |\n"
+        ));
+        rows.extend(setting_rows(keys.within(key), &format!("{path}.")));
+    }
+    rows
+}

@@ -1,0 +1,185 @@
+//! The workspaces on which the laws run: all case files, and the recorded plans.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::{LazyLock, OnceLock};
+use std::{env, fs};
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::Source;
+use gantrycd_identity::Address;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_plan::Stack;
+use gantrycd_support::fixture::Fixture;
+use gantrycd_support::paths;
+use gantrycd_support::tools::is_sampled;
+use serde_json::Value;
+
+use super::recordings::list_recorded_cases;
+use super::verdict::Verdict;
+
+/// Selects the cases whose names contain one of its texts, which commas separate.
+pub const FILTER_VARIABLE: &str = "GANTRYCD_CASE";
+
+/// Leaves out the judge's changes without a real plan. They serve only the laws that need a base.
+pub static CASES: LazyLock<Vec<&Case>> = LazyLock::new(|| {
+    let all = ALL_CASES.iter();
+    all.filter(|case| !case.name.starts_with("judge/") || !case.plans.is_empty())
+        .collect()
+});
+
+/// The cases for the laws. They are a sample, unless the slow tests are on or a filter selects them.
+pub static ALL_CASES: LazyLock<Vec<Case>> = LazyLock::new(|| {
+    let mut cases = read_cases();
+    if env::var_os(FILTER_VARIABLE).is_none() {
+        cases.retain(|case| is_sampled(&case.name, 25));
+    }
+    cases
+});
+
+pub fn read_cases() -> Vec<Case> {
+    let mut cases = list_recorded_cases();
+    for (folder, settings) in [("findings", ""), ("incidents", "#- gantrycd.hcl\n")] {
+        for path in list_files(&in_repository("tests/data/cases").join(folder)) {
+            let name = format!("{folder}/{}", path.file_name().unwrap().display());
+            assert!(name.ends_with(".txt"), "{name} must end in .txt");
+            let mut case = Case::parse(&name, &fs::read_to_string(path).unwrap());
+            case.files.insert_str(0, settings);
+            cases.push(case);
+        }
+    }
+    let filter = env::var(FILTER_VARIABLE).unwrap_or_default();
+    cases.retain(|case| filter.split(',').any(|part| case.name.contains(part)));
+    assert!(!cases.is_empty(), "{FILTER_VARIABLE} selects no case");
+    cases
+}
+
+#[derive(Default)]
+pub struct Case {
+    pub name: String,
+    pub description: String,
+    /// The text of a [`Fixture`].
+    pub files: String,
+    /// The same before the edit, if a recording has these files.
+    pub base: Option<String>,
+    /// `None` if the case does not compare the gaps.
+    pub gaps: Option<String>,
+    /// The real plans, by stack.
+    pub plans: BTreeMap<String, Value>,
+    pub prediction: OnceLock<Verdict>,
+}
+
+impl Case {
+    pub fn parse(name: &str, text: &str) -> Self {
+        let lines = text.split_inclusive('\n');
+        let description = String::from_iter(lines.take_while(|line| !line.starts_with("#- ")));
+        let text = text[description.len()..].split("#- EXPECT").next().unwrap();
+        assert!(!text.is_empty(), "{name} has no line `#- PATH`");
+        let mut parts = text.split("#- GAPS").map(str::to_owned);
+        Self {
+            name: name.to_owned(),
+            description,
+            files: parts.next().unwrap(),
+            gaps: parts.next(),
+            ..Self::default()
+        }
+    }
+
+    /// The workspace with its real plans.
+    pub fn write(&self) -> Fixture {
+        let mut fixture = self.write_without_plans();
+        for (stack, plan) in &self.plans {
+            fixture.add_plan(stack, plan);
+        }
+        fixture
+    }
+
+    /// A plan does not fit an edited configuration.
+    pub fn write_without_plans(&self) -> Fixture {
+        Fixture::new(&self.files)
+    }
+
+    /// The verdict without plans.
+    pub fn predict(&self) -> &Verdict {
+        self.prediction
+            .get_or_init(|| Verdict::new(&self.write_without_plans().snapshot()))
+    }
+}
+
+pub fn in_repository(path: &str) -> PathBuf {
+    paths::repository().join(path)
+}
+
+/// All files below a directory, sorted.
+pub fn list_files(root: &Path) -> Vec<PathBuf> {
+    let mut walk = ignore::WalkBuilder::new(root);
+    let entries = walk
+        .standard_filters(false)
+        .sort_by_file_path(Path::cmp)
+        .build();
+    let paths = entries.map(|entry| entry.unwrap().into_path());
+    paths.filter(|path| path.is_file()).collect()
+}
+
+/// The `.tf` files without syntax errors.
+pub fn parse_files(fixture: &Fixture) -> Vec<ConfigFile> {
+    let mut files = Vec::new();
+    for path in list_files(&fixture.path("")) {
+        if path.extension() == Some("tf".as_ref())
+            && let Ok(text) = fs::read_to_string(&path)
+        {
+            files.push(ConfigFile::parse(path.into(), Source::new(&text)));
+        }
+    }
+    files.retain(|file| file.syntax_errors().is_empty());
+    files
+}
+
+/// Creates the file and its directory if they are missing.
+pub fn append(path: &Path, text: &str) {
+    fs::create_dir_all(path.parent().unwrap()).unwrap();
+    fs::write(path, fs::read_to_string(path).unwrap_or_default() + text).unwrap();
+}
+
+pub fn read_json(path: &Path) -> Option<Value> {
+    serde_json::from_slice(&fs::read(path).ok()?).ok()
+}
+
+pub fn elements(list: &Value) -> impl Iterator<Item = &Value> {
+    list.as_array().into_iter().flatten()
+}
+
+/// The stacks that have `.tf` files in their own directory.
+pub fn list_plain_stacks(snapshot: &Snapshot) -> impl Iterator<Item = &Stack> {
+    let stacks = snapshot.stacks.ids().map(|id| &*snapshot.stacks[id]);
+    stacks.filter(|stack| stack.module().is_some() && stack.unit.is_none())
+}
+
+/// `None` unless the stack has a state file as Terraform writes it.
+pub fn read_state(stack: &Stack) -> Option<Value> {
+    read_json(&stack.local_state()?.path).filter(|state| state["version"] == 4)
+}
+
+/// The address, the resource and the instance of each row in a state file.
+pub fn list_instances(state: &Value) -> Vec<(Address, &Value, &Value)> {
+    let mut instances = Vec::new();
+    for resource in elements(&state["resources"]) {
+        let parts = ["module", "mode", "type", "name"]
+            .map(|key| resource[key].as_str().unwrap_or_default());
+        let [module, mode, resource_type, name] = parts;
+        let mode = if mode == "data" { ".data" } else { "" };
+        for instance in elements(&resource["instances"]) {
+            let key = instance
+                .get("index_key")
+                .map(|key| format!("[{key}]"))
+                .unwrap_or_default();
+            let address = format!("{module}{mode}.{resource_type}.{name}{key}");
+            instances.push((
+                Address::parse(address.trim_start_matches('.')).unwrap(),
+                resource,
+                instance,
+            ));
+        }
+    }
+    instances
+}

@@ -1,0 +1,67 @@
+//! No filter of `check` hides the harm of an edit.
+//!
+//! The test takes the edit of each file back, and keeps those versions that have less harm.
+
+use std::fs;
+use std::path::PathBuf;
+
+use gantrycd_base::files::FileVersion;
+use gantrycd_checks::{self as checks, Baseline, Findings};
+use gantrycd_cli::internals::PathSelection;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::settings::Settings;
+use gantrycd_support::fixture::Fixture;
+use gantrycd_support::review::review;
+
+use super::case::Case;
+use super::edits::list_older_texts;
+use super::law::{Violations, assert_law, join};
+use super::verdict::{list_harms, list_missing};
+
+/// `None` if the older text of the file has all harms too.
+fn check_filters(case: &Case, fixture: &Fixture, file: &ConfigFile, older: &str) -> Violations {
+    let (settings, paths) = (Settings::default(), [PathBuf::from(&*file.path)]);
+    fs::write(&file.path, older).unwrap();
+    let before = fixture.snapshot();
+    let known = checks::run(&before, &settings);
+    let baseline = Baseline::new(&before, &known);
+    fs::write(&file.path, file.source().text()).unwrap();
+    let added = &case.predict().harms - &list_harms(&known);
+    if added.is_empty() {
+        return None;
+    }
+
+    let snapshot = fixture.snapshot();
+    let mut unknown = Findings::new(&snapshot, &settings).into_vec();
+    let mut selected = unknown.clone();
+    baseline.remove_known(&snapshot, &mut unknown);
+    let selection = PathSelection::new(&snapshot, &paths, &selected);
+    selected.retain(|finding| selection.contains(finding));
+    let version = FileVersion::Content(older.as_bytes().into());
+    let new = review(fixture, &[(paths[0].clone(), version)].into());
+    let filters = [
+        ("--since", new),
+        ("the baseline", unknown),
+        ("the path", selected),
+    ];
+    let missing = filters.map(|(filter, findings)| {
+        let label = format!("for {}, {filter} hides", snapshot.relative(&file.path));
+        list_missing(&label, &added, &list_harms(&findings))
+    });
+    Some(missing.concat())
+}
+
+#[test]
+fn the_harm_of_an_edit_fails_since_a_baseline_and_the_edited_path() {
+    assert_law("filter", 120, |case| {
+        if case.predict().harms.is_empty() {
+            return None;
+        }
+        let (fixture, mut trials) = (case.write_without_plans(), Vec::new());
+        let snapshot = fixture.snapshot();
+        for (file, older) in list_older_texts(&snapshot) {
+            trials.extend(check_filters(case, &fixture, file, &older));
+        }
+        join(trials)
+    });
+}

@@ -1,0 +1,212 @@
+//! Two states that differ only in a secret give equal stored resources and equal rows in the index.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
+use std::time::UNIX_EPOCH;
+
+use gantrycd_identity::IdentityRegistry;
+use gantrycd_inputs::state;
+use gantrycd_inputs::state::{InventoryWriter, RowVerdict};
+use gantrycd_support::fixture::elsewhere::published_rows;
+use gantrycd_support::fixture::{Fixture, state_json};
+use gantrycd_support::tools::{full_or, is_sampled};
+use serde_json::{Value, json};
+
+use super::case::{in_repository, list_files, read_json};
+use super::law::assert_law;
+use super::recordings::{children, unpack};
+
+/// One looks like a generated id, and the other like a name.
+const SECRETS: [&str; 2] = ["Winter2024", "correct-horse"];
+
+/// The sensitive attributes in the schemas of the real providers.
+static SENSITIVE: LazyLock<Value> =
+    LazyLock::new(|| read_json(&in_repository("src/identity/sensitive_attributes.json")).unwrap());
+
+fn list_json_files(root: &Path) -> impl Iterator<Item = (PathBuf, Value)> {
+    let paths = list_files(root).into_iter();
+    paths.filter_map(|path| Some((path.clone(), read_json(&path)?)))
+}
+
+/// Sets the value at a path, and adds the missing blocks on the way.
+fn plant(value: &mut Value, path: &[Value], secret: &Value) {
+    let Some((name, rest)) = path.split_first() else {
+        return value.clone_from(secret);
+    };
+    if children(value).is_empty() {
+        *value = json!([{ "enabled": true }]);
+    }
+    match value {
+        Value::Array(blocks) => blocks
+            .iter_mut()
+            .for_each(|block| plant(block, path, secret)),
+        _ => plant(&mut value[name.as_str().unwrap()], rest, secret),
+    }
+}
+
+/// Puts a secret into each sensitive attribute, and below keys that no schema has. It removes the marks,
+/// which older tools do not write.
+fn plant_in_state(state: &mut Value, secret: &str, to_value: fn(&str) -> Value) {
+    for resource in children(&mut state["resources"]) {
+        let paths = &SENSITIVE[resource["type"].as_str().unwrap_or_default()]["paths"];
+        for instance in children(&mut resource["instances"]) {
+            instance["sensitive_attributes"].take();
+            let attributes = &mut instance["attributes"];
+            attributes["sesame"] = json!(secret);
+            attributes["notification_endpoint"] =
+                json!(format!("https://events.example.com/{secret}/enqueue"));
+            attributes["app_settings"] =
+                json!({ "SESAME": secret, "key": secret, "args": ["-p", secret] });
+            for path in paths.as_array().into_iter().flatten() {
+                plant(attributes, path.as_array().unwrap(), &to_value(secret));
+            }
+        }
+    }
+}
+
+fn list_stored_resources(text: &str) -> Vec<String> {
+    let (state, registry) = (
+        state::read(text.as_bytes()).unwrap(),
+        IdentityRegistry::built_in(),
+    );
+    let verdicts = state.rows.unpack_all().iter().map(|record| RowVerdict {
+        identity: registry.claim(&record.row, false),
+        looks_up: registry.look_up(&record.row, false).ok(),
+        is_by_comment: false,
+    });
+    let writer = InventoryWriter {
+        name: "a",
+        directory: "a",
+        workspace: "default",
+        address: None,
+        cached_at: UNIX_EPOCH,
+        source_version: None,
+        state: &state,
+        verdicts: &Vec::from_iter(verdicts),
+    };
+    let mut inventory: Value = serde_json::from_slice(&writer.write().unwrap()).unwrap();
+    children(&mut inventory["resources"])
+        .iter()
+        .map(ToString::to_string)
+        .collect()
+}
+
+/// Returns the number of compared resources and rows.
+fn assert_no_secret(name: &str, fixture: &Fixture, to_value: fn(&str) -> Value) -> usize {
+    let root = fixture.path("");
+    let [first, second] = SECRETS.map(|secret| {
+        let mut kept = BTreeSet::new();
+        for (path, mut state) in list_json_files(&root).filter(|(_, json)| json["version"] == 4) {
+            plant_in_state(&mut state, secret, to_value);
+            let text = state.to_string();
+            kept.extend(list_stored_resources(&text));
+            fs::write(path, text).unwrap();
+        }
+        for row in published_rows(&root) {
+            let (id, details) = (row.object.map(|object| object.id), row.details.to_column());
+            kept.insert(format!("{:?} {} {id:?} {details:?}", row.address, row.key));
+        }
+        kept
+    });
+    let differences = Vec::from_iter(first.symmetric_difference(&second));
+    assert!(differences.is_empty(), "{name}: {differences:#?}");
+    first.len()
+}
+
+/// A workspace with one state, in which each resource has its own name.
+fn write_state(mut resources: Vec<Value>) -> Fixture {
+    for (number, resource) in resources.iter_mut().enumerate() {
+        resource["name"] = json!(format!("r{number}"));
+    }
+    let fixture = Fixture::new("#- gantrycd.hcl\n");
+    let state = json!({ "version": 4, "serial": 1, "lineage": "l", "resources": resources });
+    fs::write(fixture.path("terraform.tfstate"), state.to_string()).unwrap();
+    fixture
+}
+
+fn collect_resources(value: &mut Value, resources: &mut Vec<Value>) {
+    if value["type"].is_string() && !value["instances"].is_null() {
+        return resources.push(value.take());
+    }
+    for child in children(value) {
+        collect_resources(child, resources);
+    }
+}
+
+#[test]
+fn no_case_depends_on_a_secret() {
+    // This law allows no exception. The next test has the recordings.
+    assert_law("secret", 250, |case| {
+        let count = || assert_no_secret(&case.name, &case.write(), |it| json!(it));
+        (case.plans.is_empty() && count() > 0).then(Vec::new)
+    });
+}
+
+#[test]
+fn no_recorded_state_depends_on_a_secret() {
+    let mut count = 0;
+    for folder in ["tests/data/cases", "tests/data/recordings"] {
+        for (path, recording) in list_json_files(&in_repository(folder)) {
+            if !is_sampled(&path.file_name().unwrap().to_string_lossy(), 4) {
+                continue;
+            }
+            let mut resources = Vec::new();
+            collect_resources(&mut recording.clone(), &mut resources);
+            for resource in &mut resources {
+                unpack(resource, &recording);
+            }
+            if !resources.is_empty() {
+                count += assert_no_secret(&path.to_string_lossy(), &write_state(resources), |it| {
+                    json!(it)
+                });
+            }
+        }
+    }
+    assert!(count > full_or(4000, 0), "{count}");
+}
+
+#[test]
+fn no_type_depends_on_a_sensitive_text_map_or_document() {
+    let mut resources = Vec::new();
+    for resource_type in SENSITIVE
+        .as_object()
+        .unwrap()
+        .keys()
+        .step_by(full_or(1, 20))
+    {
+        // The other lines are provider blocks.
+        let Some((provider, _)) = resource_type.split_once('_') else {
+            continue;
+        };
+        let provider = format!("provider[\"registry.terraform.io/hashicorp/{provider}\"]");
+        let arn = format!("arn:aws:ssm:eu-west-1:111122223333:{resource_type}");
+        resources.extend(["managed", "data"].map(|mode| {
+            json!({
+                "mode": mode, "type": resource_type, "provider": provider,
+                "instances": [{ "attributes": { "arn": arn } }],
+            })
+        }));
+    }
+    let fixture = write_state(resources);
+    let forms: [fn(&str) -> Value; 3] = [
+        |secret| json!(secret),
+        |secret| json!({ "bucket": secret }),
+        |secret| json!(json!({ "role_name": secret }).to_string()),
+    ];
+    for form in forms {
+        assert!(assert_no_secret("all types", &fixture, form) > full_or(1000, 20));
+    }
+}
+
+#[test]
+fn only_the_host_of_a_url_leaves_a_name() {
+    let store = |url: &str| {
+        let row = format!("aws_sns_topic_subscription.pager .endpoint=https://{url}");
+        list_stored_resources(&state_json("a", &row))
+    };
+    let stored = store("events.example.com/Winter2024/enqueue");
+    assert_eq!(stored, store("events.example.com/Summer2025/enqueue"));
+    assert_ne!(stored, store("alerts.example.com/Winter2024/enqueue"));
+}

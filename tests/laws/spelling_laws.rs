@@ -1,0 +1,268 @@
+//! Files that mean the same to Terraform get the same verdict.
+
+use std::fs;
+use std::path::Path;
+use std::sync::LazyLock;
+
+use gantrycd_base::text::Span;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_language::syntax::{Attribute, Body};
+use gantrycd_support::fixture::Fixture;
+use regex::Regex;
+use serde_json::json;
+
+use super::case::{Case, append, list_plain_stacks, parse_files, read_state};
+use super::law::{Violations, assert_law};
+use super::recordings::children;
+use super::verdict::Verdict;
+
+/// Terraform reads these arguments and blocks before it knows any value.
+const STATIC_NAMES: [&str; 10] = [
+    "alias",
+    "depends_on",
+    "description",
+    "dynamic",
+    "lifecycle",
+    "provider",
+    "providers",
+    "sensitive",
+    "source",
+    "version",
+];
+
+static OWN_NAMES: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\b(each|count|self)\.").unwrap());
+
+/// The arguments whose values mean the same outside of their block.
+fn list_movable<'a>(file: &ConfigFile, body: &'a Body) -> Vec<&'a Attribute> {
+    let mut arguments = Vec::from_iter(body.attributes.iter().filter(|argument| {
+        !STATIC_NAMES.contains(&&*argument.name.text)
+            && !OWN_NAMES.is_match(file.source().slice(argument.value.span))
+    }));
+    for block in &body.blocks {
+        if !STATIC_NAMES.contains(&&*block.keyword.text) {
+            arguments.extend(list_movable(file, &block.body));
+        }
+    }
+    arguments
+}
+
+/// A part of a file, with other texts at some spans.
+fn replace_spans(file: &ConfigFile, part: Span, mut edits: Vec<(Span, String)>) -> String {
+    let (mut text, start) = (file.source().slice(part).to_owned(), part.range().start);
+    edits.sort();
+    for (span, new) in edits.iter().rev() {
+        text.replace_range(span.range().start - start..span.range().end - start, new);
+    }
+    text
+}
+
+fn edit_file(file: &ConfigFile, edits: Vec<(Span, String)>) {
+    let whole = Span::new(0, file.source().text().len());
+    fs::write(&file.path, replace_spans(file, whole, edits)).unwrap();
+}
+
+/// An argument whose value moves to another place.
+struct MovedValue<'a> {
+    directory: &'a Path,
+    argument: &'a str,
+    /// A name that no other block has.
+    name: String,
+    text: &'a str,
+}
+
+/// `define` returns the new block with a value, and the reference to it.
+fn move_values(case: &Case, define: fn(MovedValue) -> [String; 2]) -> Violations {
+    let (fixture, mut count) = (case.write_without_plans(), 0);
+    for file in parse_files(&fixture) {
+        let (mut edits, mut definitions) = (Vec::new(), String::new());
+        for block in &file.whole_body().blocks {
+            if !["resource", "data", "provider", "module", "output"].contains(&&*block.keyword.text)
+            {
+                continue;
+            }
+            for argument in list_movable(&file, &block.body) {
+                count += 1;
+                let [definition, reference] = define(MovedValue {
+                    directory: file.path.parent().unwrap(),
+                    argument: &argument.name.text,
+                    name: format!("moved{count}"),
+                    text: file.source().slice(argument.value.span),
+                });
+                definitions += &format!("\n{definition}\n");
+                edits.push((argument.value.span, reference));
+            }
+        }
+        edit_file(&file, edits);
+        append(&file.path, &definitions);
+    }
+    (count > 0).then(|| compare(case, &fixture))
+}
+
+fn compare(case: &Case, edited: &Fixture) -> Vec<String> {
+    case.predict().compare(&Verdict::new(&edited.snapshot()))
+}
+
+#[test]
+fn unrelated_code_resources_and_variable_files_change_no_verdict() {
+    assert_law("unrelated", 400, |case| {
+        let fixture = Fixture::noisy(&case.files);
+        let snapshot = fixture.snapshot();
+        for stack in list_plain_stacks(&snapshot) {
+            let blocks = "variable \"unrelated\" {}\nresource \"terraform_data\" \"added\" {\n  input = var.unrelated\n}\n";
+            fs::write(stack.directory.join("zz_added.tf"), blocks).unwrap();
+            fs::write(
+                stack.directory.join("unrelated.auto.tfvars"),
+                "unrelated = 1\n",
+            )
+            .unwrap();
+        }
+        append(&fixture.path("unrelated/other.tfvars"), "undeclared = 1\n");
+        Some(compare(case, &fixture))
+    });
+}
+
+#[test]
+fn a_value_in_a_local_changes_no_verdict() {
+    assert_law("local", 400, |case| {
+        move_values(case, |MovedValue { name, text, .. }| {
+            [
+                format!("locals {{\n{name} = {text}\n}}"),
+                format!("local.{name}"),
+            ]
+        })
+    });
+}
+
+#[test]
+fn a_value_that_a_module_passes_on_changes_no_verdict() {
+    assert_law("module", 400, |case| {
+        move_values(
+            case,
+            |MovedValue {
+                 directory,
+                 name,
+                 text,
+                 ..
+             }| {
+                let module = directory.join("passing/main.tf");
+                if !module.exists() {
+                    append(
+                        &module,
+                        "variable \"given\" {}\noutput \"passed\" { value = var.given }\n",
+                    );
+                }
+                [
+                    format!("module \"{name}\" {{\nsource = \"./passing\"\ngiven = {text}\n}}"),
+                    format!("module.{name}.passed"),
+                ]
+            },
+        )
+    });
+}
+
+#[test]
+fn an_unknown_value_beside_a_value_changes_no_verdict() {
+    assert_law("unknown", 400, |case| {
+        move_values(
+            case,
+            |MovedValue {
+                 argument,
+                 name,
+                 text,
+                 ..
+             }| {
+                let text = match (argument, text.strip_prefix('{')) {
+                    ("variables" | "app_settings", Some(rest)) => {
+                        format!("{{\nBUILT = timestamp()\n{rest}")
+                    }
+                    _ => text.to_owned(),
+                };
+                [
+                    format!("locals {{\n{name} = {{\nbuilt = timestamp()\nknown = {text}\n}}\n}}"),
+                    format!("local.{name}.known"),
+                ]
+            },
+        )
+    });
+}
+
+/// Moves each single resource of a file into its own module. Returns their types and names.
+/// `code` has all files of the stack.
+fn wrap_resources(file: &ConfigFile, code: &str) -> Vec<[String; 2]> {
+    let (mut edits, mut wrapped) = (Vec::new(), Vec::new());
+    let requirements = file.blocks().filter(|block| block.keyword == "terraform");
+    let requirements = String::from_iter(
+        requirements
+            .map(|it| format!("{}\n", file.source().slice(it.span)))
+            .filter(|it| !it.contains("backend")),
+    );
+    for block in file
+        .blocks()
+        .filter(|block| block.keyword == "resource" && !block.is_opted_out)
+    {
+        let ((_, resource_type, name), body) = (block.resource().unwrap(), file.body(block.id));
+        let text = file.source().slice(block.span);
+        let needs_caller = ["count", "for_each", "provider", "depends_on"]
+            .iter()
+            .any(|it| body.attribute(it).is_some())
+            || text.contains("dynamic ")
+            || text.contains("replace_triggered_by");
+        if needs_caller || code.contains(&format!("{resource_type}.{name}")) {
+            continue;
+        }
+        let module = format!("{resource_type}_{name}");
+        let (mut variables, mut inputs, mut references) =
+            (requirements.clone(), String::new(), Vec::new());
+        for (number, path) in body.argument_paths().iter().enumerate() {
+            if path.blocks.iter().all(|it| it.keyword.text != "lifecycle") {
+                variables += &format!("variable \"given{number}\" {{}}\n");
+                inputs += &format!(
+                    "given{number} = {}\n",
+                    file.source().slice(path.expression.span)
+                );
+                references.push((path.expression.span, format!("var.given{number}")));
+            }
+        }
+        let resource = replace_spans(file, block.span, references);
+        append(
+            &file.path.with_file_name(&module).join("main.tf"),
+            &format!("{variables}{resource}\n"),
+        );
+        edits.push((
+            block.span,
+            format!("module \"{module}\" {{\nsource = \"./{module}\"\n{inputs}}}"),
+        ));
+        wrapped.push([resource_type, name].map(str::to_owned));
+    }
+    edit_file(file, edits);
+    wrapped
+}
+
+#[test]
+fn a_resource_that_gets_its_values_as_inputs_changes_no_verdict() {
+    assert_law("input", 350, |case| {
+        let (fixture, mut count) = (case.write_without_plans(), 0);
+        let (snapshot, files) = (fixture.snapshot(), parse_files(&fixture));
+        for stack in list_plain_stacks(&snapshot).filter(|stack| !stack.has_siblings()) {
+            let Some(mut state) = read_state(stack) else {
+                continue;
+            };
+            let own = files
+                .iter()
+                .filter(|file| file.path.parent() == Some(&stack.directory));
+            let code = String::from_iter(own.clone().map(|file| file.source().text()));
+            for [resource_type, name] in own.flat_map(|file| wrap_resources(file, &code)) {
+                count += 1;
+                for resource in children(&mut state["resources"]) {
+                    let address = ["module", "mode", "type", "name"]
+                        .map(|key| resource[key].as_str().unwrap_or_default());
+                    if address == ["", "managed", &resource_type, &name] {
+                        resource["module"] = json!(format!("module.{resource_type}_{name}"));
+                    }
+                }
+            }
+            fs::write(&stack.local_state().unwrap().path, state.to_string()).unwrap();
+        }
+        (count > 0).then(|| compare(case, &fixture))
+    });
+}

@@ -1,0 +1,34 @@
+//! Two stacks that OpenTofu has applied with the real provider. Both manage the same two topics.
+
+use std::sync::LazyLock;
+
+use gantrycd_support::{example::Example, programs::Tool, terraform::write_files};
+
+use crate::tools::provider::cloud::{self, Cloud};
+
+const FILES: &str = include_str!("applied.txt");
+
+/// The path and the text of each state. All editors share the applies.
+static STATES: LazyLock<[(String, String); 2]> = LazyLock::new(|| {
+    let (workspace, cloud) = (Example::empty(), Cloud::start(Tool::OpenTofu));
+    write_files(workspace.root(), FILES);
+    ["applied/a", "applied/b"].map(|stack| {
+        cloud.apply(&workspace.path(stack));
+        let path = format!("{stack}/terraform.tfstate");
+        let state = workspace.read(&path);
+        (path, state)
+    })
+});
+
+/// Adds the stacks to a workspace. `None` if the programs are missing.
+pub(super) fn with_applied_stacks(workspace: Example) -> Option<Example> {
+    let feature = "editors on applied states";
+    if !Tool::OpenTofu.can_test(feature) || !cloud::can_test(feature) {
+        return None;
+    }
+    write_files(workspace.root(), FILES);
+    for (path, state) in &*STATES {
+        workspace.write(path, state);
+    }
+    Some(workspace)
+}

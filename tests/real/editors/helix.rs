@@ -1,0 +1,66 @@
+//! Helix, which has no mode without a terminal: tmux has one.
+
+use std::fs;
+
+use gantrycd_support::example::Example;
+use gantrycd_support::terminal::Terminal;
+use gantrycd_support::tools;
+
+use crate::editors::{configuration, path_with_server};
+
+#[test]
+fn diagnostics_hover_fixes_and_definitions_work() {
+    let runtime = "HELIX_RUNTIME=usr/lib/hx/runtime";
+    if !tools::can_test("Helix", &["tmux"]) {
+        return;
+    }
+    let Some(helix) = tools::from_debian_13("Helix", "hx", "usr/lib/hx/hx", runtime) else {
+        return;
+    };
+    let workspace = Example::copy();
+    // Helix looks for it to find the root of a workspace
+    fs::create_dir(workspace.path(".git")).unwrap();
+    let home = Example::empty();
+    home.write(".config/helix/languages.toml", configuration("toml"));
+    // without the configuration, Helix does not know this extension
+    let file = "live/legacy/main.tofu";
+    fs::rename(workspace.path("live/legacy/main.tf"), workspace.path(file)).unwrap();
+    let environment = [("HOME", home.root().into()), ("PATH", path_with_server())];
+    let editor = Terminal::start(
+        home.path("tmux"),
+        workspace.root(),
+        &environment,
+        &[helix.to_str().unwrap(), file],
+    );
+
+    editor.wait_for("● 1 ");
+    editor.press(&["4", "G"]);
+    editor.wait_for("live/account also manages this bucket");
+    editor.press(&["Space", "k"]);
+    editor.wait_for("discovered from its arn, no realm");
+    editor.press(&["Escape"]);
+    editor.wait_until("the hover disappears", |screen| {
+        !screen.contains("discovered from")
+    });
+
+    let before = workspace.read(file);
+    let header = "resource \"aws_s3_bucket\" \"customer_uploads\" {";
+    let comment = "# gantrycd:resource-identity: ignore=true";
+    editor.press(&["Space", "a"]);
+    editor.wait_for("Ignore aws_s3_bucket.customer_uploads with a comment");
+    editor.press(&["Down", "Enter"]);
+    editor.wait_for(&format!("4  {comment}"));
+    editor.wait_until("the diagnostic disappears", |screen| {
+        !screen.contains("manages the same")
+    });
+    editor.press(&[":w", "Enter"]);
+    editor.wait_for("written");
+    let after = before.replace(header, &format!("{comment}\n{header}"));
+    assert_eq!(workspace.read(file), after);
+
+    editor.press(&[":o live/web/data.tf", "Enter"]);
+    editor.wait_for("data \"aws_acm_certificate\" \"wildcard\"");
+    editor.press(&["2", "G", "g", "d"]);
+    editor.wait_for("live/account/dns.tf");
+    editor.press(&[":qa", "Enter"]);
+}

@@ -1,0 +1,172 @@
+//! The screen of Neovim with the plugin and default settings, in a terminal of 100 columns.
+
+use std::path::Path;
+
+use gantrycd_support::{example::Example, terminal::Terminal, tools};
+
+use crate::editors::neovim::{neovims, newest_neovim};
+use crate::editors::working_day::{FIRST_FILE, Screen, WorkingDay};
+use crate::editors::{path_with_server, with_reader_and_user};
+
+#[test]
+fn the_harm_and_the_other_stack_are_readable_without_a_hover() {
+    if tools::can_test("the screen of Neovim", &["tmux"]) {
+        for neovim in neovims() {
+            check_harm_on_screen(&neovim);
+        }
+    }
+}
+
+/// `options` is a command that runs before the plugin is loaded.
+fn start(neovim: &Path, [workspace, home]: [&Example; 2], options: &str, file: &str) -> Terminal {
+    let setup = format!(
+        "set number runtimepath^={}/editors/neovim",
+        env!("CARGO_MANIFEST_DIR")
+    );
+    let editor = Terminal::start(
+        home.path("tmux"),
+        workspace.root(),
+        &[("HOME", home.root().into()), ("PATH", path_with_server())],
+        &[
+            neovim.to_str().unwrap(),
+            "--clean",
+            "-n",
+            "--cmd",
+            &setup,
+            "--cmd",
+            options,
+            file,
+        ],
+    );
+    editor.set_columns(100);
+    editor
+}
+
+fn check_harm_on_screen(neovim: &Path) {
+    let (workspace, home) = (with_reader_and_user(), Example::empty());
+    workspace.write("gantrycd.hcl", "");
+    let editor = start(neovim, [&workspace, &home], "", "live/legacy/main.tf");
+    editor.wait_for("also managed by live/account");
+    editor.press(&[":echo 'columns:' &columns", "Enter"]);
+    editor.wait_for("columns: 100");
+
+    // The line after the deleted bucket is long.
+    let destroys = "The next apply destroys a bucket of live/account";
+    editor.press(&[":4,19delete", "Enter"]);
+    editor.wait_for(destroys);
+    editor.press(&["u"]);
+    editor.wait_until("the harm is undone", |screen| !screen.contains(destroys));
+
+    editor.press(&[":edit live/account/outputs.tf", "Enter"]);
+    editor.wait_for("read by live/web");
+    editor.press(&[":6,10delete", "Enter"]);
+    editor.wait_for("The next apply breaks live/web: it removes the output deploy_role_arn");
+
+    editor.press(&[":edit live/account/subnets.tf", "Enter"]);
+    editor.wait_for("used by live/web");
+    find_the_user(&editor);
+    editor.press(&[":1,3delete", "Enter"]);
+    editor.wait_for("The next apply destroys a subnet that live/web uses");
+    find_the_user(&editor);
+
+    editor.press(&[
+        ":edit live/account/storage.tf",
+        "Enter",
+        ":3s/uploads/files/",
+        "Enter",
+    ]);
+    editor.wait_for("The next apply destroys a bucket of live/legacy");
+    editor.press(&["2GK"]);
+    editor.wait_for("Also managed by");
+    editor.wait_until("the hover does not repeat the harm", |screen| {
+        screen.matches("destroys a bucket of live/legacy").count() == 1
+    });
+
+    editor.press(&[
+        "0j:lua vim.diagnostic.config({ virtual_lines = true })",
+        "Enter",
+        "u",
+    ]);
+    editor.wait_until("the harm is undone", |screen| {
+        !screen.contains("destroys a bucket")
+    });
+    editor.press(&[":3s/uploads/files/", "Enter"]);
+    editor.wait_until("virtual lines do not repeat the harm", |screen| {
+        screen.contains("help: ") && screen.matches("destroys a bucket of live/legacy").count() == 1
+    });
+}
+
+/// Lists the references at the cursor, and closes the list.
+fn find_the_user(editor: &Terminal) {
+    let user = "live/web/interface.tf|1 col 1";
+    editor.press(&["grr"]);
+    editor.wait_for(user);
+    editor.press(&[":cclose", "Enter"]);
+    editor.wait_until("the list is closed", |screen| !screen.contains(user));
+}
+
+const STATUS_LINE: &str = "%{v:lua.require'gantrycd'.status()}";
+
+#[test]
+fn the_screen_is_right_all_day() {
+    if tools::can_test("the screen of Neovim", &["tmux"])
+        && let Some(neovim) = newest_neovim()
+        && let Some(day) = WorkingDay::new()
+    {
+        let (home, variables) = (Example::empty(), day.variables());
+        let options = format!(
+            "let g:gantrycd = {{ 'cmd_env': {variables} }} | let &statusline = \"{STATUS_LINE}\""
+        );
+        day.play(&mut start(&neovim, [&day.own, &home], &options, FIRST_FILE));
+    }
+}
+
+impl Screen for Terminal {
+    fn open(&mut self, file: &str) {
+        self.press(&[&format!(":edit {file}"), "Enter"]);
+    }
+
+    fn delete_first_lines(&mut self, count: usize) {
+        self.press(&[&format!(":1,{count}delete"), "Enter"]);
+    }
+
+    fn undo(&mut self) {
+        self.press(&["u"]);
+    }
+
+    fn choose(&mut self, _: &str, command: &str) {
+        self.press(&[command, "Enter"]);
+    }
+
+    fn click_status(&mut self, command: &str) {
+        self.press(&[command, "Enter"]);
+    }
+
+    fn read_hover(&mut self, text: &str) {
+        self.press(&["gg0K"]);
+        Terminal::wait_for(self, text);
+        self.press(&["j"]);
+    }
+
+    fn take_fix(&mut self, title: &str) {
+        let options =
+            format!("apply=true,filter=function(it) return it.title:find('^{title}') end");
+        self.press(&["gg0", &format!(":lua o={{{options}}}"), "Enter"]);
+        self.press(&[":lua vim.lsp.buf.code_action(o)", "Enter"]);
+    }
+
+    /// No message may take the keyboard.
+    fn wait_for(&mut self, text: &str) {
+        self.wait_until(text, |screen| {
+            screen.contains(text) && !screen.contains("Press ENTER")
+        });
+    }
+
+    fn wait_until_gone(&mut self, text: &str) {
+        self.wait_until(&format!("gone: {text}"), |screen| !screen.contains(text));
+    }
+
+    fn restart(&mut self) {
+        self.press(&[":GantrycdRestart", "Enter"]);
+    }
+}

@@ -1,0 +1,346 @@
+//! A working day in a real editor, with OpenTofu, the real provider, and states in S3 on loopback.
+
+use std::io::{self, BufRead as _, BufReader, Write as _};
+use std::net::{TcpListener, TcpStream};
+use std::os::unix::fs::PermissionsExt as _;
+use std::process::Command;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread;
+
+use gantrycd_support::example::Example;
+use gantrycd_support::programs::Tool;
+use gantrycd_support::tools::{self, wait_until};
+use parking_lot::Mutex;
+
+use crate::tools::provider::cloud::{self, Cloud};
+
+/// The things that a user sees and does in an editor.
+pub(super) trait Screen {
+    fn open(&mut self, file: &str);
+    fn delete_first_lines(&mut self, count: usize);
+    fn undo(&mut self);
+    /// Takes the action that a message offers. Each editor needs one of the two names.
+    fn choose(&mut self, button: &str, command: &str);
+    /// Clicks the status bar. Neovim needs a command instead.
+    fn click_status(&mut self, command: &str);
+    /// Waits until the hover of the first block has a text.
+    fn read_hover(&mut self, text: &str);
+    /// Takes the quick fix of the first block whose title starts like this.
+    fn take_fix(&mut self, title: &str);
+    fn wait_for(&mut self, text: &str);
+    fn wait_until_gone(&mut self, text: &str);
+    fn restart(&mut self);
+}
+
+/// A user's fresh clone, and the clone of a colleague who has applied both stacks.
+pub(super) struct WorkingDay {
+    pub(super) own: Example,
+    colleague: Example,
+    /// Has the repository `other`, which the user refuses.
+    downloads: Example,
+    _origin: Example,
+    home: Example,
+    cloud: Cloud,
+    gate: Gate,
+}
+
+const QUESTION: &str = "2 stacks have remote states.";
+const DUPLICATE: &str = "also managed by ";
+/// Beside a second repository, the name of the stack starts with that of its own.
+const HARM: &str = "live/billing reads";
+
+/// The file that the editor shows at its start.
+pub(super) const FIRST_FILE: &str = "live/alerts/events.tf";
+
+fn topic(keyword: &str, name: &str) -> String {
+    format!("{keyword} \"aws_sns_topic\" \"{name}\" {{\n  name = \"{name}\"\n}}\n\n# The end.\n")
+}
+
+fn setup(bucket: &str, stack: &str) -> String {
+    format!(
+        r#"terraform {{
+  backend "s3" {{
+    bucket         = "{bucket}"
+    key            = "{stack}"
+    region         = "eu-west-1"
+    use_path_style = true
+  }}
+}}
+provider "aws" {{
+  region = "eu-west-1"
+}}
+"#
+    )
+}
+
+fn git(clone: &Example, commands: &[&str]) {
+    for arguments in commands {
+        let mut command = Command::new("git");
+        command.args(["-c", "user.name=test", "-c", "user.email=test@example.com"]);
+        tools::run(command.args(arguments.split(' ')).current_dir(clone.root()));
+    }
+}
+
+const PUSH: &[&str] = &["add --all", "commit --message=change", "push origin HEAD"];
+
+/// A fetch of that repository would ask S3, and run the `terragrunt` in `bin`, which leaves the file `ran`.
+fn download_other_repository() -> Example {
+    let downloads = Example::empty();
+    git(&downloads, &["init other"]);
+    for stack in ["a", "b"] {
+        downloads.write(
+            &format!("other/{stack}/stranger.tf"),
+            setup("stranger", stack),
+        );
+    }
+    downloads.write("other/unit/terragrunt.hcl", "");
+    downloads.write(
+        "other/unit/main.tf",
+        "terraform {\n  backend \"http\" {}\n}\n",
+    );
+    downloads.write(
+        "bin/terragrunt",
+        format!("#!/bin/sh\ntouch '{}'\n", downloads.path("ran").display()),
+    );
+    std::fs::set_permissions(
+        downloads.path("bin/terragrunt"),
+        std::fs::Permissions::from_mode(0o755),
+    )
+    .unwrap();
+    downloads
+}
+
+impl WorkingDay {
+    /// `None` if the programs are missing.
+    pub(super) fn new() -> Option<Self> {
+        let feature = "a working day in an editor";
+        if !Tool::OpenTofu.can_test(feature) || !cloud::can_test(feature) {
+            return None;
+        }
+        let cloud = Cloud::start(Tool::OpenTofu);
+        let bucket = ureq::put(format!("{}/states", cloud.address()));
+        bucket.config().proxy(None).build().send_empty().unwrap();
+        let [origin, colleague, own, home] = [(); 4].map(|()| Example::empty());
+        git(&origin, &["init --bare --initial-branch=main"]);
+        let clone = format!("clone {} .", origin.root().display());
+        git(&colleague, &[&clone, "checkout -B main"]);
+        colleague.write(".gitignore", ".terraform*\n");
+        for (stack, keyword) in [("live/alerts", "resource"), ("live/billing", "data")] {
+            colleague.write(&format!("{stack}/setup.tf"), setup("states", stack));
+            colleague.write(&format!("{stack}/events.tf"), topic(keyword, "events"));
+            cloud.run(&colleague.path(stack), &["init"]);
+        }
+        colleague.write("live/alerts/oncall.tf", topic("resource", "oncall"));
+        colleague.write("live/billing/paging.tf", topic("resource", "oncall"));
+        home.write(
+            "keys",
+            "[dev]\naws_access_key_id = test\naws_secret_access_key = test\n",
+        );
+        let gate = Gate::start(cloud.address());
+        let day = Self {
+            own,
+            colleague,
+            downloads: download_other_repository(),
+            _origin: origin,
+            home,
+            cloud,
+            gate,
+        };
+        day.let_colleague_apply();
+        git(&day.own, &[&clone]);
+        Some(day)
+    }
+
+    fn let_colleague_apply(&self) {
+        for stack in ["live/alerts", "live/billing"] {
+            self.cloud.apply(&self.colleague.path(stack));
+        }
+        git(&self.colleague, PUSH);
+    }
+
+    /// The value of the editor's setting for the environment of the server.
+    pub(super) fn variables(&self) -> serde_json::Value {
+        let directories = [
+            self.downloads.path("bin").into_os_string(),
+            Tool::OpenTofu.search_path().into(),
+            super::path_with_server(),
+        ];
+        let path = directories.map(|it| it.into_string().unwrap()).join(":");
+        serde_json::json!({
+            "PATH": path,
+            "AWS_PROFILE": "dev",
+            "AWS_SHARED_CREDENTIALS_FILE": self.home.path("keys"),
+            "AWS_ENDPOINT_URL": self.gate.address,
+            "AWS_EC2_METADATA_DISABLED": "true",
+            "XDG_STATE_HOME": self.home.root(),
+            "GANTRYCD_LS_TEST_ROUND_MS": "1000",
+        })
+    }
+
+    pub(super) fn play(&self, screen: &mut impl Screen) {
+        // An edit without a login.
+        screen.wait_for(QUESTION);
+        screen.delete_first_lines(4);
+        screen.wait_for(HARM);
+        screen.undo();
+        screen.wait_until_gone(HARM);
+        assert_eq!(*self.gate.requests.lock(), [""; 0]);
+
+        screen.open(self.downloads.path("other/a/stranger.tf").to_str().unwrap());
+        screen.wait_for("In other, 3 stacks have remote states.");
+        screen.choose("Not for this repository", ":GantrycdFetch never");
+        screen.wait_for("other will not be fetched");
+
+        screen.open(FIRST_FILE);
+        screen.choose("Fetch and keep current", ":GantrycdFetch keep");
+        screen.wait_for("2 of 2 stacks refreshed");
+        screen.open("live/alerts/oncall.tf");
+        screen.wait_for(DUPLICATE);
+        screen.read_hover("arn:aws:sns:eu-west-1:123456789012:oncall");
+        screen.take_fix("Ignore aws_sns_topic.oncall");
+        screen.wait_until_gone(DUPLICATE);
+        screen.undo();
+        screen.wait_for(DUPLICATE);
+
+        self.end_the_duplicate_in_a_terminal(screen);
+        self.pull_an_applied_change(screen);
+        self.visit_the_branch_of_a_stranger(screen);
+
+        self.gate.has_expired.store(true, Ordering::SeqCst);
+        screen.wait_for("fetch failed");
+        screen.click_status(":GantrycdRetry");
+        screen.wait_for("Your AWS login has expired.");
+        self.gate.has_expired.store(false, Ordering::SeqCst);
+        screen.choose("Retry", ":GantrycdRetry");
+        screen.wait_until_gone("fetch failed");
+
+        std::fs::remove_dir_all(self.own.path(".gantrycd/state/live")).unwrap();
+        screen.restart();
+        self.wait_for_stored("billing", "sales");
+        screen.wait_until_gone(QUESTION);
+        let requests = self.gate.requests.lock();
+        assert!(
+            !requests.iter().any(|it| it.contains("stranger")),
+            "{requests:?}"
+        );
+        assert!(!self.downloads.path("ran").exists());
+        let files = self
+            .home
+            .path("gantrycd-ls/repositories")
+            .read_dir()
+            .unwrap();
+        let answers = String::from_iter(
+            files.map(|file| std::fs::read_to_string(file.unwrap().path()).unwrap()),
+        );
+        assert!(answers.contains(r#"/other","answer":"never""#), "{answers}");
+    }
+
+    fn end_the_duplicate_in_a_terminal(&self, screen: &mut impl Screen) {
+        let billing = self.own.path("live/billing");
+        self.cloud.run(&billing, &["init"]);
+        let removed = "removed {\n  from = aws_sns_topic.oncall\n  lifecycle {\n    destroy = false\n  }\n}\n";
+        self.own.write("live/billing/paging.tf", removed);
+        self.cloud.apply(&billing);
+        // With the old state, the next apply would now destroy the topic.
+        self.own.remove("live/billing/paging.tf");
+        let stored = || self.own.read(".gantrycd/state/live/billing.json");
+        wait_until("the apply shows up", || !stored().contains("oncall"));
+        screen.wait_until_gone(DUPLICATE);
+        screen.wait_until_gone("The next apply");
+        git(&self.own, PUSH);
+    }
+
+    fn pull_an_applied_change(&self, screen: &mut impl Screen) {
+        git(&self.colleague, &["pull --ff-only origin main"]);
+        self.colleague
+            .write("live/alerts/sales.tf", topic("resource", "sales"));
+        self.colleague
+            .write("live/billing/report.tf", topic("data", "sales"));
+        self.let_colleague_apply();
+        git(&self.own, &["pull --ff-only"]);
+        self.wait_for_stored("alerts", "sales");
+        self.wait_for_stored("billing", "sales");
+        screen.open("live/alerts/sales.tf");
+        let repository = self.own.root().file_name().unwrap().display();
+        screen.wait_for(&format!("by {repository}/live/billing"));
+        screen.delete_first_lines(4);
+        screen.wait_for(HARM);
+        screen.undo();
+        screen.wait_until_gone(HARM);
+    }
+
+    fn visit_the_branch_of_a_stranger(&self, screen: &mut impl Screen) {
+        git(&self.colleague, &["checkout -b stranger"]);
+        self.colleague
+            .write("live/new/setup.tf", setup("stranger", "new"));
+        git(&self.colleague, PUSH);
+        git(&self.own, &["fetch", "checkout stranger"]);
+        screen.wait_for("1 not kept current");
+        git(&self.own, &["checkout main"]);
+        screen.wait_until_gone("not kept current");
+    }
+
+    fn wait_for_stored(&self, stack: &str, text: &str) {
+        let path = self.own.path(&format!(".gantrycd/state/live/{stack}.json"));
+        let has_text = || std::fs::read_to_string(&path).is_ok_and(|it| it.contains(text));
+        wait_until(&format!("the state of {stack} has {text}"), has_text);
+    }
+}
+
+/// Stands between the language server and S3. It logs each request, and can refuse the login.
+struct Gate {
+    address: String,
+    requests: Arc<Mutex<Vec<String>>>,
+    has_expired: Arc<AtomicBool>,
+}
+
+impl Gate {
+    fn start(service: &str) -> Self {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let gate = Self {
+            address: format!("http://{}", listener.local_addr().unwrap()),
+            requests: Arc::default(),
+            has_expired: Arc::default(),
+        };
+        let (requests, has_expired) = (gate.requests.clone(), gate.has_expired.clone());
+        let service = service.trim_start_matches("http://").to_owned();
+        let pass_on = move |mut stream: TcpStream| -> io::Result<()> {
+            let (mut reader, mut head) = (BufReader::new(stream.try_clone()?), String::new());
+            while reader.read_line(&mut head)? > "\r\n".len() {}
+            requests
+                .lock()
+                .extend(head.lines().next().map(String::from));
+            if has_expired.load(Ordering::SeqCst) {
+                let error = "<Error><Code>ExpiredToken</Code><Message>The provided token has expired.</Message></Error>";
+                // OpenTofu first asks STS, whose errors have another form.
+                let body = if head.starts_with("POST") {
+                    format!("<ErrorResponse>{error}</ErrorResponse>")
+                } else {
+                    error.to_owned()
+                };
+                return write!(
+                    stream,
+                    "HTTP/1.1 400 X\r\nConnection: close\r\nContent-Length: {}\r\n\r\n{body}",
+                    body.len()
+                );
+            }
+            let mut service = TcpStream::connect(&service)?;
+            service.write_all(
+                head.replacen("\r\n", "\r\nConnection: close\r\n", 1)
+                    .as_bytes(),
+            )?;
+            let mut input = service.try_clone()?;
+            thread::spawn(move || io::copy(&mut reader, &mut input));
+            io::copy(&mut service, &mut stream)?;
+            stream.shutdown(std::net::Shutdown::Both)
+        };
+        thread::spawn(move || {
+            for stream in listener.incoming().flatten() {
+                let pass_on = pass_on.clone();
+                thread::spawn(move || pass_on(stream));
+            }
+        });
+        gate
+    }
+}

@@ -1,0 +1,210 @@
+//! Roles, hidden repositories, and texts from the index that are not trusted.
+
+use gantrycd_support::example::Example;
+use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository, topic};
+use gantrycd_support::postgres::psql;
+use serde_json::json;
+
+use crate::index::editor::IndexEditor;
+use crate::index::{titles, with_topic};
+
+#[test]
+fn each_role_can_do_only_its_job() {
+    let Some((index, events, _)) = Index::with_two_repositories() else {
+        return;
+    };
+    let may = |user: &str, statement: &str| match psql(&index.url(user), statement) {
+        Ok(_) => true,
+        Err(error) if error.contains("permission denied") || error.contains("must be owner") => {
+            false
+        }
+        Err(error) => panic!("{error}"),
+    };
+    let tables = [
+        "repository",
+        "stack",
+        "resource_index",
+        "resource_lookup",
+        "resource_use",
+        "located_stack",
+        "current_stack",
+    ];
+    let reads = tables.map(|table| (format!("table gantrycd_index.{table}"), [false, true, true]));
+    let others = [
+        ("table gantrycd_index.visible_resource", [true; 3]),
+        ("table gantrycd_index.visible_state", [true; 3]),
+        (
+            "delete from gantrycd_index.stack where false",
+            [false, true, false],
+        ),
+        ("update gantrycd_index.version set version = 9", [false; 3]),
+        ("alter table gantrycd_index.stack add x text", [false; 3]),
+        ("create table gantrycd_index.x ()", [false; 3]),
+    ];
+    for (statement, expected) in reads
+        .into_iter()
+        .chain(others.map(|(it, roles)| (it.to_owned(), roles)))
+    {
+        let allowed = ["reader", "publisher", "auditor"].map(|user| may(user, &statement));
+        assert_eq!(allowed, expected, "{statement}");
+    }
+    for command in [
+        &["publish"][..],
+        &["index", "status"],
+        &["index", "duplicates"],
+        &["index", "forget", "a"],
+    ] {
+        let outcome = events.run(&index.url("reader"), command);
+        assert!(
+            outcome.code == 2 && outcome.stderr.contains("denied access"),
+            "{outcome:?}"
+        );
+    }
+}
+
+/// Everything that a reader gets to see for `live/sales/main.tf`.
+fn all_output(index: &Index, events: &Repository) -> Vec<String> {
+    let commands: [&[&str]; _] = [
+        &["check"],
+        &["check", "--format", "json"],
+        &["check", "--format", "sarif"],
+        &["check", "--format", "markdown"],
+        &["explain", "aws_sns_topic.sales"],
+        &["explain", "aws_sns_topic.sales", "--format", "json"],
+        &["graph", "--index", "--format", "json"],
+        &["graph", "--index", "--format", "dot"],
+        &["graph", "--index", "--format", "mermaid"],
+        &["graph", "--index", "--format", "svg"],
+        &["graph", "--index", "--format", "html"],
+    ];
+    let outputs = commands.map(|command| {
+        let outcome = events.run(&index.url("reader"), command);
+        assert!(outcome.code < 2 && outcome.stderr.is_empty(), "{outcome:?}");
+        outcome.stdout
+    });
+    let mut editor = IndexEditor::start(events, &index.url("reader"), "live/sales/main.tf");
+    let diagnostics = editor.wait_for_diagnostics(|it| !it.is_empty());
+    let in_editor = [
+        json!(diagnostics).to_string(),
+        json!(editor.lenses()).to_string(),
+        editor.hover(6),
+    ];
+    [&outputs[..], &in_editor].concat()
+}
+
+#[test]
+fn a_hidden_repository_shows_only_its_contact() {
+    let Some(index) = Index::new() else { return };
+    let (events, vault) = (
+        Repository::events(Example::empty()),
+        with_topic("vault", "sales"),
+    );
+    vault.write(
+        "gantrycd.hcl",
+        "index {\n  hidden  = true\n  contact = \"keys-team\"\n}\n",
+    );
+    index.publish(&vault, &[]);
+    // An old branch lacks the setting.
+    vault.write("gantrycd.hcl", "index {\n  contact = \"keys-team\"\n}\n");
+    index.publish(&vault, &[]);
+
+    let report = index.check(&events, &[]);
+    assert_eq!(
+        titles(&report),
+        ["information duplicate-elsewhere: a stack that you may not see also manages this topic"]
+    );
+    let mut row = report["findings"][0]["elsewhere"][0].clone();
+    row.as_object_mut()
+        .unwrap()
+        .retain(|name, value| !value.is_null() && name != "published_at");
+    assert_eq!(row, json!({ "contact": "keys-team" }));
+    let commit = vault.git(&["rev-parse", "HEAD"]);
+    for output in all_output(&index, &events) {
+        assert!(
+            output.contains("keys-team") || output.contains("may not see"),
+            "{output}"
+        );
+        assert!(
+            !output.contains("vault") && !output.contains(&commit),
+            "{output}"
+        );
+    }
+    let visible = psql(
+        &index.url("reader"),
+        "table gantrycd_index.visible_resource",
+    )
+    .unwrap();
+    assert!(
+        !visible.contains("vault") && !visible.contains("sales"),
+        "{visible}"
+    );
+    assert_eq!(
+        index.check(&vault.fresh_clone(), &[])["summary"]["stacks_without_state"],
+        1
+    );
+
+    index.sql("update repository set contact = null");
+    assert!(
+        index
+            .check(&events, &[])
+            .to_string()
+            .contains("ask the administrator of the index")
+    );
+    vault.run(
+        &index.url("publisher"),
+        &["index", "forget", "github.com/acme/vault"],
+    );
+    index.publish(&vault, &[]);
+    assert!(titles(&index.check(&events, &[]))[0].contains("github.com/acme/vault"));
+}
+
+#[test]
+fn a_hidden_reader_is_protected_too() {
+    let Some((index, events, orders)) = Index::with_two_repositories() else {
+        return;
+    };
+    orders.write("gantrycd.hcl", "index {\n  hidden = true\n}\n");
+    orders.commit(FIRST_COMMIT);
+    index.publish(&orders, &[]);
+    events.write_blocks("live/sales", &topic("data", "other"));
+    let titles = titles(&index.check(&events, &[]));
+    assert!(
+        titles.len() == 2 && titles.iter().all(|it| it.contains("may not see")),
+        "{titles:?}"
+    );
+}
+
+#[test]
+fn texts_from_the_index_stay_text() {
+    let Some(index) = Index::new() else { return };
+    let events = Repository::events(Example::empty());
+    index.publish(&with_topic("other", "sales"), &[]);
+    index.sql(
+        "update repository set links = 'javascript:alert(1)', contact = E'\\x1b[31m' || repeat('x', 400);
+         update stack set name = E'<img src=x> [a](command:b)\\n::error::c';
+         update resource_index set address = E'\\x1b]0;title\\x07', path = '`](file:///etc)';
+         insert into resource_use select identity_key, stack_id, 0, 1, 'later', null, '{\"kind\":\"new\"}' \
+           from resource_index",
+    );
+    let outputs = all_output(&index, &events);
+    for output in &outputs {
+        let is_clean = !output.contains(['\x1b', '\x07']) && !output.contains("\\u001b");
+        assert!(
+            is_clean && !output.contains("javascript:") && !output.contains("\n::error"),
+            "{output}"
+        );
+        assert!(!output.contains(&"x".repeat(301)), "{output}");
+    }
+    assert!(!outputs[9].contains("<img") && !outputs[10].contains("<img"));
+    let hover = pulldown_cmark::Parser::new(outputs.last().unwrap());
+    let markup = hover.filter(|event| {
+        use pulldown_cmark::{Event, Tag};
+        matches!(
+            event,
+            Event::Start(Tag::Link { .. } | Tag::Image { .. })
+                | Event::InlineHtml(_)
+                | Event::Html(_)
+        )
+    });
+    assert_eq!(markup.count(), 0, "{}", outputs.last().unwrap());
+}

@@ -1,0 +1,268 @@
+//! `index init`, `index status`, `index duplicates`, `explain` and `graph --index`.
+
+use std::collections::BTreeSet;
+
+use gantrycd_support::example::Example;
+use gantrycd_support::organization::{
+    FIRST_COMMIT, Index, Repository, topic_arn, topic_attributes,
+};
+use gantrycd_support::random::Random;
+use serde_json::{Value, json};
+
+use crate::index::with_topic;
+
+#[test]
+fn init_can_run_again_and_prints_the_same_schema() {
+    let Some(index) = Index::new() else { return };
+    let web = with_topic("web", "a");
+    let init = |database: &str| {
+        web.run(
+            &index.postgres.url("postgres", database),
+            &["index", "init"],
+        )
+    };
+    assert!(
+        init(&index.database)
+            .stdout
+            .ends_with(" already has version 2 of the index\n")
+    );
+    index.sql("update version set version = 3");
+    assert!(
+        init(&index.database)
+            .stderr
+            .contains("needs a newer gantrycd-ls")
+    );
+
+    // This server has the roles already.
+    let script = web.run("", &["index", "init", "--print"]).stdout;
+    let (roles, schema) = script.split_once("begin;").unwrap();
+    assert_eq!(roles.matches("create role").count(), 3);
+    index.postgres.sql("postgres", "create database printed");
+    index.postgres.sql("printed", &format!("begin;{schema}"));
+    assert!(init("printed").stdout.contains("already has"));
+    assert_eq!(
+        web.run(&index.postgres.url("publisher", "printed"), &["publish"])
+            .code,
+        0
+    );
+}
+
+#[test]
+fn an_auditor_lists_stacks_and_duplicates() {
+    let Some((index, events, _)) = Index::with_two_repositories() else {
+        return;
+    };
+    let web = with_topic("web", "sales");
+    web.write("gantrycd.hcl", "index {\n  hidden = true\n  links = \"https://git.example/{relative}?at={commit}#{line}\"\n}\n");
+    index.publish(&web, &["--instance", "blue"]);
+    index.sql("update stack set published_at = now() - interval '3 days'");
+    let audit = |command| {
+        events
+            .run(&index.url("auditor"), &["index", command])
+            .stdout
+    };
+    let status = audit("status");
+    assert_eq!(
+        status.split_once(": ").unwrap().1,
+        "version 2, 4 stacks in 3 repositories\n\n\
+         github.com/acme/events\n  live/alerts  published 3 days ago\n  live/sales   published 3 days ago\n\n\
+         github.com/acme/orders\n  live/orders  published 3 days ago\n\n\
+         github.com/acme/web (hidden)\n  live/web (blue)  published 3 days ago\n"
+    );
+    let expected = format!(
+        "{} (aws_sns_topic, no realm)\n  \
+         aws_sns_topic.sales of live/sales in github.com/acme/events (published 3 days ago) {}\n  \
+         aws_sns_topic.sales of live/web (blue) in github.com/acme/web (published 3 days ago) \
+         https://git.example/live/web/main.tf?at={}#7\n\n1 duplicate\n",
+        topic_arn("sales"),
+        events.link("events", "live/sales/main.tf", 7),
+        web.git(&["rev-parse", "HEAD"])
+    );
+    assert_eq!(audit("duplicates"), expected);
+}
+
+/// `GANTRYCD_REPOSITORIES` sets their number.
+#[test]
+fn the_duplicates_of_generated_repositories_are_those_of_export() {
+    let Some(index) = Index::new() else { return };
+    let count = std::env::var("GANTRYCD_REPOSITORIES").map_or(30, |it| it.parse().unwrap());
+    let (all, mut random) = (Repository::new("all", Example::empty()), Random(29));
+    all.commit(FIRST_COMMIT);
+    let addresses = [
+        "aws_sns_topic.a",
+        "aws_sns_topic.b",
+        "aws_sqs_queue.c",
+        "data.aws_sns_topic.d",
+    ];
+    for number in 0..count {
+        let rows = addresses.iter().enumerate().map(|(position, address)| {
+            // One state has no object twice.
+            let mut attributes =
+                topic_attributes(&format!("t{}", random.below(count) * 2 + position % 2));
+            if random.below(3) == 0 {
+                let tags = json!({ "gantrycd:resource-identity-realm": random.pick(&["a", "b"]) });
+                (attributes["tags"], attributes["tags_all"]) = (tags.clone(), tags);
+            }
+            (*address, attributes)
+        });
+        let name = format!("r{number}");
+        all.write_state(&format!("{name}/stack"), &name, 1, &Vec::from_iter(rows));
+        all.write(
+            &format!("{name}/gantrycd.hcl"),
+            format!("index {{\n  repository = \"{name}\"\n}}\n"),
+        );
+        index.publish(&all, &["-C", &name]);
+    }
+    let duplicates = |document: Value| -> BTreeSet<String> {
+        let describe = |it: &Value| {
+            let claims = it["claims"].as_array().unwrap().iter();
+            let claims =
+                BTreeSet::from_iter(claims.map(|it| format!("{} {}", it["stack"], it["address"])));
+            format!(
+                "{} {} {} {claims:?}",
+                it["cloud_identity_id"], it["cloud_identity_realm"], it["type"]
+            )
+        };
+        document["duplicates"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(describe)
+            .collect()
+    };
+    let exported = duplicates(all.run("", &["export", "--format", "json"]).json());
+    let listed = all.run(
+        &index.url("auditor"),
+        &["index", "duplicates", "--format", "json"],
+    );
+    assert_eq!(duplicates(listed.json()), exported);
+    assert!(exported.len() > count / 5, "{exported:?}");
+}
+
+#[test]
+fn explain_finds_the_owner_also_outside_of_a_checkout() {
+    let Some((index, events, orders)) = Index::with_two_repositories() else {
+        return;
+    };
+    let owner = format!(
+        "  owned by aws_sns_topic.sales of live/sales in github.com/acme/events \
+         (published less than a minute ago) {}\n",
+        events.link("events", "live/sales/main.tf", 7)
+    );
+    let (arn, empty) = (
+        topic_arn("sales"),
+        Repository::new("empty", Example::empty()),
+    );
+    let explain = |checkout: &Repository, subject: &str| {
+        checkout.run(&index.url("reader"), &["explain", subject])
+    };
+    for checkout in [
+        &empty,
+        &with_topic("web", "a"),
+        &orders,
+        &orders.fresh_clone(),
+    ] {
+        let outcome = explain(checkout, &arn);
+        assert!(
+            outcome.code == 0 && outcome.stdout.contains(&owner),
+            "{outcome:?}"
+        );
+    }
+    assert!(
+        explain(&orders.fresh_clone(), "data.aws_sns_topic.sales")
+            .stdout
+            .ends_with(&owner)
+    );
+    assert_eq!(explain(&orders, &topic_arn("none")).code, 1);
+    let document = empty
+        .run(&index.url("reader"), &["explain", &arn, "--format", "json"])
+        .json();
+    let users = document["elsewhere"].as_array().unwrap().iter();
+    assert_eq!(
+        users
+            .map(|it| json!([it["relation"], it["stack"]]))
+            .collect::<Value>(),
+        json!([["owner", "live/sales"], ["reader", "live/orders"]])
+    );
+}
+
+#[test]
+fn the_graph_has_the_direct_neighbours_with_and_without_states() {
+    let Some((index, events, orders)) = Index::with_two_repositories() else {
+        return;
+    };
+    for name in ["one", "two"] {
+        let hidden = with_topic(name, "alerts");
+        hidden.write(
+            "gantrycd.hcl",
+            "index {\n  hidden = true\n  contact = \"keys\"\n}\n",
+        );
+        index.publish(&hidden, &[]);
+    }
+    let graph = |checkout: &Repository, arguments: &[&str]| {
+        checkout.run(
+            &index.url("reader"),
+            &[&["graph", "--format"], arguments].concat(),
+        )
+    };
+    let lines = |checkout: &Repository, arguments: &[&str]| {
+        let graph = graph(checkout, &[&["json"], arguments].concat()).json();
+        let reads = graph["dependencies"].as_array().unwrap().iter();
+        let reads = reads.map(|it| {
+            format!(
+                "{} reads {} of {}",
+                it["reader"],
+                it["objects"].as_array().unwrap().len(),
+                it["owner"]
+            )
+        });
+        let duplicates = graph["duplicate_lines"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|it| it["stacks"].to_string());
+        let unowned = graph["readers_without_owner"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|_| "unowned".to_owned());
+        Vec::from_iter(
+            reads
+                .chain(duplicates)
+                .chain(unowned)
+                .map(|line| line.replace('"', "")),
+        )
+    };
+    let reader = "live/orders in github.com/acme/orders";
+    for checkout in [&events, &events.fresh_clone()] {
+        assert_eq!(
+            lines(checkout, &["--index"]),
+            [
+                format!("{reader} reads 1 of live/alerts"),
+                format!("{reader} reads 2 of live/sales"),
+                "[hidden stacks: ask keys,live/alerts]".to_owned()
+            ]
+        );
+    }
+    assert_eq!(
+        lines(&events, &["--index", "--stack", "live/sales"]),
+        [format!("{reader} reads 2 of live/sales")]
+    );
+    assert_eq!(lines(&orders, &[]), ["unowned"]);
+    assert_eq!(
+        lines(&orders, &["--index"]),
+        [
+            "live/orders reads 2 of hidden stacks: ask keys",
+            "live/orders reads 1 of live/alerts in github.com/acme/events",
+            "live/orders reads 2 of live/sales in github.com/acme/events"
+        ]
+    );
+    let link = orders.link("orders", "live/orders/main.tf", 7);
+    for format in ["dot", "mermaid", "svg", "html"] {
+        let outcome = graph(&events, &[format, "--index"]);
+        assert!(
+            outcome.stdout.contains(link.trim_end_matches('7')),
+            "{outcome:?}"
+        );
+    }
+}

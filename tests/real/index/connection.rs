@@ -1,0 +1,281 @@
+//! TLS, passwords, a pooler, and servers that do not answer.
+
+use std::fs;
+use std::net::TcpListener;
+use std::os::unix::fs::PermissionsExt as _;
+use std::process::Command;
+
+use gantrycd_support::organization::{Index, Outcome, can_test_index, set_up};
+use gantrycd_support::postgres::{Postgres, free_port};
+use gantrycd_support::server::Server;
+use gantrycd_support::tools;
+use serde_json::json;
+
+use crate::index::editor::IndexEditor;
+use crate::index::{titles, with_topic};
+
+const PASSWORD: &str = "not-a-real-password";
+
+/// Creates a root certificate `root.pem`, and a certificate for `localhost` in the data directory.
+const CERTIFICATES: &str = "
+key='-newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes'
+openssl req -x509 $key -subj /CN=root -keyout root.key -out root.pem
+openssl req -x509 $key -subj /CN=localhost -keyout data/server.key -out data/server.crt \
+  -CA root.pem -CAkey root.key -addext subjectAltName=DNS:localhost -addext basicConstraints=CA:false
+";
+
+#[test]
+fn tls_checks_the_certificate_and_its_name() {
+    let Some(without_tls) =
+        Index::new().filter(|_| tools::can_test("TLS of the index", &["openssl"]))
+    else {
+        return;
+    };
+    let mut postgres = Postgres::create(&["ssl=on"]);
+    tools::run(postgres.command("sh").args(["-ec", CERTIFICATES]));
+    postgres.start();
+    set_up(&postgres, "tls");
+    let (web, root) = (with_topic("web", "a"), postgres.path("root.pem"));
+    let error =
+        |command: &mut Command| Outcome::new(command.args(["check", "--require-index"])).stderr;
+    let check = |host: &str, options: &str| {
+        web.command(&format!(
+            "postgres://reader@{host}:{}/tls?{options}",
+            postgres.port
+        ))
+    };
+    let with_root = format!("sslrootcert={}", root.display());
+    for mode in ["sslmode=verify-full", "sslmode=require"] {
+        assert_eq!(
+            error(&mut check("localhost", &format!("{mode}&{with_root}"))),
+            ""
+        );
+        assert!(
+            error(&mut check("127.0.0.1", &format!("{mode}&{with_root}")))
+                .contains("not valid for name")
+        );
+        assert!(error(&mut check("localhost", mode)).contains("UnknownIssuer"));
+    }
+    // On Linux, this variable names the roots of the system.
+    if cfg!(target_os = "linux") {
+        assert_eq!(
+            error(check("localhost", "sslmode=require").env("SSL_CERT_FILE", &root)),
+            ""
+        );
+    }
+    assert!(
+        error(&mut check(
+            "localhost",
+            "sslmode=require&sslrootcert=none.pem"
+        ))
+        .contains("`sslrootcert`")
+    );
+    assert!(error(&mut check("localhost", "sslmode=prefer")).contains("`sslmode` must be"));
+    let url = without_tls.url("reader") + "?sslmode=require";
+    assert!(error(&mut web.command(&url)).contains("server does not support TLS"));
+}
+
+#[test]
+fn the_password_has_three_sources_and_appears_nowhere() {
+    let Some((index, events, _)) = Index::with_two_repositories() else {
+        return;
+    };
+    index.sql(&format!(
+        "create role guarded login password '{PASSWORD}' in role gantrycd_reader"
+    ));
+    let state = |login: &str, variable: &str| {
+        let mut command = events.command(&index.url(login));
+        let command = command.env("GANTRYCD_LS_INDEX_PASSWORD", variable);
+        let outcome = Outcome::new(command.args(["check", "--format", "json", "--stats"]));
+        assert!(!format!("{outcome:?}").contains(PASSWORD), "{outcome:?}");
+        outcome.json()["summary"]["index"]["state"].clone()
+    };
+    let (right, wrong) = (
+        format!("guarded:{PASSWORD}"),
+        format!("guarded:{PASSWORD}-2"),
+    );
+    assert_eq!(state("guarded", ""), "denied");
+    assert_eq!(state(&right, "wrong"), "answered");
+    assert_eq!(state(&wrong, PASSWORD), "denied");
+    assert_eq!(state("guarded", PASSWORD), "answered");
+    events.write(".git/pgpass", format!("127.0.0.1:*:*:guarded:{PASSWORD}\n"));
+    for (mode, expected) in [(0o644, "denied"), (0o600, "answered")] {
+        fs::set_permissions(events.path(".git/pgpass"), fs::Permissions::from_mode(mode)).unwrap();
+        assert_eq!(state("guarded", ""), expected);
+    }
+    assert_eq!(state("guarded", "wrong"), "denied");
+    events.remove(".git/pgpass");
+
+    let mut command = events.command("");
+    command.args(["--log", ".git/lsp.log", "--record", ".git/lsp.json"]);
+    let setting = |url: String| json!({ "index": { "server": url } });
+    let mut editor = IndexEditor::start_with(
+        command,
+        &events,
+        setting(index.url(&wrong)),
+        "live/sales/main.tf",
+    );
+    editor.wait_for_state("denied");
+    editor.client.configure(setting(index.url(&right)));
+    editor.wait_for_state("answered");
+    editor
+        .client
+        .configure(setting(index.url(&format!("{right}/2"))));
+    let warning = editor.client.receive_warning();
+    assert!(
+        warning.contains("is not valid") && !warning.contains(PASSWORD),
+        "{warning}"
+    );
+    while let Some(message) = editor.client.next(std::time::Duration::from_millis(100)) {
+        assert!(!message.to_string().contains(PASSWORD), "{message}");
+    }
+    assert!(
+        events
+            .read(".git/lsp.json")
+            .contains("didChangeConfiguration")
+    );
+    let search = Outcome::new(
+        Command::new("grep")
+            .args(["-rl", PASSWORD])
+            .arg(events.root()),
+    );
+    assert_eq!((search.code, &*search.stdout), (1, ""));
+}
+
+#[test]
+fn no_child_process_inherits_the_login() {
+    let Some(index) = Index::new() else { return };
+    let web = with_topic("web", "a");
+    for program in ["git", "tofu"] {
+        let (path, log) = (
+            format!(".git/bin/{program}"),
+            web.path(&format!(".git/{program}.env")),
+        );
+        web.write(
+            &path,
+            format!("#!/bin/sh\nexport -p > {}\nexit 1\n", log.display()),
+        );
+        fs::set_permissions(web.path(&path), fs::Permissions::from_mode(0o755)).unwrap();
+    }
+    for arguments in [&["check"][..], &["refresh", "--all"]] {
+        let mut command = web.command(&index.url("reader"));
+        command
+            .env("PATH", web.path(".git/bin"))
+            .env("GANTRYCD_LS_INDEX_PASSWORD", PASSWORD);
+        Outcome::new(command.args(arguments));
+    }
+    for program in ["git", "tofu"] {
+        let environment = web.read(&format!(".git/{program}.env"));
+        assert!(environment.contains("PGPASSFILE") && !environment.contains("GANTRYCD_LS_INDEX"));
+    }
+}
+
+#[test]
+fn a_repository_cannot_choose_the_server() {
+    if !can_test_index() {
+        return;
+    }
+    let (web, listener) = (
+        with_topic("web", "a"),
+        TcpListener::bind("127.0.0.1:0").unwrap(),
+    );
+    let url = format!("postgres://reader@{}/a", listener.local_addr().unwrap());
+    web.write(
+        "gantrycd.hcl",
+        format!("index {{\n  server = \"{url}\"\n}}\n"),
+    );
+    let report = web.run("", &["check", "--format", "json"]).json();
+    assert_eq!(report["findings"][0]["code"], "workspace-file");
+    assert!(
+        report["findings"][0]["message"]
+            .as_str()
+            .unwrap()
+            .contains("set `GANTRYCD_LS_INDEX` instead")
+    );
+    assert_eq!(
+        report["summary"]["index"],
+        json!({ "state": "off", "answered_at": null })
+    );
+    listener.set_nonblocking(true).unwrap();
+    assert!(listener.accept().is_err());
+}
+
+#[test]
+fn check_says_that_it_could_not_ask() {
+    let Some(index) = Index::new() else { return };
+    let (web, silent) = (
+        with_topic("web", "a"),
+        TcpListener::bind("127.0.0.1:0").unwrap(),
+    );
+    let on_port = |port| format!("postgres://reader@127.0.0.1:{port}/a");
+    let mut check = web.command(&on_port(silent.local_addr().unwrap().port()));
+    check.env_remove("GANTRYCD_LS_TEST_CONNECT_MS");
+    let outcome = Outcome::new(check.args(["check", "--format", "json"]));
+    assert_eq!(
+        (outcome.code, &*outcome.stderr),
+        (
+            0,
+            "warning: 127.0.0.1 did not answer (waited 3 s), so other repositories were not compared. Run the command again.\n"
+        )
+    );
+    assert_eq!(
+        outcome.json()["summary"]["index"],
+        json!({ "state": "unreachable", "answered_at": null })
+    );
+    let summary = web.run(
+        &index.postgres.url("reader", "typo"),
+        &["check", "--format", "markdown"],
+    );
+    assert!(
+        summary
+            .stdout
+            .contains("the organization index did not answer"),
+        "{summary:?}"
+    );
+    for (url, reason) in [
+        (
+            index.postgres.url("reader", "postgres"),
+            "must run `gantrycd-ls index init`",
+        ),
+        (index.postgres.url("reader", "typo"), "does not exist"),
+        ("mysql://a".to_owned(), "must start with postgres://"),
+        (String::new(), "no index is configured"),
+    ] {
+        let outcome = web.run(&url, &["check", "--require-index"]);
+        assert!(
+            outcome.code == 2 && outcome.stderr.contains(reason),
+            "{outcome:?}"
+        );
+    }
+}
+
+#[test]
+fn a_pooler_in_transaction_mode_works() {
+    let Some(index) =
+        Index::new().filter(|_| tools::can_test("the index behind a pooler", &["pgbouncer"]))
+    else {
+        return;
+    };
+    let (postgres, port) = (&index.postgres, free_port());
+    let settings = format!(
+        "[databases]\n* = host=127.0.0.1 port={}\n[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\n\
+         unix_socket_dir =\nauth_type = trust\nauth_file = users.txt\npool_mode = transaction\n\
+         server_reset_query = discard all\nserver_reset_query_always = 1\n",
+        postgres.port
+    );
+    fs::write(postgres.path("pgbouncer.ini"), settings).unwrap();
+    fs::write(
+        postgres.path("users.txt"),
+        "\"reader\" \"\"\n\"publisher\" \"\"\n",
+    )
+    .unwrap();
+    let pooler = Server::start(
+        postgres.command("pgbouncer").arg("pgbouncer.ini"),
+        r"listening on (\S+)",
+    );
+    let url = |user| format!("postgres://{user}@{}/{}", pooler.address, index.database);
+    let published = with_topic("orders", "a").run(&url("publisher"), &["publish", "--prune"]);
+    assert_eq!(published.code, 0, "{published:?}");
+    let report = with_topic("web", "a").run(&url("reader"), &["check", "--format", "json"]);
+    assert_eq!(titles(&report.json()).len(), 1);
+}

@@ -1,0 +1,423 @@
+//! `check` between repositories: with states, in a fresh clone, and with a real plan.
+
+use gantrycd_support::organization::{Index, Repository, topic, topic_attributes};
+use serde_json::{Value, json};
+
+use crate::index::{NO_FINDINGS, titles, with_topic};
+
+const ORDERS: &str = "live/orders in github.com/acme/orders";
+const OUTPUT: &str = "output \"arn\" { value = 1 }\n";
+
+/// Gives a stack other blocks, and returns the report. A fresh clone must have the same findings.
+#[track_caller]
+fn check_edit(index: &Index, repository: &Repository, stack: &str, blocks: &str) -> Value {
+    let clone = repository.fresh_clone();
+    let [report, of_clone] = [repository, &clone].map(|checkout| {
+        checkout.write_blocks(stack, blocks);
+        index.check(checkout, &[])
+    });
+    assert_eq!(titles(&of_clone), titles(&report), "in a fresh clone");
+    assert_eq!(of_clone["summary"]["stacks_without_state"], 0);
+    report
+}
+
+#[test]
+fn removing_a_topic_breaks_its_reader_in_another_repository() {
+    let Some((index, events, orders)) = Index::with_two_repositories() else {
+        return;
+    };
+    let check =
+        |blocks: &str| check_edit(&index, &events, "live/sales", &[blocks, OUTPUT].concat());
+    assert_eq!(titles(&check(&topic("resource", "sales"))), NO_FINDINGS);
+
+    let report = check("");
+    let expected = [format!(
+        "warning breaks-reader: The next apply destroys a topic that {ORDERS} reads"
+    )];
+    assert_eq!(titles(&report), expected);
+    let (finding, link) = (
+        &report["findings"][0],
+        orders.link("orders", "live/orders/main.tf", 7),
+    );
+    let reader = &finding["elsewhere"][0];
+    assert_eq!(
+        json!([
+            reader["repository"],
+            reader["stack"],
+            reader["address"],
+            reader["url"]
+        ]),
+        json!([
+            "github.com/acme/orders",
+            "live/orders",
+            "data.aws_sns_topic.sales",
+            link
+        ])
+    );
+    assert_eq!(
+        (&finding["harm"], &finding["related"]),
+        (&json!("breaks"), &json!([]))
+    );
+    assert_eq!(report["summary"]["index"]["state"], "answered");
+    let text = events.run(&index.url("reader"), &["check"]);
+    assert!(text.code == 1 && text.stdout.contains(&link), "{text:?}");
+    // Other paths ask for nothing, and without an index nothing is known.
+    assert_eq!(titles(&index.check(&events, &["live/alerts"])), NO_FINDINGS);
+    assert_eq!(events.run("", &["check"]).code, 0);
+
+    let renamed = topic("resource", "sales").replace("= \"sales\"", "= \"sold\"");
+    assert_eq!(titles(&check(&renamed)), expected);
+    let forgotten =
+        "removed {\n  from = aws_sns_topic.sales\n  lifecycle {\n    destroy = false\n  }\n}\n";
+    assert_eq!(titles(&check(forgotten)), NO_FINDINGS);
+    let created_again = topic("resource", "sales").replace("\" \"sales\"", "\" \"new\"");
+    assert_eq!(titles(&check(&created_again)), NO_FINDINGS);
+}
+
+#[test]
+fn a_real_plan_needs_no_state() {
+    let Some((index, events, orders)) = Index::with_two_repositories() else {
+        return;
+    };
+    let clone = events.fresh_clone();
+    let check = |actions: Value, after: Value| {
+        let resource = |key: &str, value: Value| {
+            json!({
+                "address": "aws_sns_topic.sales", "mode": "managed", "type": "aws_sns_topic",
+                "name": "sales", "provider_name": "registry.terraform.io/hashicorp/aws", key: value,
+            })
+        };
+        let before = topic_attributes("sales");
+        let plan = json!({
+            "format_version": "1.2",
+            "planned_values": {},
+            "prior_state": { "values": { "root_module": { "resources": [resource("values", before.clone())] } } },
+            "resource_changes": [resource("change", json!({ "actions": actions, "before": before, "after": after }))],
+        });
+        clone.write(".git/plan.json", plan.to_string());
+        index.check(&clone, &["--plan", "live/sales=.git/plan.json"])
+    };
+    assert_eq!(
+        titles(&check(json!(["no-op"]), topic_attributes("sales"))),
+        NO_FINDINGS
+    );
+    let report = check(json!(["delete"]), json!(null));
+    assert_eq!(
+        titles(&report),
+        [format!(
+            "warning breaks-reader: The next apply destroys a topic that {ORDERS} reads"
+        )]
+    );
+    let link = orders.link("orders", "live/orders/main.tf", 7);
+    assert_eq!(report["findings"][0]["elsewhere"][0]["url"], link);
+}
+
+#[test]
+fn outputs_are_compared_in_both_directions() {
+    let Some((index, events, orders)) = Index::with_two_repositories() else {
+        return;
+    };
+    let report = check_edit(&index, &events, "live/sales", &topic("resource", "sales"));
+    assert_eq!(
+        titles(&report),
+        [format!(
+            "warning breaks-reader: The next apply breaks {ORDERS}: it removes the output arn"
+        )]
+    );
+    let link = orders.link("orders", "live/orders/main.tf", 17);
+    assert_eq!(report["findings"][0]["elsewhere"][0]["url"], link);
+    events.write_blocks("live/sales", &(topic("resource", "sales") + OUTPUT));
+    let unread = check_edit(&index, &events, "live/alerts", &topic("resource", "alerts"));
+    assert_eq!(titles(&unread), NO_FINDINGS);
+
+    let blocks = orders
+        .read("live/orders/main.tf")
+        .split_inclusive('\n')
+        .skip(6)
+        .collect::<String>();
+    let check = |read: &str| {
+        let blocks = blocks.replace("data.terraform_remote_state.sales.outputs.arn", read);
+        titles(&check_edit(&index, &orders, "live/orders", &blocks))
+    };
+    let read = "data.terraform_remote_state.sales.outputs";
+    assert_eq!(check(&format!("{read}.arn")), NO_FINDINGS);
+    assert_eq!(check(&format!("try({read}.name, 1)")), NO_FINDINGS);
+    assert_eq!(
+        check(&format!("{read}.name")),
+        ["warning missing-output: live/sales in github.com/acme/events declares no output name"]
+    );
+}
+
+#[test]
+fn a_recorded_duplicate_is_information_and_new_harm_is_a_warning() {
+    let Some(index) = Index::new() else { return };
+    let (web, orders) = (with_topic("web", "sales"), with_topic("orders", "sales"));
+    index.publish(&web, &[]);
+    assert_eq!(titles(&index.check(&web, &[])), NO_FINDINGS);
+    index.publish(&orders, &[]);
+    let check = |blocks: &str| check_edit(&index, &web, "live/web", blocks);
+
+    let report = check(&topic("resource", "sales"));
+    assert_eq!(
+        titles(&report),
+        [format!(
+            "information duplicate-elsewhere: {ORDERS} also manages this topic"
+        )]
+    );
+    let fix = &report["findings"][0]["fixes"][0]["title"];
+    assert_eq!(*fix, format!("Read it here, manage it in {ORDERS}"));
+    let baseline = ["--write-baseline", ".git/baseline.json"];
+    assert_eq!(
+        web.run(&index.url("reader"), &[&["check"], &baseline[..]].concat())
+            .code,
+        0
+    );
+    let with_baseline = || titles(&index.check(&web, &["--baseline", baseline[1]]));
+    assert_eq!(with_baseline(), NO_FINDINGS);
+
+    let loss = [format!(
+        "warning duplicate-elsewhere: The next apply destroys a topic of {ORDERS}"
+    )];
+    assert_eq!(titles(&check("")), loss);
+    assert_eq!(with_baseline(), loss);
+    let ignored = format!(
+        "# gantrycd:resource-identity: ignore=true\n{}",
+        topic("resource", "sales")
+    );
+    assert_eq!(titles(&check(&ignored)), NO_FINDINGS);
+
+    let other = with_topic("other", "own");
+    index.publish(&other, &[]);
+    let blocks = topic("resource", "own") + &topic("resource", "sales");
+    let report = check_edit(&index, &other, "live/other", &blocks);
+    assert_eq!(
+        titles(&report),
+        [format!(
+            "warning duplicate-elsewhere: The next apply takes over this topic from {ORDERS}"
+        )]
+    );
+    assert_eq!(
+        report["findings"][0]["elsewhere"].as_array().unwrap().len(),
+        2
+    );
+}
+
+#[test]
+fn findings_within_the_workspace_do_not_depend_on_the_index() {
+    let Some((index, events, _)) = Index::with_two_repositories() else {
+        return;
+    };
+    let row = ("data.aws_sns_topic.sales", topic_attributes("sales"));
+    events.write_stack("live/mail", &topic("data", "sales"), &[row]);
+    events.commit(2_000_000_000);
+    index.publish(&events, &[]);
+    let report = check_edit(&index, &events, "live/sales", OUTPUT);
+    let mut alone = events.run("", &["check", "--format", "json"]).json();
+    // The group also counts the victims in other repositories.
+    alone["findings"][0]["group"] = report["findings"][0]["group"].clone();
+    assert_eq!(alone["findings"], json!([report["findings"][0]]));
+    assert_eq!(
+        titles(&report),
+        [
+            "error breaks-reader: The next apply destroys a topic that live/mail reads".to_owned(),
+            format!("warning breaks-reader: The next apply destroys a topic that {ORDERS} reads")
+        ]
+    );
+    // The reader has no state here and is not checked, but its own edit counts.
+    let clone = events.fresh_clone();
+    clone.write_blocks("live/sales", OUTPUT);
+    assert_eq!(
+        titles(&index.check(&clone, &["live/sales"])),
+        titles(&report)
+    );
+    clone.write_blocks("live/mail", "");
+    assert_eq!(
+        titles(&index.check(&clone, &["live/sales"])),
+        titles(&report)[1..]
+    );
+}
+
+#[test]
+fn a_reader_finds_a_successor_by_a_name_that_the_id_lacks() {
+    let Some(index) = Index::new() else { return };
+    let group = |keyword: &str, label: &str, name: &str| {
+        format!("{keyword} \"aws_security_group\" \"{label}\" {{\n  name = \"{name}\"\n}}\n")
+    };
+    let arn = "arn:aws:ec2:eu-west-1:111122223333:security-group/sg-1";
+    let attributes = json!({ "arn": arn, "name": "not-in-the-id" });
+    let row = |address| [(address, attributes.clone())];
+    let owner = Repository::with_stack(
+        "network",
+        &group("resource", "a", "not-in-the-id"),
+        &row("aws_security_group.a"),
+    );
+    let reader = Repository::with_stack(
+        "orders",
+        &group("data", "a", "not-in-the-id"),
+        &row("data.aws_security_group.a"),
+    );
+    index.publish(&owner, &[]);
+    index.publish(&reader, &[]);
+    assert!(
+        !index
+            .sql("table visible_resource")
+            .contains("not-in-the-id")
+    );
+    let check = |name| {
+        titles(&check_edit(
+            &index,
+            &owner,
+            "live/network",
+            &group("resource", "b", name),
+        ))
+    };
+    assert_eq!(check("not-in-the-id"), NO_FINDINGS);
+    assert_eq!(check("other").len(), 1);
+}
+
+#[test]
+fn slots_and_parents_are_compared() {
+    let Some(index) = Index::new() else { return };
+    let notification = |bucket: &str| {
+        format!("resource \"aws_s3_bucket_notification\" \"n\" {{\n  bucket = \"{bucket}\"\n}}\n")
+    };
+    let zone = "resource \"aws_route53_zone\" \"shop\" {}\n";
+    let zone_row = (
+        "aws_route53_zone.shop",
+        json!({ "arn": "arn:aws:route53:::hostedzone/Z1" }),
+    );
+    let network = Repository::with_stack("network", zone, std::slice::from_ref(&zone_row));
+    let notification_row = (
+        "aws_s3_bucket_notification.n",
+        json!({ "bucket": "uploads" }),
+    );
+    let orders = Repository::with_stack(
+        "orders",
+        &(notification("uploads") + "resource \"aws_route53_record\" \"www\" {}\n"),
+        &[
+            notification_row.clone(),
+            ("aws_route53_record.www", json!({ "zone_id": "Z1" })),
+        ],
+    );
+    index.publish(&network, &[]);
+    index.publish(&orders, &[]);
+    let check = |blocks: &str| titles(&check_edit(&index, &network, "live/network", blocks));
+    assert_eq!(check(&(notification("other") + zone)), NO_FINDINGS);
+    assert_eq!(
+        check(&(notification("uploads") + zone)),
+        [format!(
+            "warning same-slot: The next apply takes over this notification from {ORDERS}"
+        )]
+    );
+    let parent = check("");
+    assert!(
+        parent.len() == 1
+            && parent[0].starts_with("warning destroys-parent:")
+            && parent[0].ends_with(&format!("{ORDERS} needs")),
+        "{parent:?}"
+    );
+
+    network.write_blocks("live/network", &(notification("uploads") + zone));
+    network.write_state(
+        "live/network",
+        "live/network",
+        2,
+        &[zone_row, notification_row],
+    );
+    index.publish(&network, &[]);
+    assert_eq!(
+        check(&(notification("uploads") + zone)),
+        [format!(
+            "information same-slot: {ORDERS} also manages this notification"
+        )]
+    );
+    assert_eq!(
+        check(zone),
+        [format!(
+            "warning same-slot: The next apply destroys a notification of {ORDERS}"
+        )]
+    );
+}
+
+#[test]
+fn a_list_and_its_child_both_get_a_finding() {
+    let Some(index) = Index::new() else { return };
+    let grant = |kind: &str, argument: &str| {
+        format!(
+            "resource \"google_project_iam_{kind}\" \"sql\" {{\n  project = \"shop\"\n  role = \"roles/sql\"\n  {argument}\n}}\n"
+        )
+    };
+    let binding = |members: &str| grant("binding", &format!("members = [{members}]"));
+    let member = |name: &str| grant("member", &format!("member = {name}"));
+    let (dba, team) = (
+        "\"group:dba@shop.example\"",
+        "\"group:orders@shop.example\"",
+    );
+    let key = json!({ "project": "shop", "role": "roles/sql" });
+    let access = Repository::with_stack(
+        "access",
+        &binding(dba),
+        &[("google_project_iam_binding.sql", key)],
+    );
+    index.publish(&access, &[]);
+
+    let orders = with_topic("orders", "own");
+    index.publish(&orders, &[]);
+    let check = |blocks: String| {
+        titles(&check_edit(
+            &index,
+            &orders,
+            "live/orders",
+            &(topic("resource", "own") + &blocks),
+        ))
+    };
+    let removes =
+        "exclusive-list: Each apply of live/access in github.com/acme/access removes this grant";
+    assert_eq!(check(member(dba)), NO_FINDINGS);
+    assert_eq!(check(member(team)), [format!("warning {removes}")]);
+    let row = json!({ "project": "shop", "role": "roles/sql", "member": team.trim_matches('"') });
+    orders.write_state(
+        "live/orders",
+        "live/orders",
+        2,
+        &[("google_project_iam_member.sql", row)],
+    );
+    index.publish(&orders, &[]);
+    assert_eq!(check(member(team)), [format!("information {removes}")]);
+
+    let check = |members: &str| {
+        titles(&check_edit(
+            &index,
+            &access,
+            "live/access",
+            &binding(members),
+        ))
+    };
+    assert_eq!(
+        check(dba),
+        [format!(
+            "warning exclusive-list: The next apply removes a grant of {ORDERS}"
+        )]
+    );
+    assert_eq!(check(&format!("{dba}, {team}")), NO_FINDINGS);
+    assert!(!index.sql("table visible_resource").contains("shop.example"));
+}
+
+#[test]
+fn a_finding_says_how_old_the_published_state_is() {
+    let Some(index) = Index::new() else { return };
+    let web = with_topic("web", "sales");
+    index.publish(&with_topic("orders", "sales"), &[]);
+    index.sql("update stack set published_at = now() - interval '9 days'");
+    for (days, is_old) in [(7, true), (10, false)] {
+        web.write(
+            "gantrycd.hcl",
+            format!("states {{\n  max_age_days = {days}\n}}\n"),
+        );
+        let report = index.check(&web, &[]);
+        let message = report["findings"][0]["message"].as_str().unwrap();
+        assert!(message.contains("was published 9 days ago"), "{message}");
+        assert_eq!(message.contains("max_age_days"), is_old, "{message}");
+        assert_eq!(report["findings"][0]["severity"], "information");
+    }
+}

@@ -1,0 +1,193 @@
+//! `publish` erases no reader that it cannot evaluate.
+
+use gantrycd_support::example::Example;
+use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository, topic, topic_attributes};
+use serde_json::{Value, json};
+
+use crate::index::{readers_of_sales, rename};
+
+const MODULES: &str = "live/web/.terraform/modules/modules.json";
+
+fn output_reader(key: &str, reference: &str) -> String {
+    format!(
+        "data \"terraform_remote_state\" \"sales\" {{\n  backend = \"s3\"\n  \
+         config  = {{ bucket = \"states\", key = {key}, region = \"eu-west-1\" }}\n}}\n\
+         output \"topic\" {{ value = data.terraform_remote_state.sales.{reference} }}\n"
+    )
+}
+
+/// Reads the topic and the output of `live/sales`.
+fn readers() -> String {
+    topic("data", "sales") + &output_reader("\"live/sales\"", "outputs.arn")
+}
+
+fn write_state(web: &Repository, serial: u64, module: Option<&str>) {
+    let rows = [
+        ("data.aws_sns_topic.sales", topic_attributes("sales")),
+        ("data.terraform_remote_state.sales", json!({})),
+    ];
+    web.write_state("live/web", "web", serial, &rows);
+    let path = "live/web/terraform.tfstate";
+    let mut state: Value = serde_json::from_str(&web.read(path)).unwrap();
+    for resource in state["resources"].as_array_mut().unwrap() {
+        resource["module"] = json!(module);
+    }
+    web.write(path, state.to_string());
+}
+
+struct Organization {
+    index: Index,
+    events: Repository,
+    web: Repository,
+}
+
+impl Organization {
+    fn new(blocks: &str) -> Option<Self> {
+        let (index, events) = (Index::new()?, Repository::events(Example::empty()));
+        index.publish(&events, &[]);
+        let web = Repository::with_stack("web", blocks, &[]);
+        write_state(&web, 1, None);
+        Some(Self { index, events, web })
+    }
+
+    /// Whether `events` is warned before it removes the topic, and before it removes the output.
+    fn warnings(&self) -> [bool; 2] {
+        let clone = self.events.fresh_clone();
+        clone.write_blocks("live/sales", &topic("resource", "sales"));
+        let report = self.index.check(&clone, &["--only", "breaks-reader"]);
+        [
+            !readers_of_sales(&self.index, &self.events).is_empty(),
+            report["findings"] != json!([]),
+        ]
+    }
+
+    /// Publishes before and after `lose_input`.
+    #[track_caller]
+    fn assert_kept(&self, lose_input: impl Fn(&Repository), reason: &str) {
+        let rows = "select distinct address, identity_key, details, path, line from visible_resource \
+                    where stack = 'live/web' and details like '%reads%' order by 1, 2";
+        let output = self.index.publish(&self.web, &[]);
+        assert!(!output.contains("Kept"), "{output}");
+        let before = self.index.sql(rows);
+        lose_input(&self.web);
+        for _ in 0..2 {
+            let output = self.index.publish(&self.web, &["--prune"]);
+            assert!(
+                output.contains("Kept") && output.contains(reason),
+                "{output}"
+            );
+        }
+        assert_eq!(self.index.sql(rows), before);
+        assert_eq!(self.warnings(), [true; 2]);
+    }
+}
+
+#[test]
+fn the_readers_in_a_module_that_is_not_installed_stay() {
+    let source = "git::https://git.acme.example/shop.git";
+    let call = format!("module \"shop\" {{\n  source = \"{source}\"\n}}\n");
+    let Some(organization) = Organization::new(&call) else {
+        return;
+    };
+    let (index, web) = (&organization.index, &organization.web);
+    let install = |blocks: &str| {
+        let module = json!({ "Key": "shop", "Source": source, "Dir": ".terraform/modules/shop" });
+        web.write(MODULES, json!({ "Modules": [module] }).to_string());
+        web.write("live/web/.terraform/modules/shop/main.tf", blocks);
+    };
+    let uninstall =
+        |web: &Repository| std::fs::remove_dir_all(web.path("live/web/.terraform")).unwrap();
+    install(&readers());
+    write_state(web, 1, Some("module.shop"));
+    organization.assert_kept(uninstall, "module.shop is not installed");
+
+    rename(web, "renamed");
+    write_state(web, 2, Some("module.shop"));
+    index.publish(web, &["--prune"]);
+    assert_eq!(organization.warnings(), [true; 2]);
+
+    // The state proves that a data source is gone, and only the module that an output is not read.
+    web.write_state(
+        "live/web",
+        "web",
+        3,
+        &[("aws_sns_topic.a", topic_attributes("a"))],
+    );
+    index.publish(web, &[]);
+    assert_eq!(organization.warnings(), [false, true]);
+    install("");
+    assert!(!index.publish(web, &[]).contains("Kept"));
+    assert_eq!(organization.warnings(), [false; 2]);
+}
+
+#[test]
+fn the_readers_of_a_unit_that_is_not_downloaded_stay() {
+    let Some(organization) = Organization::new("") else {
+        return;
+    };
+    let write_unit = |web: &Repository, source: &str| {
+        let unit = format!("terraform {{\n  source = \"{source}\"\n}}\n");
+        web.write("live/web/terragrunt.hcl", unit);
+    };
+    organization.web.write("modules/shop/readers.tf", readers());
+    write_unit(&organization.web, "../../modules/shop");
+    let use_remote = |web: &Repository| write_unit(web, "git::https://git.acme.example/shop.git");
+    organization.assert_kept(use_remote, "download");
+}
+
+#[test]
+fn the_readers_in_a_file_with_a_syntax_error_stay() {
+    for (valid, broken) in [
+        ("outputs.arn }", "outputs.arn + }"),
+        ("outputs.arn }", "outp"),
+        ("\"eu-west-1\" }", "\"eu"),
+    ] {
+        let Some(organization) = Organization::new(&readers()) else {
+            return;
+        };
+        let (index, web) = (&organization.index, &organization.web);
+        index.publish(web, &[]);
+        web.write_blocks("live/web", &readers().replace(valid, broken));
+        let output = index.publish(web, &[]);
+        assert!(output.contains("has a syntax error"), "{output}");
+        assert_eq!(organization.warnings(), [true; 2], "{broken}");
+    }
+}
+
+#[test]
+fn the_readers_that_depend_on_an_unknown_variable_stay() {
+    let object = "data \"aws_sns_topic\" \"sales\" {\n  name = var.name\n}\n";
+    for (key, reference) in [
+        ("\"live/${var.name}\"", "outputs.arn"),
+        ("\"live/sales\"", "outputs[var.output]"),
+    ] {
+        let variables = "variable \"name\" {}\nvariable \"output\" {}\n";
+        let blocks = [variables, object, &output_reader(key, reference)].concat();
+        let Some(organization) = Organization::new(&blocks) else {
+            return;
+        };
+        let values = "live/web/terraform.tfvars";
+        organization
+            .web
+            .write(values, "name = \"sales\"\noutput = \"arn\"\n");
+        organization.assert_kept(|web| web.remove(values), "is unknown");
+    }
+}
+
+#[test]
+fn an_unknown_state_keeps_no_reader_of_a_known_one() {
+    let unknown = output_reader("var.key", "outputs.a")
+        .replace("sales", "other")
+        .replace("topic", "other");
+    let unknown = format!("variable \"key\" {{}}\n{unknown}");
+    let Some(organization) = Organization::new(&(readers() + &unknown)) else {
+        return;
+    };
+    let (index, web) = (&organization.index, &organization.web);
+    index.publish(web, &[]);
+    let blocks = readers().replace("outputs.arn", "backend") + &unknown;
+    web.write_blocks("live/web", &blocks);
+    web.commit(FIRST_COMMIT + 1);
+    assert!(!index.publish(web, &[]).contains("Kept"));
+    assert_eq!(organization.warnings(), [true, false]);
+}

@@ -1,0 +1,365 @@
+//! The real `psql` judges which certificates, URLs and variables connect.
+
+use std::fs;
+use std::io;
+use std::net::{TcpListener, TcpStream};
+use std::os::unix::fs::PermissionsExt as _;
+use std::process::Command;
+use std::thread;
+use std::time::Duration;
+
+use gantrycd_support::organization::{Index, Outcome, Repository, can_test_index, set_up};
+use gantrycd_support::postgres::Postgres;
+use gantrycd_support::tools;
+use serde_json::json;
+
+use crate::index::editor::IndexEditor;
+use crate::index::with_topic;
+
+const PASSWORD: &str = "not-a-real-password";
+
+/// `sign NAME ISSUER HOST [EXTENSION]…` writes `NAME.crt` with its chain. All share one key, except
+/// for `other` and `forger`. Without an extension, OpenSSL 3.0 writes version 1, as in the manual of
+/// PostgreSQL.
+const CERTIFICATES: &str = r#"
+openssl genpkey -algorithm RSA -out data/server.key 2>/dev/null
+chmod 600 data/server.key
+new='-newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes'
+openssl req -x509 -key data/server.key -subj /CN=localhost -out self.crt
+openssl req -x509 -key data/server.key -subj /CN=root -out root.crt
+openssl req -x509 $new -subj /CN=localhost -keyout other.key -out other.crt
+openssl req -x509 $new -subj /CN=root -keyout forger.key -out forger.crt
+sign() {
+  name=$1 issuer=$2 host=$3 key=data/server.key; shift 3
+  printf '%s\n' "$@" > extensions
+  [ -e $issuer.key ] && key=$issuer.key
+  openssl req -new -key data/server.key -subj /CN=$host | openssl x509 -req -days ${days:-9} \
+    -CA $issuer.crt -CAkey $key ${1:+-extfile extensions} -out $name.crt
+  case $issuer in root|forger) ;; *) cat $issuer.crt >> $name.crt ;; esac
+}
+sign plain root localhost
+sign address root 127.0.0.1
+sign common root localhost basicConstraints=CA:false
+sign named root db.example subjectAltName=DNS:localhost
+sign elsewhere root localhost subjectAltName=DNS:db.example
+sign client root localhost extendedKeyUsage=clientAuth
+sign critical root localhost 1.2.3.4=critical,ASN1:NULL
+sign forged forger localhost
+sign middle root middle basicConstraints=CA:true,pathlen:0
+sign chained middle localhost
+sign lower middle lower basicConstraints=CA:true
+sign deep lower localhost
+sign leaf root leaf basicConstraints=CA:false
+sign byleaf leaf localhost
+sign old root old
+sign byold old localhost
+sign limited root limited basicConstraints=CA:true 'nameConstraints=permitted;DNS:example'
+sign outside limited db.test subjectAltName=DNS:localhost
+sign bymiddle middle localhost subjectAltName=DNS:localhost
+sign unfit root unfit basicConstraints=CA:true keyUsage=digitalSignature
+sign byunfit unfit localhost subjectAltName=DNS:localhost
+# Without `host`, the result has the name and the key of `root`.
+self_sign() {
+  name=$1; shift
+  printf '%s\n' "$@" > extensions
+  openssl req -new -key data/server.key -subj /CN=${host:-root} | openssl x509 -req \
+    -days ${days:-9} -signkey data/server.key ${1:+-extfile extensions} -out $name.crt
+}
+host=
+self_sign noauthority basicConstraints=CA:false
+self_sign nosigner basicConstraints=CA:true keyUsage=digitalSignature
+self_sign onlyusage keyUsage=keyCertSign
+self_sign oldroot
+host=localhost; self_sign pinned basicConstraints=CA:false subjectAltName=DNS:localhost
+days=-1; sign expired root localhost
+host=; self_sign outdated basicConstraints=CA:true
+cat outdated.crt root.crt > renewed.crt
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:secp521r1 -nodes -subj /CN=localhost \
+  -keyout p521.key -out p521.crt
+chmod 600 p521.key
+cp self.crt data/server.crt
+"#;
+
+struct TlsServer {
+    postgres: Postgres,
+    web: Repository,
+}
+
+impl TlsServer {
+    fn start() -> Option<Self> {
+        if !can_test_index() || !tools::can_test("TLS of the index", &["openssl"]) {
+            return None;
+        }
+        let mut postgres = Postgres::create(&["ssl=on"]);
+        tools::run(postgres.command("sh").args(["-ec", CERTIFICATES]));
+        let rules = fs::read_to_string(postgres.path("data/pg_hba.conf")).unwrap();
+        let rules = format!("host all clear 127.0.0.1/32 password\n{rules}");
+        fs::write(postgres.path("data/pg_hba.conf"), rules).unwrap();
+        postgres.start();
+        set_up(&postgres, "tls");
+        for user in ["guarded", "clear"] {
+            let role =
+                format!("create role {user} login password '{PASSWORD}' in role gantrycd_reader");
+            postgres.sql("tls", &role);
+        }
+        let web = with_topic("web", "a");
+        Some(Self { postgres, web })
+    }
+
+    /// Waits until the server uses the new value.
+    fn set(&self, setting: &str, value: &str) {
+        let sql = |statement: &str| self.postgres.sql("tls", statement);
+        sql(&format!(
+            "alter system set {setting} = '{value}'; select pg_reload_conf()"
+        ));
+        while sql(&format!("show {setting}")) != value {
+            thread::sleep(Duration::from_millis(5));
+        }
+    }
+
+    fn present(&self, certificate: &str) {
+        self.set("ssl_cert_file", &format!("../{certificate}.crt"));
+    }
+
+    /// Whether `psql` connects, and whether gantrycd-ls does. `login` is `USER@HOST`. In the query and
+    /// the variables, `~` is the directory of the certificates.
+    fn connects(&self, login: &str, query: &str, variables: &[(&str, &str)]) -> [bool; 2] {
+        let expand = |text: &str| text.replace('~', self.postgres.path("").to_str().unwrap());
+        let url = format!(
+            "postgres://{login}:{}/tls?{}",
+            self.postgres.port,
+            expand(query)
+        );
+        let mut psql = Command::new(tools::postgresql().unwrap().join("psql"));
+        psql.args(["-Xw", "-c", "select", &url]);
+        let mut check = self.web.command(&url);
+        check.args(["check", "--require-index"]);
+        [psql, check].map(|mut command| {
+            command.env("HOME", self.web.path(".git"));
+            command.env("PGPASSFILE", self.web.path(".git/pgpass"));
+            command.envs(variables.iter().map(|(name, value)| (name, expand(value))));
+            Outcome::new(&mut command).code == 0
+        })
+    }
+}
+
+#[test]
+fn certificates_are_accepted_and_refused_as_by_psql() {
+    if !tools::can_run_slow("certificates_are_accepted_and_refused_as_by_psql") {
+        return;
+    }
+    let Some(server) = TlsServer::start() else {
+        return;
+    };
+    #[rustfmt::skip]
+    let cases = [
+        ("self", "localhost", "verify-full", "self", true),
+        ("self", "127.0.0.1", "verify-full", "self", false),
+        ("self", "127.0.0.1", "verify-ca", "self", true),
+        ("self", "127.0.0.1", "require", "self", true),
+        ("self", "localhost", "require", "other", false),
+        ("self", "localhost", "verify-ca", "root", false),
+        ("plain", "localhost", "verify-full", "root", true),
+        ("plain", "localhost", "verify-full", "plain", false),
+        ("plain", "127.0.0.1", "verify-full", "root", false),
+        ("address", "127.0.0.1", "verify-full", "root", true),
+        ("common", "localhost", "verify-full", "root", true),
+        ("named", "localhost", "verify-full", "root", true),
+        ("named", "localhost", "verify-full", "noauthority", false),
+        ("named", "localhost", "verify-ca", "noauthority", false),
+        ("named", "localhost", "verify-full", "nosigner", false),
+        ("named", "localhost", "verify-full", "outdated", false),
+        ("named", "localhost", "require", "outdated", false),
+        ("named", "localhost", "verify-full", "renewed", true),
+        ("named", "localhost", "verify-full", "onlyusage", true),
+        ("named", "localhost", "verify-full", "oldroot", true),
+        ("pinned", "localhost", "verify-full", "pinned", true),
+        ("pinned", "127.0.0.1", "verify-full", "pinned", false),
+        ("bymiddle", "localhost", "verify-full", "root", true),
+        ("byunfit", "localhost", "verify-full", "root", false),
+        ("byunfit", "localhost", "verify-ca", "root", false),
+        ("elsewhere", "localhost", "verify-full", "root", false),
+        ("elsewhere", "localhost", "verify-ca", "root", true),
+        ("elsewhere", "localhost", "require", "root", true),
+        ("elsewhere", "localhost", "require", "other", false),
+        ("elsewhere", "localhost", "verify-ca", "missing", false),
+        ("chained", "localhost", "verify-full", "root", true),
+        ("client", "localhost", "verify-ca", "root", false),
+        ("critical", "localhost", "verify-ca", "root", false),
+        ("forged", "localhost", "verify-ca", "root", false),
+        ("expired", "localhost", "verify-ca", "root", false),
+        ("deep", "localhost", "verify-ca", "root", false),
+        ("byleaf", "localhost", "verify-ca", "root", false),
+        ("byold", "localhost", "verify-ca", "root", false),
+        ("outside", "localhost", "verify-full", "root", false),
+    ];
+    let mut wrong = Vec::new();
+    for group in cases.chunk_by(|a, b| a.0 == b.0) {
+        server.present(group[0].0);
+        for case @ (_, host, mode, root, expected) in group {
+            let query = format!("sslmode={mode}&sslrootcert=~{root}.crt");
+            let result = server.connects(&format!("guarded:{PASSWORD}@{host}"), &query, &[]);
+            wrong.extend((result != [*expected; 2]).then_some((case, result)));
+        }
+    }
+    assert!(wrong.is_empty(), "{wrong:?}");
+    server.present("pinned");
+    let no_system_roots = [("SSL_CERT_FILE", "/dev/null"), ("SSL_CERT_DIR", "~none")];
+    let query = "sslmode=verify-full&sslrootcert=~pinned.crt";
+    for (login, expected) in [("reader@localhost", true), ("reader@127.0.0.1", false)] {
+        assert_eq!(
+            server.connects(login, query, &no_system_roots),
+            [expected; 2]
+        );
+    }
+    server.present("plain");
+    server.set("ssl_max_protocol_version", "TLSv1.2");
+    let query = "sslmode=verify-full&sslrootcert=~root.crt";
+    assert_eq!(server.connects("reader@localhost", query, &[]), [true; 2]);
+
+    server.set("ssl_max_protocol_version", "TLSv1.3");
+    server.set("ssl_key_file", "../p521.key");
+    server.present("p521");
+    let url = format!(
+        "postgres://reader@localhost:{}/tls?sslmode=require&sslrootcert={}",
+        server.postgres.port,
+        server.postgres.path("p521.crt").display()
+    );
+    let outcome = Outcome::new(server.web.command(&url).arg("check"));
+    assert!(
+        outcome.stderr.contains("failed the TLS handshake"),
+        "{outcome:?}"
+    );
+}
+
+#[test]
+fn parameters_and_variables_work_as_in_psql() {
+    if !tools::can_run_slow("parameters_and_variables_work_as_in_psql") {
+        return;
+    }
+    let Some(server) = TlsServer::start() else {
+        return;
+    };
+    server.present("named");
+    let (root, password) = (("PGSSLROOTCERT", "~root.crt"), ("PGPASSWORD", PASSWORD));
+    let system = ("SSL_CERT_FILE", "~root.crt");
+    #[rustfmt::skip]
+    let cases: [(_, _, &[_], _); _] = [
+        ("reader", "sslmode=verify-full", &[root], true),
+        ("reader", "sslmode=verify-ca", &[root], true),
+        ("reader", "sslmode=verify-ca", &[system], false),
+        ("reader", "sslmode=verify-ca&sslrootcert=~other.crt", &[root, system], false),
+        ("guarded", "connect_timeout=300", &[password], true),
+        ("guarded", "connect_timeout=soon", &[password], false),
+        ("guarded", "", &[("PGPASSWORD", "wrong")], false),
+        ("guarded:wrong", "", &[password], false),
+        ("guarded", "sslmode=require&channel_binding=require", &[root, password], true),
+        ("guarded", "channel_binding=require", &[root, password], true),
+        ("guarded", "sslmode=disable&channel_binding=require", &[password], false),
+        ("clear", "sslmode=require&channel_binding=require", &[root, password], false),
+        ("clear", "sslmode=require&channel_binding=prefer", &[root, password], true),
+        ("reader", "sslmode=require&channel_binding=require", &[root], false),
+        ("reader", "channel_binding=always", &[], false),
+    ];
+    for (user, query, variables, expected) in cases {
+        let result = server.connects(&format!("{user}@localhost"), query, variables);
+        assert_eq!(result, [expected; 2], "{user} {query} {variables:?}");
+    }
+
+    // Only `psql` 16 and later know `system`. On Linux, `SSL_CERT_FILE` has the system's roots.
+    let by_system = |host, variables| server.connects(host, "sslrootcert=system", variables)[1];
+    let (with_system, with_root) = ([system], [root]);
+    assert_eq!(
+        by_system("reader@localhost", &with_system),
+        cfg!(target_os = "linux")
+    );
+    assert!(!by_system("reader@127.0.0.1", &with_system));
+    assert!(!by_system("reader@localhost", &with_root));
+    let weak = "sslmode=require&sslrootcert=system";
+    assert!(!server.connects("reader@localhost", weak, &with_system)[1]);
+
+    // Here `psql` would send the password to a server that has not proven its name.
+    for (login, variables) in [
+        ("clear@localhost", &[password][..]),
+        ("clear@127.0.0.1", &[password, root]),
+        ("reader@127.0.0.1", &[password, root]),
+    ] {
+        assert_eq!(
+            server.connects(login, "sslmode=require", variables),
+            [true, false]
+        );
+    }
+
+    let certificate = fs::read(server.postgres.path("root.crt")).unwrap();
+    server.web.write(".git/.postgresql/root.crt", certificate);
+    assert_eq!(
+        server.connects("reader@localhost", "sslmode=verify-ca", &[]),
+        [true; 2]
+    );
+
+    // `PGPASSWORD` may be that of a `pg` backend, so it does not turn off the password file.
+    for (in_file, variable, expected) in [("wrong", PASSWORD, true), (PASSWORD, "wrong", false)] {
+        server
+            .web
+            .write(".git/pgpass", format!("*:*:*:*:{in_file}\n"));
+        let private = fs::Permissions::from_mode(0o600);
+        fs::set_permissions(server.web.path(".git/pgpass"), private).unwrap();
+        let result = server.connects("guarded@localhost", "", &[("PGPASSWORD", variable)]);
+        assert_eq!(result, [expected, true]);
+    }
+}
+
+/// Some editors read their settings from the repository.
+#[test]
+fn the_server_of_an_editor_setting_never_gets_pgpassword() {
+    let Some(index) = Index::new() else { return };
+    let web = with_topic("web", "a");
+    index.sql(&format!(
+        "create role editing login password '{PASSWORD}' in role gantrycd_reader"
+    ));
+    let url = index.url("editing");
+    for (variable, setting, state) in [("", json!(url), "denied"), (&url, json!(null), "answered")]
+    {
+        let mut command = web.command(variable);
+        command.env("PGPASSWORD", PASSWORD);
+        let settings = json!({ "index": { "server": setting } });
+        IndexEditor::start_with(command, &web, settings, "live/web/main.tf").wait_for_state(state);
+    }
+}
+
+#[test]
+fn a_required_index_may_take_longer_to_accept() {
+    let Some(index) = Index::new() else { return };
+    let (web, listener) = (
+        with_topic("web", "a"),
+        TcpListener::bind("127.0.0.1:0").unwrap(),
+    );
+    let url = format!(
+        "postgres://reader@{}/{}",
+        listener.local_addr().unwrap(),
+        index.database
+    );
+    let port = index.postgres.port;
+    thread::spawn(move || {
+        let (client, _) = listener.accept().unwrap();
+        thread::sleep(Duration::from_secs(4));
+        let server = TcpStream::connect(("127.0.0.1", port)).unwrap();
+        thread::scope(|scope| {
+            scope.spawn(|| io::copy(&mut &client, &mut &server));
+            _ = io::copy(&mut &server, &mut &client);
+        });
+    });
+    let check = |url: &str| {
+        let mut command = web.command(url);
+        command.env_remove("GANTRYCD_LS_TEST_CONNECT_MS");
+        Outcome::new(command.args(["check", "--require-index"]))
+    };
+    let outcome = check(&url);
+    assert_eq!(outcome.code, 0, "{outcome:?}");
+    let silent = TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!(
+        "postgres://a@{}/a?connect_timeout=1",
+        silent.local_addr().unwrap()
+    );
+    assert!(check(&url).stderr.contains("waited 1 s"));
+}

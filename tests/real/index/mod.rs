@@ -1,0 +1,72 @@
+//! The organization index, with a real PostgreSQL. Without it, these tests are skipped.
+
+#![cfg(unix)]
+
+mod absence;
+mod access;
+mod commands;
+mod concurrency;
+mod connection;
+mod editor;
+mod findings;
+mod kept_readers;
+mod labels;
+mod like_psql;
+mod old_rows;
+mod own_rows;
+mod page;
+mod publishing;
+mod released;
+mod same_state;
+mod sensitive_names;
+mod shared_state;
+mod uses;
+
+use gantrycd_support::organization::{Index, Repository, topic, topic_attributes};
+use serde_json::Value;
+
+/// `severity code: title` of each finding in the JSON of `check`.
+fn titles(report: &Value) -> Vec<String> {
+    let findings = report["findings"].as_array().unwrap().iter();
+    // It needs no other repository.
+    let findings = findings.filter(|it| it["code"] != "data-loss");
+    let title = |it: &Value| format!("{} {}: {}", it["severity"], it["code"], it["title"]);
+    findings.map(|it| title(it).replace('"', "")).collect()
+}
+
+/// A repository whose stack `live/NAME` manages one topic.
+fn with_topic(name: &str, topic_name: &str) -> Repository {
+    let row = (
+        &*format!("aws_sns_topic.{topic_name}"),
+        topic_attributes(topic_name),
+    );
+    Repository::with_stack(name, &topic("resource", topic_name), &[row])
+}
+
+fn rename(repository: &Repository, name: &str) {
+    let url = format!("https://github.com/acme/{name}");
+    repository.git(&["remote", "set-url", "origin", &url]);
+}
+
+/// Moves the state file of a directory into the inventory of a stack.
+fn store_state(repository: &Repository, directory: &str, stack: &str) {
+    let file = format!("{directory}/terraform.tfstate");
+    repository.write(".git/state.json", repository.read(&file));
+    repository.remove(&file);
+    let outcome = repository.run("", &["import-state", "--force", stack, ".git/state.json"]);
+    assert_eq!(outcome.code, 0, "{outcome:?}");
+}
+
+/// The names of the published stacks that `live/sales` of `events` harms by deleting its topic.
+fn readers_of_sales(index: &Index, events: &Repository) -> Vec<String> {
+    let clone = events.fresh_clone();
+    clone.write_blocks("live/sales", "output \"arn\" { value = 1 }\n");
+    let report = index.check(&clone, &["--only", "breaks-reader"]);
+    let findings = report["findings"].as_array().unwrap().iter();
+    let rows = findings.flat_map(|it| it["elsewhere"].as_array().unwrap());
+    let mut names = Vec::from_iter(rows.map(|it| it["stack"].as_str().unwrap().to_owned()));
+    names.sort();
+    names
+}
+
+const NO_FINDINGS: [&str; 0] = [];

@@ -1,0 +1,262 @@
+//! `publish`: what it writes, what it keeps and refuses, and what it prunes.
+
+use std::fs;
+use std::time::{Duration, SystemTime};
+
+use gantrycd_support::example::Example;
+use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository, topic, topic_attributes};
+use serde_json::json;
+
+use crate::index::with_topic;
+
+fn write_topics(repository: &Repository, lineage: &str, serial: u64, names: &[&str]) {
+    let addresses = Vec::from_iter(names.iter().map(|name| format!("aws_sns_topic.{name}")));
+    let rows = addresses
+        .iter()
+        .zip(names)
+        .map(|(it, name)| (&**it, topic_attributes(name)));
+    repository.write_state("live/web", lineage, serial, &Vec::from_iter(rows));
+}
+
+#[test]
+fn only_changed_rows_are_written() {
+    let Some(index) = Index::new() else { return };
+    let web = with_topic("web", "a");
+    write_topics(&web, "one", 1, &["a", "b", "c"]);
+    assert_eq!(
+        index.publish(&web, &[]),
+        "live/web  published  3 objects: 3 new, 0 removed\n"
+    );
+    // A row gets another `xmin` when it is written, and an `xmax` when it is locked.
+    let versions = |condition: &str| {
+        index.sql(&format!(
+            "select xmin, xmax, address from resource_index where {condition} order by 3"
+        ))
+    };
+    let (all, kept) = (versions("true"), versions("address < 'aws_sns_topic.c'"));
+    index.sql("update stack set published_at = '2020-01-01'");
+    assert_eq!(index.publish(&web, &[]), "live/web  unchanged  3 objects\n");
+    assert_eq!(versions("true"), all);
+    assert_eq!(
+        index.sql("select published_at > '2020-01-02' from stack"),
+        "t"
+    );
+
+    write_topics(&web, "one", 2, &["d", "b", "a"]);
+    assert_eq!(
+        index.publish(&web, &[]),
+        "live/web  published  3 objects: 1 new, 1 removed\n"
+    );
+    assert_eq!(versions("address < 'aws_sns_topic.d'"), kept);
+
+    web.write_blocks("live/web", &format!("\n{}", topic("resource", "a")));
+    assert_eq!(
+        index.publish(&web, &[]),
+        "live/web  published  3 objects: 0 new, 0 removed\n"
+    );
+    assert_eq!(
+        index.sql("select path, line from resource_index where address like '%.a'"),
+        "live/web/main.tf|8"
+    );
+
+    write_topics(&web, "one", 3, &[]);
+    assert_eq!(
+        index.publish(&web, &[]),
+        "live/web  published  0 objects: 0 new, 3 removed\n"
+    );
+}
+
+#[test]
+fn an_older_state_is_kept_out_and_a_replaced_one_is_refused() {
+    let Some(index) = Index::new() else { return };
+    let web = with_topic("web", "a");
+    let publish = |lineage, serial, minutes_ago: u64| {
+        write_topics(&web, lineage, serial, &[lineage]);
+        let file = fs::File::open(web.path("live/web/terraform.tfstate")).unwrap();
+        file.set_modified(SystemTime::now() - Duration::from_secs(60 * minutes_ago))
+            .unwrap();
+        let outcome = web.run(&index.url("publisher"), &["publish"]);
+        format!("{} {}", outcome.code, outcome.stdout.trim_end())
+    };
+    publish("old", 41, 9);
+    assert_eq!(
+        publish("old", 40, 8),
+        "0 live/web  kept       The index has serial 41, this state has serial 40."
+    );
+    assert_eq!(
+        publish("new", 1, 10),
+        "0 live/web  kept       The index has another state, which was read later."
+    );
+    assert_eq!(
+        publish("new", 1, 7),
+        "0 live/web  published  1 object: 1 new, 1 removed"
+    );
+    assert!(publish("old", 42, 6).starts_with("1 live/web  refused    Two states take turns"));
+    let forget = ["index", "forget", "git@github.com:Acme/Web.git", "live/web"];
+    assert_eq!(
+        web.run(&index.url("publisher"), &forget).stdout,
+        "removed live/web in github.com/acme/web\n"
+    );
+    assert_eq!(web.run(&index.url("publisher"), &forget).code, 2);
+    assert!(publish("old", 42, 6).starts_with("0 live/web  published"));
+}
+
+#[test]
+fn arguments_select_stacks_and_decide_the_exit_code() {
+    let Some(index) = Index::new() else { return };
+    let events = Repository::events(Example::empty());
+    events.remove("live/alerts/terraform.tfstate");
+    let publish = |arguments: &[&str]| {
+        events.run(&index.url("publisher"), &[&["publish"], arguments].concat())
+    };
+    let all = "live/alerts  no state   Run `gantrycd-ls refresh live/alerts` first.\n\
+               live/sales   published  1 object: 1 new, 0 removed\n";
+    assert_eq!(index.publish(&events, &[]), all);
+    assert_eq!(
+        index.publish(&events, &["live/s*"]),
+        "live/sales  unchanged  1 object\n"
+    );
+    for (argument, code) in [
+        ("./live/sales/", 0),
+        ("live/alerts", 1),
+        ("live", 1),
+        ("typo", 2),
+    ] {
+        assert_eq!(publish(&[argument]).code, code, "{argument}");
+    }
+
+    let error = || {
+        let outcome = publish(&[]);
+        assert!(
+            outcome.code == 2 && !outcome.stdout.contains("live/sales"),
+            "{outcome:?}"
+        );
+        outcome.stderr
+    };
+    events.write("gantrycd.hcl", "index {\n  hiden = true\n}\n");
+    assert!(error().contains("gantrycd.hcl has errors"));
+    events.remove("gantrycd.hcl");
+    index.sql("update version set version = 3, oldest_writer = 3");
+    assert!(error().contains("needs a newer gantrycd-ls"));
+    events.git(&["update-ref", "-d", "HEAD"]);
+    assert!(error().contains("no commit"));
+    events.git(&["remote", "remove", "origin"]);
+    assert!(error().contains("Set `index.repository`"));
+    assert!(
+        events
+            .run("", &["publish"])
+            .stderr
+            .contains("Set GANTRYCD_LS_INDEX")
+    );
+}
+
+#[test]
+fn no_value_of_a_state_is_published() {
+    let Some(index) = Index::new() else { return };
+    let tags = json!({ "owner": "not-a-real-secret" });
+    let rows = [
+        (
+            "aws_sns_topic.a",
+            json!({ "arn": "arn:aws:sns:eu-west-1:111122223333:a", "policy": "not-a-real-secret", "tags": tags }),
+        ),
+        (
+            "aws_sns_topic.nul",
+            json!({ "tags": { "gantrycd:resource-identity": "a\0b" } }),
+        ),
+        ("random_password.p", json!({ "id": "not-a-real-secret" })),
+        (
+            "aws_s3_bucket_notification.n",
+            json!({ "bucket": "not-a-real-secret" }),
+        ),
+        ("output.password", json!("not-a-real-secret")),
+    ];
+    index.publish(&Repository::with_stack("web", "", &rows), &[]);
+    let addresses = "select string_agg(distinct address, ' ') from visible_resource";
+    assert_eq!(
+        index.sql(addresses),
+        "aws_s3_bucket_notification.n aws_s3_bucket_notification.n.bucket aws_sns_topic.a backend output.password"
+    );
+    assert!(
+        !index
+            .sql("table visible_resource; table stack")
+            .contains("not-a-real-secret")
+    );
+}
+
+/// The keys and details are a stored format: other releases must compute the same ones.
+#[test]
+fn the_published_format_stays_the_same() {
+    let Some((index, ..)) = Index::with_two_repositories() else {
+        return;
+    };
+    let row = json!({ "project": "shop", "role": "roles/sql", "member": "group:a@shop.example" });
+    index.publish(
+        &Repository::with_stack("access", "", &[("google_project_iam_member.sql", row)]),
+        &[],
+    );
+    let documented = "select bool_and(identity_key = encode(substr(sha256(convert_to(type, 'UTF8') \
+                      || '\\x0000' || convert_to(cloud_identity_id, 'UTF8')), 1, 16), 'hex')::uuid) \
+                      from resource_index";
+    assert_eq!(index.sql(documented), "t");
+    let rows = index.sql(
+        "select stack, stack_key, state_key from visible_resource where stack = 'live/sales' limit 1; \
+         select address, identity_key, details from visible_resource where stack <> 'live/alerts' \
+         order by stack, address, identity_key",
+    );
+    // A new rule for overlaps can add rows.
+    for expected in include_str!("published_rows.txt").lines() {
+        assert!(
+            rows.lines().any(|row| row == expected),
+            "{expected}\n\n{rows}"
+        );
+    }
+}
+
+#[test]
+fn pruning_removes_only_what_is_certainly_gone() {
+    let Some(index) = Index::new() else { return };
+    let repository = Repository::new("all", Example::empty());
+    let stacks = ["a/gone", "a/excluded", "a/kept", "a/nested/own", "b/other"];
+    stacks
+        .iter()
+        .for_each(|stack| repository.write_stack(stack, "", &[]));
+    repository.write_state("a/kept/terraform.tfstate.d/blue", "blue", 1, &[]);
+    for root in ["a", "a/nested", "b"] {
+        repository.write(&format!("{root}/gantrycd.hcl"), "");
+    }
+    repository.commit(FIRST_COMMIT);
+    index.publish(&repository, &["-C", "a"]);
+    index.publish(&repository, &["-C", "b"]);
+    index.publish(&repository, &["-C", "a", "gone", "--instance", "pr-1"]);
+    let old = repository.fresh_clone();
+    repository.write_stack("a/newer", "", &[]);
+    repository.commit(FIRST_COMMIT + 60);
+    index.publish(&repository, &["-C", "a", "newer"]);
+
+    let names =
+        || index.sql("select string_agg(name || instance, ' ' order by name, instance) from stack");
+    let before = "a/excluded a/gone a/gonepr-1 a/kept a/kept@blue a/nested/own a/newer b/other";
+    assert_eq!(names(), before);
+    fs::remove_dir_all(old.path("a/gone")).unwrap();
+    old.write(
+        "a/gantrycd.hcl",
+        "exclude = [\"nested\"]\nindex {\n  exclude = [\"excluded\"]\n}\n",
+    );
+    old.git(&["config", "core.sparseCheckout", "true"]);
+    let sparse = old.run(&index.url("publisher"), &["publish", "-C", "a", "--prune"]);
+    assert_eq!(
+        sparse.stderr,
+        "note: nothing is pruned, because the checkout is sparse\n"
+    );
+    assert_eq!(names(), before);
+    old.git(&["config", "core.sparseCheckout", "false"]);
+    let output = index.publish(&old, &["-C", "a", "--prune"]);
+    assert!(
+        output.starts_with("a/excluded  pruned\na/gone      pruned\n"),
+        "{output}"
+    );
+    assert_eq!(
+        names(),
+        "a/gonepr-1 a/kept a/kept@blue a/nested/own a/newer b/other"
+    );
+}

@@ -1,0 +1,138 @@
+//! One state under several names is never its own duplicate.
+
+use gantrycd_support::example::Example;
+use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository, topic, topic_attributes};
+use serde_json::json;
+
+use crate::index::{NO_FINDINGS, rename, titles, with_topic};
+
+/// With a provider, the ids of new resources are known without a state.
+const PROVIDER: &str =
+    "provider \"aws\" {\n  region = \"eu-west-1\"\n  allowed_account_ids = [\"111122223333\"]\n}\n";
+
+#[test]
+fn a_renamed_repository_a_fork_and_a_moved_directory_have_no_duplicates() {
+    let Some(index) = Index::new() else { return };
+    let web = with_topic("web", "sales");
+    web.write("live/web/provider.tf", PROVIDER);
+    web.commit(FIRST_COMMIT);
+    index.publish(&web, &[]);
+    rename(&web, "shop");
+    assert_eq!(titles(&index.check(&web, &[])), NO_FINDINGS);
+    index.publish(&web, &[]);
+    let audit = |command| web.run(&index.url("auditor"), &["index", command]).stdout;
+    assert_eq!(audit("duplicates"), "0 duplicates\n");
+    let pair = "  live/web in github.com/acme/shop, live/web in github.com/acme/web\n";
+    assert!(audit("status").ends_with(pair), "{}", audit("status"));
+    let report = index.check(&with_topic("orders", "sales"), &[]);
+    assert_eq!(
+        report["findings"][0]["elsewhere"].as_array().unwrap().len(),
+        1
+    );
+
+    let fork = web.fresh_clone();
+    rename(&fork, "fork");
+    assert_eq!(titles(&index.check(&fork, &[])), NO_FINDINGS);
+    // Only the backend shows that this is the published stack.
+    fork.git(&["mv", "live/web", "live/moved"]);
+    assert_eq!(titles(&index.check(&fork, &[])), NO_FINDINGS);
+    fork.write_blocks("live/moved", &topic("resource", "sales"));
+    assert_eq!(
+        titles(&index.check(&fork, &[])).len(),
+        1,
+        "a copy with its own state"
+    );
+}
+
+#[test]
+fn a_partial_backend_without_a_state_may_be_the_published_stack() {
+    let Some(index) = Index::new() else { return };
+    let web = with_topic("web", "sales");
+    let blocks = [
+        "terraform {\n  backend \"s3\" {}\n}\n",
+        PROVIDER,
+        &topic("resource", "sales"),
+    ];
+    web.write("live/web/main.tf", blocks.concat());
+    web.commit(FIRST_COMMIT);
+    index.publish(&web, &[]);
+    let (fork, moved) = (web.fresh_clone(), web.fresh_clone());
+    rename(&fork, "fork");
+    moved.git(&["mv", "live/web", "live/moved"]);
+    for clone in [&fork, &moved] {
+        assert_eq!(titles(&index.check(clone, &[])), NO_FINDINGS);
+    }
+    fork.git(&["remote", "remove", "origin"]);
+    let nameless = fork.run(&index.url("reader"), &["check"]);
+    assert!(
+        nameless.code == 0 && nameless.stderr.contains("Set `index.repository`"),
+        "{nameless:?}"
+    );
+    rename(&moved, "other");
+    assert_eq!(titles(&index.check(&moved, &[])).len(), 1, "another stack");
+}
+
+#[test]
+fn a_state_without_lineage_and_its_instances_are_not_their_own_duplicates() {
+    let Some(index) = Index::new() else { return };
+    let web = with_topic("web", "sales");
+    web.remove("live/web/terraform.tfstate");
+    let resource = json!({
+        "address": "aws_sns_topic.sales", "mode": "managed", "type": "aws_sns_topic", "name": "sales",
+        "provider_name": "registry.terraform.io/hashicorp/aws", "values": topic_attributes("sales"),
+    });
+    let shown = json!({ "format_version": "1.0", "values": { "root_module": { "resources": [resource] } } });
+    web.write(".git/show.json", shown.to_string());
+    assert_eq!(
+        web.run("", &["import-state", "live/web", ".git/show.json"])
+            .code,
+        0
+    );
+    assert_eq!(
+        index.publish(&web, &[]),
+        "live/web  published  1 object: 1 new, 0 removed\n"
+    );
+    assert_eq!(titles(&index.check(&web, &[])), NO_FINDINGS);
+
+    index.publish(&web, &["--instance", "blue"]);
+    assert_eq!(titles(&index.check(&web, &[])), NO_FINDINGS);
+    // A fresh clone cannot choose between two instances.
+    let report = index.check(&web.fresh_clone(), &[]);
+    assert_eq!(titles(&report), NO_FINDINGS);
+    assert_eq!(report["summary"]["stacks_without_state"], 1);
+}
+
+#[test]
+fn objects_of_emulators_are_published_only_with_a_realm() {
+    let Some(index) = Index::new() else { return };
+    let repository = Repository::new("app", Example::empty());
+    let realm = json!({ "gantrycd:resource-identity-realm": "shared" });
+    let arn = |name| format!("arn:aws:sns:eu-west-1:000000000000:{name}");
+    let rows = [
+        ("aws_sns_topic.plain", json!({ "arn": arn("plain") })),
+        (
+            "aws_s3_bucket.files",
+            json!({ "arn": "arn:aws:s3:::files" }),
+        ),
+        (
+            "aws_sns_topic.shared",
+            json!({ "arn": arn("shared"), "tags": realm, "tags_all": realm }),
+        ),
+    ];
+    repository.commit(FIRST_COMMIT);
+    for number in 0..10 {
+        repository.write_state("local", &format!("lineage-{number}"), 1, &rows);
+        rename(&repository, &format!("app-{number}"));
+        index.publish(&repository, &[]);
+    }
+    let addresses =
+        "select address, count(*) from visible_resource where type is not null group by 1";
+    assert_eq!(index.sql(addresses), "aws_sns_topic.shared|10");
+
+    // Nor does an emulator ask for them.
+    let real = Repository::with_stack("real", "", &rows[1..2]);
+    index.publish(&real, &[]);
+    let report = index.check(&repository, &["--only", "duplicate-elsewhere"]);
+    assert_eq!(titles(&report).len(), 1);
+    assert_eq!(report["findings"][0]["address"], "aws_sns_topic.shared");
+}

@@ -1,0 +1,137 @@
+//! A copied repository keeps the backend of the original.
+
+use std::fs;
+
+use gantrycd_support::organization::{Index, Repository, topic, topic_attributes};
+
+use crate::index::{NO_FINDINGS, rename, titles, with_topic};
+
+const DESTROYS: &str =
+    "warning shared-state: The next apply destroys 1 resource of live/web in github.com/acme/web";
+
+/// The published repository `web`, and a copy that has replaced its topic.
+fn original_and_copy(index: &Index) -> (Repository, Repository) {
+    let web = with_topic("web", "sales");
+    index.publish(&web, &[]);
+    let copy = web.fresh_clone();
+    rename(&copy, "copy");
+    copy.write_blocks("live/web", &topic("resource", "search"));
+    (web, copy)
+}
+
+fn write_state(repository: &Repository, lineage: &str, serial: u64, name: &str) {
+    let row = (&*format!("aws_sns_topic.{name}"), topic_attributes(name));
+    repository.write_state("live/web", lineage, serial, &[row]);
+}
+
+#[test]
+fn a_copy_destroys_the_resources_of_the_original() {
+    let Some(index) = Index::new() else { return };
+    let (web, copy) = original_and_copy(&index);
+    assert_eq!(titles(&index.check(&copy, &[])), [DESTROYS]);
+    write_state(&copy, "live/web", 1, "sales");
+    let report = index.check(&copy, &[]);
+    assert_eq!(titles(&report), [DESTROYS]);
+    let link = web.link("web", "live/web/main.tf", 2);
+    assert_eq!(report["findings"][0]["elsewhere"][0]["url"], link);
+    for command in [
+        &["graph", "--index"][..],
+        &["check", "--format", "markdown"],
+        &["explain", "live/web"],
+    ] {
+        let outcome = copy.run(&index.url("reader"), command);
+        assert!(outcome.code < 2, "{outcome:?}");
+    }
+    let baseline = ".git/baseline.json";
+    copy.run(
+        &index.url("reader"),
+        &["check", "--write-baseline", baseline],
+    );
+    let accepted = index.check(&copy, &["--baseline", baseline]);
+    assert_eq!(titles(&accepted), NO_FINDINGS);
+
+    // After the apply of the copy, the original would destroy its resources.
+    for repository in [&copy, &web] {
+        write_state(repository, "live/web", 2, "search");
+    }
+    index.publish(&copy, &[]);
+    assert_eq!(
+        titles(&index.check(&web, &[])),
+        [DESTROYS.replace("acme/web", "acme/copy")]
+    );
+}
+
+#[test]
+fn a_copy_that_only_adds_resources_is_information() {
+    let Some(index) = Index::new() else { return };
+    let (_, copy) = original_and_copy(&index);
+    let bucket = "resource \"aws_s3_bucket\" \"b\" {\n  bucket = \"b\"\n}\nprovider \"aws\" {\n  region = \"eu-west-1\"\n}\n";
+    copy.write_blocks("live/web", &(topic("resource", "sales") + bucket));
+    assert_eq!(
+        titles(&index.check(&copy, &[])),
+        [
+            "information shared-state: Each apply overwrites the state of live/web in github.com/acme/web"
+        ]
+    );
+}
+
+#[test]
+fn a_clone_a_fork_and_another_lineage_are_no_copies() {
+    let Some(index) = Index::new() else { return };
+    let (_, copy) = original_and_copy(&index);
+    let check = || titles(&index.check(&copy, &["--only", "shared-state"]));
+    write_state(&copy, "another", 1, "sales");
+    assert_eq!(check(), NO_FINDINGS);
+    copy.remove("live/web/terraform.tfstate");
+
+    copy.git(&["remote", "add", "upstream", "git@github.com:acme/web.git"]);
+    assert_eq!(check(), NO_FINDINGS);
+    copy.git(&["remote", "remove", "upstream"]);
+
+    rename(&copy, "web");
+    assert_eq!(check(), NO_FINDINGS);
+    copy.git(&["mv", "live/web", "live/moved"]);
+    assert_eq!(check(), NO_FINDINGS);
+    copy.git(&["remote", "remove", "origin"]);
+    assert_eq!(check(), NO_FINDINGS);
+}
+
+#[test]
+fn a_stack_that_has_moved_is_no_copy_once_its_old_name_is_gone() {
+    let removals: [fn(&Index, &Repository, &Repository); _] = [
+        |index, old, _| {
+            fs::remove_dir_all(old.path("live")).unwrap();
+            index.publish(old, &["--prune"]);
+        },
+        |index, _, new| {
+            write_state(new, "live/web", 2, "sales");
+            index.publish(new, &[]);
+        },
+        |index, _, new| {
+            let report = index.check(new, &[]).to_string();
+            let (_, rest) = report.split_once("`gantrycd-ls ").unwrap();
+            let advice = Vec::from_iter(rest.split('`').next().unwrap().split(' '));
+            assert_eq!(new.run(&index.url("publisher"), &advice).code, 0);
+        },
+    ];
+    for remove in removals {
+        let Some(index) = Index::new() else { return };
+        let (old, new) = original_and_copy(&index);
+        remove(&index, &old, &new);
+        assert_eq!(titles(&index.check(&new, &[])), NO_FINDINGS);
+    }
+}
+
+#[test]
+fn the_settings_can_give_the_address() {
+    let Some(index) = Index::new() else { return };
+    let (_, copy) = original_and_copy(&index);
+    let backend = "terraform {\n  backend \"s3\" {}\n}\n".to_owned();
+    copy.write("live/web/main.tf", backend + &topic("resource", "search"));
+    for (key, expected) in [("{directory}", &[DESTROYS][..]), ("copy/{directory}", &[])] {
+        let arguments = format!("{{ bucket = \"states\", key = \"{key}\" }}");
+        let settings = format!("stack \"live/*\" {{ backend_config = {arguments} }}\n");
+        copy.write("gantrycd.hcl", settings);
+        assert_eq!(titles(&index.check(&copy, &[])), expected);
+    }
+}

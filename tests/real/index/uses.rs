@@ -1,0 +1,282 @@
+//! A stack of one repository has the id of another repository's object.
+
+use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository};
+use serde_json::{Value, json};
+
+use crate::index::{NO_FINDINGS, store_state, titles};
+
+const SUBNET: &str = "subnet-0123456789abcdef0";
+const NETWORK: &str = "resource \"aws_subnet\" \"a\" {}\nresource \"aws_nat_gateway\" \"a\" {}\n";
+const EMPTY: &str = "output \"a\" { value = 1 }\n";
+const WEB: &str = "live/web in github.com/acme/web";
+
+/// The gateway has no identity.
+fn network_rows(subnet: &str) -> Vec<(&'static str, Value)> {
+    let arn = format!("arn:aws:ec2:eu-west-1:111122223333:subnet/{subnet}");
+    vec![
+        ("aws_subnet.a", json!({ "arn": arn, "id": subnet })),
+        (
+            "aws_nat_gateway.a",
+            json!({ "id": "nat-0123456789abcdef0" }),
+        ),
+    ]
+}
+
+fn function_row(account: &str, subnet: &str) -> (&'static str, Value) {
+    let attributes = json!({
+        "arn": format!("arn:aws:lambda:eu-west-1:{account}:function:web"),
+        "vpc_config": [{ "subnet_ids": [subnet] }],
+    });
+    ("aws_lambda_function.web", attributes)
+}
+
+fn function_block(subnet: &str, more: &str) -> String {
+    format!(
+        "resource \"aws_lambda_function\" \"web\" {{\n  vpc_config {{ subnet_ids = [\"{subnet}\"] }}\n{more}}}\n"
+    )
+}
+
+fn web(subnet: &str, more: &str) -> Repository {
+    let rows = [function_row("111122223333", subnet)];
+    Repository::with_stack("web", &function_block(subnet, more), &rows)
+}
+
+/// A published repository whose checkout deletes all blocks.
+fn deleted_network(index: &Index, subnet: &str) -> Repository {
+    let network = Repository::with_stack("network", NETWORK, &network_rows(subnet));
+    index.publish(&network, &[]);
+    network.write_blocks("live/network", EMPTY);
+    network
+}
+
+fn destroys(severity: &str, object: &str, user: &str) -> String {
+    format!("{severity} breaks-reader: The next apply destroys a {object} that {user} uses")
+}
+
+#[test]
+fn a_used_object_is_protected_with_a_state_and_in_a_fresh_clone() {
+    let Some(index) = Index::new() else { return };
+    let route = json!({ "nat_gateway_id": "nat-0123456789abcdef0" });
+    let (web, network) = (web(SUBNET, ""), deleted_network(&index, SUBNET));
+    let rows = [
+        function_row("111122223333", SUBNET),
+        ("aws_route.out", route),
+    ];
+    web.write_state("live/web", "live/web", 1, &rows);
+    index.publish(&web, &[]);
+    let clone = network.fresh_clone();
+    assert_eq!(titles(&index.check(&clone, &[])), NO_FINDINGS);
+    clone.write_blocks("live/network", EMPTY);
+    for checkout in [&network, &clone] {
+        let report = index.check(checkout, &[]);
+        let mut found = titles(&report);
+        found.sort();
+        assert_eq!(
+            found,
+            ["gateway", "subnet"].map(|it| destroys("warning", it, WEB))
+        );
+        let text = report.to_string();
+        let note = format!("aws_lambda_function.web of {WEB} has its id in `vpc_config`");
+        assert!(text.contains(&note), "{text}");
+        assert!(
+            text.contains(&web.link("web", "live/web/main.tf", 7)),
+            "{text}"
+        );
+    }
+    let explained = network
+        .run(&index.url("reader"), &["explain", SUBNET])
+        .stdout;
+    assert!(
+        explained.contains(&format!("aws_lambda_function.web of {WEB}")),
+        "{explained}"
+    );
+    assert_eq!(titles(&index.check(&web, &[])), NO_FINDINGS);
+
+    web.write_state("live/web", "live/web", 2, &[]);
+    index.publish(&web, &[]);
+    assert_eq!(titles(&index.check(&network, &[])), NO_FINDINGS);
+}
+
+#[test]
+fn a_grant_of_another_repository_is_bound_to_the_old_principal() {
+    let Some(index) = Index::new() else { return };
+    let address = "api@shop-4821.iam.gserviceaccount.com";
+    let account = |label| {
+        format!(
+            "resource \"google_service_account\" \"{label}\" {{\n  project = \"shop-4821\"\n  account_id = \"api\"\n}}\n"
+        )
+    };
+    let id = format!("projects/shop-4821/serviceAccounts/{address}");
+    let rows = [(
+        "google_service_account.old",
+        json!({ "id": id, "email": address }),
+    )];
+    let accounts = Repository::with_stack("network", &account("old"), &rows);
+    let member = format!("serviceAccount:{address}");
+    let grant =
+        format!("resource \"google_project_iam_member\" \"m\" {{ member = \"{member}\" }}\n");
+    let rows = [("google_project_iam_member.m", json!({ "member": member }))];
+    index.publish(&Repository::with_stack("web", &grant, &rows), &[]);
+    index.publish(&accounts, &[]);
+    let title =
+        format!("warning breaks-reader: The next apply replaces a service account that {WEB} uses");
+    for checkout in [&accounts.fresh_clone(), &accounts] {
+        assert_eq!(titles(&index.check(checkout, &[])), NO_FINDINGS);
+        checkout.write_blocks("live/network", &account("new"));
+        assert_eq!(titles(&index.check(checkout, &[])), [title.as_str()]);
+    }
+}
+
+#[test]
+fn a_fresh_clone_knows_the_uses_between_its_own_stacks() {
+    let Some(index) = Index::new() else { return };
+    let all = Repository::with_stack("network", NETWORK, &network_rows(SUBNET));
+    let block = function_block("${data.aws_ssm_parameter.subnet.value}", "");
+    all.write_stack("live/web", &block, &[function_row("111122223333", SUBNET)]);
+    all.commit(FIRST_COMMIT);
+    index.publish(&all, &[]);
+    let clone = all.fresh_clone();
+    clone.write_blocks("live/network", EMPTY);
+    let report = index.check(&clone, &["live/network"]);
+    assert_eq!(titles(&report), [destroys("warning", "subnet", "live/web")]);
+    assert!(!report.to_string().contains("unknown-uses"));
+
+    // An older release publishes no ids.
+    index.sql("delete from resource_use where details like '%-id\"%'");
+    assert!(
+        index
+            .check(&clone, &[])
+            .to_string()
+            .contains("unknown-uses")
+    );
+}
+
+#[test]
+fn an_ignored_argument_and_a_permission_are_only_information() {
+    let Some(index) = Index::new() else { return };
+    let network = deleted_network(&index, SUBNET);
+    let web = web(SUBNET, "  lifecycle { ignore_changes = [vpc_config] }\n");
+    index.publish(&web, &[]);
+    let expected = [destroys("information", "subnet", WEB)];
+    assert_eq!(titles(&index.check(&network, &[])), expected);
+
+    let arn = &network_rows(SUBNET)[0].1["arn"];
+    let policy = json!({ "Statement": [{ "Effect": "Allow", "Resource": arn }] }).to_string();
+    web.write_state(
+        "live/web",
+        "live/web",
+        2,
+        &[("aws_iam_policy.a", json!({ "policy": policy }))],
+    );
+    index.publish(&web, &[]);
+    assert_eq!(titles(&index.check(&network, &[])), expected);
+}
+
+#[test]
+fn a_short_id_meets_only_within_its_account_and_realm() {
+    let Some(index) = Index::new() else { return };
+    let short = "subnet-0123abcd";
+    let (web, network) = (web(short, ""), deleted_network(&index, short));
+    let mut with_realm = function_row("111122223333", short);
+    with_realm.1["tags_all"] = json!({ "gantrycd:resource-identity-realm": "test" });
+    for (serial, row, count) in [
+        (2, function_row("444455556666", short), 0),
+        (3, function_row("111122223333", short), 1),
+        (4, with_realm.clone(), 0),
+    ] {
+        web.write_state("live/web", "live/web", serial, &[row]);
+        index.publish(&web, &[]);
+        assert_eq!(titles(&index.check(&network, &[])).len(), count, "{serial}");
+    }
+    let mut rows = network_rows(short);
+    rows[0].1["tags_all"] = with_realm.1["tags_all"].take();
+    network.write_state("live/network", "live/network", 2, &rows);
+    assert_eq!(titles(&index.check(&network, &[])).len(), 1);
+}
+
+#[test]
+fn only_hashes_of_mentions_are_published() {
+    let Some(index) = Index::new() else { return };
+    let (web, mut function) = (web(SUBNET, ""), function_row("111122223333", SUBNET));
+    let user = "arn:aws:iam::111122223333:user/name-of-a-person";
+    let variables = json!({ "name-of-a-person": user, "PASSWORD": "not-a-real-secret" });
+    let session = "arn:aws:sts::111122223333:assumed-role/admin/name-of-a-person";
+    let caller = ("data.aws_caller_identity.a", json!({ "arn": session }));
+    function.1["environment"] = json!([{ "variables": variables }]);
+    web.write_state(
+        "live/web",
+        "live/web",
+        1,
+        &[function, caller, ("output.subnet", json!(SUBNET))],
+    );
+    web.write("gantrycd.hcl", "index {\n  hidden = true\n}\n");
+    index.publish(&web, &[]);
+    let stored =
+        index.sql("table resource_index; table resource_lookup; table resource_use; table stack");
+    assert!(
+        stored.contains("aws_lambda_function.web.environment"),
+        "{stored}"
+    );
+    assert!(stored.contains("::111122223333:caller"), "{stored}");
+    for value in [SUBNET, "name-of-a-person", "not-a-real-secret"] {
+        assert!(!stored.contains(value), "{stored}");
+    }
+    assert!(!index.sql("table visible_resource").contains("vpc_config"));
+    assert_eq!(
+        titles(&index.check(&deleted_network(&index, SUBNET), &[])),
+        [destroys(
+            "warning",
+            "subnet",
+            "a stack that you may not see"
+        )]
+    );
+}
+
+#[test]
+fn an_inventory_without_mentions_is_published_with_a_warning() {
+    let Some(index) = Index::new() else { return };
+    let web = web(SUBNET, "");
+    store_state(&web, "live/web", "live/web");
+    let path = ".gantrycd/state/live/web.json";
+    let without_checksum = web.read(path).replacen("\"checksum\"", "\"unused\"", 1);
+    web.write(
+        path,
+        without_checksum
+            .replacen("\"mentions\"", "\"other\"", 1)
+            .replacen("\"plain-names\"", "\"other-names\"", 1),
+    );
+    let outcome = web.run(&index.url("publisher"), &["publish", "live/web"]);
+    assert!(
+        outcome.code == 0 && outcome.stderr.contains("not all its uses are published"),
+        "{outcome:?}"
+    );
+}
+
+#[test]
+fn a_name_is_protected_within_its_account_also_in_a_fresh_clone() {
+    let Some(index) = Index::new() else { return };
+    let alias =
+        json!({ "arn": "arn:aws:kms:eu-west-1:111122223333:alias/data", "name": "alias/data" });
+    let block = "resource \"aws_kms_alias\" \"a\" { name = \"alias/data\" }\n";
+    let keys = Repository::with_stack("keys", block, &[("aws_kms_alias.a", alias)]);
+    index.publish(&keys, &[]);
+    for (name, account) in [("web", "111122223333"), ("other", "444455556666")] {
+        let arn = format!("arn:aws:sqs:eu-west-1:{account}:jobs");
+        let rows = [(
+            "aws_sqs_queue.q",
+            json!({ "arn": arn, "kms_master_key_id": "alias/data" }),
+        )];
+        let block = "resource \"aws_sqs_queue\" \"q\" { kms_master_key_id = \"alias/data\" }\n";
+        index.publish(&Repository::with_stack(name, block, &rows), &[]);
+    }
+    for checkout in [&keys, &keys.fresh_clone()] {
+        assert_eq!(titles(&index.check(checkout, &[])), NO_FINDINGS);
+        checkout.write_blocks("live/keys", EMPTY);
+        let found = titles(&index.check(checkout, &[]));
+        assert!(
+            found.len() == 1 && found[0].starts_with("warning breaks-reader"),
+            "{found:?}"
+        );
+        assert!(found[0].ends_with(&format!("that {WEB} uses")), "{found:?}");
+    }
+}

@@ -1,0 +1,161 @@
+//! The steps of `action.yml`.
+
+use std::fs;
+use std::process::Command;
+
+use gantrycd_support::example::Example;
+use gantrycd_support::tools;
+use serde_json::{Value, json};
+
+use crate::packaging::release::{archive_name, release, serve};
+use crate::packaging::runner::{Job, can_test};
+use crate::packaging::yaml::{self, members};
+use crate::packaging::{in_repository, read};
+
+/// The saved plan of `live/b` replaces an object that `live/a` manages too.
+fn planned_replacement() -> Example {
+    let workspace = Example::copy_of(&in_repository("tests/data/cases/plans/replace-option"));
+    let mut check = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
+    check
+        .args(["check", "--write-baseline", "known.json"])
+        .env("GANTRYCD_LS_NO_CACHE", "1");
+    tools::run(check.current_dir(workspace.root()));
+    workspace
+}
+
+#[track_caller]
+fn run<'a>(workspace: &'a Example, inputs: Value, code: i32) -> Job<'a> {
+    let mut job = Job::new(workspace);
+    assert_eq!(job.run_action(&inputs), code, "{}", job.log);
+    job
+}
+
+#[test]
+fn a_known_duplicate_passes_and_its_replacement_fails_the_job() {
+    if !can_test() {
+        return;
+    }
+    let workspace = planned_replacement();
+    let job = run(
+        &workspace,
+        json!({ "baseline": "known.json", "refresh": "true" }),
+        0,
+    );
+    assert!(
+        job.summary()
+            .starts_with("## gantrycd-ls: no problems found\n")
+    );
+    assert!(!job.log.contains("::error"), "{}", job.log);
+
+    let inputs = json!({ "baseline": "known.json", "plans": "\n live/b=plan.json\r\n\n", "sarif": "a.sarif" });
+    let job = run(&workspace, inputs, 1);
+    assert!(job.log.contains("\n::error file=live/b/"), "{}", job.log);
+    assert!(job.summary().contains("the next apply harms 1 stack"));
+    assert!(workspace.read("a.sarif").contains("\"harm\": \"destroys\""));
+    assert_eq!(job.expand("${{ outputs.exit-code }}"), "1");
+    let file = job.expand("${{ outputs.summary-file }}");
+    assert_eq!(fs::read_to_string(file).unwrap(), job.summary());
+}
+
+#[test]
+fn inputs_stay_text() {
+    if !can_test() {
+        return;
+    }
+    let name = "-a \"'$(touch ran)`touch ran`; * \\n";
+    let workspace = Example::empty();
+    planned_replacement().copy_to(&workspace.path(name));
+    let in_directory = |file: &str| workspace.path(name).join(file);
+    for (old, new) in [("known.json", ".known"), ("plan.json", ".plan")] {
+        fs::rename(in_directory(old), in_directory(&format!("{name}{new}"))).unwrap();
+    }
+    fs::create_dir(in_directory(name)).unwrap();
+    let inputs = json!({
+        "working-directory": name,
+        "baseline": format!("{name}.known"),
+        "plans": format!("live/b={name}.plan"),
+        "paths": format!("live\n{name}"),
+        "sarif": format!("{name}.sarif"),
+    });
+    workspace.write(&format!("{name}/gantrycd.hcl"), "");
+    assert!(
+        run(&workspace, inputs, 1)
+            .summary()
+            .contains("the next apply harms 1 stack")
+    );
+    assert!(in_directory(&format!("{name}.sarif")).exists());
+    assert!(!in_directory("ran").exists());
+
+    let steps = &yaml::parse(&read("action.yml"))["runs"]["steps"];
+    assert!(
+        yaml::items(steps)
+            .iter()
+            .all(|step| !step["run"].to_string().contains("${{"))
+    );
+}
+
+#[test]
+fn an_incomplete_check_fails_the_job_whatever_the_severity() {
+    if !can_test() {
+        return;
+    }
+    // the backend lacks its address
+    let workspace = Example::empty();
+    workspace.write("a/main.tf", "terraform {\n  backend \"http\" {}\n}\n");
+    for (input, value, message) in [
+        ("require-states", "true", "The check is incomplete"),
+        ("baseline", "missing.json", "The check is incomplete"),
+        ("refresh", "true", "Some states could not be fetched"),
+    ] {
+        let job = run(&workspace, json!({ input: value, "fail-on": "never" }), 2);
+        let start = format!("> [!CAUTION]\n> gantrycd-ls: {message}");
+        assert!(job.summary().starts_with(&start), "{}", job.summary());
+    }
+    let job = run(&workspace, json!({ "require-states": "yes" }), 2);
+    assert!(job.log.contains("require-states must be true or false"));
+}
+
+#[test]
+fn only_an_archive_with_the_right_checksum_is_installed() {
+    if !can_test() {
+        return;
+    }
+    let (workspace, mirror) = (Example::empty(), Example::empty());
+    let url = serve(mirror.root());
+    let assert_refused = |inputs: Value, message: &str| {
+        let job = run(&workspace, inputs, 2);
+        assert!(job.log.contains(message), "{}", job.log);
+        assert!(!job.environment["PATH"].contains("gantrycd-ls-v"));
+    };
+    let sums = fs::read_to_string(release().join("SHA256SUMS")).unwrap();
+    assert_refused(
+        json!({ "version": "0.0.1" }),
+        "Cannot download gantrycd-ls-v0.0.1",
+    );
+    assert_refused(json!({ "version": "../1" }), "must look like 1.2.3");
+    assert_refused(json!({ "sha256": "0".repeat(64) }), "unexpected checksum");
+    mirror.write(&archive_name(), "cut off");
+    assert_refused(json!({ "release-url": url }), "Cannot download SHA256SUMS");
+    mirror.write("SHA256SUMS", sums.replace("linux", "other"));
+    assert_refused(json!({ "release-url": url }), "has no line for");
+    mirror.write("SHA256SUMS", &sums);
+    assert_refused(json!({ "release-url": url }), "unexpected checksum");
+
+    let local = format!("file://{}/", release().display());
+    let inputs =
+        json!({ "release-url": local, "sha256": sums[..64].to_uppercase(), "check": "false" });
+    let mut job = run(&workspace, inputs, 0);
+    assert_eq!(
+        job.run_script(&json!({ "run": "gantrycd-ls explain same-slot" })),
+        0
+    );
+    assert_eq!(job.summary(), "");
+}
+
+#[test]
+fn the_docs_name_all_inputs_and_outputs() {
+    let (action, page) = (yaml::parse(&read("action.yml")), read("docs/guide/ci.md"));
+    for (name, _) in members(&action["inputs"]).chain(members(&action["outputs"])) {
+        assert!(page.contains(&format!("`{name}`")), "{name}");
+    }
+}

@@ -1,0 +1,241 @@
+//! The action builds itself if it has no release.
+//!
+//! A real build takes minutes, so a script stands in for cargo.
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
+use std::process::Command;
+
+use gantrycd_support::example::Example;
+use gantrycd_support::tools;
+use serde_json::{Value, json};
+
+use crate::packaging::release::{VERSION, archive_name, serve};
+use crate::packaging::runner::{Job, can_test};
+use crate::packaging::{in_repository, read};
+
+/// Records its call, and installs a script that starts the binary of the tests.
+const CARGO: &str = r#"#!/bin/sh
+set -e
+echo "$*" >> "$CALLS"
+test -f Cargo.lock -a -f src/main.rs -a -f docs/checks/syntax.md
+test -z "$BUILD_FAILS"
+for root; do :; done
+mkdir -p "$root/bin"
+printf '#!/bin/sh\nexec "%s" "$@"\n' "$BINARY" > "$root/bin/gantrycd-ls"
+chmod +x "$root/bin/gantrycd-ls"
+"#;
+
+/// A workspace with errors, a copy of the action, and the things that outlast a job.
+struct Project {
+    workspace: Example,
+    /// Has the directories `action`, `bin`, `cache` and `server`.
+    outside: Example,
+}
+
+impl Project {
+    /// `None` if the test is skipped.
+    fn new() -> Option<Self> {
+        if !can_test() {
+            return None;
+        }
+        let outside = Example::empty();
+        outside.write("calls", "");
+        outside.write("bin/cargo", CARGO);
+        fs::set_permissions(outside.path("bin/cargo"), fs::Permissions::from_mode(0o755)).unwrap();
+        for directory in ["action", "cache", "server"] {
+            fs::create_dir(outside.path(directory)).unwrap();
+        }
+        let listed = read(".dockerignore");
+        let mut copy = Command::new("cp");
+        copy.args(["-R", "--parents", ".dockerignore", ".github/action"])
+            .args(listed.lines().filter_map(|it| it.strip_prefix('!')))
+            .arg(outside.path("action"));
+        tools::run(copy.current_dir(in_repository("")));
+        let workspace = Example::copy();
+        Some(Self { workspace, outside })
+    }
+
+    /// A job whose action is in a repository without releases.
+    fn job(&self) -> Job<'_> {
+        let mut job = Job::new(&self.workspace);
+        let path = |name| self.outside.path(name).display().to_string();
+        for (name, value) in [
+            ("BINARY", env!("CARGO_BIN_EXE_gantrycd-ls").to_owned()),
+            ("CALLS", path("calls")),
+            ("GITHUB_ACTION_PATH", path("action")),
+            ("GITHUB_EVENT_NAME", "push".to_owned()),
+            ("GITHUB_SERVER_URL", serve(&self.outside.path("server"))),
+            ("PATH", path("bin") + ":/usr/bin:/bin"),
+        ] {
+            job.environment.insert(name.to_owned(), value);
+        }
+        job.cache = Some(self.outside.path("cache"));
+        job
+    }
+
+    /// A job with `uses: ./PATH`.
+    fn local_job(&self) -> Job<'_> {
+        let mut job = self.job();
+        job.context["github"]["action_repository"] = "".into();
+        job
+    }
+
+    /// Runs the action, and returns whether it has called cargo.
+    #[track_caller]
+    fn builds(&self, job: &mut Job, inputs: Value, code: i32) -> bool {
+        self.outside.write("calls", "");
+        assert_eq!(job.run_action(&inputs), code, "{}", job.log);
+        !self.outside.read("calls").is_empty()
+    }
+
+    fn cache_keys(&self) -> Vec<String> {
+        let entries = fs::read_dir(self.outside.path("cache")).unwrap();
+        Vec::from_iter(entries.map(|it| it.unwrap().file_name().into_string().unwrap()))
+    }
+}
+
+fn install_only() -> Value {
+    json!({ "check": "false" })
+}
+
+#[test]
+fn a_local_copy_is_built_once_although_its_check_fails() {
+    let Some(project) = Project::new() else {
+        return;
+    };
+    for should_build in [true, false] {
+        let mut job = project.local_job();
+        assert_eq!(project.builds(&mut job, json!({}), 1), should_build);
+        assert!(job.log.contains("\n::error file="), "{}", job.log);
+        if should_build {
+            let calls = project.outside.read("calls");
+            assert!(calls.starts_with("install --locked "), "{calls}");
+        }
+    }
+}
+
+#[test]
+fn a_pull_request_reuses_the_build_of_a_push() {
+    let Some(project) = Project::new() else {
+        return;
+    };
+    let mut job = project.job();
+    let code = job.run_action(&install_only());
+    assert_eq!((code, project.cache_keys().len()), (0, 1), "{}", job.log);
+    assert!(!project.builds(&mut project.job(), json!({}), 1));
+}
+
+#[test]
+fn a_cached_binary_counts_only_for_its_own_sources() {
+    let Some(project) = Project::new() else {
+        return;
+    };
+    let (outside, builds) = (&project.outside, || {
+        project.builds(&mut project.local_job(), install_only(), 0)
+    });
+    assert!(builds());
+    let [first]: [String; 1] = project.cache_keys().try_into().unwrap();
+    outside.write("action/docs/guide/ci.md", "no input of the build");
+    assert!(!builds());
+    for file in ["Cargo.lock", "docs/checks/syntax.md", "src/new.rs"] {
+        outside.write(&format!("action/{file}"), "changed");
+        assert!(builds(), "{file}");
+    }
+
+    // Each key now finds the intact entry of the first sources.
+    for key in project.cache_keys().iter().filter(|key| **key != first) {
+        outside.write(
+            &format!("cache/{key}/stamp"),
+            outside.read(&format!("cache/{first}/stamp")),
+        );
+    }
+    let mut job = project.local_job();
+    assert!(project.builds(&mut job, install_only(), 0));
+    assert!(job.log.contains("::warning"), "{}", job.log);
+}
+
+#[test]
+fn a_damaged_binary_never_runs() {
+    let Some(project) = Project::new() else {
+        return;
+    };
+    assert!(project.builds(&mut project.local_job(), install_only(), 0));
+    let binary = format!("cache/{}/bin/gantrycd-ls", project.cache_keys()[0]);
+    project.outside.write(&binary, "#!/bin/sh\necho it ran\n");
+    let mut job = project.local_job();
+    assert!(project.builds(&mut job, json!({}), 1));
+    assert!(!job.log.contains("it ran"), "{}", job.log);
+}
+
+#[test]
+fn a_build_is_not_saved_without_permission() {
+    let Some(project) = Project::new() else {
+        return;
+    };
+    for (event, cache) in [("push", "false"), ("pull_request_target", "auto")] {
+        let mut job = project.local_job();
+        job.environment
+            .insert("GITHUB_EVENT_NAME".into(), event.into());
+        let inputs = json!({ "check": "false", "cache": cache });
+        assert!(project.builds(&mut job, inputs.clone(), 0));
+        assert!(
+            !project.builds(&mut job, inputs, 0),
+            "the job has the binary"
+        );
+        assert!(project.cache_keys().is_empty(), "{event}");
+    }
+}
+
+#[test]
+fn a_failed_build_fails_the_job_and_saves_nothing() {
+    let Some(project) = Project::new() else {
+        return;
+    };
+    let mut job = project.local_job();
+    job.environment.insert("BUILD_FAILS".into(), "1".into());
+    assert!(project.builds(&mut job, json!({}), 2));
+    assert!(job.log.contains("The build of gantrycd-ls failed"));
+
+    project.outside.remove("action/Cargo.lock");
+    let mut job = project.local_job();
+    assert!(!project.builds(&mut job, json!({}), 2));
+    assert!(job.log.contains("lacks Cargo.lock"), "{}", job.log);
+    assert!(project.cache_keys().is_empty());
+}
+
+#[test]
+fn a_failed_download_never_leads_to_a_build() {
+    let Some(project) = Project::new() else {
+        return;
+    };
+    let outside = &project.outside;
+    let assert_refused = |inputs: Value, message: &str| {
+        let mut job = project.job();
+        assert!(!project.builds(&mut job, inputs, 2), "{}", job.log);
+        assert!(job.log.contains(message), "{}", job.log);
+    };
+    let no_archive = "Cannot download gantrycd-ls-v";
+    // Each of these inputs asks for a release.
+    for (input, value) in [
+        ("version", VERSION.to_owned()),
+        ("sha256", "0".repeat(64)),
+        ("release-url", serve(&outside.path("server"))),
+    ] {
+        assert_refused(json!({ input: value }), no_archive);
+    }
+    let release = format!("server/OWNER/gantrycd-ls/releases/download/v{VERSION}");
+    let [archive, sums] = [&archive_name(), "SHA256SUMS"].map(|it| format!("{release}/{it}"));
+    // The server denies a directory.
+    for denied in [&archive, &sums] {
+        fs::create_dir_all(outside.path(denied)).unwrap();
+        assert_refused(json!({}), no_archive);
+        fs::remove_dir(outside.path(denied)).unwrap();
+    }
+    outside.write(&archive, "cut off");
+    assert_refused(json!({}), "Cannot download SHA256SUMS");
+    outside.write(&sums, format!("{}  {}\n", "0".repeat(64), archive_name()));
+    assert_refused(json!({}), "unexpected checksum");
+    outside.remove(&archive);
+    assert_refused(json!({}), no_archive);
+}

@@ -1,0 +1,191 @@
+//! The action and the recipes with the cache of their forge.
+
+use std::fs;
+
+use gantrycd_support::example::Example;
+use gantrycd_support::mock::{StateBucket, state};
+use serde_json::{Value, json};
+
+use crate::packaging::recipes::{FIRST_WORKFLOW, Repository, recipe};
+use crate::packaging::runner::{Job, can_test, newest_entry};
+use crate::packaging::yaml::{items, text};
+
+#[test]
+fn a_restored_copy_counts_only_if_its_backend_confirms_it() {
+    if !can_test() {
+        return;
+    }
+    let bucket = StateBucket::start(["a", "b", "c"].map(|key| (key, state(key, 1))).into());
+    let (workspace, cache) = (Example::empty(), Example::empty());
+    workspace.write("gantrycd.hcl", "");
+    for name in ["a", "b", "c"] {
+        workspace.write(&format!("{name}/main.tf"), bucket.backend(name));
+    }
+    let run = |event: &str, is_private: bool, mut inputs: Value, code: i32| {
+        _ = fs::remove_dir_all(workspace.path(".gantrycd"));
+        let mut job = Job::new(&workspace);
+        job.skip_installation();
+        job.cache = Some(cache.root().to_owned());
+        job.context["github"]["event"]["repository"]["private"] = is_private.to_string().into();
+        job.environment
+            .insert("GITHUB_EVENT_NAME".into(), event.into());
+        inputs["working-directory"] = "a".into();
+        inputs["modules"] = "false".into();
+        assert_eq!(job.run_action(&inputs), code, "{}", job.log);
+        job.log
+    };
+    let refresh = || json!({ "refresh": "true" });
+    run("push", false, refresh(), 0);
+    run("push", true, json!({ "cache": "false" }), 0);
+    run("pull_request_target", true, refresh(), 0);
+    assert_eq!(newest_entry(cache.root(), ""), None);
+    let saved = |path: &str| newest_entry(cache.root(), "").unwrap().join(path);
+
+    run("push", true, refresh(), 0);
+    assert!(saved("analysis/gantrycd-ls").exists());
+    run("push", true, json!({ "require-states": "true" }), 2);
+    assert!(!workspace.path(".gantrycd/state").exists());
+
+    workspace.write("b/main.tf", "terraform {\n  backend \"http\" {}\n}\n");
+    workspace.remove("c/main.tf");
+    let log = run("pull_request", true, refresh(), 2);
+    assert!(
+        log.contains("1 of 2 stacks refreshed (1 unchanged)"),
+        "{log}"
+    );
+    for states in [workspace.path(".gantrycd/state"), saved("state")] {
+        let names = fs::read_dir(states)
+            .unwrap()
+            .map(|it| it.unwrap().file_name());
+        assert_eq!(Vec::from_iter(names), ["a.json"]);
+    }
+}
+
+/// The number of stacks that no pull request of these tests affects.
+const OTHER_STACKS: usize = 10;
+
+/// Each of the other stacks has an old warning. `None` if the test is skipped.
+fn repository_with_old_findings() -> Option<Repository> {
+    let repository = Repository::new()?;
+    let names = Vec::from_iter((0..OTHER_STACKS).map(|number| format!("other{number}")));
+    let states = names.iter().map(|name| (name.as_str(), state(name, 1)));
+    let bucket = StateBucket::start(states.collect());
+    let block = "# gantrycd.resource-identity: ignore=true\nresource \"terraform_data\" \"d\" {}\n";
+    for name in &names {
+        let path = format!("live/{name}/main.tf");
+        repository.files.write(&path, bucket.backend(name) + block);
+    }
+    commit_edit(&repository);
+    Some(repository)
+}
+
+fn run_in(repository: &Repository, script: &str) {
+    let mut job = Job::new(&repository.files);
+    let code = job.run_script(&json!({ "run": script }));
+    assert_eq!(code, 0, "{}", job.log);
+}
+
+/// Commits all files, with a harmless edit of `live/web`.
+fn commit_edit(repository: &Repository) {
+    let script = "echo \"locals { n$(git rev-list --count HEAD) = 1 }\" >> live/web/main.tf
+        git add -A
+        git -c user.name=a -c user.email=a commit -qm a";
+    run_in(repository, script);
+}
+
+/// A job in a new checkout of a further commit.
+fn next_job(repository: &Repository, keep: bool) -> Job<'_> {
+    run_in(repository, "git clean -fdx; rm -r live; git checkout .");
+    commit_edit(repository);
+    repository.job_with_binary(keep)
+}
+
+/// Reads the output of `--stats`.
+#[track_caller]
+fn assert_start(job: &Job, is_warm: bool) {
+    let mut lines = job.log.lines();
+    let count = lines.find_map(|line| line.strip_prefix("plans "));
+    let count: usize = count.expect(&job.log).trim().parse().unwrap();
+    assert_eq!(count < OTHER_STACKS, is_warm, "{}", job.log);
+}
+
+#[test]
+fn each_workflow_starts_a_pull_request_with_the_cache_of_a_push() {
+    let Some(repository) = repository_with_old_findings() else {
+        return;
+    };
+    // Each job downloads the file `name` just before the check.
+    let module = Example::empty();
+    module.write("name", "jobs");
+    let queue = r#"resource "aws_sqs_queue" "q" { name = file("${path.module}/name") }"#;
+    module.write("main.tf", queue);
+    let source = module.root().display();
+    let call = format!("module \"m\" {{ source = \"file://{source}\" }}\n");
+    for number in 0..OTHER_STACKS {
+        let path = format!("live/other{number}/call.tf");
+        repository.files.write(&path, &call);
+    }
+    commit_edit(&repository);
+    // Only code scanning reports the old findings.
+    for (pushed, code, heading, name, entries) in [
+        (FIRST_WORKFLOW, 0, FIRST_WORKFLOW, "check", 2),
+        (FIRST_WORKFLOW, 0, "With plans", "plan", 1),
+        ("Code scanning", 1, "Code scanning", "check", 2),
+    ] {
+        let cache = Example::empty();
+        for (event, heading, name) in [("push", pushed, "check"), ("pull_request", heading, name)] {
+            let workflow = recipe(heading);
+            assert!(workflow["on"] == event || workflow["on"].get(event).is_some());
+            let mut job = next_job(&repository, true);
+            job.skip_installation();
+            job.cache = Some(cache.root().to_owned());
+            job.context["github"]["event"]["repository"]["private"] = "true".into();
+            job.context["matrix"]["stack"] = json!({
+                "name": "live/web", "directory": "live/web", "backend_files": [], "var_files": [],
+            });
+            for (variable, value) in [
+                ("GITHUB_EVENT_NAME", event),
+                ("GITHUB_JOB", name),
+                ("RUNNER_DEBUG", "1"),
+            ] {
+                job.environment.insert(variable.into(), value.into());
+            }
+            let steps = &workflow["jobs"][name]["steps"];
+            assert_eq!(job.run_steps(steps), code, "{}", job.log);
+            assert_start(&job, event == "pull_request");
+        }
+        assert_eq!(fs::read_dir(cache.root()).unwrap().count(), entries);
+    }
+}
+
+#[test]
+fn a_merge_request_starts_with_the_cache_of_the_default_branch() {
+    let Some(repository) = repository_with_old_findings() else {
+        return;
+    };
+    let recipe = &recipe("GitLab")["gantrycd"];
+    // Without this rule, GitLab sets no variable of the merge request.
+    assert!(text(&recipe["rules"][0]["if"]).contains("merge_request_event"));
+    assert!(text(&recipe["rules"][1]["if"]).contains("$CI_DEFAULT_BRANCH"));
+    let cache = &recipe["cache"];
+    let default_key = text(&cache["key"]).strip_suffix("$CI_MERGE_REQUEST_IID");
+    assert_eq!(default_key, Some(text(&cache["fallback_keys"][0])));
+    assert_eq!(cache["when"], "always");
+    let script = Vec::from_iter(items(&recipe["script"]).iter().map(text)).join("\n");
+    let step = json!({ "run": format!("{script} --stats"), "env": recipe["variables"] });
+    let directory = repository.files.path(text(&cache["paths"][0]));
+
+    let mut push = next_job(&repository, true);
+    assert_eq!(push.run_script(&step), 0, "{}", push.log);
+    assert_start(&push, false);
+    let saved = Example::copy_of(&directory);
+
+    for keep in [true, false] {
+        let mut job = next_job(&repository, keep);
+        saved.copy_to(&directory);
+        let base = "CI_MERGE_REQUEST_DIFF_BASE_SHA".to_owned();
+        job.environment.insert(base, "HEAD^".to_owned());
+        assert_eq!(job.run_script(&step), i32::from(!keep), "{}", job.log);
+        assert_start(&job, true);
+    }
+}

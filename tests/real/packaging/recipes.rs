@@ -1,0 +1,477 @@
+//! The workflows of this repository, and the recipes in the docs.
+
+use std::fs;
+use std::process::Command;
+
+use gantrycd_support::example::Example;
+use gantrycd_support::manual;
+use gantrycd_support::mock::{StateBucket, state};
+use gantrycd_support::programs::{self, Tool};
+use gantrycd_support::tools;
+use serde_json::{Value, json};
+
+use crate::packaging::release::serve;
+use crate::packaging::runner::{self, ACTION, Job};
+use crate::packaging::yaml::{self, items, text};
+use crate::packaging::{in_repository, read};
+
+const FINDING: &str = "The next apply breaks live/reader: it removes the output queue";
+pub const FIRST_WORKFLOW: &str = "Protect your pull requests";
+const FIRST_WORKFLOW_PAGE: &str = "docs/guide/protect-pull-requests.md";
+
+fn yaml_blocks(page: &str) -> impl Iterator<Item = &str> {
+    let blocks = manual::code_blocks(page).filter(|block| block.language == "yaml");
+    blocks.map(|block| block.code)
+}
+
+/// The first block of YAML below a heading of the two pages about CI.
+pub fn recipe(heading: &str) -> Value {
+    let page = read(FIRST_WORKFLOW_PAGE) + &read("docs/guide/ci.md");
+    let (_, section) = page.split_once(&format!("# {heading}\n")).unwrap();
+    yaml::parse(yaml_blocks(section).next().unwrap())
+}
+
+#[test]
+fn actionlint_accepts_all_workflows() {
+    if !programs::can_test("workflows", &["actionlint"]) {
+        return;
+    }
+    let project = Example::empty();
+    project.write(".git/HEAD", "");
+    project.write("action.yml", read("action.yml"));
+    Example::copy_of(&in_repository(".github")).copy_to(&project.path(".github"));
+    let mut pages = ignore::WalkBuilder::new(in_repository("README.md"));
+    let pages = pages.add(in_repository("docs")).build();
+    let pages = pages.filter_map(|page| fs::read_to_string(page.unwrap().path()).ok());
+    let pages = String::from_iter(pages);
+    let workflows: Vec<_> = yaml_blocks(&pages)
+        .filter(|block| block.contains("jobs:"))
+        .collect();
+    assert!(workflows.len() >= 4);
+    for (number, workflow) in workflows.iter().enumerate() {
+        // actionlint knows the inputs of a local action
+        project.write(
+            &format!(".github/workflows/docs-{number}.yml"),
+            workflow.replace(ACTION, "./"),
+        );
+    }
+    let actionlint = programs::directory("actionlint").join("bin/actionlint");
+    let mut actionlint = Command::new(actionlint);
+    // This key is newer than actionlint.
+    actionlint.args(["-ignore", r#"^unexpected key "queue" for "concurrency""#]);
+    assert_eq!(tools::run(actionlint.current_dir(project.root())), "");
+}
+
+/// `live/reader` reads an output of `live/web`. Their states are on a server.
+pub struct Repository {
+    pub files: Example,
+    _states: Example,
+}
+
+impl Repository {
+    /// `None` if the test is skipped.
+    pub fn new() -> Option<Self> {
+        if !(runner::can_test() && Tool::OpenTofu.can_test("recipes for pipelines")) {
+            return None;
+        }
+        let (files, states) = (Example::empty(), Example::empty());
+        let url = serve(states.root());
+        let outputs = json!({ "queue": { "value": "orders", "type": "string" } });
+        for name in ["web", "reader"] {
+            let state = json!({
+                "version": 4, "terraform_version": "1.5.0", "serial": 1, "lineage": name,
+                "outputs": outputs, "resources": [],
+            });
+            states.write(name, state.to_string());
+            files.write(
+                &format!("live/{name}/backend.tf"),
+                format!("terraform {{\n  backend \"http\" {{\n    address = \"{url}/{name}\"\n  }}\n}}\n"),
+            );
+        }
+        files.write(
+            "live/web/main.tf",
+            "variable \"keep\" { type = bool }\noutput \"queue\" { value = var.keep ? \"orders\" : null }\n",
+        );
+        files.write(
+            "live/reader/main.tf",
+            format!(
+                "data \"terraform_remote_state\" \"web\" {{\n  backend = \"http\"\n  \
+                 config = {{ address = \"{url}/web\" }}\n}}\n\
+                 output \"queue\" {{ value = data.terraform_remote_state.web.outputs.queue }}\n"
+            ),
+        );
+        let commit = "git -c user.name=a -c user.email=a commit -qm a --allow-empty";
+        let script = format!(
+            "git init -q && git add -A && {commit} && git update-ref refs/remotes/origin/main HEAD && {commit}"
+        );
+        assert_eq!(Job::new(&files).run_script(&json!({ "run": script })), 0);
+        Some(Self {
+            files,
+            _states: states,
+        })
+    }
+
+    /// Adds `live/new`, which was never applied, and `live/named`, which has only the workspace `prod`.
+    fn with_unapplied_defaults(self) -> Self {
+        let states = StateBucket::start(vec![("env:/prod/named", state("prod", 1))]);
+        for name in ["new", "named"] {
+            let text = states.backend(name) + "resource \"terraform_data\" \"d\" {}\n";
+            self.files.write(&format!("live/{name}/main.tf"), text);
+        }
+        self
+    }
+
+    /// A job on a runner that has the binary. Only the real plan shows the effect of `keep`.
+    pub fn job_with_binary(&self, keep: bool) -> Job<'_> {
+        let mut job = Job::new(&self.files);
+        let directory = std::path::Path::new(env!("CARGO_BIN_EXE_gantrycd-ls"))
+            .parent()
+            .unwrap();
+        *job.environment.get_mut("PATH").unwrap() += &format!(":{}", directory.display());
+        job.environment
+            .insert("TF_VAR_keep".to_owned(), keep.to_string());
+        job
+    }
+}
+
+#[track_caller]
+fn assert_gate(job: &Job, code: i32, is_harmless: bool) {
+    assert_eq!(
+        (code, job.log.contains(FINDING)),
+        (i32::from(!is_harmless), !is_harmless),
+        "{}",
+        job.log
+    );
+}
+
+#[test]
+fn the_first_steps_lead_to_a_protected_pull_request() {
+    let Some(repository) = Repository::new() else {
+        return;
+    };
+    let files = &repository.files;
+    let pages = read("docs/guide/start.md") + &read(FIRST_WORKFLOW_PAGE);
+    // `real_provider::guide` runs the rest, which needs a cloud.
+    let (page, _) = pages.split_once("## When the check fails").unwrap();
+    let blocks = manual::code_blocks(page).filter(|block| block.language == "sh");
+    let blocks = blocks.map(|block| json!({ "run": block.code }));
+    let [version, history, set_up, try_edit, commit] = &Vec::from_iter(blocks)[..] else {
+        panic!("the page has other commands than this test runs");
+    };
+    // only `init` finds this backend file
+    let backend = files.read("live/reader/backend.tf");
+    let address = backend.lines().nth(2).unwrap();
+    files.write("live/reader/backend.tf", backend.replace(address, ""));
+    files.write("live/reader/backend.hcl", address);
+    let mut user = repository.job_with_binary(true);
+    let commit_all = json!({ "run": "git add -A && git commit -qm a" });
+    let log_in = json!({ "run": "git config user.name a && git config user.email a" });
+    let steps = json!([log_in, commit_all, version, set_up, try_edit]);
+    assert_eq!(user.run_steps(&steps), 0, "{}", user.log);
+    assert!(files.read("gantrycd.hcl").contains("backend.hcl"));
+
+    let original = files.read("live/web/main.tf");
+    files.write("live/web/main.tf", "");
+    let code = user.run_script(try_edit);
+    assert_gate(&user, code, false);
+    assert!(page.contains(FINDING));
+    files.write("live/web/main.tf", original);
+
+    let check_fresh_checkout = |is_harmless| {
+        let mut job = Job::new(files);
+        assert_eq!(job.run_script(&json!({ "run": "git clean -fdx" })), 0);
+        let workflow = yaml::parse(&files.read(".github/workflows/gantrycd.yml"));
+        let code = job.run_steps(&workflow["jobs"]["check"]["steps"]);
+        assert_gate(&job, code, is_harmless);
+    };
+    files.write(
+        ".github/workflows/gantrycd.yml",
+        yaml_blocks(page).next().unwrap(),
+    );
+    assert_eq!(user.run_script(commit), 0, "{}", user.log);
+    check_fresh_checkout(true);
+    files.write("live/web/main.tf", "");
+    assert_eq!(user.run_script(&commit_all), 0);
+    check_fresh_checkout(false);
+
+    // Only the last commit does harm.
+    let mut user = repository.job_with_binary(true);
+    assert_eq!(user.run_script(history), 0, "{}", user.log);
+    assert_eq!(user.log.matches(FINDING).count(), 1, "{}", user.log);
+}
+
+#[test]
+fn the_workflows_without_plans_fail_for_a_deleted_block() {
+    let Some(repository) = Repository::new() else {
+        return;
+    };
+    repository.files.write("live/web/main.tf", "");
+    for heading in [FIRST_WORKFLOW, "Code scanning"] {
+        let mut job = Job::new(&repository.files);
+        let code = job.run_steps(&recipe(heading)["jobs"]["check"]["steps"]);
+        assert_gate(&job, code, false);
+    }
+    assert!(repository.files.read("gantrycd.sarif").contains(FINDING));
+}
+
+#[test]
+fn the_action_needs_no_state_with_since() {
+    let Some(Repository { files, .. }) = Repository::new() else {
+        return;
+    };
+    files.write("live/web/main.tf", "");
+    let mut job = Job::new(&files);
+    let code = job.run_action(&json!({ "since": "HEAD^" }));
+    assert_gate(&job, code, false);
+    assert!(job.summary().contains("is deployed"), "{}", job.summary());
+}
+
+#[test]
+fn the_action_downloads_modules_and_fails_only_if_they_are_required() {
+    let Some(Repository { files, _states }) = Repository::new() else {
+        return;
+    };
+    let module = Example::empty();
+    module.write("here/main.tf", "output \"o\" { value = 1 }\n");
+    let call = |name: &str| {
+        let source = format!("file://{}", module.path(name).display());
+        format!("module \"{name}\" {{ source = \"{source}\" }}\n")
+    };
+    files.write("live/web/calls.tf", call("here") + &call("gone"));
+    let mut job = Job::new(&files);
+    let code = job.run_action(&json!({ "modules": "true", "since": "HEAD^" }));
+    assert_eq!(code, 0, "{}", job.log);
+    for part in [
+        "1 module package downloaded, 1 failed",
+        "::warning title=gantrycd-ls::Some modules",
+    ] {
+        assert!(job.log.contains(part), "{}", job.log);
+    }
+    let summary = job.summary();
+    assert!(summary.contains("Missing: modules"), "{summary}");
+
+    for (heading, job) in [
+        (FIRST_WORKFLOW, "check"),
+        ("Code scanning", "check"),
+        ("With plans", "plan"),
+    ] {
+        let steps = &recipe(heading)["jobs"][job]["steps"];
+        let action = items(steps).iter().find(|step| step["uses"] == ACTION);
+        let mut job = Job::new(&files);
+        job.skip_installation();
+        assert_eq!(job.run_action(&action.unwrap()["with"]), 2, "{}", job.log);
+        assert!(
+            job.summary()
+                .contains("Some modules could not be downloaded"),
+            "{heading}"
+        );
+    }
+    for (modules, message) in [("", "1 failed"), ("false", "Remove the input modules")] {
+        let mut job = Job::new(&files);
+        job.skip_installation();
+        let inputs = json!({ "require-modules": "true", "modules": modules });
+        assert_eq!(job.run_action(&inputs), 2, "{}", job.log);
+        assert!(job.log.contains(message), "{}", job.log);
+    }
+}
+
+#[test]
+fn the_workflow_with_plans_plans_and_checks_the_affected_environment() {
+    let Some(Repository { files, _states }) = Repository::new() else {
+        return;
+    };
+    let backend = files.read("live/web/backend.tf");
+    let address = backend.lines().nth(2).unwrap();
+    files.write("live/web/backend.tf", backend.replace(address, ""));
+    files.write("live/web/prod.tfbackend", address);
+    files.write("my values/prod.tfvars", "keep = true\n");
+    files.write(
+        "gantrycd.hcl",
+        "stack \"live/web\" {\n  var_files = [\"../../my values/*.tfvars\"]\n}\n",
+    );
+    let commit = json!({ "run": "git init -q && git add -A && git -c user.name=a -c user.email=a commit -qm a" });
+    let mut job = Job::new(&files);
+    job.run_script(&commit);
+    files.write("my values/prod.tfvars", "keep = false\n");
+    job.run_script(&commit);
+
+    let jobs = &recipe("With plans")["jobs"];
+    assert_eq!(job.run_steps(&jobs["affected"]["steps"]), 0, "{}", job.log);
+    let stacks = job.expand(text(&jobs["affected"]["outputs"]["stacks"]));
+    let [stack]: [Value; 1] = serde_json::from_str(&stacks).unwrap();
+    let mut job = Job::new(&files);
+    job.context["matrix"]["stack"] = stack;
+    let code = job.run_steps(&jobs["plan"]["steps"]);
+    assert_gate(&job, code, false);
+    assert!(
+        job.summary()
+            .contains("the plan of `live/web@prod` removes"),
+        "{}",
+        job.summary()
+    );
+}
+
+#[test]
+fn the_job_for_gitlab_fails_only_for_a_harmful_plan() {
+    let Some(repository) = Repository::new() else {
+        return;
+    };
+    let recipe = &recipe("GitLab")["gantrycd"];
+    let script = Vec::from_iter(items(&recipe["script"]).iter().map(text)).join("\n");
+    for keep in [true, false] {
+        let mut job = repository.job_with_binary(keep);
+        let base = "CI_MERGE_REQUEST_DIFF_BASE_SHA".to_owned();
+        job.environment.insert(base, "origin/main".to_owned());
+        let code = job.run_script(&json!({ "run": script, "env": recipe["variables"] }));
+        assert_gate(&job, code, keep);
+        let report = repository
+            .files
+            .read(text(&recipe["artifacts"]["reports"]["codequality"]));
+        assert_eq!(report.contains("blocker"), !keep);
+    }
+}
+
+/// The steps of a stage as Atlantis runs them for one project.
+fn atlantis_steps(stage: &Value, directory: &str, workspace: &str) -> Value {
+    let to_step = |step: &Value| {
+        let script = match step.as_str() {
+            Some("init") => "tofu init -input=false",
+            Some("plan") => "tofu plan -input=false -out=$WORKSPACE.tfplan",
+            Some("show") => "tofu show -json $WORKSPACE.tfplan > \"$SHOWFILE\"",
+            // the server of the states refuses writes
+            Some("apply") => "echo reached the apply",
+            _ => text(&step["run"]),
+        };
+        let file = format!("{workspace}.json");
+        let variables = json!({ "WORKSPACE": workspace, "TF_WORKSPACE": workspace, "SHOWFILE": file, "BASE_BRANCH_NAME": "main" });
+        json!({ "run": script, "working-directory": directory, "env": variables })
+    };
+    items(&stage["steps"]).iter().map(to_step).collect()
+}
+
+#[test]
+fn the_workflow_for_atlantis_applies_only_a_harmless_plan() {
+    let Some(repository) = Repository::new() else {
+        return;
+    };
+    let workflow = &recipe("Atlantis")["workflows"]["gantrycd"];
+    for keep in [true, false] {
+        for stage in ["plan", "apply"] {
+            let mut job = repository.job_with_binary(keep);
+            let code = job.run_steps(&atlantis_steps(&workflow[stage], "live/web", "default"));
+            assert_gate(&job, code, keep);
+            assert_eq!(
+                job.log.contains("reached the apply"),
+                keep && stage == "apply"
+            );
+        }
+    }
+}
+
+/// `reader` has a local state, and starts to read a new output of `web`.
+fn unapplied_output() -> Option<Example> {
+    let Repository { files, .. } = Repository::new()?;
+    let state =
+        json!({ "version": 4, "serial": 1, "lineage": "a", "outputs": {}, "resources": [] });
+    for name in ["web", "reader"] {
+        files.remove(&format!("live/{name}/backend.tf"));
+        let state = state.to_string().replace("\"a\"", &format!("{name:?}"));
+        files.write(&format!("live/{name}/terraform.tfstate"), state);
+    }
+    files.write(
+        "live/web/main.tf",
+        "output \"queue\" { value = \"orders\" }\n",
+    );
+    files.write(
+        "live/reader/main.tf",
+        "data \"terraform_remote_state\" \"web\" {\n  backend = \"local\"\n  \
+         config = { path = \"../web/terraform.tfstate\" }\n}\n\
+         output \"queue\" { value = data.terraform_remote_state.web.outputs.queue }\n",
+    );
+    Some(files)
+}
+
+#[test]
+fn the_workflow_for_applies_follows_the_waves() {
+    let Some(files) = unapplied_output() else {
+        return;
+    };
+    let mut job = Job::new(&files);
+    let commit = "git -c user.name=a -c user.email=a commit -qm a --allow-empty";
+    job.run_script(&json!({ "run": format!("git init -q && {commit} && git add -A && {commit}") }));
+    let workflow = recipe("Apply in waves");
+    assert_eq!(workflow["concurrency"]["queue"], "max");
+    let code = job.run_steps(&workflow["jobs"]["apply"]["steps"]);
+    assert_eq!(code, 0, "{}", job.log);
+    assert!(
+        files
+            .read("live/reader/terraform.tfstate")
+            .contains("orders")
+    );
+}
+
+#[test]
+fn the_action_stops_an_apply_that_must_wait() {
+    let Some(files) = unapplied_output() else {
+        return;
+    };
+    let plan = json!({ "format_version": "1.2", "planned_values": {}, "resource_changes": [] });
+    files.write("reader.plan", plan.to_string());
+    for (before_apply, code) in [("false", 0), ("true", 1)] {
+        let mut job = Job::new(&files);
+        let inputs = json!({ "plans": "live/reader=reader.plan", "before-apply": before_apply });
+        assert_eq!(job.run_action(&inputs), code, "{}", job.log);
+        assert!(job.summary().contains("1. `live/web`\n2. `live/reader`\n"));
+    }
+}
+
+/// Runs a recipe in a repository with a new stack, and one that has only a named workspace.
+fn assert_passes_without_defaults(run: impl Fn(&mut Job) -> i32) {
+    let Some(repository) = Repository::new().map(Repository::with_unapplied_defaults) else {
+        return;
+    };
+    let mut job = repository.job_with_binary(true);
+    assert_eq!(run(&mut job), 0, "{}", job.log);
+    for result in ["live/new: no state yet", "live/named@prod: 1 resource"] {
+        assert!(job.log.contains(result), "{}", job.log);
+    }
+}
+
+#[test]
+fn the_workflows_without_plans_pass_for_new_stacks_and_named_workspaces() {
+    for heading in [FIRST_WORKFLOW, "Code scanning"] {
+        let steps = &recipe(heading)["jobs"]["check"]["steps"];
+        assert_passes_without_defaults(|job| job.run_steps(steps));
+    }
+}
+
+#[test]
+fn the_workflow_with_plans_passes_for_new_stacks_and_named_workspaces() {
+    for (name, is_planned) in [("live/new", true), ("live/named", false)] {
+        assert_passes_without_defaults(|job| {
+            job.context["matrix"]["stack"] =
+                json!({ "name": name, "directory": name, "backend_files": [], "var_files": [] });
+            let code = job.run_steps(&recipe("With plans")["jobs"]["plan"]["steps"]);
+            assert_eq!(job.scratch.path("plan.json").exists(), is_planned);
+            code
+        });
+    }
+}
+
+#[test]
+fn the_job_for_gitlab_passes_for_new_stacks_and_named_workspaces() {
+    let recipe = &recipe("GitLab")["gantrycd"];
+    let script = Vec::from_iter(items(&recipe["script"]).iter().map(text)).join("\n");
+    let variables = json!({ "STACK": "live/named", "TF_WORKSPACE": "prod" });
+    let step = json!({ "run": script, "env": variables });
+    assert_passes_without_defaults(|job| job.run_script(&step));
+}
+
+#[test]
+fn the_workflow_for_atlantis_passes_for_new_stacks_and_named_workspaces() {
+    let stage = &recipe("Atlantis")["workflows"]["gantrycd"]["plan"];
+    for (directory, workspace) in [("live/new", "default"), ("live/named", "prod")] {
+        let steps = atlantis_steps(stage, directory, workspace);
+        assert_passes_without_defaults(|job| job.run_steps(&steps));
+    }
+}

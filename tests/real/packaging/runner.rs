@@ -1,0 +1,224 @@
+//! Runs the steps of a job and of `action.yml` as a runner of GitHub does.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::os::unix::fs::symlink;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use gantrycd_support::example::Example;
+use gantrycd_support::programs::Tool;
+use gantrycd_support::tools;
+use regex::{Captures, Regex};
+use serde_json::{Value, json};
+
+use crate::packaging::release::{VERSION, release, serve};
+use crate::packaging::yaml::{self, items, members, text};
+use crate::packaging::{in_repository, read};
+
+/// The name of our action in the docs.
+pub const ACTION: &str = "OWNER/gantrycd-ls@COMMIT";
+
+/// Whether the programs of a runner are installed. If not, the test must return: it is skipped.
+pub fn can_test() -> bool {
+    let feature = "the GitHub Action";
+    tools::can_run_slow(feature) && tools::can_test(feature, &["binutils", "curl", "git", "jq"])
+}
+
+/// The last entry of [`Job::cache`] whose key starts with `prefix`.
+pub fn newest_entry(cache: &Path, prefix: &str) -> Option<PathBuf> {
+    let entries = fs::read_dir(cache).unwrap();
+    let names = entries.map(|entry| entry.unwrap().file_name().into_string().unwrap());
+    let names = names.filter(|name| name.split_once(' ').unwrap().1.starts_with(prefix));
+    names.max().map(|name| cache.join(name))
+}
+
+/// One job. The binary is not on its `PATH` until the action has installed it.
+pub struct Job<'a> {
+    workspace: &'a Example,
+    /// `RUNNER_TEMP`, the files of the steps, and those of the server.
+    pub scratch: Example,
+    pub environment: BTreeMap<String, String>,
+    /// The values of expressions.
+    pub context: Value,
+    /// Standard output and standard error of all steps.
+    pub log: String,
+    /// GitHub's cache. The name of each entry is a rising number, a space, and its key.
+    pub cache: Option<PathBuf>,
+    is_installed: bool,
+}
+
+impl<'a> Job<'a> {
+    pub fn new(workspace: &'a Example) -> Self {
+        let scratch = Example::empty();
+        let releases = scratch.path("server/OWNER/gantrycd-ls/releases/download");
+        fs::create_dir_all(&releases).unwrap();
+        symlink(release(), releases.join(format!("v{VERSION}"))).unwrap();
+        for file in ["output", "path", "summary"] {
+            scratch.write(file, "");
+        }
+        let name = |path: &Path| path.to_str().unwrap().to_owned();
+        let environment = [
+            ("AWS_EC2_METADATA_DISABLED", "true".to_owned()),
+            ("CHECKPOINT_DISABLE", "1".to_owned()),
+            ("GITHUB_ACTION_PATH", name(&in_repository(""))),
+            ("GITHUB_OUTPUT", name(&scratch.path("output"))),
+            ("GITHUB_PATH", name(&scratch.path("path"))),
+            ("GITHUB_SERVER_URL", serve(&scratch.path("server"))),
+            ("GITHUB_STEP_SUMMARY", name(&scratch.path("summary"))),
+            ("GITHUB_WORKSPACE", name(workspace.root())),
+            ("HOME", name(scratch.root())),
+            (
+                "PATH",
+                name(&Tool::OpenTofu.search_path()) + ":/usr/bin:/bin",
+            ),
+            ("RUNNER_ARCH", "X64".to_owned()),
+            ("RUNNER_OS", "Linux".to_owned()),
+            ("RUNNER_TEMP", name(scratch.root())),
+        ];
+        Self {
+            workspace,
+            environment: environment
+                .map(|(name, value)| (name.to_owned(), value))
+                .into(),
+            context: json!({
+                "github": { "action_repository": "OWNER/gantrycd-ls" },
+                "runner": { "temp": scratch.root() },
+            }),
+            scratch,
+            log: String::new(),
+            cache: None,
+            is_installed: false,
+        }
+    }
+
+    /// Puts the binary on the `PATH`, so that the action need not unpack it.
+    pub fn skip_installation(&mut self) {
+        let directory = Path::new(env!("CARGO_BIN_EXE_gantrycd-ls"))
+            .parent()
+            .unwrap();
+        self.environment
+            .get_mut("PATH")
+            .unwrap()
+            .insert_str(0, &format!("{}:", directory.display()));
+        self.is_installed = true;
+    }
+
+    /// Runs steps until one fails, and returns its exit code. Other actions than ours are skipped.
+    pub fn run_steps(&mut self, steps: &Value) -> i32 {
+        let mut codes = items(steps).iter().map(|step| match step["uses"].as_str() {
+            Some(ACTION) => self.run_action(&step["with"]),
+            Some(_) => 0,
+            None => self.run_script(step),
+        });
+        codes.find(|code| *code != 0).unwrap_or(0)
+    }
+
+    pub fn run_action(&mut self, with: &Value) -> i32 {
+        let action = yaml::parse(&read("action.yml"));
+        for (name, input) in members(&action["inputs"]) {
+            let value = with.get(name).or(input.get("default")).map_or("", text);
+            self.context["inputs"][name] = self.expand(value).into();
+        }
+        assert!(
+            members(with).all(|(name, _)| action["inputs"].get(name).is_some()),
+            "{with}"
+        );
+        let mut code = 0;
+        for step in items(&action["runs"]["steps"]) {
+            match step["uses"].as_str() {
+                _ if self.is_installed && step["name"] == "Install gantrycd-ls" => {}
+                _ if !self.should_run(step, code) => {}
+                Some(name) => self.run_cache_action(name, &step["with"]),
+                None => code = self.run_script(step),
+            }
+        }
+        for (name, output) in members(&action["outputs"]) {
+            self.context["outputs"][name] = self.expand(text(&output["value"])).into();
+        }
+        code
+    }
+
+    /// Knows conditions such as `always() && a.b`.
+    fn should_run(&self, step: &Value, code: i32) -> bool {
+        let Some(condition) = step["if"].as_str() else {
+            return code == 0;
+        };
+        let mut names = condition.split(" && ").filter(|it| *it != "always()");
+        (code == 0 || condition.contains("always()"))
+            && names.all(|name| !self.expand(&format!("${{{{ {name} }}}}")).is_empty())
+    }
+
+    fn run_cache_action(&self, name: &str, with: &Value) {
+        let key = self.expand(text(&with["key"]));
+        let cache = self.cache.as_ref().unwrap();
+        let path = PathBuf::from(self.expand(text(&with["path"])));
+        let (from, to) = match name.split_once('@').unwrap().0 {
+            "actions/cache/restore" => {
+                let others = self.expand(with["restore-keys"].as_str().unwrap_or(""));
+                let mut prefixes = key.lines().chain(others.lines());
+                let entry = prefixes.find_map(|prefix| newest_entry(cache, prefix));
+                (entry, path)
+            }
+            "actions/cache/save" => {
+                let number = fs::read_dir(cache).unwrap().count();
+                (Some(path), cache.join(format!("{number:03} {key}")))
+            }
+            other => panic!("{other} is unknown"),
+        };
+        if let Some(from) = from {
+            _ = fs::remove_dir_all(&to);
+            tools::run(Command::new("cp").arg("-pR").args([from, to]));
+        }
+    }
+
+    pub fn run_script(&mut self, step: &Value) -> i32 {
+        let directory = self.expand(step["working-directory"].as_str().unwrap_or("."));
+        let variables = members(&step["env"]).map(|(name, value)| (name, self.expand(text(value))));
+        let output = Command::new("/bin/bash")
+            .args(["--noprofile", "--norc", "-eo", "pipefail", "-c"])
+            .arg(self.expand(text(&step["run"])))
+            .current_dir(self.workspace.path(&directory))
+            .env_clear()
+            .envs(&self.environment)
+            .envs(variables)
+            .stdin(Stdio::null())
+            .output()
+            .unwrap();
+        self.log += &String::from_utf8_lossy(&[output.stdout, output.stderr].concat());
+        for line in self.take("output").lines() {
+            let (name, value) = line.split_once('=').unwrap();
+            self.context["steps"][text(&step["id"])]["outputs"][name] = value.into();
+        }
+        for directory in self.take("path").lines() {
+            let path = self.environment.get_mut("PATH").unwrap();
+            *path = format!("{directory}:{path}");
+        }
+        output.status.code().unwrap()
+    }
+
+    pub fn summary(&self) -> String {
+        self.scratch.read("summary")
+    }
+
+    /// Replaces each `${{ a.b }}` and `${{ toJSON(a.b) }}`.
+    pub fn expand(&self, template: &str) -> String {
+        let expression = Regex::new(r"\$\{\{ (toJSON\()?([\w.-]+)\)? \}\}").unwrap();
+        let evaluate = |found: &Captures| {
+            let value = found[2]
+                .split('.')
+                .fold(&self.context, |value, key| &value[key]);
+            match found.get(1) {
+                Some(_) => format!("{value:#}"),
+                None => value.as_str().unwrap_or_default().to_owned(),
+            }
+        };
+        expression.replace_all(template, evaluate).into_owned()
+    }
+
+    fn take(&self, file: &str) -> String {
+        let content = self.scratch.read(file);
+        self.scratch.write(file, "");
+        content
+    }
+}

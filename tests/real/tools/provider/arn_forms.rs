@@ -1,0 +1,154 @@
+//! The predicted ARN of a new resource is the one that the real provider records for it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use gantrycd_support::example::Example;
+use gantrycd_support::programs::Tool;
+use gantrycd_support::terraform;
+use gantrycd_support::tools::can_run_slow;
+use regex::Regex;
+use serde_json::{Value as Json, json};
+
+use crate::tools::provider::cloud::{self, Cloud};
+use crate::tools::provider::{aws_types, managed_objects, read_state, run_binary};
+
+const FEATURE: &str = "confirmation of recorded ARNs";
+const RESOURCES: &str = include_str!("arn_forms.tf");
+const RECORDING: &str = "arns";
+
+/// moto cannot create these types, or gives them ARNs without their name. For an OpenSearch domain,
+/// the provider sleeps too long.
+const UNCONFIRMED: &[&str] = &[
+    "aws_accessanalyzer_analyzer",
+    "aws_apigatewayv2_domain_name",
+    "aws_apprunner_service",
+    "aws_cloudwatch_composite_alarm",
+    "aws_cloudwatch_metric_stream",
+    "aws_codeartifact_domain",
+    "aws_codeartifact_repository",
+    "aws_codebuild_report_group",
+    "aws_codecommit_repository",
+    "aws_codedeploy_deployment_config",
+    "aws_ecrpublic_repository",
+    "aws_eks_addon",
+    "aws_elastic_beanstalk_environment",
+    "aws_elasticache_parameter_group",
+    "aws_elb",
+    "aws_kinesisanalyticsv2_application",
+    "aws_mq_broker",
+    "aws_msk_cluster",
+    "aws_msk_configuration",
+    "aws_msk_serverless_cluster",
+    "aws_mwaa_environment",
+    "aws_opensearch_domain",
+    "aws_placement_group",
+    "aws_rds_cluster_endpoint",
+    "aws_redshift_cluster",
+    "aws_sesv2_configuration_set",
+    "aws_sfn_state_machine",
+];
+
+/// ARNs by address.
+type Arns = BTreeMap<String, String>;
+
+#[test]
+#[ignore = "takes two minutes"]
+fn record_the_arns() {
+    assert!(cloud::can_test(FEATURE) && Tool::Terraform.can_test(FEATURE));
+    let workspace = Example::empty();
+    workspace.write("main.tf", RESOURCES);
+    // moto lacks some later requests, mostly for tags. The state then has the ARN of a tainted object.
+    let log = Cloud::start(Tool::Terraform).attempt(workspace.root(), "apply", &["-auto-approve"]);
+    for error in cloud::errors(&log) {
+        println!("{}: {}", error["address"], error["summary"]);
+    }
+    let mut arns = managed_objects(&read_state(&workspace, "."));
+    arns.retain(|address, _| !address.contains(".base"));
+    let random_id = Regex::new("[0-9a-f-]{16,}|(-secret-).{6}$").unwrap();
+    for arn in arns.values_mut() {
+        *arn = random_id.replace_all(arn, "${1}random").into_owned();
+    }
+    terraform::confirm_recording(RECORDING, arns);
+}
+
+/// A stack with this configuration, and with these ARNs in its state.
+fn write_stack(configuration: &str, arns: &Arns) -> Example {
+    let resources = arns.iter().map(|(address, arn)| {
+        let (resource_type, name) = address.split_once('.').unwrap();
+        let attribute = if resource_type == "aws_cloudwatch_dashboard" {
+            "dashboard_arn"
+        } else {
+            "arn"
+        };
+        json!({
+            "mode": "managed",
+            "type": resource_type,
+            "name": name,
+            "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
+            "instances": [{ "attributes": { attribute: arn } }],
+        })
+    });
+    let resources: Vec<_> = resources.collect();
+    let state = json!({ "version": 4, "serial": 1, "lineage": "l", "resources": resources });
+    let workspace = Example::empty();
+    workspace.write("main.tf", configuration);
+    workspace.write("terraform.tfstate", state.to_string());
+    workspace
+}
+
+fn predict(workspace: &Example, address: &str) -> Json {
+    run_binary(workspace.root(), &["explain", address])["resources"][0]["planned"].take()
+}
+
+#[test]
+fn new_resources_get_the_recorded_arns() {
+    if !can_run_slow("new_resources_get_the_recorded_arns") {
+        return;
+    }
+    let mut arns: Arns = terraform::read_recorded(RECORDING);
+    arns.retain(|address, _| !address.ends_with(".partial"));
+    let workspace = write_stack(RESOURCES, &Arns::new());
+    for (address, arn) in arns {
+        // The provider removes slashes from this key, so its ARN is not predicted.
+        let expected = (address != "aws_s3_object.with_slashes").then_some(arn);
+        assert_eq!(
+            predict(&workspace, &address)["cloud_identity_id"],
+            json!(expected),
+            "{address}"
+        );
+    }
+}
+
+#[test]
+fn only_a_new_name_differs_from_a_recorded_arn() {
+    if !can_run_slow("only_a_new_name_differs_from_a_recorded_arn") {
+        return;
+    }
+    let arns: Arns = terraform::read_recorded(RECORDING);
+    // The state lacks these subnets, and their new ids would replace a node group.
+    let resources = RESOURCES.replace("aws_subnet.base[*].id", r#"["subnet-1"]"#);
+    let unedited = write_stack(&resources, &arns);
+    let edited = write_stack(&resources.replace("Named", "Other"), &arns);
+    let mut wrong = Vec::new();
+    for (address, arn) in &arns {
+        if predict(&unedited, address)["outcome"] == "changed" {
+            wrong.push(format!("{address} seems to differ from {arn}"));
+        }
+        if address.ends_with(".partial") && predict(&edited, address)["why"] != "replaced" {
+            wrong.push(format!("the name of {address} is not found in {arn}"));
+        }
+    }
+    assert!(wrong.is_empty(), "{wrong:#?}");
+}
+
+#[test]
+fn each_arn_form_is_recorded_or_listed_as_unconfirmed() {
+    let arns: Arns = terraform::read_recorded(RECORDING);
+    let recorded: BTreeSet<_> = arns
+        .keys()
+        .filter_map(|address| address.split('.').next())
+        .collect();
+    let mut table = aws_types();
+    table.retain(|name, row| row["id"].is_array() && !recorded.contains(&**name));
+    assert_eq!(table.into_keys().collect::<Vec<_>>(), UNCONFIRMED);
+}

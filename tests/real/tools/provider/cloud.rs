@@ -1,0 +1,186 @@
+//! An empty AWS account on the loopback interface, and a tool that uses it with the real provider.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use gantrycd_support::programs::{self, Tool};
+use gantrycd_support::server::Server;
+use gantrycd_support::tools;
+use serde_json::Value as Json;
+
+const PROVIDER: &str = "terraform-provider-aws";
+const PROVIDER_SOURCE: &str = "registry.terraform.io/hashicorp/aws";
+
+/// The start of the addresses of the modules in `GANTRYCD_MODULE_CLONES`.
+pub const PUBLIC_MODULES: &str = "https://github.com/terraform-aws-modules/";
+
+/// The provider sleeps after many requests, so all resources must sleep at the same time.
+const PARALLELISM: &str = "-parallelism=128";
+
+/// Whether the provider and moto are installed. If not, the test must return: it is skipped.
+pub fn can_test(feature: &str) -> bool {
+    programs::can_test(feature, &[PROVIDER, "moto"])
+}
+
+/// Runs one command at a time: all commands share a provider process, whose start takes seconds.
+pub struct Cloud {
+    tool: Tool,
+    provider: Server,
+    moto: Server,
+    git_environment: Vec<(&'static str, String)>,
+}
+
+impl Cloud {
+    pub fn start(tool: Tool) -> Self {
+        Self::start_with_moto(tool, "moto_server", &[])
+    }
+
+    /// Starts moto through a Python script, which takes the options of `moto_server`.
+    pub fn start_with_moto_script(tool: Tool, script: &str) -> Self {
+        Self::start_with_moto(tool, "python", &["-c", script])
+    }
+
+    fn start_with_moto(tool: Tool, program: &str, arguments: &[&str]) -> Self {
+        let moto = start_moto(program, arguments);
+        Self {
+            tool,
+            provider: start_provider(&moto.address),
+            moto,
+            git_environment: Vec::new(),
+        }
+    }
+
+    /// Takes the modules whose addresses start with `prefix` from the clones in a directory.
+    pub fn with_clones(mut self, prefix: &str, directory: &Path) -> Self {
+        self.git_environment = git_environment(prefix, directory);
+        self
+    }
+
+    /// The URL of moto.
+    pub fn address(&self) -> &str {
+        &self.moto.address
+    }
+
+    pub fn command(&self, stack: &Path, arguments: &[&str]) -> Command {
+        let address = match self.tool {
+            Tool::Terraform => self.provider.address.clone(),
+            Tool::OpenTofu => self
+                .provider
+                .address
+                .replace("terraform.io", "opentofu.org"),
+        };
+        let mut command = self.tool.command(stack);
+        command.args(arguments).envs([
+            ("TF_REATTACH_PROVIDERS", &*address),
+            ("TF_CLI_ARGS", "-no-color"),
+            ("TF_CLI_ARGS_apply", PARALLELISM),
+            // An `s3` backend also uses moto.
+            ("AWS_ENDPOINT_URL", &self.moto.address),
+            ("HTTP_PROXY", &self.moto.address),
+            ("HTTPS_PROXY", &self.moto.address),
+            ("AWS_ACCESS_KEY_ID", "test"),
+            ("AWS_SECRET_ACCESS_KEY", "test"),
+            ("AWS_EC2_METADATA_DISABLED", "true"),
+        ]);
+        command.envs(self.git_environment.iter().cloned());
+        command
+    }
+
+    /// Runs a command that must succeed, and returns its output.
+    pub fn run(&self, stack: &Path, arguments: &[&str]) -> String {
+        tools::run(&mut self.command(stack, arguments))
+    }
+
+    /// Runs a `plan` or an `apply` that may fail, and returns the events of its log.
+    pub fn attempt(&self, stack: &Path, command: &str, options: &[&str]) -> Vec<Json> {
+        run_with_events(self.command(stack, &[command, "-json"]).args(options))
+    }
+
+    /// Installs the modules of a stack and applies it.
+    pub fn apply(&self, stack: &Path) {
+        self.run(stack, &["get"]);
+        self.run(stack, &["apply", "-auto-approve"]);
+    }
+
+    /// Saves a plan in the file `plan.bin`, also an errored one, and returns it as JSON.
+    pub fn plan(&self, stack: &Path, options: &[&str]) -> Json {
+        for error in errors(&self.save_plan(stack, options)) {
+            println!("{:?}: {} {}", self.tool, error["summary"], error["detail"]);
+        }
+        self.show_plan(stack)
+    }
+
+    /// Saves a plan in the file `plan.bin`, and returns the events of its log.
+    pub fn save_plan(&self, stack: &Path, options: &[&str]) -> Vec<Json> {
+        _ = fs::remove_file(stack.join("plan.bin"));
+        self.attempt(stack, "plan", &[&["-out=plan.bin"], options].concat())
+    }
+
+    /// The saved plan as JSON.
+    pub fn show_plan(&self, stack: &Path) -> Json {
+        serde_json::from_str(&self.run(stack, &["show", "-json", "plan.bin"])).unwrap()
+    }
+}
+
+/// Runs a command with `-json` that may fail, and returns the events of its log.
+pub fn run_with_events(command: &mut Command) -> Vec<Json> {
+    let output = command.output().unwrap();
+    let events = serde_json::Deserializer::from_slice(&output.stdout).into_iter();
+    let events: Vec<_> = events.map(Result::unwrap).collect();
+    assert_eq!(
+        output.status.success(),
+        errors(&events).next().is_none(),
+        "{output:?}"
+    );
+    events
+}
+
+/// The diagnostics of a log that are errors.
+pub fn errors(events: &[Json]) -> impl Iterator<Item = &Json> {
+    let diagnostics = events.iter().map(|event| &event["diagnostic"]);
+    diagnostics.filter(|diagnostic| diagnostic["severity"] == "error")
+}
+
+fn start_moto(program: &str, arguments: &[&str]) -> Server {
+    let mut command = Command::new(programs::directory("moto").join("bin").join(program));
+    command.env_clear().args(arguments);
+    command.args(["-H", "127.0.0.1", "-p", "0"]);
+    Server::start(&mut command, r"Running on (http://127\.0\.0\.1:\d+)\s")
+}
+
+fn start_provider(moto: &str) -> Server {
+    let mut command = Command::new(provider_binary());
+    command.env_clear().arg("-debug").envs([
+        ("AWS_REGION", "eu-west-1"),
+        ("AWS_ENDPOINT_URL", moto),
+        // Some services put a prefix before the host. No request may leave this machine.
+        ("HTTP_PROXY", moto),
+        ("HTTPS_PROXY", moto),
+        // `-debug` would log megabytes for each command.
+        ("TF_LOG_SDK", "off"),
+        ("TF_LOG_PROVIDER_AWS", "off"),
+        ("GOGC", "300"),
+    ]);
+    Server::start(&mut command, "TF_REATTACH_PROVIDERS='(.*)'")
+}
+
+fn provider_binary() -> PathBuf {
+    let version = programs::version(PROVIDER);
+    let platforms =
+        programs::directory(PROVIDER).join(format!("plugins/{PROVIDER_SOURCE}/{version}"));
+    let platform = fs::read_dir(platforms).unwrap().next().unwrap().unwrap();
+    platform.path().join(format!("{PROVIDER}_v{version}"))
+}
+
+/// Makes git take the addresses that start with `prefix` from a directory, and refuse all others.
+pub fn git_environment(prefix: &str, directory: &Path) -> Vec<(&'static str, String)> {
+    let setting = format!("url.file://{}/.insteadOf", directory.display());
+    vec![
+        ("PATH", std::env::var("PATH").unwrap()),
+        ("GIT_ALLOW_PROTOCOL", "file".to_owned()),
+        ("GIT_CONFIG_COUNT", "1".to_owned()),
+        ("GIT_CONFIG_KEY_0", setting),
+        ("GIT_CONFIG_VALUE_0", prefix.to_owned()),
+    ]
+}

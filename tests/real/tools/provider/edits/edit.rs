@@ -1,0 +1,86 @@
+//! An edit of the stack `b`, and its effects on the stack `a`.
+
+use std::collections::BTreeSet;
+
+use gantrycd_support::example::Example;
+use serde::{Deserialize, Serialize};
+
+use crate::tools::provider::step::Step;
+
+/// The effect of an apply of `b` on `a`. The first five are values of `harm` in a finding.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Effect {
+    Destroys,
+    Renames,
+    Breaks,
+    Fails,
+    TakesOver,
+    /// `b` no longer manages a shared object, and `a` still has it.
+    Resolves,
+}
+
+/// Effects with their addresses in `b`.
+pub type Effects = BTreeSet<(Effect, String)>;
+
+#[derive(Default)]
+pub struct Edit {
+    pub name: &'static str,
+    steps: Vec<Step>,
+    /// The options of `plan`.
+    pub options: Vec<&'static str>,
+    /// The edit's part of the effects of its round. The real apply must confirm it.
+    pub effects: Effects,
+}
+
+impl Edit {
+    pub fn new(name: &'static str) -> Self {
+        Self {
+            name,
+            ..Self::default()
+        }
+    }
+
+    /// Deletes the block of a resource, a module call or an output.
+    pub fn delete(mut self, address: &str) -> Self {
+        let address = address.to_owned();
+        self.steps.push(Step::Delete { address });
+        self
+    }
+
+    pub fn replace(mut self, old: &str, new: &str) -> Self {
+        let (old, new) = (old.to_owned(), new.to_owned());
+        self.steps.push(Step::Replace { old, new });
+        self
+    }
+
+    pub fn append(mut self, block: &str) -> Self {
+        let text = block.to_owned();
+        self.steps.push(Step::Append { text });
+        self
+    }
+
+    /// Replaces the text of `terraform.tfvars`.
+    pub fn set_variables(mut self, text: &str) -> Self {
+        let (file, text) = ("terraform.tfvars".to_owned(), text.to_owned());
+        self.steps.push(Step::Write { file, text });
+        self
+    }
+
+    pub fn option(mut self, option: &'static str) -> Self {
+        self.options.push(option);
+        self
+    }
+
+    pub fn expect(mut self, effect: Effect, address: &str) -> Self {
+        self.effects.insert((effect, address.to_owned()));
+        self
+    }
+
+    /// Changes the files of `b`.
+    pub fn write(&self, workspace: &Example) {
+        for step in &self.steps {
+            step.write(workspace, "b");
+        }
+    }
+}

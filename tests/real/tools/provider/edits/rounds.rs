@@ -1,0 +1,186 @@
+//! The edits, in rounds.
+
+use gantrycd_support::programs::Tool;
+
+use super::edit::Edit;
+use super::edit::Effect::{Breaks, Destroys, Fails, Renames, Resolves, TakesOver};
+
+/// Edits of different objects. One apply confirms the effects of all of them.
+pub struct Round {
+    pub name: &'static str,
+    pub edits: Vec<Edit>,
+}
+
+impl Round {
+    /// The edits that a tool also plans alone. A plan takes seconds, so the tools take turns.
+    pub fn separate_edits(&self, tool: Tool) -> impl Iterator<Item = &Edit> {
+        let turns = self.edits.iter().zip(Tool::ALL.into_iter().cycle());
+        let own = turns.filter(move |(_, turn)| *turn == tool && self.edits.len() > 1);
+        own.map(|(edit, _)| edit)
+    }
+}
+
+impl From<Edit> for Round {
+    fn from(edit: Edit) -> Self {
+        Self {
+            name: edit.name,
+            edits: vec![edit],
+        }
+    }
+}
+
+/// The round whose plan fails.
+pub const REFUSED: &str = "prevent-destroy";
+
+/// Rounds that run in this order in one account. Only the last one changes objects.
+pub fn everyday_rounds() -> Vec<Round> {
+    let edits = [
+        deletions(),
+        new_names(),
+        replacements(),
+        additions(),
+        edits_with_readers(),
+        harmless_edits(),
+    ];
+    vec![
+        Edit::new(REFUSED).replace(r#", "tax""#, "").into(),
+        Edit::new("provider-region")
+            .replace(r#""eu-west-1""#, r#""eu-north-1""#)
+            .into(),
+        Round {
+            name: "together",
+            edits: edits.into_iter().flatten().collect(),
+        },
+    ]
+}
+
+/// Destroys all of `b`. Its effects are not listed: they are those of the real apply.
+pub fn destroy_round() -> Round {
+    Edit::new("destroy-option")
+        .replace("prevent_destroy = true", "")
+        .option("-destroy")
+        .into()
+}
+
+fn deletions() -> Vec<Edit> {
+    vec![
+Edit::new("deleted-block").delete("aws_s3_bucket.uploads").expect(Destroys, "aws_s3_bucket.uploads"),
+Edit::new("deleted-dashboard").delete("aws_cloudwatch_dashboard.overview").expect(Destroys, "aws_cloudwatch_dashboard.overview"),
+Edit::new("deleted-module-call").delete("module.billing").expect(Destroys, "module.billing.aws_sns_topic.invoices"),
+Edit::new("lower-count").replace("count = 3", "count = 2").expect(Destroys, "aws_ssm_parameter.shards[2]"),
+Edit::new("deleted-key").replace(r#", "support""#, "").expect(Destroys, r#"aws_iam_group.teams["support"]"#),
+Edit::new("deleted-key-in-default").replace(r#", "fr""#, "").expect(Destroys, r#"aws_sns_topic.countries["fr"]"#),
+Edit::new("new-label").replace("old_label", "new_label").expect(Destroys, "aws_cloudwatch_log_group.old_label"),
+Edit::new("removed-and-destroyed").delete("aws_cloudwatch_metric_alarm.load").append("removed {\nfrom = aws_cloudwatch_metric_alarm.load\nlifecycle { destroy = true }\n}").expect(Destroys, "aws_cloudwatch_metric_alarm.load")
+]
+}
+
+fn new_names() -> Vec<Edit> {
+    vec![
+        Edit::new("new-name")
+            .replace("alias/data", "alias/files")
+            .expect(Destroys, "aws_kms_alias.data"),
+        Edit::new("new-name-of-user")
+            .replace(r#"= "ci""#, r#"= "robot""#)
+            .expect(Renames, "aws_iam_user.ci"),
+        Edit::new("new-name-with-variable")
+            .replace("}/app", "}/web")
+            .expect(Destroys, "aws_cloudwatch_log_group.app"),
+        Edit::new("new-name-of-secret")
+            .replace(r#"= "database""#, r#"= "postgres""#)
+            .expect(Destroys, "aws_secretsmanager_secret.database"),
+        Edit::new("new-name-of-dns-record")
+            .replace("www.example", "web.example")
+            .expect(Destroys, "aws_route53_record.www"),
+        Edit::new("new-value-in-tfvars")
+            .set_variables(r#"environment = "test""#)
+            .expect(Destroys, "aws_key_pair.admin"),
+        Edit::new("var-option")
+            .option("-var=stage=green")
+            .expect(Destroys, "aws_iam_instance_profile.web"),
+    ]
+}
+
+fn replacements() -> Vec<Edit> {
+    vec![
+        Edit::new("hash-key")
+            .replace("cart_id", "user_id")
+            .expect(Destroys, "aws_dynamodb_table.carts"),
+        Edit::new("descriptions")
+            .replace("Web servers", "All servers")
+            .replace("Reads files", "Writes files")
+            .expect(Destroys, "aws_security_group.web")
+            .expect(Destroys, "aws_iam_policy.files"),
+        Edit::new("port")
+            .replace("8080", "8081")
+            .expect(Destroys, "aws_lb_target_group.web"),
+        Edit::new("family")
+            .replace("postgres16", "postgres17")
+            .expect(Destroys, "aws_db_parameter_group.orders"),
+        Edit::new("cidr-block")
+            .replace("10.1.0.0", "10.2.0.0")
+            .expect(Destroys, "aws_vpc.spare"),
+        Edit::new("encryption")
+            .replace("AES256", "KMS")
+            .expect(Destroys, "aws_ecr_repository.api"),
+        Edit::new("replace-triggered-by")
+            .replace("first release", "second release")
+            .expect(Destroys, "aws_launch_template.web"),
+        Edit::new("replace-option")
+            .option("-replace=aws_iam_role.deploy")
+            .expect(Destroys, "aws_iam_role.deploy"),
+    ]
+}
+
+fn additions() -> Vec<Edit> {
+    vec![
+        Edit::new("added-topic-without-region")
+            .replace(r#"region = "eu-west-1""#, "")
+            .append(r#"resource "aws_sns_topic" "added" { name = "of-a" }"#)
+            .expect(TakesOver, "aws_sns_topic.added"),
+        Edit::new("added-log-group")
+            .append(r#"resource "aws_cloudwatch_log_group" "added" { name = "/of-a" }"#)
+            .expect(Fails, "aws_cloudwatch_log_group.added"),
+        Edit::new("added-queue-with-other-settings")
+            .append("resource \"aws_sqs_queue\" \"added\" {\nname = \"of-a\"\ndelay_seconds = 9\n}")
+            .expect(Fails, "aws_sqs_queue.added"),
+        Edit::new("import")
+            .append(r#"resource "aws_iam_user" "added" { name = "of-a" }"#)
+            .append("import {\nto = aws_iam_user.added\nid = \"of-a\"\n}")
+            .expect(TakesOver, "aws_iam_user.added"),
+        Edit::new("added-in-other-region").append(
+            "resource \"aws_sns_topic\" \"north\" {\nname = \"of-a\"\nregion = \"eu-north-1\"\n}",
+        ),
+    ]
+}
+
+fn edits_with_readers() -> Vec<Edit> {
+    vec![
+        Edit::new("deleted-read-object")
+            .delete("aws_sns_topic.own_events")
+            .expect(Breaks, "aws_sns_topic.own_events"),
+        Edit::new("new-name-of-read-object")
+            .replace("/access", "/requests")
+            .expect(Breaks, "aws_cloudwatch_log_group.own_access"),
+        Edit::new("deleted-read-output")
+            .delete("output.endpoint")
+            .expect(Breaks, "output.endpoint"),
+        Edit::new("read-object-replaced-with-same-name").option("-replace=aws_iam_role.own_worker"),
+        Edit::new("deleted-unread-blocks")
+            .delete("aws_sns_topic.own_unread")
+            .delete("output.unread")
+            .delete("output.optional"),
+    ]
+}
+
+fn harmless_edits() -> Vec<Edit> {
+    vec![
+Edit::new("moved").replace(r#""customers" {"#, r#""users" {"#).append("moved {\nfrom = aws_cognito_user_pool.customers\nto = aws_cognito_user_pool.users\n}"),
+Edit::new("added-count").replace(r#""lake" {"#, "\"lake\" {\ncount = 1"),
+Edit::new("removed-and-kept").delete("aws_api_gateway_rest_api.shop").append("removed {\nfrom = aws_api_gateway_rest_api.shop\nlifecycle { destroy = false }\n}").expect(Resolves, "aws_api_gateway_rest_api.shop"),
+Edit::new("skip-destroy").delete("aws_cloudwatch_log_group.audit").expect(Resolves, "aws_cloudwatch_log_group.audit"),
+Edit::new("tags").replace(r#""alerts" {"#, "\"alerts\" {\ntags = { Team = \"shop\" }"),
+Edit::new("update-in-place").replace("1 day", "2 days"),
+Edit::new("ignored-new-name").replace(r#"= "approve""#, r#"= "confirm""#)
+]
+}

@@ -1,0 +1,89 @@
+//! Runs the real programs, and records the plan and the effects of each edit.
+
+use std::collections::BTreeMap;
+
+use gantrycd_support::example::Example;
+use gantrycd_support::programs::Tool;
+use serde::{Deserialize, Serialize};
+use serde_json::Value as Json;
+
+use super::edit::{Edit, Effects};
+use super::rounds::{self, Round};
+use super::stacks;
+use crate::tools::provider::cloud::Cloud;
+use crate::tools::provider::read_state;
+
+/// Cases by the name of their edit or round.
+pub type Cases = BTreeMap<String, Case>;
+
+/// The results of the real programs for some edits.
+#[derive(Serialize, Deserialize)]
+pub struct Case {
+    /// The hash of the edited configuration, which shows that a recording is outdated.
+    pub input: String,
+    /// The states of `a` and `b` before the apply.
+    pub states: [Json; 2],
+    pub plan: Json,
+    /// `None` if only the round of this edit was applied.
+    pub effects: Option<Effects>,
+}
+
+/// An account in which both stacks are applied.
+struct Run {
+    cloud: Cloud,
+    applied: Example,
+    cases: Cases,
+}
+
+pub fn run_everyday_rounds(tool: Tool) -> Cases {
+    let mut run = Run::start(tool);
+    for round in rounds::everyday_rounds() {
+        // Nothing has changed since the last refresh.
+        for edit in round.separate_edits(tool) {
+            run.plan(edit.name, std::slice::from_ref(edit), "-refresh=false");
+        }
+        run.apply(&round);
+    }
+    run.cases
+}
+
+pub fn run_destroy_round(tool: Tool) -> Cases {
+    let mut run = Run::start(tool);
+    run.apply(&rounds::destroy_round());
+    run.cases
+}
+
+impl Run {
+    fn start(tool: Tool) -> Self {
+        let cloud = Cloud::start(tool);
+        let applied = stacks::create(&cloud, tool);
+        Self {
+            cloud,
+            applied,
+            cases: Cases::new(),
+        }
+    }
+
+    fn apply(&mut self, round: &Round) {
+        let workspace = self.plan(round.name, &round.edits, "-refresh=true");
+        let effects = stacks::observe_apply(&self.cloud, &workspace);
+        self.cases.get_mut(round.name).unwrap().effects = Some(effects);
+    }
+
+    /// Edits a copy of the workspace, and plans `b` in it.
+    fn plan(&mut self, name: &str, edits: &[Edit], refresh: &str) -> Example {
+        let workspace = Example::copy_of(self.applied.root());
+        let input = stacks::edit(&workspace, edits);
+        let mut options = vec![refresh];
+        options.extend(edits.iter().flat_map(|edit| &edit.options));
+        let case = Case {
+            input,
+            states: ["a", "b"].map(|stack| read_state(&workspace, stack)),
+            plan: self.cloud.plan(&workspace.path("b"), &options),
+            effects: None,
+        };
+        assert_eq!(case.plan["errored"], name == rounds::REFUSED, "{name}");
+        self.cases.insert(name.to_owned(), case);
+        workspace
+    }
+}

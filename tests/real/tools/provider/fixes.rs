@@ -1,0 +1,222 @@
+//! The real plan after a quick fix destroys nothing that another stack manages.
+
+mod needed_objects;
+mod surrounding_code;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use gantrycd_support::example::Example;
+use gantrycd_support::programs::{Tool, with_each_tool};
+use gantrycd_support::terraform;
+use serde_json::Value as Json;
+
+use crate::tools::provider::cloud::{self, Cloud};
+use crate::tools::provider::{arn_or_id, aws_types, check, items, read_state, text};
+
+const FEATURE: &str = "quick fixes in real plans";
+const SHARED_OBJECTS: &str = include_str!("shared_objects.tf");
+
+/// The stacks `a` and `b`, which are applied and manage the same objects.
+fn apply_twice(aws: &Cloud, tool: Tool, files: &str) -> Example {
+    let workspace = Example::empty();
+    let (file, version) = tool.version_file();
+    workspace.write(&file, version);
+    for stack in ["a", "b"] {
+        terraform::write_files(&workspace.path(stack), files);
+    }
+    aws.apply(&workspace.path("a"));
+    // As if `b` had imported each object: AWS chooses the ids of many of them.
+    let mut state = read_state(&workspace, "a");
+    state["lineage"] = "b".into();
+    workspace.write("b/terraform.tfstate", state.to_string());
+    aws.run(&workspace.path("b"), &["get"]);
+    workspace
+}
+
+/// Applies the fixes with this title one after the other, and returns their number.
+fn apply_fixes(workspace: &Example, title: &str) -> usize {
+    std::iter::from_fn(|| apply_fix(workspace, title))
+        .take(100)
+        .count()
+}
+
+fn apply_fix(workspace: &Example, title: &str) -> Option<()> {
+    let findings = check(workspace.root(), &[]);
+    let fix = findings
+        .iter()
+        .filter(|finding| finding["stack"] == "b")
+        .flat_map(|finding| items(&finding["fixes"]))
+        .find(|fix| text(&fix["title"]).starts_with(title))?;
+    apply_edits(workspace, fix);
+    Some(())
+}
+
+pub fn apply_edits(workspace: &Example, fix: &Json) {
+    let mut edits = items(&fix["edits"]).to_vec();
+    edits.sort_by_key(edited_range);
+    for edit in edits.iter().rev() {
+        let mut file = workspace.read(text(&edit["path"]));
+        let [start, end] = edited_range(edit).map(|[line, column]| {
+            file.split_inclusive('\n')
+                .take(line)
+                .map(str::len)
+                .sum::<usize>()
+                + column
+        });
+        file.replace_range(start..end, text(&edit["new_text"]));
+        workspace.write(text(&edit["path"]), file);
+    }
+}
+
+/// Line and column of both ends. The files are ASCII, so a column counts bytes.
+fn edited_range(edit: &Json) -> [[usize; 2]; 2] {
+    ["start", "end"].map(|end| {
+        ["line", "character"].map(|part| edit["range"][end][part].as_u64().unwrap() as usize)
+    })
+}
+
+/// The addresses in a plan, by their actions.
+fn actions(plan: &Json) -> BTreeMap<String, BTreeSet<&str>> {
+    assert_eq!(plan["errored"], false);
+    let mut actions: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
+    for change in plan["resource_changes"].as_array().unwrap() {
+        let addresses = actions
+            .entry(change["change"]["actions"].to_string())
+            .or_default();
+        addresses.insert(change["address"].as_str().unwrap());
+    }
+    actions
+}
+
+#[test]
+fn each_type_is_forgotten_and_read_as_data() {
+    // The types belong to the provider, so one tool is enough. The other tests of fixes use both.
+    let tool = Tool::Terraform;
+    if cloud::can_test(FEATURE) && tool.can_test(FEATURE) {
+        read_each_type_as_data(tool);
+    }
+}
+
+fn read_each_type_as_data(tool: Tool) {
+    let mut table = aws_types();
+    table.retain(|_, row| row["data_source"].is_object());
+    // Terraform validates that the data source has each attribute of the table.
+    let mut files = format!("#- main.tf\n{SHARED_OBJECTS}#- references.tf\n");
+    for (name, row) in &table {
+        let instance = match &**name {
+            "aws_security_group" => "[\"api\"]",
+            "aws_sqs_queue" => "[\"jobs\"]",
+            "aws_subnet" => "[*]",
+            _ => "",
+        };
+        let attributes = row["data_source"]["attributes"]
+            .as_str()
+            .unwrap()
+            .split(' ');
+        let references: Vec<_> = attributes
+            .map(|it| format!("{name}.this{instance}.{it}"))
+            .collect();
+        files += &format!("locals {{\n  {name} = [{}]\n}}\n", references.join(", "));
+    }
+    let aws = Cloud::start(tool);
+    let workspace = apply_twice(&aws, tool, &files);
+
+    assert_eq!(
+        apply_fixes(&workspace, "Read it here, manage it in a"),
+        table.len()
+    );
+
+    aws.run(&workspace.path("b"), &["fmt", "-check"]);
+    let plan = aws.plan(&workspace.path("b"), &[]);
+    let resources = plan["prior_state"]["values"]["root_module"]["resources"]
+        .as_array()
+        .unwrap();
+    let arns = |mode: &str| -> BTreeMap<&str, &str> {
+        let resources = resources.iter().filter(|it| it["mode"] == mode);
+        let arns = resources.map(|it| {
+            let address = it["address"].as_str().unwrap().trim_start_matches("data.");
+            (address, arn_or_id(&it["values"]))
+        });
+        arns.collect()
+    };
+    let forgotten = (
+        r#"["forget"]"#.to_owned(),
+        arns("managed").into_keys().collect(),
+    );
+    assert_eq!(actions(&plan), [forgotten].into());
+    let (managed, read) = (arns("managed"), arns("data"));
+    let wrong = managed
+        .iter()
+        .map(|(address, arn)| (address, arn, read.get(address)));
+    let wrong: Vec<_> = wrong
+        .filter(|(_, managed, read)| Some(*managed) != *read)
+        .collect();
+    assert!(wrong.is_empty(), "{wrong:?}");
+}
+
+#[test]
+fn destroyed_objects_are_forgotten_or_moved_instead() {
+    if cloud::can_test(FEATURE) {
+        with_each_tool(FEATURE, keep_destroyed_objects);
+    }
+}
+
+fn keep_destroyed_objects(tool: Tool) {
+    let before = r#"#- main.tf
+resource "aws_sns_topic" "deleted" {}
+resource "aws_sns_topic" "counted" {}
+resource "aws_sns_topic" "removed" {}
+resource "aws_sns_topic" "moved" {}
+resource "aws_cloudwatch_log_group" "old_label" { name = "/app" }
+resource "aws_s3_bucket" "with_setting" { bucket = "shop" }
+resource "aws_s3_bucket_public_access_block" "setting" { bucket = aws_s3_bucket.with_setting.id }
+module "deleted" {
+  source   = "./m"
+  for_each = toset(["k"])
+}
+module "emptied" {
+  source = "./m"
+}
+#- m/main.tf
+resource "aws_sns_topic" "q" {}
+"#;
+    let after = r#"#- main.tf
+resource "aws_sns_topic" "counted" {
+  count = 0
+}
+resource "aws_cloudwatch_log_group" "new_label" { name = "/app" }
+removed {
+  from = aws_sns_topic.removed
+}
+moved {
+  from = aws_sns_topic.moved
+  to   = aws_sns_topic.target
+}
+module "emptied" {
+  source = "./m"
+}
+#- m/main.tf
+"#;
+    let aws = Cloud::start(tool);
+    let workspace = apply_twice(&aws, tool, before);
+    terraform::write_files(&workspace.path("b"), after);
+    let count_actions = || -> Vec<_> {
+        let plan = aws.plan(&workspace.path("b"), &[]);
+        actions(&plan)
+            .iter()
+            .map(|(action, it)| format!("{} {action}", it.len()))
+            .collect()
+    };
+    // For OpenTofu, a `removed` block without `destroy` forgets.
+    let destroyed = if tool == Tool::OpenTofu { 8 } else { 9 };
+    assert_eq!(count_actions()[1], format!(r#"{destroyed} ["delete"]"#));
+    assert!(
+        apply_fix(
+            &workspace,
+            "Keep the object: remove aws_s3_bucket.with_setting from b with destroy = false, and keep 1"
+        )
+        .is_some()
+    );
+    assert_eq!(apply_fixes(&workspace, "Keep the object"), destroyed - 2);
+    assert_eq!(count_actions(), [r#"8 ["forget"]"#, r#"1 ["no-op"]"#]);
+}

@@ -1,0 +1,64 @@
+//! A fix also suits the code around it: older refactoring blocks, and other uses of a value.
+
+use gantrycd_support::programs::Tool;
+
+use super::{FEATURE, actions, apply_fixes, apply_twice};
+use crate::tools::provider::cloud::{self, Cloud};
+
+const MAIN: &str = r#"
+locals { team = "shop/web" }
+resource "aws_cloudwatch_log_group" "team" {
+  name = "/${local.team}"
+  tags = { "gantrycd:resource-identity-realm" = local.team }
+}
+resource "aws_cloudwatch_log_group" "second" { name = "/moved" }
+moved {
+  from = aws_cloudwatch_log_group.first
+  to   = aws_cloudwatch_log_group.second
+}
+"#;
+
+const DELETED: &str = r#"resource "aws_cloudwatch_log_group" "deleted" { name = "/deleted" }"#;
+
+const ADDED: &str = r#"
+import {
+  to = aws_cloudwatch_log_group.deleted
+  id = "/deleted"
+}
+moved {
+  from = aws_cloudwatch_log_group.earlier
+  to   = aws_cloudwatch_log_group.deleted
+}
+resource "aws_kms_alias" "app" {
+  target_key_id = "key"
+  tags          = { "gantrycd:resource-identity" = "app" }
+}
+"#;
+
+#[test]
+fn the_plan_succeeds_and_replaces_nothing() {
+    if !cloud::can_test(FEATURE) || !gantrycd_support::programs::can_test(FEATURE, &["opentofu"]) {
+        return;
+    }
+    let aws = Cloud::start(Tool::OpenTofu);
+    let workspace = apply_twice(
+        &aws,
+        Tool::OpenTofu,
+        &format!("#- main.tf{MAIN}{DELETED}\n"),
+    );
+    workspace.write("b/main.tf", MAIN.replace("second", "third") + ADDED);
+
+    for (title, count) in [("Keep the object", 2), ("Write", 1), ("Delete the tags", 1)] {
+        assert_eq!(apply_fixes(&workspace, title), count, "{title}");
+    }
+
+    let plan = aws.plan(&workspace.path("b"), &[]);
+    let expected = [
+        ("create", "aws_kms_alias.app"),
+        ("forget", "aws_cloudwatch_log_group.deleted"),
+        ("no-op", "aws_cloudwatch_log_group.third"),
+        ("update", "aws_cloudwatch_log_group.team"),
+    ];
+    let expected = expected.map(|(action, address)| (format!("[{action:?}]"), [address].into()));
+    assert_eq!(actions(&plan), expected.into());
+}

@@ -1,0 +1,211 @@
+//! Follows each job in `docs/guide` with OpenTofu, block by block.
+//!
+//! | block | meaning |
+//! |---|---|
+//! | the first ones of `hcl` | files, named by a comment in the first line. Their stacks are applied |
+//! | a later one of `hcl` | text that this file must have by now |
+//! | `diff` | an edit. After "quick fix **TITLE**", that fix must make the same edit |
+//! | `sh` | one command on each line. Its comment must be in its output |
+//! | `text` | output of the last command, which must fail if this is an error or a warning |
+//!
+//! Stacks with AWS resources get the provider block of `start.md`. At the end, the plan of each
+//! stack must be empty.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+use std::sync::LazyLock;
+
+use gantrycd_support::example::Example;
+use gantrycd_support::manual::{self, CodeBlock};
+use gantrycd_support::programs::Tool;
+use regex::Regex;
+
+use crate::tools::provider::cloud::{self, Cloud};
+use crate::tools::provider::fixes::apply_edits;
+use crate::tools::provider::{check, items, text};
+
+const FEATURE: &str = "the jobs of the guide";
+
+#[test]
+fn end_a_duplicate() {
+    follow(&read_page("end-a-duplicate"), 1);
+}
+
+#[test]
+fn keep_emulators_apart() {
+    follow(&read_page("keep-emulators-apart"), 2);
+}
+
+#[test]
+fn move_a_resource() {
+    follow(&read_page("move-a-resource"), 1);
+}
+
+#[test]
+fn replace_a_shared_object() {
+    follow(&read_page("replace-a-shared-object"), 1);
+}
+
+#[test]
+fn retire_an_output() {
+    follow(&read_page("retire-an-output"), 1);
+}
+
+/// `packaging::recipes` runs the workflow of this page.
+#[test]
+fn mend_a_pull_request() {
+    let page = read_page("protect-pull-requests");
+    follow(page.split_once("## When the check fails").unwrap().1, 1);
+}
+
+fn read_page(name: &str) -> String {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("docs/guide/{name}.md"));
+    fs::read_to_string(path).unwrap()
+}
+
+fn follow(page: &str, cloud_count: usize) {
+    if !(cloud::can_test(FEATURE) && Tool::OpenTofu.can_test(FEATURE)) {
+        return;
+    }
+    let mut blocks = manual::code_blocks(page).peekable();
+    let mut repository = GuideRepository {
+        files: Example::empty(),
+        stacks: Vec::new(),
+        clouds: Vec::from_iter((0..cloud_count).map(|_| Cloud::start(Tool::OpenTofu))),
+    };
+    while let Some(block) = blocks.next_if(|block| block.language == "hcl") {
+        repository.add_files(&block);
+    }
+    assert!(repository.stacks.len() > 1 && blocks.peek().is_some());
+    repository.apply_and_commit();
+    while let Some(block) = blocks.next() {
+        match block.language {
+            "diff" => repository.edit(&block),
+            "hcl" => {
+                let (path, expected) = split_header(&block);
+                let file = repository.files.read(path);
+                assert!(file.contains(expected), "{path}:\n{file}");
+            }
+            "sh" => {
+                let output = blocks.next_if(|block| block.language == "text");
+                let mut lines = block.code.lines();
+                let last = lines.next_back().unwrap();
+                lines.for_each(|line| repository.run(line, ""));
+                repository.run(last, output.map_or("", |block| block.code));
+            }
+            language => panic!("this block of {language} is not tested:\n{}", block.code),
+        }
+    }
+    for stack in &repository.stacks {
+        repository.run(&format!("tofu -chdir={stack} plan -detailed-exitcode"), "");
+    }
+}
+
+/// The comment in the first line, and the other lines.
+fn split_header<'a>(block: &CodeBlock<'a>) -> (&'a str, &'a str) {
+    let (header, rest) = block.code.split_once('\n').unwrap();
+    (header.strip_prefix("# ").unwrap(), rest)
+}
+
+struct GuideRepository {
+    files: Example,
+    /// In the order of the page, which shows an owner before its readers.
+    stacks: Vec<String>,
+    /// One for all stacks, or one for each.
+    clouds: Vec<Cloud>,
+}
+
+impl GuideRepository {
+    fn add_files(&mut self, block: &CodeBlock) {
+        let (paths, code) = split_header(block);
+        for path in paths.split(" and ") {
+            self.files.write(path, code);
+            if let Some(stack) = path.strip_suffix("/main.tf")
+                && !stack.starts_with("modules/")
+            {
+                self.stacks.push(stack.to_owned());
+                if code.contains("\"aws_") {
+                    let page = read_page("start");
+                    let provider = manual::code_blocks(&page).find(|it| it.language == "hcl");
+                    let path = format!("{stack}/provider.tf");
+                    self.files.write(&path, provider.unwrap().code);
+                }
+            }
+        }
+    }
+
+    fn cloud(&self, stack: &str) -> &Cloud {
+        let position = self.stacks.iter().position(|it| it == stack).unwrap();
+        &self.clouds[position % self.clouds.len()]
+    }
+
+    fn apply_and_commit(&self) {
+        for stack in &self.stacks {
+            self.cloud(stack).apply(&self.files.path(stack));
+        }
+        self.files.write(".gitignore", ".terraform\n*.tfstate*\n");
+        for command in [
+            "git init",
+            "git add -A",
+            "git -c user.name=a -c user.email=a commit -m a",
+            "git update-ref refs/remotes/origin/main HEAD",
+        ] {
+            self.run(command, "");
+        }
+    }
+
+    fn edit(&self, block: &CodeBlock) {
+        static FIX: LazyLock<Regex> =
+            LazyLock::new(|| Regex::new(r"quick fix \*\*(.+?)\*\*").unwrap());
+        let (path, diff) = split_header(block);
+        let [old, new] = ['+', '-'].map(|other_side| {
+            let lines = diff.lines().filter(|line| !line.starts_with(other_side));
+            String::from_iter(lines.flat_map(|line| [line.get(1..).unwrap_or(""), "\n"]))
+        });
+        let file = self.files.read(path);
+        assert_eq!(file.matches(&old).count(), 1, "{diff}\n{file}");
+        let edited = file.replace(&old, &new);
+        let Some(title) = FIX.captures(block.introduction) else {
+            return self.files.write(path, edited);
+        };
+        let findings = check(self.files.root(), &[]);
+        let mut fixes = findings.iter().flat_map(|finding| items(&finding["fixes"]));
+        let fix = fixes.find(|fix| text(&fix["title"]) == &title[1]);
+        apply_edits(&self.files, fix.expect(&title[0]));
+        assert_eq!(self.files.read(path), edited);
+    }
+
+    fn run(&self, line: &str, expected: &str) {
+        let (command, comment) = line.split_once(" # ").unwrap_or((line, ""));
+        let words = Vec::from_iter(command.split_whitespace());
+        let output = self.command(words[0], &words[1..]).output().unwrap();
+        let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+        println!("$ {line}\n{printed}"); // printed only if the test fails
+        assert!(printed.contains(comment), "{comment}");
+        assert!(printed.contains(expected), "{expected}");
+        let must_fail = expected.starts_with("error[") || expected.starts_with("warning[");
+        assert_eq!(output.status.code(), Some(must_fail.into()));
+    }
+
+    fn command(&self, program: &str, arguments: &[&str]) -> Command {
+        if program == "tofu" {
+            let stack = arguments[0].strip_prefix("-chdir=").unwrap();
+            let mut command = self.cloud(stack).command(self.files.root(), arguments);
+            command.env("TF_CLI_ARGS_apply", "-auto-approve");
+            return command;
+        }
+        let mut command = Command::new(match program {
+            "gantrycd-ls" => env!("CARGO_BIN_EXE_gantrycd-ls"),
+            other => other,
+        });
+        let (tool, path) = (Tool::OpenTofu.search_path(), std::env::var("PATH").unwrap());
+        command
+            .args(arguments)
+            .current_dir(self.files.root())
+            .env_clear()
+            .env("PATH", format!("{}:{path}", tool.display()))
+            .env("GANTRYCD_LS_NO_CACHE", "1");
+        command
+    }
+}

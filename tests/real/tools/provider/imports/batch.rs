@@ -1,0 +1,205 @@
+//! The configurations with the resources to import. Each is applied in an account of its own.
+
+use std::collections::BTreeSet;
+use std::process::Command;
+use std::sync::OnceLock;
+
+use gantrycd_support::example::Example;
+use gantrycd_support::organization::Repository;
+use gantrycd_support::programs::Tool;
+use gantrycd_support::tools;
+use rayon::ThreadPoolBuilder;
+use rayon::prelude::*;
+use regex::Regex;
+use serde_json::Value as Json;
+
+use super::schema::Schemas;
+use super::types_with_evidence;
+use crate::tools::provider::cloud::{self, Cloud};
+use crate::tools::provider::items;
+
+const PROVIDER: &str = concat!(
+    include_str!("../overlaps/provider.tf"),
+    "locals {\n  n = 1\n}\n"
+);
+const COMMON_BASE: &str = include_str!("../overlaps/common/base.tf");
+const CORRECTED_MOTO: &str = include_str!("corrected_moto.py");
+
+/// The provider mostly sleeps. But each batch needs up to 2 GB, and with too many of them moto
+/// answers after the provider's timeouts.
+const PARALLEL_BATCHES: usize = 5;
+
+/// On a busy machine, a request to moto sometimes fails or times out.
+const APPLY_ATTEMPTS: usize = 3;
+
+/// All resources of these files are imported.
+const OWN_BATCHES: [(&str, &str); 7] = [
+    ("own", include_str!("resources.tf")),
+    ("compute", include_str!("arguments/compute.tf")),
+    ("databases", include_str!("arguments/databases.tf")),
+    ("networks", include_str!("arguments/networks.tf")),
+    ("security", include_str!("arguments/security.tf")),
+    ("storage", include_str!("arguments/storage.tf")),
+    ("unusual", include_str!("arguments/unusual.tf")),
+];
+
+/// The configurations of other recordings. A type is imported from the first one that has it.
+const SHARED_BATCHES: [(&str, &[&str]); 3] = [
+    (
+        "common",
+        &[
+            PROVIDER,
+            COMMON_BASE,
+            include_str!("../overlaps/common/slots.tf"),
+        ],
+    ),
+    ("arns", &[include_str!("../arn_forms.tf")]),
+    (
+        "rare",
+        &[
+            PROVIDER,
+            include_str!("../overlaps/rare/base.tf"),
+            include_str!("../overlaps/rare/slots.tf"),
+        ],
+    ),
+];
+
+/// Their shared blocks add no trial, or moto returns other arguments than they have.
+const ONLY_IN_OWN_BATCHES: [&str; 6] = [
+    "aws_acm_certificate",
+    "aws_backup_vault_lock_configuration",
+    "aws_ecs_service",
+    "aws_eks_node_group",
+    "aws_iam_server_certificate",
+    "aws_key_pair",
+];
+
+struct Batch {
+    name: &'static str,
+    configuration: String,
+    blocks: Vec<String>,
+}
+
+/// A workspace whose stack `a` has created the objects of one configuration.
+pub struct AppliedBatch {
+    pub name: &'static str,
+    pub configuration: String,
+    /// The addresses of the blocks to import. Only they and their dependencies are applied.
+    pub blocks: Vec<String>,
+    pub workspace: Repository,
+    pub schemas: &'static Schemas,
+    /// The plan of `a` after its apply. Each of its changes is a fault of moto.
+    second_plan: Json,
+    cloud: Cloud,
+}
+
+/// Applies and tests each batch.
+pub fn apply_each<T: Send>(test: impl Fn(&AppliedBatch) -> T + Sync) -> Vec<T> {
+    let pool = ThreadPoolBuilder::new().num_threads(PARALLEL_BATCHES);
+    let batches = list_batches().into_par_iter().with_max_len(1);
+    let runs = batches.map(|batch| test(&batch.apply()));
+    pool.build().unwrap().install(|| runs.collect())
+}
+
+fn list_batches() -> Vec<Batch> {
+    let mut types = types_with_evidence(true);
+    let mut batches = Vec::from_iter(OWN_BATCHES.map(|(name, resources)| Batch {
+        name,
+        configuration: [PROVIDER, COMMON_BASE, resources].concat(),
+        blocks: find_blocks(resources, &types),
+    }));
+    types.retain(|name| !ONLY_IN_OWN_BATCHES.contains(&&**name));
+    for (name, files) in SHARED_BATCHES {
+        let configuration = files.concat();
+        let blocks = find_blocks(&configuration, &types);
+        types.retain(|name| !configuration.contains(&format!("resource \"{name}\"")));
+        batches.push(Batch {
+            name,
+            configuration,
+            blocks,
+        });
+    }
+    batches
+}
+
+/// The addresses of the resources with these types.
+fn find_blocks(configuration: &str, types: &BTreeSet<String>) -> Vec<String> {
+    let header = Regex::new(r#"(?m)^resource "(\w+)" "(\w+)""#).unwrap();
+    let headers = header.captures_iter(configuration);
+    let headers = headers.filter(|header| types.contains(&header[1]));
+    headers
+        .map(|header| format!("{}.{}", &header[1], &header[2]))
+        .collect()
+}
+
+impl Batch {
+    fn apply(self) -> AppliedBatch {
+        static SCHEMAS: OnceLock<Schemas> = OnceLock::new();
+        let targets = list_targets(&self.blocks);
+        let targets = Vec::from_iter(targets.iter().map(String::as_str));
+        let created = (0..APPLY_ATTEMPTS).find_map(|_| self.create_objects(&targets));
+        let (cloud, workspace) = created.expect(self.name);
+        let stack = workspace.path("a");
+        AppliedBatch {
+            name: self.name,
+            configuration: self.configuration,
+            blocks: self.blocks,
+            workspace,
+            schemas: SCHEMAS.get_or_init(|| Schemas::read(&cloud, &stack)),
+            second_plan: cloud.plan(&stack, &targets),
+            cloud,
+        }
+    }
+
+    /// Applies `a` in a new account. Prints the errors if that fails.
+    fn create_objects(&self, targets: &[&str]) -> Option<(Cloud, Repository)> {
+        let cloud = Cloud::start_with_moto_script(Tool::Terraform, CORRECTED_MOTO);
+        let workspace = Repository::new("shop", Example::empty());
+        create_certificate(&workspace);
+        workspace.write("a/main.tf", &self.configuration);
+        let options = [&["-auto-approve"], targets].concat();
+        let events = cloud.attempt(&workspace.path("a"), "apply", &options);
+        let errors = Vec::from_iter(cloud::errors(&events));
+        for error in &errors {
+            println!("{} {}: {}", self.name, error["address"], error["summary"]);
+        }
+        errors.is_empty().then_some((cloud, workspace))
+    }
+}
+
+/// Writes `certificate.pem` and `key.pem` beside the stacks.
+fn create_certificate(workspace: &Example) {
+    let arguments = "req -x509 -newkey rsa:2048 -nodes -subj /CN=base.example \
+                     -keyout key.pem -out certificate.pem";
+    let mut command = Command::new("openssl");
+    command.current_dir(workspace.root());
+    tools::run(command.args(arguments.split(' ')));
+}
+
+fn list_targets(blocks: &[String]) -> Vec<String> {
+    let targets = blocks.iter().map(|block| format!("-target={block}"));
+    targets.collect()
+}
+
+impl AppliedBatch {
+    /// Plans the applied blocks in a stack. The plan must succeed.
+    pub fn plan(&self, stack: &str) -> Json {
+        let targets = list_targets(&self.blocks);
+        let targets = Vec::from_iter(targets.iter().map(String::as_str));
+        self.plan_with(stack, &targets)
+    }
+
+    /// Plans a stack with these options. The plan must succeed.
+    pub fn plan_with(&self, stack: &str, options: &[&str]) -> Json {
+        let plan = self.cloud.plan(&self.workspace.path(stack), options);
+        assert_eq!(plan["errored"], false, "{} {stack}", self.name);
+        plan
+    }
+
+    /// The change that `a` plans for a resource right after its apply.
+    pub fn second_change(&self, address: &str) -> &Json {
+        let mut resources = items(&self.second_plan["resource_changes"]).iter();
+        let resource = resources.find(|resource| resource["address"] == address);
+        &resource.expect(address)["change"]
+    }
+}

@@ -1,0 +1,109 @@
+//! Compares the plan that imports a resource with the plan of the stack that has created it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value as Json;
+
+use super::batch::AppliedBatch;
+use crate::tools::provider::text;
+
+/// The effect of an import on an argument.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Effect {
+    /// The next apply keeps the object and its secrets.
+    Read,
+    Replaces,
+    /// The next apply writes a secret again.
+    Overwrites,
+    /// The old stack plans the same change, because moto returns another value than it was given.
+    Emulator,
+}
+
+/// The harmful changes of an imported resource, by the path that `ignore_changes` would need.
+pub fn find_harm(batch: &AppliedBatch, resource: &Json) -> BTreeMap<String, Effect> {
+    let (resource_type, change) = (text(&resource["type"]), &resource["change"]);
+    let old_change = batch.second_change(text(&resource["address"]));
+    let mut harm = BTreeMap::new();
+    let mut add = |path: &str, effect: Effect, is_in_old_plan: bool| {
+        let path = shorten_path(batch, resource, path);
+        let effect = if is_in_old_plan {
+            Effect::Emulator
+        } else {
+            effect
+        };
+        // Harm in one part of a block counts, even if moto is at fault in another part.
+        let known = harm.entry(path).or_insert(effect);
+        *known = effect.min(*known);
+    };
+    let old_paths = list_replacing_paths(old_change);
+    for path in list_replacing_paths(change) {
+        let is_in_old_plan = old_paths.iter().any(|old| is_within(old, &path));
+        add(&path, Effect::Replaces, is_in_old_plan);
+    }
+    for argument in batch.schemas.list_arguments(resource_type) {
+        let path = &argument.path;
+        // A replacement generates its own secrets. That is no further harm.
+        let is_generated = find_values(&change["after_unknown"], path).contains(&&Json::Bool(true));
+        if argument.is_secret && is_changed(change, path) && !is_generated {
+            add(path, Effect::Overwrites, is_changed(old_change, path));
+        }
+    }
+    harm
+}
+
+/// Ends a path at a set, or at a block that the import lacks. `ignore_changes` has no effect inside them.
+fn shorten_path(batch: &AppliedBatch, resource: &Json, path: &str) -> String {
+    let mut blocks = path.match_indices('.').map(|(end, _)| &path[..end]);
+    let last_block = blocks.find(|block| {
+        !batch.schemas.is_block_list(text(&resource["type"]), block)
+            || find_values(&resource["change"]["before"], block).is_empty()
+    });
+    last_block.unwrap_or(path).to_owned()
+}
+
+pub fn list_replacing_paths(change: &Json) -> BTreeSet<String> {
+    let paths = change["replace_paths"].as_array().into_iter().flatten();
+    let join_names = |path: &Json| {
+        let steps = path.as_array().into_iter().flatten();
+        Vec::from_iter(steps.filter_map(Json::as_str)).join(".")
+    };
+    BTreeSet::from_iter(paths.map(join_names))
+}
+
+/// Whether a path is `outer`, or a part of it.
+pub fn is_within(path: &str, outer: &str) -> bool {
+    let rest = path.strip_prefix(outer);
+    rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
+}
+
+pub fn is_changed(change: &Json, path: &str) -> bool {
+    find_values(&change["before"], path) != find_values(&change["after"], path)
+}
+
+/// The values or expressions at a path, from all its blocks.
+pub fn follow_path<'a>(object: &'a Json, path: &str) -> Vec<&'a Json> {
+    let mut values = vec![object];
+    for name in path.split('.') {
+        let blocks = values.into_iter().flat_map(|value| match value {
+            Json::Array(blocks) => blocks.as_slice(),
+            block => std::slice::from_ref(block),
+        });
+        values = blocks.map(|block| &block[name]).collect();
+    }
+    values.retain(|value| !value.is_null());
+    values
+}
+
+/// Omits empty values, because the provider does not distinguish them from null.
+pub fn find_values<'a>(object: &'a Json, path: &str) -> Vec<&'a Json> {
+    let mut values = follow_path(object, path);
+    values.retain(|value| match value {
+        Json::String(text) => !text.is_empty(),
+        Json::Array(elements) => !elements.is_empty(),
+        Json::Object(entries) => !entries.is_empty(),
+        _ => true,
+    });
+    values
+}

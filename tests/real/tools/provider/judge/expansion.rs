@@ -1,0 +1,147 @@
+//! Turns the choices of a recipe into the files of one revision.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use gantrycd_support::programs;
+use gantrycd_support::random::Random;
+
+use super::case::Files;
+use super::grammar::Revision;
+use super::recipe::Recipe;
+
+pub struct Expansion {
+    pub files: Files,
+    pub used_choices: BTreeSet<String>,
+}
+
+/// Adds the choices that the recipe lacks: random parts, or else the simplest.
+///
+/// Returns `None` if the parts do not fit together, because one lacks a field that another calls.
+pub fn expand(
+    recipe: &mut Recipe,
+    revision: Revision,
+    random: Option<&mut Random>,
+) -> Option<Expansion> {
+    let mut expander = Expander {
+        recipe,
+        random,
+        blocks: BTreeMap::new(),
+        used_choices: BTreeSet::new(),
+    };
+    let context = Context {
+        revision,
+        stack: "",
+        file: "",
+        choice: "",
+        argument: "",
+    };
+    expander.expand_call("case", context)?;
+    let files = expander.blocks.into_iter();
+    Some(Expansion {
+        files: files.map(|(path, blocks)| (path, join(&blocks))).collect(),
+        used_choices: expander.used_choices,
+    })
+}
+
+struct Expander<'a> {
+    recipe: &'a mut Recipe,
+    random: Option<&'a mut Random>,
+    blocks: BTreeMap<String, Vec<String>>,
+    used_choices: BTreeSet<String>,
+}
+
+#[derive(Clone, Copy)]
+struct Context<'a> {
+    revision: Revision,
+    stack: &'a str,
+    file: &'a str,
+    choice: &'a str,
+    argument: &'a str,
+}
+
+impl Expander<'_> {
+    fn expand_text(&mut self, mut text: &str, context: Context) -> Option<String> {
+        let mut result = String::new();
+        while let Some((start, rest)) = text.split_once('<') {
+            let end = find_end_of_call(rest);
+            result += start;
+            result += &self.expand_call(&rest[..end], context)?;
+            text = &rest[end + 1..];
+        }
+        Some(result + text)
+    }
+
+    fn expand_call(&mut self, call: &str, mut context: Context) -> Option<String> {
+        let (name, argument) = call.split_once(' ').unwrap_or((call, ""));
+        let is_after = context.revision == Revision::After;
+        let text = match name {
+            "it" => context.argument,
+            "stack" => context.stack,
+            "file" => context.file,
+            "directory" => context.file.rsplit_once('/').unwrap().0,
+            "instance" => context.choice.split_once(':').unwrap().1,
+            "version" => programs::version(argument),
+            "if-before" if is_after => "",
+            "if-after" | "if-edited" if !is_after => "",
+            "if-edited" if !self.recipe.edits.contains_key(context.choice) => "",
+            "if-before" | "if-after" | "if-edited" => return self.expand_text(argument, context),
+            "before" => {
+                context.revision = Revision::Before;
+                return self.expand_text(argument, context);
+            }
+            _ => {
+                let argument = self.expand_text(argument, context)?;
+                return self.expand_slot(name, &argument, context);
+            }
+        };
+        Some(text.to_owned())
+    }
+
+    /// Expands `STACK/SLOT:INSTANCE.FIELD`, of which only the slot is required.
+    fn expand_slot(&mut self, name: &str, argument: &str, caller: Context) -> Option<String> {
+        let (stack, name) = name.split_once('/').unwrap_or((caller.stack, name));
+        let (name, field) = name.split_once('.').unwrap_or((name, ""));
+        let choice = &format!("{stack}/{name}");
+        let part = (self.recipe).choose(choice, caller.revision, self.random.as_deref_mut());
+        self.used_choices.insert(choice.clone());
+        let template = part.fields.get(field)?;
+        let context = Context {
+            stack,
+            choice,
+            argument,
+            ..caller
+        };
+        for (path, text) in &template.files {
+            let file = &self.expand_text(path, context)?;
+            let block = self.expand_text(text, Context { file, ..context })?;
+            let blocks = self.blocks.entry(file.clone()).or_default();
+            // Two calls may need the same block, such as one data source.
+            if !blocks.contains(&block) {
+                blocks.push(block);
+            }
+        }
+        self.expand_text(&template.text, context)
+    }
+}
+
+fn find_end_of_call(text: &str) -> usize {
+    let mut depth = 0;
+    for (offset, character) in text.char_indices() {
+        match character {
+            '<' => depth += 1,
+            // The arrow of a `for` expression ends no call.
+            '>' if text[..offset].ends_with('=') => {}
+            '>' if depth == 0 => return offset,
+            '>' => depth -= 1,
+            _ => {}
+        }
+    }
+    panic!("the call has no end: <{text}");
+}
+
+/// Joins blocks, without the empty lines that empty parts leave.
+fn join(blocks: &[String]) -> String {
+    let lines = blocks.iter().flat_map(|block| block.lines());
+    let lines = lines.filter(|line| !line.trim().is_empty());
+    lines.flat_map(|line| [line, "\n"]).collect()
+}

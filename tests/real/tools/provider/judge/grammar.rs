@@ -1,0 +1,124 @@
+//! Reads the files in `parts`. `README.md` describes their format.
+
+use std::collections::BTreeMap;
+
+use gantrycd_support::random::Random;
+
+/// The slots of one family of cases, by name.
+pub struct Grammar(BTreeMap<String, Slot>);
+
+/// A decision of the generator, such as the place of a block.
+pub struct Slot {
+    /// How often an edit takes another part, relative to other slots.
+    pub edit_weight: usize,
+    /// Whether all parts mean the same to Terraform.
+    pub is_spelling: bool,
+    /// The first part is the simplest.
+    pub parts: Vec<Part>,
+}
+
+pub struct Part {
+    pub name: String,
+    weight: usize,
+    only: Option<Revision>,
+    /// The main text has the empty name.
+    pub fields: BTreeMap<String, Template>,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+pub enum Revision {
+    Before,
+    After,
+}
+
+#[derive(Clone)]
+pub struct Template {
+    /// Replaces the call.
+    pub text: String,
+    /// Paths, and the texts that the call adds to them.
+    pub files: Vec<(String, String)>,
+}
+
+impl Grammar {
+    pub fn parse(files: &[&str]) -> Self {
+        let lines = files.iter().flat_map(|file| file.lines());
+        let lines: Vec<&str> = lines.filter(|line| !line.starts_with("//")).collect();
+        let text = lines.join("\n");
+        Self(text.split("\n## ").skip(1).map(parse_slot).collect())
+    }
+
+    /// The slot of a choice such as `b/route:name`.
+    pub fn slot(&self, choice: &str) -> &Slot {
+        let name = choice.split(['/', ':']).nth(1).unwrap();
+        (self.0.get(name)).unwrap_or_else(|| panic!("there is no slot {name}"))
+    }
+}
+
+impl Slot {
+    /// The index of a random part that the revision may have, other than `current`.
+    pub fn draw(
+        &self,
+        random: &mut Random,
+        revision: Revision,
+        current: Option<usize>,
+    ) -> Option<usize> {
+        let parts = self.parts.iter().enumerate().filter(|(index, part)| {
+            Some(*index) != current && part.only.is_none_or(|only| only == revision)
+        });
+        random.pick_weighted(parts.map(|(index, part)| (index, part.weight)))
+    }
+}
+
+fn parse_slot(text: &str) -> (String, Slot) {
+    let mut sections = text.split("\n#= ");
+    let (head, defaults) = parse_fields(sections.next().unwrap());
+    let words: Vec<&str> = head.split(' ').collect();
+    let edit_weight = match words[1..] {
+        ["fixed"] => 0,
+        ["spelling"] => 1,
+        ["edited", weight] => weight.parse().unwrap(),
+        _ => panic!("invalid slot: {head}"),
+    };
+    let slot = Slot {
+        edit_weight,
+        is_spelling: words[1] == "spelling",
+        parts: sections.map(|part| parse_part(part, &defaults)).collect(),
+    };
+    (words[0].to_owned(), slot)
+}
+
+fn parse_part(text: &str, defaults: &BTreeMap<String, Template>) -> Part {
+    let (head, fields) = parse_fields(text);
+    let mut words = head.split(' ');
+    let mut part = Part {
+        name: words.next().unwrap().to_owned(),
+        weight: 1,
+        only: None,
+        fields: defaults.clone().into_iter().chain(fields).collect(),
+    };
+    for word in words {
+        match word {
+            "only-before" => part.only = Some(Revision::Before),
+            "only-after" => part.only = Some(Revision::After),
+            weight => part.weight = weight.strip_prefix('x').unwrap().parse().unwrap(),
+        }
+    }
+    part
+}
+
+/// The head of a slot or a part, and its fields.
+fn parse_fields(text: &str) -> (String, BTreeMap<String, Template>) {
+    let mut sections = text.split("\n#. ").map(parse_template);
+    let (head, main) = sections.next().unwrap();
+    (head, sections.chain([(String::new(), main)]).collect())
+}
+
+fn parse_template(text: &str) -> (String, Template) {
+    let mut sections = text.split("\n#- ").map(|section| {
+        let (head, body) = section.split_once([':', '\n']).unwrap_or((section, ""));
+        (head.to_owned(), body.trim().to_owned())
+    });
+    let (head, text) = sections.next().unwrap();
+    let files = sections.collect();
+    (head, Template { text, files })
+}

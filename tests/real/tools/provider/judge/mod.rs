@@ -1,0 +1,225 @@
+//! The real tools judge generated changes between stacks. `README.md` has the method and commands.
+
+mod answer;
+mod case;
+mod expansion;
+mod grammar;
+mod laws;
+mod recipe;
+mod recording;
+mod runner;
+mod shrink;
+mod workspace;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use gantrycd_support::packed;
+use gantrycd_support::programs;
+use gantrycd_support::tools::can_run_slow;
+
+use self::answer::Verdict;
+use self::case::Case;
+use self::laws::{Judgement, Laws, judge};
+use self::recipe::Recipe;
+use self::recording::{Recording, record};
+pub use self::workspace::judged_binary;
+use self::workspace::{Backend, Workspace};
+use super::cloud;
+
+const RECORDING: &str = "generated_changes";
+
+/// The single seeds have rare kinds of changes, or have had a wrong answer.
+const REPLAYED_SEEDS: &str = "outputs-0..110 units-0..40 objects-0..60 \
+    objects-102 objects-168 objects-200 objects-241 objects-261 objects-277 objects-285 \
+    objects-293 objects-20009 objects-20010 objects-20036 \
+    outputs-398 outputs-902 outputs-1012 outputs-1463 outputs-1576 \
+    arguments-0..20 arguments-24 arguments-41 arguments-63 arguments-67 arguments-73 \
+    arguments-81 arguments-96 arguments-110 arguments-153 arguments-158 arguments-171 \
+    arguments-176 arguments-183";
+
+/// Both tools, Terragrunt and the provider record these again in each test run.
+const LIVE_SEEDS: &str = "objects-0 outputs-0..12 units-0";
+
+fn can_record() -> bool {
+    programs::can_test("the judge", &["opentofu", "terraform", "terragrunt"])
+        && cloud::can_test("the judge with AWS")
+}
+
+fn variable(name: &str) -> String {
+    std::env::var(name).unwrap_or_else(|_| panic!("set {name}"))
+}
+
+/// The names in a text such as `outputs-0..100 units-7`.
+fn parse_seeds(seeds: &str) -> Vec<String> {
+    let mut names = Vec::new();
+    for word in seeds.split_whitespace() {
+        let (family, seeds) = word.split_once('-').unwrap();
+        let Some((start, end)) = seeds.split_once("..") else {
+            names.push(word.to_owned());
+            continue;
+        };
+        let seeds = start.parse::<u64>().unwrap()..end.parse().unwrap();
+        names.extend(seeds.map(|seed| format!("{family}-{seed}")));
+    }
+    names
+}
+
+fn generate(seeds: &str) -> Vec<Case> {
+    let names = parse_seeds(seeds).into_iter();
+    (names.map(|name| Recipe::generate(&name).to_case().unwrap())).collect()
+}
+
+fn case_directory() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/real/tools/provider/judge/cases")
+}
+
+fn replayed_cases() -> Vec<Case> {
+    let entries = fs::read_dir(case_directory()).unwrap();
+    let paths: BTreeSet<PathBuf> = entries.map(|entry| entry.unwrap().path()).collect();
+    let files = paths.iter().map(|path| {
+        let name = path.file_stem().unwrap().to_str().unwrap();
+        Case::parse(name, &fs::read_to_string(path).unwrap())
+    });
+    generate(REPLAYED_SEEDS).into_iter().chain(files).collect()
+}
+
+/// Takes the recordings from a directory. Records those that are missing or outdated.
+fn load_or_record(cases: &[Case]) -> Vec<Recording> {
+    let default = Path::new(env!("CARGO_TARGET_TMPDIR")).join("judge");
+    let directory = std::env::var_os("GANTRYCD_RECORDINGS").map_or(default, PathBuf::from);
+    fs::create_dir_all(&directory).unwrap();
+    let path = |case: &Case| directory.join(format!("{}.json", case.name));
+    let load = |case: &Case| -> Option<Recording> {
+        let recording = serde_json::from_slice(&fs::read(path(case)).ok()?).ok();
+        recording.filter(|recording: &Recording| recording.case == *case)
+    };
+    let mut missing = cases.to_vec();
+    missing.retain(|case| load(case).is_none());
+    for batch in missing.chunks(400) {
+        assert!(can_record());
+        for recording in record(batch) {
+            let text = serde_json::to_string(&recording).unwrap();
+            fs::write(path(&recording.case), text).unwrap();
+        }
+    }
+    cases.iter().map(|case| load(case).unwrap()).collect()
+}
+
+/// Prints the figures and the wrong answers. Returns a line `CASE: LAW…` for each wrong case.
+fn report(recordings: &[Recording], judgements: &[Judgement]) -> String {
+    let mut figures: BTreeMap<&str, BTreeMap<Verdict, usize>> = BTreeMap::new();
+    let mut wrong = String::new();
+    for (Recording { case, .. }, judgement) in recordings.iter().zip(judgements) {
+        let (name, verdict) = (&case.name, judgement.verdict());
+        let family = name.split_once('-').map_or("files", |(family, _)| family);
+        *figures
+            .entry(family)
+            .or_default()
+            .entry(verdict)
+            .or_default() += 1;
+        if verdict == Verdict::Gap || !judgement.violations.is_empty() {
+            println!(
+                "{name}: {verdict:?} {:?} {}",
+                judgement.harms, case.description
+            );
+        }
+        for (law, answer) in &judgement.violations {
+            println!("  {law}: {answer}");
+        }
+        let laws: Vec<&str> = judgement.violations.keys().copied().collect();
+        if !laws.is_empty() {
+            wrong += &format!("{name}: {}\n", laws.join(" "));
+        }
+    }
+    println!(
+        "{figures:?}\n{} of {} cases break a law",
+        wrong.lines().count(),
+        recordings.len()
+    );
+    wrong
+}
+
+#[test]
+fn recorded_changes_get_right_answers() {
+    if !can_run_slow("the replay of generated changes") {
+        return;
+    }
+    let recordings: Vec<Recording> = packed::read_recording(RECORDING);
+    let cases = recordings.iter().map(|recording| &recording.case);
+    assert!(
+        cases.eq(&replayed_cases()),
+        "run record_the_replayed_changes"
+    );
+    assert_eq!(report(&recordings, &judge(&recordings, Laws::All)), "");
+}
+
+#[test]
+#[ignore = "takes a minute, and changes only with the versions of the tools"]
+fn the_real_tools_confirm_recorded_harms() {
+    if !can_record() {
+        return;
+    }
+    let recordings: Vec<Recording> = packed::read_recording(RECORDING);
+    for live in record(&generate(LIVE_SEEDS)) {
+        let recorded = recordings.iter().find(|other| other.case == live.case);
+        let outcomes = live.outcomes.iter().zip(&recorded.unwrap().outcomes);
+        for (new, old) in outcomes {
+            assert!(new.harms.keys().eq(old.harms.keys()), "{}", live.case);
+        }
+    }
+}
+
+#[test]
+fn a_case_file_keeps_the_whole_case() {
+    for case in generate(LIVE_SEEDS) {
+        assert!(Case::parse(&case.name, &case.to_string()) == case, "{case}");
+    }
+}
+
+#[test]
+#[ignore = "takes 10 minutes"]
+fn record_the_replayed_changes() {
+    packed::write_recording(RECORDING, &load_or_record(&replayed_cases()));
+}
+
+#[test]
+#[ignore = "needs GANTRYCD_SEEDS"]
+fn record_the_seeds() {
+    load_or_record(&generate(&variable("GANTRYCD_SEEDS")));
+}
+
+#[test]
+#[ignore = "needs GANTRYCD_SEEDS"]
+fn judge_the_seeds() {
+    let recordings = load_or_record(&generate(&variable("GANTRYCD_SEEDS")));
+    let laws = match std::env::var_os("GANTRYCD_ONLY_TRUTH") {
+        Some(_) => Laws::OnlyTruth,
+        None => Laws::All,
+    };
+    assert!(report(&recordings, &judge(&recordings, laws)).is_empty());
+}
+
+#[test]
+#[ignore = "needs GANTRYCD_SEEDS"]
+fn shrink_the_seeds() {
+    assert!(can_record());
+    for name in parse_seeds(&variable("GANTRYCD_SEEDS")) {
+        let case = shrink::shrink(Recipe::generate(&name));
+        let file = format!("{}.txt", name.replace('-', "_"));
+        fs::write(case_directory().join(file), case.to_string()).unwrap();
+    }
+}
+
+/// Writes a repository for each seed, with its states and the uncommitted change.
+#[test]
+#[ignore = "needs GANTRYCD_SEEDS and GANTRYCD_WORKSPACES"]
+fn write_the_seeds() {
+    let directory = PathBuf::from(variable("GANTRYCD_WORKSPACES"));
+    for recording in load_or_record(&generate(&variable("GANTRYCD_SEEDS"))) {
+        let workspace = Workspace::create(std::slice::from_ref(&recording), Backend::Local);
+        workspace.write(|case| case.after.clone());
+        (workspace.files).copy_to(&directory.join(&recording.case.name));
+    }
+}

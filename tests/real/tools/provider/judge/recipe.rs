@@ -1,0 +1,184 @@
+//! The choices from which a case is generated, and their simpler variants.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::sync::LazyLock;
+
+use gantrycd_support::random::Random;
+
+use super::case::{Case, is_hidden};
+use super::expansion::expand;
+use super::grammar::{Grammar, Part, Revision, Slot};
+
+static FAMILIES: LazyLock<BTreeMap<&str, Grammar>> = LazyLock::new(|| {
+    let common = include_str!("parts/common.txt");
+    let stacks = include_str!("parts/stacks.txt");
+    let aws = include_str!("parts/aws.txt");
+    let arguments = include_str!("parts/arguments.txt");
+    let objects = include_str!("parts/objects.txt");
+    let outputs = include_str!("parts/outputs.txt");
+    let units = include_str!("parts/units.txt");
+    BTreeMap::from([
+        (
+            "arguments",
+            Grammar::parse(&[common, stacks, aws, arguments]),
+        ),
+        ("objects", Grammar::parse(&[common, stacks, aws, objects])),
+        ("outputs", Grammar::parse(&[common, stacks, outputs])),
+        ("units", Grammar::parse(&[common, units])),
+    ])
+});
+
+/// The index of a part for each choice, such as `b/route:name`.
+type Choices = BTreeMap<String, usize>;
+
+#[derive(Clone)]
+pub struct Recipe {
+    name: String,
+    grammar: &'static Grammar,
+    choices: Choices,
+    /// The choices that the change replaces.
+    pub edits: Choices,
+    /// Further edits, which must not change the verdict.
+    spellings: Choices,
+}
+
+/// One step towards a smaller case.
+#[derive(Clone)]
+pub enum Simplification {
+    UndoEdit(String),
+    UndoSpelling(String),
+    TakeFirstPart(String),
+}
+
+impl Recipe {
+    /// The recipe of a name such as `outputs-17`: a family and a seed.
+    pub fn generate(name: &str) -> Self {
+        let (family, seed) = name.split_once('-').unwrap();
+        let mut random = Random(seed.parse().unwrap());
+        loop {
+            if let Some(recipe) = Self::draw(name, &FAMILIES[family], &mut random)
+                && recipe.to_case().is_some()
+            {
+                return recipe;
+            }
+        }
+    }
+
+    fn draw(name: &str, grammar: &'static Grammar, random: &mut Random) -> Option<Self> {
+        let mut recipe = Self {
+            name: name.to_owned(),
+            grammar,
+            choices: Choices::new(),
+            edits: Choices::new(),
+            spellings: Choices::new(),
+        };
+        let used = expand(&mut recipe, Revision::Before, Some(random))?.used_choices;
+        recipe.edits = recipe.draw_edits(&used, random, |slot| slot.edit_weight)?;
+        let used = expand(&mut recipe, Revision::After, Some(random))?.used_choices;
+        recipe.spellings = recipe.draw_edits(&used, random, |slot| slot.is_spelling.into())?;
+        Some(recipe)
+    }
+
+    /// Other parts for one to three of the choices.
+    fn draw_edits(
+        &self,
+        choices: &BTreeSet<String>,
+        random: &mut Random,
+        weight: fn(&Slot) -> usize,
+    ) -> Option<Choices> {
+        let weights = (choices.iter()).map(|choice| (choice, weight(self.grammar.slot(choice))));
+        let mut edits = Choices::new();
+        for _ in 0..=random.below(3) {
+            let choice = random.pick_weighted(weights.clone())?;
+            let current = self.edits.get(choice).or(self.choices.get(choice));
+            let slot = self.grammar.slot(choice);
+            let part = slot.draw(random, Revision::After, current.copied())?;
+            edits.insert(choice.clone(), part);
+        }
+        Some(edits)
+    }
+
+    /// The part for a choice. The first call decides it.
+    pub fn choose(
+        &mut self,
+        choice: &str,
+        revision: Revision,
+        random: Option<&mut Random>,
+    ) -> &'static Part {
+        let slot = self.grammar.slot(choice);
+        if revision == Revision::After
+            && let Some(index) = self.edits.get(choice)
+        {
+            return &slot.parts[*index];
+        }
+        let entry = self.choices.entry(choice.to_owned());
+        &slot.parts[*entry.or_insert_with(|| match random {
+            Some(random) => slot.draw(random, Revision::Before, None).unwrap(),
+            None => 0,
+        })]
+    }
+
+    /// Returns `None` if the parts do not fit together, or if the edits change no file.
+    pub fn to_case(&self) -> Option<Case> {
+        let mut recipe = self.clone();
+        let mut before = expand(&mut recipe, Revision::Before, None)?.files;
+        let mut after = expand(&mut recipe, Revision::After, None)?.files;
+        recipe.edits.extend(self.spellings.clone());
+        let mut respelled = expand(&mut recipe, Revision::After, None)?.files;
+        // The binary cannot see hidden files, so the change must not edit them.
+        let mut hidden = after.clone();
+        hidden.extend(before.clone());
+        hidden.retain(|path, _| is_hidden(path));
+        for files in [&mut before, &mut after, &mut respelled] {
+            files.extend(hidden.clone());
+        }
+        if before == after {
+            return None;
+        }
+        Some(Case {
+            name: self.name.clone(),
+            description: self.to_string(),
+            before,
+            after,
+            respelled,
+        })
+    }
+
+    pub fn simplifications(&self) -> Vec<Simplification> {
+        let edits = self.edits.keys().cloned().map(Simplification::UndoEdit);
+        let spellings = (self.spellings.keys().cloned()).map(Simplification::UndoSpelling);
+        let parts = self.choices.iter().filter(|(_, index)| **index > 0);
+        let parts = parts.map(|(choice, _)| Simplification::TakeFirstPart(choice.clone()));
+        edits.chain(spellings).chain(parts).collect()
+    }
+
+    pub fn simplify(&self, steps: &[Simplification]) -> Self {
+        let mut recipe = self.clone();
+        for step in steps {
+            match step {
+                Simplification::UndoEdit(choice) => recipe.edits.remove(choice),
+                Simplification::UndoSpelling(choice) => recipe.spellings.remove(choice),
+                Simplification::TakeFirstPart(choice) => recipe.choices.insert(choice.clone(), 0),
+            };
+        }
+        (recipe.edits).retain(|choice, index| recipe.choices[choice] != *index);
+        recipe
+    }
+}
+
+/// The edits (`>`), the other spellings (`~`), and the parts that are not the simplest (`=`).
+impl fmt::Display for Recipe {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut parts = self.choices.clone();
+        parts.retain(|_, index| *index > 0);
+        let mut words: Vec<String> = Vec::new();
+        for (sign, choices) in [('>', &self.edits), ('=', &parts), ('~', &self.spellings)] {
+            for (choice, index) in choices {
+                let part = &self.grammar.slot(choice).parts[*index].name;
+                words.push(format!("{}{sign}{part}", choice.trim_start_matches('/')));
+            }
+        }
+        f.write_str(&words.join(" "))
+    }
+}

@@ -1,0 +1,278 @@
+//! Runs one stack of many cases with one command, because each start of a provider takes seconds.
+//!
+//! All names of a case have its mark. So the files and states of the cases can be joined, and the
+//! marks attribute each error and each part of the new state.
+
+use std::collections::BTreeMap;
+use std::process::Command;
+
+use gantrycd_support::example::Example;
+use gantrycd_support::programs::Tool;
+use gantrycd_support::{terragrunt, tools};
+use regex::Regex;
+use serde_json::{Value as Json, json};
+
+use super::case::{Case, Files, find_mark, mark, stack_of};
+use crate::tools::provider::cloud::{Cloud, errors, run_with_events};
+use crate::tools::provider::{items, read_state, text};
+
+/// States or plans by stack, with `@` for the mark.
+pub type Documents = BTreeMap<String, Json>;
+
+/// The programs that apply a case.
+#[derive(Clone, Copy, PartialEq)]
+pub enum Programs {
+    Plain(Tool),
+    Aws(Tool),
+    Terragrunt,
+}
+
+impl Programs {
+    pub fn for_case(case: &Case) -> Self {
+        let has_file = |tool: &Tool| case.before.contains_key(&tool.version_file().0);
+        match Tool::ALL.into_iter().find(has_file) {
+            Some(tool) if case.before.contains_key("a/provider.tf") => Self::Aws(tool),
+            Some(tool) => Self::Plain(tool),
+            None => Self::Terragrunt,
+        }
+    }
+}
+
+#[derive(Clone, Copy, PartialEq)]
+pub enum Operation {
+    Apply,
+    Plan,
+    /// A plan whose JSON is kept.
+    SavePlan,
+}
+
+/// One copy of a case, with its own objects in the cloud.
+#[derive(Clone)]
+pub struct Deployment<'a> {
+    pub number: usize,
+    pub files: &'a Files,
+    pub states: Documents,
+    pub plans: Documents,
+    /// The first error of each stack that has failed.
+    pub errors: BTreeMap<String, String>,
+    /// The stack and the attributes of each object that an apply has destroyed.
+    pub destroyed: Vec<(String, Json)>,
+    pub last_applied: String,
+}
+
+pub struct Runner {
+    programs: Programs,
+    cloud: Option<Cloud>,
+}
+
+impl Runner {
+    pub fn start(programs: Programs) -> Self {
+        let cloud = match programs {
+            Programs::Aws(tool) => Some(Cloud::start(tool)),
+            Programs::Plain(_) | Programs::Terragrunt => None,
+        };
+        Self { programs, cloud }
+    }
+
+    pub fn run(&self, operation: Operation, stack: &str, mut deployments: Vec<&mut Deployment>) {
+        if self.programs == Programs::Terragrunt {
+            // A directory has only one `terragrunt.hcl`, so units cannot be joined.
+            for deployment in deployments {
+                run_unit(operation, stack, deployment);
+            }
+            return;
+        }
+        // One error stops the whole plan, so the other cases need another run.
+        while !deployments.is_empty() && !self.run_joined(operation, stack, &mut deployments) {
+            deployments.retain(|deployment| !deployment.errors.contains_key(stack));
+        }
+    }
+
+    /// Returns whether the command has succeeded.
+    fn run_joined(
+        &self,
+        operation: Operation,
+        stack: &str,
+        deployments: &mut [&mut Deployment],
+    ) -> bool {
+        let workspace = join_stacks(stack, deployments);
+        let command = |arguments: &[&str]| self.command(&workspace, stack, arguments);
+        if workspace.path(&format!("{stack}-modules")).exists() {
+            tools::run(&mut command(&["get"]));
+        }
+        let events = run_with_events(&mut command(match operation {
+            Operation::Apply => &["apply", "-json", "-auto-approve"],
+            Operation::Plan => &["plan", "-json"],
+            Operation::SavePlan => &["plan", "-json", "-out=plan"],
+        }));
+        for error in errors(&events) {
+            let number = find_mark(&format!("{} {error}", error["range"]));
+            let mut candidates = deployments.iter_mut();
+            let deployment = candidates.find(|deployment| Some(deployment.number) == number);
+            let deployment = deployment.unwrap_or_else(|| panic!("no case has the error {error}"));
+            deployment.add_error(stack, text(&error["summary"]));
+        }
+        let is_success = errors(&events).next().is_none();
+        if operation == Operation::Apply {
+            let state = read_state(&workspace, stack);
+            for deployment in deployments {
+                deployment.add_destroyed_objects(stack, &events);
+                stack.clone_into(&mut deployment.last_applied);
+                (deployment.states).insert(stack.to_owned(), deployment.extract(&state));
+            }
+        } else if operation == Operation::SavePlan && is_success {
+            let plan = tools::run(&mut command(&["show", "-json", "plan"]));
+            let plan: Json = serde_json::from_str(&plan).unwrap();
+            for deployment in deployments {
+                (deployment.plans).insert(stack.to_owned(), deployment.extract(&plan));
+            }
+        }
+        is_success
+    }
+
+    fn command(&self, workspace: &Example, stack: &str, arguments: &[&str]) -> Command {
+        let directory = workspace.path(stack);
+        let Programs::Plain(tool) = self.programs else {
+            return self.cloud.as_ref().unwrap().command(&directory, arguments);
+        };
+        let mut command = tool.command(&directory);
+        command.args(arguments);
+        command
+    }
+}
+
+/// A workspace in which one stack has the files and the resources of all deployments.
+fn join_stacks(stack: &str, deployments: &[&mut Deployment]) -> Example {
+    let workspace = Example::empty();
+    let mut resources: Vec<Json> = Vec::new();
+    let mut outputs = serde_json::Map::new();
+    for deployment in deployments {
+        deployment.write(&workspace, |path| {
+            stack_of(path) == Some(stack) && !path.ends_with("/backend.tf")
+        });
+        if let Some(state) = deployment.states.get(stack) {
+            let state: Json = serde_json::from_str(&deployment.mark(&state.to_string())).unwrap();
+            resources.extend_from_slice(items(&state["resources"]));
+            outputs.extend(state["outputs"].as_object().unwrap().clone());
+        }
+    }
+    let state = json!({
+        "version": 4, "serial": 1, "lineage": stack, "outputs": outputs, "resources": resources,
+    });
+    workspace.write(&format!("{stack}/terraform.tfstate"), state.to_string());
+    workspace
+}
+
+fn run_unit(operation: Operation, stack: &str, deployment: &mut Deployment) {
+    let workspace = Example::empty();
+    deployment.write(&workspace, |_| true);
+    let mut command = terragrunt::command(&workspace.path(stack), workspace.root());
+    match operation {
+        Operation::Apply => command.args(["apply", "-auto-approve"]),
+        Operation::Plan | Operation::SavePlan => command.arg("plan"),
+    };
+    let output = (command.args(["-input=false", "-no-color"]).output()).unwrap();
+    if !output.status.success() {
+        let log = String::from_utf8_lossy(&output.stderr);
+        // Terragrunt prints an error of HCL either as a block, or behind its position.
+        let summary = Regex::new(r"(?:Error|\.hcl:[\d,-]+): ([^;\n]+)").unwrap();
+        let found = summary.captures(&log).unwrap_or_else(|| panic!("{log}"));
+        deployment.add_error(stack, &found[1]);
+    } else if operation == Operation::Apply {
+        let state = workspace.read(&deployment.mark(&state_path(stack)));
+        let state = deployment.extract(&serde_json::from_str(&state).unwrap());
+        deployment.states.insert(stack.to_owned(), state);
+    }
+}
+
+pub fn state_path(stack: &str) -> String {
+    format!("{stack}/@.tfstate")
+}
+
+/// The attributes of each managed resource.
+pub fn managed_attributes(state: &Json) -> impl Iterator<Item = &Json> {
+    let resources = items(&state["resources"]).iter();
+    let resources = resources.filter(|resource| resource["mode"] == "managed");
+    let instances = resources.flat_map(|resource| items(&resource["instances"]));
+    instances.map(|instance| &instance["attributes"])
+}
+
+impl<'a> Deployment<'a> {
+    pub fn new(number: usize, files: &'a Files) -> Self {
+        Self {
+            number,
+            files,
+            states: Documents::new(),
+            plans: Documents::new(),
+            errors: BTreeMap::new(),
+            destroyed: Vec::new(),
+            last_applied: String::new(),
+        }
+    }
+
+    fn mark(&self, text: &str) -> String {
+        text.replace('@', &mark(self.number))
+    }
+
+    fn unmark(&self, text: &str) -> String {
+        text.replace(&mark(self.number), "@")
+    }
+
+    fn write(&self, workspace: &Example, is_needed: impl Fn(&str) -> bool) {
+        for (path, text) in self.files.iter().filter(|(path, _)| is_needed(path)) {
+            workspace.write(&self.mark(path), self.mark(text));
+        }
+        for (stack, state) in &self.states {
+            let state = self.mark(&state.to_string());
+            workspace.write(&self.mark(&state_path(stack)), state);
+        }
+    }
+
+    fn add_error(&mut self, stack: &str, summary: &str) {
+        // The rest has the random id of a request.
+        let summary = self.unmark(summary.split(": ").next().unwrap());
+        self.errors.entry(stack.to_owned()).or_insert(summary);
+    }
+
+    /// Needs the state from before the apply.
+    fn add_destroyed_objects(&mut self, stack: &str, events: &[Json]) {
+        for hook in events.iter().map(|event| &event["hook"]) {
+            if hook["action"] == "delete"
+                && find_mark(text(&hook["resource"]["addr"])) == Some(self.number)
+                && let Some(id) = hook["id_value"].as_str()
+            {
+                let id = self.unmark(id);
+                let objects = managed_attributes(&self.states[stack]);
+                for object in objects.filter(|object| object["id"] == id) {
+                    self.destroyed.push((stack.to_owned(), object.clone()));
+                }
+            }
+        }
+    }
+
+    /// The part of a joined state or plan that belongs to this deployment.
+    fn extract(&self, document: &Json) -> Json {
+        serde_json::from_str(&self.unmark(&self.select(document).to_string())).unwrap()
+    }
+
+    fn select(&self, value: &Json) -> Json {
+        const ADDRESSES: [&str; 5] = ["address", "module", "name", "resource", "config_addr"];
+        let is_own = |name: &str| find_mark(name).is_none_or(|number| number == self.number);
+        match value {
+            Json::Array(elements) => elements
+                .iter()
+                .filter(|element| {
+                    let mut addresses = ADDRESSES.iter().filter_map(|key| element[key].as_str());
+                    addresses.all(is_own)
+                })
+                .map(|element| self.select(element))
+                .collect(),
+            Json::Object(entries) => entries
+                .iter()
+                .filter(|(key, _)| is_own(key))
+                .map(|(key, entry)| (key.clone(), self.select(entry)))
+                .collect(),
+            _ => value.clone(),
+        }
+    }
+}

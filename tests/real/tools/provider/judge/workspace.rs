@@ -1,0 +1,279 @@
+//! One repository with many cases, because the start of the binary takes longer than a case.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::process::Command;
+
+use gantrycd_support::client::{Client, PATIENCE, uri};
+use gantrycd_support::example::Example;
+use gantrycd_support::mock::StateBucket;
+use gantrycd_support::tools;
+use regex::{Captures, Regex};
+use serde_json::{Value as Json, json};
+
+use super::answer::{Answer, Order};
+use super::case::{Case, Files, find_mark, is_hidden, mark, stack_of};
+use super::recording::Recording;
+use super::runner::state_path;
+use crate::tools::provider::{items, text};
+
+/// Without a scope, a new stack with a local backend counts as an example, and is not compared.
+const SETTINGS: &str = r#"stack "@/*" { scopes = { aws = "123456789012" } }
+"#;
+
+#[derive(Clone, Copy, PartialEq)]
+pub enum Backend {
+    Local,
+    /// The stacks have no states until [`Workspace::fetch_states`].
+    S3,
+}
+
+/// The directory of each case is its mark.
+pub struct Workspace<'a> {
+    recordings: &'a [Recording],
+    backend: Backend,
+    pub files: Example,
+    home: Example,
+}
+
+impl<'a> Workspace<'a> {
+    /// Commits the files from before the changes.
+    pub fn create(recordings: &'a [Recording], backend: Backend) -> Self {
+        let workspace = Self {
+            recordings,
+            backend,
+            files: Example::empty(),
+            home: Example::empty(),
+        };
+        (workspace.files).write(".gitignore", "*.tfstate\n.gantrycd\n");
+        let settings = (0..recordings.len()).map(|number| isolate(SETTINGS, number));
+        (workspace.files).write("gantrycd.hcl", settings.collect::<String>());
+        workspace.write(|case| case.before.clone());
+        for arguments in [
+            "init",
+            "add --all",
+            "-c user.name=test -c user.email=test@example.com commit --message=before",
+        ] {
+            tools::run(workspace.command("git").args(arguments.split(' ')));
+        }
+        workspace
+    }
+
+    /// Replaces the files of each case.
+    pub fn write(&self, files: impl Fn(&Case) -> Files) {
+        let local_state = Regex::new(r#"\{ path = "(.*)@\.tfstate" \}"#).unwrap();
+        for (number, recording) in self.recordings.iter().enumerate() {
+            let mut files = files(&recording.case);
+            files.retain(|path, _| !is_hidden(path));
+            match self.backend {
+                Backend::Local => {
+                    let states = recording.states.iter();
+                    files.extend(
+                        states.map(|(stack, state)| (state_path(stack), state.to_string())),
+                    );
+                }
+                Backend::S3 => move_states_to_s3(&mut files, &local_state),
+            }
+            _ = fs::remove_dir_all(self.files.path(&mark(number)));
+            for (path, text) in files {
+                let path = isolate(&format!("@/{path}"), number);
+                self.files.write(&path, isolate(&text, number));
+            }
+        }
+    }
+
+    pub fn fetch_states(&self) {
+        let mut states: Vec<(String, String)> = Vec::new();
+        for (number, recording) in self.recordings.iter().enumerate() {
+            for (stack, state) in &recording.states {
+                let name = format!("{}/{stack}", mark(number));
+                states.push((name, isolate(&state.to_string(), number)));
+            }
+        }
+        let objects = states.iter().map(|(name, state)| (&**name, state.clone()));
+        let bucket = StateBucket::start(objects.collect());
+        let mut refresh = self.binary(&["refresh"]);
+        refresh
+            .env_remove("PATH")
+            .env("AWS_ENDPOINT_URL_S3", format!("http://{}", bucket.0.host))
+            .env("AWS_ACCESS_KEY_ID", "dummy")
+            .env("AWS_SECRET_ACCESS_KEY", "dummy");
+        tools::run(&mut refresh);
+    }
+
+    fn command(&self, program: &str) -> Command {
+        let mut command = Command::new(program);
+        command
+            .current_dir(self.files.root())
+            .env_clear()
+            .env("PATH", std::env::var_os("PATH").unwrap())
+            .env("HOME", self.home.root());
+        command
+    }
+
+    fn binary(&self, arguments: &[&str]) -> Command {
+        let mut command = self.command(&judged_binary());
+        command
+            .args(arguments)
+            .env("GANTRYCD_LS_NO_CACHE", "1")
+            .envs(PATIENCE);
+        command
+    }
+
+    /// The answer of `check` for each case.
+    pub fn check(&self, options: &[String]) -> Vec<Answer> {
+        self.read_answers(self.binary(&["check"]).args(options))
+    }
+
+    pub fn check_since(&self) -> Vec<Answer> {
+        self.read_answers(&mut self.binary(&["check", "--since=HEAD"]))
+    }
+
+    pub fn check_with_cache(&self) -> Vec<Answer> {
+        self.read_answers(self.binary(&["check"]).env_remove("GANTRYCD_LS_NO_CACHE"))
+    }
+
+    fn read_answers(&self, check: &mut Command) -> Vec<Answer> {
+        let report = read_report(check);
+        let mut answers = vec![Answer::default(); self.recordings.len()];
+        for finding in items(&report["findings"]) {
+            answers[find_mark(text(&finding["path"])).unwrap()].add_finding(finding);
+        }
+        for gap in items(&report["summary"]["coverage"]["gaps"]) {
+            for name in items(&gap["stack_names"]) {
+                let (number, stack) = split_name(name);
+                answers[number]
+                    .gaps
+                    .insert((stack, text(&gap["reason"]).to_owned()));
+            }
+        }
+        answers
+    }
+
+    /// Returns the option that reads the baseline.
+    pub fn write_baseline(&self) -> String {
+        let file = self.home.path("baseline.json");
+        tools::run(self.binary(&["check", "--write-baseline"]).arg(&file));
+        format!("--baseline={}", file.display())
+    }
+
+    /// Returns the options that read the plans.
+    pub fn write_plans(&self) -> Vec<String> {
+        let mut options = Vec::new();
+        for (number, recording) in self.recordings.iter().enumerate() {
+            for (stack, plan) in &recording.plans {
+                let name = format!("{}/{stack}", mark(number));
+                self.home.write(&name, isolate(&plan.to_string(), number));
+                options.push(format!("--plan={name}={}", self.home.path(&name).display()));
+            }
+        }
+        options
+    }
+
+    /// The edited files, or with `levels` = 1 their directories. A deleted path gives its parent.
+    pub fn edited_paths(&self, levels: usize) -> Vec<String> {
+        let mut paths = BTreeSet::new();
+        for (number, recording) in self.recordings.iter().enumerate() {
+            for path in recording.case.edited_paths() {
+                let path = self.files.path(&isolate(&format!("@/{path}"), number));
+                let existing = path.ancestors().skip(levels).find(|path| path.exists());
+                paths.insert(existing.unwrap().display().to_string());
+            }
+        }
+        paths.into_iter().collect()
+    }
+
+    /// The advised order of each case.
+    pub fn orders(&self, plans: &[String]) -> Vec<Order> {
+        let report = read_report(self.binary(&["affected", "--order", "."]).args(plans));
+        let mut orders = vec![Order::default(); self.recordings.len()];
+        for entry in items(&report["stacks"]) {
+            let (number, stack) = split_name(&entry["name"]);
+            orders[number]
+                .waves
+                .insert(stack, entry["wave"].as_u64().unwrap());
+        }
+        orders
+    }
+
+    /// Each stack that another one breaks without a line between them in `graph`, with its case.
+    pub fn find_missing_lines(&self) -> Vec<(usize, String)> {
+        let graph = read_report(&mut self.binary(&["graph"]));
+        let mut missing = Vec::new();
+        for harm in items(&graph["harms"])
+            .iter()
+            .filter(|it| it["harm"] == "breaks")
+        {
+            for victim in items(&harm["victims"]) {
+                let mut lines = items(&graph["dependencies"]).iter();
+                if !lines.any(|it| it["reader"] == *victim && it["owner"] == harm["stack"]) {
+                    missing.push(split_name(victim));
+                }
+            }
+        }
+        missing
+    }
+
+    /// The answer of the language server for each case. It has no gaps.
+    pub fn ask_server(&self, since: &str) -> Vec<Answer> {
+        let mut client = Client::run(&mut self.binary(&[]), self.files.root());
+        let capabilities = json!({
+            "textDocument": { "diagnostic": {} },
+            "workspace": { "diagnostics": { "refreshSupport": true } },
+        });
+        client.initialize_with(&[""], capabilities, json!({ "since": since }));
+        client.notify("initialized", json!({}));
+        let report = client.request("workspace/diagnostic", json!({ "previousResultIds": [] }));
+        let mut answers = vec![Answer::default(); self.recordings.len()];
+        for file in items(&report["items"]) {
+            let path = text(&file["uri"]).strip_prefix(&uri(self.files.root()));
+            for diagnostic in items(&file["items"]) {
+                answers[find_mark(path.unwrap()).unwrap()].add_finding(diagnostic);
+            }
+        }
+        answers
+    }
+}
+
+/// The path in `GANTRYCD_BINARY`, or else that of the built binary.
+pub fn judged_binary() -> String {
+    std::env::var("GANTRYCD_BINARY").unwrap_or(env!("CARGO_BIN_EXE_gantrycd-ls").to_owned())
+}
+
+/// Gives a case its own names and its own account, so that no two cases share an object.
+fn isolate(text: &str, number: usize) -> String {
+    let text = text.replace("123456789012", &format!("11112222{number:04}"));
+    text.replace('@', &mark(number))
+}
+
+fn split_name(stack: &Json) -> (usize, String) {
+    let (case, stack) = text(stack).split_once('/').unwrap();
+    (find_mark(case).unwrap(), stack.to_owned())
+}
+
+/// The exit code is that of all cases together, so only the report counts.
+fn read_report(command: &mut Command) -> Json {
+    let output = command.arg("--format=json").output().unwrap();
+    serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"))
+}
+
+fn move_states_to_s3(files: &mut Files, local_state: &Regex) {
+    for (path, text) in files {
+        let moved = local_state.replace_all(text, |found: &Captures| {
+            let stack = match &found[1] {
+                "" => stack_of(path).unwrap(),
+                "${get_terragrunt_dir()}/" => "${path_relative_to_include()}",
+                relative => relative.trim_matches(['.', '/']),
+            };
+            format!(
+                r#"{{
+    bucket         = "states"
+    key            = "@/{stack}"
+    region         = "eu-west-1"
+    use_path_style = true
+  }}"#
+            )
+        });
+        *text = moved.replace(r#""local""#, r#""s3""#);
+    }
+}

@@ -1,0 +1,97 @@
+//! The binary is judged by OpenTofu and Terraform with the real AWS provider. moto plays AWS.
+
+#![cfg(unix)]
+
+mod arn_forms;
+pub(crate) mod cloud;
+mod edits;
+mod fixes;
+mod guide;
+mod imports;
+mod judge;
+mod moves;
+mod organization;
+mod overlaps;
+mod replacements;
+mod step;
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::process::Command;
+
+use gantrycd_support::example::Example;
+use gantrycd_support::tools;
+use serde_json::Value as Json;
+
+/// Runs the binary in a workspace, and returns its JSON output.
+fn run_binary(workspace: &Path, arguments: &[&str]) -> Json {
+    serde_json::from_str(&tools::run(&mut binary(workspace, arguments))).unwrap()
+}
+
+fn binary(workspace: &Path, arguments: &[&str]) -> Command {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
+    command
+        .current_dir(workspace)
+        .args(arguments)
+        .arg("--format=json")
+        .env("GANTRYCD_LS_NO_CACHE", "1");
+    command
+}
+
+/// The findings of `check` with these options.
+fn check(workspace: &Path, options: &[&str]) -> Vec<Json> {
+    let report = run_binary(
+        workspace,
+        &[&["check", "--fail-on=never"], options].concat(),
+    );
+    items(&report["findings"]).to_vec()
+}
+
+#[track_caller]
+fn items(array: &Json) -> &[Json] {
+    array.as_array().unwrap()
+}
+
+#[track_caller]
+fn text(string: &Json) -> &str {
+    string.as_str().unwrap()
+}
+
+/// The rows of the table for AWS, by type.
+fn aws_types() -> BTreeMap<String, Json> {
+    let mut table: Json =
+        serde_json::from_str(include_str!("../../../../src/identity/aws/types.json")).unwrap();
+    serde_json::from_value(table["types"].take()).unwrap()
+}
+
+fn read_state(workspace: &Example, stack: &str) -> Json {
+    serde_json::from_str(&workspace.read(&format!("{stack}/terraform.tfstate"))).unwrap()
+}
+
+/// The ARN of each managed AWS resource in a state, or else its id, by address.
+fn managed_objects(state: &Json) -> BTreeMap<String, String> {
+    let mut objects = BTreeMap::new();
+    for resource in items(&state["resources"]) {
+        if resource["mode"] != "managed" || !text(&resource["type"]).starts_with("aws_") {
+            continue;
+        }
+        let parts = ["module", "type", "name"].map(|part| resource[part].as_str());
+        let block = parts.into_iter().flatten().collect::<Vec<_>>().join(".");
+        for instance in items(&resource["instances"]) {
+            let key = instance.get("index_key").map(|key| format!("[{key}]"));
+            let address = format!("{block}{}", key.unwrap_or_default());
+            objects.insert(address, arn_or_id(&instance["attributes"]).to_owned());
+        }
+    }
+    objects
+}
+
+fn arn_or_id(attributes: &Json) -> &str {
+    let values =
+        ["arn", "dashboard_arn", "db_instance_arn", "id"].map(|name| attributes[name].as_str());
+    values
+        .into_iter()
+        .flatten()
+        .find(|value| !value.is_empty())
+        .unwrap()
+}

@@ -1,0 +1,177 @@
+//! A stack is split as a user would do it, and no object is created or deleted.
+//!
+//! The file `moving.tf` goes from `legacy` to `platform`. `legacy` refers to its table, and `app`
+//! reads its output and one of its topics.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::PathBuf;
+
+use gantrycd_support::example::Example;
+use gantrycd_support::organization::{FIRST_COMMIT, Outcome, Repository};
+use gantrycd_support::programs::{Tool, with_each_tool};
+use gantrycd_support::{client, terraform};
+
+use crate::tools::provider::cloud::{self, Cloud, PUBLIC_MODULES};
+use crate::tools::provider::step::Step;
+use crate::tools::provider::{check, items, managed_objects, read_state, text};
+
+const FEATURE: &str = "moves between stacks";
+const STACKS: [&str; 3] = ["legacy", "platform", "app"];
+const FEW_TYPES: &str = include_str!("few_types.tf");
+const MANY_TYPES: &str = include_str!("many_types.tf");
+
+/// Stands for the application, so it is outside of the workspace.
+const CONTENTS: &str = r#"provider "aws" {
+  s3_use_path_style = true
+}
+resource "aws_dynamodb_table_item" "order" {
+  table_name = "orders"
+  hash_key   = "order"
+  item       = jsonencode({ order = { S = "1001" } })
+}
+resource "aws_s3_object" "invoice" {
+  bucket  = "acme-invoices"
+  key     = "1001.txt"
+  content = "paid"
+}
+"#;
+
+#[test]
+fn a_small_stack_is_split_without_a_loss() {
+    let tool = Tool::OpenTofu;
+    if cloud::can_test(FEATURE) && tool.can_test(FEATURE) {
+        assert_eq!(split_stack(&Cloud::start(tool), tool, FEW_TYPES).len(), 3);
+    }
+}
+
+#[test]
+#[ignore = "takes minutes, and needs clones of public modules"]
+fn a_large_stack_is_split_without_a_loss() {
+    assert!(cloud::can_test(FEATURE));
+    let clones = std::env::var_os("GANTRYCD_MODULE_CLONES").expect("GANTRYCD_MODULE_CLONES");
+    let clones = PathBuf::from(clones);
+    with_each_tool(FEATURE, |tool| {
+        let aws = Cloud::start(tool).with_clones(PUBLIC_MODULES, &clones);
+        let types = split_stack(&aws, tool, &[FEW_TYPES, MANY_TYPES].concat());
+        println!("{tool:?} has imported {} types", types.len());
+        assert!(types.len() >= 40, "{types:?}");
+    });
+}
+
+/// Returns the imported types.
+fn split_stack(aws: &Cloud, tool: Tool, blocks: &str) -> BTreeSet<String> {
+    let repository = apply_stacks(aws, tool, blocks);
+    let contents = Example::empty();
+    contents.write("main.tf", CONTENTS);
+    aws.apply(contents.root());
+    let before = list_objects(&repository);
+
+    let [old, new] = ["legacy/moving.tf", "platform/moving.tf"].map(|it| repository.path(it));
+    fs::rename(old, new).unwrap();
+    aws.run(&repository.path("platform"), &["get"]);
+    let findings = check(repository.root(), &["--only=unfinished-move"]);
+    let stacks = Vec::from_iter(findings.iter().map(|finding| &finding["stack"]));
+    assert_eq!(stacks, ["legacy", "platform"]);
+    run(&repository, "check legacy --only=unfinished-move", 1);
+    run(&repository, "finish-move --write", 0);
+    mend_references(&repository);
+    run(&repository, "check", 0);
+
+    let order = run(&repository, "affected --since=HEAD --order", 0);
+    assert_eq!(order.lines().next(), Some("platform"), "{order}");
+    let mut imported = BTreeSet::new();
+    for stack in order.split_whitespace() {
+        imported.extend(check_and_apply(aws, &repository, stack));
+    }
+
+    assert_eq!(list_objects(&repository), before);
+    assert_eq!(managed_objects(&read_state(&repository, "legacy")).len(), 1);
+    run(&repository, "check --fail-on=information", 0);
+    // This plan would create a lost item or file again.
+    aws.run(contents.root(), &["plan", "-detailed-exitcode"]);
+    imported
+}
+
+fn apply_stacks(aws: &Cloud, tool: Tool, blocks: &str) -> Repository {
+    let repository = Repository::new("shop", Example::empty());
+    terraform::write_files(repository.root(), include_str!("stacks.txt"));
+    let (file, version) = tool.version_file();
+    repository.write(&file, version);
+    repository.write("legacy/moving.tf", blocks);
+    repository.commit(FIRST_COMMIT);
+    for stack in STACKS {
+        aws.apply(&repository.path(stack));
+    }
+    repository
+}
+
+fn mend_references(workspace: &Example) {
+    for (stack, old, new) in [
+        ("app", "../legacy/", "../platform/"),
+        (
+            "legacy",
+            "value = aws_dynamodb_table.",
+            "value = data.aws_dynamodb_table.",
+        ),
+    ] {
+        let (old, new) = (old.to_owned(), new.to_owned());
+        Step::Replace { old, new }.write(workspace, stack);
+    }
+    let text = r#"data "aws_dynamodb_table" "orders" { name = "orders" }"#.to_owned();
+    Step::Append { text }.write(workspace, "legacy");
+}
+
+/// Returns the imported types.
+fn check_and_apply(aws: &Cloud, workspace: &Example, stack: &str) -> BTreeSet<String> {
+    let directory = workspace.path(stack);
+    let plan = aws.plan(&directory, &[]);
+    assert_eq!(plan["errored"], false, "{stack}");
+    let mut imported = BTreeSet::new();
+    for resource in items(&plan["resource_changes"]) {
+        let change = &resource["change"];
+        let mut actions = items(&change["actions"]).iter();
+        assert!(
+            actions.all(|it| it != "create" && it != "delete"),
+            "{stack}: {resource}"
+        );
+        if change["importing"].is_object() {
+            imported.insert(text(&resource["type"]).to_owned());
+        }
+    }
+    workspace.write(".git/plan.json", plan.to_string());
+    let options = "--require-states --before-apply";
+    run(
+        workspace,
+        &format!("check {stack} --plan={stack}=.git/plan.json {options}"),
+        0,
+    );
+    aws.run(&directory, &["apply", "plan.bin"]);
+    imported
+}
+
+/// The ids in all states, by address.
+fn list_objects(workspace: &Example) -> BTreeMap<String, String> {
+    let states = STACKS.map(|stack| read_state(workspace, stack));
+    let mut objects = BTreeMap::from_iter(states.iter().flat_map(managed_objects));
+    // The provider makes up the id of an attachment, so an import can give it another one.
+    objects.retain(|address, _| !address.contains("_policy_attachment."));
+    objects
+}
+
+/// Runs the binary, and returns its output.
+#[track_caller]
+fn run(workspace: &Example, arguments: &str, exit_code: i32) -> String {
+    let mut command = client::server();
+    let outcome = Outcome::new(
+        command
+            .current_dir(workspace.root())
+            .args(arguments.split(' ')),
+    );
+    assert_eq!(
+        outcome.code, exit_code,
+        "{arguments}\n{}{}",
+        outcome.stdout, outcome.stderr
+    );
+    outcome.stdout
+}

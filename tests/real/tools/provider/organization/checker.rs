@@ -1,0 +1,128 @@
+//! Runs the binary in a workspace of the organization.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::process::Command;
+
+use gantrycd_support::example::Example;
+use gantrycd_support::programs::Tool;
+use gantrycd_support::tools;
+use serde_json::Value as Json;
+
+use super::edit::Edit;
+use super::workspace::{self, STACKS, States};
+use crate::tools::provider::cloud::{self, PUBLIC_MODULES};
+use crate::tools::provider::{check, items, run_binary, text};
+
+pub struct Checker {
+    pub workspace: Example,
+    /// The serials of the states that the binary has stored.
+    serials: BTreeMap<String, u64>,
+}
+
+impl Checker {
+    pub fn new(workspace: Example) -> Self {
+        Self {
+            workspace,
+            serials: BTreeMap::new(),
+        }
+    }
+
+    pub fn copy(&self) -> Self {
+        Self {
+            workspace: Example::copy_of(self.workspace.root()),
+            serials: self.serials.clone(),
+        }
+    }
+
+    /// Stores the states that have changed.
+    pub fn import_states(&mut self, states: &States) {
+        for (stack, state) in states {
+            let serial = state["serial"].as_u64().unwrap();
+            if self.serials.insert(stack.clone(), serial) != Some(serial) {
+                let file = Example::empty();
+                file.write("state.json", state.to_string());
+                let mut command = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
+                command
+                    .current_dir(self.workspace.root())
+                    .args(["import-state", &workspace::directory(stack)])
+                    .arg(file.path("state.json"));
+                tools::run(&mut command);
+            }
+        }
+    }
+
+    /// Stores the public modules. They come from the clones in a directory.
+    pub fn download_modules(&self, clones: &Path) {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
+        command
+            .current_dir(self.workspace.root())
+            .args(["refresh", "--modules"]);
+        command.envs(cloud::git_environment(PUBLIC_MODULES, clones));
+        let tool = Tool::Terraform.search_path();
+        let path = format!("{}:{}", tool.display(), std::env::var("PATH").unwrap());
+        tools::run(command.env("PATH", path));
+    }
+
+    /// The edited stacks in the order of `affected --order`. Each must have its own wave.
+    pub fn order(&self, edit: &Edit) -> Vec<String> {
+        let directories = edit.stacks.iter().map(|it| workspace::directory(&it.stack));
+        let directories: Vec<_> = directories.collect();
+        let mut arguments = vec!["affected", "--order"];
+        arguments.extend(directories.iter().map(String::as_str));
+        let report = run_binary(self.workspace.root(), &arguments);
+        let waves = items(&report["stacks"]).iter().map(|stack| {
+            let name = text(&stack["name"]).trim_start_matches("live/");
+            (stack["wave"].as_u64().unwrap(), name.to_owned())
+        });
+        let waves: BTreeMap<_, _> = waves.collect();
+        assert_eq!(waves.len(), edit.stacks.len(), "{}: {report}", edit.name);
+        waves.into_values().collect()
+    }
+
+    /// The findings of `check --before-apply`.
+    pub fn check_before_apply(&self, stack: &str, plan: &Json) -> BTreeSet<String> {
+        self.check(
+            stack,
+            [(&stack.to_owned(), plan)],
+            &["--before-apply", "--require-states"],
+        )
+    }
+
+    /// The findings of `check`, each as `SEVERITY CODE STACK...`. The stacks are those that a finding
+    /// is in or names, without `cause`.
+    pub fn check<'a>(
+        &self,
+        cause: &str,
+        plans: impl IntoIterator<Item = (&'a String, &'a Json)>,
+        options: &[&str],
+    ) -> BTreeSet<String> {
+        let files = Example::empty();
+        let plans = plans.into_iter().map(|(stack, plan)| {
+            files.write(stack, plan.to_string());
+            let (directory, file) = (workspace::directory(stack), files.path(stack));
+            format!("--plan={directory}={}", file.display())
+        });
+        let plans: Vec<_> = plans.collect();
+        let mut arguments = [options, &["--exclude=data-loss"]].concat();
+        arguments.extend(plans.iter().map(String::as_str));
+        let findings = check(self.workspace.root(), &arguments);
+        let summaries = findings.iter().map(|finding| summarize(finding, cause));
+        summaries.collect()
+    }
+}
+
+fn summarize(finding: &Json, cause: &str) -> String {
+    let is_named = |stack: &&str| {
+        let name = workspace::directory(stack);
+        *stack != cause && (finding["stack"] == name || text(&finding["message"]).contains(&name))
+    };
+    let mut words = vec![text(&finding["severity"]), text(&finding["code"])];
+    words.extend(STACKS.into_iter().filter(is_named));
+    words.join(" ")
+}
+
+/// Whether a finding of [`Checker::check`] would stop a pull request.
+pub fn is_error_or_warning(finding: &str) -> bool {
+    finding.starts_with("error") || finding.starts_with("warning")
+}

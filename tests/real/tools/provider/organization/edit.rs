@@ -1,0 +1,159 @@
+//! Reads the files in `edits`. Each line starts with one of these words:
+//!
+//! | line | meaning |
+//! |---|---|
+//! | `== NAME` | begins an edit |
+//! | `edit STACK [OPTION]` | selects the stack for the next steps. `OPTION` is for `plan`, or is `unplanned` |
+//! | `- OLD`, `append`, `write FILE` | a step. The lines `+ TEXT` after it are its new text |
+//! | `delete ADDRESS`, `remove` | deletes a block, or the directory |
+//! | `harms STACK...`, `proof ...` | the victims, and the [`Proof`] of that label |
+//! | `finds SEVERITY CODE STACK...` | a finding of `check` with the plans, and the other stacks that it names |
+//! | `missed REASON` | `check` finds nothing |
+//! | `order STACK...` | the real applies succeed in this order |
+//! | `reversed fails TEXT` | the last stack fails with this error if it is applied first |
+
+use std::collections::BTreeSet;
+use std::fs;
+
+use gantrycd_support::example::Example;
+
+use super::workspace::{self, States};
+use crate::tools::provider::step::Step;
+
+#[derive(Default)]
+pub struct Edit {
+    pub name: String,
+    pub stacks: Vec<StackEdit>,
+    pub victims: Vec<String>,
+    pub proof: Option<Proof>,
+    pub findings: BTreeSet<String>,
+    pub is_missed: bool,
+    pub order: Vec<String>,
+    pub reversed_error: Option<String>,
+}
+
+pub struct StackEdit {
+    pub stack: String,
+    option: Option<String>,
+    steps: Vec<Step>,
+}
+
+/// The result of the real programs that justifies the label "harmful".
+pub enum Proof {
+    /// The plan removes this value, and the state of each victim has it.
+    Loses { address: String, attribute: String },
+    /// The plan imports an object that the victim manages.
+    Imports { address: String },
+    /// After the real apply, the victim's plan fails with this error.
+    Fails { error: String },
+    /// After the real apply, the victim's plan loses the entries of a list of this resource.
+    Empties { address: String },
+}
+
+/// The edits of one file. Their pasted ids come from the states.
+pub fn read(file: &str, states: &States) -> Vec<Edit> {
+    let path = workspace::source(&format!("edits/{file}.txt"));
+    let text = workspace::paste_ids(&fs::read_to_string(path).unwrap(), states);
+    text.split("\n== ").skip(1).map(Edit::parse).collect()
+}
+
+impl Edit {
+    fn parse(text: &str) -> Self {
+        let mut lines = text.lines().peekable();
+        let mut edit = Self {
+            name: lines.next().unwrap().to_owned(),
+            ..Self::default()
+        };
+        while let Some(line) = lines.next() {
+            let (word, rest) = split_word(line);
+            let mut take = |prefix: &str| -> Vec<&str> {
+                let taken = std::iter::from_fn(|| lines.next_if(|line| line.starts_with(prefix)));
+                taken.map(|line| &line[prefix.len()..]).collect()
+            };
+            let step = match word {
+                "-" => Step::Replace {
+                    old: [vec![rest], take("- ")].concat().join("\n"),
+                    new: take("+ ").join("\n"),
+                },
+                "append" => Step::Append {
+                    text: take("+ ").join("\n"),
+                },
+                "write" => Step::Write {
+                    file: rest.to_owned(),
+                    text: take("+ ").join("\n"),
+                },
+                "delete" => Step::Delete {
+                    address: rest.to_owned(),
+                },
+                "remove" => Step::RemoveDirectory,
+                _ => {
+                    edit.parse_property(word, rest);
+                    continue;
+                }
+            };
+            edit.stacks.last_mut().unwrap().steps.push(step);
+        }
+        edit
+    }
+
+    fn parse_property(&mut self, word: &str, rest: &str) {
+        let mut words = rest.split(' ').map(str::to_owned);
+        match word {
+            "edit" => self.stacks.push(StackEdit {
+                stack: words.next().unwrap(),
+                option: words.next(),
+                steps: Vec::new(),
+            }),
+            "harms" => self.victims = words.collect(),
+            "proof" => self.proof = Some(Proof::parse(rest)),
+            "finds" => self.findings.extend([rest.to_owned()]),
+            "missed" => self.is_missed = true,
+            "order" => self.order = words.collect(),
+            "reversed" => self.reversed_error = Some(split_word(rest).1.to_owned()),
+            "#" | "" => {}
+            _ => panic!("{}: unknown word {word}", self.name),
+        }
+    }
+
+    /// Changes the files, and returns the hash of the input of the real programs.
+    pub fn write(&self, workspace: &Example) -> String {
+        for StackEdit { stack, steps, .. } in &self.stacks {
+            for step in steps {
+                step.write(workspace, &workspace::directory(stack));
+            }
+        }
+        let options = self.stacks.iter().flat_map(StackEdit::plan_options);
+        workspace::hash_input(workspace, &options.collect::<String>())
+    }
+}
+
+impl StackEdit {
+    pub fn is_planned(&self) -> bool {
+        self.option.as_deref() != Some("unplanned")
+    }
+
+    pub fn plan_options(&self) -> Vec<&str> {
+        self.option.as_deref().into_iter().collect()
+    }
+}
+
+impl Proof {
+    fn parse(text: &str) -> Self {
+        let (word, rest) = split_word(text);
+        let (address, attribute) = split_word(rest);
+        let (address, attribute) = (address.to_owned(), attribute.to_owned());
+        match word {
+            "loses" => Self::Loses { address, attribute },
+            "imports" => Self::Imports { address },
+            "empties" => Self::Empties { address },
+            "fails" => Self::Fails {
+                error: rest.to_owned(),
+            },
+            _ => panic!("unknown proof {text}"),
+        }
+    }
+}
+
+fn split_word(line: &str) -> (&str, &str) {
+    line.split_once(' ').unwrap_or((line, ""))
+}

@@ -1,0 +1,193 @@
+//! An organization of six stacks is built from public modules and edited. `check` finds the harmful
+//! edits, and lets the legitimate ones pass.
+//!
+//! The modules are those of <https://github.com/terraform-aws-modules> (Apache-2.0), in the versions
+//! that the files in `live` name. The recording has none of their code. The edits are model-labelled.
+//!
+//! The real runs take minutes, so an ignored test records them.
+
+mod checker;
+mod edit;
+mod proof;
+mod runs;
+mod trim;
+mod workspace;
+
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+use std::sync::LazyLock;
+
+use gantrycd_support::law_cases;
+use gantrycd_support::packed;
+use gantrycd_support::tools::can_run_slow;
+use rayon::prelude::*;
+
+use self::checker::{Checker, is_error_or_warning};
+use self::edit::Edit;
+use self::runs::{Case, Recording};
+use crate::tools::provider::cloud;
+
+const FEATURE: &str = "an organization of public modules";
+const RECORDING_NAME: &str = "organization";
+
+// The files in `edits`.
+const HARMFUL_INPUTS: &str = "harmful_inputs";
+const HARMFUL_OTHERS: &str = "harmful_others";
+const LEGITIMATE: &str = "legitimate";
+const HISTORY: &str = "history";
+
+static RECORDING: LazyLock<Recording> = LazyLock::new(|| packed::read_recording(RECORDING_NAME));
+
+#[test]
+#[ignore = "takes twenty minutes, and needs clones of the modules"]
+fn record_the_organization() {
+    assert!(cloud::can_test(FEATURE));
+    let clones = std::env::var_os("GANTRYCD_MODULE_CLONES");
+    let clones = PathBuf::from(clones.expect("set GANTRYCD_MODULE_CLONES: see CONTRIBUTING.md"));
+    packed::write_recording(RECORDING_NAME, &runs::record(&clones));
+}
+
+#[test]
+#[ignore = "needs clones of the modules"]
+fn predict_the_organization() {
+    let clones =
+        PathBuf::from(std::env::var_os("GANTRYCD_MODULE_CLONES").expect("see CONTRIBUTING.md"));
+    let unedited = restore_unedited();
+    unedited.download_modules(&clones);
+    assert_eq!(unedited.check("", [], &[]), BTreeSet::new());
+    let mut mistakes = Vec::new();
+    for file in [HARMFUL_INPUTS, HARMFUL_OTHERS, LEGITIMATE] {
+        let edits = edit::read(file, &RECORDING.states);
+        let results = Vec::from_par_iter(edits.par_iter().map(|edit| {
+            let checker = unedited.copy();
+            edit.write(&checker.workspace);
+            (edit, checker.check(&edit.stacks[0].stack, [], &[]))
+        }));
+        for (edit, findings) in results {
+            println!("{file} {}: {findings:?}", edit.name);
+            if edit.victims.is_empty() {
+                mistakes.extend(false_findings(&edit.name, findings));
+            }
+        }
+    }
+    assert!(mistakes.is_empty(), "{}", mistakes.join("\n"));
+}
+
+#[test]
+fn harmful_edits_are_found_and_legitimate_ones_pass() {
+    if !can_run_slow("the replay of an organization") {
+        return;
+    }
+    let unedited = restore_unedited();
+    assert_eq!(unedited.check("", [], &[]), BTreeSet::new());
+    let files = [HARMFUL_INPUTS, HARMFUL_OTHERS, LEGITIMATE];
+    let edits = files.map(|file| edit::read(file, &RECORDING.states));
+    let edits = edits.par_iter().flatten();
+    let mistakes = edits.flat_map(|edit| judge_planned_edit(edit, &unedited.copy()));
+    let mistakes: Vec<_> = mistakes.collect();
+    assert!(mistakes.is_empty(), "{}", mistakes.join("\n"));
+}
+
+#[test]
+fn real_applies_succeed_in_the_printed_order() {
+    if !can_run_slow("real_applies_succeed_in_the_printed_order") {
+        return;
+    }
+    let mut checker = restore_unedited();
+    let edits = edit::read(HISTORY, &RECORDING.states);
+    let judge = |edit| judge_applied_edit(edit, &mut checker);
+    let mistakes: Vec<_> = edits.iter().flat_map(judge).collect();
+    assert!(mistakes.is_empty(), "{}", mistakes.join("\n"));
+}
+
+/// The organization with its recorded states. Its modules are not installed.
+fn restore_unedited() -> Checker {
+    let mut checker = Checker::new(workspace::write(&RECORDING.states));
+    checker.import_states(&RECORDING.states);
+    checker
+}
+
+/// Edits the files, and returns the results of the real programs for them.
+fn restore_case(edit: &Edit, checker: &Checker) -> &'static Case {
+    let (name, input) = (&edit.name, edit.write(&checker.workspace));
+    let case = RECORDING.cases.get(name).filter(|case| case.input == input);
+    case.unwrap_or_else(|| {
+        panic!("the recording of {name} is outdated: run the ignored test of this module")
+    })
+}
+
+fn export_case(name: &str, base: &str, checker: &Checker, case: &Case) {
+    let plans = case
+        .plans
+        .iter()
+        .map(|(stack, plan)| (workspace::directory(stack), plan.clone()));
+    law_cases::export(
+        &format!("organization-{name}"),
+        base,
+        &checker.workspace,
+        plans.collect(),
+    );
+}
+
+/// The mistakes of the binary, and of the edit's label.
+fn judge_planned_edit(edit: &Edit, checker: &Checker) -> Vec<String> {
+    let base = law_cases::read_files(&checker.workspace);
+    let (name, case) = (&edit.name, restore_case(edit, checker));
+    export_case(name, &base, checker, case);
+    let findings = checker.check(&edit.stacks[0].stack, &case.plans, &[]);
+    if edit.victims.is_empty() {
+        assert_eq!(case.plans.len(), edit.stacks.len(), "{name}: a plan fails");
+        return false_findings(name, findings).collect();
+    }
+    let mut mistakes = Vec::new();
+    if !proof::is_proven(edit, case, &RECORDING.states) {
+        mistakes.push(format!("{name}: the real programs do not confirm the harm"));
+    }
+    if findings != edit.findings || findings.is_empty() != edit.is_missed {
+        mistakes.push(format!("{name}: {findings:?}"));
+    }
+    mistakes
+}
+
+fn judge_applied_edit(edit: &Edit, checker: &mut Checker) -> Vec<String> {
+    let base = law_cases::read_files(&checker.workspace);
+    let (name, case) = (&edit.name, restore_case(edit, checker));
+    let applied = case.applies.iter().map(|apply| &apply.stack);
+    assert!(applied.eq(&edit.order), "{name}");
+    if let Some(error) = &edit.reversed_error {
+        assert!(case.reversed_errors.contains(error), "{name}");
+    }
+
+    let mut mistakes = Vec::new();
+    checker.import_states(&case.applies[0].states_before);
+    export_case(name, &base, checker, case);
+    if let [first, .., last] = &edit.order[..] {
+        mistakes.extend(false_findings(name, checker.check("", &case.plans, &[])));
+        let order = checker.order(edit);
+        if order != edit.order {
+            mistakes.push(format!("{name}: the order is {order:?}"));
+        }
+        // A reader that must wait has no plan yet, so only an owner can be applied too early.
+        if let Some(plan) = case.plans.get(last) {
+            let findings = checker.check_before_apply(last, plan);
+            let must_wait = |it: &String| it.starts_with("error") && it.ends_with(first);
+            if !findings.iter().any(must_wait) {
+                mistakes.push(format!("{name}: {last} need not wait: {findings:?}"));
+            }
+        }
+    }
+    for apply in &case.applies {
+        checker.import_states(&apply.states_before);
+        let findings = checker.check_before_apply(&apply.stack, &apply.plan);
+        mistakes.extend(false_findings(name, findings));
+    }
+    mistakes
+}
+
+/// The errors and warnings among the findings for a legitimate edit.
+fn false_findings(name: &str, findings: BTreeSet<String>) -> impl Iterator<Item = String> {
+    let findings = findings.into_iter();
+    findings
+        .filter(|finding| is_error_or_warning(finding))
+        .map(move |finding| format!("{name}: {finding}"))
+}

@@ -1,0 +1,214 @@
+//! Runs the real programs, and records their states, plans and errors.
+//!
+//! Changes of several stacks are applied as in a pipeline: in the order that the binary prints, and
+//! after its check.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use gantrycd_support::example::Example;
+use gantrycd_support::programs::Tool;
+use serde::{Deserialize, Serialize};
+use serde_json::Value as Json;
+
+use super::checker::{Checker, is_error_or_warning};
+use super::edit::{self, Edit, Proof, StackEdit};
+use super::workspace::{self, STACKS, States};
+use super::{HARMFUL_INPUTS, HARMFUL_OTHERS, HISTORY, LEGITIMATE, trim};
+use crate::tools::provider::cloud::{Cloud, PUBLIC_MODULES, errors};
+
+const STATE_BUCKET: &str = r#"resource "aws_s3_bucket" "states" { bucket = "acme-states" }"#;
+
+/// Only these runs change the account, so a refresh would find nothing new.
+const NO_REFRESH: &str = "-refresh=false";
+
+#[derive(Serialize, Deserialize)]
+pub struct Recording {
+    /// The states of the unedited organization.
+    pub states: States,
+    /// The cases by the name of their edit.
+    pub cases: BTreeMap<String, Case>,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+pub struct Case {
+    /// The hash of the edited configuration, which shows that a recording is outdated.
+    pub input: String,
+    /// The plans of the edited stacks before the first apply, without those that fail.
+    pub plans: BTreeMap<String, Json>,
+    /// The victim's plan after the apply, or its errors.
+    pub victim_plan: Option<Result<Json, String>>,
+    /// The errors of an apply in the wrong order.
+    pub reversed_errors: String,
+    pub applies: Vec<Apply>,
+}
+
+/// A successful apply.
+#[derive(Serialize, Deserialize)]
+pub struct Apply {
+    pub stack: String,
+    pub states_before: States,
+    pub plan: Json,
+}
+
+/// An account in which the organization is applied.
+struct Run {
+    cloud: Cloud,
+    /// The workspace with the installed modules.
+    live: Checker,
+    states: States,
+}
+
+pub fn record(clones: &Path) -> Recording {
+    let mut run = Run::start(clones);
+    let states = run.states.clone();
+    let files = [HARMFUL_INPUTS, HARMFUL_OTHERS, LEGITIMATE];
+    let edits = files.map(|file| edit::read(file, &states));
+    let mut cases = BTreeMap::new();
+    for edit in edits.iter().flatten() {
+        let case = run.plan_edit(edit, &workspace::write(&states));
+        cases.insert(edit.name.clone(), case);
+    }
+    // These applies change some ids, so they follow all plans.
+    for edit in edits.iter().flatten() {
+        if let Some(Proof::Fails { .. } | Proof::Empties { .. }) = edit.proof {
+            let plan = run.plan_victim(edit, &workspace::write(&states));
+            cases.get_mut(&edit.name).unwrap().victim_plan = Some(plan);
+        }
+    }
+    let files = workspace::write(&states);
+    for edit in edit::read(HISTORY, &states) {
+        let mut case = run.plan_edit(&edit, &files);
+        run.apply_in_order(&edit, &mut case);
+        cases.insert(edit.name, case);
+    }
+    Recording { states, cases }
+}
+
+impl Run {
+    fn start(clones: &Path) -> Self {
+        let mut run = Self {
+            cloud: Cloud::start(Tool::Terraform).with_clones(PUBLIC_MODULES, clones),
+            live: Checker::new(Example::empty()),
+            states: States::new(),
+        };
+        let bucket = Example::empty();
+        bucket.write("main.tf", STATE_BUCKET);
+        run.cloud.apply(bucket.root());
+        for stack in STACKS {
+            workspace::write_stack(&run.live.workspace, stack, &run.states);
+            run.cloud.run(&run.path(stack), &["init"]);
+            run.apply(stack, &[]);
+        }
+        // As in an older organization, the states then also list the rules of other stacks.
+        for stack in STACKS {
+            run.apply(stack, &["-refresh-only"]);
+        }
+        run
+    }
+
+    /// Edits the files, and plans the edited stacks.
+    fn plan_edit(&self, edit: &Edit, files: &Example) -> Case {
+        println!("{}", edit.name);
+        let input = edit.write(files);
+        files.copy_to(self.live.workspace.root());
+        let stacks = edit.stacks.iter().filter(|edited| edited.is_planned());
+        let plans = stacks.filter_map(|edited| {
+            let plan = self.plan(&edited.stack, &edited.plan_options()).ok()?;
+            Some((edited.stack.clone(), plan))
+        });
+        Case {
+            input,
+            plans: plans.collect(),
+            ..Case::default()
+        }
+    }
+
+    /// Applies a harmful edit, plans its victim, and restores the edited stack.
+    fn plan_victim(&mut self, edit: &Edit, files: &Example) -> Result<Json, String> {
+        println!("{}: the victim", edit.name);
+        let stack = &edit.stacks[0].stack;
+        let path = self.path(stack);
+        let original = Example::copy_of(files.root());
+        let state = self.cloud.run(&path, &["state", "pull"]);
+        edit.write(files);
+        files.copy_to(self.live.workspace.root());
+        self.apply(stack, &[NO_REFRESH]);
+        let plan = self.plan(&edit.victims[0], &[]);
+
+        // The old state undoes a `moved` block.
+        original.copy_to(self.live.workspace.root());
+        self.cloud.run(&path, &["get"]);
+        original.write("state.json", state);
+        let file = original.path("state.json");
+        let push = ["state", "push", "-force", file.to_str().unwrap()];
+        self.cloud.run(&path, &push);
+        self.apply(stack, &[]);
+        plan
+    }
+
+    fn apply_in_order(&mut self, edit: &Edit, case: &mut Case) {
+        if edit.reversed_error.is_some() {
+            let last = self.path(edit.order.last().unwrap());
+            let options = ["-auto-approve", NO_REFRESH];
+            case.reversed_errors = join_errors(&self.cloud.attempt(&last, "apply", &options));
+            self.pull_state(edit.order.last().unwrap());
+        }
+        self.live.import_states(&self.states);
+        for stack in &self.live.order(edit) {
+            let plan = if case.applies.is_empty() {
+                case.plans[stack].clone()
+            } else {
+                let edited = edit.stacks.iter().find(|edited| edited.stack == *stack);
+                let options = edited.map(StackEdit::plan_options).unwrap();
+                self.plan(stack, &options).unwrap()
+            };
+            self.live.import_states(&self.states);
+            let findings = self.live.check_before_apply(stack, &plan);
+            println!("{}: applies {stack} after {findings:?}", edit.name);
+            assert!(!findings.iter().any(|it| is_error_or_warning(it)));
+            case.applies.push(Apply {
+                stack: stack.clone(),
+                states_before: self.states.clone(),
+                plan,
+            });
+            self.cloud.run(&self.path(stack), &["apply", "plan.bin"]);
+            self.pull_state(stack);
+        }
+    }
+
+    /// Saves a plan, and returns it or its errors.
+    fn plan(&self, stack: &str, options: &[&str]) -> Result<Json, String> {
+        let path = self.path(stack);
+        self.cloud.run(&path, &["get"]);
+        let options = [&[NO_REFRESH], options].concat();
+        let errors = join_errors(&self.cloud.save_plan(&path, &options));
+        if !errors.is_empty() {
+            return Err(errors);
+        }
+        Ok(trim::trim_plan(self.cloud.show_plan(&path)))
+    }
+
+    fn apply(&mut self, stack: &str, options: &[&str]) {
+        let path = self.path(stack);
+        self.cloud.run(&path, &["get"]);
+        let arguments = [&["apply", "-auto-approve"], options].concat();
+        self.cloud.run(&path, &arguments);
+        self.pull_state(stack);
+    }
+
+    fn pull_state(&mut self, stack: &str) {
+        let state = self.cloud.run(&self.path(stack), &["state", "pull"]);
+        let state = trim::trim_state(serde_json::from_str(&state).unwrap());
+        self.states.insert(stack.to_owned(), state);
+    }
+
+    fn path(&self, stack: &str) -> PathBuf {
+        self.live.workspace.path(&workspace::directory(stack))
+    }
+}
+
+fn join_errors(log: &[Json]) -> String {
+    let lines = errors(log).map(|error| format!("{} {}", error["summary"], error["detail"]));
+    lines.collect::<Vec<_>>().join("\n")
+}

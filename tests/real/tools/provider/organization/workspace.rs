@@ -1,0 +1,74 @@
+//! The root modules of the organization, and the ids that its engineers have pasted.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use gantrycd_support::example::Example;
+use gantrycd_support::packed;
+use regex::{Captures, Regex};
+use serde_json::Value as Json;
+
+use crate::tools::provider::{items, text};
+
+/// Each stack uses only the stacks before it.
+pub const STACKS: [&str; 6] = ["security", "network", "dns", "data", "web", "worker"];
+
+/// States by the name of their stack.
+pub type States = BTreeMap<String, Json>;
+
+/// A path in the folder of this module.
+pub fn source(path: &str) -> PathBuf {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    root.join("tests/real/tools/provider/organization")
+        .join(path)
+}
+
+/// The directory of a stack, which is also its name for the binary.
+pub fn directory(stack: &str) -> String {
+    format!("live/{stack}")
+}
+
+/// A workspace with the unedited root modules.
+pub fn write(states: &States) -> Example {
+    let workspace = Example::empty();
+    workspace.write("gantrycd.hcl", "");
+    for stack in STACKS {
+        write_stack(&workspace, stack, states);
+    }
+    workspace
+}
+
+/// Writes one root module. It needs only the states of the stacks before it.
+pub fn write_stack(workspace: &Example, stack: &str, states: &States) {
+    let directory = directory(stack);
+    for file in fs::read_dir(source(&directory)).unwrap() {
+        let file = file.unwrap();
+        let path = format!("{directory}/{}", file.file_name().display());
+        let text = fs::read_to_string(file.path()).unwrap();
+        workspace.write(&path, paste_ids(&text, states));
+    }
+}
+
+/// Replaces each `{{STACK BLOCK ATTRIBUTE}}` with the value of the block's first instance.
+pub fn paste_ids(template: &str, states: &States) -> String {
+    let pattern = Regex::new(r"\{\{(\S+) (\S+) (\S+)\}\}").unwrap();
+    let find_value = |found: &Captures| {
+        let is_block = |resource: &&Json| {
+            let parts = ["module", "type", "name"].map(|part| resource[part].as_str());
+            parts.into_iter().flatten().collect::<Vec<_>>().join(".") == found[2]
+        };
+        let resource = items(&states[&found[1]]["resources"]).iter().find(is_block);
+        text(&resource.unwrap()["instances"][0]["attributes"][&found[3]]).to_owned()
+    };
+    pattern.replace_all(template, find_value).into_owned()
+}
+
+/// The hash of the root modules and the options of `plan`.
+pub fn hash_input(workspace: &Example, options: &str) -> String {
+    let files = STACKS.map(|stack| {
+        let path = workspace.path(&directory(stack)).join("main.tf");
+        fs::read_to_string(path).unwrap_or_default()
+    });
+    packed::hash_input(&(files.concat() + options))
+}

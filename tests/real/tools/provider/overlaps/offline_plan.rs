@@ -1,0 +1,22 @@
+//! Plans with the real providers for Azure and Google, which have no emulator here.
+
+#[path = "../../../../xtask/generators/provider_probe/src/refusing_server.rs"]
+mod refusing_server;
+
+use std::path::Path;
+
+use gantrycd_support::programs::{self, Tool};
+use serde_json::Value as Json;
+
+/// The plan of a stack against its state file.
+pub fn plan_offline(stack: &Path, provider: &str) -> Json {
+    let package = format!("terraform-provider-{provider}");
+    assert!(programs::can_test("a plan without a cloud", &[&package]));
+    let server = refusing_server::start();
+    let environment = refusing_server::environment(&server);
+    let run = |arguments: &[&str]| Tool::Terraform.run(stack, arguments, &environment);
+    let plugins = programs::directory(&package).join("plugins");
+    run(&["init", &format!("-plugin-dir={}", plugins.display())]);
+    run(&["plan", "-no-color", "-refresh=false", "-out=plan.bin"]);
+    serde_json::from_slice(&run(&["show", "-json", "plan.bin"])).unwrap()
+}

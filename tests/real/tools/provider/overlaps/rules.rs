@@ -1,0 +1,300 @@
+//! Stack `a` has slots, lists and parents. Stack `b` has the same slots, and children, contents and
+//! readers.
+//!
+//! The label of a resource names the group of its rule, before an optional `__`. In `b`, a reference
+//! to a resource of `a` is replaced by its value. Each batch of types is a directory with its own
+//! account and recording.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::Path;
+
+use gantrycd_support::example::Example;
+use gantrycd_support::programs::Tool;
+use gantrycd_support::terraform;
+use regex::{Captures, Regex};
+use serde_json::Value as Json;
+
+use super::evidence::{Effects, UNCONFIRMED, recording_name, rule_name, table_rules};
+use super::{DIRECTORY, apply, read_configuration, recorded_attributes};
+use crate::tools::provider::cloud::{self, Cloud};
+use crate::tools::provider::{check, text};
+
+#[test]
+#[ignore = "takes half an hour"]
+fn record_the_effects_of_common_types() {
+    record_effects("common");
+}
+
+#[test]
+#[ignore = "takes a quarter of an hour"]
+fn record_the_effects_of_rare_types() {
+    record_effects("rare");
+}
+
+#[test]
+#[ignore = "takes a few minutes"]
+fn record_the_effects_of_unnamed_slots() {
+    record_effects("unnamed");
+}
+
+#[test]
+#[ignore = "takes a few minutes"]
+fn record_the_effects_on_readers() {
+    record_effects("readers");
+}
+
+fn record_effects(batch: &'static str) {
+    assert!(cloud::can_test("the effects of overlaps"));
+    let mut run = Run::start(batch);
+    let in_a = run.apply_first_stack();
+    let before = run.plan("a");
+    let failed = run.apply_second_stack(&in_a);
+    let in_b = recorded_attributes(&run.workspace, "b");
+    let with_b = run.plan("a");
+    run.remove("b", "slots.tf");
+    let without_slots = run.plan("a");
+    let refused = run.remove("a", "parents.tf");
+    let failed_reads = run.remove_readers();
+    let without_parents = run.plan("b");
+
+    for slot in declared(batch, "slots.tf").filter(|slot| in_a.contains_key(slot)) {
+        let has_drift = |plan: &Json| {
+            plan.get(&slot)
+                .is_some_and(|change| change["before"] != before[&slot]["before"])
+        };
+        let is_adopted =
+            in_b.contains_key(&slot) && (has_drift(&with_b) || has_drift(&without_slots));
+        let effect = failed
+            .contains(&slot)
+            .then_some("fails")
+            .or(is_adopted.then_some("adopts"));
+        run.record(&slot, "slot", effect, &slot);
+    }
+    for (child, list) in pairs(batch, "children.tf", &["lists.tf", "slots.tf"]) {
+        if in_b.contains_key(&child) && in_a.contains_key(&list) {
+            let is_deleted = before[&list]["actions"][0] == "no-op"
+                && with_b[&list]["actions"][0]
+                    .as_str()
+                    .is_some_and(|action| action != "no-op");
+            run.record(&child, "child", is_deleted.then_some("deletes"), &list);
+            run.record(&list, "list", is_deleted.then_some("deletes"), &list);
+        }
+    }
+    for (content, parent) in pairs(batch, "contents.tf", &["parents.tf"]) {
+        if in_b.contains_key(&content) && in_a.contains_key(&parent) {
+            let is_deleted = without_parents[&content]["actions"][0] == "create";
+            let effect = refused
+                .contains(&parent)
+                .then_some("fails")
+                .or(is_deleted.then_some("deletes"));
+            run.record(&content, "content", effect, &parent);
+            run.record(&parent, "parent", effect, &parent);
+        }
+    }
+    for (reader, slot) in pairs(batch, "readers.tf", &["parents.tf"]) {
+        let has_failed = failed_reads.contains(&format!("data.{reader}"));
+        let is_confirmed = has_failed && in_b.contains_key(&reader);
+        run.record(&reader, "reader", is_confirmed.then_some("fails"), &slot);
+    }
+    terraform::confirm_recording(&recording_name(batch), run.effects);
+    assert_eq!(run.mistakes, BTreeSet::new());
+}
+
+struct Run {
+    /// The directory with the files of both stacks.
+    batch: &'static str,
+    cloud: Cloud,
+    workspace: Example,
+    /// The addresses that had an error of `check` at any step.
+    reported: BTreeSet<String>,
+    /// The wrong results of `check`.
+    mistakes: BTreeSet<String>,
+    effects: Effects,
+}
+
+impl Run {
+    fn start(batch: &'static str) -> Self {
+        Self {
+            batch,
+            cloud: Cloud::start(Tool::Terraform),
+            workspace: Example::empty(),
+            reported: BTreeSet::new(),
+            mistakes: BTreeSet::new(),
+            effects: Effects::new(),
+        }
+    }
+
+    fn write_provider(&self, stack: &str, number: u8) {
+        let provider = read_configuration("provider.tf");
+        self.workspace.write(
+            &format!("{stack}/provider.tf"),
+            format!("{provider}\nlocals {{\n  n = {number}\n}}\n"),
+        );
+    }
+
+    /// Returns the attributes of the resources that were created.
+    fn apply_first_stack(&mut self) -> BTreeMap<String, Json> {
+        self.write_provider("a", 1);
+        for name in ["base.tf", "slots.tf", "lists.tf", "parents.tf"] {
+            self.workspace
+                .write(&format!("a/{name}"), read_batch_file(self.batch, name));
+        }
+        let failed = apply(&self.cloud, &self.workspace, "a", &[]);
+        let mut created = recorded_attributes(&self.workspace, "a");
+        created.retain(|address, _| !failed.contains(address));
+        self.mistakes.extend(
+            failed
+                .iter()
+                .map(|address| format!("moto does not support {address}")),
+        );
+        created
+    }
+
+    /// Returns the addresses that failed.
+    fn apply_second_stack(&mut self, in_a: &BTreeMap<String, Json>) -> BTreeSet<String> {
+        let reference = Regex::new(r"(aws_\w+\.\w+)\.(\w+)").unwrap();
+        self.write_provider("b", 2);
+        self.workspace.write(
+            "b/terraform.tfstate",
+            r#"{"version": 4, "serial": 1, "lineage": "b", "resources": []}"#,
+        );
+        for name in ["slots.tf", "children.tf", "contents.tf", "readers.tf"] {
+            let value = |found: &Captures| in_a[&found[1]][&found[2]].to_string();
+            let configuration = read_batch_file(self.batch, name);
+            self.workspace.write(
+                &format!("b/{name}"),
+                &*reference.replace_all(&configuration, value),
+            );
+        }
+        let predicted = self.check(&[]);
+        let plan = self.cloud.plan(&self.workspace.path("b"), &[]);
+        self.workspace.write("plan.json", plan.to_string());
+        let planned = self.check(&["--plan", "b=plan.json"]);
+        self.mistakes.extend(
+            predicted
+                .difference(&planned)
+                .map(|error| format!("with a plan: {error}")),
+        );
+        fs::remove_file(self.workspace.path("plan.json")).unwrap();
+        let failed = apply(&self.cloud, &self.workspace, "b", &[]);
+        let is_loss = |error: &String| {
+            error.contains("same-slot destroys") || error.contains("destroys-parent")
+        };
+        let losses = self.check(&[]).into_iter().filter(is_loss);
+        self.mistakes
+            .extend(losses.map(|error| format!("without an edit: {error}")));
+        failed
+    }
+
+    /// Deletes a file and destroys its resources. Returns the addresses that stay.
+    fn remove(&mut self, stack: &str, file: &str) -> BTreeSet<String> {
+        fs::remove_file(self.workspace.path(&format!("{stack}/{file}"))).unwrap();
+        self.check(&[]);
+        let targets: Vec<_> = declared(self.batch, file)
+            .map(|address| format!("-target={address}"))
+            .collect();
+        apply(
+            &self.cloud,
+            &self.workspace,
+            stack,
+            &Vec::from_iter(targets.iter().map(String::as_str)),
+        );
+        recorded_attributes(&self.workspace, stack)
+            .into_keys()
+            .collect()
+    }
+
+    /// Returns the addresses of the data sources that failed before.
+    fn remove_readers(&self) -> BTreeSet<String> {
+        let log = self.cloud.save_plan(&self.workspace.path("b"), &[]);
+        fs::remove_file(self.workspace.path("b/readers.tf")).unwrap();
+        let addresses = cloud::errors(&log).filter_map(|error| error["address"].as_str());
+        addresses.map(String::from).collect()
+    }
+
+    /// The `change` of each resource in a plan, by address.
+    fn plan(&self, stack: &str) -> Json {
+        let plan = self.cloud.plan(&self.workspace.path(stack), &[]);
+        let changes = plan["resource_changes"].as_array().into_iter().flatten();
+        changes
+            .map(|entry| (text(&entry["address"]).to_owned(), entry["change"].clone()))
+            .collect()
+    }
+
+    /// Returns the errors, as `STACK ADDRESS CODE HARM`.
+    fn check(&mut self, options: &[&str]) -> BTreeSet<String> {
+        let mut errors = check(self.workspace.root(), options);
+        // A reader whose key only the state shows gets a warning.
+        let is_read =
+            |it: &Json| it["code"] == "breaks-reader" && it.to_string().contains("is read by");
+        errors.retain(|it| it["severity"] == "error" || is_read(it));
+        self.reported.extend(
+            errors
+                .iter()
+                .map(|error| text(&error["address"]).to_owned()),
+        );
+        errors.retain(|finding| finding["severity"] == "error");
+        let describe = |error: &Json| {
+            ["stack", "address", "code", "harm"]
+                .map(|it| text(&error[it]))
+                .join(" ")
+        };
+        errors.iter().map(describe).collect()
+    }
+
+    /// `cause` is the resource at which `check` must report a confirmed effect.
+    fn record(&mut self, address: &str, role: &str, effect: Option<&str>, cause: &str) {
+        let (resource_type, label) = address.split_once('.').unwrap();
+        let group = label.split("__").next().unwrap();
+        let mut rules = table_rules();
+        rules.retain(|rule| rule["type"] == resource_type && rule["role"] == role);
+        let named = rules.iter().find(|rule| {
+            rule["group"]
+                .as_str()
+                .unwrap_or(resource_type)
+                .replace(' ', "_")
+                == group
+        });
+        let rule = named.or(rules.first().filter(|_| role == "slot"));
+        let name = rule_name(rule.unwrap_or_else(|| panic!("{address} has no rule as a {role}")));
+        let known = self
+            .effects
+            .entry(name)
+            .or_insert_with(|| UNCONFIRMED.to_owned());
+        if let Some(effect) = effect {
+            effect.clone_into(known);
+            self.mistakes
+                .extend((!self.reported.contains(cause)).then(|| cause.to_owned()));
+        }
+    }
+}
+
+/// A batch needs no file for a role that it lacks.
+fn read_batch_file(batch: &str, file: &str) -> String {
+    fs::read_to_string(Path::new(DIRECTORY).join(batch).join(file)).unwrap_or_default()
+}
+
+/// The types and labels of the blocks in a file.
+fn declared(batch: &str, file: &str) -> impl Iterator<Item = String> + use<> {
+    let header = Regex::new(r#"(?m)^(?:resource|data) "(\w+)" "(\w+)""#).unwrap();
+    let configuration = read_batch_file(batch, file);
+    let headers = header.captures_iter(&configuration);
+    Vec::from_iter(headers.map(|found| format!("{}.{}", &found[1], &found[2]))).into_iter()
+}
+
+/// Each resource of one file, with each resource of the other files that has the same label.
+fn pairs(batch: &str, file: &str, other_files: &[&str]) -> Vec<(String, String)> {
+    let label = |address: &str| address.split_once('.').unwrap().1.to_owned();
+    let others: Vec<_> = other_files
+        .iter()
+        .flat_map(|file| declared(batch, file))
+        .collect();
+    let with_others = |address: String| {
+        let matching = others
+            .iter()
+            .filter(|other| label(other) == label(&address));
+        Vec::from_iter(matching.map(|other| (address.clone(), other.clone())))
+    };
+    declared(batch, file).flat_map(with_others).collect()
+}

@@ -1,0 +1,94 @@
+//! Asks the binary what the next apply does to each resource of each edit.
+
+use std::process::Command;
+
+use gantrycd_support::example::Example;
+use gantrycd_support::tools;
+use rayon::prelude::*;
+use serde_json::{Value as Json, json};
+
+use super::recording::{Instances, group_instances, write_state};
+use super::stacks::{Catalog, Edit, Stack};
+use crate::tools::provider::judge::judged_binary;
+use crate::tools::provider::{items, text};
+
+/// `explain` lists this many resources with one address. So a workspace has as many edits.
+const MAX_MATCHES: usize = 10;
+
+pub struct Prediction<'a> {
+    pub edit: &'a Edit,
+    pub address: &'a str,
+    /// `planned` of `explain`.
+    pub planned: Json,
+}
+
+pub fn predict<'a>(
+    catalog: &Catalog,
+    stack: &'a Stack,
+    instances: &Instances,
+) -> Vec<Prediction<'a>> {
+    let addresses = stack.cloud.keys();
+    let addresses: Vec<&String> =
+        (addresses.filter(|address| address.starts_with(catalog.provider))).collect();
+    let predictions = stack.edits.par_chunks(MAX_MATCHES).flat_map_iter(|edits| {
+        let workspace = write_workspace(catalog, edits, instances);
+        addresses.iter().flat_map(move |address| {
+            let report = explain(&workspace, address);
+            edits.iter().enumerate().map(move |(number, edit)| {
+                let mut resources = items(&report["resources"]).iter();
+                let resource = resources.find(|it| it["stack"] == format!("{number}/owner"));
+                Prediction {
+                    edit,
+                    address,
+                    planned: resource.unwrap()["planned"].clone(),
+                }
+            })
+        })
+    });
+    predictions.collect()
+}
+
+/// Each edit gets its own project or subscription, and a second stack that uses all objects.
+fn write_workspace(catalog: &Catalog, edits: &[Edit], instances: &Instances) -> Example {
+    let workspace = Example::empty();
+    workspace.write("gantrycd.hcl", "");
+    let (user_configuration, user_instances) = describe_user(catalog, instances);
+    for (number, edit) in edits.iter().enumerate() {
+        for (name, configuration, instances) in [
+            ("owner", &edit.configuration, instances),
+            ("user", &user_configuration, &user_instances),
+        ] {
+            let stack = format!("{number}/{name}");
+            let state = write_state(&stack, &group_instances(catalog, instances));
+            let main = format!("{}\n{configuration}", catalog.provider_block);
+            for (file, text) in [("main.tf", main), ("terraform.tfstate", state)] {
+                let text = text.replace("000000", &format!("{number:06}"));
+                workspace.write(&format!("{stack}/{file}"), text);
+            }
+        }
+    }
+    workspace
+}
+
+/// The binary doubts only objects that another stack needs. Returns the files of such a stack.
+fn describe_user(catalog: &Catalog, instances: &Instances) -> (String, Instances) {
+    let (kind, argument) = match catalog.provider {
+        "azurerm" => ("azurerm_monitor_activity_log_alert", "scopes"),
+        _ => ("google_cloud_asset_project_feed", "asset_names"),
+    };
+    let objects = instances.values().map(|instance| &instance["attributes"]);
+    let ids = objects.map(|object| object["self_link"].as_str().unwrap_or(text(&object["id"])));
+    let ids: Json = ids.collect();
+    let block = format!("resource \"{kind}\" \"user\" {{\n  {argument} = {ids}\n}}\n");
+    let instance = json!({ "attributes": { "id": "user-000000", argument: ids } });
+    (block, [(format!("{kind}.user"), instance)].into())
+}
+
+fn explain(workspace: &Example, address: &str) -> Json {
+    let mut command = Command::new(judged_binary());
+    command
+        .current_dir(workspace.root())
+        .args(["explain", address, "--format=json"])
+        .env("GANTRYCD_LS_NO_CACHE", "1");
+    serde_json::from_str(&tools::run(&mut command)).unwrap()
+}

@@ -1,0 +1,100 @@
+//! Reads the stacks and edits of a provider. `README.md` describes the format.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
+
+use gantrycd_support::packed;
+use serde_json::Value as Json;
+
+/// The title of the edit that changes nothing.
+pub const UNEDITED: &str = "unedited";
+
+pub struct Catalog {
+    pub provider: &'static str,
+    pub provider_block: String,
+    pub stacks: Vec<Stack>,
+    /// Shows that a recording is outdated.
+    pub hash: String,
+}
+
+pub struct Stack {
+    pub name: String,
+    pub configuration: String,
+    /// The attributes that the cloud adds or respells, by address.
+    pub cloud: BTreeMap<String, Json>,
+    /// The first is [`UNEDITED`].
+    pub edits: Vec<Edit>,
+}
+
+pub struct Edit {
+    /// The lines of the edit, joined.
+    pub title: String,
+    pub configuration: String,
+}
+
+impl Catalog {
+    pub fn read(provider: &'static str) -> Self {
+        let path = format!("tests/real/tools/provider/replacements/{provider}.txt");
+        let file = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(path)).unwrap();
+        let (abbreviations, rest) = file.split_once("\n\n").unwrap();
+        let text = abbreviations.lines().fold(rest.to_owned(), |text, line| {
+            let (short, long) = line.split_once(" = ").unwrap();
+            text.replace(short, long)
+        });
+        let mut sections = text.split("\n## ");
+        Self {
+            provider,
+            provider_block: sections.next().unwrap().to_owned(),
+            stacks: sections.map(Stack::parse).collect(),
+            hash: packed::hash_input(&file),
+        }
+    }
+}
+
+impl Stack {
+    fn parse(text: &str) -> Self {
+        let (name, rest) = text.split_once('\n').unwrap();
+        let (configuration, rest) = rest.split_once("#= cloud\n").unwrap();
+        let (cloud, edits) = rest.split_once("#= edits\n").unwrap();
+        let unedited = Edit {
+            title: UNEDITED.to_owned(),
+            configuration: configuration.to_owned(),
+        };
+        let edits = (edits.trim().split("\n\n")).map(|edit| Edit::apply(edit, configuration));
+        Self {
+            name: name.to_owned(),
+            configuration: configuration.to_owned(),
+            cloud: serde_json::from_str(cloud).unwrap(),
+            edits: [unedited].into_iter().chain(edits).collect(),
+        }
+    }
+}
+
+impl Edit {
+    fn apply(edit: &str, configuration: &str) -> Self {
+        let title = edit.split_whitespace().collect::<Vec<_>>().join(" ");
+        let mut configuration = configuration.to_owned();
+        let mut lines = edit.lines().peekable();
+        while let Some(line) = lines.next() {
+            let (sign, old) = line.split_once(' ').unwrap();
+            let added = std::iter::from_fn(|| lines.next_if(|line| line.starts_with("+ ")));
+            let new = added.map(|line| &line[2..]).collect::<Vec<_>>().join("\n");
+            let count = configuration.matches(old).count();
+            assert_eq!(count, 1, "the old text must occur once: {title}");
+            let start = configuration.find(old).unwrap();
+            match sign {
+                "-" => configuration.replace_range(start..start + old.len(), &new),
+                "@" => {
+                    let end = start + configuration[start..].find('\n').unwrap();
+                    configuration.insert_str(end, &format!("\n{new}"));
+                }
+                _ => panic!("invalid edit: {title}"),
+            }
+        }
+        Self {
+            title,
+            configuration,
+        }
+    }
+}

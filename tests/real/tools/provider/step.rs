@@ -1,0 +1,56 @@
+//! Changes to the files of a stack, of which edits consist.
+
+use std::fs;
+
+use gantrycd_support::example::Example;
+
+/// The first three change `main.tf`.
+pub enum Step {
+    /// Deletes the block of a resource, a module call or an output.
+    Delete {
+        address: String,
+    },
+    /// Replaces each occurrence of a text.
+    Replace {
+        old: String,
+        new: String,
+    },
+    Append {
+        text: String,
+    },
+    Write {
+        file: String,
+        text: String,
+    },
+    RemoveDirectory,
+}
+
+impl Step {
+    pub fn write(&self, workspace: &Example, directory: &str) {
+        let path = format!("{directory}/main.tf");
+        let main = workspace.read(&path);
+        match self {
+            Self::Delete { address } => {
+                let (before, rest) = main.split_once(&header(address)).expect(address);
+                workspace.write(
+                    &path,
+                    [before, rest.split_once("\n}\n").unwrap().1].concat(),
+                );
+            }
+            Self::Replace { old, new } => {
+                assert!(main.contains(old), "{path} has no {old}");
+                workspace.write(&path, main.replace(old, new));
+            }
+            Self::Append { text } => workspace.write(&path, format!("{main}\n{text}\n")),
+            Self::Write { file, text } => workspace.write(&format!("{directory}/{file}"), text),
+            Self::RemoveDirectory => fs::remove_dir_all(workspace.path(directory)).unwrap(),
+        }
+    }
+}
+
+fn header(address: &str) -> String {
+    match address.split_once('.').unwrap() {
+        (kind @ ("module" | "output"), label) => format!("{kind} {label:?} {{\n"),
+        (resource_type, label) => format!("resource {resource_type:?} {label:?} {{\n"),
+    }
+}

@@ -1,0 +1,213 @@
+//! Runs the scenarios with Terraform, the real providers and the real servers.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::{fs, panic};
+
+use gantrycd_support::example::Example;
+use gantrycd_support::programs::Tool;
+use gantrycd_support::terraform;
+use serde_json::Value as Json;
+
+use super::scenario::{self, Recording, Scenario, Verdict, elements, with_port};
+use super::servers::{RunningServer, package_directory};
+
+const CHART: &str = "#- chart/Chart.yaml
+{apiVersion: v2, name: demo, version: 0.1.0}
+#- chart/templates/settings.yaml
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ .Release.Name }}
+data:
+  team: {{ .Values.team | quote }}
+";
+
+/// Error messages, by the address of the resource.
+type ResourceErrors = BTreeMap<String, String>;
+
+struct LiveStack {
+    root: PathBuf,
+    port: u16,
+}
+
+#[test]
+#[ignore = "starts the real servers: see README.md"]
+fn record_kubernetes() {
+    record_changed_scenarios("kubernetes");
+}
+
+#[test]
+#[ignore = "starts the real server: see README.md"]
+fn record_postgresql() {
+    record_changed_scenarios("postgresql");
+}
+
+#[test]
+#[ignore = "starts the real server: see README.md"]
+fn record_vault() {
+    record_changed_scenarios("vault");
+}
+
+fn record_changed_scenarios(kind: &str) {
+    let scenarios = Vec::from_iter(Scenario::all().filter(|scenario| scenario.kind == kind));
+    let mut recordings = scenario::read_recordings(kind);
+    recordings.retain(|name, recording| {
+        let scenario = scenarios.iter().find(|scenario| scenario.name == name);
+        std::env::var_os("GANTRYCD_REGENERATE").is_none()
+            && scenario.is_some_and(|it| it.input_hash() == recording.input_hash)
+    });
+    for scenario in &scenarios {
+        if !recordings.contains_key(scenario.name)
+            && let Ok(recording) = panic::catch_unwind(|| record(scenario))
+        {
+            recordings.insert(scenario.name.to_owned(), recording);
+        }
+        scenario::write_recordings(kind, &recordings);
+    }
+    assert_eq!(recordings.len(), scenarios.len(), "some scenarios failed");
+}
+
+fn record(scenario: &Scenario) -> Recording {
+    println!("== {}", scenario.id());
+    let server = RunningServer::start(scenario.kind);
+    let second = (scenario.name == "second-server").then(|| RunningServer::start(scenario.kind));
+    let ports = [server.port, second.as_ref().unwrap_or(&server).port];
+    let workspace = workspace_with_providers();
+    let a = LiveStack::create(workspace.path("a"), ports[0], &scenario.a);
+    let b = LiveStack::create(workspace.path("b"), ports[1], &scenario.b);
+    let states = [a.state(), b.state()];
+    let (b_before, errors) = b.plan();
+    assert!(errors.is_empty(), "{errors:#?}");
+    let unstable = changed_resources(&b_before, &b_before);
+    assert!(unstable.is_empty(), "b changes by itself: {unstable:?}");
+
+    a.write(&scenario.edited_a);
+    let (plan, errors) = a.plan();
+    assert!(errors.is_empty(), "{errors:#?}");
+    let a_errors = a.run(&["apply", "-json", "plan"]);
+    if scenario.name == "second-apply" {
+        a.apply();
+    }
+    let (b_after, b_errors) = b.plan();
+
+    let mut verdicts = BTreeMap::new();
+    for address in changed_resources(&b_before, &b_after) {
+        verdicts.insert(format!("b {address}"), Verdict::Changes);
+    }
+    for (stack, errors) in [("a", a_errors), ("b", b_errors)] {
+        for (address, message) in errors {
+            println!("{stack} {address}: {message}");
+            verdicts.insert(format!("{stack} {address}"), Verdict::Fails);
+        }
+    }
+    Recording {
+        input_hash: scenario.input_hash(),
+        ports,
+        states,
+        plan,
+        verdicts,
+    }
+}
+
+/// conda-forge has the PostgreSQL provider below `hashicorp`, so it is copied to its real source.
+fn workspace_with_providers() -> Example {
+    let workspace = Example::empty();
+    terraform::write_files(workspace.root(), CHART);
+    let registry = "plugins/registry.terraform.io";
+    let installed = package_directory("terraform-provider-postgresql").join(registry);
+    let copy = workspace.path(registry).join("cyrilgdn");
+    Example::copy_of(&installed.join("hashicorp")).copy_to(&copy);
+    workspace
+}
+
+/// The resources that `after` changes, and the data sources whose values differ from `before`.
+fn changed_resources<'a>(before: &'a Json, after: &'a Json) -> Vec<&'a str> {
+    let rows =
+        |plan: &'a Json| elements(&plan["prior_state"]["values"]["root_module"]["resources"]);
+    // The Helm provider reads the overwritten values of a release, but plans no change.
+    let only_reads = |row: &&Json| row["mode"] == "data" || row["type"] == "helm_release";
+    let readers = rows(before).iter().filter(only_reads);
+    let readers = readers.filter(|row| !rows(after).contains(row));
+    let changes = elements(&after["resource_changes"]).iter();
+    let changes = changes.filter(|row| row["change"]["actions"][0] != "no-op");
+    let changed = changes.chain(readers);
+    changed.filter_map(|it| it["address"].as_str()).collect()
+}
+
+/// A missing `kubernetes_resource` has its address only in the text of the error.
+fn failed_address(error: &Json) -> Option<&str> {
+    error["address"].as_str().or_else(|| {
+        let (_, rest) = error["detail"].as_str()?.split_once("a null value for ")?;
+        rest.split(".\n").next()
+    })
+}
+
+impl LiveStack {
+    fn create(root: PathBuf, port: u16, configuration: &str) -> Self {
+        fs::create_dir(&root).unwrap();
+        let stack = Self { root, port };
+        stack.write(configuration);
+        let [kubernetes, helm, vault] = ["kubernetes", "helm", "vault"].map(|name| {
+            let directory = package_directory(&format!("terraform-provider-{name}"));
+            format!("-plugin-dir={}/plugins", directory.display())
+        });
+        let init = ["init", "-plugin-dir=../plugins", &kubernetes, &helm, &vault];
+        terraform::run(&stack.root, &init);
+        if let Some((first_blocks, _)) = configuration.split_once(scenario::NEXT_APPLY) {
+            stack.write(first_blocks);
+            stack.apply();
+            stack.write(configuration);
+        }
+        stack.apply();
+        stack
+    }
+
+    fn write(&self, configuration: &str) {
+        fs::write(
+            self.root.join("main.tf"),
+            with_port(configuration, self.port),
+        )
+        .unwrap();
+    }
+
+    fn state(&self) -> Json {
+        serde_json::from_slice(&fs::read(self.root.join("terraform.tfstate")).unwrap()).unwrap()
+    }
+
+    fn apply(&self) {
+        let errors = self.run(&["apply", "-json", "-auto-approve"]);
+        assert!(errors.is_empty(), "{errors:#?}");
+    }
+
+    fn plan(&self) -> (Json, ResourceErrors) {
+        let errors = self.run(&["plan", "-json", "-out=plan"]);
+        assert!(self.root.join("plan").exists(), "{errors:#?}");
+        let plan = terraform::run(&self.root, &["show", "-json", "plan"]);
+        let mut plan: Json = serde_json::from_slice(&plan).unwrap();
+        // This large part repeats `resource_changes`.
+        plan["planned_values"] = serde_json::json!({});
+        (plan, errors)
+    }
+
+    /// Runs a command in which only resources may fail.
+    fn run(&self, arguments: &[&str]) -> ResourceErrors {
+        let mut command = Tool::Terraform.command(&self.root);
+        let output = command.env("HOME", &self.root).args(arguments).output();
+        let output = output.unwrap();
+        let [stdout, stderr] =
+            [output.stdout, output.stderr].map(|it| String::from_utf8(it).unwrap());
+        let mut errors = ResourceErrors::new();
+        for line in stdout.lines() {
+            let error = &serde_json::from_str::<Json>(line).unwrap()["diagnostic"];
+            if error["severity"] == "error" {
+                let address = failed_address(error).expect(line);
+                *errors.entry(address.to_owned()).or_default() +=
+                    &format!("{} {} ", error["summary"], error["detail"]);
+            }
+        }
+        // If the provider crashes, its errors also name unharmed resources.
+        assert!(stderr.is_empty() || errors.len() == 1, "{stderr}");
+        errors
+    }
+}

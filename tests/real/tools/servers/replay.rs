@@ -1,0 +1,222 @@
+//! Compares the findings of the binary with the recorded verdicts.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::process::Command;
+use std::time::Duration;
+use std::{fs, thread};
+
+use gantrycd_support::example::Example;
+use gantrycd_support::{client, law_cases, tools};
+use serde_json::{Value as Json, json};
+
+use super::scenario::{RECORDED, Recording, Scenario, elements, with_port};
+
+/// Each secret, Helm value, manifest body and role name of the scenarios has this text.
+const PLANTED: &str = "planted";
+
+/// The stacks `ID/a` and `ID/b` of all scenarios.
+struct ReplayWorkspace {
+    files: Example,
+    home: Example,
+}
+
+#[test]
+fn predictions_report_exactly_the_harmed_resources() {
+    if !tools::can_run_slow("predictions_report_exactly_the_harmed_resources") {
+        return;
+    }
+    let workspace = ReplayWorkspace::edited();
+    assert_harm(&workspace.check(&[]), &recorded_harm());
+}
+
+#[test]
+fn plans_report_exactly_the_harmed_resources() {
+    let workspace = ReplayWorkspace::edited();
+    let mut arguments = Vec::new();
+    for (scenario, recording) in &*RECORDED {
+        let id = scenario.id();
+        workspace.export_case(scenario, recording);
+        workspace.home.write(&id, recording.plan.to_string());
+        arguments.push(format!(
+            "--plan={id}/a={}",
+            workspace.home.path(&id).display()
+        ));
+    }
+    assert_harm(&workspace.check(&arguments), &recorded_harm());
+}
+
+#[test]
+fn unchanged_stacks_have_no_finding() {
+    assert_harm(&ReplayWorkspace::applied().check(&[]), &BTreeSet::new());
+}
+
+#[test]
+fn stacks_with_different_declared_endpoints_have_no_finding() {
+    let workspace = ReplayWorkspace::edited();
+    workspace.declare_endpoints(|_| [1, 2]);
+    assert_harm(&workspace.check(&[]), &BTreeSet::new());
+}
+
+#[test]
+fn no_planted_text_is_stored() {
+    if !tools::can_run_slow("no_planted_text_is_stored") {
+        return;
+    }
+    let workspace = ReplayWorkspace::edited();
+    let names = ["same-name", "same-field-manager", "renamed", "no-list"];
+    for (scenario, _) in RECORDED.iter().filter(|(it, _)| names.contains(&it.name)) {
+        let stack = format!("{}/b", scenario.id());
+        let state = format!("{stack}/terraform.tfstate");
+        assert!(workspace.files.read(&state).contains(PLANTED), "{state}");
+        let backend = "terraform {\n  backend \"http\" {}\n}\n";
+        workspace
+            .files
+            .write(&format!("{stack}/backend.tf"), backend);
+        tools::run(workspace.command().args(["import-state", &stack, &state]));
+        workspace.files.remove(&state);
+    }
+    // The cache skips a state that changed in the last two seconds.
+    thread::sleep(Duration::from_millis(2100));
+    let reported = workspace.check(&[]);
+
+    let mut leaks = Vec::new();
+    for directory in [
+        workspace.files.path(".gantrycd"),
+        workspace.home.path("cache"),
+    ] {
+        let types = search(&directory, "kubernetes_secret");
+        assert!(!types.is_empty(), "{directory:?} has no readable state");
+        leaks.extend(search(&directory, PLANTED));
+    }
+    assert!(leaks.is_empty(), "{leaks:#?}");
+    assert_harm(&reported, &recorded_harm());
+}
+
+/// Each occurrence of a text in the files at or below a path.
+fn search(path: &Path, text: &str) -> Vec<String> {
+    if let Ok(entries) = fs::read_dir(path) {
+        return Vec::from_iter(entries.flat_map(|it| search(&it.unwrap().path(), text)));
+    }
+    let bytes = fs::read(path).unwrap();
+    let content = String::from_utf8_lossy(&bytes);
+    let describe = |rest| format!("{}: {text}{rest:.40}", path.display());
+    content.split(text).skip(1).map(describe).collect()
+}
+
+/// Each harmed resource, as `ID/STACK ADDRESS`.
+fn recorded_harm() -> BTreeSet<String> {
+    let resources = RECORDED.iter().flat_map(|(scenario, recording)| {
+        // A failed creation can also change the object of `b`. One finding covers both.
+        let fails_in_a = |address| recording.verdicts.contains_key(&format!("a {address}"));
+        let resources = recording.verdicts.keys();
+        let resources = resources.filter(move |it| !it.strip_prefix("b ").is_some_and(fails_in_a));
+        resources.map(|resource| format!("{}/{resource}", scenario.id()))
+    });
+    resources.collect()
+}
+
+/// The resources that a finding calls harmed: its own if the apply fails, or else those of `b`.
+fn reported_harm(finding: &Json) -> Vec<String> {
+    let [stack, address] = ["stack", "address"].map(|it| finding[it].as_str().unwrap_or_default());
+    let b = stack.replace("/a", "/b");
+    let victims = elements(&finding["related"]).iter().filter_map(|related| {
+        let (start, _) = related["message"]
+            .as_str()?
+            .split_once(&format!(" of {b}"))?;
+        Some(format!("{b} {}", start.rsplit(' ').next()?))
+    });
+    let victims = Vec::from_iter(victims);
+    if victims.is_empty() || finding["harm"] == "fails" {
+        return vec![format!("{stack} {address}")];
+    }
+    victims
+}
+
+#[track_caller]
+fn assert_harm(reported: &BTreeSet<String>, real: &BTreeSet<String>) {
+    let (missed, wrong) = (real - reported, reported - real);
+    assert!(reported == real, "missed: {missed:#?}\nfalse: {wrong:#?}");
+}
+
+impl ReplayWorkspace {
+    fn applied() -> Self {
+        Self::with_stack_a(|scenario| &scenario.a)
+    }
+
+    fn edited() -> Self {
+        Self::with_stack_a(|scenario| &scenario.edited_a)
+    }
+
+    fn with_stack_a(configuration: impl Fn(&Scenario) -> &str) -> Self {
+        let (files, home) = (Example::empty(), Example::empty());
+        for (scenario, recording) in &*RECORDED {
+            for (i, name, text) in [(0, "a", configuration(scenario)), (1, "b", &scenario.b)] {
+                let path = |file| format!("{}/{name}/{file}", scenario.id());
+                files.write(&path("main.tf"), with_port(text, recording.ports[i]));
+                files.write(&path("terraform.tfstate"), recording.states[i].to_string());
+            }
+        }
+        let workspace = Self { files, home };
+        workspace.declare_endpoints(|recording| recording.ports);
+        workspace
+    }
+
+    /// The two stacks of a scenario have one endpoint if their numbers are equal.
+    fn declare_endpoints(&self, numbers: impl Fn(&Recording) -> [u16; 2]) {
+        let mut settings = String::new();
+        for (scenario, recording) in &*RECORDED {
+            let (id, kind) = (scenario.id(), scenario.kind);
+            for (name, number) in ["a", "b"].into_iter().zip(numbers(recording)) {
+                settings += &format!(
+                    "stack \"{id}/{name}\" {{\n  scopes = {{ {kind} = \"{id}-{number}\" }}\n}}\n"
+                );
+            }
+        }
+        self.files.write("gantrycd.hcl", settings);
+    }
+
+    fn export_case(&self, scenario: &Scenario, recording: &Recording) {
+        let (id, kind) = (scenario.id(), scenario.kind);
+        let files = Example::copy_of(&self.files.path(&id));
+        let settings = ["a", "b"]
+            .into_iter()
+            .zip(recording.ports)
+            .map(|(name, port)| {
+                format!("stack \"{name}\" {{ scopes = {{ {kind} = \"at-{port}\" }} }}\n")
+            });
+        files.write("gantrycd.hcl", String::from_iter(settings));
+        let applied = Example::copy_of(files.root());
+        applied.write("a/main.tf", with_port(&scenario.a, recording.ports[0]));
+        let base = law_cases::read_files(&applied);
+        law_cases::export(&id, &base, &files, json!({ "a": recording.plan }));
+    }
+
+    fn command(&self) -> Command {
+        let mut command = client::server();
+        command.current_dir(self.files.root());
+        command.env_remove("GANTRYCD_LS_NO_CACHE");
+        command.env("XDG_CACHE_HOME", self.home.path("cache"));
+        command
+    }
+
+    /// The resources that `check` calls harmed.
+    fn check(&self, arguments: &[String]) -> BTreeSet<String> {
+        let mut command = self.command();
+        command.args([
+            "check",
+            "--format=json",
+            "--fail-on=never",
+            "--require-states",
+        ]);
+        command.arg("--only=same-slot,exclusive-list,destroys-parent,breaks-reader");
+        let report: Json = serde_json::from_str(&tools::run(command.args(arguments))).unwrap();
+        assert_eq!(report["summary"]["stacks"], 2 * RECORDED.len());
+        // Unrelated scenarios have equal texts, which give information.
+        elements(&report["findings"])
+            .iter()
+            .filter(|finding| finding["severity"] != "information")
+            .flat_map(reported_harm)
+            .collect()
+    }
+}

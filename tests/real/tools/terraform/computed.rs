@@ -1,0 +1,126 @@
+//! Module sources and backends with references, which `init` evaluates.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
+
+use gantrycd_support::programs::Tool;
+use gantrycd_support::terraform::{recorded_by, write_files};
+use serde_json::Value as Json;
+
+use crate::tools::terraform::analyse;
+
+/// `CONST` stands for the argument that only Terraform needs.
+const SOURCES: &str = r#"
+#- app/main.tf
+variable "given" {
+  default = "queue"
+  CONST
+}
+variable "unset" {
+  default = "queue"
+  CONST
+}
+locals {
+  modules = "../modules"
+  names   = { first = "topic" }
+}
+module "local" { source = "${local.modules}/queue" }
+module "function" { source = join("/", [local.modules, local.names.first]) }
+module "path_root" { source = "${path.root}/../modules/queue" }
+module "path_module" { source = "${path.module}/../modules/topic" }
+module "path_cwd" { source = "${path.cwd}/../modules/queue" }
+module "abspath" { source = abspath("../modules/topic") }
+module "given" { source = "../modules/${var.given}" }
+module "unset" { source = "../modules/${var.unset}" }
+module "passed" {
+  source = "../modules/outer"
+  kind   = var.given
+}
+module "not_passed" { source = "../modules/outer" }
+provider "terraform" {}
+#- app/terraform.tfvars
+given = "topic"
+#- gantrycd.hcl
+stack "app" {}
+#- modules/outer/outer.tf
+variable "kind" {
+  default = "queue"
+  CONST
+}
+module "inner" { source = "../${var.kind}" }
+module "from_root" { source = "${abspath(path.root)}/../modules/queue" }
+#- modules/queue/queue.tf
+resource "terraform_data" "queue" {}
+#- modules/topic/topic.tf
+resource "terraform_data" "topic" {}
+"#;
+
+/// The name of the only file of a module. `init` copies some modules, so their paths say nothing.
+fn file_name(directory: &Path) -> String {
+    let file = fs::read_dir(directory).unwrap().next().unwrap().unwrap();
+    file.file_name().into_string().unwrap()
+}
+
+#[test]
+fn computed_sources_name_the_modules_that_init_installs() {
+    for (tool, constant) in [(Tool::Terraform, "const = true"), (Tool::OpenTofu, "")] {
+        let root = tempfile::tempdir().unwrap();
+        write_files(root.path(), &SOURCES.replace("CONST", constant));
+        let app = root.path().join("app");
+
+        let snapshot = analyse(root.path(), "app");
+        assert_eq!(snapshot.stacks.len(), 1);
+        let tree = snapshot.stacks[0].tree.as_ref().unwrap();
+        let nodes = tree.nodes().iter_enumerated().skip(1);
+        let ours: BTreeMap<_, _> = nodes
+            .filter(|(_, node)| !node.is_outdated)
+            .map(|(at, node)| {
+                (
+                    tree.call_path(at).join("."),
+                    file_name(&node.module.directory),
+                )
+            })
+            .collect();
+
+        let theirs = recorded_by(tool, &format!("computed-sources-{}", tool.name()), || {
+            tool.run(&app, &["init", "-input=false"], &[]);
+            let manifest = fs::read(app.join(".terraform/modules/modules.json")).unwrap();
+            let manifest: Json = serde_json::from_slice(&manifest).unwrap();
+            let entries = manifest["Modules"].as_array().unwrap().iter();
+            let entries = entries.map(|it| ["Key", "Dir"].map(|key| it[key].as_str().unwrap()));
+            entries
+                .filter(|[key, _]| !key.is_empty())
+                .map(|[key, directory]| (key.to_owned(), file_name(&app.join(directory))))
+                .collect::<BTreeMap<_, _>>()
+        });
+        assert_eq!(ours, theirs, "{tool:?}");
+    }
+}
+
+#[test]
+fn a_local_can_name_the_file_of_a_state() {
+    if !Tool::OpenTofu.can_test("backends with locals") {
+        return;
+    }
+    let root = tempfile::tempdir().unwrap();
+    let files = r#"
+#- net/backend.tf
+terraform {
+  backend "local" { path = local.path }
+}
+#- net/main.tf
+locals { path = "${path.module}/../states/net.state" }
+resource "terraform_data" "d" {}
+"#;
+    write_files(root.path(), files);
+    for command in [&["init"][..], &["apply", "-auto-approve"]] {
+        Tool::OpenTofu.run(&root.path().join("net"), command, &[]);
+    }
+    let snapshot = analyse(root.path(), "net");
+    let stacks = snapshot
+        .stacks
+        .plan_all()
+        .map(|it| (&*it.name, it.records().len()));
+    assert_eq!(Vec::from_iter(stacks), [("net", 1)]);
+}

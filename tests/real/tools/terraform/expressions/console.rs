@@ -1,0 +1,134 @@
+//! Evaluates expressions with `terraform console`.
+
+use std::io::Write;
+use std::process::Stdio;
+
+use base64::Engine;
+use gantrycd_support::programs::Tool;
+use serde::{Deserialize, Serialize};
+
+/// The value of an expression.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(from = "String", into = "String")]
+pub enum Answer {
+    Known {
+        json: String,
+        is_sensitive: bool,
+    },
+    /// The value is unknown, or contains an unknown value.
+    Unknown,
+    Error,
+}
+
+/// Reads the short form for recordings: `=1` is known, `*1` is sensitive.
+impl From<String> for Answer {
+    fn from(text: String) -> Self {
+        match text.split_at(1) {
+            ("?", _) => Self::Unknown,
+            ("!", _) => Self::Error,
+            (mark, json) => Self::Known {
+                json: json.to_owned(),
+                is_sensitive: mark == "*",
+            },
+        }
+    }
+}
+
+impl From<Answer> for String {
+    fn from(answer: Answer) -> Self {
+        match answer {
+            Answer::Known { json, is_sensitive } => {
+                let mark = if is_sensitive { "*" } else { "=" };
+                format!("{mark}{json}")
+            }
+            Answer::Unknown => "?".to_owned(),
+            Answer::Error => "!".to_owned(),
+        }
+    }
+}
+
+/// Evaluates expressions in a module with this `main.tf`.
+pub fn evaluate(main: &str, expressions: &[String]) -> Vec<Answer> {
+    evaluate_with(Tool::Terraform, main, expressions)
+}
+
+pub fn evaluate_with(tool: Tool, main: &str, expressions: &[String]) -> Vec<Answer> {
+    let directory = tempfile::tempdir().unwrap();
+    std::fs::write(directory.path().join("main.tf"), main).unwrap();
+    let template = include_str!("greeting.tftpl");
+    std::fs::write(directory.path().join("greeting.tftpl"), template).unwrap();
+    let mut answers = Vec::new();
+    // the console reads lines of up to 64 KiB, and prints only the last answer
+    let mut rest = expressions;
+    while !rest.is_empty() {
+        let mut length = 0;
+        let fits = rest.iter().take_while(|it| {
+            length += 2 * it.len() + 120;
+            length < 50_000
+        });
+        let (chunk, after) = rest.split_at(fits.count());
+        evaluate_chunk(tool, directory.path(), chunk, &mut answers);
+        rest = after;
+    }
+    answers
+}
+
+fn evaluate_chunk(
+    tool: Tool,
+    directory: &std::path::Path,
+    chunk: &[String],
+    answers: &mut Vec<Answer>,
+) {
+    let questions: Vec<String> = chunk
+        .iter()
+        .map(|it| {
+            format!("try(join(\" \", [base64encode(nonsensitive(jsonencode({it}))), issensitive({it})]), \"!\")")
+        })
+        .collect();
+    let mut console = tool
+        .command(directory)
+        .args(["console", "-no-color"])
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped())
+        .spawn()
+        .unwrap();
+    let mut input = console.stdin.take().unwrap();
+    writeln!(input, "[{}]", questions.join(", ")).unwrap();
+    drop(input);
+    let output = console.wait_with_output().unwrap();
+    if !output.status.success() {
+        // one of the expressions is invalid, or has an error that `try` does not catch
+        if let [_] = chunk {
+            answers.push(Answer::Error);
+            return;
+        }
+        let (first, second) = chunk.split_at(chunk.len() / 2);
+        evaluate_chunk(tool, directory, first, answers);
+        evaluate_chunk(tool, directory, second, answers);
+        return;
+    }
+    let text = String::from_utf8(output.stdout).unwrap();
+    let before = answers.len();
+    for line in text.lines().map(|it| it.trim().trim_end_matches(',')) {
+        answers.push(match line {
+            "[" | "]" => continue,
+            "\"!\"" => Answer::Error,
+            "(known after apply)" => Answer::Unknown,
+            line => {
+                let (json, sensitivity) = line
+                    .trim_matches('"')
+                    .split_once(' ')
+                    .unwrap_or_else(|| panic!("{line}: {text}"));
+                let json = base64::engine::general_purpose::STANDARD
+                    .decode(json)
+                    .unwrap();
+                Answer::Known {
+                    json: String::from_utf8(json).unwrap(),
+                    is_sensitive: sensitivity == "true",
+                }
+            }
+        });
+    }
+    assert_eq!(answers.len() - before, chunk.len(), "{text}");
+}

@@ -1,0 +1,308 @@
+//! Expressions.
+//!
+//! A value that the analysis knows must equal that of `terraform console`, and must not be an error there.
+//! Few values may be unknown that Terraform knows. The expressions are in text files and come from a
+//! random grammar.
+
+mod console;
+mod grammar;
+
+use std::cell::RefCell;
+use std::collections::HashMap;
+use std::path::Path;
+use std::sync::Arc;
+
+use console::Answer;
+use gantrycd_base::text::{Source, Span};
+use gantrycd_language::eval::evaluate;
+use gantrycd_language::eval::scope::{ResolvedReference, Scope};
+use gantrycd_language::eval::types::Type;
+use gantrycd_language::eval::value::{Marks, Value};
+use gantrycd_language::syntax::{Expression, HclFile, parse_expression};
+use gantrycd_support::programs::Tool;
+use gantrycd_support::terraform;
+
+/// `main.tf` as a scope.
+struct Module {
+    file: Arc<Path>,
+    locals: HashMap<String, Arc<Expression>>,
+    variables: HashMap<String, Value>,
+    memo: RefCell<HashMap<String, Option<Value>>>,
+}
+
+impl Module {
+    fn read(text: &str) -> Self {
+        let file = HclFile::from_source(Source::new(text));
+        let mut module = Self {
+            file: Path::new("main.tf").into(),
+            locals: HashMap::new(),
+            variables: HashMap::new(),
+            memo: RefCell::default(),
+        };
+        let source = file.source();
+        for (id, block) in file.blocks() {
+            let body = file.parse_body(id);
+            match source.slice(block.keyword) {
+                "locals" => {
+                    for it in body.attributes {
+                        module.locals.insert(it.name.text.into(), it.value);
+                    }
+                }
+                _ => {
+                    let name = source.slice(block.labels[0].text).to_owned();
+                    let value = match body.attribute("default") {
+                        Some(default) => evaluate(default, &module, &module.file.clone()),
+                        None if body.attribute("type").is_some() => Value::unknown_of(Type::Text),
+                        None => Value::unknown(),
+                    };
+                    let marks = match body.attribute("sensitive") {
+                        Some(_) => Marks::SENSITIVE,
+                        None => Marks::default(),
+                    };
+                    module.variables.insert(name, value.with_marks(marks));
+                }
+            }
+        }
+        module
+    }
+}
+
+impl Scope for Module {
+    fn resolve(&self, root: &str, names: &[&str]) -> Option<ResolvedReference> {
+        let name = names.first()?;
+        let value = match root {
+            "var" => self.variables.get(*name)?.clone(),
+            "local" => {
+                let known = self.memo.borrow().get(*name).cloned();
+                if let Some(value) = known {
+                    value?
+                } else {
+                    self.memo.borrow_mut().insert((*name).into(), None);
+                    let value = evaluate(self.locals.get(*name)?, self, &self.file);
+                    self.memo
+                        .borrow_mut()
+                        .insert((*name).into(), Some(value.clone()));
+                    value
+                }
+            }
+            _ => return None,
+        };
+        Some(ResolvedReference::new(value, 1))
+    }
+
+    fn file(&self, path: &str) -> Option<Arc<[u8]>> {
+        Some(std::fs::read(directory().join(path)).ok()?.into())
+    }
+}
+
+fn parse(text: &str) -> Expression {
+    let source = Source::new(text);
+    parse_expression(&source, Span::new(0, text.len()))
+}
+
+/// Evaluates an expression as the analysis does.
+fn ours(text: &str, module: &Module) -> Answer {
+    let place: Arc<Path> = Path::new("expression").into();
+    let can = evaluate(&parse(&format!("can({text})")), module, &place);
+    if can.as_bool() == Some(false) {
+        return Answer::Error;
+    }
+    let value = evaluate(&parse(text), module, &place);
+    let json = evaluate(&parse(&format!("jsonencode({text})")), module, &place);
+    match json.as_text() {
+        Some(json) if value.is_known() => Answer::Known {
+            json: json.to_owned(),
+            is_sensitive: value.is_sensitive(),
+        },
+        _ => Answer::Unknown,
+    }
+}
+
+/// Returns the wrong answers, the expressions that are unknown to the analysis, and the number of those
+/// that Terraform knows.
+fn compare(
+    expressions: &[String],
+    module: &Module,
+    answers: &[Answer],
+) -> (Vec<String>, Vec<String>, usize) {
+    assert_eq!(expressions.len(), answers.len());
+    let mut wrong = Vec::new();
+    let mut missing = Vec::new();
+    let mut known = 0;
+    for (text, theirs) in expressions.iter().zip(answers) {
+        let ours = ours(text, module);
+        known += usize::from(matches!(theirs, Answer::Known { .. }));
+        match (&ours, theirs) {
+            (Answer::Unknown, Answer::Known { .. }) => missing.push(text.clone()),
+            // the analysis may know a value before Terraform does
+            (Answer::Unknown, _) | (_, Answer::Unknown) => {}
+            (ours, theirs) if ours == theirs => {}
+            _ => wrong.push(format!(
+                "{text}\n    ours:   {ours:?}\n    theirs: {theirs:?}"
+            )),
+        }
+    }
+    (wrong, missing, known)
+}
+
+fn directory() -> &'static Path {
+    Path::new(concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/tests/real/tools/terraform/expressions"
+    ))
+}
+
+/// The module, with an expression that hcl-rs cannot parse. Another test parses all files with hcl-rs.
+fn module() -> String {
+    let text = std::fs::read_to_string(directory().join("main.tf.txt")).unwrap();
+    text + "\nlocals {\n  heredoc_empty = <<EOT\nEOT\n}\n"
+}
+
+fn written() -> Vec<String> {
+    let mut all = Vec::new();
+    for name in ["operators.txt", "values.txt", "functions.txt"] {
+        let text = std::fs::read_to_string(directory().join(name)).unwrap();
+        let lines = text
+            .lines()
+            .filter(|it| !it.is_empty() && !it.starts_with('#'));
+        all.extend(lines.map(str::to_owned));
+    }
+    all
+}
+
+#[test]
+fn known_values_equal_those_of_terraform() {
+    let main = module();
+    let module = Module::read(&main);
+    let mut expressions = written();
+    expressions.extend(grammar::expressions(0x5eed, 800));
+    let answers = terraform::recorded("expressions", || console::evaluate(&main, &expressions));
+    let (wrong, mut missing, known) = compare(&expressions, &module, &answers);
+    assert!(expressions.len() > 600);
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    // A missing file is unknown on purpose: it may be created before Terraform runs.
+    missing.retain(|expression| !expression.contains("(\"nosuch\")"));
+    let share = missing.len() as f64 / known as f64;
+    assert!(share < 0.033, "{share} are unknown: {missing:#?}");
+}
+
+#[test]
+fn hashes_networks_times_and_encodings_equal_those_of_both_tools() {
+    let (known, rest) = include_str!("computations.txt")
+        .split_once("# Only the tools know these.\n")
+        .unwrap();
+    let (unknown, only_tofu) = rest.split_once("# Only OpenTofu has these.\n").unwrap();
+    let main = module();
+    for (tool, name, own) in [
+        (Tool::Terraform, "computations_terraform", ""),
+        (Tool::OpenTofu, "computations_tofu", only_tofu),
+    ] {
+        let expressions = Vec::from_iter([known, unknown, own].concat().lines().map(String::from));
+        let answers = terraform::recorded_by(tool, name, || {
+            console::evaluate_with(tool, &main, &expressions)
+        });
+        let (wrong, missing, _) = compare(&expressions, &Module::read(&main), &answers);
+        assert!(wrong.is_empty(), "{name}: {}", wrong.join("\n"));
+        assert_eq!(missing, Vec::from_iter(unknown.lines()), "{name}");
+    }
+}
+
+#[test]
+fn yaml_is_decoded_as_in_terraform() {
+    let text = include_str!("yaml.txt");
+    let (known, unknown) = text.split_once("# Only Terraform knows these.\n").unwrap();
+    let expressions: Vec<_> = known
+        .lines()
+        .chain(unknown.lines())
+        .map(String::from)
+        .collect();
+    let main = module();
+    let answers = terraform::recorded("yaml", || console::evaluate(&main, &expressions));
+    let (wrong, missing, _) = compare(&expressions, &Module::read(&main), &answers);
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert_eq!(missing, unknown.lines().collect::<Vec<_>>());
+}
+
+/// The analysis does not know `var.unset`. Terraform evaluates each expression with several values of it.
+#[test]
+fn known_values_do_not_depend_on_unknown_variables() {
+    let main = module();
+    let module = Module::read(&main);
+    let mut expressions: Vec<String> = written();
+    expressions.retain(|it| it.contains("var.unset") && !it.contains("unset_text"));
+    expressions.extend(grammar::with_unknown(0xbeef, 600));
+    const VALUES: [&str; 8] = [
+        "\"text\"",
+        "{}",
+        "{ a = \"x\", zz = \"y\" }",
+        "[\"a\"]",
+        "7",
+        "null",
+        "{ a = { b = 1 } }",
+        "true",
+    ];
+    let answers = terraform::recorded("unknown_variable", || {
+        VALUES.map(|value| {
+            let variable = format!("variable \"unset\" {{\ndefault = {value}\n}}");
+            console::evaluate(
+                &main.replace("variable \"unset\" {}", &variable),
+                &expressions,
+            )
+        })
+    });
+    for (value, answers) in VALUES.iter().zip(&answers) {
+        assert_eq!(answers.len(), expressions.len());
+        for (text, theirs) in expressions.iter().zip(answers) {
+            let ours = ours(text, &module);
+            let is_known = ours != Answer::Unknown;
+            if is_known && !matches!(theirs, Answer::Error | Answer::Unknown) {
+                assert_eq!(ours, *theirs, "{text}, where var.unset is {value}");
+            }
+        }
+    }
+}
+
+/// The analysis does not know `var.unset`, and Terraform gets values of several types.
+#[test]
+fn an_unknown_value_in_a_branch_that_is_not_taken_hides_only_the_type() {
+    let text = include_str!("untaken.txt");
+    let (known, unknown) = text
+        .split_once("# The type of `var.unset` decides these.\n")
+        .unwrap();
+    let lines = known.lines().skip(1).chain(unknown.lines());
+    let expressions = Vec::from_iter(lines.map(String::from));
+    let main = module();
+    let values = [
+        "\"1\"",
+        "7",
+        "true",
+        "toset([\"b\"])",
+        "tolist([\"b\"])",
+        "[]",
+        "{ a = \"x\" }",
+    ];
+    let answers = terraform::recorded("untaken_branches", || {
+        values.map(|value| {
+            let main = format!("{main}locals {{\nunset = {value}\n}}");
+            let with_local = expressions
+                .iter()
+                .map(|it| it.replace("var.unset", "local.unset"));
+            console::evaluate(&main, &Vec::from_iter(with_local))
+        })
+    });
+    let module = Module::read(&main);
+    for (position, text) in expressions.iter().enumerate() {
+        let theirs = answers.iter().map(|it| &it[position]);
+        let mut theirs = Vec::from_iter(theirs.filter(|it| **it != Answer::Error));
+        theirs.dedup();
+        let ours = ours(text, &module);
+        if unknown.lines().any(|line| line == text) {
+            assert!(
+                theirs.len() > 1 && ours == Answer::Unknown,
+                "{text}: {theirs:?}"
+            );
+        } else {
+            assert_eq!([&ours], *theirs, "{text}");
+        }
+    }
+}

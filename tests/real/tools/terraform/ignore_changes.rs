@@ -1,0 +1,156 @@
+//! `ignore_changes` in a map of tags.
+//!
+//! Every kind of entry is combined with every change of a small map. In Terraform the map is the `input`
+//! of a `terraform_data`.
+
+use std::fmt::Write as _;
+use std::fs;
+
+use gantrycd_claims::RowRef;
+use gantrycd_identity::REALM_TAG;
+use gantrycd_plan::IdentityAfter;
+use gantrycd_support::terraform;
+use serde_json::{Value as Json, json};
+
+use crate::tools::terraform::analyse;
+
+/// Values of `ignore_changes`. `MAP` stands for the argument, `KEY` for the tag.
+const IGNORED: [&str; 15] = [
+    "[]",
+    "all",
+    "[MAP]",
+    "[\"MAP\"]",
+    "[MAP[\"KEY\"]]",
+    "[MAP[\"Name\"]]",
+    "[MAP[\"Name\"], MAP[\"KEY\"]]",
+    "[MAP[\"Name\"], MAP]",
+    "[MAP[\"missing\"]]",
+    "[MAP.Name]",
+    "[\"MAP.Name\"]",
+    "[MAP.Name, MAP[\"KEY\"]]",
+    "[\"MAP[\\\"KEY\\\"]\"]",
+    "[\"MAP[\\\"Name\\\"]\"]",
+    "[triggers_replace]",
+];
+
+/// Maps of tags, with and without a realm.
+fn maps() -> [Json; 6] {
+    [
+        json!({}),
+        json!({ "Name": "n" }),
+        json!({ REALM_TAG: "one" }),
+        json!({ REALM_TAG: "two" }),
+        json!({ REALM_TAG: "one", "Name": "n" }),
+        json!({ REALM_TAG: "two", "Name": "m" }),
+    ]
+}
+
+/// The value of `ignore_changes`, and the map before and after the change.
+fn cases() -> Vec<(&'static str, Json, Json)> {
+    let mut cases = Vec::new();
+    for ignored in IGNORED {
+        for before in maps() {
+            for after in maps() {
+                cases.push((ignored, before.clone(), after));
+            }
+        }
+    }
+    cases
+}
+
+/// A resource for each case. `value` returns its map.
+fn configuration(
+    resource_type: &str,
+    argument: &str,
+    value: impl Fn(&(&str, Json, Json)) -> String,
+) -> String {
+    let mut text = String::new();
+    for (index, case) in cases().iter().enumerate() {
+        let ignored = case.0.replace("MAP", argument).replace("KEY", REALM_TAG);
+        let value = value(case);
+        _ = writeln!(
+            text,
+            "resource \"{resource_type}\" \"r{index}\" {{\n  {argument} = {value}\n  lifecycle {{\n    \
+             ignore_changes = {ignored}\n  }}\n}}"
+        );
+    }
+    text
+}
+
+/// The realm of each resource after Terraform's next apply.
+fn plan_realms() -> Vec<Option<String>> {
+    let directory = tempfile::tempdir().unwrap();
+    let root = directory.path();
+    let main = root.join("main.tf");
+    let before = |(_, before, _): &(&str, Json, Json)| format!("tomap({before})");
+    fs::write(&main, configuration("terraform_data", "input", before)).unwrap();
+    terraform::apply(root);
+    let after = |(_, _, after): &(&str, Json, Json)| format!("tomap({after})");
+    fs::write(&main, configuration("terraform_data", "input", after)).unwrap();
+    let plan = terraform::plan(root);
+    let changes = plan["resource_changes"].as_array().unwrap();
+    let realm = |index: usize| {
+        let name = format!("r{index}");
+        let change = changes.iter().find(|it| it["name"] == *name).unwrap();
+        let realm = &change["change"]["after"]["input"][REALM_TAG];
+        realm.as_str().map(str::to_owned)
+    };
+    (0..cases().len()).map(realm).collect()
+}
+
+/// The realm of each resource after the next apply, as the analysis plans it.
+fn analyse_realms() -> Vec<Option<String>> {
+    let directory = tempfile::tempdir().unwrap();
+    let root = directory.path();
+    let after = |(_, _, after): &(&str, Json, Json)| after.to_string();
+    let main = configuration("aws_sqs_queue", "tags", after);
+    fs::write(root.join("main.tf"), main).unwrap();
+    let resource = |(index, (_, before, _)): (usize, &(&str, Json, Json))| {
+        let arn = format!("arn:aws:sqs:eu-west-1:111122223333:q{index}");
+        json!({
+            "mode": "managed",
+            "type": "aws_sqs_queue",
+            "name": format!("r{index}"),
+            "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+            "instances": [{ "attributes": { "arn": arn, "tags": before, "tags_all": before } }],
+        })
+    };
+    let resources: Vec<_> = cases().iter().enumerate().map(resource).collect();
+    let state = json!({ "version": 4, "serial": 1, "lineage": "l", "resources": resources });
+    fs::write(root.join("terraform.tfstate"), state.to_string()).unwrap();
+
+    let snapshot = analyse(root, ".");
+    let stack = &snapshot.stacks[0];
+    let mut realms = vec![None; cases().len()];
+    for (row, it) in stack.rows.unpack_all().iter_enumerated() {
+        let claim = match snapshot
+            .planned_outcome(RowRef {
+                stack: snapshot.stacks[0].id,
+                row,
+            })
+            .change
+            .identity_after
+        {
+            IdentityAfter::Changed(claim) => claim,
+            IdentityAfter::Unchanged => it.claim.clone().unwrap(),
+            other => panic!("{other:?}"),
+        };
+        let index: usize = stack.address(row).name[1..].parse().unwrap();
+        realms[index] = claim.unwrap().realm.map(|it| it.as_str().to_owned());
+    }
+    realms
+}
+
+#[test]
+fn ignored_tags_keep_their_value_as_in_terraform() {
+    let theirs = terraform::recorded("ignore_changes", plan_realms);
+    let ours = analyse_realms();
+    assert_eq!(ours.len(), theirs.len());
+    let realms = ours.iter().zip(&theirs);
+    let wrong = cases()
+        .into_iter()
+        .zip(realms)
+        .filter(|(_, (ours, theirs))| ours != theirs);
+    let wrong: Vec<_> = wrong.collect();
+    assert!(wrong.is_empty(), "{wrong:#?}");
+}

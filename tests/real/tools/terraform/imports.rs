@@ -1,0 +1,55 @@
+//! `import` blocks.
+//!
+//! Terraform plans `imports.txt` with `terraform_data` as TYPE. The analysis needs a type whose
+//! resources have an ARN.
+
+use std::collections::BTreeMap;
+
+use gantrycd_support::terraform::{self, write_files};
+
+use crate::tools::terraform::analyse;
+
+const MODULES: &str = include_str!("imports.txt");
+
+/// The ids that Terraform imports, by address.
+fn plan_imports() -> BTreeMap<String, String> {
+    let directory = tempfile::tempdir().unwrap();
+    let root = directory.path();
+    write_files(root, &MODULES.replace("TYPE", "terraform_data"));
+    terraform::run(root, &["init", "-no-color"]);
+    let plan = terraform::plan(root);
+    let changes = plan["resource_changes"].as_array().unwrap().iter();
+    let imported = changes.filter_map(|change| {
+        let address = change["address"].as_str().unwrap();
+        let id = change["change"]["importing"]["id"].as_str()?;
+        Some((address.replace("terraform_data", "TYPE"), id.to_owned()))
+    });
+    imported.collect()
+}
+
+#[test]
+fn resources_have_the_ids_that_terraform_imports() {
+    let theirs = terraform::recorded("imports", plan_imports);
+    let directory = tempfile::tempdir().unwrap();
+    write_files(directory.path(), &MODULES.replace("TYPE", "aws_sqs_queue"));
+    // Without a provider, it may be a module whose caller overrides the defaults.
+    std::fs::write(
+        directory.path().join("provider.tf"),
+        "provider \"aws\" { region = \"eu-west-1\" }\n",
+    )
+    .unwrap();
+    let snapshot = analyse(directory.path(), ".");
+    let stack = &snapshot.stacks[0];
+    let imported = stack
+        .rows
+        .unpack_all()
+        .iter_enumerated()
+        .filter_map(|(row, it)| {
+            let address = stack.address(row).to_string();
+            let id = it.planned_claim()?.id.to_string();
+            Some((address.replace("aws_sqs_queue", "TYPE"), id))
+        });
+    let ours: BTreeMap<_, _> = imported.collect();
+    assert_eq!(ours, theirs);
+    assert_eq!(theirs.len(), 20);
+}

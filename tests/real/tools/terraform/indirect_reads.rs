@@ -1,0 +1,220 @@
+//! An owner removes or changes an output that its readers use without a direct reference.
+//!
+//! Each line of `indirect_reads.txt` is one reader. An ignored test records their real plans.
+
+use std::collections::BTreeMap;
+use std::process::Command;
+
+use gantrycd_support::example::Example;
+use gantrycd_support::programs;
+use gantrycd_support::terraform::{confirm_recording, read_recorded, write_files};
+use gantrycd_support::terragrunt::search_path;
+use gantrycd_support::tools::can_run_slow;
+use serde_json::{Value as Json, json};
+
+const RECORDING: &str = "indirect_reads";
+const BACKEND: &str = "terraform {\n  backend \"local\" {}\n}";
+
+const UNIT: &str = r#"remote_state {
+  backend = "local"
+  config  = { path = "${get_terragrunt_dir()}/terraform.tfstate" }
+}"#;
+
+const OWNER: &str = r#"
+resource "terraform_data" "db" { input = local.db }
+output "other" { value = "o" }
+output "db" { value = local.db }
+output "stored" { value = terraform_data.db.output }
+output "secret" {
+  value     = local.db
+  sensitive = true
+}
+"#;
+
+const BEFORE: &str = r#"
+output "vpc" { value = "v" }
+output "zone" { value = "z" }
+output "nulled" { value = "n" }
+locals { db = { vpc = "v", host = "h" } }
+"#;
+
+const AFTER: &str = r#"
+output "new" { value = "v" }
+output "nulled" { value = null }
+locals { db = { host = "h" } }
+"#;
+
+struct Reader {
+    name: String,
+    fails: bool,
+    answer: &'static str,
+    code: &'static str,
+}
+
+impl Reader {
+    fn all() -> impl Iterator<Item = Self> {
+        let lines = include_str!("indirect_reads.txt").lines();
+        let cases = lines.filter(|line| !line.is_empty() && !line.starts_with('#'));
+        cases.enumerate().map(|(number, line)| {
+            let (verdict, code) = line.split_once(": ").unwrap();
+            let (result, answer) = verdict.split_once(' ').unwrap();
+            Self {
+                name: format!("reader{number:02}"),
+                fails: result == "fails",
+                answer,
+                code,
+            }
+        })
+    }
+
+    fn is_unit(&self) -> bool {
+        self.code.contains("inputs =")
+    }
+
+    fn write(&self, workspace: &Example) {
+        let (arguments, code) = self.code.split_once(" | ").unwrap_or(("", self.code));
+        let text = if self.is_unit() {
+            format!(
+                r#"#- main.tf
+{BACKEND}
+variable "vpc" {{}}
+#- terragrunt.hcl
+{UNIT}
+dependency "a" {{; config_path = "../a"; {arguments}; }}
+{code}
+"#
+            )
+            .replace("ALL", "dependency.a.outputs")
+            .replace("KEY", r#"get_env("TF_VAR_key")"#)
+        } else {
+            format!(r#"#- main.tf
+{BACKEND}
+variable "key" {{}}
+data "terraform_remote_state" "a" {{; backend = "local"; config = {{ path = "../a/terraform.tfstate" }}; {arguments}; }}
+{code}
+"#).replace("ALL", "data.terraform_remote_state.a.outputs").replace("KEY", "var.key")
+        };
+        write_files(&workspace.path(&self.name), &text.replace("; ", "\n"));
+    }
+
+    /// Whether the plan works.
+    fn plan(&self, workspace: &Example) -> bool {
+        let program = if self.is_unit() { "terragrunt" } else { "tofu" };
+        run(workspace, &self.name, program, &["plan", "-input=false"])
+    }
+}
+
+fn run(workspace: &Example, directory: &str, program: &str, arguments: &[&str]) -> bool {
+    let mut command = Command::new(program);
+    command
+        .args(arguments)
+        .current_dir(workspace.path(directory))
+        .env_clear();
+    command
+        .env("PATH", search_path())
+        .env("HOME", workspace.path(".git/home"));
+    command.envs([
+        ("CHECKPOINT_DISABLE", "1"),
+        ("TG_NON_INTERACTIVE", "true"),
+        ("TF_VAR_key", "vpc"),
+    ]);
+    command.output().unwrap().status.success()
+}
+
+fn write_owner(workspace: &Example, outputs: &str) {
+    workspace.write("a/terragrunt.hcl", UNIT);
+    workspace.write("a/main.tf", format!("{BACKEND}{OWNER}{outputs}"));
+}
+
+#[test]
+#[ignore = "takes a minute"]
+fn record_the_indirect_reads() {
+    assert!(programs::can_test(
+        "Terragrunt",
+        &["terragrunt", "opentofu"]
+    ));
+    let workspace = Example::empty();
+    let apply = |outputs| {
+        write_owner(&workspace, outputs);
+        assert!(run(
+            &workspace,
+            "a",
+            "terragrunt",
+            &["apply", "-auto-approve"]
+        ));
+    };
+    apply(BEFORE);
+    let state: Json = workspace.read("a/terraform.tfstate").parse().unwrap();
+    for reader in Reader::all() {
+        reader.write(&workspace);
+        assert!(reader.is_unit() || run(&workspace, &reader.name, "tofu", &["init"]));
+        assert!(reader.plan(&workspace), "{}", reader.code);
+    }
+    apply(AFTER);
+    let fails = BTreeMap::from_iter(Reader::all().map(|it| (it.code, !it.plan(&workspace))));
+    confirm_recording(
+        RECORDING,
+        json!({ "outputs": state["outputs"], "fails": fails }),
+    );
+}
+
+/// The outputs with a finding, or else `gap` or `quiet`.
+fn find_answer(workspace: &Example) -> String {
+    let mut check = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
+    check
+        .current_dir(workspace.root())
+        .env("GANTRYCD_LS_NO_CACHE", "1");
+    let output = check
+        .args(["check", "--format=json", "--only=breaks-reader"])
+        .output();
+    let report: Json = serde_json::from_slice(&output.unwrap().stdout).unwrap();
+    let mut outputs = Vec::new();
+    for finding in report["findings"].as_array().unwrap() {
+        let name = finding["address"]
+            .as_str()
+            .unwrap()
+            .trim_start_matches("output.");
+        outputs.push(match finding["severity"].as_str().unwrap() {
+            "error" => name.to_owned(),
+            "warning" if finding.to_string().contains("it is unknown whether") => {
+                format!("{name}?")
+            }
+            _ => panic!("{finding}"),
+        });
+    }
+    outputs.sort_unstable();
+    match outputs[..] {
+        [] if report.to_string().contains("unknown-read") => "gap".into(),
+        [] => "quiet".into(),
+        _ => outputs.join(","),
+    }
+}
+
+#[test]
+fn a_reader_that_starts_to_fail_gets_a_finding_or_a_gap() {
+    if !can_run_slow("a_reader_that_starts_to_fail_gets_a_finding_or_a_gap") {
+        return;
+    }
+    let (recorded, mut wrong): (Json, _) = (read_recorded(RECORDING), Vec::new());
+    let state = json!({ "version": 4, "serial": 1, "lineage": "a", "resources": [], "outputs": recorded["outputs"] });
+    for reader in Reader::all() {
+        assert_eq!(
+            recorded["fails"][reader.code], reader.fails,
+            "{}",
+            reader.code
+        );
+        let has_doubt = reader.answer == "gap" || reader.answer.ends_with('?');
+        assert!(has_doubt || reader.fails != (reader.answer == "quiet"));
+        let workspace = Example::empty();
+        workspace.write("a/terraform.tfstate", state.to_string());
+        reader.write(&workspace);
+        for (outputs, expected) in [(BEFORE, "quiet"), (AFTER, reader.answer)] {
+            write_owner(&workspace, outputs);
+            let answer = find_answer(&workspace);
+            if answer != expected {
+                wrong.push(format!("{answer}, not {expected}: {}", reader.code));
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "{wrong:#?}");
+}

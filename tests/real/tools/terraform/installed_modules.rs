@@ -1,0 +1,151 @@
+//! Whether an installed module is still the called one.
+//!
+//! No module is downloaded: the test writes the manifest as `terraform init` does.
+
+use std::collections::BTreeSet;
+use std::fmt::Write as _;
+use std::fs;
+use std::path::Path;
+
+use gantrycd_support::programs::Tool;
+use gantrycd_support::terraform;
+use serde_json::{Value as Json, json};
+
+use crate::tools::terraform::analyse;
+
+const VPC: &str = "registry.terraform.io/acme/vpc/aws";
+const GIT: &str = "git::https://github.com/acme/modules.git//vpc?ref=v1.2.0";
+const SSH: &str = "git::ssh://git@github.com/acme/modules.git?ref=v1.2.0";
+
+/// Source and version of each call, then source and version of the installed module. An empty version
+/// is none.
+const CALLS: &[[&str; 4]] = &[
+    ["acme/vpc/aws", "", VPC, "5.1.0"],
+    ["acme/vpc/aws", "5.1.0", VPC, "5.1.0"],
+    ["registry.terraform.io/acme/vpc/aws", "5.1.0", VPC, "5.1.0"],
+    ["acme/vpc/aws", "5.1.1", VPC, "5.1.0"],
+    ["acme/vpc/aws", "= 5.1", VPC, "5.1.0"],
+    ["acme/vpc/aws", "~> 5.0", VPC, "5.1.0"],
+    ["acme/vpc/aws", "~> 5.1.1", VPC, "5.1.0"],
+    ["acme/vpc/aws", "~> 5.1.1", VPC, "5.1.7"],
+    ["acme/vpc/aws", "~> 5.1.1", VPC, "5.2.0"],
+    ["acme/vpc/aws", "~> 4", VPC, "5.1.0"],
+    ["acme/vpc/aws", ">= 4.0, < 5.0", VPC, "5.1.0"],
+    ["acme/vpc/aws", ">= 4.0, < 6.0", VPC, "5.1.0"],
+    ["acme/vpc/aws", ">=5,!=5.1.0", VPC, "5.1.0"],
+    ["acme/vpc/aws", "> 5.1.0", VPC, "5.1.0"],
+    ["acme/vpc/aws", "<= 5.1", VPC, "5.1.0"],
+    ["acme/rds/aws", "", VPC, "5.1.0"],
+    ["other/vpc/aws", "", VPC, "5.1.0"],
+    ["acme/vpc/aws//modules/x", "", VPC, "5.1.0"],
+    [
+        "acme/vpc/aws//modules/x",
+        "",
+        "registry.terraform.io/acme/vpc/aws//modules/x",
+        "5.1.0",
+    ],
+    [
+        "app.terraform.io/acme/vpc/aws",
+        "5.1.0",
+        "app.terraform.io/acme/vpc/aws",
+        "5.1.0",
+    ],
+    ["github.com/acme/modules//vpc?ref=v1.2.0", "", GIT, ""],
+    [
+        "git::https://github.com/acme/modules.git//vpc?ref=v1.2.0",
+        "",
+        GIT,
+        "",
+    ],
+    ["github.com/acme/modules/vpc?ref=v1.2.0", "", GIT, ""],
+    ["github.com/acme/modules//vpc?ref=v1.3.0", "", GIT, ""],
+    ["github.com/acme/modules//vpc", "", GIT, ""],
+    ["github.com/acme/modules//rds?ref=v1.2.0", "", GIT, ""],
+    ["git@github.com:acme/modules.git?ref=v1.2.0", "", SSH, ""],
+    ["git@github.com:acme/modules.git?ref=main", "", SSH, ""],
+    ["acme/vpc/aws", "", GIT, ""],
+    [
+        "https://example.com/vpc-1.2.zip",
+        "",
+        "https://example.com/vpc-1.2.zip",
+        "",
+    ],
+    [
+        "https://example.com/vpc-1.3.zip",
+        "",
+        "https://example.com/vpc-1.2.zip",
+        "",
+    ],
+    [
+        "acme.s3-eu-west-1.amazonaws.com/vpc.zip",
+        "",
+        "s3::https://s3-eu-west-1.amazonaws.com/acme/vpc.zip",
+        "",
+    ],
+    ["acme/vpc/aws", "", "./vpc", ""],
+];
+
+/// Writes a module call on four lines for each entry of the table, and the manifest.
+fn write_calls(root: &Path) {
+    let (mut main, mut modules) = (String::new(), Vec::new());
+    for (at, [source, version, installed, installed_version]) in CALLS.iter().enumerate() {
+        let directory = format!(".terraform/modules/m{at}");
+        fs::create_dir_all(root.join(&directory)).unwrap();
+        fs::write(root.join(&directory).join("main.tf"), "").unwrap();
+        let version = match *version {
+            "" => String::new(),
+            version => format!("version = \"{version}\""),
+        };
+        _ = writeln!(
+            main,
+            "module \"m{at}\" {{\nsource = \"{source}\"\n{version}\n}}"
+        );
+        let mut module = json!({ "Key": format!("m{at}"), "Source": installed, "Dir": directory });
+        if !installed_version.is_empty() {
+            module["Version"] = json!(installed_version);
+        }
+        modules.push(module);
+    }
+    fs::write(root.join("main.tf"), main).unwrap();
+    modules.push(json!({ "Key": "", "Source": "", "Dir": "." }));
+    let manifest = json!({ "Modules": modules }).to_string();
+    fs::write(root.join(".terraform/modules/modules.json"), manifest).unwrap();
+}
+
+/// The calls for which Terraform finds another module installed.
+fn validate(root: &Path) -> BTreeSet<String> {
+    let mut terraform = Tool::Terraform.command(root);
+    terraform.args(["validate", "-json"]);
+    let output = terraform.output().unwrap().stdout;
+    let output: Json = serde_json::from_slice(&output).unwrap();
+    let diagnostics = output["diagnostics"].as_array().unwrap().iter();
+    let calls = diagnostics.map(|it| {
+        let summary = it["summary"].as_str().unwrap();
+        let is_expected = summary.starts_with("Module ") && summary.ends_with(" changed");
+        assert!(is_expected, "{it}");
+        let line = it["range"]["start"]["line"].as_u64().unwrap() as usize;
+        CALLS[(line - 1) / 4].join(" ")
+    });
+    calls.collect()
+}
+
+#[test]
+fn modules_are_outdated_if_terraform_refuses_them() {
+    let directory = tempfile::tempdir().unwrap();
+    let root = directory.path();
+    write_calls(root);
+    let theirs = terraform::recorded("installed_modules", || validate(root));
+
+    let snapshot = analyse(root, ".");
+    let tree = snapshot.stacks[0].tree.as_ref().unwrap();
+    assert_eq!(tree.nodes().len(), CALLS.len() + 1);
+    let outdated = tree.nodes().iter().filter(|it| it.is_outdated);
+    let outdated = outdated.map(|it| {
+        let (_, call) = it.caller.as_ref().unwrap();
+        let call: usize = call.base().block().label().unwrap()[1..].parse().unwrap();
+        CALLS[call].join(" ")
+    });
+    let ours: BTreeSet<_> = outdated.collect();
+    assert_eq!(ours, theirs);
+    assert!(!theirs.is_empty());
+}

@@ -1,0 +1,237 @@
+//! Values in modules, override files, JSON, variable files and workspaces.
+//!
+//! Each text in `modules/` is a root module. Terraform plans it, and the test compares every `input` of a
+//! `terraform_data`, entry by entry. A value that the analysis knows must be equal.
+
+use std::collections::{BTreeSet, HashMap};
+use std::path::Path;
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_identity::Address;
+use gantrycd_language::eval::{Value, ValueData};
+use gantrycd_support::terraform::{self, write_files};
+use regex::Regex;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value as Json};
+
+use crate::tools::terraform::{analyse, write_state};
+
+/// The `input` of a resource in a plan.
+#[derive(Debug, PartialEq, Serialize, Deserialize)]
+struct PlannedInput {
+    address: String,
+    planned: Json,
+    /// The same structure as `planned`, with `true` for each unknown value.
+    unknown: Json,
+    /// The value after the apply.
+    applied: Json,
+}
+
+/// The inputs in a plan. `applied` has those of the state after the apply.
+fn planned_inputs(plan: &Json, applied: &HashMap<String, Json>) -> Vec<PlannedInput> {
+    let changes = plan["resource_changes"].as_array().unwrap().iter();
+    let remaining = changes.filter(|it| !it["change"]["after"].is_null());
+    let inputs = remaining.map(|it| {
+        let address = it["address"].as_str().unwrap().to_owned();
+        PlannedInput {
+            planned: it["change"]["after"]["input"].clone(),
+            unknown: it["change"]["after_unknown"]["input"].clone(),
+            applied: applied.get(&address).cloned().unwrap_or_default(),
+            address,
+        }
+    });
+    inputs.collect()
+}
+
+/// The inputs in the state, by address. Random ids and times are replaced.
+fn applied_inputs(root: &Path) -> HashMap<String, Json> {
+    let state = String::from_utf8(terraform::run(root, &["show", "-json"])).unwrap();
+    let random = r"[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f-]{22}|\d{4}-\d\d-\d\dT[0-9:]{8}Z";
+    let state = Regex::new(random).unwrap().replace_all(&state, "random");
+    let state: Json = serde_json::from_str(&state).unwrap();
+    let mut modules = vec![&state["values"]["root_module"]];
+    let mut inputs = HashMap::new();
+    while let Some(module) = modules.pop() {
+        modules.extend(module["child_modules"].as_array().into_iter().flatten());
+        for resource in module["resources"].as_array().into_iter().flatten() {
+            let address = resource["address"].as_str().unwrap();
+            inputs.insert(address.to_owned(), resource["values"]["input"].clone());
+        }
+    }
+    inputs
+}
+
+/// A known value in the format of `terraform show -json`.
+fn json(value: &Value) -> Json {
+    match &value.data {
+        ValueData::Null(_) => Json::Null,
+        ValueData::Bool(it) => Json::Bool(*it),
+        ValueData::Number(it) => serde_json::from_str(&it.to_string()).unwrap(),
+        ValueData::Text(it) => Json::String(it.to_string()),
+        ValueData::Tuple(all) | ValueData::List(_, all) | ValueData::Set(_, all) => {
+            all.iter().map(json).collect()
+        }
+        ValueData::Map(_, all) | ValueData::Object(all) => {
+            let entries = all.iter().map(|it| (it.key.to_string(), json(&it.value)));
+            entries.collect::<Map<_, _>>().into()
+        }
+        ValueData::Partial(_) | ValueData::Unknown(_) => unreachable!("the value is known"),
+    }
+}
+
+fn is_unknown(unknown: &Json) -> bool {
+    match unknown {
+        Json::Bool(it) => *it,
+        Json::Array(all) => all.iter().any(is_unknown),
+        Json::Object(all) => all.values().any(is_unknown),
+        _ => false,
+    }
+}
+
+#[derive(Default)]
+struct Comparison {
+    equal: usize,
+    /// Values that only Terraform knows.
+    unknown: Vec<String>,
+    wrong: Vec<String>,
+}
+
+impl Comparison {
+    /// Compares the inputs of a plan with those of a stack.
+    fn compare(&mut self, inputs: &[PlannedInput], snapshot: &Snapshot, stack: &str) {
+        let mut names = snapshot.stacks.plan_all().map(|it| &*it.name);
+        let stack = names.position(|it| it == stack).unwrap();
+        for input in inputs {
+            let PlannedInput {
+                address,
+                planned,
+                unknown,
+                applied,
+            } = input;
+            let ours = snapshot.argument_value(
+                snapshot.stacks[stack].id,
+                &Address::parse(address).unwrap(),
+                "input",
+            );
+            if let Json::Object(unknown_entries) = unknown {
+                let entries = planned.as_object().unwrap();
+                let names: BTreeSet<_> = entries.keys().chain(unknown_entries.keys()).collect();
+                for name in names {
+                    let entries = ours.as_ref().map_or(&[][..], Value::entries);
+                    let entry = entries.iter().find(|it| *it.key == **name);
+                    self.add(
+                        &format!("{address} {name}"),
+                        (&planned[name], &unknown[name], &applied[name]),
+                        entry.map(|it| &it.value),
+                    );
+                }
+                // the complete value shows missing and additional entries
+                if ours.as_ref().is_some_and(Value::is_wholly_known) {
+                    self.add(address, (planned, unknown, applied), ours.as_ref());
+                }
+            } else if ours.is_some() || !planned.is_null() {
+                self.add(address, (planned, unknown, applied), ours.as_ref());
+            }
+        }
+    }
+
+    fn add(
+        &mut self,
+        name: &str,
+        (planned, unknown, applied): (&Json, &Json, &Json),
+        ours: Option<&Value>,
+    ) {
+        let is_unknown = is_unknown(unknown);
+        let Some(ours) = ours.filter(|it| it.is_wholly_known()).map(json) else {
+            if !is_unknown {
+                self.unknown.push(format!("{name} = {planned}"));
+            }
+            return;
+        };
+        // the analysis knows some values before the apply, unlike Terraform
+        let theirs = if is_unknown { applied } else { planned };
+        if ours != *theirs {
+            self.wrong.push(format!("{name}: {ours}, not {theirs}"));
+        } else if !is_unknown {
+            self.equal += 1;
+        }
+    }
+
+    /// Checks that no known value is wrong, and that few are unknown.
+    fn finish(self) {
+        assert_eq!(self.wrong, Vec::<String>::new());
+        let known = self.equal + self.unknown.len();
+        assert!(
+            self.unknown.len() * 20 <= known,
+            "unknown: {:#?}",
+            self.unknown
+        );
+    }
+}
+
+#[test]
+fn values_in_modules_equal_those_of_terraform() {
+    const MODULES: &str = include_str!("modules/modules.txt");
+    let theirs = terraform::recorded("modules", || {
+        let directory = tempfile::tempdir().unwrap();
+        let root = directory.path();
+        write_files(root, MODULES);
+        terraform::run(root, &["init", "-no-color"]);
+        let plan = terraform::plan(root);
+        terraform::apply(root);
+        planned_inputs(&plan, &applied_inputs(root))
+    });
+    let directory = tempfile::tempdir().unwrap();
+    write_files(directory.path(), MODULES);
+    let mut comparison = Comparison::default();
+    comparison.compare(&theirs, &analyse(directory.path(), "."), ".");
+    assert!(comparison.equal >= 300, "only {} values", comparison.equal);
+    comparison.finish();
+}
+
+#[test]
+fn values_of_variable_files_equal_those_of_terraform() {
+    const VARIABLES: &str = include_str!("modules/variables.txt");
+    let theirs = terraform::recorded("variables", || {
+        let directory = tempfile::tempdir().unwrap();
+        let root = directory.path();
+        write_files(root, VARIABLES);
+        terraform::run(root, &["init", "-no-color"]);
+        planned_inputs(&terraform::plan(root), &HashMap::new())
+    });
+    let directory = tempfile::tempdir().unwrap();
+    write_files(directory.path(), VARIABLES);
+    let mut comparison = Comparison::default();
+    comparison.compare(&theirs, &analyse(directory.path(), "."), ".");
+    comparison.finish();
+}
+
+#[test]
+fn values_in_workspaces_equal_those_of_terraform() {
+    const WORKSPACE: &str = include_str!("modules/workspace.txt");
+    let [default, dev] = terraform::recorded("workspaces", || {
+        let directory = tempfile::tempdir().unwrap();
+        let root = directory.path();
+        write_files(root, WORKSPACE);
+        terraform::apply(root);
+        let default = terraform::plan(root);
+        terraform::run(root, &["workspace", "new", "dev"]);
+        terraform::apply(root);
+        [default, terraform::plan(root)].map(|it| planned_inputs(&it, &HashMap::new()))
+    });
+    let directory = tempfile::tempdir().unwrap();
+    let root = directory.path();
+    write_files(root, WORKSPACE);
+    let states = [
+        ("terraform.tfstate", &default),
+        ("terraform.tfstate.d/dev/terraform.tfstate", &dev),
+    ];
+    for (state, inputs) in states {
+        write_state(&root.join(state), inputs.iter().map(|it| &*it.address));
+    }
+    let snapshot = analyse(root, ".");
+    let mut comparison = Comparison::default();
+    comparison.compare(&default, &snapshot, ".");
+    comparison.compare(&dev, &snapshot, ".@dev");
+    comparison.finish();
+}

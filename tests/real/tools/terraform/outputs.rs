@@ -1,0 +1,74 @@
+//! References to missing outputs of another state.
+//!
+//! Each reference in `outputs.txt` has a name of its own. `fails_…` fails the plan, and `passes_…`
+//! does not. `unproven_…` fails it too, but only the values of outputs show that.
+
+use std::collections::BTreeSet;
+
+use gantrycd_checks as checks;
+use gantrycd_inputs::settings::Settings;
+use gantrycd_support::programs::{Tool, with_each_tool};
+use gantrycd_support::terraform::write_files;
+use serde_json::Value as Json;
+
+use crate::tools::terraform::analyse;
+
+const STACKS: &str = include_str!("outputs.txt");
+
+fn names(text: &str, prefixes: &[&str]) -> BTreeSet<String> {
+    text.to_lowercase()
+        .split(|character: char| !character.is_alphabetic() && character != '_')
+        .filter(|word| prefixes.iter().any(|prefix| word.starts_with(prefix)))
+        .map(str::to_owned)
+        .collect()
+}
+
+/// The name that an error marks, or the name on its line.
+fn failing_name(snippet: &Json) -> String {
+    let line = snippet["code"].as_str().unwrap();
+    let [start, end] = ["highlight_start_offset", "highlight_end_offset"]
+        .map(|key| snippet[key].as_u64().unwrap() as usize);
+    let mut texts = [&line[start..end], line].into_iter();
+    texts
+        .find_map(|text| names(text, &["fails_", "passes_", "unproven_"]).pop_first())
+        .expect(line)
+}
+
+fn plan_errors(tool: Tool) -> BTreeSet<String> {
+    let directory = tempfile::tempdir().unwrap();
+    write_files(directory.path(), STACKS);
+    let [owner, reader] = ["net", "app"].map(|stack| directory.path().join(stack));
+    tool.run(&owner, &["init"], &[]);
+    tool.run(&owner, &["apply", "-auto-approve"], &[]);
+    tool.run(&reader, &["init"], &[]);
+    let log = tool
+        .command(&reader)
+        .args(["plan", "-json"])
+        .output()
+        .unwrap();
+    String::from_utf8(log.stdout)
+        .unwrap()
+        .lines()
+        .filter_map(|line| serde_json::from_str::<Json>(line).ok())
+        .filter(|message| message["diagnostic"]["severity"] == "error")
+        .map(|message| failing_name(&message["diagnostic"]["snippet"]))
+        .collect()
+}
+
+#[test]
+fn the_names_tell_which_references_fail_a_real_plan() {
+    with_each_tool("missing outputs", |tool| {
+        assert_eq!(plan_errors(tool), names(STACKS, &["fails_", "unproven_"]));
+    });
+}
+
+#[test]
+fn exactly_the_proven_failures_are_reported() {
+    let directory = tempfile::tempdir().unwrap();
+    write_files(directory.path(), STACKS);
+    let findings = checks::run(&analyse(directory.path(), "app"), &Settings::default());
+    let reported = findings
+        .iter()
+        .map(|finding| finding.title.replace("net declares no output ", ""));
+    assert_eq!(BTreeSet::from_iter(reported), names(STACKS, &["fails_"]));
+}

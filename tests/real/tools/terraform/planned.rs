@@ -1,0 +1,121 @@
+//! The planned identities are those of the real plans in `tests/data/cases/planned`.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_claims::RowRef;
+use gantrycd_identity::{Address, IdentityResult};
+use gantrycd_plan::{Action, IdentityAfter, PlanReason};
+use gantrycd_support::terraform;
+
+use crate::tools::terraform::analyse;
+
+/// The resources of which the real plan knows more, by case.
+const UNKNOWN: [(&str, &str); 2] = [
+    // Attributes that identity does not need are never read from a state.
+    ("14", "aws_sqs_queue.jobs"),
+    // The source of the module is no literal, and `init` has not recorded it.
+    ("17", "module.jobs.aws_sqs_queue.this"),
+];
+
+/// The queues whose ARN the real plan does not know, by case. It follows from the name, and from the
+/// region and the account in the state.
+const PREDICTED: [(&str, &str, &str); 3] = [
+    ("05", "module.mail.aws_sqs_queue.this", "mail"),
+    ("07", "aws_sqs_queue.jobs", "shop-jobs"),
+    ("10", "aws_sqs_queue.jobs", "jobs"),
+];
+
+/// An identity as the cases write it.
+pub fn describe(identity: &IdentityResult) -> String {
+    match identity {
+        Ok(identity) => describe_id(identity.realm.as_ref().map(|it| it.as_str()), &identity.id),
+        Err(reason) => format!("no identity: {}", reason.name()),
+    }
+}
+
+fn describe_id(realm: Option<&str>, id: &str) -> String {
+    match realm {
+        Some(realm) => format!("realm={realm} id={id}"),
+        None => format!("id={id}"),
+    }
+}
+
+/// What the analysis predicts for each row of the first stack, by its address after the apply.
+pub fn predictions(snapshot: &Snapshot) -> BTreeMap<String, (String, Action)> {
+    let stack = &snapshot.stacks[0];
+    let rows = stack.rows.unpack_all().iter_enumerated();
+    // These rows exist only for overlaps, and predict no identity.
+    let rows = rows.filter(|(_, row)| row.change.reason() != Some(PlanReason::OnlyKeys));
+    rows.map(|(at, row)| {
+        let reason = snapshot
+            .planned_outcome(RowRef {
+                stack: snapshot.stacks[0].id,
+                row: at,
+            })
+            .change
+            .reason()
+            .unwrap();
+        let is_unknown = matches!(reason, PlanReason::UnknownTags | PlanReason::IgnoresTags);
+        let identity = match (&row.change.identity_after, row.change.action) {
+            (IdentityAfter::Gone, Action::Destroy) => "destroyed".to_owned(),
+            (IdentityAfter::Gone, Action::Forget) => "forgotten".to_owned(),
+            (IdentityAfter::Changed(identity), _) => describe(identity),
+            (IdentityAfter::Unchanged, effect) if effect != Action::Unknown && !is_unknown => {
+                describe(row.claim.as_ref().unwrap())
+            }
+            _ => "unknown".to_owned(),
+        };
+        let address = row.extras.moved_to.as_deref().unwrap_or(stack.address(at));
+        (address.to_string(), (identity, row.change.action))
+    })
+    .collect()
+}
+
+#[test]
+fn planned_identities_equal_the_recorded_plans() {
+    let cases = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/cases/planned");
+    let (mut compared, mut wrong) = (0, Vec::new());
+    for case in fs::read_dir(cases).unwrap().flatten() {
+        let name = case.file_name().into_string().unwrap();
+        let text = fs::read_to_string(case.path()).unwrap();
+        let Some((files, plan)) = text.split_once("#- PLANNED\n") else {
+            continue;
+        };
+        let directory = tempfile::tempdir().unwrap();
+        terraform::write_files(directory.path(), files);
+        let snapshot = analyse(directory.path(), ".");
+        let mut predictions = predictions(&snapshot);
+        for (address, mut theirs) in plan.lines().filter_map(|line| line.split_once(' ')) {
+            let mut ours = predictions
+                .remove(address)
+                .map_or("unknown".to_owned(), |it| it.0);
+            if UNKNOWN.contains(&(&name[..2], address)) {
+                theirs = "unknown";
+            } else if ours == "unknown" {
+                let config = snapshot
+                    .declared_config(snapshot.stacks[0].id, &Address::parse(address).unwrap());
+                ours = describe_id(config.unwrap().realm_tag().text(), "unknown");
+            }
+            let predicted = PREDICTED
+                .iter()
+                .find(|it| (it.0, it.1) == (&name[..2], address));
+            if let Some((.., queue)) = predicted {
+                ours = ours.replace(
+                    &format!("arn:aws:sqs:us-east-1:111122223333:{queue}"),
+                    "unknown",
+                );
+            }
+            if ours != theirs {
+                wrong.push(format!("{name}: {address} is {theirs}, not {ours}"));
+            }
+            compared += 1;
+        }
+        let invented = predictions.into_keys().filter(|it| it.contains("aws_"));
+        wrong.extend(invented.map(|address| format!("{name}: {address} does not exist")));
+    }
+    assert!(wrong.is_empty(), "{wrong:#?}");
+    assert_eq!(compared, 40);
+}

@@ -1,0 +1,255 @@
+//! Which provider configuration a resource uses.
+//!
+//! Modules with all kinds of provider configurations are called in all possible ways, and call each other
+//! in all possible ways.
+
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
+use std::fs;
+use std::path::Path;
+
+use gantrycd_inputs::project::{ModuleTree, NodeId, ProviderLookup};
+use gantrycd_plan::Stack;
+use gantrycd_support::terraform;
+use serde_json::Value as Json;
+
+use crate::tools::terraform::analyse;
+
+const SOURCE: &str = "terraform.io/builtin/terraform";
+
+/// A module with provider configurations.
+#[derive(Clone, Copy)]
+struct Module {
+    /// The start of its directory name.
+    name: &'static str,
+    /// Its local name of the provider.
+    provider: &'static str,
+    /// Whether callers must pass an alias `x`.
+    wants: bool,
+    /// The aliases of its empty provider blocks.
+    blocks: &'static [&'static str],
+}
+
+const MODULES: [Module; 6] = [
+    module("plain", "terraform", false, &[]),
+    module("renamed", "other", false, &[]),
+    module("wants", "terraform", true, &[]),
+    module("empty", "terraform", false, &[""]),
+    module("aliased", "terraform", false, &["x"]),
+    module("both", "terraform", false, &["", "x"]),
+];
+
+/// The modules that other modules call.
+const LEAVES: [Module; 2] = [MODULES[1], MODULES[2]];
+
+const fn module(
+    name: &'static str,
+    provider: &'static str,
+    wants: bool,
+    blocks: &'static [&'static str],
+) -> Module {
+    Module {
+        name,
+        provider,
+        wants,
+        blocks,
+    }
+}
+
+impl Module {
+    fn has_alias(&self) -> bool {
+        self.wants || self.blocks.contains(&"x")
+    }
+
+    /// Its provider configurations, by name.
+    fn configurations(&self) -> Vec<String> {
+        let alias = self.has_alias().then(|| format!("{}.x", self.provider));
+        [self.provider.to_owned()]
+            .into_iter()
+            .chain(alias)
+            .collect()
+    }
+
+    fn header(&self) -> String {
+        let provider = self.provider;
+        let aliases = if self.wants {
+            format!("      configuration_aliases = [{provider}.x]\n")
+        } else {
+            String::new()
+        };
+        let mut text = format!(
+            "terraform {{\n  required_providers {{\n    {provider} = {{\n      \
+             source = \"{SOURCE}\"\n{aliases}    }}\n  }}\n}}\n"
+        );
+        for alias in self.blocks {
+            let alias = match *alias {
+                "" => String::new(),
+                alias => format!("\n  alias = \"{alias}\"\n"),
+            };
+            _ = writeln!(text, "provider \"{provider}\" {{{alias}}}");
+        }
+        for (at, it) in self.configurations().iter().enumerate() {
+            _ = writeln!(
+                text,
+                "resource \"terraform_data\" \"r{at}\" {{\n  provider = {it}\n}}"
+            );
+        }
+        text
+    }
+
+    /// Calls of modules in all ways that are possible for a caller with these configurations.
+    fn calls(modules: &[Module], callers: &[String], kind: Kind) -> String {
+        let mut text = String::new();
+        for called in modules {
+            for (at, map) in called.maps(callers).iter().enumerate() {
+                let (name, kind, map) = (called.name, kind(called, map), called.argument(map));
+                _ = writeln!(
+                    text,
+                    "module \"{name}_{at}\" {{\n  source = \"../{name}_{kind}\"\n{map}}}"
+                );
+            }
+        }
+        text
+    }
+
+    /// All `providers` arguments that are possible for a caller with these configurations.
+    fn maps(&self, callers: &[String]) -> Vec<Map> {
+        let with_nothing = || callers.iter().cloned().map(Some).chain([None]);
+        let mut maps = Vec::new();
+        if !self.wants {
+            maps.push(None);
+        }
+        for default in with_nothing() {
+            for alias in with_nothing() {
+                match alias.is_some() {
+                    true if !self.has_alias() => {}
+                    false if self.wants => {}
+                    _ => maps.push(Some((default.clone(), alias))),
+                }
+            }
+        }
+        maps
+    }
+
+    fn argument(&self, map: &Map) -> String {
+        let Some((default, alias)) = map else {
+            return String::new();
+        };
+        let provider = self.provider;
+        let default = default.iter().map(|it| format!("    {provider} = {it}\n"));
+        let alias = alias.iter().map(|it| format!("    {provider}.x = {it}\n"));
+        let entries: String = default.chain(alias).collect();
+        format!("  providers = {{\n{entries}  }}\n")
+    }
+
+    /// Whether it has a default configuration that it can pass on by name. Terraform refuses an
+    /// inherited one.
+    fn has_default(&self, map: &Map) -> bool {
+        self.blocks.contains(&"") || map.as_ref().is_some_and(|it| it.0.is_some())
+    }
+}
+
+/// A `providers` argument, if there is one: the configurations that are passed as the default and as
+/// the alias.
+type Map = Option<(Option<String>, Option<String>)>;
+
+/// Selects the directory for a module that is called with this argument.
+type Kind = fn(&Module, &Map) -> &'static str;
+
+/// The provider of each resource in a state, such as `module.a.default.x` for the alias `x`.
+fn recorded_providers(root: &Path) -> BTreeMap<String, String> {
+    let state = fs::read(root.join("terraform.tfstate")).unwrap();
+    let state: Json = serde_json::from_slice(&state).unwrap();
+    let text = |value: &Json| value.as_str().unwrap_or_default().to_owned();
+    let resources = state["resources"].as_array().unwrap().iter();
+    let providers = resources.map(|it| {
+        let address = format!("{}.{}", text(&it["module"]), text(&it["name"]));
+        let provider = format!("provider[\"{SOURCE}\"]");
+        (address, text(&it["provider"]).replace(&provider, "default"))
+    });
+    providers.collect()
+}
+
+/// The provider of each resource as the analysis finds it, without unknown ones.
+fn providers(stack: &Stack) -> BTreeMap<String, String> {
+    let tree = stack.tree.as_ref().unwrap();
+    let mut found = BTreeMap::new();
+    for (node, it) in tree.nodes().iter_enumerated() {
+        for resource in it.module.resources() {
+            let wanted = it.module.provider_of(resource).unwrap();
+            let (_, _, name) = resource.base().block().resource().unwrap();
+            let provider = match tree.lookup_provider(node, wanted) {
+                ProviderLookup::Block { node, position, .. } => {
+                    let alias = tree.provider(node, position).attribute("alias");
+                    let alias = alias.and_then(|it| Some(format!(".{}", it.value.literal()?.0)));
+                    format!("{}{}", default_of(tree, node), alias.unwrap_or_default())
+                }
+                ProviderLookup::Implicit => default_of(tree, NodeId::ROOT),
+                ProviderLookup::Unknown => continue,
+            };
+            found.insert(format!("{}.{name}", path(tree, node)), provider);
+        }
+    }
+    found
+}
+
+fn path(tree: &ModuleTree, node: NodeId) -> String {
+    let names = tree.call_path(node);
+    let steps: Vec<_> = names.iter().map(|it| format!("module.{it}")).collect();
+    steps.join(".")
+}
+
+fn default_of(tree: &ModuleTree, node: NodeId) -> String {
+    match node {
+        NodeId::ROOT => "default".to_owned(),
+        node => format!("{}.default", path(tree, node)),
+    }
+}
+
+/// Writes the modules. `root/` is the root module.
+fn write_modules(directory: &Path, blocks: &'static [&'static str], kind: Kind) {
+    let write = |name: &str, text: String| {
+        fs::create_dir(directory.join(name)).unwrap();
+        fs::write(directory.join(name).join("main.tf"), text).unwrap();
+    };
+    let root = module("root", "terraform", false, blocks);
+    let calls = Module::calls(&MODULES, &root.configurations(), kind);
+    write("root", root.header() + &calls);
+    let leaf: Kind = |_, _| "leaf";
+    for it in MODULES {
+        let leaves = |callers: &[String]| Module::calls(&LEAVES, callers, leaf);
+        let all = it.configurations();
+        let name = |kind| format!("{}_{kind}", it.name);
+        write(&name("given"), it.header() + &leaves(&all));
+        write(&name("inheriting"), it.header() + &leaves(&all[1..]));
+        write(&name("leaf"), it.header());
+    }
+}
+
+#[test]
+fn resources_use_the_provider_that_terraform_records() {
+    let by_default: Kind = |module, map| {
+        if module.has_default(map) {
+            "given"
+        } else {
+            "inheriting"
+        }
+    };
+    let cases: [(&str, &[&str], Kind); 2] = [
+        ("providers_of_nested_modules", &["", "x"], by_default),
+        ("providers_of_modules", &["x"], |_, _| "leaf"),
+    ];
+    for (name, blocks, kind) in cases {
+        let directory = tempfile::tempdir().unwrap();
+        write_modules(directory.path(), blocks, kind);
+        let root = directory.path().join("root");
+        let theirs = terraform::recorded(name, || {
+            terraform::apply(&root);
+            recorded_providers(&root)
+        });
+        let snapshot = analyse(directory.path(), "root");
+        let mut stacks = snapshot.stacks.plan_all();
+        let stack = stacks.find(|it| &*it.name == "root").unwrap();
+        assert_eq!(providers(stack), theirs);
+    }
+}

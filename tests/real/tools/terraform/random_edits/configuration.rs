@@ -1,0 +1,223 @@
+//! Generates a small configuration, and an edited version of it.
+
+use gantrycd_identity::{IDENTITY_TAG, REALM_TAG};
+use gantrycd_support::random::Random;
+
+/// The types that the configurations use. Users are renamed, the ARN of a VPC is random, and an alias
+/// has no tags.
+pub const TYPES: [&str; 7] = [
+    "aws_sqs_queue",
+    "aws_cloudwatch_log_group",
+    "aws_iam_user",
+    "aws_vpc",
+    "aws_kms_alias",
+    "aws_caller_identity",
+    "aws_region",
+];
+
+const OWN_TAGS: &[&str] = &[
+    "null",
+    "{ Name = 'n' }",
+    "{ REALM = 'blue' }",
+    "{ REALM = 'green', Name = 'n' }",
+    "{ REALM = 'green', Name = '' }",
+    "{ REALM = null }",
+    "{ REALM = 'not a realm' }",
+    "{ REALM = local.realm }",
+    "{ IDENTITY = 'one' }",
+    "{ IDENTITY = 'two', REALM = 'blue' }",
+    "{ IDENTITY = 'null' }",
+    "{ IDENTITY = '' }",
+    "merge({ REALM = 'red' }, { IDENTITY = upper(local.realm) })",
+];
+
+const DEFAULT_TAGS: &[&str] = &[
+    "{}",
+    "{ Team = 't' }",
+    "{ REALM = 'blue' }",
+    "{ REALM = 'green', Team = 't' }",
+    "{ REALM = sensitive('red') }",
+    "{ REALM = 'red', Team = '' }",
+    "{ IDENTITY = 'null' }",
+    "{ IDENTITY = '' }",
+    "{ IDENTITY = 'all' }",
+];
+
+const IGNORE_CHANGES: &[&str] = &[
+    "[]",
+    "[]",
+    "[]",
+    "all",
+    "[tags]",
+    "[tags_all]",
+    "[tags, tags_all]",
+    "[tags[REALM]]",
+    "[tags[IDENTITY]]",
+    "[tags[REALM], tags_all[REALM]]",
+    "[tags['Name']]",
+];
+
+/// `count` or `for_each`, and the key of an instance in a template.
+const REPETITIONS: &[(&str, &str)] = &[
+    ("", ""),
+    ("", ""),
+    ("", ""),
+    ("count = 0", ""),
+    ("count = 1", ""),
+    ("count = 2", "${count.index}"),
+    ("for_each = toset(['x'])", "${each.key}"),
+    ("for_each = { x = 1, y = 2 }", "${each.key}"),
+];
+
+/// Both versions of a configuration draw the same random numbers, in the same order.
+struct Generator {
+    random: Random,
+    is_edited: bool,
+    has_destroy: bool,
+}
+
+/// The files of a configuration, each after a line `#- path`. With `has_destroy`, some resources
+/// have `destroy = false`.
+pub fn generate(seed: usize, is_edited: bool, has_destroy: bool) -> String {
+    let mut generator = Generator {
+        random: Random(seed as u64),
+        is_edited,
+        has_destroy,
+    };
+    let text = generator.stack().replace('\'', "\"");
+    text.replace("REALM", &format!("{REALM_TAG:?}"))
+        .replace("IDENTITY", &format!("{IDENTITY_TAG:?}"))
+}
+
+impl Generator {
+    /// A choice that the edit keeps.
+    fn fixed<T: Copy>(&mut self, choices: &[T]) -> T {
+        choices[self.random.below(choices.len())]
+    }
+
+    /// A choice that the edit may change.
+    fn editable<T: Copy>(&mut self, choices: &[T]) -> T {
+        let original = self.fixed(choices);
+        self.edit(original, choices)
+    }
+
+    fn edit<T: Copy>(&mut self, original: T, edits: &[T]) -> T {
+        let edited = self.fixed(edits);
+        if self.random.below(3) == 0 && self.is_edited {
+            edited
+        } else {
+            original
+        }
+    }
+
+    fn stack(&mut self) -> String {
+        let providers = self.providers();
+        let alias = if providers.contains("alias") {
+            "provider = aws.other"
+        } else {
+            ""
+        };
+        let (repetition, key) = self.editable(REPETITIONS);
+        let call = format!("module 'm' {{\nsource = './m'\n{repetition}\nkey = '{key}'\n}}\n");
+        let removed = self.removed("module.m");
+        let call = self.edit(&*call, &[&call, &call, &call, "", &removed]);
+        let root = [
+            self.locals(),
+            self.resource("a", "", ""),
+            self.resource("b", "", alias),
+        ]
+        .concat();
+        let module = [self.locals(), self.resource("c", "${var.key}", "")].concat();
+        format!("#- main.tf\n{providers}{root}{call}#- m/main.tf\nvariable 'key' {{}}\n{module}")
+    }
+
+    fn providers(&mut self) -> String {
+        let tags = self.editable(DEFAULT_TAGS);
+        let default_tags = self.fixed(&[
+            "default_tags {\ntags = TAGS\n}",
+            "dynamic 'default_tags' {\nfor_each = [1]\ncontent {\ntags = TAGS\n}\n}",
+        ]);
+        let default_tags = default_tags.replace("TAGS", tags);
+        // The edit never removes an entry, because no state shows the tags that it has hidden.
+        let ignored = self.edit(
+            "",
+            &[
+                "",
+                "keys = ['Name']",
+                "keys = [REALM]",
+                "key_prefixes = ['gantrycd:']",
+            ],
+        );
+        let other = self.fixed(&[
+            "",
+            "",
+            "provider 'aws' {\nalias = 'other'\nregion = 'us-east-2'\n}\n",
+            "provider 'aws' {\nalias = 'other'\nregion = 'us-east-2'\n\
+             assume_role {\nrole_arn = 'arn:aws:iam::444455556666:role/r'\n}\n}\n",
+        ]);
+        format!(
+            "provider 'aws' {{\nregion = 'eu-west-1'\n{default_tags}\nignore_tags {{\n{ignored}\n}}\n}}\n{other}"
+        )
+    }
+
+    fn locals(&mut self) -> String {
+        let (data, realm) = self.edit(
+            ("", "'blue'"),
+            &[
+                ("", "'green'"),
+                ("data 'aws_region' 'r' {}", "data.aws_region.r.region"),
+                (
+                    "data 'aws_caller_identity' 'i' {}",
+                    "data.aws_caller_identity.i.account_id",
+                ),
+            ],
+        );
+        format!("{data}\nlocals {{\nrealm = {realm}\n}}\n")
+    }
+
+    fn removed(&mut self, address: &str) -> String {
+        let lifecycle = self.fixed(&[
+            "",
+            "lifecycle {\ndestroy = true\n}",
+            "lifecycle {\ndestroy = false\n}",
+        ]);
+        format!("removed {{\nfrom = {address}\n{lifecycle}\n}}\n")
+    }
+
+    fn resource(&mut self, label: &str, module_key: &str, provider: &str) -> String {
+        let resource_type = self.fixed(&TYPES[..5]);
+        let (repetition, key) = self.editable(REPETITIONS);
+        let name = self.editable(&["jobs", "jobs", "mail", "${local.realm}"]);
+        let name = format!("{name}-{label}{module_key}{key}");
+        let path = self.editable(&["null", "'/'", "'/team/'"]);
+        let tags = self.editable(OWN_TAGS);
+        let ignored_tags = self.editable(IGNORE_CHANGES);
+        let ignored_name = self.editable(&["[]", "[]", "[name]"]);
+        let (arguments, ignored) = match resource_type {
+            "aws_vpc" => (format!("tags = {tags}"), ignored_tags),
+            "aws_kms_alias" => (
+                format!("name = 'alias/{name}'\ntarget_key_id = 'k'"),
+                ignored_name,
+            ),
+            "aws_iam_user" => (
+                format!("name = '{name}'\npath = {path}\ntags = {tags}"),
+                ignored_tags,
+            ),
+            _ => (format!("name = '{name}'\ntags = {tags}"), ignored_tags),
+        };
+        let is_protected = self.editable(&[true, false, false, false]) && self.has_destroy;
+        let destroy = if is_protected { "destroy = false" } else { "" };
+        let block = |label: &str| {
+            format!(
+                "resource '{resource_type}' '{label}' {{\n{repetition}\n{provider}\n{arguments}\n\
+                 lifecycle {{\nignore_changes = {ignored}\n{destroy}\n}}\n}}\n"
+            )
+        };
+        let address = format!("{resource_type}.{label}");
+        let (same, renamed) = (block(label), block(&format!("{label}2")));
+        let moved = format!("{renamed}moved {{\nfrom = {address}\nto = {address}2\n}}\n");
+        let removed = self.removed(&address);
+        self.edit(&*same, &[&same, &renamed, &moved, &removed, ""])
+            .to_owned()
+    }
+}

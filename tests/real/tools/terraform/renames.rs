@@ -1,0 +1,146 @@
+//! After random renames, the real tools plan no change of a resource, whichever state they start from.
+//!
+//! `GANTRYCD_SEEDS=0..300` runs more seeds.
+
+mod configuration;
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use gantrycd_support::example::Example;
+use gantrycd_support::programs::{Tool, with_each_tool};
+use gantrycd_support::random::Random;
+use gantrycd_support::rename::rename;
+use gantrycd_support::terraform::write_files;
+use regex::Regex;
+use serde_json::Value as Json;
+
+const NAMES: [&str; 5] = ["aa", "bb", "cc", "dd", "ee"];
+
+#[test]
+fn no_rename_changes_a_resource() {
+    let seeds = std::env::var("GANTRYCD_SEEDS").unwrap_or("0..6".to_owned());
+    let (first, end) = seeds.split_once("..").expect("a range such as 0..300");
+    let seeds = first.parse::<u64>().unwrap()..end.parse().unwrap();
+    with_each_tool("renames", |tool| {
+        let renames: usize = seeds.clone().map(|seed| run_seed(tool, seed)).sum();
+        println!("{tool:?}: {renames} renames");
+        assert!(
+            renames >= 3 * seeds.clone().count(),
+            "only {renames} renames"
+        );
+    });
+}
+
+/// Returns the number of renames that were not refused.
+fn run_seed(tool: Tool, seed: u64) -> usize {
+    let (workspace, random) = (Example::empty(), &mut Random(seed));
+    let [owner, reader] = ["owner", "reader"].map(|it| workspace.path(it));
+    let apply = |stack: &Path| tool.run(stack, &["apply", "-auto-approve", "-no-color"], &[]);
+    let [applied, edited] = configuration::generate(random);
+    write_files(workspace.root(), &applied);
+    for stack in [&owner, &reader] {
+        tool.run(stack, &["init", "-no-color"], &[]);
+        apply(stack);
+    }
+    let files = write_files(workspace.root(), &edited);
+    let (mut log, mut states) = (Vec::new(), Vec::new());
+    for _ in 0..2 {
+        states.push(fs::read(owner.join("terraform.tfstate")).unwrap());
+        for _ in 0..4 {
+            log.extend(rename_somewhere(workspace.root(), &files, random));
+        }
+        let texts = files
+            .iter()
+            .map(|it| format!("#- {}\n{}", it.display(), fs::read_to_string(it).unwrap()));
+        let context = format!("seed {seed}: {log:#?}\n{}", String::from_iter(texts));
+        tool.run(&owner, &["get", "-no-color"], &[]);
+        for state in &states {
+            fs::write(owner.join("terraform.tfstate"), state).unwrap();
+            assert_no_change(tool, &owner, &context);
+        }
+        apply(&owner);
+        assert_no_change(tool, &reader, &context);
+    }
+    tool.run(&owner, &["test", "-no-color"], &[]);
+    log.len()
+}
+
+/// Renames one name up to three times, so that it often gets an earlier name back.
+fn rename_somewhere(root: &Path, files: &[PathBuf], random: &mut Random) -> Vec<String> {
+    // Resources and calls are the hardest, so half of the renames start at their blocks.
+    let prefix = random.pick(&[r"\b", r#"(?:terraform_data"|module)[ :{]+""#]);
+    let pattern = Regex::new(&format!(r"{prefix}({})\b", NAMES.join("|"))).unwrap();
+    let find = |path: &Path| {
+        let text = fs::read_to_string(path).unwrap();
+        Vec::from_iter(
+            pattern
+                .captures_iter(&text)
+                .map(|it| (it.get(1).unwrap().start(), it[1].to_owned())),
+        )
+    };
+    let places = Vec::from_iter(
+        files
+            .iter()
+            .flat_map(|path| (0..find(path).len()).map(move |it| (path, it))),
+    );
+    let (path, position) = places[random.below(places.len())];
+    let file = path.strip_prefix(root).unwrap().to_str().unwrap();
+    let renames = (0..=random.below(3)).filter_map(|_| {
+        let ((byte, old), new) = (find(path).remove(position), random.pick(&NAMES));
+        (old != new && rename(root, file, byte, new) == Ok(true))
+            .then(|| format!("{file} at {byte}: {old} to {new}"))
+    });
+    renames.collect()
+}
+
+fn assert_no_change(tool: Tool, stack: &Path, context: &str) {
+    let output = tool
+        .command(stack)
+        .args(["plan", "-json", "-input=false"])
+        .output()
+        .unwrap();
+    let text = String::from_utf8(output.stdout).unwrap();
+    let mut messages = text
+        .lines()
+        .map(|line| serde_json::from_str::<Json>(line).unwrap());
+    let summary = messages.find(|message| message["type"] == "change_summary");
+    let counts = summary.map(|it| ["add", "change", "remove"].map(|key| it["changes"][key] == 0));
+    assert!(
+        output.status.success() && counts == Some([true; 3]),
+        "{text}\n{context}"
+    );
+}
+
+#[cfg(unix)]
+#[test]
+fn terragrunt_plans_no_change_after_the_owner_is_applied() {
+    use gantrycd_support::terragrunt::AppliedUnits;
+    use gantrycd_support::tools;
+
+    let Some(units) = AppliedUnits::refreshed() else {
+        return;
+    };
+    for (file, new) in [
+        ("modules/network/main.tf", "network_id"),
+        ("modules/app/main.tf", "network"),
+    ] {
+        let byte = fs::read_to_string(units.workspace.path(file))
+            .unwrap()
+            .find("vpc_id")
+            .unwrap();
+        assert_eq!(rename(units.workspace.root(), file, byte, new), Ok(true));
+    }
+    let findings = tools::run(units.gantrycd_ls("").arg("check"));
+    assert!(findings.contains("apply-order"), "{findings}");
+    tools::run(
+        units
+            .terragrunt("live/network")
+            .args(["apply", "-auto-approve"]),
+    );
+    tools::run(
+        units
+            .terragrunt("live/app")
+            .args(["plan", "-detailed-exitcode"]),
+    );
+}

@@ -1,0 +1,186 @@
+//! The findings about the outputs that a unit reads, and the applies of the real Terragrunt.
+//!
+//! `unit_readers.txt` has the cases. An ignored test records their applies.
+
+use std::collections::BTreeMap;
+use std::process::Output;
+use std::sync::Arc;
+
+use gantrycd_analysis as analysis;
+use gantrycd_checks as checks;
+use gantrycd_identity::IdentityRegistry;
+use gantrycd_inputs::project::Workspace;
+use gantrycd_inputs::settings::Settings;
+use gantrycd_support::example::Example;
+use gantrycd_support::programs;
+use gantrycd_support::terraform::{confirm_recording, read_recorded, write_files};
+use gantrycd_support::terragrunt;
+
+const CASES: &str = include_str!("unit_readers.txt");
+const RECORDING: &str = "unit_readers";
+
+/// The parts of Terragrunt's messages for a missing output or unit.
+const ERRORS: [&str; 3] = [
+    "does not have an attribute named \"subnet",
+    "has no attribute \"subnet",
+    "does not exist",
+];
+
+/// By the name of the case.
+type Results = BTreeMap<String, Vec<String>>;
+
+struct Case(&'static str);
+
+impl Case {
+    fn all() -> impl Iterator<Item = Self> {
+        CASES.split("\n#= ").skip(1).map(Self)
+    }
+
+    fn name(&self) -> &'static str {
+        self.0.lines().next().unwrap()
+    }
+
+    fn lines(&self, mark: &'static str) -> impl Iterator<Item = &'static str> {
+        self.0.lines().filter_map(move |it| it.strip_prefix(mark))
+    }
+
+    fn workspace(&self) -> Example {
+        let workspace = Example::empty();
+        write_files(workspace.root(), CASES.split("\n#= ").next().unwrap());
+        write_files(workspace.root(), self.0);
+        workspace
+    }
+
+    /// Applies the owner, and then the reader.
+    fn apply(&self, value: &str) -> &'static str {
+        let workspace = self.workspace();
+        let run = |directory, command| terragrunt(&workspace, directory, command, value);
+        let owner = if workspace.path("base").exists() {
+            run("base", "stack run apply")
+        } else {
+            run("net", "apply -auto-approve")
+        };
+        assert!(owner.status.success(), "{}: {owner:?}", self.name());
+        let reader = run("app", "apply -auto-approve");
+        if reader.status.success() {
+            return "works";
+        }
+        let log = String::from_utf8_lossy(&reader.stderr);
+        assert!(ERRORS.iter().any(|it| log.contains(it)), "{log}");
+        "fails"
+    }
+}
+
+fn terragrunt(workspace: &Example, directory: &str, command: &str, value: &str) -> Output {
+    terragrunt::command(&workspace.path(directory), &workspace.path(".git/home"))
+        .args(command.split(' '))
+        // Terragrunt 1.0 reads the outputs of a stack file only as an experiment.
+        .env("TG_EXPERIMENT", "stack-dependencies")
+        .env("E", value)
+        .output()
+        .unwrap()
+}
+
+fn describe_findings(workspace: &Example) -> Vec<String> {
+    let registry = Arc::new(IdentityRegistry::built_in());
+    let snapshot = analysis::analyze(&mut Workspace::open(workspace.root(), registry));
+    let findings = checks::run(&snapshot, &Settings::default()).into_iter();
+    let lines =
+        findings.map(|it| format!("{} {}: {}", it.severity.as_str(), it.code, it.message()));
+    lines.collect()
+}
+
+#[test]
+#[ignore = "takes 3 minutes"]
+fn record_the_readers_of_units() {
+    assert!(programs::can_test(
+        "Terragrunt",
+        &["terragrunt", "opentofu"]
+    ));
+    let results = Case::all().map(|case| {
+        let values = case.lines("#> E=").map(|it| it.split_once(':').unwrap().0);
+        let results = values.map(|value| format!("{value}: {}", case.apply(value)));
+        (case.name().to_owned(), results.collect())
+    });
+    confirm_recording(RECORDING, results.collect::<Results>());
+}
+
+#[test]
+fn a_warning_means_that_a_real_apply_fails() {
+    let recorded: Results = read_recorded(RECORDING);
+    assert_eq!(recorded.len(), Case::all().count());
+    let mut wrong = Vec::new();
+    for case in Case::all() {
+        let (name, found) = (case.name(), describe_findings(&case.workspace()));
+        assert_eq!(
+            recorded[name],
+            Vec::from_iter(case.lines("#> E=")),
+            "{name}"
+        );
+        let parts = Vec::from_iter(case.lines("#! "));
+        let fails = recorded[name].iter().any(|it| it.ends_with("fails"));
+        let is_right = match &found[..] {
+            [] => parts.is_empty(),
+            [only] => {
+                !parts.is_empty()
+                    && parts.iter().all(|part| only.contains(part))
+                    && (fails || only.starts_with("information"))
+            }
+            _ => false,
+        };
+        wrong.extend((!is_right).then(|| format!("{name}: {found:?}")));
+    }
+    assert!(wrong.is_empty(), "{wrong:#?}");
+}
+
+/// Whether the real Terragrunt applies a unit, and whether its new resource is compared.
+#[test]
+fn a_unit_that_terragrunt_applies_is_checked() {
+    if !programs::can_test("Terragrunt", &["terragrunt", "opentofu"]) {
+        return;
+    }
+    let exclude = |action| format!("exclude {{\nif = true\nactions = [\"{action}\"]\n}}");
+    let units = [
+        (exclude("destroy"), true),
+        (exclude("plan"), true),
+        (exclude("apply"), false),
+        (exclude("all"), false),
+        (exclude("all_except_output"), false),
+        ("inputs = { n = try(values.n, \"jobs\") }".to_owned(), true),
+        (
+            "inputs = { n = can(values.n) ? values.n : \"jobs\" }".to_owned(),
+            true,
+        ),
+    ];
+    let [real, checked] = [Example::empty(), Example::empty()];
+    for (number, (unit, _)) in units.iter().enumerate() {
+        let variable = "variable \"n\" { default = \"jobs\" }\n";
+        let backend = format!(
+            "backend \"local\" {{ path = {:?} }}",
+            real.path(&format!("{number}.tfstate"))
+        );
+        real.write(&format!("u{number}/terragrunt.hcl"), unit);
+        real.write(
+            &format!("u{number}/main.tf"),
+            format!("{variable}terraform {{\n{backend}\n}}\noutput \"n\" {{ value = var.n }}\n"),
+        );
+    }
+    let output = terragrunt(&real, "", "run --all apply", "");
+    assert!(output.status.success(), "{output:?}");
+    let bucket = |name: &str, value: &str| {
+        format!(
+            "terraform {{\nbackend \"s3\" {{\nbucket = \"states\"\nkey = \"{name}\"\n}}\n}}\n\
+             variable \"n\" {{ default = \"jobs\" }}\n\
+             resource \"aws_s3_bucket\" \"b\" {{ bucket = {value} }}\n"
+        )
+    };
+    checked.write("old/main.tf", bucket("old", "\"jobs\""));
+    checked.write("new/main.tf", bucket("new", "var.n"));
+    for (number, (unit, is_applied)) in units.iter().enumerate() {
+        let state = real.path(&format!("{number}.tfstate"));
+        assert_eq!(state.exists(), *is_applied, "{unit}");
+        checked.write("new/terragrunt.hcl", unit);
+        let found = describe_findings(&checked);
+        assert_eq!(!found.is_empty(), *is_applied, "{unit}: {found:?}");
+    }
+}

@@ -1,0 +1,165 @@
+//! The predicted action on a resource of a unit, and the plan of the real Terragrunt.
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
+use std::process::Command;
+
+use gantrycd_plan::Action;
+use gantrycd_support::example::Example;
+use gantrycd_support::terragrunt::search_path;
+use gantrycd_support::{programs, tools};
+
+use crate::tools::terraform::analyse;
+
+const MODULE: &str = r#"terraform {
+  backend "local" {}
+}
+variable "on" { type = bool }
+resource "terraform_data" "q" { count = var.on ? 1 : 0 }
+"#;
+
+const OFF: &str = "inputs = { on = false }\n";
+const LOCAL_SOURCE: &str = "source = \"../module\"";
+
+/// The unit `a`, whose state has the resource. Its `download_dir` is in the workspace.
+struct AppliedUnit(Example);
+
+impl AppliedUnit {
+    fn create() -> Option<Self> {
+        if !programs::can_test("Terragrunt", &["terragrunt", "opentofu"]) {
+            return None;
+        }
+        let unit = Self(Example::empty());
+        unit.0.write("module/main.tf", MODULE);
+        unit.0
+            .write("bin/aws", "#!/bin/sh\necho 'on = true' > a.auto.tfvars\n");
+        fs::set_permissions(unit.0.path("bin/aws"), fs::Permissions::from_mode(0o755)).unwrap();
+        unit.write(LOCAL_SOURCE, "inputs = { on = true }\n");
+        tools::run(
+            unit.command("terragrunt", "a")
+                .args(["apply", "-auto-approve"]),
+        );
+        Some(unit)
+    }
+
+    /// `settings` are the content of the `terraform` block.
+    fn write(&self, settings: &str, rest: &str) {
+        let text = format!(
+            "terraform {{\n{settings}\n}}\ndownload_dir = \"${{get_terragrunt_dir()}}/../downloads\"\n\
+             remote_state {{\nbackend = \"local\"\n\
+             config = {{ path = \"${{get_terragrunt_dir()}}/a.tfstate\" }}\n}}\n{rest}"
+        );
+        self.0.write("a/terragrunt.hcl", text);
+    }
+
+    fn command(&self, program: &str, directory: &str) -> Command {
+        let mut path = self.0.path("bin").into_os_string();
+        path.extend([":".into(), search_path()]);
+        let mut command = Command::new(program);
+        command
+            .current_dir(self.0.path(directory))
+            .env_clear()
+            .env("PATH", path)
+            .env("HOME", self.0.path(".git/home"))
+            .env("CHECKPOINT_DISABLE", "1")
+            .env("TG_NON_INTERACTIVE", "true")
+            // Terragrunt 1.0 merges `terragrunt.autoinclude.hcl` only as an experiment.
+            .env("TG_EXPERIMENT", "stack-dependencies");
+        command
+    }
+
+    fn plans_a_destruction(&self, variables: &[(&str, &str)]) -> bool {
+        let mut plan = self.command("terragrunt", "a");
+        let output = plan
+            .args(["plan", "-no-color"])
+            .envs(variables.iter().copied())
+            .output()
+            .unwrap();
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8_lossy(&output.stdout).contains("1 to destroy")
+    }
+
+    /// Also confirms that Terragrunt's copies are no stacks.
+    fn predicted_action(&self) -> Action {
+        let snapshot = analyse(self.0.root(), "module");
+        let stacks = Vec::from_iter(snapshot.stacks.plan_all());
+        assert_eq!(Vec::from_iter(stacks.iter().map(|it| &*it.name)), ["a"]);
+        stacks[0]
+            .rows
+            .unpack_all()
+            .iter()
+            .next()
+            .unwrap()
+            .change
+            .action
+    }
+}
+
+#[test]
+fn no_destruction_is_predicted_if_something_overrides_the_input() {
+    let Some(unit) = AppliedUnit::create() else {
+        return;
+    };
+    unit.write(LOCAL_SOURCE, OFF);
+    assert!(unit.plans_a_destruction(&[]));
+    assert_eq!(unit.predicted_action(), Action::Destroy);
+
+    let feature = "feature \"q\" { default = false }\ninputs = { on = feature.q.value }\n";
+    for (rest, name, value, expected) in [
+        (OFF, "TF_VAR_on", "true", Action::Keep),
+        (OFF, "TF_CLI_ARGS_plan", "-var on=true", Action::Unknown),
+        (feature, "TG_FEATURE", "q=true", Action::Keep),
+    ] {
+        unit.write(LOCAL_SOURCE, rest);
+        unit.0.write(
+            "gantrycd.hcl",
+            format!("environment = {{ {name} = \"{value}\" }}\n"),
+        );
+        assert!(!unit.plans_a_destruction(&[(name, value)]), "{name}");
+        assert_eq!(unit.predicted_action(), expected, "{name}");
+    }
+    unit.0.write("gantrycd.hcl", "");
+    assert_eq!(unit.predicted_action(), Action::Unknown);
+
+    unit.write(LOCAL_SOURCE, OFF);
+    unit.0
+        .write("a/terragrunt.autoinclude.hcl", "inputs = { on = true }\n");
+    assert!(!unit.plans_a_destruction(&[]));
+    assert_eq!(unit.predicted_action(), Action::Keep);
+    fs::remove_file(unit.0.path("a/terragrunt.autoinclude.hcl")).unwrap();
+
+    for command in [
+        r#"["aws", "s3", "cp", "s3://c/a.auto.tfvars", "."]"#,
+        r#"["tofu", "state", "rm", "terraform_data.q"]"#,
+    ] {
+        let hook = format!("before_hook \"h\" {{\ncommands = [\"plan\"]\nexecute = {command}\n}}");
+        unit.write(&format!("{LOCAL_SOURCE}\n{hook}"), OFF);
+        assert_eq!(unit.predicted_action(), Action::Unknown, "{command}");
+        assert!(!unit.plans_a_destruction(&[]), "{command}");
+        fs::remove_dir_all(unit.0.path("downloads")).unwrap();
+    }
+}
+
+#[test]
+fn a_remote_module_is_read_from_the_download_directory() {
+    let Some(unit) = AppliedUnit::create() else {
+        return;
+    };
+    fs::remove_dir_all(unit.0.path("downloads")).unwrap();
+    for arguments in [
+        "init -q -b main",
+        "add main.tf",
+        "-c user.name=test -c user.email=test@example.com commit -qm module",
+    ] {
+        tools::run(unit.command("git", "module").args(arguments.split(' ')));
+    }
+    let module = unit.0.path("module");
+    unit.write(
+        &format!("source = \"git::file://{}?ref=main\"", module.display()),
+        OFF,
+    );
+    unit.0.write("gantrycd.hcl", "exclude = [\"module\"]\n");
+    assert_eq!(unit.predicted_action(), Action::Unknown);
+    assert!(unit.plans_a_destruction(&[]));
+    assert_eq!(unit.predicted_action(), Action::Destroy);
+}

@@ -1,0 +1,236 @@
+//! The real tools accept the text that fixes and `init` write, and the advice of refusals works.
+
+use std::process::Command;
+
+use gantrycd_support::example::Example;
+use gantrycd_support::organization::Outcome;
+use gantrycd_support::programs::{self, Tool, with_each_tool};
+use gantrycd_support::terraform::write_files;
+use gantrycd_support::{client, tools};
+use serde_json::Value;
+
+const FEATURE: &str = "written blocks";
+
+/// Stacks with local states, which need no provider.
+struct Stacks {
+    tool: Tool,
+    workspace: Example,
+}
+
+impl Stacks {
+    /// Applies `a` with some files, and the empty stacks `b` and `c`.
+    fn apply(tool: Tool, files: &str) -> Self {
+        let workspace = Example::empty();
+        write_files(workspace.root(), &format!("#- gantrycd.hcl\n{files}"));
+        for stack in ["a", "b", "c"] {
+            workspace.write(
+                &format!("{stack}/outputs.tf"),
+                "output \"x\" { value = 1 }\n",
+            );
+            tool.run(&workspace.path(stack), &["get"], &[]);
+            tool.run(&workspace.path(stack), &["apply", "-auto-approve"], &[]);
+        }
+        Self { tool, workspace }
+    }
+
+    fn finish_move(&self) -> Outcome {
+        run(&self.workspace, &["finish-move", "--write"])
+    }
+
+    /// Takes the fix. The plans must then forget this many objects in `a`, and create and destroy none.
+    #[track_caller]
+    fn assert_moves(&self, count: usize) {
+        let done = self.finish_move();
+        assert_eq!(done.code, 0, "{done:?}");
+        let mut actions = Vec::new();
+        for stack in ["a", "b", "c"] {
+            let run =
+                |arguments: &[&str]| self.tool.run(&self.workspace.path(stack), arguments, &[]);
+            run(&["fmt", "-check", "-diff"]);
+            run(&["plan", "-out=plan"]);
+            let plan: Value = serde_json::from_slice(&run(&["show", "-json", "plan"])).unwrap();
+            let changes = plan["resource_changes"].as_array().into_iter().flatten();
+            actions.extend(changes.map(|it| it["change"]["actions"].to_string()));
+        }
+        actions.retain(|it| !it.contains("no-op") && !it.contains("update"));
+        assert_eq!(actions, vec![r#"["forget"]"#; count]);
+    }
+
+    #[track_caller]
+    fn assert_refuses(&self, advice: &str) {
+        let refused = self.finish_move();
+        assert!(
+            refused.code == 1 && refused.stderr.contains(advice),
+            "{refused:?}"
+        );
+    }
+}
+
+fn run(workspace: &Example, arguments: &[&str]) -> Outcome {
+    Outcome::new(
+        client::server()
+            .current_dir(workspace.root())
+            .args(arguments),
+    )
+}
+
+fn for_keys(keys: &[&str]) -> String {
+    format!("resource \"terraform_data\" \"all\" {{\n  for_each = toset({keys:?})\n}}\n")
+}
+
+#[test]
+fn keys_with_one_spelling_get_different_labels() {
+    with_each_tool(FEATURE, |tool| {
+        let keys = ["a.b", "日本", "a-b", "東京", "stays"];
+        let other = "resource \"terraform_data\" \"moved_all_a_b\" {}\n";
+        let files = format!("#- a/main.tf\n{}#- a/other.tf\n{other}", for_keys(&keys));
+        let stacks = Stacks::apply(tool, &files);
+        for (stack, keys) in ["b", "c", "a"].into_iter().zip(keys.chunks(2)) {
+            stacks
+                .workspace
+                .write(&format!("{stack}/main.tf"), for_keys(keys));
+        }
+        stacks.assert_moves(4);
+    });
+}
+
+#[test]
+fn a_short_removed_block_is_completed() {
+    let block = "resource \"terraform_data\" \"x\" {}\n";
+    with_each_tool(FEATURE, |tool| {
+        let stacks = Stacks::apply(tool, &format!("#- a/main.tf\n{block}"));
+        // Without `destroy`, Terraform destroys the object and OpenTofu forgets it.
+        let (file, version) = tool.version_file();
+        stacks.workspace.write(&file, version);
+        for removed in [
+            "removed { from = terraform_data.x }\n",
+            "removed {\n  from = terraform_data.x\n  lifecycle {}\n}\n",
+        ] {
+            stacks.workspace.write("a/main.tf", removed);
+            stacks.workspace.write("b/main.tf", block);
+            stacks.assert_moves(1);
+        }
+    });
+}
+
+#[test]
+fn the_old_stack_must_keep_its_provider_alias() {
+    let provider = "provider \"terraform\" {\n  alias = \"us\"\n}\n";
+    let both =
+        format!("{provider}resource \"terraform_data\" \"x\" {{\n  provider = terraform.us\n}}\n");
+    with_each_tool(FEATURE, |tool| {
+        let stacks = Stacks::apply(tool, &format!("#- a/main.tf\n{both}"));
+        write_files(
+            stacks.workspace.root(),
+            &format!("#- a/main.tf\n#- b/main.tf\n{both}"),
+        );
+        let plan = Outcome::new(tool.command(&stacks.workspace.path("a")).arg("plan"));
+        assert!(plan.stderr.contains("Provider configuration not present"));
+        let advice = "a needs the `provider` block of terraform.us";
+        stacks.assert_refuses(advice);
+        // A stored state knows the block too.
+        let (state, aside) = (
+            stacks.workspace.path("a/terraform.tfstate"),
+            stacks.workspace.path("aside"),
+        );
+        run(
+            &stacks.workspace,
+            &["import-state", "a", "a/terraform.tfstate"],
+        );
+        std::fs::rename(&state, &aside).unwrap();
+        stacks.assert_refuses(advice);
+        std::fs::rename(aside, state).unwrap();
+
+        stacks.workspace.write("a/main.tf", provider);
+        stacks.assert_moves(1);
+    });
+}
+
+#[test]
+fn a_call_with_its_own_provider_leaves_by_a_command() {
+    let call = "module \"m\" {\n  source = \"../m\"\n}\n";
+    let module = "provider \"terraform\" {}\nresource \"terraform_data\" \"x\" {}\n";
+    with_each_tool(FEATURE, |tool| {
+        let stacks = Stacks::apply(tool, &format!("#- a/main.tf\n{call}#- m/main.tf\n{module}"));
+        write_files(
+            stacks.workspace.root(),
+            &format!("#- a/main.tf\n#- b/main.tf\n{call}"),
+        );
+        stacks.assert_refuses("state rm 'module.m'` in a");
+        for arguments in [
+            &["state", "rm", "module.m"][..],
+            &["plan", "-detailed-exitcode"],
+        ] {
+            tool.run(&stacks.workspace.path("a"), arguments, &[]);
+        }
+    });
+}
+
+#[test]
+fn formatted_files_stay_formatted_after_safe_fixes() {
+    const MAIN: &str = r#"resource "aws_s3_bucket" "one" {
+  tags = {
+    Name                         = "é"  # the name
+    "gantrycd:resource-identity" = null // opted out
+  }
+}
+
+resource "aws_s3_bucket" "two" {
+  tags = {
+    Name                               = "two" # the name
+    "gantrycd:resource-identity-relam" = "dev" # the realm
+    "gantrycd.resource-identity"       = "x"   # the id
+  }
+}
+
+resource "aws_s3_bucket" "three" {
+  tags = {
+    Name                               = "three" # the name
+    Team                               = "shop"  # the owner
+    "gantrycd:resource-identity-realm" = null
+  }
+}
+"#;
+    with_each_tool(FEATURE, |tool| {
+        let workspace = Example::empty();
+        workspace.write("main.tf", ["provider \"aws\" {}\n\n", MAIN].concat());
+        tool.run(workspace.root(), &["fmt", "-check", "-diff"], &[]);
+        let done = run(&workspace, &["check", "--fix"]);
+        assert!(
+            workspace.read("main.tf").contains("\"null\" //"),
+            "{done:?}"
+        );
+        tool.run(workspace.root(), &["fmt", "-check", "-diff"], &[]);
+    });
+}
+
+#[test]
+fn formatted_settings_stay_formatted_after_init() {
+    if !programs::can_test(FEATURE, &["terragrunt"]) {
+        return;
+    }
+    let workspace = Example::empty();
+    write_files(
+        workspace.root(),
+        r#"#- gantrycd.hcl
+stack "net" {
+  tool = "tofu" # the team's choice
+}
+#- net/main.tf
+terraform {
+  backend "s3" {}
+}
+#- net/env/dev.tfbackend
+bucket = "states"
+key    = "dev"
+"#,
+    );
+    let done = run(&workspace, &["init"]);
+    assert!(
+        workspace.read("gantrycd.hcl").contains("backend_files"),
+        "{done:?}"
+    );
+    let mut format = Command::new(programs::directory("terragrunt").join("bin/terragrunt"));
+    format.current_dir(workspace.root()).env_clear();
+    tools::run(format.args(["hcl", "fmt", "--check", "--diff"]));
+}

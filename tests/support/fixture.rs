@@ -1,0 +1,747 @@
+//! Test workspaces, written as text.
+//!
+//! One string has several files, each after a line `#- path`. A line `^^^ code: text` below a line
+//! of code expects a finding at the marked columns, with `text` in its message. A severity can
+//! stand before the code. A test fails if a finding is missing or not expected. `$0` is the cursor.
+//!
+//! A state file can have one line for each row: the address, then `arn=…`, `id=…` and `realm=…`
+//! (own tags), `all-id=…` and `all-realm=…` (only in `tags_all`), `catalog=…`, `provider=…`,
+//! `deposed=…`, `tainted`, `skip_destroy`, or `untaggable` for a row without tags. `.NAME=…` is any
+//! other attribute, `.NAME[]=A,B` a list, `@KEY=…` a key of the Terraform identity, and `␣` a space
+//! in a value. `.BLOCK.NAME=…` is in a nested block, and `alias=…` names the provider configuration.
+//! `tag:KEY=…` and `all-tag:KEY=…` set any tag, and `filter:NAME=A,B` is a filter of a search.
+//! A line `output.NAME` is an output, and `output.NAME=JSON` one with this value.
+//!
+//! Files below `github.com/acme/payments/` are not in the workspace. They are a repository that has
+//! published its stacks to the organization index.
+//!
+//! After `#- path (UTF-16)`, the file is saved in this encoding, and marks stand for the whole file.
+//!
+//! A `main.tf` with a `provider` block and no resources gets a lock file, so that it is a stack.
+//!
+//! A file in `tests/data/cases/findings` has the same format, and needs no compile: see `tests/data/cases/README.md`.
+
+pub mod elsewhere;
+mod formatter;
+mod noise;
+mod unrelated_resources;
+mod wording;
+
+use std::path::Path;
+use std::sync::{Arc, OnceLock};
+
+use formatter::terraform_fmt;
+use gantrycd_analysis::{Analyzer, Snapshot};
+use gantrycd_base::cache::Cache;
+use gantrycd_base::files::canonical_path;
+use gantrycd_base::text::{FileEncoding, Span};
+use gantrycd_checks::{self as checks, Finding, read_editor_settings};
+use gantrycd_identity::{Address, IdentityRegistry, Mode, ProviderRules, TagScheme};
+use gantrycd_inputs::project::{GivenPlan, Workspace};
+use gantrycd_inputs::settings::Settings;
+use gantrycd_inputs::state::saved_plan::read_plan;
+use gantrycd_language::eval::Location;
+use gantrycd_network::elsewhere::IndexFacts;
+use gantrycd_plan::is_needed_argument;
+use gantrycd_views::ide;
+use noise::Noise;
+use serde_json::{Map, Value, json};
+
+/// Two stacks that use the module `m`.
+pub const TWO_STACKS: &str = r#"
+#- a/main.tf
+module "m" {
+  source = "../m"
+}
+#- b/main.tf
+module "m" {
+  source = "../m"
+}
+"#;
+
+/// The end of the name of a file that is saved in UTF-16.
+pub const UTF16_SUFFIX: &str = " (UTF-16)";
+
+/// Its path has no links, like the root of a workspace. On macOS, `TMPDIR` is behind a link.
+fn temporary_directory() -> tempfile::TempDir {
+    tempfile::tempdir_in(canonical_path(std::env::temp_dir()).unwrap()).unwrap()
+}
+
+/// A workspace in a temporary directory.
+pub struct Fixture {
+    directory: tempfile::TempDir,
+    other_repository: OnceLock<tempfile::TempDir>,
+    expected: Vec<ExpectedFinding>,
+    plans: Vec<Arc<GivenPlan>>,
+    /// The file with the cursor, and the byte offset.
+    cursor: Option<(String, u32)>,
+}
+
+/// `path:line:column..column code`, columns in characters.
+struct ExpectedFinding {
+    location: String,
+    severity: Option<String>,
+    text: String,
+}
+
+/// How configuration files are written.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum LineEndings {
+    /// Unchanged.
+    Plain,
+    /// With a byte order mark and `\r\n`, as some editors on Windows do.
+    Windows,
+}
+
+impl LineEndings {
+    fn apply(self, text: &str) -> String {
+        match self {
+            LineEndings::Plain => text.to_owned(),
+            LineEndings::Windows => {
+                let text = text.trim_start_matches('\u{feff}');
+                format!(
+                    "\u{feff}{}",
+                    text.replace("\r\n", "\n").replace('\n', "\r\n")
+                )
+            }
+        }
+    }
+}
+
+/// Whether a file has a `provider` block, but no `resource`, `data` or `module` block.
+fn has_only_providers(file: &str) -> bool {
+    let has = |keyword: &str| {
+        file.contains(&format!("{keyword} \"")) || file.contains(&format!("\"{keyword}\":"))
+    };
+    has("provider") && !["resource", "data", "module"].into_iter().any(has)
+}
+
+impl Fixture {
+    pub fn new(text: &str) -> Self {
+        Self::write(text, LineEndings::Plain, None)
+    }
+
+    /// Writes the files like some editors on Windows.
+    pub fn windows(text: &str) -> Self {
+        Self::write(text, LineEndings::Windows, None)
+    }
+
+    /// Like [`Self::windows`], with comments, unused locals and unrelated recorded resources that
+    /// must change no finding.
+    pub fn noisy(text: &str) -> Self {
+        let fixture = Self::write(text, LineEndings::Windows, Some(Noise::new(text)));
+        // The search for the stacks takes an analysis, and most fixtures have no state.
+        if text.contains(".tfstate") {
+            unrelated_resources::add_to(&fixture);
+        }
+        fixture
+    }
+
+    fn write(text: &str, lines: LineEndings, mut noise: Option<Noise>) -> Self {
+        let mut fixture = Self {
+            directory: temporary_directory(),
+            other_repository: OnceLock::new(),
+            expected: Vec::new(),
+            plans: Vec::new(),
+            cursor: None,
+        };
+        let mut files: Vec<(&str, String)> = Vec::new();
+        for line in text.split_inclusive('\n') {
+            if let Some(path) = line.strip_prefix("#- ") {
+                files.push((path.trim(), String::new()));
+                continue;
+            }
+            let Some((path, file)) = files.last_mut() else {
+                assert!(line.trim().is_empty(), "no file for {line:?}");
+                continue;
+            };
+            let marks = line.trim_start().trim_start_matches('^');
+            let start = line.len() - line.trim_start().len();
+            let length = line.trim_start().len() - marks.len();
+            if length == 0 {
+                file.push_str(line);
+                continue;
+            }
+            let (code, text) = marks.trim().split_once(": ").unwrap_or((marks.trim(), ""));
+            let (severity, code) = match code.split_once(' ') {
+                Some((severity, code)) => (Some(severity.to_owned()), code),
+                None => (None, code),
+            };
+            let line = file.lines().count();
+            fixture.expected.push(ExpectedFinding {
+                location: match path.strip_suffix(UTF16_SUFFIX) {
+                    Some(path) => format!("{path} {code}"),
+                    None => format!("{path}:{line}:{start}..{} {code}", start + length),
+                },
+                severity,
+                text: text.to_owned(),
+            });
+        }
+        let provider_only = files.iter().filter(|(_, file)| has_only_providers(file));
+        let directories = provider_only
+            .filter_map(|(path, _)| path.trim_end_matches(".json").strip_suffix("main.tf"));
+        let lock_files: Vec<_> = directories
+            .map(|directory| format!("{directory}.terraform.lock.hcl"))
+            .collect();
+        let lock_files = lock_files.iter().map(|path| (path.as_str(), String::new()));
+        for (path, mut file) in lock_files.chain(files) {
+            if let Some(noise) = &mut noise {
+                noise.add_to(path, &mut file);
+            }
+            let endings = [
+                ".tf",
+                ".tofu",
+                ".tf.json",
+                ".tofu.json",
+                ".tfvars",
+                ".hcl",
+                ".yml",
+            ];
+            if endings.iter().any(|it| path.ends_with(it)) {
+                file = lines.apply(&file);
+            }
+            if let Some(at) = file.find("$0") {
+                file.replace_range(at..at + 2, "");
+                let bom = if file.starts_with('\u{feff}') { 3 } else { 0 };
+                fixture.cursor = Some((path.to_owned(), (at - bom) as u32));
+            }
+            if path.ends_with(".tfstate") && !file.trim().is_empty() && !file.starts_with('{') {
+                file = state_json(path, &file);
+            }
+            let (path, encoding) = match path.strip_suffix(UTF16_SUFFIX) {
+                Some(path) => (fixture.path(path), FileEncoding::Utf16Le),
+                None => (fixture.path(path), FileEncoding::Utf8),
+            };
+            std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+            std::fs::write(path, encoding.encode(file.as_bytes()).unwrap()).unwrap();
+        }
+        fixture
+    }
+
+    pub fn path(&self, path: &str) -> std::path::PathBuf {
+        match path.strip_prefix(elsewhere::OTHER_REPOSITORY) {
+            Some(rest) => {
+                let other = self.other_repository.get_or_init(temporary_directory);
+                other.path().join(rest.trim_start_matches('/'))
+            }
+            None => self.directory.path().join(path),
+        }
+    }
+
+    /// The file with the cursor, and the byte offset.
+    #[track_caller]
+    pub fn cursor(&self) -> (std::path::PathBuf, u32) {
+        let (name, at) = self.cursor.as_ref().expect("a cursor");
+        (self.path(name), *at)
+    }
+
+    pub fn workspace(&self) -> Workspace {
+        let registry = Arc::new(IdentityRegistry::built_in());
+        let mut workspace = Workspace::open(self.directory.path(), registry);
+        workspace.use_plans(&self.plans);
+        workspace
+    }
+
+    pub fn snapshot(&self) -> Snapshot {
+        self.analyze(&mut self.workspace())
+    }
+
+    /// The snapshot with the output of `show -json` for the plan of a stack.
+    pub fn snapshot_with_plan(&self, stack: &str, plan: &Value) -> Snapshot {
+        let mut workspace = self.workspace();
+        workspace.use_plans(&[self.read_plan(stack, plan)]);
+        self.analyze(&mut workspace)
+    }
+
+    /// Gives a plan to all later snapshots.
+    pub fn add_plan(&mut self, stack: &str, plan: &Value) {
+        self.plans.push(self.read_plan(stack, plan));
+    }
+
+    fn read_plan(&self, stack: &str, plan: &Value) -> Arc<GivenPlan> {
+        let text = plan.to_string();
+        let (state, saved) = read_plan(&mut text.as_bytes(), is_needed_argument).unwrap();
+        // Two stacks with one file would share their state.
+        let name = format!("plan{}.json", "+".repeat(self.plans.len()));
+        Arc::new(GivenPlan {
+            scopes: Default::default(),
+            stack_names: vec![stack.into()],
+            path: self.path(&name).into(),
+            prior_state: state.into(),
+            saved,
+        })
+    }
+
+    /// The snapshot of a second run. A stack is not cached while its state is only seconds old.
+    pub fn cached_snapshot(&self) -> Snapshot {
+        self.run_twice(Snapshot::clone)
+    }
+
+    /// The result of the second of two runs with one cache.
+    pub fn run_twice<T>(&self, inspect: impl Fn(&Snapshot) -> T) -> T {
+        let directory = temporary_directory();
+        let run = || {
+            let (root, registry) = (self.directory.path(), IdentityRegistry::built_in().into());
+            let mut workspace = Workspace::open_without_states(root, registry, Arc::default());
+            let cache = Arc::new(Cache::open(directory.path(), workspace.root()));
+            workspace.cache = Some(cache);
+            workspace.use_plans(&self.plans);
+            workspace.load_all();
+            let snapshot = self.analyze(&mut workspace);
+            let result = inspect(&snapshot);
+            snapshot.save_cache();
+            result
+        };
+        run();
+        run()
+    }
+
+    fn analyze(&self, workspace: &mut Workspace) -> Snapshot {
+        let mut analyzer = Analyzer::default();
+        let (snapshot, _) = analyzer.update(workspace);
+        let Some(facts) = self.index_facts(&snapshot) else {
+            return snapshot;
+        };
+        facts.apply(workspace, &mut analyzer);
+        analyzer.update(workspace).0
+    }
+
+    /// `None` unless the fixture has a second repository.
+    pub fn index_facts(&self, snapshot: &Snapshot) -> Option<IndexFacts> {
+        let root = self.other_repository.get()?.path();
+        Some(elsewhere::index_facts(snapshot, root))
+    }
+}
+
+/// A state in format 4 with these rows.
+pub fn state_json(path: &str, rows: &str) -> String {
+    let outputs = rows.lines().filter_map(|line| line.strip_prefix("output."));
+    let outputs = outputs.map(|line| {
+        let (name, value) = line.split_once('=').unwrap_or((line, r#""""#));
+        (name, json!({"value": value.parse::<Value>().unwrap()}))
+    });
+    let outputs: Value = outputs.collect();
+    let resources: Vec<Value> = rows
+        .lines()
+        .filter(|line| !line.trim().is_empty() && !line.starts_with("output."))
+        .map(|line| {
+            let mut words = line.split_whitespace();
+            let address = words.next().unwrap();
+            let address = Address::parse(address).unwrap_or_else(|| panic!("{address}"));
+            let scheme = TagScheme::for_type(&address.resource_type);
+            let source = ProviderRules::for_type(&address.resource_type).public_source();
+            let mut provider =
+                source.unwrap_or_else(|| "registry.terraform.io/hashicorp/aws".into());
+            let mut alias = String::new();
+            let mut instance = Map::new();
+            let mut attributes = Map::from_iter([("timeouts".to_owned(), Value::Null)]);
+            let (mut own, mut all, mut taggable) = (Map::new(), Map::new(), true);
+            for word in words {
+                let word = &*word.replace('␣', " ");
+                let (key, value) = word.split_once('=').unwrap_or((word, ""));
+                match key {
+                    "arn" => _ = attributes.insert("arn".into(), json!(value)),
+                    "catalog" => _ = attributes.insert("catalog_id".into(), json!(value)),
+                    "id" => _ = own.insert(scheme.identity_key.into(), json!(value)),
+                    "realm" => _ = own.insert(scheme.realm_key.into(), json!(value)),
+                    "all-id" => _ = all.insert(scheme.identity_key.into(), json!(value)),
+                    "all-realm" => _ = all.insert(scheme.realm_key.into(), json!(value)),
+                    "provider" => provider = value.to_owned(),
+                    "alias" => alias = format!(".{value}"),
+                    "deposed" => _ = instance.insert("deposed".into(), json!(value)),
+                    "tainted" => _ = instance.insert("status".into(), json!("tainted")),
+                    "skip_destroy" => _ = instance.insert("skip_destroy".into(), json!(true)),
+                    "untaggable" => taggable = false,
+                    _ if key.starts_with("tag:") => _ = own.insert(key[4..].into(), json!(value)),
+                    _ if key.starts_with("all-tag:") => {
+                        _ = all.insert(key[8..].into(), json!(value))
+                    }
+                    _ if key.starts_with("filter:") => {
+                        let values = Vec::from_iter(value.split(','));
+                        let filters = attributes.entry("filter").or_insert(json!([]));
+                        let filter = json!({ "name": key[7..], "values": values });
+                        filters.as_array_mut().unwrap().push(filter);
+                    }
+                    _ if key.starts_with('.') => {
+                        let name = key[1..].trim_end_matches("[]");
+                        let is_list = key.ends_with("[]");
+                        let value = if is_list {
+                            json!(Vec::from_iter(value.split_terminator(',')))
+                        } else {
+                            json!(value)
+                        };
+                        match name.split_once('.') {
+                            Some((block, name)) => {
+                                attributes.entry(block).or_insert(json!([{}]))[0][name] = value
+                            }
+                            None => _ = attributes.insert(name.into(), value),
+                        }
+                    }
+                    _ if key.starts_with('@') => {
+                        instance.entry("identity").or_insert(json!({}))[&key[1..]] = json!(value)
+                    }
+                    other => panic!("a row has no {other}"),
+                }
+            }
+            if taggable {
+                all.extend(own.clone());
+                attributes.insert(scheme.own.into(), own.into());
+                if let Some(name) = scheme.all
+                    && (address.mode == Mode::Managed || scheme.own_needs_all)
+                {
+                    attributes.insert(name.into(), all.into());
+                }
+            }
+            if let Some(key) = &address.key {
+                let key = match key {
+                    gantrycd_identity::InstanceKey::Index(index) => json!(index),
+                    gantrycd_identity::InstanceKey::Name(name) => json!(**name),
+                };
+                instance.insert("index_key".into(), key);
+            }
+            instance.insert("attributes".into(), attributes.into());
+            json!({
+                "module": address.module.to_string(),
+                "mode": address.mode.as_str(),
+                "type": &*address.resource_type,
+                "name": &*address.name,
+                "provider": format!("provider[\"{provider}\"]{alias}"),
+                "instances": [instance],
+            })
+        })
+        .collect();
+    json!({"version": 4, "serial": 1, "lineage": path, "outputs": outputs, "resources": resources})
+        .to_string()
+}
+
+/// Checks a table of lines `ROW => IDENTITY` and `ROW => REASON by RULE`.
+#[track_caller]
+pub fn check_identities(table: &str) {
+    for line in table.trim().lines() {
+        let (row, expected) = line.split_once(" => ").unwrap();
+        let state = gantrycd_inputs::state::read(state_json("", row).as_bytes()).unwrap();
+        let trace = IdentityRegistry::built_in()
+            .rule_input(&state.rows.unpack_all()[0].row, false)
+            .trace();
+        let found = match trace.result {
+            Ok(identity) => identity.to_string(),
+            Err(reason) => format!(
+                "{} by {}",
+                reason.name(),
+                trace.steps.last().unwrap().rule.name
+            ),
+        };
+        assert_eq!(found, expected, "{row}");
+    }
+}
+
+/// Checks that a workspace has exactly the marked findings, also as a [noisy](Fixture::noisy) fixture.
+#[track_caller]
+pub fn check(text: &str) {
+    check_with(&json!({}), text);
+}
+
+/// Like [`check`], with the settings of an editor.
+#[track_caller]
+pub fn check_with(editor: &Value, text: &str) {
+    let (editor, problems) = read_editor_settings(editor);
+    assert!(problems.is_empty(), "{problems:#?}");
+    assert_findings(&Fixture::new(text), &editor, |_| true);
+    assert_findings(&Fixture::noisy(text), &editor, |_| true);
+}
+
+/// Like [`check`], for a test that destroys a bucket or a table, but is not about its data.
+#[track_caller]
+pub fn check_without_data_loss(text: &str) {
+    check_with(&json!({"checks": {"data-loss": {"severity": "off"}}}), text);
+}
+
+/// Like [`check`], but accepts syntax errors that are not marked.
+#[track_caller]
+pub fn check_with_syntax_errors(text: &str) {
+    assert_findings(&Fixture::new(text), &Settings::default(), |finding| {
+        !["syntax", "workspace-file"].contains(&finding.code)
+    });
+}
+
+/// The findings with this code.
+pub fn run_check(snapshot: &Snapshot, code: &str) -> Vec<Finding> {
+    let mut findings = checks::run(snapshot, &Settings::default());
+    findings.retain(|finding| finding.code == code);
+    findings
+}
+
+/// The findings of a test that is not about data. Many fixtures destroy a bucket or a table.
+pub fn run_without_data_loss(snapshot: &Snapshot, editor: &Settings) -> Vec<Finding> {
+    let mut findings = checks::run(snapshot, editor);
+    findings.retain(|finding| finding.code != "data-loss");
+    findings
+}
+
+#[track_caller]
+pub fn assert_findings(
+    fixture: &Fixture,
+    editor: &Settings,
+    is_counted: impl Fn(&Finding) -> bool,
+) -> Snapshot {
+    let mut workspace = fixture.workspace();
+    workspace.set_variables(&editor.variables);
+    let snapshot = fixture.analyze(&mut workspace);
+    let mut findings = checks::run(&snapshot, editor);
+    for finding in &findings {
+        wording::assert_well_worded(&snapshot, finding);
+    }
+    findings.retain(is_counted);
+    let found: Vec<_> = findings
+        .iter()
+        .map(|it| describe_finding(&snapshot, it))
+        .collect();
+    let mut unmatched: Vec<_> = found.iter().zip(&findings).collect();
+    for expected in &fixture.expected {
+        let at = unmatched.iter().position(|(location, finding)| {
+            let severity = expected.severity.as_deref();
+            **location == expected.location
+                && severity.is_none_or(|wanted| wanted == finding.severity.as_str())
+                && finding.message().contains(&expected.text)
+        });
+        match at {
+            Some(at) => _ = unmatched.remove(at),
+            None => panic!(
+                "not found: {} {:?}\nfound: {:#?}",
+                expected.location,
+                expected.text,
+                findings
+                    .iter()
+                    .map(|finding| (
+                        finding.severity,
+                        describe_finding(&snapshot, finding),
+                        finding.message()
+                    ))
+                    .collect::<Vec<_>>()
+            ),
+        }
+    }
+    assert!(
+        unmatched.is_empty(),
+        "not expected: {:#?}",
+        unmatched
+            .iter()
+            .map(|(location, finding)| (location, finding.message()))
+            .collect::<Vec<_>>()
+    );
+    snapshot
+}
+
+/// Applies the action at the cursor whose title contains `title`, and compares the file with
+/// `after`. Also checks that the file has no syntax errors, stays formatted, and does not offer the
+/// action again. Runs with both kinds of line endings.
+#[track_caller]
+pub fn check_action(before: &str, title: &str, after: &str) {
+    check_action_in(Fixture::new(before), title, after);
+    let windows = Fixture::windows(before);
+    check_action_in(windows, title, &LineEndings::Windows.apply(after));
+}
+
+#[track_caller]
+fn check_action_in(mut fixture: Fixture, title: &str, after: &str) {
+    let (name, cursor) = fixture.cursor.take().expect("a cursor");
+    let path = fixture.path(&name);
+    let offered = |fixture: &Fixture, cursor: u32| {
+        let snapshot = fixture.snapshot();
+        let findings = checks::run(&snapshot, &Settings::default());
+        let actions = ide::actions(
+            &snapshot,
+            &findings,
+            &path,
+            Span::empty_at(cursor as usize),
+            &[],
+        );
+        let fixes = actions.iter().map(|it| it.fix.clone());
+        // The plans must confirm each fix that has passed the trial without them.
+        for fix in fixes.clone() {
+            checks::try_edits(&snapshot, &fix.edits).expect(&fix.title);
+        }
+        fixes.collect::<Vec<_>>()
+    };
+    let fixes = offered(&fixture, cursor);
+    let has_title = |it: &&checks::Fix| it.title.contains(title);
+    let matching: Vec<_> = fixes.iter().filter(has_title).collect();
+    let [fix] = matching[..] else {
+        panic!("expected one action {title:?}, found {fixes:#?}");
+    };
+    let text = std::fs::read_to_string(&path).unwrap();
+    let edited = apply_edits(&path, &fix.edits);
+    assert_eq!(edited, after);
+    let before_cursor = fix
+        .edits
+        .iter()
+        .filter(|edit| edit.location.span.end <= cursor);
+    let shifts =
+        before_cursor.map(|edit| edit.new_text.len() as i64 - edit.location.span.len() as i64);
+    let moved = i64::from(cursor) + shifts.sum::<i64>();
+    if let (Some(formatted_before), Some(formatted_after)) =
+        (terraform_fmt(&path, &text), terraform_fmt(&path, &edited))
+        && formatted_before == text
+    {
+        assert_eq!(formatted_after, edited, "terraform fmt changes the result");
+    }
+    std::fs::write(&path, edited).unwrap();
+    let snapshot = fixture.snapshot();
+    let errors = snapshot.file(&path).map(|it| it.syntax_errors());
+    assert_eq!(errors, Some(&[][..]), "the result has syntax errors");
+    let again = offered(&fixture, moved.max(0) as u32);
+    let again: Vec<_> = again.iter().filter(has_title).collect();
+    assert!(again.is_empty(), "offered again: {again:#?}");
+}
+
+/// Applies edits to a file. All of them must be in this file.
+#[track_caller]
+pub fn apply_edits(path: &Path, edits: &[checks::Edit]) -> String {
+    let mut text = std::fs::read_to_string(path).unwrap();
+    let bom = if text.starts_with('\u{feff}') { 3 } else { 0 };
+    let mut edits: Vec<_> = edits.iter().collect();
+    edits.sort_by_key(|it| std::cmp::Reverse(it.location.span));
+    for edit in edits {
+        assert_eq!(*edit.location.path, *path);
+        let range = edit.location.span.range();
+        text.replace_range(range.start + bom..range.end + bom, &edit.new_text);
+    }
+    text
+}
+
+/// The titles of the actions at the cursor, in order.
+#[track_caller]
+pub fn actions(text: &str) -> Vec<String> {
+    let fixture = Fixture::new(text);
+    let (name, cursor) = fixture.cursor.clone().expect("a cursor");
+    let snapshot = fixture.snapshot();
+    let findings = checks::run(&snapshot, &Settings::default());
+    let path = fixture.path(&name);
+    let actions = ide::actions(
+        &snapshot,
+        &findings,
+        &path,
+        Span::empty_at(cursor as usize),
+        &[],
+    );
+    actions.iter().map(|it| it.fix.title.clone()).collect()
+}
+
+/// Checks that there are no actions at the cursor.
+#[track_caller]
+pub fn check_no_action(text: &str) {
+    let offered = actions(text);
+    assert!(offered.is_empty(), "{offered:#?}");
+}
+
+/// The hover at the cursor. Its links have the form `<path:line>`.
+#[track_caller]
+pub fn hover(text: &str) -> Option<String> {
+    hover_with(&json!({}), text)
+}
+
+/// Like [`hover`], with the settings of an editor.
+#[track_caller]
+pub fn hover_with(editor: &Value, text: &str) -> Option<String> {
+    let fixture = Fixture::new(text);
+    let (name, cursor) = fixture.cursor.clone().expect("a cursor");
+    let snapshot = fixture.snapshot();
+    let link = |location: &Location| {
+        let source = snapshot.source(&location.path).unwrap();
+        let line = source
+            .position(location.span.start, Default::default())
+            .line
+            + 1;
+        format!("{}:{line}", snapshot.relative(&location.path))
+    };
+    let (editor, _) = read_editor_settings(editor);
+    let hover = ide::hover(&snapshot, &editor, &fixture.path(&name), cursor, &link)?;
+    // The state file was just written.
+    Some(
+        hover
+            .markdown
+            .replace(", stored less than a minute ago", ""),
+    )
+}
+
+/// The completions at the cursor: the name of each, and the line after it is accepted.
+#[track_caller]
+pub fn completions(text: &str) -> Vec<(String, String)> {
+    let fixture = Fixture::new(text);
+    let (name, cursor) = fixture.cursor.clone().expect("a cursor");
+    let snapshot = fixture.snapshot();
+    let path = fixture.path(&name);
+    let source = snapshot.source(&path).unwrap();
+    let accept = |completion: ide::Completion| {
+        assert!(completion.span.touches(cursor), "{completion:?}");
+        let mut line = Span {
+            start: source.line_start(cursor),
+            end: source.text().len() as u32,
+        };
+        line = source.first_line(line);
+        assert!(line.contains(completion.span), "{completion:?}");
+        let replaced = completion.span.range();
+        let range = line.range();
+        let text = source.text();
+        let (before, after) = (
+            &text[range.start..replaced.start],
+            &text[replaced.end..range.end],
+        );
+        (
+            completion.name,
+            [before, &completion.new_text, after].concat(),
+        )
+    };
+    let completions = ide::completion(&snapshot, &path, cursor).into_iter();
+    completions.map(accept).collect()
+}
+
+/// Writes each target as `path:line text`, with lines counted from 1. Targets outside of the
+/// configuration are only a path.
+pub fn describe_targets(snapshot: &Snapshot, targets: &[ide::NavigationTarget]) -> Vec<String> {
+    let describe = |target: &ide::NavigationTarget| {
+        let location = &target.location;
+        let path = snapshot.relative(&location.path);
+        let Some(source) = snapshot.source(&location.path) else {
+            assert_eq!(
+                (location.span, target.block_span),
+                (Span::empty_at(0), Span::empty_at(0))
+            );
+            return path.into();
+        };
+        assert!(target.block_span.contains(location.span), "{target:?}");
+        let start = source.position(location.span.start, Default::default());
+        format!("{path}:{} {}", start.line + 1, source.slice(location.span))
+    };
+    targets.iter().map(describe).collect()
+}
+
+fn describe_finding(snapshot: &Snapshot, finding: &Finding) -> String {
+    let path: &Path = &finding.location.path;
+    let Some(source) = snapshot.source(path) else {
+        return format!("{} {}", snapshot.relative(path), finding.code);
+    };
+    let at = |offset| source.position(offset, gantrycd_base::text::Encoding::Utf32);
+    let (start, end) = (
+        at(finding.location.span.start),
+        at(finding.location.span.end),
+    );
+    assert_eq!(start.line, end.line, "the finding has several lines");
+    format!(
+        "{}:{}:{}..{} {}",
+        snapshot.relative(path),
+        start.line + 1,
+        start.character,
+        end.character,
+        finding.code
+    )
+}
+
+/// The findings of one file as an editor shows them.
+pub fn join_findings<'a>(
+    snapshot: &'a Snapshot,
+    findings: impl IntoIterator<Item = &'a Finding>,
+) -> impl Iterator<Item = std::borrow::Cow<'a, Finding>> {
+    let problems = checks::Problem::list(snapshot, findings, checks::Medium::Editor);
+    problems.into_iter().map(|it| it.shown)
+}

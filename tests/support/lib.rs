@@ -1,0 +1,32 @@
+//! Helpers that the test programs and benchmarks share.
+
+pub mod client;
+pub mod editor;
+pub mod example;
+pub mod fixture;
+pub mod growth;
+pub mod index_client;
+pub mod large_inputs;
+pub mod law_cases;
+pub mod manual;
+pub mod mock;
+pub mod names;
+pub mod organization;
+pub mod packed;
+pub mod paths;
+pub mod postgres;
+pub mod postgres_proxy;
+pub mod process;
+pub mod programs;
+pub mod random;
+pub mod released;
+pub mod rename;
+pub mod repositories;
+pub mod review;
+pub mod server;
+pub mod simulated_aws;
+pub mod states;
+pub mod terminal;
+pub mod terraform;
+pub mod terragrunt;
+pub mod tools;

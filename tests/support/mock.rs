@@ -1,0 +1,179 @@
+//! Small servers on the loopback interface, for backends of the real tools.
+
+use std::io::{BufRead as _, BufReader, Read as _, Write as _};
+use std::net::{TcpListener, TcpStream};
+use std::process::{Command, Stdio};
+use std::sync::Arc;
+use std::thread;
+
+use parking_lot::Mutex;
+
+use super::paths;
+use crate::example::Example;
+use crate::programs::Tool;
+
+/// Without a token, the tools would ask the metadata server.
+const GOOGLE_TOKEN: (&str, &str) = ("GOOGLE_OAUTH_ACCESS_TOKEN", "dummy");
+
+/// Serves reads. It records and refuses all other requests.
+pub struct ReadOnlyServer {
+    /// `127.0.0.1:PORT`
+    pub host: String,
+    writes: Arc<Mutex<Vec<String>>>,
+}
+
+impl ReadOnlyServer {
+    /// `read` gets the host, the decoded path and the decoded query. `None` is "not found".
+    pub fn start(
+        read: impl Fn(&str, &str, &str) -> Option<String> + Send + Sync + 'static,
+    ) -> Self {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let server = Self {
+            host: listener.local_addr().unwrap().to_string(),
+            writes: Arc::default(),
+        };
+        let (read, writes) = (Arc::new(read), server.writes.clone());
+        thread::spawn(move || {
+            for stream in listener.incoming().flatten() {
+                let (read, writes) = (read.clone(), writes.clone());
+                thread::spawn(move || answer(&stream, &*read, &writes));
+            }
+        });
+        server
+    }
+
+    /// The writes since the last call.
+    pub fn take_writes(&self) -> Vec<String> {
+        std::mem::take(&mut self.writes.lock())
+    }
+}
+
+/// The S3 bucket `states`, which cannot be written.
+pub struct StateBucket(pub ReadOnlyServer);
+
+impl StateBucket {
+    /// Each object has a key and a content.
+    pub fn start(objects: Vec<(&str, String)>) -> Self {
+        let objects = objects
+            .into_iter()
+            .map(|(key, text)| (key.to_owned(), text));
+        let objects: Vec<(String, String)> = objects.collect();
+        Self(ReadOnlyServer::start(move |_, path, query| {
+            let key = path.strip_prefix("/states")?.trim_start_matches('/');
+            if !key.is_empty() {
+                return Some(objects.iter().find(|it| it.0 == key)?.1.clone());
+            }
+            let prefix = query.split('&').find_map(|it| it.strip_prefix("prefix="))?;
+            let keys = objects.iter().filter(|it| it.0.starts_with(prefix));
+            let keys = keys.map(|it| format!("<Contents><Key>{}</Key></Contents>", it.0));
+            let keys = String::from_iter(keys);
+            Some(format!("<ListBucketResult>{keys}</ListBucketResult>"))
+        }))
+    }
+
+    pub fn backend(&self, key: &str) -> String {
+        let host = &self.0.host;
+        format!(
+            r#"terraform {{
+  backend "s3" {{
+    bucket = "states"
+    key = "{key}"
+    region = "eu-west-1"
+    endpoints = {{ s3 = "http://{host}" }}
+    access_key = "dummy"
+    secret_key = "dummy"
+    use_path_style = true
+    skip_credentials_validation = true
+    skip_metadata_api_check = true
+    skip_requesting_account_id = true
+  }}
+}}
+"#
+        )
+    }
+}
+
+fn answer(
+    mut stream: &TcpStream,
+    read: &impl Fn(&str, &str, &str) -> Option<String>,
+    writes: &Mutex<Vec<String>>,
+) -> Option<()> {
+    let (mut reader, mut head) = (BufReader::new(stream), String::new());
+    while reader.read_line(&mut head).ok()? > "\r\n".len() {}
+    let mut words = head.split(' ');
+    let (method, target) = (words.next()?, words.next()?);
+    let length = head
+        .lines()
+        .find_map(|it| it.strip_prefix("Content-Length: "));
+    let mut body = vec![0; length.map_or(0, |it| it.parse().unwrap())];
+    reader.read_exact(&mut body).ok()?;
+    let target = percent_encoding::percent_decode_str(target).decode_utf8_lossy();
+    let (path, query) = target.split_once('?').unwrap_or((&target, ""));
+    let host = stream.local_addr().ok()?.to_string();
+    let (status, body) = match read(&host, path, query) {
+        _ if !["GET", "HEAD"].contains(&method) => {
+            writes.lock().push(format!("{method} {target}"));
+            (403, String::new())
+        }
+        Some(_) if method == "HEAD" => (200, String::new()),
+        Some(body) => (200, body),
+        None if method == "GET" && path.starts_with("/states/") => {
+            (404, "<Error><Code>NoSuchKey</Code></Error>".to_owned())
+        }
+        None => (404, String::new()),
+    };
+    let etag = format!("\"{}\"", crc32fast::hash(body.as_bytes()));
+    let (status, body) = if head.contains(&etag) && head.contains("if-none-match") {
+        (304, "")
+    } else {
+        (status, &*body)
+    };
+    let response = format!(
+        "HTTP/1.1 {status} X\r\nContent-Type: application/json\r\nTFP-API-Version: 2.6\r\n\
+         ETag: {etag}\r\nContent-Length: {}\r\nConnection: close\r\n\r\n{body}",
+        body.len()
+    );
+    stream.write_all(response.as_bytes()).ok()
+}
+
+/// The command of the binary with a real tool. It sees no credentials of the user, and takes the
+/// tool's settings from `tool.tfrc` in the workspace.
+pub fn isolated_command(tool: Tool, world: &Example, arguments: &str) -> Command {
+    let mut command = Command::new(paths::binary());
+    command
+        .current_dir(world.root())
+        .args(arguments.split(' '))
+        .stdin(Stdio::null())
+        .env_clear()
+        .env("HOME", paths::scratch())
+        .env("PATH", tool.search_path())
+        .env("TF_CLI_CONFIG_FILE", world.path("tool.tfrc"))
+        .envs([GOOGLE_TOKEN, ("AWS_EC2_METADATA_DISABLED", "true")])
+        .env("GANTRYCD_LS_NO_CACHE", "1");
+    command
+}
+
+/// Runs `init` as a pipeline does, with the workspace in `TF_WORKSPACE`.
+pub fn init(tool: Tool, world: &Example, stack: &str, workspace: &str) {
+    let settings = world.path("tool.tfrc");
+    let environment = [
+        ("TF_CLI_CONFIG_FILE", settings.to_str().unwrap()),
+        ("TF_WORKSPACE", workspace),
+        GOOGLE_TOKEN,
+    ];
+    tool.run(&world.path(stack), &["init", "-input=false"], &environment);
+}
+
+/// A state with one resource that needs no provider.
+pub fn state(name: &str, serial: u64) -> String {
+    let state = serde_json::json!({
+        "version": 4, "terraform_version": "1.5.0", "serial": serial, "lineage": name,
+        "outputs": { "key": { "value": crate::states::SECRET, "type": "string", "sensitive": true } },
+        "resources": [{
+            "mode": "managed", "type": "terraform_data", "name": "d",
+            "provider": "provider[\"terraform.io/builtin/terraform\"]",
+            "instances": [{ "schema_version": 0, "attributes": { "id": name } }],
+        }],
+    });
+    state.to_string()
+}

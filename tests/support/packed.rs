@@ -1,0 +1,65 @@
+//! Recordings of plans and states, in which each large value stands only once.
+//!
+//! The plans of one stack are nearly equal, and each repeats the attributes of a resource four times.
+//! A recording is a list of values. `{"@": N}` refers to an earlier one, and the last is the whole.
+
+use std::collections::HashMap;
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::{Value as Json, json};
+use sha2::{Digest, Sha256};
+
+use crate::terraform;
+
+/// A shorter value stays where it is.
+const MIN_BYTES: usize = 80;
+
+/// Replaces a recording. Two runs are never equal, because AWS chooses random ids.
+pub fn write_recording(name: &str, answer: &impl Serialize) {
+    let mut values = Vec::new();
+    let mut whole = json!(answer);
+    pack(&mut whole, &mut values, &mut HashMap::new());
+    values.push(whole);
+    terraform::write_recorded(name, &values);
+}
+
+pub fn read_recording<T: DeserializeOwned>(name: &str) -> T {
+    let mut values: Vec<Json> = terraform::read_recorded(name);
+    let mut whole = values.pop().unwrap();
+    unpack(&mut whole, &values);
+    serde_json::from_value(whole).unwrap()
+}
+
+/// The hash of the input of the real programs, which shows that a recording is outdated.
+pub fn hash_input(input: &str) -> String {
+    let hash = Sha256::digest(input);
+    hash[..8].iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+fn pack(value: &mut Json, values: &mut Vec<Json>, positions: &mut HashMap<String, usize>) {
+    children(value).for_each(|child| pack(child, values, positions));
+    let text = value.to_string();
+    if text.len() >= MIN_BYTES {
+        let position = positions.entry(text).or_insert_with(|| {
+            values.push(value.take());
+            values.len() - 1
+        });
+        *value = json!({ "@": position });
+    }
+}
+
+fn unpack(value: &mut Json, values: &[Json]) {
+    if let Some(position) = value["@"].as_u64() {
+        *value = values[position as usize].clone();
+    }
+    children(value).for_each(|child| unpack(child, values));
+}
+
+fn children(value: &mut Json) -> Box<dyn Iterator<Item = &mut Json> + '_> {
+    match value {
+        Json::Array(items) => Box::new(items.iter_mut()),
+        Json::Object(entries) => Box::new(entries.values_mut()),
+        _ => Box::new(std::iter::empty()),
+    }
+}

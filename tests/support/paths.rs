@@ -1,0 +1,31 @@
+//! The checkout, and the results of its build.
+
+use std::env;
+use std::path::{Path, PathBuf};
+
+/// The root of this repository.
+pub fn repository() -> &'static Path {
+    let support = Path::new(env!("CARGO_MANIFEST_DIR"));
+    support.ancestors().nth(2).unwrap()
+}
+
+/// The binary under test. Cargo builds it for the tests and benchmarks of the root package.
+pub fn binary() -> PathBuf {
+    profile().join(format!("gantrycd-ls{}", env::consts::EXE_SUFFIX))
+}
+
+/// Cargo's target directory.
+pub fn target() -> PathBuf {
+    profile().parent().unwrap().to_owned()
+}
+
+/// A directory for files that outlive one test.
+pub fn scratch() -> PathBuf {
+    target().join("tmp")
+}
+
+/// A test program is `target/PROFILE/deps/NAME`.
+fn profile() -> PathBuf {
+    let program = env::current_exe().unwrap();
+    program.ancestors().nth(2).unwrap().to_owned()
+}

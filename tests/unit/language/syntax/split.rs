@@ -1,0 +1,755 @@
+//! Splitting files into blocks: real files, damaged files, and random text.
+//!
+//! `GANTRYCD_HCL_CORPUS` names a folder with repositories. The default is `tests/data/hcl`.
+//! `GANTRYCD_HCL_TRIALS` sets the number of damaged texts.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use gantrycd_base::text::{Source, Span};
+use gantrycd_language::syntax::{ChunkKind, CommentPosition, HclFile, SyntaxError};
+use gantrycd_support::paths;
+use gantrycd_support::process::thread_clock;
+use gantrycd_support::random::Random;
+use gantrycd_support::tools::full_or;
+use hcl::edit::Span as _;
+use hcl::edit::structure::{BlockLabel, Structure};
+
+fn corpus() -> Vec<(PathBuf, Source)> {
+    let own = paths::repository().join("tests/data/hcl");
+    let root = match std::env::var_os("GANTRYCD_HCL_CORPUS") {
+        Some(root) => PathBuf::from(root),
+        None => {
+            println!(
+                "GANTRYCD_HCL_CORPUS is not set: only the files under tests/data/hcl are used"
+            );
+            own
+        }
+    };
+    let mut files = Vec::new();
+    for entry in ignore::WalkBuilder::new(&root)
+        .standard_filters(false)
+        .sort_by_file_path(Ord::cmp)
+        .build()
+        .flatten()
+    {
+        let known = entry
+            .path()
+            .extension()
+            .is_some_and(|it| it == "tf" || it == "tofu" || it == "tfvars" || it == "hcl");
+        if known
+            && let Ok(bytes) = std::fs::read(entry.path())
+            && let Ok(source) = Source::from_bytes(&bytes)
+        {
+            files.push((entry.into_path(), source));
+        }
+    }
+    assert!(!files.is_empty(), "no files under {}", root.display());
+    files
+}
+
+fn assert_covers(file: &HclFile, what: &dyn std::fmt::Display) {
+    let mut end = 0;
+    for chunk in file.chunks() {
+        assert_eq!(chunk.span.start, end, "{what}: a gap or an overlap");
+        assert!(!chunk.span.is_empty(), "{what}: an empty chunk at {end}");
+        let text = file.source().text();
+        assert!(
+            text.is_char_boundary(chunk.span.end as usize),
+            "{what}: a chunk ends within a character"
+        );
+        end = chunk.span.end;
+    }
+    assert_eq!(
+        end as usize,
+        file.source().text().len(),
+        "{what}: the end is missing"
+    );
+    let chunks = file.chunks();
+    let spaces = |at: usize| matches!(chunks[at].kind, ChunkKind::Space);
+    for at in 1..chunks.len() {
+        assert!(
+            !(spaces(at - 1) && spaces(at)),
+            "{what}: two spaces in a row"
+        );
+    }
+}
+
+#[test]
+fn every_byte_is_in_one_chunk() {
+    for (path, source) in corpus() {
+        let file = HclFile::from_source(source);
+        assert_covers(&file, &path.display());
+        let comments = file.comments();
+        for pair in comments.windows(2) {
+            assert!(pair[0].span.end <= pair[1].span.start, "{}", path.display());
+        }
+    }
+}
+
+#[test]
+fn random_text_does_not_panic() {
+    let tokens = [
+        "\"",
+        "\"",
+        "${",
+        "%{",
+        "{",
+        "}",
+        "(",
+        ")",
+        "[",
+        "]",
+        "\n",
+        "\n",
+        "\n",
+        "\r\n",
+        "\r",
+        "#",
+        "//",
+        "/*",
+        "*/",
+        "<<EOF\n",
+        "<<-EOF\n",
+        "EOF\n",
+        "\nEOF\n",
+        "EOF",
+        "<",
+        "=",
+        " = ",
+        " ",
+        "  ",
+        "a",
+        "resource",
+        "resource \"a\" \"b\" {\n",
+        "\nmodule \"m\" {\n",
+        "\nlocals {\n",
+        "x = 1\n",
+        "\\",
+        "\\\"",
+        "$",
+        "$$",
+        "$${",
+        "%",
+        "é",
+        "😀",
+        "\u{1a}",
+        "\0",
+        ",",
+        ".",
+        "-",
+        "~",
+    ];
+    let mut random = Random(1);
+    for round in 0..full_or(20_000, 2_000) {
+        let length = random.below(60);
+        let text: String = (0..length).map(|_| random.pick(&tokens)).collect();
+        let file = HclFile::from_source(Source::new(&text));
+        assert_covers(&file, &format_args!("round {round}: {text:?}"));
+        let comments = file.comments();
+        assert!(comments.len() <= text.len());
+        for (id, _) in file.blocks() {
+            file.parse_body(id);
+        }
+        for offset in 0..=text.len() as u32 + 1 {
+            file.block_at(offset);
+        }
+    }
+}
+
+/// Keyword, labels and span of a block.
+type Outline = (String, Vec<String>, std::ops::Range<usize>);
+
+fn parsed_whole(text: &str) -> Option<Vec<Outline>> {
+    let body = hcl::edit::parser::parse_body(text).ok()?;
+    let blocks = body.iter().filter_map(|it| match it {
+        Structure::Block(block) => Some(block),
+        Structure::Attribute(_) => None,
+    });
+    let written = |label: &BlockLabel| {
+        let span = match label {
+            BlockLabel::Ident(it) => it.span(),
+            BlockLabel::String(it) => it.span(),
+        };
+        span.map(|it| text[it].trim_matches('"').to_owned())
+            .unwrap_or_else(|| label.as_str().to_owned())
+    };
+    Some(
+        blocks
+            .map(|it| {
+                let labels = it.labels.iter().map(written).collect();
+                let span = it.span().expect("a parsed block has a span");
+                (it.ident.to_string(), labels, span)
+            })
+            .collect(),
+    )
+}
+
+#[test]
+fn every_block_of_a_valid_file_is_found() {
+    let (mut whole, mut blocks) = (0, 0);
+    for (path, source) in corpus() {
+        let Some(expected) = parsed_whole(source.text()) else {
+            continue;
+        };
+        let file = HclFile::from_source(source);
+        let slice = |span: Span| file.source().slice(span).to_owned();
+        let found: Vec<Outline> = file
+            .blocks()
+            .map(|(id, it)| {
+                let labels = it.labels.iter().map(|it| slice(it.text)).collect();
+                (slice(it.keyword), labels, file.block_span(id).range())
+            })
+            .collect();
+        assert_eq!(found, expected, "{}", path.display());
+        whole += 1;
+        blocks += found.len();
+        for (id, block) in file.blocks() {
+            if block.error.is_some() {
+                println!("{}: {:?}", path.display(), block.error);
+                continue;
+            }
+            let span = file.block_span(id);
+            let body = hcl::edit::parser::parse_body(file.source().slice(span))
+                .expect("it was parsed with the whole file");
+            let parsed = body.into_blocks().next().and_then(|block| block.span());
+            assert_eq!(parsed, Some(0..span.len()));
+        }
+    }
+    println!("{blocks} blocks in {whole} files that the parser reads whole");
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+enum Damage {
+    Drop,
+    Insert(&'static str),
+    Truncate,
+}
+
+/// What must stay the same about a block: its text and its location.
+fn survivors(file: &HclFile) -> Vec<(Span, Span, String)> {
+    file.blocks()
+        .filter(|(_, it)| it.error.is_none())
+        .filter_map(|(id, it)| Some((file.block_span(id), it.body?, it)))
+        .map(|(span, body, it)| {
+            let slice = |span: Span| file.source().slice(span);
+            let labels: Vec<_> = it.labels.iter().map(|it| slice(it.text)).collect();
+            (span, body, format!("{} {labels:?}", slice(it.keyword)))
+        })
+        .collect()
+}
+
+#[test]
+fn damage_affects_only_its_own_block() {
+    let nasty = [
+        "\"", "{", "}", "[", "]", "(", ")", "\n", "<", "/", "*", "#", "$", "%", "\\", "=", "x",
+        "E", "-", " ", "${", "/*", "*/", "<<EOF\n", " {\n",
+    ];
+    let trials: usize = std::env::var("GANTRYCD_HCL_TRIALS")
+        .ok()
+        .and_then(|it| it.parse().ok())
+        .unwrap_or(6_000);
+    let files: Vec<_> = corpus()
+        .into_iter()
+        .filter(|(_, source)| (1..100_000).contains(&source.text().len()))
+        .map(|(path, source)| (path, HclFile::from_source(source)))
+        .filter(|(_, file)| {
+            file.chunks().iter().all(|it| match &it.kind {
+                ChunkKind::Unreadable(_) => false,
+                ChunkKind::Block(block) => block.error.is_none(),
+                _ => true,
+            })
+        })
+        .filter(|(_, file)| file.blocks().count() > 1)
+        .map(|(path, file)| {
+            let it = survivors(&file);
+            (path, file, it)
+        })
+        .collect();
+    // each byte of the corpus has the same probability
+    let mut ends = Vec::new();
+    for (_, file, _) in &files {
+        ends.push(ends.last().unwrap_or(&0) + file.source().text().len());
+    }
+    let mut random = Random(7);
+    let mut tally: BTreeMap<Damage, (usize, usize)> = BTreeMap::new();
+    let mut shown = 0;
+    for _ in 0..trials {
+        let place = random.below(*ends.last().expect("there are files"));
+        let index = ends.partition_point(|end| *end <= place);
+        let (path, file, before) = &files[index];
+        let text = file.source().text();
+        let mut at = random.below(text.len());
+        while !text.is_char_boundary(at) {
+            at -= 1;
+        }
+        let damage = match random.below(10) {
+            0..4 => Damage::Drop,
+            4..8 => Damage::Insert(nasty[random.below(nasty.len())]),
+            _ => Damage::Truncate,
+        };
+        let next = at + text[at..].chars().next().map_or(0, char::len_utf8);
+        let (damaged, mut resumed, by) = match damage {
+            Damage::Drop => (
+                format!("{}{}", &text[..at], &text[next..]),
+                next,
+                at as i64 - next as i64,
+            ),
+            Damage::Insert(c) => (
+                format!("{}{c}{}", &text[..at], &text[at..]),
+                at,
+                c.len() as i64,
+            ),
+            Damage::Truncate => (text[..at].to_owned(), text.len() + 1, 0),
+        };
+        // a comment that the damage opens or keeps open ends at the next `*/`, as in Terraform, and
+        // hides the blocks inside of it
+        let opens = matches!(damage, Damage::Insert("/*"));
+        let closed = [at.saturating_sub(1), at].map(|it| text.get(it..it + 2));
+        let was_closed = matches!(damage, Damage::Drop) && closed.contains(&Some("*/"));
+        if let Some(end) = text[next.min(text.len())..]
+            .find("*/")
+            .filter(|_| opens || was_closed)
+        {
+            resumed = next + end + 2;
+        }
+        let mut touched = None;
+        let after = survivors(&HclFile::from_source(Source::new(&damaged)));
+        let mut lost = Vec::new();
+        for (span, body, outline) in before {
+            let shift = if span.end as usize <= at {
+                0
+            } else if span.start as usize >= resumed
+                && !(span.start as usize == at && matches!(damage, Damage::Insert(_)))
+            {
+                by
+            } else {
+                touched = Some(*span);
+                continue;
+            };
+            let moved = |span: Span| {
+                Span::new(
+                    (i64::from(span.start) + shift) as usize,
+                    (i64::from(span.end) + shift) as usize,
+                )
+            };
+            let expected = (moved(*span), moved(*body), outline.clone());
+            if after.binary_search(&expected).is_err() {
+                lost.push((*span, outline.clone()));
+            }
+        }
+        let tally = tally.entry(damage).or_default();
+        tally.0 += 1;
+        // outside of blocks: the damaged line, and a block on the same line
+        if touched.is_none() && lost.len() == 1 {
+            let (from, to) = (lost[0].0.start as usize, lost[0].0.end as usize);
+            let first = at <= from && !text[next.min(from)..from].contains('\n');
+            let last = at >= to && !text[to..at].contains('\n');
+            if first || last {
+                lost.clear();
+            }
+        }
+        if !lost.is_empty() {
+            tally.1 += 1;
+            shown += 1;
+            if shown <= 40 {
+                let mut from = at.saturating_sub(120);
+                while !text.is_char_boundary(from) {
+                    from -= 1
+                }
+                let mut to = (at + 80).min(text.len());
+                while !text.is_char_boundary(to) {
+                    to += 1
+                }
+                println!(
+                    "--- {damage:?} at {at} in {}: {} lost, first {:?}\n{}⟨⟩{}",
+                    path.display(),
+                    lost.len(),
+                    lost[0],
+                    &text[from..at],
+                    &text[at..to],
+                );
+            }
+        }
+    }
+    let (mut all, mut failed) = (0, 0);
+    for (damage, (trials, lost)) in &tally {
+        println!("{damage:?}: {lost} of {trials}");
+        all += trials;
+        failed += lost;
+    }
+    println!(
+        "{failed} of {all} damaged texts cost another block ({} files)",
+        files.len()
+    );
+    assert!(failed * 1000 <= all, "less than 99.9 % survive");
+}
+
+/// The comments of a text, each with its placement.
+fn places(text: &str) -> Vec<String> {
+    let file = HclFile::from_source(Source::new(text));
+    let name = |id| {
+        let labels = &file.block(id).labels;
+        let last = labels.last().map_or(file.block(id).keyword, |it| it.text);
+        file.source().slice(last).to_owned()
+    };
+    let comments = file.comments();
+    let placed = comments.iter().map(|it| {
+        let words = file.source().slice(it.span);
+        match it.position {
+            CommentPosition::Above(id) => format!("{words} → above {}", name(id)),
+            CommentPosition::HeaderLine(id) => format!("{words} → header line of {}", name(id)),
+            CommentPosition::Body(id) => format!("{words} → body of {}", name(id)),
+            CommentPosition::Nested(id) => format!("{words} → within {}", name(id)),
+            CommentPosition::Elsewhere => format!("{words} → elsewhere"),
+        }
+    });
+    placed.collect()
+}
+
+#[test]
+fn comments_have_a_placement() {
+    for (text, expected) in [
+        // above: complete lines directly before the line with the keyword
+        ("# x\nm \"a\" {}", &["# x → above a"][..]),
+        ("// x\nm \"a\" {}", &["// x → above a"]),
+        ("/* x */\nm \"a\" {}", &["/* x */ → above a"]),
+        ("/* x\ny */\nm \"a\" {}", &["/* x\ny */ → above a"]),
+        ("  # x\n  m \"a\" {}", &["# x → above a"]),
+        ("# x\r\n\tm \"a\" {}", &["# x → above a"]),
+        (
+            "#tfsec:ignore:x\n# tflint-ignore: y\n# checkov:skip=z\nm \"a\" {}",
+            &[
+                "#tfsec:ignore:x → above a",
+                "# tflint-ignore: y → above a",
+                "# checkov:skip=z → above a",
+            ],
+        ),
+        (
+            "/* x */ # y\nm \"a\" {}",
+            &["/* x */ → above a", "# y → above a"],
+        ),
+        (
+            "# x\n\n# y\nm \"a\" {}",
+            &["# x → elsewhere", "# y → above a"],
+        ),
+        (
+            "# x\r\n  \r\n# y\r\nm \"a\" {}",
+            &["# x → elsewhere", "# y → above a"],
+        ),
+        ("# x\n\nm \"a\" {}", &["# x → elsewhere"]),
+        (
+            "# x\n/* y */ m \"a\" {}",
+            &["# x → above a", "/* y */ → elsewhere"],
+        ),
+        ("x = 1 # x\nm \"a\" {}", &["# x → elsewhere"]),
+        ("# x\ny = 1\n# z", &["# x → elsewhere", "# z → elsewhere"]),
+        (
+            "# x\n? # y\nm \"a\" {}",
+            &["# x → elsewhere", "# y → elsewhere"],
+        ),
+        (
+            "m \"a\" {\n} # x\n# y\nm \"b\" {}",
+            &["# x → within a", "# y → above b"],
+        ),
+        (
+            "m \"a\" {\n} /* x\n*/\nm \"b\" {}",
+            &["/* x\n*/ → within a"],
+        ),
+        (
+            "m \"a\" {} # x\nm \"b\" {} # y",
+            &["# x → header line of a", "# y → header line of b"],
+        ),
+        // on the line of the header
+        ("m \"a\" { # x\n}", &["# x → header line of a"]),
+        ("m \"a\" { // x\r\n}", &["// x → header line of a"]),
+        ("m \"a\" {/* x */\n}", &["/* x */ → header line of a"]),
+        (
+            "m \"a\" { /* x */ # y\n}",
+            &["/* x */ → header line of a", "# y → header line of a"],
+        ),
+        ("m \"a\" { b = 1 } # x", &["# x → header line of a"]),
+        (
+            "m \"a\" {} /* x */ # y",
+            &["/* x */ → header line of a", "# y → header line of a"],
+        ),
+        // directly in the body
+        ("m \"a\" {\n  # x\n}", &["# x → body of a"]),
+        ("m \"a\" {\n  b = 1 # x\n}", &["# x → body of a"]),
+        ("m \"a\" {\n  /* x */ b = 1\n}", &["/* x */ → body of a"]),
+        ("m \"a\" { /* x */ b = 1 }", &["/* x */ → body of a"]),
+        ("m \"a\" {\n  b = {\n  } # x\n}", &["# x → body of a"]),
+        (
+            "m \"a\" {\n  b = <<E\n# t\nE\n  # x\n}",
+            &["# x → body of a"],
+        ),
+        (
+            "m \"a\" {\n# x\n\n# y\n}",
+            &["# x → body of a", "# y → body of a"],
+        ),
+        // inside of a nested block
+        ("m \"a\" {\n  n {\n    # x\n  }\n}", &["# x → within a"]),
+        (
+            "m \"a\" {\n  n { # x\n  } # y\n}",
+            &["# x → within a", "# y → within a"],
+        ),
+        ("m \"a\" {\n  n /* x */ {}\n}", &["/* x */ → within a"]),
+        (
+            "m \"a\" {\n  b = [ # x\n    1, # y\n  ]\n}",
+            &["# x → within a", "# y → within a"],
+        ),
+        ("m \"a\" {\n  b = { # x\n  }\n}", &["# x → within a"]),
+        ("m \"a\" {\n  b = f(1, # x\n  2)\n}", &["# x → within a"]),
+        (
+            "m \"a\" {\n  b = \"${c /* x */}\"\n}",
+            &["/* x */ → within a"],
+        ),
+        (
+            "m \"a\" {\n  b = <<E\n${c # x\n}\nE\n}",
+            &["# x → within a"],
+        ),
+        (
+            "m /* x */ \"a\" /* y */ {}",
+            &["/* x */ → within a", "/* y */ → within a"],
+        ),
+        // no comments
+        (
+            "m \"a\" {\n  b = \"# // /* x */\"\n  c = \"\\\" # x\"\n}",
+            &[],
+        ),
+        ("m \"a\" {\n  b = <<-E\n  # x\n  // /* y */\n  E\n}", &[]),
+        ("m \"a\" {\n  b = \"${\"# x\"}\"\n}", &[]),
+    ] {
+        assert_eq!(places(text), expected, "{text}");
+    }
+}
+
+#[test]
+fn all_cases_are_split_as_expected() {
+    let cases = paths::repository().join("tests/data/cases/hcl");
+    let verdicts = std::fs::read_to_string(cases.join("verdict.tsv")).expect("the verdicts");
+    for line in verdicts.lines().filter(|it| !it.starts_with('#')) {
+        let (name, verdict) = line.split_once('\t').expect("a name and a verdict");
+        let bytes = std::fs::read(cases.join(name)).expect("the case");
+        let file = HclFile::from_source(Source::from_bytes(&bytes).expect("text"));
+        assert_covers(&file, &name);
+        let readable = file.chunks().iter().all(|it| match &it.kind {
+            ChunkKind::Block(block) => block.error.is_none(),
+            ChunkKind::Space | ChunkKind::Attribute { .. } => true,
+            ChunkKind::Unreadable(_) => false,
+        });
+        let chunks = file.chunks();
+        let items = chunks.iter().filter(|it| it.kind != ChunkKind::Space);
+        if verdict == "valid" {
+            assert!(readable, "{name}: {:?}", file.chunks());
+            assert_eq!(items.count(), 1, "{name}: {:?}", file.chunks());
+        }
+    }
+}
+
+/// The syntax errors of a text, in order.
+fn faults(text: &str) -> Vec<(SyntaxError, String)> {
+    let file = HclFile::from_source(Source::new(text));
+    let faults = file.chunks().into_iter().filter_map(|it| match it.kind {
+        ChunkKind::Block(block) => block.error,
+        ChunkKind::Unreadable(fault) => Some(fault),
+        _ => None,
+    });
+    faults
+        .map(|it| (it, file.source().slice(it.span()).to_owned()))
+        .collect()
+}
+
+#[test]
+fn syntax_errors_have_a_message_and_a_location() {
+    let rest = "\n}\nresource \"c\" \"d\" {\n  e = 1\n}\n";
+    for (broken, fault, at) in [
+        (
+            "resource \"a\" \"b\" {\n  x = \"y",
+            "this quote is not closed on its line",
+            "\"y",
+        ),
+        (
+            "resource \"a\" \"b {\n  x = 1",
+            "this quote is not closed on its line",
+            "\"b {",
+        ),
+        (
+            "resource \"a\" \"b\" {\n  x = [",
+            "this bracket is not closed",
+            "[",
+        ),
+        (
+            "resource \"a\" \"b\" {\n  x {",
+            "this bracket is not closed",
+            "{",
+        ),
+        (
+            "resource \"a\" \"b\" {\n  x = 1]",
+            "this bracket has no opening bracket",
+            "]",
+        ),
+        (
+            "resource \"a\" \"b\" {\n  }\n  x = 1",
+            "this bracket has no opening bracket",
+            "}",
+        ),
+        (
+            "resource \"a\" \"b\" {\n  x = <<E\n",
+            "this heredoc has no line with only its end marker",
+            "<<E",
+        ),
+        (
+            "resource \"a\" \"b\" {\n  x = <<E\nE # no",
+            "the end marker of a heredoc must be alone on its line",
+            "E",
+        ),
+        (
+            "resource \"a\" \"b\" {\n  /* x",
+            "this comment is not closed",
+            "/*",
+        ),
+        (
+            "resource \"a\" \"b\"\n  x = 1",
+            "a `{` must follow on the same line",
+            "resource \"a\" \"b\"",
+        ),
+        (
+            "resource \"a\" \"z\" {} resource \"a\" \"b\" {",
+            "this must be on a line of its own",
+            "resource \"a\" \"b\"",
+        ),
+        (
+            "hello, world",
+            "this is neither a block nor an argument",
+            "hello",
+        ),
+    ] {
+        let text = format!("{broken}{rest}");
+        let found = faults(&text);
+        let (first, place) = found.first().expect("a fault");
+        assert_eq!(
+            (first.to_string().as_str(), place.as_str()),
+            (fault, at),
+            "{text}"
+        );
+        let file = HclFile::from_source(Source::new(&text));
+        let (last, block) = file.blocks().last().expect("a block");
+        assert_eq!(block.error, None, "{text}");
+        assert_eq!(
+            file.source().slice(file.block_span(last)),
+            &rest[3..rest.len() - 1]
+        );
+    }
+}
+
+#[test]
+fn a_cursor_at_either_end_of_a_block_belongs_to_it() {
+    let file = HclFile::from_source(Source::new("a {} b {}\n\nc {}"));
+    let keyword = |offset| {
+        let id = file.block_at(offset)?;
+        Some(file.source().slice(file.block(id).keyword))
+    };
+    for (offset, expected) in [
+        (0, Some("a")),
+        (4, Some("a")),
+        (5, Some("b")),
+        (9, Some("b")),
+        (10, None),
+        (11, Some("c")),
+        (15, Some("c")),
+        (16, None),
+    ] {
+        assert_eq!(keyword(offset), expected, "at {offset}");
+    }
+}
+
+#[test]
+fn the_range_of_an_attribute_excludes_the_following_text() {
+    let text = "a = [1] # x\nb = <<E\n1\nE\nc = f(\n1) /* y */ # z\nd = 1";
+    let file = HclFile::from_source(Source::new(text));
+    let chunks = file.chunks();
+    let items = chunks.iter().filter(|it| it.kind != ChunkKind::Space);
+    let texts: Vec<_> = items
+        .clone()
+        .map(|it| file.source().slice(it.span))
+        .collect();
+    assert_eq!(texts, ["a = [1]", "b = <<E\n1\nE", "c = f(\n1)", "d = 1"]);
+    let attributes = file.top_level().attributes;
+    assert_eq!(attributes.len(), texts.len());
+    for (chunk, attribute) in items.zip(attributes) {
+        let (start, end) = (attribute.name.span.start, attribute.value.span.end);
+        assert_eq!(Span { start, end }, chunk.span);
+    }
+}
+
+#[test]
+fn deep_and_large_files_are_split_quickly() {
+    let size = 200_000;
+    for (what, unit, close) in [
+        ("lists", "[", "]"),
+        ("objects", "{a=", "}"),
+        ("calls", "f(", ")"),
+        ("templates", "\"${", "}\""),
+        ("blocks", "b {\n", "}\n"),
+        ("operators", "1 + ", ""),
+        ("negations", "!", ""),
+        ("conditions", "a ? ", ""),
+        ("loops", "[for x in ", ""),
+    ] {
+        let deep = format!(
+            "x {{\n y = {}1{}\n}}\n",
+            unit.repeat(10_000),
+            close.repeat(10_000)
+        );
+        let file = HclFile::from_source(Source::new(&deep));
+        file.comments();
+        assert_ne!(file.syntax_errors(), [], "{what}: the parser has a limit");
+    }
+    for unit in [
+        "resource \"a\" \"b\" {\n",
+        "resource \"a\" \"b\" { x = <<E\n",
+        "resource \"a\" \"b\" {\n  x = [<<E\nE)\n",
+        "resource \"a\" \"b\" {} /*\n",
+        "/*\nlocals {\n",
+        "x = [\n",
+        "x = <<E\n",
+        "x = \"${\n",
+        "x = \"${<<E\n",
+        "[",
+        "x = (}\n",
+        "}\n",
+        " x = 1\n}\n",
+        "a {}\n  }\n",
+        "# x\n",
+        "\"\n",
+        "\"${",
+        "locals {\n{{}\n",
+        "a ",
+        "a \"b\" ",
+        "a /*",
+        "x = 1 # y\n",
+        "locals {\n#\n/* */\n",
+        "{\nlocals {\n",
+        "x = [\nlocals {\n",
+        " locals {\n",
+        "x /* */",
+        "/* */",
+        "# x\n a {}\n",
+        "\"\\",
+        "x = <<E\n${\nE\n",
+        "a {}\nb /*\n",
+        " x = 1\n }\n",
+        " ?\n}\n",
+        "locals {\nx = <<E\n${\nlocals {\n",
+    ] {
+        let text = unit.repeat(size / unit.len());
+        let start = thread_clock();
+        let file = HclFile::from_source(Source::new(&text));
+        assert_covers(&file, &unit);
+        file.comments();
+        // a quadratic algorithm would need minutes
+        let took = thread_clock() - start;
+        assert!(took.as_secs() < 5, "{unit:?} took {took:?}");
+    }
+}

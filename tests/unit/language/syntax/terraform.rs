@@ -1,0 +1,471 @@
+//! Terraform decides which text is valid.
+
+use std::collections::BTreeSet;
+use std::fmt::Write as _;
+use std::io::Write as _;
+use std::path::Path;
+use std::process::Stdio;
+
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use gantrycd_language::syntax::{Expression, ExpressionKind, HclFile, TemplatePart};
+use gantrycd_support::paths;
+use gantrycd_support::programs::Tool;
+use gantrycd_support::random::Random;
+use gantrycd_support::terraform;
+
+use crate::language::syntax::corpus::corpus;
+use crate::language::syntax::{file, form};
+
+/// Runs a command, and returns its output and error messages.
+fn run(folder: &Path, arguments: &[&str], input: &str) -> String {
+    let mut terraform = Tool::Terraform
+        .command(folder)
+        .args(arguments)
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped())
+        .spawn()
+        .unwrap();
+    let mut stdin = terraform.stdin.take().unwrap();
+    stdin.write_all(input.as_bytes()).unwrap();
+    drop(stdin);
+    let output = terraform.wait_with_output().unwrap();
+    let text = String::from_utf8_lossy(&output.stdout).into_owned();
+    text + &String::from_utf8_lossy(&output.stderr)
+}
+
+/// The indices of the texts that are invalid for Terraform.
+fn find_invalid(texts: &[impl AsRef<[u8]>]) -> BTreeSet<usize> {
+    let mut invalid = BTreeSet::new();
+    for (batch, texts) in texts.chunks(1_000).enumerate() {
+        let folder = tempfile::tempdir().unwrap();
+        for (index, text) in texts.iter().enumerate() {
+            let name = format!("{}.tf", batch * 1_000 + index);
+            std::fs::write(folder.path().join(name), text).unwrap();
+        }
+        let arguments = ["fmt", "-no-color", "-write=false", "-list=false", "."];
+        let output = run(folder.path(), &arguments, "");
+        invalid.extend(output.lines().filter_map(|line| {
+            let (index, _) = line.strip_prefix("  on ")?.split_once(".tf line")?;
+            index.parse::<usize>().ok()
+        }));
+    }
+    invalid
+}
+
+/// Random texts, valid and invalid.
+struct Grammar {
+    random: Random,
+    text: String,
+}
+
+impl Grammar {
+    fn words(&mut self, of: &[&str]) {
+        let word = self.random.pick(of);
+        self.text += word;
+    }
+
+    fn gap(&mut self) {
+        self.words(&["", " ", " ", " ", "", "\n", " /* */ ", "# c\n"]);
+    }
+
+    fn value(&mut self, depth: usize) {
+        let choice = self.random.below(if depth == 0 { 4 } else { 20 });
+        let inner = depth.saturating_sub(1);
+        match choice {
+            0 => self.words(&["a", "b.c", "null", "true", "for", "if", "é-1"]),
+            1 => self.words(&["1", "0.5", "1e3", "00", "1.2.3", "7e", "1.e2"]),
+            2 => self.words(&[
+                "\"\"",
+                "\"a\"",
+                "\"$\"",
+                "\"\\q\"",
+                "\"\\n\"",
+                "\"$${\"",
+                "\"\\u12\"",
+            ]),
+            3 => self.words(&[
+                "a.0", "a.0.1", "a.*.b", "a[*].b", "a.*[0]", "a.*.0", "a.*.*", "a[*]...",
+            ]),
+            4 | 5 => {
+                self.value(inner);
+                self.gap();
+                self.words(&[
+                    "+", "-", "*", "/", "%", "==", "!=", "<", ">=", "&&", "||", "=", "&", "=>",
+                ]);
+                self.gap();
+                self.value(inner);
+            }
+            6 => {
+                for part in ["?", ":", ""] {
+                    self.value(inner);
+                    self.gap();
+                    self.text += part;
+                    self.gap();
+                }
+            }
+            7 => {
+                self.words(&["-", "!", "- ", "!!", "+"]);
+                self.value(inner);
+            }
+            8 | 9 => self.enclosed("(", ")", 1, inner),
+            10 | 11 => self.enclosed("[", "]", 3, inner),
+            12 => {
+                self.words(&["f", "p::f", "p::q::f", "p:: f "]);
+                self.enclosed("(", ")", 2, inner);
+            }
+            13 | 14 => self.object(inner),
+            15 => {
+                let object = self.random.below(2) == 0;
+                self.text += if object { "{" } else { "[" };
+                self.gap();
+                self.words(&[
+                    "for k in ",
+                    "for k, v in ",
+                    "for\nk in ",
+                    "for k , in ",
+                    "for in ",
+                ]);
+                self.value(inner);
+                self.gap();
+                self.text += ":";
+                self.gap();
+                self.value(inner);
+                if object || self.random.below(9) == 0 {
+                    self.gap();
+                    self.words(&["=>", "=>", "=>", "=>", "="]);
+                    self.gap();
+                    self.value(inner);
+                    self.words(&["", "", "..."]);
+                }
+                if self.random.below(2) == 0 {
+                    self.gap();
+                    self.text += " if ";
+                    self.value(inner);
+                }
+                self.gap();
+                self.text += if object { "}" } else { "]" };
+            }
+            16 => {
+                self.value(inner);
+                self.words(&[
+                    ".x",
+                    "[0]",
+                    " . y",
+                    "[\n\"a\"\n]",
+                    "[*]",
+                    ".*",
+                    ".",
+                    "[]",
+                    "...",
+                    "\n.x",
+                ]);
+            }
+            17 | 18 => {
+                self.text += "\"";
+                for _ in 0..self.random.below(3) {
+                    self.words(&["x ", "$", "%", "${", "%{", "${~ ", "\\\\", "$${", "\n"]);
+                    if self.text.ends_with(['{', ' ']) && self.text.contains("${") {
+                        self.value(inner);
+                        self.words(&["}", "}", "}", " ~}", "~ }", ""]);
+                    }
+                }
+                self.text += "\"";
+            }
+            _ => {
+                self.words(&["<<E\n", "<<-E\n", "<<E \n"]);
+                self.words(&["", "x\n", "  $\n", "%%{ if\n", "E x\n"]);
+                self.text += "${";
+                self.value(inner);
+                self.words(&["}\n", "}\n", "}"]);
+                self.words(&["E\n", "E\n", "  E  \n", "E", "EE\n"]);
+            }
+        }
+    }
+
+    fn enclosed(&mut self, open: &str, close: &str, count: usize, depth: usize) {
+        self.text += open;
+        self.gap();
+        let count = match count {
+            1 => 1,
+            _ => self.random.below(count),
+        };
+        for index in 0..count {
+            self.value(depth);
+            self.gap();
+            if index + 1 < count {
+                self.words(&[",", ",", ",", ",", ",", ""]);
+                self.gap();
+            }
+        }
+        self.words(&["", "", "", "", "", ",", "..."]);
+        self.gap();
+        self.text += close;
+    }
+
+    fn object(&mut self, depth: usize) {
+        self.text += "{";
+        self.gap();
+        for _ in 0..self.random.below(4) {
+            match self.random.below(4) {
+                0 => self.value(depth),
+                _ => self.words(&["a", "b", "\"c\"", "(d)", "true", "5", "x-y"]),
+            }
+            self.words(&[" = ", " : ", "=", ":", " =\n", " == "]);
+            self.value(depth);
+            self.words(&[",", "\n", ", ", "\n\n", ",\n", " # c\n", "", "\n,"]);
+        }
+        self.gap();
+        self.text += "}";
+    }
+
+    fn body(&mut self, depth: usize) {
+        for _ in 0..self.random.below(3) + 1 {
+            self.words(&["", "  ", "# c\n", "/* c */", "\n"]);
+            match self.random.below(if depth == 0 { 3 } else { 5 }) {
+                0..3 => {
+                    self.words(&["a", "b", "c", "d"]);
+                    self.words(&[" = ", " = ", " = ", "=", " =\n", " : "]);
+                    self.value(2);
+                }
+                _ => {
+                    self.words(&[
+                        "x",
+                        "x \"y\"",
+                        "x y",
+                        "x \"y\" \"z\"",
+                        "x \"${y}\"",
+                        "\"x\"",
+                        "x\n",
+                    ]);
+                    self.words(&[" {\n", " {\n", " {\n", " {\n", " { ", "{}", " = {\n"]);
+                    if !self.text.ends_with('}') {
+                        self.body(depth - 1);
+                        self.words(&["}", "}", "}", "}", " }", ""]);
+                    }
+                }
+            }
+            self.words(&[
+                "\n", "\n", "\n", "\n", "\n", " # c\n", " ", ",\n", ";\n", "\r\n", "\r",
+            ]);
+        }
+    }
+}
+
+#[test]
+fn terraform_accepts_the_same_texts() {
+    const TRIALS: usize = 400;
+    let mut grammar = Grammar {
+        random: Random(5),
+        text: String::new(),
+    };
+    let trials = crate::language::syntax::corpus::trials(TRIALS);
+    let table = crate::language::syntax::TABLE
+        .iter()
+        .map(|(text, _)| format!("a = {text}\n"));
+    let mut texts: Vec<String> = table.collect();
+    for index in 0..trials {
+        grammar.text.clear();
+        if index % 3 == 0 {
+            grammar.body(2);
+        } else {
+            grammar.text += "a = ";
+            grammar.value(4);
+            grammar.text += "\n";
+        }
+        let mut text = std::mem::take(&mut grammar.text);
+        if grammar.random.below(4) == 0 {
+            let at = grammar.random.below(text.len());
+            if text.is_char_boundary(at) && text.is_char_boundary(at + 1) {
+                text.remove(at);
+            }
+        }
+        texts.push(text);
+    }
+    let invalid = if trials == TRIALS {
+        terraform::recorded("invalid_texts", || find_invalid(&texts))
+    } else {
+        find_invalid(&texts)
+    };
+    let mut wrong = String::new();
+    for (index, text) in texts.iter().enumerate() {
+        let faults = file(text).syntax_errors();
+        let is_valid = !invalid.contains(&index);
+        if faults.is_empty() != is_valid {
+            let _ = writeln!(wrong, "{text:?}\n  Terraform: {is_valid}; {faults:?}");
+        }
+    }
+    let valid = texts.len() - invalid.len();
+    assert!(valid * 10 > texts.len(), "{valid} valid texts are too few");
+    assert!(wrong.is_empty(), "{wrong}");
+}
+
+/// Renders a template in which `local.x` is `X`, `local.t` is true, and `local.l` is a list of `1`
+/// and `2`.
+fn rendered(parts: &[TemplatePart], v: &str) -> String {
+    let value = |it: &Expression| match form::value(it).as_str() {
+        "local.x" => "X".to_owned(),
+        "v" => v.to_owned(),
+        other => panic!("{other}"),
+    };
+    let mut text = String::new();
+    for part in parts {
+        match part {
+            TemplatePart::Literal(literal, _) => text += literal,
+            TemplatePart::Interpolation(it) => text += &value(it),
+            TemplatePart::If(condition, then, otherwise) => {
+                let holds = form::value(condition) == "local.t";
+                text += &rendered(if holds { then } else { otherwise }, v);
+            }
+            TemplatePart::For(it) => {
+                for v in ["1", "2"] {
+                    text += &rendered(&it.body, v);
+                }
+            }
+        }
+    }
+    text
+}
+
+fn template(random: &mut Random, depth: usize, heredoc: bool, text: &mut String) {
+    let literals = [
+        "a", " ", "  ", "\t", "$", "%", "$$", "$${a}", "%%{b", "E", "\\n", "é", "\u{a0}", "}",
+        " \t", "$ ", "% ",
+    ];
+    for _ in 0..random.below(6) {
+        let opening = random.pick(&["{", "{", "{~", "{ "]);
+        let closing = random.pick(&["}", "}", "~}", " ~}"]);
+        match random.below(if depth == 0 { 8 } else { 10 }) {
+            0..4 => *text += random.pick(&literals),
+            4 | 5 if heredoc => *text += random.pick(&["\n", "\n  ", "\n\n", "\n \t", "\r\n "]),
+            4..8 => {
+                if text.ends_with(['$', '%']) {
+                    *text += ".";
+                }
+                *text += &format!("${opening}local.x{closing}");
+            }
+            8 => {
+                if text.ends_with(['$', '%']) {
+                    *text += ".";
+                }
+                let condition = random.pick(&["local.t", "!local.t"]);
+                *text += &format!("%{opening}if {condition}{closing}");
+                template(random, depth - 1, heredoc, text);
+                if random.below(2) == 0 {
+                    if text.ends_with(['$', '%']) {
+                        *text += ".";
+                    }
+                    *text += random.pick(&["%{else}", "%{~ else ~}", "%{ else ~}"]);
+                    template(random, depth - 1, heredoc, text);
+                }
+                if text.ends_with(['$', '%']) {
+                    *text += ".";
+                }
+                *text += random.pick(&["%{endif}", "%{~ endif ~}", "%{ endif ~}"]);
+            }
+            _ => {
+                if text.ends_with(['$', '%']) {
+                    *text += ".";
+                }
+                *text += &format!("%{opening}for v in local.l{closing}");
+                template(random, depth - 1, heredoc, text);
+                if text.ends_with(['$', '%']) {
+                    *text += ".";
+                }
+                *text += random.pick(&["${v}", "${~v~}"]);
+                *text += random.pick(&["%{endfor}", "%{~ endfor ~}", "%{ endfor ~}"]);
+            }
+        }
+    }
+}
+
+#[test]
+fn terraform_renders_templates_the_same_way() {
+    let mut random = Random(11);
+    let count = 600;
+    let mut texts = Vec::new();
+    for index in 0..count {
+        let mut text = String::new();
+        let heredoc = index % 4 != 0;
+        if heredoc {
+            text += random.pick(&["<<-EOT\n", "<<-EOT\n", "<<EOT\n"]);
+            template(&mut random, 2, true, &mut text);
+            text += random.pick(&["\n", "\n  "]);
+            text += "EOT";
+        } else {
+            text += "\"";
+            template(&mut random, 2, false, &mut text);
+            text += "\"";
+        }
+        texts.push(text);
+    }
+    let mut module = "locals {\n  x = \"X\"\n  t = true\n  l = [\"1\", \"2\"]\n".to_owned();
+    for (index, text) in texts.iter().enumerate() {
+        let _ = writeln!(module, "  t{index} = {text}");
+    }
+    module += "}\n";
+    let all: Vec<_> = (0..count)
+        .map(|index| format!("\"${{local.t{index}}}\""))
+        .collect();
+    let values: Vec<String> = terraform::recorded("templates", || {
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::write(folder.path().join("main.tf"), &module).unwrap();
+        let input = format!("base64encode(jsonencode([{}]))\n", all.join(", "));
+        let output = run(folder.path(), &["console", "-no-color"], &input);
+        let encoded = output.lines().find(|it| it.starts_with('"'));
+        let encoded = encoded.unwrap_or_else(|| panic!("{output}"));
+        let values = BASE64_STANDARD.decode(encoded.trim_matches('"')).unwrap();
+        serde_json::from_slice(&values).unwrap()
+    });
+    assert_eq!(values.len(), count);
+    let mut wrong = String::new();
+    for (text, value) in texts.iter().zip(&values) {
+        let file = file(&format!("a = {text}\n"));
+        let body = file.top_level();
+        let ExpressionKind::Template(template) = &body.attribute("a").unwrap().kind else {
+            panic!("{text}: {:?}", body.errors);
+        };
+        let mine = rendered(&template.parts, "");
+        if mine != *value {
+            let _ = writeln!(
+                wrong,
+                "{text:?}\n  Terraform: {value:?}\n  here:      {mine:?}"
+            );
+        }
+    }
+    assert!(wrong.is_empty(), "{wrong}");
+}
+
+#[test]
+fn terraform_accepts_the_same_real_files() {
+    let files = corpus();
+    let name = |path: &Path| {
+        let path = path.strip_prefix(paths::repository()).unwrap_or(path);
+        path.to_str().unwrap().replace('\\', "/")
+    };
+    let ask_terraform = || -> BTreeSet<String> {
+        let texts: Vec<_> = files
+            .iter()
+            .map(|it| std::fs::read(&it.0).unwrap())
+            .collect();
+        let invalid = find_invalid(&texts);
+        invalid
+            .into_iter()
+            .map(|index| name(&files[index].0))
+            .collect()
+    };
+    let invalid = if std::env::var_os("GANTRYCD_HCL_CORPUS").is_none() {
+        terraform::recorded("invalid_files", ask_terraform)
+    } else {
+        ask_terraform()
+    };
+    let mut wrong = String::new();
+    for (path, source) in &files {
+        let faults = HclFile::from_source(source.clone()).syntax_errors();
+        let is_valid = !invalid.contains(&name(path));
+        if faults.is_empty() != is_valid {
+            let _ = writeln!(wrong, "{}: {is_valid}; {faults:?}", path.display());
+        }
+    }
+    assert!(wrong.is_empty(), "{wrong}");
+}

@@ -1,0 +1,91 @@
+//! Generates `replaces.json`: the arguments whose change replaces an object. Also checks the rules of
+//! the provider files that say the same about their keys, and generates `imports.json`.
+//!
+//! `docs/contributing/providers.md` describes the method.
+
+mod configs;
+mod generate;
+mod hints;
+mod imports;
+mod keys;
+mod planner;
+mod probe;
+mod process;
+mod protocol;
+mod provider;
+mod provider_file;
+mod refusing_server;
+mod schema;
+mod table;
+#[cfg(test)]
+mod tests;
+mod trials;
+mod value;
+mod versions;
+
+use std::path::{Path, PathBuf};
+use std::{env, fs};
+
+use anyhow::{Result, bail, ensure};
+
+const PROVIDERS: [&str; 3] = ["aws", "google", "azurerm"];
+const USAGE: &str = "usage: provider-probe PROGRAMS ANSWERS [aws|google|azurerm]...
+       provider-probe --versions PROGRAMS ANSWERS [aws|google|azurerm]...
+       provider-probe --keys PROGRAMS
+       provider-probe --imports PROGRAMS SOURCES [aws|google|azurerm]...
+
+PROGRAMS is the directory of .ci/install-programs. ANSWERS receives the raw answer for each type.
+A later run reuses an answer until the hints of its type change.
+--versions writes replaces_by_version.json: the differences between replaces.json and older versions.
+--keys compares the rules in src/identity/providers with the pinned providers.
+--imports writes imports.json. SOURCES has a checkout terraform-provider-NAME of each provider.";
+
+fn main() -> Result<()> {
+    let arguments = Vec::from_iter(env::args().skip(1));
+    let arguments = Vec::from_iter(arguments.iter().map(String::as_str));
+    match &arguments[..] {
+        ["--keys", programs] => keys::check_all(Path::new(programs))?,
+        ["--versions", programs, answers, providers @ ..] => {
+            for provider in select(providers)? {
+                eprintln!("Asking older versions of {provider} which arguments replace an object");
+                let text = versions::generate(provider, Path::new(programs), Path::new(answers))?;
+                write_table(&versions::path(provider), &text)?;
+            }
+        }
+        ["--imports", programs, sources, providers @ ..] => {
+            for provider in select(providers)? {
+                eprintln!("Finding the arguments that an import of {provider} does not read");
+                let text = imports::generate(provider, Path::new(programs), Path::new(sources))?;
+                write_table(&imports::path(provider), &text)?;
+            }
+        }
+        [programs, answers, providers @ ..] if !programs.starts_with("--") => {
+            for provider in select(providers)? {
+                eprintln!("Asking {provider} which arguments replace an object");
+                let text = generate::generate(provider, Path::new(programs), Path::new(answers))?;
+                write_table(&table::path(provider), &text)?;
+            }
+        }
+        _ => bail!(USAGE),
+    }
+    Ok(())
+}
+
+/// All providers, unless the command names some.
+fn select<'a>(names: &'a [&'a str]) -> Result<&'a [&'a str]> {
+    ensure!(names.iter().all(|it| PROVIDERS.contains(it)), USAGE);
+    Ok(if names.is_empty() { &PROVIDERS } else { names })
+}
+
+/// An interrupted run must not leave a part of a table.
+fn write_table(path: &Path, text: &str) -> Result<()> {
+    let draft = path.with_extension("draft");
+    fs::write(&draft, text)?;
+    Ok(fs::rename(draft, path)?)
+}
+
+fn in_repository(path: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("../../../..")
+        .join(path)
+}

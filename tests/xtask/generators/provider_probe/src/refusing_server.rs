@@ -1,0 +1,78 @@
+//! A server on the loopback interface that keeps a real provider away from its cloud.
+//!
+//! A plan without a refresh needs only a token, and for DynamoDB the description of a table. The
+//! server hands out both. It is also the proxy for all other requests, and refuses them.
+//!
+//! The tests in `tests/real/tools/provider` include this file too.
+
+use std::io::{self, BufRead, BufReader, Read, Write};
+use std::net::{TcpListener, TcpStream};
+use std::thread;
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use serde_json::{Value as Json, json};
+
+pub const GUID: &str = "11111111-1111-1111-1111-111111111111";
+
+/// Returns its URL.
+pub fn start() -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("http://{}", listener.local_addr().unwrap());
+    thread::spawn(move || listener.incoming().flatten().for_each(answer));
+    url
+}
+
+/// The variables that send all requests of a provider to the server at `url`.
+pub fn environment(url: &str) -> [(&'static str, &str); 11] {
+    [
+        ("HTTP_PROXY", url),
+        ("HTTPS_PROXY", url),
+        ("AWS_EC2_METADATA_DISABLED", "true"),
+        ("AWS_ENDPOINT_URL_DYNAMODB", url),
+        ("GOOGLE_OAUTH_ACCESS_TOKEN", "test"),
+        ("GCE_METADATA_HOST", url.trim_start_matches("http://")),
+        ("ARM_USE_CLI", "false"),
+        ("ARM_USE_MSI", "true"),
+        ("ARM_MSI_ENDPOINT", url),
+        ("ARM_PROVIDER_ENHANCED_VALIDATION", "false"),
+        ("ARM_RESOURCE_PROVIDER_REGISTRATIONS", "none"),
+    ]
+}
+
+fn answer(mut stream: TcpStream) {
+    let head = read_request(&stream);
+    let (status, body) = if head.first().is_some_and(|line| line.starts_with("get /")) {
+        ("200 OK", token().to_string())
+    } else if head.iter().any(|line| line.ends_with(".describetable")) {
+        ("200 OK", json!({ "Table": {} }).to_string())
+    } else {
+        ("403 Forbidden", String::new())
+    };
+    let length = body.len();
+    _ = write!(
+        stream,
+        "HTTP/1.1 {status}\r\nContent-Length: {length}\r\nConnection: close\r\n\r\n{body}"
+    );
+}
+
+/// Returns the lines of the head in lower case.
+fn read_request(stream: &TcpStream) -> Vec<String> {
+    let mut reader = BufReader::new(stream);
+    let lines = reader.by_ref().lines().map_while(Result::ok);
+    let lines = lines.take_while(|line| !line.is_empty());
+    let head: Vec<_> = lines.map(|line| line.to_lowercase()).collect();
+    // An unread body would reset the connection, and the provider would lose the answer.
+    let length = head
+        .iter()
+        .find_map(|line| line.strip_prefix("content-length: ")?.parse().ok());
+    _ = io::copy(&mut reader.take(length.unwrap_or(0)), &mut io::sink());
+    head
+}
+
+/// The provider reads the ids of the caller from the token, and does not verify it.
+fn token() -> Json {
+    let claims = json!({ "oid": GUID, "tid": GUID, "appid": GUID });
+    let token = format!("e30.{}.e30", URL_SAFE_NO_PAD.encode(claims.to_string()));
+    json!({ "access_token": token, "token_type": "Bearer", "expires_in": 3600 })
+}
