@@ -1,7 +1,6 @@
 //! Limits, text, files and the cache. These modules know nothing about Terraform.
 
 pub mod cache;
-pub mod durations;
 pub mod files;
 pub mod lazy_list;
 pub mod limits;

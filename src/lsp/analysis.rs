@@ -19,11 +19,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::Either;
-use gantrycd_base::durations::adjustable;
 use gantrycd_inputs::project::Progress;
 use tokio::sync::watch;
-use tokio::time::timeout;
 
+use crate::runtime::{clock, tasks};
 use crate::session::Session;
 use draft::SharedDraft;
 use view::AnalysisView;
@@ -79,7 +78,7 @@ impl Analysis {
     pub(crate) async fn compared_view(&self) -> Arc<AnalysisView> {
         let view = self.view().await;
         let compared = self.wait_for(|view| view.workspaces.iter().all(|it| it.is_compared));
-        timeout(adjustable("LOADING", PATIENCE), compared)
+        clock::before(clock::sleep(PATIENCE), compared)
             .await
             .unwrap_or(view)
     }
@@ -99,7 +98,7 @@ impl Analysis {
 pub(crate) async fn run_blocking<T: Send + 'static>(
     compute: impl FnOnce() -> Option<T> + Send + 'static,
 ) -> Option<T> {
-    match tokio::task::spawn_blocking(compute).await {
+    match tasks::in_thread(compute).await {
         Ok(result) => result,
         Err(error) => match error.try_into_panic() {
             Ok(panic) => resume_unwind(panic),

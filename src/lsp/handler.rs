@@ -16,6 +16,7 @@ use crate::requests::{
     OpenFile, Server, actions, call_hierarchy, code_lens, commands, completion, hover, navigation,
     pull_diagnostics, rename, symbols, tree, unsaved_edits,
 };
+use crate::runtime::tasks;
 use crate::session::{Session, file_events};
 use crate::sources::{file_watcher, git, organization_index, state_fetch};
 
@@ -103,14 +104,14 @@ impl LanguageServer for LspHandler {
             index,
             ..
         } = &*self.server;
-        tokio::spawn(file_events::deliver_file_events(self.session.clone()));
-        tokio::spawn(loading::report_progress(analysis.clone()));
-        tokio::spawn(state_fetch::run_periodic_fetch(fetcher.clone()));
-        tokio::spawn(state_fetch::keep_current(fetcher.clone()));
-        tokio::spawn(git::read_bases(analysis.clone()));
-        tokio::spawn(git::follow_branches(analysis.clone()));
-        tokio::spawn(organization_index::run(index.clone()));
-        tokio::spawn(main_loop::run(self.server.clone()));
+        tasks::spawn(file_events::deliver_file_events(self.session.clone()));
+        tasks::spawn(loading::report_progress(analysis.clone()));
+        tasks::spawn(state_fetch::run_periodic_fetch(fetcher.clone()));
+        tasks::spawn(state_fetch::keep_current(fetcher.clone()));
+        tasks::spawn(git::read_bases(analysis.clone()));
+        tasks::spawn(git::follow_branches(analysis.clone()));
+        tasks::spawn(organization_index::run(index.clone()));
+        tasks::spawn(main_loop::run(self.server.clone()));
     }
 
     async fn shutdown(&self) -> Result<()> {

@@ -1,7 +1,7 @@
 //! The language server.
 //!
-//! Each folder uses only those before it: [`protocol`], [`session`], [`analysis`], [`sources`],
-//! [`publish`] and [`requests`]. The other files connect them.
+//! Each folder uses only those before it: [`runtime`], [`protocol`], [`session`], [`analysis`],
+//! [`sources`], [`publish`] and [`requests`]. The other files connect them.
 
 mod analysis;
 mod handler;
@@ -10,6 +10,7 @@ mod protocol;
 mod publish;
 mod replay;
 mod requests;
+mod runtime;
 mod session;
 mod sources;
 mod transport;

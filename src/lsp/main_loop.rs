@@ -10,7 +10,6 @@ use std::time::Duration;
 
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt as _, StreamExt as _};
-use tokio::time::{Instant, timeout};
 
 use crate::analysis::failure::Failure;
 use crate::analysis::thread::{AnalysisThread, Event};
@@ -20,6 +19,7 @@ use crate::publish::init_notice::InitNotice;
 use crate::publish::status::StatusReporter;
 use crate::publish::{Publisher, diagnostics};
 use crate::requests::Server;
+use crate::runtime::clock;
 use crate::session::Session;
 use crate::sources::file_watcher::DirectoryWatcher;
 
@@ -138,8 +138,9 @@ impl MainLoop<'_> {
 async fn next_event(session: &Session, last: &AnalysisResult) -> Event {
     let change = session.wait_for_change_after(last.view.revision);
     if let Some(since) = last.deferred_since {
-        let left = (since + MAX_DELAY).saturating_duration_since(Instant::now());
-        if timeout(TYPING_PAUSE.min(left), change).await.is_err() || left.is_zero() {
+        let left = (since + MAX_DELAY).saturating_duration_since(clock::now());
+        let pause = clock::pause(TYPING_PAUSE.min(left));
+        if clock::before(pause, change).await.is_none() || left.is_zero() {
             return Event::Paused;
         }
     } else {

@@ -22,6 +22,7 @@ use crate::analysis::workspaces::AnalysisResult;
 use crate::protocol::uri::uri_of;
 use crate::publish::status::StatusReporter;
 use crate::publish::totals::FindingTotals;
+use crate::runtime::tasks;
 use crate::session::Session;
 use crate::session::document::Document;
 use crate::session::spellings::is_same_spelling;
@@ -188,7 +189,7 @@ impl RefreshRequest {
         let client = client.clone();
         let due = Arc::new(Notify::new());
         let is_due = due.clone();
-        tokio::spawn(async move {
+        tasks::spawn(async move {
             loop {
                 is_due.notified().await;
                 _ = client.send_request::<R>(()).await;

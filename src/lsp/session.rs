@@ -15,7 +15,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
-use std::time::Instant;
 
 use dashmap::DashMap;
 use gantrycd_inputs::settings::Settings;
@@ -23,11 +22,13 @@ use gantrycd_network::elsewhere::IndexFacts;
 use gantrycd_network::git::Base;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, mpsc, watch};
+use tokio::time::Instant;
 use tower_lsp::Client;
 use tower_lsp::ls_types::{self as lsp, MessageType, Uri};
 
 use crate::protocol::capabilities::ClientCapabilities;
 use crate::protocol::uri::{path_of, uri_of};
+use crate::runtime::{clock, tasks};
 use crate::session::document::Document;
 use crate::session::file_events::{FileChanges, FileEventDebouncer};
 use crate::session::settings::{ReceivedSettings, ServerChoice};
@@ -94,7 +95,7 @@ impl Session {
     pub(crate) fn new(client: Client) -> Self {
         let (log_lines, mut queue) = mpsc::channel(MAX_LOG_LINES);
         let log_client = client.clone();
-        tokio::spawn(async move {
+        tasks::spawn(async move {
             while let Some((kind, message)) = queue.recv().await {
                 log_client.log_message(kind, message).await;
             }
@@ -112,7 +113,7 @@ impl Session {
             revision: AtomicU64::new(0),
             is_trusted: AtomicBool::new(true),
             index_server: watch::Sender::default(),
-            activity: Mutex::new((Instant::now(), None)),
+            activity: Mutex::new((clock::now(), None)),
             log_lines,
             is_started: AtomicBool::new(false),
             is_shut_down: AtomicBool::new(false),
@@ -140,7 +141,7 @@ impl Session {
     }
 
     pub(crate) fn note_activity(&self, path: Option<PathBuf>) {
-        *self.activity.lock() = (Instant::now(), path);
+        *self.activity.lock() = (clock::now(), path);
     }
 
     pub(crate) fn capabilities(&self) -> ClientCapabilities {
@@ -306,7 +307,7 @@ impl Session {
         };
         let client = self.client.clone();
         // a handler must not wait for the client
-        tokio::spawn(async move { client.register_capability(vec![registration]).await });
+        tasks::spawn(async move { client.register_capability(vec![registration]).await });
     }
 
     pub(crate) fn record_change(&self, change: impl FnOnce(&mut SessionChanges)) {

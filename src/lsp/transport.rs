@@ -36,6 +36,8 @@ use crate::protocol::parent_process;
 use crate::protocol::uri::{DID_OPEN, URI_MEMBERS, UriNormalizer};
 use crate::requests::Server;
 use crate::requests::tree;
+use crate::runtime::settle::SettleRequest;
+use crate::runtime::tasks::{self, Work};
 use crate::session::Session;
 
 /// How long the last responses and the end of child processes may take.
@@ -84,7 +86,7 @@ pub(crate) async fn serve(
         uri_normalizer: uri_normalizer.clone(),
         log: log.clone(),
     };
-    let mut writer_task = tokio::spawn(writer.write(queued_responses, client_requests));
+    let mut writer_task = tasks::spawn(writer.write(queued_responses, client_requests));
     let (parent_id, received_parent_id) = oneshot::channel();
     let transport = Transport {
         service,
@@ -110,7 +112,7 @@ pub(crate) async fn serve(
         _ = &mut writer_task => {}
         () = parent_exited => {}
     }
-    server.fetcher.shut_down(SHUTDOWN_TIMEOUT).await;
+    _ = timeout(SHUTDOWN_TIMEOUT, server.fetcher.shut_down()).await;
     writer_task.abort();
     session.is_shut_down()
 }
@@ -136,6 +138,11 @@ impl Transport {
         let mut reader = codec::MessageReader::new(input);
         while let Ok(message) = reader.read_message().await {
             if message.as_ref().is_ok_and(|it| self.log.is_echo(it)) {
+                continue;
+            }
+            if let Some(request) = message.as_ref().ok().and_then(SettleRequest::parse) {
+                let responses = self.responses.clone();
+                request.start(move |response| _ = responses.send(response));
                 continue;
             }
             self.log.record_received(&message);
@@ -237,7 +244,7 @@ impl Transport {
         });
         let first = poll_fn(|context| Poll::Ready(handling.as_mut().poll(context))).await;
         if first.is_pending() {
-            tokio::spawn(handling);
+            tasks::spawn(handling);
         }
     }
 }
@@ -305,6 +312,8 @@ impl<W: AsyncWrite + Unpin> MessageWriter<W> {
         };
         let mut framed = format!("Content-Length: {}\r\n\r\n", body.len()).into_bytes();
         framed.extend(body);
+        // Further messages can wait behind this one, without waking a task.
+        let _work = Work::start();
         self.output.write_all(&framed).await
     }
 }

@@ -8,6 +8,8 @@ use std::thread::{Builder, JoinHandle};
 use gantrycd_base::cache::Cache;
 use gantrycd_inputs::project::Workspace;
 
+use crate::runtime::tasks::Work;
+
 #[derive(Default)]
 pub(super) struct CacheWriter {
     unsaved: Option<Arc<Cache>>,
@@ -39,8 +41,13 @@ impl CacheWriter {
     /// Saves in the background.
     pub(super) fn save(&mut self) {
         if let Some(cache) = self.unsaved.take() {
+            let work = Work::start();
+            let save = move || {
+                cache.save();
+                drop(work);
+            };
             // If the system refuses the thread, only the next start is slower.
-            self.saving = Builder::new().spawn(move || cache.save()).ok();
+            self.saving = Builder::new().spawn(save).ok();
         }
     }
 }

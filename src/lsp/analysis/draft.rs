@@ -9,17 +9,17 @@ use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use gantrycd_analysis::{Draft, Snapshot};
-use gantrycd_base::durations::adjustable;
 use gantrycd_checks::Findings;
 use gantrycd_inputs::project::Repositories;
 use gantrycd_inputs::settings::Settings;
 use parking_lot::Mutex;
 use rayon::{ThreadPool, ThreadPoolBuilder};
-use tokio::time::{Instant, sleep_until};
+use tokio::time::Instant;
 
 use super::view::AnalysisView;
 use super::workspace_view::WorkspaceView;
 use super::{Analysis, PATIENCE};
+use crate::runtime::{clock, tasks};
 use crate::session::Session;
 
 /// With fewer stacks, the whole analysis is fast enough.
@@ -107,7 +107,7 @@ impl SharedDraft {
     }
 
     pub(super) fn while_loading(mut self) -> Self {
-        self.loading_since = Some(Instant::now());
+        self.loading_since = Some(clock::now());
         self
     }
 
@@ -122,7 +122,7 @@ impl SharedDraft {
 
     pub(crate) async fn wait_while_loading(&self, time: Duration) {
         if let Some(since) = self.loading_since {
-            sleep_until(since + adjustable("LOADING", time)).await;
+            clock::sleep_until(since + time).await;
         }
     }
 
@@ -134,10 +134,11 @@ impl SharedDraft {
     ) -> Option<T> {
         session.file_events.wait_until_delivered().await;
         let session = session.clone();
-        let (reply, result) = tokio::sync::oneshot::channel();
-        tokio::task::spawn_blocking(move || {
+        let request = Arc::new(());
+        let waiting = Arc::downgrade(&request);
+        let answer = tasks::in_thread(move || {
             let mut slot = self.content.lock();
-            if reply.is_closed() {
+            if waiting.strong_count() == 0 {
                 // Editors cancel a request with the next key press.
                 return None;
             }
@@ -147,9 +148,9 @@ impl SharedDraft {
                 query(&content.draft, view)
             });
             *slot = Some(content);
-            reply.send(answer?).ok()
+            answer
         });
-        result.await.ok()
+        answer.await.ok()?
     }
 }
 

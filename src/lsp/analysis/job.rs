@@ -5,10 +5,8 @@
 mod review;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::path::Path;
 use std::sync::{Arc, LazyLock, mpsc};
 use std::thread;
-use std::time::Duration;
 
 use gantrycd_analysis::Interrupt;
 use gantrycd_checks::{Additions, Findings};
@@ -16,11 +14,10 @@ use gantrycd_inputs::settings::Settings;
 use rayon::{ThreadPool, ThreadPoolBuilder};
 
 use super::coverage::CoverageStatus;
+use crate::runtime::settle::Hold;
+use crate::runtime::tasks::{self, Work};
 use crate::session::Session;
 pub(super) use review::{KeptMerge, Review};
-
-/// For tests: each job waits while the file with this path exists.
-const HOLD_VARIABLE: &str = "GANTRYCD_LS_TEST_HOLD";
 
 /// In the common pool, a key press would wait for the job.
 static POOL: LazyLock<Option<ThreadPool>> = LazyLock::new(|| {
@@ -62,17 +59,22 @@ impl Job {
         let token = Arc::new(());
         let watched = Arc::downgrade(&token);
         let interrupt = Interrupt::when(move || watched.strong_count() == 0);
-        // The unwinding of an interrupt is sent too, but has no receiver.
-        let run = move || {
-            send(catch_unwind(AssertUnwindSafe(|| {
-                self.run(&interrupt, |it| send(Ok(it)))
-            })))
-        };
-        match &*POOL {
-            Some(pool) => pool.spawn(run),
-            // The system has refused a thread.
-            None => rayon::spawn(run),
-        }
+        tasks::spawn(async move {
+            Hold::Job.wait_for_release().await;
+            let work = Work::start();
+            // The unwinding of an interrupt is sent too, but has no receiver.
+            let run = move || {
+                send(catch_unwind(AssertUnwindSafe(|| {
+                    self.run(&interrupt, |it| send(Ok(it)))
+                })));
+                drop(work);
+            };
+            match &*POOL {
+                Some(pool) => pool.spawn(run),
+                // The system has refused a thread.
+                None => rayon::spawn(run),
+            }
+        });
         RunningJob {
             outcomes,
             _token: token,
@@ -80,9 +82,6 @@ impl Job {
     }
 
     fn run(mut self, interrupt: &Interrupt, send: impl Fn(Outcome)) -> Outcome {
-        while std::env::var_os(HOLD_VARIABLE).is_some_and(|it| Path::new(&it).exists()) {
-            thread::sleep(Duration::from_millis(10));
-        }
         interrupt.stop_if_outdated();
         let snapshot = self.findings.snapshot().clone();
         self.findings.interrupt = interrupt.clone();

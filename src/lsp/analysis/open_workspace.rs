@@ -4,11 +4,8 @@ use std::collections::{BTreeSet, HashSet};
 use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::thread::sleep;
-use std::time::Duration;
 
 use gantrycd_analysis::{Analyzer, Draft, Interrupt, Snapshot, SnapshotDiff};
-use gantrycd_base::durations::adjustable;
 use gantrycd_checks::Findings;
 use gantrycd_inputs::project::{Workspace, is_editable, is_same_arc, normalize};
 use gantrycd_inputs::settings::Settings;
@@ -25,6 +22,8 @@ use super::view::AnalysisView;
 use super::workspace_view::WorkspaceView;
 use super::workspaces::AnalysisResult;
 use super::{Analysis, TYPING_PAUSE};
+use crate::runtime::settle::Hold;
+use crate::runtime::{clock, tasks};
 use crate::session::Session;
 use crate::session::file_events::FileChanges;
 
@@ -71,8 +70,7 @@ impl OpenWorkspace {
         analysis.offer_draft(
             SharedDraft::new(Draft::new(workspace.clone(), &analyzer), all).while_loading(),
         );
-        // Tests hold the analysis here.
-        sleep(adjustable("FIRST_PLANS", Duration::ZERO));
+        tasks::block_on(Hold::Plans.wait_for_release());
         let (snapshot, _) = analyzer.update(&mut workspace);
         let findings = Findings::new(&snapshot, &all.editor_settings);
         let mut view = WorkspaceView::new(&snapshot, findings.by_file().clone());
@@ -239,7 +237,10 @@ impl OpenWorkspace {
                 let (session, path) = (session.clone(), path.clone());
                 move || session.documents.get(&path).map(|it| it.version) != version
             };
-            sleep(adjustable("SHARED_PLANS", TYPING_PAUSE));
+            tasks::block_on(async {
+                clock::pause(TYPING_PAUSE).await;
+                Hold::Plans.wait_for_release().await;
+            });
             if !is_outdated()
                 && let Some(result) = self
                     .analyzer

@@ -14,6 +14,7 @@ use crate::analysis::Analysis;
 use crate::analysis::failure::Failure;
 use crate::analysis::workspaces::{AnalysisResult, OpenWorkspaces};
 use crate::protocol::PANIC_VARIABLE;
+use crate::runtime::tasks::Work;
 use crate::session::{Session, SessionChanges};
 
 /// Why the analysis runs.
@@ -56,6 +57,7 @@ impl AnalysisThread {
         if let Some(error) = &self.refusal {
             return Err(Failure(format!("the system refused a thread: {error}")));
         }
+        let _work = Work::start();
         let (reply, result) = oneshot::channel();
         _ = self.events.send((event, reply));
         let ended = |_| Err(Failure("its thread has ended".to_owned()));

@@ -13,6 +13,7 @@ use super::open_workspace::OpenWorkspace;
 use super::roots::Roots;
 use super::view::AnalysisView;
 use crate::protocol::help_pages;
+use crate::runtime::clock;
 use crate::session::file_events::FileChanges;
 use crate::session::{FactsByRoot, Session, SessionChanges};
 
@@ -105,7 +106,7 @@ impl OpenWorkspaces {
         }
         for open in &mut self.workspaces {
             if open.update(session, &mut self.view, &mut result) && !documents.is_empty() {
-                self.deferred_since.get_or_insert_with(Instant::now);
+                self.deferred_since.get_or_insert_with(clock::now);
             }
         }
         let workspaces = self.workspaces.iter().map(|it| &it.workspace);

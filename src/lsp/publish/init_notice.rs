@@ -8,6 +8,7 @@ use gantrycd_views::setup::Proposal;
 use tower_lsp::ls_types::MessageType;
 
 use crate::analysis::view::AnalysisView;
+use crate::runtime::tasks;
 use crate::session::Session;
 use crate::session::notice::show_notice;
 
@@ -24,8 +25,8 @@ impl InitNotice {
                 continue;
             }
             let (snapshot, client) = (snapshot.clone(), session.client.clone());
-            tokio::spawn(async move {
-                let search = tokio::task::spawn_blocking(move || Proposal::if_helpful(&snapshot));
+            tasks::spawn(async move {
+                let search = tasks::in_thread(move || Proposal::if_helpful(&snapshot));
                 if let Ok(Some(proposal)) = search.await {
                     show_notice(&client, MessageType::INFO, &proposal.recommendation()).await;
                 }

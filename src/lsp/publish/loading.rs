@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicI32, Ordering};
 use std::time::Duration;
 
-use gantrycd_base::durations::adjustable;
 use tower_lsp::ls_types::ProgressToken;
 
 use crate::analysis::Analysis;
+use crate::runtime::clock;
 
 /// Shorter loads show no progress.
 const SHOW_DELAY: Duration = Duration::from_millis(300);
@@ -21,7 +21,7 @@ pub(crate) async fn report_progress(analysis: Arc<Analysis>) {
     let client = &session.client;
     let mut is_active = analysis.is_loading.subscribe();
     while session.capabilities().shows_progress && is_active.wait_for(|it| *it).await.is_ok() {
-        tokio::time::sleep(adjustable("PROGRESS", SHOW_DELAY)).await;
+        clock::sleep(SHOW_DELAY).await;
         if !*is_active.borrow_and_update() {
             continue;
         }
@@ -41,7 +41,7 @@ pub(crate) async fn report_progress(analysis: Arc<Analysis>) {
             let percent = (read * 100).checked_div(found).unwrap_or(0).min(100);
             let message = format!("{read} of {found} files");
             progress.report_with_message(message, percent as u32).await;
-            tokio::time::sleep(REPORT_INTERVAL).await;
+            clock::sleep(REPORT_INTERVAL).await;
         }
         progress.finish().await;
     }

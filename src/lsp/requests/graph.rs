@@ -22,6 +22,7 @@ use crate::analysis::view::AnalysisView;
 use crate::protocol::command_error::CommandError;
 use crate::protocol::help_pages;
 use crate::protocol::uri::uri_of;
+use crate::runtime::tasks;
 use crate::session::notice::open_externally;
 
 pub(crate) const COMMAND: &str = "gantrycd.showGraph";
@@ -88,7 +89,7 @@ pub(crate) async fn execute(server: Arc<Server>, params: ShowGraphParams) -> Res
     })?;
     if let Some(path) = response["path"].as_str() {
         let message = format!("The graph of the stacks is in {path}");
-        tokio::spawn(open_externally(
+        tasks::spawn(open_externally(
             server.session.clone(),
             uri_of(Path::new(path)),
             message,

@@ -9,7 +9,6 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use gantrycd_base::durations::adjustable;
 use gantrycd_base::files;
 use gantrycd_base::text::{Source, join_briefly};
 use gantrycd_checks::Edit;
@@ -20,6 +19,7 @@ use tower_lsp::ls_types::{MessageType, Uri};
 
 use super::OpenFile;
 use super::Server;
+use crate::runtime::{clock, tasks};
 use crate::session::notice::show_notice;
 
 /// A client that cannot resolve actions gets the edits of all actions at each cursor position.
@@ -154,7 +154,7 @@ pub(crate) fn note_text(server: &Arc<Server>, path: &Path) {
             // A slow client can report a further file after the pause, which then starts again.
             if is_newly_applied && !edit.awaits_warning {
                 edit.awaits_warning = true;
-                tokio::spawn(warn_of_unsaved_files(server.clone(), edit.origin.clone()));
+                tasks::spawn(warn_of_unsaved_files(server.clone(), edit.origin.clone()));
             }
         }
     }
@@ -176,7 +176,7 @@ pub(crate) fn note_save(server: &Arc<Server>, path: &Path) {
     }
     let (server, path) = (server.clone(), Arc::from(path));
     // a handler must not wait for the client
-    tokio::spawn(async move {
+    tasks::spawn(async move {
         if !uris.is_empty() {
             let (client, params) = (&server.session.client, SaveFilesParams { uris });
             client
@@ -189,7 +189,7 @@ pub(crate) fn note_save(server: &Arc<Server>, path: &Path) {
 
 /// Names the unsaved files of the edits that concern `seen`, except that file.
 async fn warn_of_unsaved_files(server: Arc<Server>, seen: Arc<Path>) {
-    tokio::time::sleep(adjustable("SAVE", SAVE_PAUSE)).await;
+    clock::sleep(SAVE_PAUSE).await;
     let names = list_unsaved_files(&server, &seen);
     let (verb, them) = match names.len() {
         0 => return,

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use tower_lsp::jsonrpc::{Error, Result};
 use tower_lsp::ls_types::{self as lsp, Uri};
 
+use crate::runtime::tasks;
 use crate::session::Session;
 use crate::session::notice::open_externally;
 
@@ -30,6 +31,6 @@ pub(crate) fn execute(session: Arc<Session>, arguments: OpenLinkArguments) -> Re
     let uri = uri.ok_or_else(|| Error::invalid_params("`url` must be a link to a web page"))?;
     let message = format!("The other stack is at {url}");
     // a handler must not wait for the client
-    tokio::spawn(open_externally(session, Some(uri), message));
+    tasks::spawn(open_externally(session, Some(uri), message));
     Ok(Value::Null)
 }

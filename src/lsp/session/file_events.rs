@@ -9,9 +9,9 @@ use std::time::Duration;
 use gantrycd_inputs::project::Workspace;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, watch};
-use tokio::time::{Instant, timeout};
 
 use super::Session;
+use crate::runtime::clock;
 
 /// How long no change must arrive before the collected changes are delivered.
 const QUIET_PERIOD: Duration = Duration::from_millis(60);
@@ -116,11 +116,12 @@ impl FileEventDebouncer {
     /// Waits for the next changes. Also returns how many events of the client they include.
     async fn next_batch(&self) -> (FileChanges, u64) {
         self.wake.notified().await;
-        let latest = Instant::now() + MAX_DELAY;
+        let latest = clock::now() + MAX_DELAY;
         loop {
-            let left = latest.saturating_duration_since(Instant::now());
-            let next_event = timeout(QUIET_PERIOD.min(left), self.wake.notified()).await;
-            if next_event.is_err() || left.is_zero() {
+            let left = latest.saturating_duration_since(clock::now());
+            let pause = clock::pause(QUIET_PERIOD.min(left));
+            let next_event = clock::before(pause, self.wake.notified()).await;
+            if next_event.is_none() || left.is_zero() {
                 let mut pending = self.pending.lock();
                 let changes = std::mem::take(&mut pending.changes);
                 return (changes, pending.client_event_count);
@@ -142,6 +143,8 @@ pub(crate) async fn deliver_file_events(session: Arc<Session>) {
 
 #[cfg(test)]
 mod tests {
+    use tokio::time::{Instant, timeout};
+
     use super::*;
 
     fn numbered_paths(from: usize, to: usize) -> FileChanges {

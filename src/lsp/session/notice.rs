@@ -7,6 +7,7 @@ use gantrycd_base::text::escape_control_characters;
 use tower_lsp::Client;
 use tower_lsp::ls_types::{MessageActionItem, MessageType, ShowDocumentParams, Uri};
 
+use crate::runtime::tasks;
 use crate::session::Session;
 
 pub(crate) async fn show_notice(client: &Client, kind: MessageType, message: &str) {
@@ -17,7 +18,7 @@ impl Session {
     /// Shows a message without waiting for the client.
     pub(crate) fn notify(&self, kind: MessageType, message: String) {
         let client = self.client.clone();
-        tokio::spawn(async move { show_notice(&client, kind, &message).await });
+        tasks::spawn(async move { show_notice(&client, kind, &message).await });
     }
 }
 

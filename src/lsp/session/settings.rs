@@ -10,6 +10,7 @@ use gantrycd_network::organization_index::{IndexServer, ServerUrlError};
 use serde_json::Value;
 use tower_lsp::ls_types::{ConfigurationItem, MessageType};
 
+use crate::runtime::tasks;
 use crate::session::Session;
 
 /// The section of the editor's settings that belongs to gantrycd.
@@ -100,7 +101,7 @@ impl Session {
         };
         let session = self.clone();
         // a handler must not wait for the client
-        tokio::spawn(async move {
+        tasks::spawn(async move {
             let item = ConfigurationItem {
                 scope_uri: None,
                 section: Some(SECTION.into()),

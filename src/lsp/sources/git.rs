@@ -4,10 +4,11 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use gantrycd_base::durations::adjustable;
 use gantrycd_network::git::Base;
 
 use crate::analysis::Analysis;
+use crate::runtime::settle::Hold;
+use crate::runtime::{clock, tasks};
 use crate::session::BaseResult;
 use crate::session::file_events::FileChanges;
 
@@ -29,6 +30,7 @@ pub(crate) async fn read_bases(analysis: Arc<Analysis>) {
             && let Some(id) = own.request
         {
             let result = read(root, bases.revision, own.base().cloned()).await;
+            Hold::Git.wait_for_release().await;
             analysis
                 .session
                 .record_change(|changes| _ = changes.bases.insert(id, result));
@@ -38,7 +40,7 @@ pub(crate) async fn read_bases(analysis: Arc<Analysis>) {
 }
 
 async fn read(root: PathBuf, revision: Option<String>, previous: Option<Arc<Base>>) -> BaseResult {
-    let task = tokio::task::spawn_blocking(move || match previous {
+    let task = tasks::in_thread(move || match previous {
         // The user may have closed a gap without moving a branch.
         Some(base) if !base.may_have_moved() && base.change.gaps.is_empty() => {
             base.with_current_files().map(Some)
@@ -53,7 +55,7 @@ async fn read(root: PathBuf, revision: Option<String>, previous: Option<Arc<Base
 /// themselves. Runs until the process ends.
 pub(crate) async fn follow_branches(analysis: Arc<Analysis>) {
     loop {
-        tokio::time::sleep(adjustable("BRANCHES", POLL_INTERVAL)).await;
+        clock::sleep(POLL_INTERVAL).await;
         let bases = analysis.view().await.bases.clone();
         for (root, own) in bases.by_root {
             // A second report would discard the answer that git is working on.

@@ -12,16 +12,15 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::durations::adjustable;
 use gantrycd_inputs::project::StackId;
 use gantrycd_network::elsewhere::IndexFacts;
 use gantrycd_network::organization_index::IndexServer;
 use parking_lot::Mutex;
 use tokio::sync::{oneshot, watch};
-use tokio::time::{Instant, sleep_until, timeout};
 use tower_lsp::ls_types::MessageType;
 
 use crate::analysis::Analysis;
+use crate::runtime::clock;
 use crate::session::FactsByRoot;
 use crate::session::notice::show_notice;
 use link::IndexLink;
@@ -70,8 +69,7 @@ impl OrganizationIndex {
             requests.stacks.extend(stacks);
             requests.waiting.push(sender);
         });
-        let limit = adjustable("INDEX_REQUEST", REQUEST_TIMEOUT);
-        timeout(limit, has_answers).await == Ok(Ok(true))
+        clock::before(clock::sleep(REQUEST_TIMEOUT), has_answers).await == Some(Ok(true))
     }
 
     pub(crate) fn status(&self) -> IndexStatus {
@@ -205,7 +203,7 @@ impl<'a> IndexTask<'a> {
         let (mut due, mut has_edit) = (self.link.retry_at(), false);
         loop {
             if !has_edit && views.borrow_and_update().revision > revision {
-                let after_edit = Instant::now() + EDIT_DELAY;
+                let after_edit = clock::now() + EDIT_DELAY;
                 (due, has_edit) = (due.into_iter().chain([after_edit]).min(), true);
             }
             if !self.index.analysis.session.open_paths().is_subset(paths)
@@ -217,7 +215,7 @@ impl<'a> IndexTask<'a> {
                 _ = views.changed() => {}
                 _ = requests.changed() => {}
                 () = self.link.close_when_idle() => {}
-                () = sleep_until(due.unwrap_or_else(Instant::now)), if due.is_some() => return,
+                () = clock::sleep_until(due.unwrap_or_else(clock::now)), if due.is_some() => return,
             }
         }
     }

@@ -27,11 +27,11 @@ use gantrycd_network::fetch::{
 use parking_lot::{MappedMutexGuard, Mutex, MutexGuard};
 use serde_json::{Value, json};
 use tokio::sync::watch;
-use tokio::time::{sleep, timeout};
 use tower_lsp::ls_types::{MessageType, ProgressToken};
 
 use crate::analysis::Analysis;
 use crate::protocol::command_error::CommandError;
+use crate::runtime::{clock, tasks};
 use crate::session::Session;
 use crate::session::file_events::FileChanges;
 use crate::session::notice::show_notice;
@@ -114,10 +114,10 @@ impl StateFetcher {
     }
 
     /// Cancels everything, and waits until all programs have ended.
-    pub(crate) async fn shut_down(&self, max_wait: Duration) {
+    pub(crate) async fn shut_down(&self) {
         self.shutdown.cancel();
         let mut running = self.running_fetches.subscribe();
-        _ = timeout(max_wait, running.wait_for(Vec::is_empty)).await;
+        _ = running.wait_for(Vec::is_empty).await;
     }
 }
 
@@ -173,7 +173,7 @@ async fn fetch_for_user(
     let cancel = fetcher.shutdown.child_token();
     // ends the fetch if the client cancels the command
     let _guard = cancel.clone().drop_guard();
-    tokio::spawn(fetch_and_report(fetcher, request, cancel, token)).await?
+    tasks::spawn_with_result(fetch_and_report(fetcher, request, cancel, token)).await?
 }
 
 /// Also limits the request to the repository that the answer is for.
@@ -279,7 +279,7 @@ async fn fetch(
     let _running = RunningFetch::new(fetcher, token.clone(), cancel);
     let counts = watch::Sender::new((0, 0));
     let progress = show_progress(fetcher.clone(), token, is_own_token, counts.subscribe());
-    let progress_task = tokio::spawn(progress);
+    let progress_task = tasks::spawn_with_result(progress);
     let mut summary = RefreshSummary::default();
     for workspace in workspace_targets {
         let (done, total) = *counts.borrow();
@@ -297,7 +297,7 @@ async fn fetch(
                 counts.send_replace((done + progress.done, total + progress.total));
             }
         };
-        let mut states = run.run(report).await;
+        let mut states = tasks::on_network(run.run(report)).await;
         if force {
             accept_deletions(&mut states);
         }
@@ -308,7 +308,7 @@ async fn fetch(
             force,
             cancel: cancel.clone(),
         };
-        let modules = run.run(|_, _| {}).await;
+        let modules = tasks::on_network(run.run(|_, _| {})).await;
         let mut history = fetcher.history(&workspace.snapshot.root);
         summary.add(&workspace.snapshot, &mut history, states, modules);
     }
@@ -377,7 +377,7 @@ async fn show_progress(
         progress
             .report_with_message(message, percent as u32, Some(true))
             .await;
-        sleep(REPORT_INTERVAL).await;
+        clock::pause(REPORT_INTERVAL).await;
     }
     progress.finish().await;
 }

@@ -3,7 +3,6 @@
 use std::error::Error as _;
 use std::time::Duration;
 
-use gantrycd_base::durations::adjustable;
 use gantrycd_inputs::published::sanitize;
 use rustls::CertificateError;
 use tokio::time::timeout;
@@ -95,17 +94,24 @@ impl From<tokio_postgres::Error> for IndexError {
     }
 }
 
+/// Returns `default`, unless a test has set `GANTRYCD_LS_TEST_{name}_MS`. A database needs real time,
+/// and on a busy machine more of it than users should wait.
+fn choose_timeout(name: &str, default: Duration) -> Duration {
+    let text = std::env::var(format!("GANTRYCD_LS_TEST_{name}_MS")).unwrap_or_default();
+    text.parse().map_or(default, Duration::from_millis)
+}
+
 impl IndexConnection {
     /// Connects. Each statement may then take `answer_timeout`.
     pub async fn open(server: &IndexServer, answer_timeout: Duration) -> Result<Self, IndexError> {
-        let limit = adjustable("CONNECT", server.connect_timeout());
+        let limit = choose_timeout("CONNECT", server.connect_timeout());
         let (client, task) = timeout(limit, log_in(server))
             .await
             .map_err(|_| IndexError::timed_out(limit))??;
         Ok(Self {
             client,
             task,
-            answer_timeout: adjustable("ANSWER", answer_timeout),
+            answer_timeout: choose_timeout("ANSWER", answer_timeout),
         })
     }
 

@@ -13,7 +13,6 @@ use serde_json::Value as Json;
 
 const LAYERS: &[&str] = &[
     "base/limits",
-    "base/durations",
     "base/work",
     "base/lazy_list",
     "base/pool",
@@ -44,6 +43,7 @@ const LAYERS: &[&str] = &[
     "network/git",
     "network/github_sync",
     "network/elsewhere",
+    "lsp/runtime",
     "lsp/protocol",
     "lsp/session",
     "lsp/analysis",
@@ -291,6 +291,22 @@ fn only_the_last_layers_use_types_of_the_protocol() {
             "{}",
             file.module
         );
+    }
+}
+
+/// A test would not wait for any other task, and could not stop any other timer.
+#[test]
+fn the_server_takes_its_tasks_and_timers_from_its_runtime() {
+    let direct = Regex::new(
+        r"tokio::(spawn|task)|time::(\{[^}]*)?(sleep|timeout|interval)|thread::sleep|Instant::now",
+    )
+    .unwrap();
+    // The log, a replay and the end of the process need the real time.
+    let exempt = ["lsp/runtime", "lsp/protocol", "lsp/replay", "lsp/transport"];
+    for file in source_files() {
+        if file.is_in("lsp") && !exempt.iter().any(|it| file.is_in(it)) {
+            assert_eq!(direct.find(&file.product_code()), None, "{}", file.module);
+        }
     }
 }
 

@@ -2,15 +2,15 @@
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use gantrycd_base::durations::adjustable;
 use gantrycd_network::organization_index::{
     IndexAnswers, IndexConnection, IndexError, IndexQuery, IndexServer,
 };
 use serde::{Deserialize, Serialize};
-use tokio::time::{Instant, sleep_until};
+use tokio::time::Instant;
 use tower_lsp::ls_types::MessageType;
 
 use super::OrganizationIndex;
+use crate::runtime::{clock, tasks};
 
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -73,7 +73,7 @@ impl<'a> IndexLink<'a> {
     /// The time of the next attempt, if the last one failed and that time has not come yet.
     pub(super) fn retry_at(&self) -> Option<Instant> {
         let (_, time) = self.failures?;
-        (time > Instant::now()).then_some(time)
+        (time > clock::now()).then_some(time)
     }
 
     pub(super) fn may_ask(&self) -> bool {
@@ -93,7 +93,7 @@ impl<'a> IndexLink<'a> {
 
     /// `None` if the index does not answer.
     pub(super) async fn ask(&mut self, query: &IndexQuery) -> Option<IndexAnswers> {
-        let result = self.look_up(query).await;
+        let result = tasks::on_network(self.look_up(query)).await;
         let server = &self.server;
         match &result {
             Ok(_) => {
@@ -104,7 +104,7 @@ impl<'a> IndexLink<'a> {
             Err(error) => {
                 let count = self.failures.map_or(1, |(count, _)| count + 1);
                 let message = format!("at {server} {error}, so its last answers stay");
-                self.failures = Some((count, Instant::now() + retry_delay(count)));
+                self.failures = Some((count, clock::now() + retry_delay(count)));
                 self.enter_state(error.state(), MessageType::WARNING, &message);
             }
         }
@@ -118,7 +118,7 @@ impl<'a> IndexLink<'a> {
             _ => IndexConnection::open(&self.server, ANSWER_TIMEOUT).await?,
         };
         let answers = connection.look_up(query).await?;
-        self.connection = Some((connection, Instant::now()));
+        self.connection = Some((connection, clock::now()));
         Ok(answers)
     }
 
@@ -139,19 +139,18 @@ impl<'a> IndexLink<'a> {
     /// Never returns without a connection.
     pub(super) async fn close_when_idle(&mut self) {
         match &self.connection {
-            Some((_, used_at)) => sleep_until(*used_at + adjustable("IDLE", IDLE_TIMEOUT)).await,
+            Some((_, used_at)) => clock::sleep_until(*used_at + IDLE_TIMEOUT).await,
             None => std::future::pending().await,
         }
         if let Some((connection, _)) = self.connection.take() {
-            connection.close().await;
+            tasks::on_network(connection.close()).await;
         }
     }
 }
 
 fn retry_delay(failures: u32) -> Duration {
     let factor = 2_u32.saturating_pow(failures - 1);
-    let first = adjustable("RETRY", FIRST_RETRY);
-    first.saturating_mul(factor).min(LONGEST_RETRY)
+    FIRST_RETRY.saturating_mul(factor).min(LONGEST_RETRY)
 }
 
 fn seconds(time: SystemTime) -> Option<u64> {

@@ -12,6 +12,7 @@ use gantrycd_network::fetch::{
 use tokio::time::Instant;
 
 use super::wording::describe_outdated;
+use crate::runtime::clock;
 
 /// The pause before a further try in the background doubles at most this often.
 const MAX_DOUBLINGS: u32 = 6;
@@ -62,7 +63,7 @@ impl Attempt {
     /// Whether a round may try again. A cloud logs each refusal, so the tries get rare.
     pub(super) fn is_repeatable(&self, pause: Duration) -> bool {
         !self.has_wasted_request()
-            || self.time.elapsed() >= pause * (1 << self.repeats.min(MAX_DOUBLINGS))
+            || clock::time_since(self.time) >= pause * (1 << self.repeats.min(MAX_DOUBLINGS))
     }
 }
 
@@ -81,7 +82,7 @@ impl FetchHistory {
             let wasted = last.filter(|last| last.has_wasted_request());
             let attempt = Attempt {
                 stack: result.stack,
-                time: Instant::now(),
+                time: clock::now(),
                 failure,
                 obstacle: result.obstacle.clone(),
                 repeats: wasted.map_or(0, |last| last.repeats + 1),

@@ -9,10 +9,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::durations::adjustable;
 use gantrycd_inputs::project::StackId;
 use gantrycd_network::fetch::{Round, find_target, is_remote};
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
 use super::StateFetcher;
 use super::consent::Answer;
@@ -22,6 +21,7 @@ use super::{RunningFetch, next_token};
 use crate::analysis::coverage::lacks_remote_state;
 use crate::analysis::problems::list_state_sources;
 use crate::analysis::view::AnalysisView;
+use crate::runtime::{clock, tasks};
 use crate::session::file_events::FileChanges;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -51,9 +51,9 @@ struct LastRound {
 pub(crate) async fn keep_current(fetcher: Arc<StateFetcher>) {
     let mut last_rounds: HashMap<Arc<Path>, LastRound> = HashMap::new();
     loop {
-        sleep(POLL_INTERVAL).await;
+        clock::sleep(POLL_INTERVAL).await;
         let view = fetcher.analysis.view.borrow().clone();
-        let is_away = fetcher.session.activity.lock().0.elapsed() > adjustable("AWAY", AWAY_AFTER);
+        let is_away = clock::time_since(fetcher.session.activity.lock().0) > AWAY_AFTER;
         if is_away || !fetcher.session.is_trusted() {
             continue;
         }
@@ -67,21 +67,21 @@ pub(crate) async fn keep_current(fetcher: Arc<StateFetcher>) {
                     ask_at_start(&fetcher, &view, repository);
                     true
                 }
-                Some(last) if last.time.elapsed() >= round_pause() => last.base != base,
-                Some(last) if last.time.elapsed() >= PAUSE_AFTER_MOVE && last.base != base => true,
+                Some(last) if clock::time_since(last.time) >= ROUND_PAUSE => last.base != base,
+                Some(last)
+                    if clock::time_since(last.time) >= PAUSE_AFTER_MOVE && last.base != base =>
+                {
+                    true
+                }
                 Some(_) => continue,
             };
             if fetcher.follow_answer(root) {
                 run_round(&fetcher, root, is_for_all).await;
             }
-            let time = Instant::now();
+            let time = clock::now();
             last_rounds.insert(root.clone(), LastRound { time, base });
         }
     }
-}
-
-fn round_pause() -> Duration {
-    adjustable("ROUND", ROUND_PAUSE)
 }
 
 async fn run_round(fetcher: &StateFetcher, root: &Arc<Path>, is_for_all: bool) {
@@ -126,7 +126,7 @@ async fn run_round(fetcher: &StateFetcher, root: &Arc<Path>, is_for_all: bool) {
         cancel: fetcher.shutdown.child_token(),
     };
     let _running = RunningFetch::new(fetcher, next_token(), &round.cancel);
-    let summary = round.run().await;
+    let summary = tasks::on_network(round.run()).await;
     fetcher.history(root).record(&summary);
     // This also sends the status.
     fetcher
@@ -141,7 +141,6 @@ fn choose_due(
     history: &FetchHistory,
     watched_directories: &BTreeSet<&Path>,
 ) -> BTreeSet<StackId> {
-    let unwatched_pause = adjustable("UNWATCHED", UNWATCHED_PAUSE);
     let mut due = BTreeSet::new();
     let mut watched = Vec::new();
     let mut others = Vec::new();
@@ -151,10 +150,10 @@ fn choose_due(
         let is_watched = stack.is_some_and(|stack| watched_directories.contains(&*stack.directory));
         match history.attempts.get(&name) {
             None => _ = due.insert(name),
-            Some(last) if !last.is_repeatable(round_pause()) => {}
+            Some(last) if !last.is_repeatable(ROUND_PAUSE) => {}
             Some(last) if is_missing && !last.has_problem() => _ = due.insert(name),
             Some(last) if is_watched => watched.push((last.time, name)),
-            Some(last) if last.has_problem() || last.time.elapsed() >= unwatched_pause => {
+            Some(last) if last.has_problem() || clock::time_since(last.time) >= UNWATCHED_PAUSE => {
                 others.push((last.time, name))
             }
             Some(_) => {}

@@ -19,6 +19,7 @@ use crate::analysis::coverage::lacks_remote_state;
 use crate::analysis::view::AnalysisView;
 use crate::protocol::help_pages::{cache_directory, write_file};
 use crate::protocol::uri::uri_of;
+use crate::runtime::tasks;
 use crate::session::notice::{ask, show_notice};
 
 const ANSWERS: [(&str, Answer); 3] = [
@@ -152,7 +153,7 @@ fn show_with_buttons(
     buttons: Vec<Button>,
 ) {
     let fetcher = fetcher.clone();
-    tokio::spawn(async move {
+    tasks::spawn(async move {
         let titles = Vec::from_iter(buttons.iter().map(Button::title));
         let chosen = ask(
             &fetcher.session,

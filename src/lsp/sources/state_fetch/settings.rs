@@ -7,11 +7,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use gantrycd_network::fetch::{StackFilter, find_package_requests};
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
 use super::StateFetcher;
 use super::fetch;
 use super::request::{FetchRequest, WorkspaceTargets};
+use crate::runtime::{clock, tasks};
 
 /// How often the server checks whether a regular fetch is due.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
@@ -30,7 +31,7 @@ impl StateFetcher {
             return;
         }
         self.saved_files.lock().insert(path.into());
-        tokio::spawn(self.clone().fetch_saved());
+        tasks::spawn(self.clone().fetch_saved());
     }
 
     async fn fetch_saved(self: Arc<Self>) {
@@ -74,9 +75,9 @@ impl StateFetcher {
 
 /// Fetches all states at the interval that the user has set, until the process ends.
 pub(crate) async fn run_periodic_fetch(fetcher: Arc<StateFetcher>) {
-    let mut timer = FetchTimer(Instant::now());
+    let mut timer = FetchTimer(clock::now());
     loop {
-        sleep(POLL_INTERVAL).await;
+        clock::sleep(POLL_INTERVAL).await;
         let interval = fetcher
             .analysis
             .view
@@ -84,7 +85,7 @@ pub(crate) async fn run_periodic_fetch(fetcher: Arc<StateFetcher>) {
             .editor_settings
             .states
             .refresh_interval();
-        if !timer.is_due(interval, Instant::now()) || !fetcher.session.is_trusted() {
+        if !timer.is_due(interval, clock::now()) || !fetcher.session.is_trusted() {
             continue;
         }
         let _lock = fetcher.fetch_lock.lock().await;
