@@ -16,7 +16,7 @@ mod lookup;
 fn main() {
     use std::time::Instant;
 
-    use support::index_client::IndexClient;
+    use gantrycd_support::index_client::IndexClient;
 
     let claims = std::env::args().skip_while(|it| it != "--claims").nth(1);
     let claims = claims.map_or(1_000_000, |it| {

@@ -26,7 +26,7 @@ fn mutate(seeds: &[Vec<u8>], random: &mut Random) -> Vec<u8> {
         let replacement = match random.below(4) {
             0 => Vec::new(),
             1 => random.pick(TOKENS).into(),
-            2 => vec![random.next() as u8],
+            2 => vec![random.number() as u8],
             _ => other[pick_part(other, random)].into(),
         };
         input.splice(pick_part(&input, random), replacement);

@@ -40,6 +40,18 @@ pub fn can_test(feature: &str, packages: &[&str]) -> bool {
     tools::skip_if_missing(feature, &missing.join(", "))
 }
 
+/// Fails unless these packages are installed.
+#[track_caller]
+pub fn require(packages: &[&str]) {
+    for package in packages {
+        assert!(
+            directory(package).join("installed").exists(),
+            "this test needs {package} {}: run .ci/install-programs",
+            version(package)
+        );
+    }
+}
+
 /// A program that applies stacks.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub enum Tool {
@@ -89,6 +101,15 @@ impl Tool {
         true
     }
 
+    /// Fails unless the tool is installed.
+    #[track_caller]
+    pub fn require(self) {
+        require(&[self.package()]);
+        let output = self.run(&self.search_path(), &["version", "-json"], &[]);
+        let output: Json = serde_json::from_slice(&output).unwrap();
+        assert_eq!(output["terraform_version"], version(self.package()));
+    }
+
     /// A command that sees neither the settings nor the credentials of the user.
     pub fn command(self, root: &Path) -> Command {
         let mut command = Command::new(self.search_path().join(self.name()));
@@ -111,10 +132,11 @@ impl Tool {
 }
 
 /// Runs a test with both tools at the same time. A failure names the tool as its thread.
-pub fn with_each_tool(feature: &str, test: impl Fn(Tool) + Sync) {
+pub fn with_each_tool(test: impl Fn(Tool) + Sync) {
     let test = &test;
     thread::scope(|scope| {
-        for tool in Tool::ALL.into_iter().filter(|tool| tool.can_test(feature)) {
+        for tool in Tool::ALL {
+            tool.require();
             let thread = thread::Builder::new().name(tool.name().to_owned());
             thread.spawn_scoped(scope, move || test(tool)).unwrap();
         }

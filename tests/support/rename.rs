@@ -5,7 +5,7 @@ use std::path::Path;
 
 use serde_json::{Value as Json, json};
 
-use super::client::{Client, uri};
+use super::test_editor::{TestEditor, uri};
 
 /// Renames the name at a byte of an ASCII file. Returns whether there is one, or else the refusal.
 pub fn rename(root: &Path, file: &str, byte: usize, new_name: &str) -> Result<bool, String> {
@@ -16,12 +16,12 @@ pub fn rename(root: &Path, file: &str, byte: usize, new_name: &str) -> Result<bo
         "position": { "line": text[..byte].matches('\n').count(), "character": byte - line_start },
         "newName": new_name,
     });
-    let answer = Client::start(root, json!({})).request_answer("textDocument/rename", params);
-    if let Some(refusal) = answer["error"]["message"].as_str() {
-        assert_eq!(answer["error"]["code"], -32803, "{refusal}");
-        return Err(refusal.to_owned());
-    }
-    let changes = answer["result"]["changes"].as_object();
+    let answer = TestEditor::start(root).try_request("textDocument/rename", params);
+    let edit = answer.map_err(|refusal| {
+        assert_eq!(refusal["code"], -32803, "{refusal}");
+        refusal["message"].as_str().unwrap().to_owned()
+    })?;
+    let changes = edit["changes"].as_object();
     for (document, edits) in changes.into_iter().flatten() {
         let path = document.strip_prefix(&uri(root)).unwrap();
         apply(

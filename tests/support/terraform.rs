@@ -9,11 +9,11 @@ use serde_json::Value as Json;
 
 use super::paths;
 use super::programs::Tool;
+use super::tools::are_slow_tests_on;
 
-/// Returns Terraform's answer, or the recorded one if Terraform is not installed. The latter
-/// counts as a skipped test.
+/// Returns Terraform's recorded answer. With the slow tests, Terraform must confirm it.
 ///
-/// If both exist, they must be equal. `GANTRYCD_REGENERATE=1` records the answer.
+/// `GANTRYCD_REGENERATE=1` records the answer.
 pub fn recorded<T>(name: &str, ask_terraform: impl FnOnce() -> T) -> T
 where
     T: Serialize + DeserializeOwned + PartialEq + Debug,
@@ -26,9 +26,10 @@ pub fn recorded_by<T>(tool: Tool, name: &str, ask: impl FnOnce() -> T) -> T
 where
     T: Serialize + DeserializeOwned + PartialEq + Debug,
 {
-    if !tool.can_test("confirmation of recorded answers") {
+    if !are_slow_tests_on() && std::env::var_os("GANTRYCD_REGENERATE").is_none() {
         return read_recorded(name);
     }
+    tool.require();
     confirm_recording(name, ask())
 }
 

@@ -19,6 +19,14 @@ pub fn can_test(feature: &str, packages: &[&str]) -> bool {
     skip_if_missing(feature, &missing.join(", "))
 }
 
+/// Fails unless these Debian packages are installed, or the same programs from elsewhere.
+#[track_caller]
+pub fn require(packages: &[&str]) {
+    for package in packages {
+        assert!(is_installed(package), "this test needs {package}");
+    }
+}
+
 /// Turns on the tests that install an editor or run for long, and the full size of the others.
 /// `.ci/run` sets it.
 const SLOW_TESTS: &str = "GANTRYCD_SLOW_TESTS";
@@ -201,6 +209,12 @@ pub fn wait_until(condition: &str, mut is_met: impl FnMut() -> bool) {
         assert!(Instant::now() < deadline, "waited until {condition}");
         thread::sleep(Duration::from_millis(10));
     }
+}
+
+/// Waits until the cache takes the files that exist now. It omits those that have changed within two
+/// seconds, and a test cannot set their `ctime`.
+pub fn wait_until_cacheable() {
+    thread::sleep(Duration::from_millis(2100));
 }
 
 /// Waits until a process ends, or kills it at the deadline.

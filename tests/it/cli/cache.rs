@@ -5,6 +5,8 @@ use std::path::{Path, PathBuf};
 use std::process::Output;
 use std::time::{Duration, SystemTime};
 
+use gantrycd_support::tools::wait_until_cacheable;
+
 use super::binary;
 
 /// Two stacks that manage the same object, and a user's cache.
@@ -84,11 +86,6 @@ fn read_count(output: &Output, name: &str) -> usize {
     let stats = String::from_utf8_lossy(&output.stderr);
     let count = stats.lines().find_map(|it| it.strip_prefix(name));
     count.unwrap().trim().parse().unwrap()
-}
-
-/// The cache omits files that changed within two seconds, and a test cannot set `ctime`.
-fn wait_until_cacheable() {
-    std::thread::sleep(Duration::from_millis(2100));
 }
 
 fn an_hour_ago() -> SystemTime {

@@ -2,9 +2,9 @@
 
 use std::fs;
 use std::path::Path;
-use std::time::Duration;
 
 use gantrycd_support::example::Example;
+use gantrycd_support::tools::wait_until_cacheable;
 use serde_json::Value;
 
 use crate::cli::{binary, json, run};
@@ -58,8 +58,7 @@ fn read_all_files(path: &Path) -> String {
 fn inventories_and_the_cache_have_only_hashes_of_mentions() {
     let (workspace, cache) = (workspace_with_inventory(), Example::empty());
     workspace.write("local/terraform.tfstate", state().replace(":web", ":local"));
-    // The cache omits files that changed within two seconds.
-    std::thread::sleep(Duration::from_millis(2100));
+    wait_until_cacheable();
     let mut check = binary(workspace.root(), &["check"]);
     check.env_remove("GANTRYCD_LS_NO_CACHE");
     assert!(

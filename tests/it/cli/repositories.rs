@@ -3,6 +3,7 @@
 use std::fs;
 
 use gantrycd_support::example::Example;
+use gantrycd_support::git;
 use gantrycd_support::repositories::*;
 use gantrycd_support::states::bucket;
 use serde_json::Value;
@@ -55,7 +56,7 @@ fn import_bucket(parent: &Example, directory: &str, stack: &str, name: &str) {
 #[test]
 fn the_stored_states_of_each_repository_count_and_so_do_those_of_their_parent() {
     let parent = two_repositories();
-    write_stack(&parent, "shop", "root", "");
+    add_stack(&parent, "shop", "root", "");
     import_bucket(&parent, "platform", "events", "logs");
     import_bucket(&parent, "shop", ".", "logs");
     import_bucket(&parent, ".", "shop/orders", "other");
@@ -79,8 +80,8 @@ fn settings_count_only_in_their_own_repository() {
         TOPIC.replace("= \"events\"", "= var.name")
     );
     for name in ["platform", "shop"] {
-        write_stack(&parent, &format!("{name}/named"), name, &named);
-        write_stack(&parent, &format!("{name}/old"), &format!("old-{name}"), "");
+        add_stack(&parent, &format!("{name}/named"), name, &named);
+        add_stack(&parent, &format!("{name}/old"), &format!("old-{name}"), "");
     }
     assert_eq!(findings(&parent, "check"), NOTHING);
     let settings = "exclude = [\"old\"]\nchecks {\n  duplicate-identity = \"hint\"\n}\n\
@@ -199,8 +200,8 @@ fn each_repository_is_compared_with_its_own_revision() {
 fn the_edits_of_a_clone_inside_of_a_repository_count() {
     let parent = two_repositories();
     parent.write(".gitignore", "/platform\n/shop\n");
-    git(&parent, ".", "init --initial-branch=outer");
-    commit(&parent, ".");
+    git::run(parent.root(), "init --initial-branch=outer");
+    git::commit_all(parent.root());
     parent.write("platform/events/main.tf", "");
     assert_eq!(
         findings(&parent, "check --since=HEAD"),
@@ -217,7 +218,7 @@ fn the_edits_of_a_clone_inside_of_a_repository_count() {
 fn one_repository_turns_off_no_provider_for_another() {
     let parent = two_repositories();
     parent.write("shop/gantrycd.hcl", "identity {\n  aws = \"off\"\n}\n");
-    write_stack(&parent, "platform/second", "second", TOPIC);
+    add_stack(&parent, "platform/second", "second", TOPIC);
     let checked = run(parent.root(), &["check"]);
     assert!(
         checked.code == Some(1) && checked.err.contains("`identity` counts only"),
@@ -233,7 +234,7 @@ fn a_folder_of_variable_files_inside_of_a_stack_reaches_no_other() {
             "variable \"name\" {{ default = \"events\" }}\n{}",
             TOPIC.replace("= \"events\"", "= var.name")
         );
-        write_stack(&parent, "platform/named", "named", &named);
+        add_stack(&parent, "platform/named", "named", &named);
         parent.write(&format!("platform/{folder}/dev.tfvars"), "name = \"dev\"\n");
         assert_eq!(findings(&parent, "check platform").len(), count, "{folder}");
     }
@@ -249,9 +250,9 @@ fn a_second_checkout_is_skipped_and_is_its_own_root() {
             .contains(": fix and platform-clone\n")
     );
 
-    git(&parent, "shop", "worktree add inner");
+    git::run(&parent.path("shop"), "worktree add inner");
     parent.write("shop/gantrycd.hcl", "");
-    write_stack(&parent, "shop/inner/new", "new", "");
+    add_stack(&parent, "shop/inner/new", "new", "");
     assert_eq!(stacks(&parent, "shop"), ["orders"]);
     assert_eq!(stacks(&parent, "shop/inner"), ["new", "orders"]);
 }
@@ -260,7 +261,7 @@ fn a_second_checkout_is_skipped_and_is_its_own_root() {
 fn a_worktree_counts_if_it_is_the_only_checkout() {
     let parent = two_repositories();
     for name in ["platform", "shop"] {
-        git(&parent, name, &format!("worktree add ../task/{name}"));
+        git::run(&parent.path(name), &format!("worktree add ../task/{name}"));
     }
     assert_eq!(stacks(&parent, "task"), ["platform/events", "shop/orders"]);
 }
@@ -268,16 +269,15 @@ fn a_worktree_counts_if_it_is_the_only_checkout() {
 #[test]
 fn a_repository_from_a_template_is_no_second_checkout() {
     let parent = two_repositories();
-    git(&parent, ".", "clone platform search");
+    git::run(parent.root(), "clone platform search");
     parent.write("search/events/main.tf", TOPIC.replace("events", "queries"));
     for (origin, count) in [
         ("git@work:acme/platform.git", 0),
         ("git@work:fork/platform", 0),
         ("git@work:acme/search", 2),
     ] {
-        git(
-            &parent,
-            "search",
+        git::run(
+            &parent.path("search"),
             &format!("remote set-url origin {origin}"),
         );
         assert_eq!(
@@ -292,13 +292,13 @@ fn a_repository_from_a_template_is_no_second_checkout() {
 fn an_ignored_directory_needs_a_state_of_its_own_or_a_name() {
     let parent = two_repositories();
     parent.write("platform/.gitignore", ".history/\nout\n");
-    write_stack(
+    add_stack(
         &parent,
         "platform/.history/events",
         "events",
         "resource \"half",
     );
-    write_stack(
+    add_stack(
         &parent,
         "platform/out/generated",
         "generated",
@@ -340,9 +340,9 @@ fn an_ignored_directory_needs_a_state_of_its_own_or_a_name() {
 fn a_pattern_hides_no_directory_that_git_tracks_or_does_not_know() {
     let parent = two_repositories();
     parent.write("platform/.gitignore", "env\n");
-    write_stack(&parent, "platform/env/prod", "events", "");
+    add_stack(&parent, "platform/env/prod", "events", "");
     assert_eq!(stacks(&parent, "platform"), ["events"]);
-    git(&parent, "platform", "add --force env");
+    git::run(&parent.path("platform"), "add --force env");
     assert_eq!(stacks(&parent, "platform"), ["env/prod", "events"]);
     fs::remove_dir_all(parent.path("platform/.git")).unwrap();
     assert_eq!(stacks(&parent, "platform"), ["env/prod", "events"]);

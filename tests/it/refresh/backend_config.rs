@@ -23,7 +23,7 @@ jobs:
 
 #[test]
 fn the_settings_of_init_fetch_the_states_of_the_pipeline() {
-    with_each_tool("refresh with backend arguments", compare_with_pipeline);
+    with_each_tool(compare_with_pipeline);
 }
 
 fn compare_with_pipeline(tool: Tool) {

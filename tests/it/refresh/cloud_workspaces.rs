@@ -95,7 +95,7 @@ impl Service {
 
 #[test]
 fn tags_and_prefixes_stand_for_the_listed_workspaces() {
-    with_each_tool("refresh with real backends", |tool| {
+    with_each_tool(|tool| {
         let service = Service::start(tool);
         let remote = "backend \"remote\"";
         service.add_stack("one", "cloud", "workspaces { tags = [\"one\"] }", "solo");
@@ -152,7 +152,7 @@ fn tags_and_prefixes_stand_for_the_listed_workspaces() {
 
 #[test]
 fn a_name_stands_for_the_stack_itself() {
-    with_each_tool("refresh with real backends", |tool| {
+    with_each_tool(|tool| {
         let service = Service::start(tool);
         service.require_tool();
         let named = "workspaces { name = \"solo\" }";
@@ -181,7 +181,7 @@ fn a_name_stands_for_the_stack_itself() {
 
 #[test]
 fn without_a_workspaces_block_the_user_names_the_workspace() {
-    with_each_tool("refresh with real backends", |tool| {
+    with_each_tool(|tool| {
         let service = Service::start(tool);
         service.require_tool();
         service.add_stack("a", "cloud", "", "solo");

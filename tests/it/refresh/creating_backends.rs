@@ -49,7 +49,7 @@ const NOT_READ: &str = "the workspace `default` was not read, because that creat
 
 #[test]
 fn gcs_gets_no_state_in_the_default_workspace() {
-    with_each_tool("refresh with real backends", refresh_initialised);
+    with_each_tool(refresh_initialised);
 }
 
 fn refresh_initialised(tool: Tool) {
@@ -102,7 +102,7 @@ fn refresh_initialised(tool: Tool) {
 
 #[test]
 fn init_creates_no_state_for_a_named_workspace_or_without_a_prefix() {
-    with_each_tool("refresh with real backends", refresh_fresh_clone);
+    with_each_tool(refresh_fresh_clone);
 }
 
 fn refresh_fresh_clone(tool: Tool) {

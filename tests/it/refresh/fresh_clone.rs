@@ -10,7 +10,7 @@ use crate::refresh::{World, arn};
 
 #[test]
 fn each_backend_file_is_fetched_without_a_write() {
-    with_each_tool("refresh in a fresh clone", refresh_fresh_clone);
+    with_each_tool(refresh_fresh_clone);
 }
 
 fn refresh_fresh_clone(tool: Tool) {

@@ -12,7 +12,7 @@ const REQUIRE: [&str; 2] = ["check", "--require-states"];
 
 #[test]
 fn an_empty_default_workspace_does_not_hide_the_others() {
-    with_each_tool("workspaces in S3", |tool| {
+    with_each_tool(|tool| {
         let states = StateBucket::start(vec![("env:/prod/named", state("prod", 1))]);
         let files = Example::empty();
         files.write("tool.tfrc", "");

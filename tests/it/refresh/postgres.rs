@@ -22,7 +22,7 @@ fn push(tool: Tool, directory: &Path, environment: &[(&str, &str)], state: &serd
 #[test]
 fn a_pg_backend_with_workspaces() {
     if tools::can_test("refresh with PostgreSQL", &["postgresql"]) {
-        with_each_tool("refresh with real backends", refresh_pg_backend);
+        with_each_tool(refresh_pg_backend);
     }
 }
 

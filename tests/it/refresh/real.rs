@@ -44,7 +44,7 @@ pub(crate) fn push(tool: Tool, world: &Example, stack: &str, state: &serde_json:
 
 #[test]
 fn a_local_backend_with_a_path_and_several_workspaces() {
-    with_each_tool("refresh with real backends", refresh_local_backend);
+    with_each_tool(refresh_local_backend);
 }
 
 fn refresh_local_backend(tool: Tool) {
@@ -112,7 +112,7 @@ fn refresh_local_backend(tool: Tool) {
 
 #[test]
 fn an_http_backend_with_locking_and_authentication() {
-    with_each_tool("refresh with real backends", refresh_http_backend);
+    with_each_tool(refresh_http_backend);
 }
 
 fn refresh_http_backend(tool: Tool) {

@@ -6,6 +6,7 @@ use std::time::Duration;
 use gantrycd_base::files::canonical_path;
 use gantrycd_support::client::server;
 use gantrycd_support::editor::{Editor, EditorOptions};
+use gantrycd_support::tools::wait_until_cacheable;
 use serde_json::json;
 
 const MAX_WAIT: Duration = Duration::from_secs(300);
@@ -36,8 +37,7 @@ fn the_analysis_starts_again_if_a_cached_state_is_lost() {
             )
             .unwrap();
         }
-        // The cache omits newer states.
-        std::thread::sleep(Duration::from_millis(2100));
+        wait_until_cacheable();
         let mut check = server();
         check.arg("check").current_dir(root);
         assert!(

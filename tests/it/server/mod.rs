@@ -18,6 +18,7 @@ mod repositories;
 mod scopes;
 mod secrets;
 mod sensitive_ids;
+mod settling;
 mod shared_module;
 mod unsaved_edits;
 #[cfg(unix)]

@@ -5,6 +5,7 @@ use std::os::unix::fs::symlink;
 
 use gantrycd_support::client::{Client, server, uri};
 use gantrycd_support::example::Example;
+use gantrycd_support::git;
 use gantrycd_support::repositories::*;
 use serde_json::{Value, json};
 
@@ -67,14 +68,14 @@ fn the_parent_directory_has_the_base_of_each_repository() {
 fn findings_within_one_repository_appear_once() {
     let parent = two_repositories();
     for name in ["a", "b"] {
-        write_stack(
+        add_stack(
             &parent,
             &format!("shop/{name}"),
             name,
             &TOPIC.replace("events", "own"),
         );
     }
-    write_stack(&parent, "not-open", "not-open", TOPIC);
+    add_stack(&parent, "not-open", "not-open", TOPIC);
     let alone = list_problems(&mut start(&parent, &["shop"]));
     assert_eq!(alone.len(), 2);
     let mut client = start(&parent, &["platform", "shop"]);
@@ -84,7 +85,7 @@ fn findings_within_one_repository_appear_once() {
         alone
     );
 
-    write_stack(&parent, "shop/c", "c", TOPIC);
+    add_stack(&parent, "shop/c", "c", TOPIC);
     wait_for_code(&mut client, &parent, OWNER, Some("duplicate-identity"));
     fs::remove_dir_all(parent.path("shop/c")).unwrap();
     wait_for_code(&mut client, &parent, OWNER, None);
@@ -132,7 +133,7 @@ fn a_window_lets_no_stack_read_outside_of_its_repository() {
 #[test]
 fn a_file_outside_of_the_folders_brings_its_repository() {
     let parent = two_repositories();
-    git(&parent, "platform", "worktree add inner");
+    git::run(&parent.path("platform"), "worktree add inner");
     for (folders, file) in [
         (&["shop"][..], OWNER),
         (&["platform", "shop"], "platform/inner/events/main.tf"),
@@ -170,7 +171,7 @@ fn each_open_spelling_of_a_file_gets_its_findings() {
 fn the_target_of_a_link_shows_the_harm_of_its_edit() {
     for directory in ["shared", "reader"] {
         let (parent, file) = (two_repositories(), format!("platform/{directory}/names.tf"));
-        write_stack(&parent, "platform/reader", "reader", READER);
+        add_stack(&parent, "platform/reader", "reader", READER);
         parent.write(OWNER, TOPIC.replace("= \"events\"", "= local.name"));
         parent.write(&file, "locals {\n  name = \"events\"\n}\n");
         symlink(
@@ -178,7 +179,7 @@ fn the_target_of_a_link_shows_the_harm_of_its_edit() {
             parent.path("platform/events/names.tf"),
         )
         .unwrap();
-        commit(&parent, "platform");
+        git::commit_all(&parent.path("platform"));
         let mut client = start(&parent, &["platform"]);
         rename_topic(&mut client, &file);
         let shown = list_problems(&mut client);
@@ -194,7 +195,7 @@ fn the_target_of_a_link_shows_the_harm_of_its_edit() {
 #[test]
 fn a_loose_file_starts_no_search_of_the_home_directory() {
     let home = two_repositories();
-    write_stack(&home, "Downloads/old", "old", TOPIC);
+    add_stack(&home, "Downloads/old", "old", TOPIC);
     home.write(
         "scratch.tf",
         TOPIC.replace(
@@ -220,7 +221,7 @@ fn a_loose_file_starts_no_search_of_the_home_directory() {
 fn an_ignored_tree_is_watched_only_with_a_stack() {
     let parent = two_repositories();
     parent.write("platform/.gitignore", "out\n");
-    write_stack(&parent, "platform/out/generated", "generated", TOPIC);
+    add_stack(&parent, "platform/out/generated", "generated", TOPIC);
     for number in 0..50 {
         parent.write(&format!("platform/out/{number}/file"), "");
     }

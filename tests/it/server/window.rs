@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use gantrycd_support::client::{Client, server, uri};
 use gantrycd_support::example::Example;
+use gantrycd_support::git;
 use gantrycd_support::repositories::*;
 use serde_json::{Value, json};
 
@@ -47,7 +48,7 @@ fn apply(parent: &Example, stack: &str, addresses: &[&str]) {
     let state =
         json!({ "version": 4, "serial": 1, "lineage": stack, "resources": Vec::from_iter(rows) });
     parent.write(&format!("{stack}/terraform.tfstate"), state.to_string());
-    commit(parent, stack);
+    git::commit_all(&parent.path(stack));
 }
 
 fn list_titles(client: &mut Client, file: &str, at: [u32; 4]) -> String {
@@ -61,7 +62,7 @@ fn one_problem_has_the_proven_and_the_assumed_victims_of_all_repositories() {
     let parent = two_repositories();
     let audit = TOPIC.replace("events", "audit");
     parent.write(OWNER, format!("{TOPIC}{audit}"));
-    write_stack(
+    add_stack(
         &parent,
         "platform/logs",
         "logs",
@@ -154,7 +155,7 @@ fn a_deletion_names_its_block_and_has_its_fix_on_the_whole_line() {
     let parent = two_repositories();
     let audit = TOPIC.replace("events", "audit");
     parent.write(OWNER, format!("{TOPIC}{audit}"));
-    commit(&parent, "platform");
+    git::commit_all(&parent.path("platform"));
     let mut client = open_both(&parent);
     client.open_with(OWNER, &audit);
     assert!(client.all_diagnostics()[0].contains("reads (aws_sns_topic.events is deleted)\n"));
@@ -176,7 +177,7 @@ fn a_label_does_not_hide_a_reader_in_another_repository() {
             &format!("{repository}/gantrycd.hcl"),
             "scopes = { aws = \"prod\" }\n",
         );
-        commit(&parent, repository);
+        git::commit_all(&parent.path(repository));
     }
     let mut client = open_both(&parent);
     client.open_with(OWNER, "\n");
@@ -280,8 +281,8 @@ fn a_pull_arrives_in_a_client_that_reports_only_its_own_files() {
         json!({ "workspace": { "didChangeWatchedFiles": { "dynamicRegistration": true } } });
     let mut client = start(&mut server(), &parent, &["platform"], watches);
     assert!(client.all_diagnostics().is_empty());
-    write_stack(&parent, "platform/copy", "copy", TOPIC);
-    commit(&parent, "platform");
+    add_stack(&parent, "platform/copy", "copy", TOPIC);
+    git::commit_all(&parent.path("platform"));
     client.receive("the duplicate", |it| {
         it["params"]["diagnostics"][0]["code"] == "duplicate-identity"
     });
@@ -291,7 +292,7 @@ fn a_pull_arrives_in_a_client_that_reports_only_its_own_files() {
 fn an_installed_module_arrives_in_a_client_that_watches_nothing() {
     let parent = two_repositories();
     let source = "git::https://git.example/acme/topic";
-    write_stack(
+    add_stack(
         &parent,
         "platform/copy",
         "copy",

@@ -2,7 +2,7 @@
 
 use gantrycd_support::client::Client;
 use gantrycd_support::example::Example;
-use gantrycd_support::repositories::{commit, git};
+use gantrycd_support::git;
 use serde_json::json;
 
 const QUEUE: &str = "resource \"aws_sqs_queue\" \"q\" {\n  name = \"orders\"\n}\n";
@@ -26,8 +26,8 @@ fn fresh_clone() -> Example {
         clone.write(&format!("{stack}/main.tf"), "");
     }
     clone.write("live/a/main.tf", QUEUE);
-    git(&clone, ".", "init --initial-branch=main");
-    commit(&clone, ".");
+    git::run(clone.root(), "init --initial-branch=main");
+    git::commit_all(clone.root());
     clone
 }
 
@@ -140,7 +140,7 @@ fn a_typed_copy_is_marked_at_its_block_and_one_answer_decides_it() {
 fn another_edit_of_a_block_does_not_move_its_note() {
     let clone = fresh_clone();
     clone.write("live/b/main.tf", QUEUE);
-    commit(&clone, ".");
+    git::commit_all(clone.root());
     let mut client = Client::start(clone.root(), json!({}));
     let before = client.all_diagnostics();
     client.open_with(
@@ -162,7 +162,7 @@ fn a_copy_in_a_module_is_marked_there_but_its_environments_are_no_copies() {
         );
         clone.write(&format!("{name}/main.tf"), text);
     }
-    commit(&clone, ".");
+    git::commit_all(clone.root());
     for (text, expected) in [
         (
             QUEUE.to_owned(),
@@ -192,7 +192,7 @@ fn a_copy_of_a_slot_is_told_from_the_typed_side() {
     let template = QUEUE.replace("sqs_queue", "launch_template");
     clone.write("live/a/main.tf", &template);
     clone.write("gantrycd.hcl", "scopes = { aws = \"111122223333\" }\n");
-    commit(&clone, ".");
+    git::commit_all(clone.root());
     let mut client = Client::start(clone.root(), json!({}));
     client.open_with("live/b/main.tf", &template);
     let shown = client.all_diagnostics().concat();

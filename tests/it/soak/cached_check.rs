@@ -13,6 +13,7 @@ use std::process::{Command, Output};
 use std::time::{Duration, UNIX_EPOCH};
 
 use gantrycd_support::tools::can_run_slow;
+use gantrycd_support::tools::wait_until_cacheable;
 use versions::{EMPTY_STACKS, FIXED_FILES, Version, changing_files, state};
 
 use crate::soak::generate::Random;
@@ -81,11 +82,6 @@ pub fn check(root: &Path, cache: Option<&Path>, format: &str) -> Output {
         None => command.env("GANTRYCD_LS_NO_CACHE", "1"),
     };
     command.output().unwrap()
-}
-
-/// The cache omits states that changed within two seconds, and a test cannot set `ctime`.
-pub fn wait_until_cacheable() {
-    std::thread::sleep(Duration::from_millis(2100));
 }
 
 #[test]

@@ -5,9 +5,10 @@ use std::fs;
 use std::time::Duration;
 
 use gantrycd_support::editor::{CHANGED, Editor, EditorOptions};
+use gantrycd_support::tools::wait_until_cacheable;
 use serde_json::Value;
 
-use crate::soak::cached_check::{check, wait_until_cacheable};
+use crate::soak::cached_check::check;
 use crate::soak::disk::{Disk, FOLDERS};
 use crate::soak::generate::Random;
 

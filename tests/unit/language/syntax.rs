@@ -6,7 +6,7 @@ mod form;
 mod split;
 mod terraform;
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use gantrycd_base::text::Source;
 use gantrycd_language::syntax::{HclFile, SyntaxError};

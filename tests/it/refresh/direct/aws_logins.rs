@@ -164,7 +164,7 @@ fn take_readers(gateway: &Gateway) -> Vec<String> {
 
 #[test]
 fn each_login_for_aws_is_that_of_the_tool() {
-    with_each_tool("logins for S3", |tool| {
+    with_each_tool(|tool| {
         let Some((gateway, _)) = aws::start(&["a"]) else {
             return;
         };

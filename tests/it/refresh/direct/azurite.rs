@@ -75,9 +75,7 @@ fn states_that_the_tools_wrote_to_azure_are_read_without_a_write() {
         return;
     }
     let azurite = start_azurite();
-    with_each_tool("reading states directly", |tool| {
-        write_and_read(tool, &azurite)
-    });
+    with_each_tool(|tool| write_and_read(tool, &azurite));
 }
 
 fn write_and_read(tool: Tool, azurite: &Server) {

@@ -35,7 +35,7 @@ fn start_emulator(data: &Example) -> Server {
 #[test]
 #[ignore = "needs fake-gcs-server on the PATH, which takes minutes to build"]
 fn states_that_the_tools_wrote_to_cloud_storage_are_read_without_a_write() {
-    with_each_tool("reading states directly", |tool| {
+    with_each_tool(|tool| {
         let data = Example::empty();
         let emulator = start_emulator(&data);
         let address = emulator.address.clone();

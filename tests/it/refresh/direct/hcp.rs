@@ -167,7 +167,7 @@ fn hcp_terraform_is_read_without_a_write() {
 
 #[test]
 fn the_tools_list_the_same_workspaces() {
-    with_each_tool("reading states directly", |tool| {
+    with_each_tool(|tool| {
         let Some(gateway) = Gateway::start(answer) else {
             return;
         };

@@ -12,7 +12,7 @@ use crate::refresh::search_secrets;
 
 #[test]
 fn no_login_of_a_source_is_stored_or_printed() {
-    with_each_tool("remote modules", |tool| {
+    with_each_tool(|tool| {
         let shop = Shop::new(tool);
         shop.publish("m", "v1", &[("main.tf", BUCKET)]);
         shop.archive("m", &[("main.tf", BUCKET)]);

@@ -8,7 +8,7 @@ const NOT_INSTALLED: &str = "module-not-installed";
 
 #[test]
 fn each_package_is_downloaded_once_and_compared() {
-    with_each_tool("remote modules", |tool| {
+    with_each_tool(|tool| {
         let shop = Shop::new(tool);
         let (name, passed) = ("name = \"logs\"", "name = var.name");
         let wrapper = |source, more: &str| {
@@ -57,7 +57,7 @@ fn each_package_is_downloaded_once_and_compared() {
 
 #[test]
 fn a_failed_download_is_a_reason_and_the_others_continue() {
-    with_each_tool("remote modules", |tool| {
+    with_each_tool(|tool| {
         let shop = Shop::new(tool);
         shop.publish("good", "v1", &[("main.tf", BUCKET)]);
         // The tool unpacks the first file before it fails.

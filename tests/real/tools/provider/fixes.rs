@@ -157,7 +157,7 @@ fn read_each_type_as_data(tool: Tool) {
 #[test]
 fn destroyed_objects_are_forgotten_or_moved_instead() {
     if cloud::can_test(FEATURE) {
-        with_each_tool(FEATURE, keep_destroyed_objects);
+        with_each_tool(keep_destroyed_objects);
     }
 }
 

@@ -1,7 +1,7 @@
 //! Kubernetes, Vault and PostgreSQL judge the rules of their providers. See `README.md`.
 
 mod evidence;
+mod processes;
 mod record;
 mod replay;
 mod scenario;
-mod servers;

@@ -9,8 +9,8 @@ use gantrycd_support::programs::Tool;
 use gantrycd_support::terraform;
 use serde_json::Value as Json;
 
+use super::processes::{RunningServer, package_directory};
 use super::scenario::{self, Recording, Scenario, Verdict, elements, with_port};
-use super::servers::{RunningServer, package_directory};
 
 const CHART: &str = "#- chart/Chart.yaml
 {apiVersion: v2, name: demo, version: 0.1.0}

@@ -1,12 +1,12 @@
 //! Compares the findings of the binary with the recorded verdicts.
 
 use std::collections::BTreeSet;
+use std::fs;
 use std::path::Path;
 use std::process::Command;
-use std::time::Duration;
-use std::{fs, thread};
 
 use gantrycd_support::example::Example;
+use gantrycd_support::tools::wait_until_cacheable;
 use gantrycd_support::{client, law_cases, tools};
 use serde_json::{Value as Json, json};
 
@@ -76,8 +76,7 @@ fn no_planted_text_is_stored() {
         tools::run(workspace.command().args(["import-state", &stack, &state]));
         workspace.files.remove(&state);
     }
-    // The cache skips a state that changed in the last two seconds.
-    thread::sleep(Duration::from_millis(2100));
+    wait_until_cacheable();
     let reported = workspace.check(&[]);
 
     let mut leaks = Vec::new();

@@ -181,7 +181,7 @@ fn reported_cases(root: &Path, arguments: &[&str]) -> BTreeSet<String> {
 
 #[test]
 fn the_reported_changes_of_shapes_fail_a_real_plan() {
-    with_each_tool("shapes of outputs", |tool| {
+    with_each_tool(|tool| {
         let directory = tempfile::tempdir().unwrap();
         let root = directory.path();
         let [owner, reader] = ["net", "app"].map(|stack| root.join(stack));

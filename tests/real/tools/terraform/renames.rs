@@ -22,7 +22,7 @@ fn no_rename_changes_a_resource() {
     let seeds = std::env::var("GANTRYCD_SEEDS").unwrap_or("0..6".to_owned());
     let (first, end) = seeds.split_once("..").expect("a range such as 0..300");
     let seeds = first.parse::<u64>().unwrap()..end.parse().unwrap();
-    with_each_tool("renames", |tool| {
+    with_each_tool(|tool| {
         let renames: usize = seeds.clone().map(|seed| run_seed(tool, seed)).sum();
         println!("{tool:?}: {renames} renames");
         assert!(

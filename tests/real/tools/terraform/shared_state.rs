@@ -45,7 +45,7 @@ fn count_destroyed(tool: Tool, root: &Path) -> [usize; 2] {
 
 #[test]
 fn a_copy_with_the_same_blocks_can_destroy_the_original() {
-    with_each_tool("shared states", |tool| {
+    with_each_tool(|tool| {
         for names in [
             r#"yamldecode(file("names.yaml"))"#,
             r#"[basename(abspath(path.module)), "common"]"#,
@@ -68,7 +68,7 @@ fn a_copy_with_the_same_blocks_can_destroy_the_original() {
 
 #[test]
 fn a_copy_destroys_the_original_until_it_gets_its_own_state() {
-    with_each_tool("shared states", |tool| {
+    with_each_tool(|tool| {
         let directory = tempfile::tempdir().unwrap();
         let root = directory.path();
         let (audit, logs) = (root.join("audit"), root.join("logs"));

@@ -80,7 +80,7 @@ fn for_keys(keys: &[&str]) -> String {
 
 #[test]
 fn keys_with_one_spelling_get_different_labels() {
-    with_each_tool(FEATURE, |tool| {
+    with_each_tool(|tool| {
         let keys = ["a.b", "日本", "a-b", "東京", "stays"];
         let other = "resource \"terraform_data\" \"moved_all_a_b\" {}\n";
         let files = format!("#- a/main.tf\n{}#- a/other.tf\n{other}", for_keys(&keys));
@@ -97,7 +97,7 @@ fn keys_with_one_spelling_get_different_labels() {
 #[test]
 fn a_short_removed_block_is_completed() {
     let block = "resource \"terraform_data\" \"x\" {}\n";
-    with_each_tool(FEATURE, |tool| {
+    with_each_tool(|tool| {
         let stacks = Stacks::apply(tool, &format!("#- a/main.tf\n{block}"));
         // Without `destroy`, Terraform destroys the object and OpenTofu forgets it.
         let (file, version) = tool.version_file();
@@ -118,7 +118,7 @@ fn the_old_stack_must_keep_its_provider_alias() {
     let provider = "provider \"terraform\" {\n  alias = \"us\"\n}\n";
     let both =
         format!("{provider}resource \"terraform_data\" \"x\" {{\n  provider = terraform.us\n}}\n");
-    with_each_tool(FEATURE, |tool| {
+    with_each_tool(|tool| {
         let stacks = Stacks::apply(tool, &format!("#- a/main.tf\n{both}"));
         write_files(
             stacks.workspace.root(),
@@ -150,7 +150,7 @@ fn the_old_stack_must_keep_its_provider_alias() {
 fn a_call_with_its_own_provider_leaves_by_a_command() {
     let call = "module \"m\" {\n  source = \"../m\"\n}\n";
     let module = "provider \"terraform\" {}\nresource \"terraform_data\" \"x\" {}\n";
-    with_each_tool(FEATURE, |tool| {
+    with_each_tool(|tool| {
         let stacks = Stacks::apply(tool, &format!("#- a/main.tf\n{call}#- m/main.tf\n{module}"));
         write_files(
             stacks.workspace.root(),
@@ -191,7 +191,7 @@ resource "aws_s3_bucket" "three" {
   }
 }
 "#;
-    with_each_tool(FEATURE, |tool| {
+    with_each_tool(|tool| {
         let workspace = Example::empty();
         workspace.write("main.tf", ["provider \"aws\" {}\n\n", MAIN].concat());
         tool.run(workspace.root(), &["fmt", "-check", "-diff"], &[]);

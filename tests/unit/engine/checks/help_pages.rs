@@ -11,7 +11,7 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use gantrycd_base::files::FileVersion;
 use gantrycd_checks::{ALL, Check, Finding};

@@ -1,7 +1,6 @@
 //! State formats: supported, unsupported and damaged ones.
 
 use std::io::{self, Cursor, Read};
-use std::path::Path;
 use std::sync::Arc;
 
 use gantrycd_identity::{IDENTITY_TAG, IdOrigin, NoIdentity, REALM_TAG, RowTags, SENSITIVE};

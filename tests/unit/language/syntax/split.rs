@@ -4,7 +4,7 @@
 //! `GANTRYCD_HCL_TRIALS` sets the number of damaged texts.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use gantrycd_base::text::{Source, Span};
 use gantrycd_language::syntax::{ChunkKind, CommentPosition, HclFile, SyntaxError};

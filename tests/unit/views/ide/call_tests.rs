@@ -1,7 +1,7 @@
 //! Lenses, references and definitions for module calls, units and pasted ids.
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_fixture as fixture;
+use gantrycd_support::fixture;
 use gantrycd_support::fixture::{Fixture, describe_targets};
 use gantrycd_views::ide::{NavigationTarget, definition, lens, lens_spans, references};
 

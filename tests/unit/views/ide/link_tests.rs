@@ -1,6 +1,6 @@
 //! The hover, the lenses, the references and the tree show the links of blocks without a state.
 
-use gantrycd_fixture as fixture;
+use gantrycd_support::fixture;
 use gantrycd_support::fixture::Fixture;
 use gantrycd_views::ide::tree::{TreeNode, children};
 use gantrycd_views::report::RowRelation;

@@ -57,7 +57,7 @@ fn findings_equal_the_effects_of_opentofu() {
 #[ignore = "takes ten minutes"]
 fn record_the_plans_and_effects() {
     assert!(cloud::can_test(FEATURE));
-    with_each_tool(FEATURE, |tool| {
+    with_each_tool(|tool| {
         let mut cases = runs::run_everyday_rounds(tool);
         cases.extend(runs::run_destroy_round(tool));
         packed::write_recording(&recording_name(tool), &cases);

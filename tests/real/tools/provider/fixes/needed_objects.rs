@@ -58,7 +58,7 @@ fn no_fix_of_opentofu_leaves_harm() {
 #[ignore = "takes four minutes"]
 fn record_the_plans_after_fixes() {
     assert!(cloud::can_test(FEATURE));
-    with_each_tool(FEATURE, |tool| {
+    with_each_tool(|tool| {
         let (aws, workspace) = (Cloud::start(tool), write_stacks(tool));
         let [a, b] = ["a", "b"].map(|stack| workspace.path(stack));
         aws.apply(&a);

@@ -51,7 +51,7 @@ fn a_large_stack_is_split_without_a_loss() {
     assert!(cloud::can_test(FEATURE));
     let clones = std::env::var_os("GANTRYCD_MODULE_CLONES").expect("GANTRYCD_MODULE_CLONES");
     let clones = PathBuf::from(clones);
-    with_each_tool(FEATURE, |tool| {
+    with_each_tool(|tool| {
         let aws = Cloud::start(tool).with_clones(PUBLIC_MODULES, &clones);
         let types = split_stack(&aws, tool, &[FEW_TYPES, MANY_TYPES].concat());
         println!("{tool:?} has imported {} types", types.len());

@@ -57,7 +57,7 @@ fn nearly_all_collisions_are_reported_before_the_apply() {
 #[ignore = "takes ten minutes"]
 fn record_the_collisions_of_a_second_copy() {
     assert!(cloud::can_test("a second copy"));
-    programs::with_each_tool("a second copy", |tool| {
+    programs::with_each_tool(|tool| {
         let (cloud, workspace) = (Cloud::start(tool), write_stacks());
         assert_eq!(apply(&cloud, &workspace, "original", &[]), BTreeSet::new());
         let original = items(&read_state(&workspace, "original")["resources"]).to_vec();

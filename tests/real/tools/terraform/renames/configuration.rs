@@ -112,7 +112,7 @@ pub fn generate(random: &mut Random) -> [String; 2] {
 }
 
 fn choose(text: &str, name: &str, random: &mut Random) -> String {
-    let number = random.next() as usize;
+    let number = random.number() as usize;
     replace(
         text,
         &format!(r"@{name}\{{((?:[^{{}}]|\{{[^{{}}]*\}})*)\}}"),

@@ -1,7 +1,7 @@
-use std::time::Duration;
-use std::{fs, thread};
+use std::fs;
 
 use gantrycd_support::fixture::Fixture;
+use gantrycd_support::tools::wait_until_cacheable;
 
 #[test]
 fn the_later_plan_of_a_cached_stack_lists_the_files_of_its_first_one() {
@@ -18,8 +18,7 @@ resource "aws_s3_bucket" "b" {
 #- a/names/team/first
 "#,
     );
-    // The cache takes no file that is younger than two seconds.
-    thread::sleep(Duration::from_millis(2100));
+    wait_until_cacheable();
     let snapshot = fixture.cached_snapshot();
     let stack = snapshot.stacks.iter_lazy().next().unwrap();
     assert!(stack.if_planned().is_none());

@@ -1,4 +1,4 @@
-use gantrycd_fixture as fixture;
+use gantrycd_support::fixture;
 
 /// The hover at the start of the first `at`, without the marks of inline code.
 #[track_caller]

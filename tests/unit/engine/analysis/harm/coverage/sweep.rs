@@ -3,7 +3,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::read_to_string;
-use std::path::Path;
 
 use gantrycd_checks as checks;
 use gantrycd_claims::RowRef;

@@ -4,8 +4,8 @@ use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
 use gantrycd_checks as checks;
 use gantrycd_checks::Findings;
-use gantrycd_fixture as fixture;
 use gantrycd_inputs::settings::Settings;
+use gantrycd_support::fixture;
 use gantrycd_support::fixture::Fixture;
 
 const OWNER: &str =

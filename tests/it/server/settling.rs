@@ -1,0 +1,90 @@
+//! The signal that the server is done, and the clock, on which all other tests rely.
+
+use std::time::Duration;
+
+use gantrycd_support::example::Example;
+use gantrycd_support::repositories::{TOPIC, add_stack};
+use gantrycd_support::test_editor::{Hold, TestEditor};
+use serde_json::json;
+
+const DUPLICATE: &str = "1 error duplicate-identity";
+
+fn two_topics() -> Example {
+    let workspace = Example::empty();
+    add_stack(
+        &workspace,
+        "a",
+        "a",
+        &TOPIC.replace("= \"events", "= \"orders"),
+    );
+    add_stack(&workspace, "b", "b", TOPIC);
+    workspace
+}
+
+#[test]
+fn no_read_is_older_than_the_last_edit_or_write() {
+    let workspace = two_topics();
+    let mut editor = TestEditor::start(workspace.root());
+    for _ in 0..25 {
+        editor.replace("a/main.tf", "orders", "events");
+        assert_eq!(editor.problems("b/main.tf"), [DUPLICATE]);
+        workspace.write("b/main.tf", TOPIC.replace("events", "others"));
+        assert!(editor.problems("a/main.tf").is_empty());
+        workspace.write("b/main.tf", TOPIC);
+        assert_eq!(editor.problems("b/main.tf"), [DUPLICATE]);
+        editor.replace("a/main.tf", "= \"events", "= \"orders");
+        assert!(editor.problems("b/main.tf").is_empty());
+    }
+}
+
+#[test]
+fn stacks_are_compared_150_milliseconds_after_the_last_key() {
+    let workspace = two_topics();
+    let mut editor = TestEditor::start(workspace.root());
+    editor.hold(Hold::Pauses);
+    editor.replace("a/main.tf", "orders", "events");
+    editor.advance(Duration::from_millis(149));
+    assert!(editor.problems("b/main.tf").is_empty());
+    editor.advance(Duration::from_millis(1));
+    assert_eq!(editor.problems("b/main.tf"), [DUPLICATE]);
+}
+
+#[test]
+fn stacks_are_compared_after_a_second_of_typing_without_a_pause() {
+    let workspace = two_topics();
+    let mut editor = TestEditor::start(workspace.root());
+    editor.hold(Hold::Pauses);
+    editor.replace("a/main.tf", "orders", "events");
+    for _ in 0..10 {
+        assert!(editor.problems("b/main.tf").is_empty());
+        editor.replace("a/main.tf", "}", " }");
+        editor.advance(Duration::from_millis(100));
+    }
+    assert_eq!(editor.problems("b/main.tf"), [DUPLICATE]);
+}
+
+#[test]
+fn only_a_slow_start_shows_its_progress() {
+    let workspace = two_topics();
+    for (milliseconds, expected) in [(299, &[][..]), (300, &["begin", "report", "end"])] {
+        let mut editor = TestEditor::builder(workspace.root())
+            .capabilities(json!({ "window": { "workDoneProgress": true } }))
+            .hold(Hold::Plans)
+            .start();
+        editor.advance(Duration::from_millis(milliseconds));
+        editor.release(Hold::Plans);
+        editor.advance(Duration::from_secs(1));
+        let progress = editor.take("$/progress");
+        let kinds: Vec<_> = progress.iter().map(|it| &it["value"]["kind"]).collect();
+        assert_eq!(kinds, expected);
+    }
+}
+
+#[test]
+fn the_server_of_a_user_has_no_signal() {
+    let workspace = two_topics();
+    let mut editor = TestEditor::builder(workspace.root()).real_clock().start();
+    let params = json!({ "milliseconds": 0, "held": ["Job"] });
+    let refusal = editor.try_request("gantrycd/settle", params).unwrap_err();
+    assert_eq!(refusal["message"], "Method not found");
+}

@@ -1,0 +1,146 @@
+//! The process of a server, and the messages on its pipes.
+
+use std::io::{BufRead, BufReader, Read, Write};
+use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use serde_json::{Value, json};
+
+use crate::states::SECRET;
+use crate::tools::wait_or_kill;
+
+/// It only ends a test that hangs.
+pub(super) const TIMEOUT: Duration = Duration::from_secs(300);
+
+/// It reads only while a test waits for a message, so the server must cope with a full pipe.
+pub struct Connection {
+    server: Child,
+    stdin: Option<ChildStdin>,
+    messages: Receiver<Vec<u8>>,
+    sent_count: i64,
+}
+
+impl Connection {
+    pub fn start(command: &mut Command) -> Self {
+        command.stdin(Stdio::piped()).stdout(Stdio::piped());
+        let mut server = command.spawn().unwrap();
+        let mut stdout = BufReader::new(server.stdout.take().unwrap());
+        let (sender, messages) = mpsc::sync_channel(0);
+        // A pipe has no timeout.
+        thread::spawn(move || {
+            while let Some(body) = read_body(&mut stdout)
+                && sender.send(body).is_ok()
+            {}
+        });
+        Self {
+            stdin: server.stdin.take(),
+            server,
+            messages,
+            sent_count: 0,
+        }
+    }
+
+    pub fn process_id(&self) -> u32 {
+        self.server.id()
+    }
+
+    pub(super) fn sent_count(&self) -> i64 {
+        self.sent_count
+    }
+
+    /// Returns the id of the request.
+    pub fn send_request(&mut self, method: &str, params: Value) -> i64 {
+        let id = self.sent_count + 1;
+        self.send_call(
+            json!({ "jsonrpc": "2.0", "id": id, "method": method }),
+            params,
+        );
+        id
+    }
+
+    pub fn notify(&mut self, method: &str, params: Value) {
+        self.send_call(json!({ "jsonrpc": "2.0", "method": method }), params);
+    }
+
+    pub fn respond(&mut self, id: &Value, result: Value) {
+        let answer = json!({ "jsonrpc": "2.0", "id": id, "result": result });
+        self.send(answer.to_string().as_bytes());
+    }
+
+    fn send_call(&mut self, mut call: Value, params: Value) {
+        if !params.is_null() {
+            call["params"] = params;
+        }
+        self.send(call.to_string().as_bytes());
+    }
+
+    /// Sends a body, which may be invalid, with its header.
+    pub fn send(&mut self, body: &[u8]) {
+        self.sent_count += 1;
+        let header = format!("Content-Length: {}\r\n\r\n", body.len());
+        self.write(&[header.as_bytes(), body].concat());
+    }
+
+    pub fn write(&mut self, bytes: &[u8]) {
+        let stdin = self.stdin.as_mut().expect("standard input is open");
+        stdin.write_all(bytes).unwrap();
+    }
+
+    pub fn close_input(&mut self) {
+        self.stdin = None;
+    }
+
+    /// The next message, or `None` if there is none in this time.
+    pub fn receive(&mut self, time: Duration) -> Option<Value> {
+        match self.messages.recv_timeout(time) {
+            Ok(body) => Some(parse_body(&body)),
+            Err(RecvTimeoutError::Timeout) => None,
+            Err(RecvTimeoutError::Disconnected) => panic!("the server has ended"),
+        }
+    }
+
+    /// Returns the exit code, or `None` if the server had to be killed.
+    pub fn wait_for_exit(&mut self) -> Option<i32> {
+        let deadline = Instant::now() + TIMEOUT;
+        while let Ok(body) = self.messages.recv_timeout(TIMEOUT) {
+            parse_body(&body);
+        }
+        wait_or_kill(&mut self.server, deadline).code()
+    }
+}
+
+impl Drop for Connection {
+    fn drop(&mut self) {
+        _ = self.server.kill();
+        _ = self.server.wait();
+    }
+}
+
+fn parse_body(body: &[u8]) -> Value {
+    let text = str::from_utf8(body).expect("a message is text");
+    assert!(!text.contains(SECRET), "a secret of a state: {text}");
+    serde_json::from_str(text).expect("a message is JSON")
+}
+
+fn read_body(from: &mut BufReader<ChildStdout>) -> Option<Vec<u8>> {
+    let mut length = None;
+    loop {
+        let mut line = String::new();
+        if from.read_line(&mut line).ok()? == 0 {
+            return None;
+        }
+        match line.trim_end() {
+            "" => break,
+            header => {
+                if let Some(value) = header.strip_prefix("Content-Length:") {
+                    length = value.trim().parse().ok();
+                }
+            }
+        }
+    }
+    let mut body = vec![0; length.expect("a message has a length")];
+    from.read_exact(&mut body).ok()?;
+    Some(body)
+}

@@ -1,0 +1,176 @@
+//! The diagnostics that the editor shows.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::path::PathBuf;
+
+use serde_json::Value;
+
+use super::TestEditor;
+use super::documents::Document;
+use super::positions::{Encoding, format_range, name_file};
+
+/// The last list of one file.
+#[derive(Clone, Default, Debug)]
+pub struct FileDiagnostics {
+    /// The version of the text, or `None` for the saved text.
+    pub version: Option<i64>,
+    pub list: Vec<Value>,
+    /// How many lists the file has got.
+    pub update_count: usize,
+    root: PathBuf,
+}
+
+/// Severity, code and range of each diagnostic, and its related locations on the next lines.
+impl fmt::Display for FileDiagnostics {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for diagnostic in &self.list {
+            let range = format_range(&diagnostic["range"]);
+            writeln!(f, "  {} {range}", describe_kind(diagnostic))?;
+            for related in diagnostic["relatedInformation"]
+                .as_array()
+                .into_iter()
+                .flatten()
+            {
+                let location = &related["location"];
+                let file = name_file(&self.root, &location["uri"]);
+                writeln!(f, "    {file} {}", format_range(&location["range"]))?;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl TestEditor {
+    /// The diagnostics of a file, each as `LINE SEVERITY CODE`. The first line is 1.
+    pub fn problems(&mut self, file: &str) -> Vec<String> {
+        self.diagnostics(file).list.iter().map(describe).collect()
+    }
+
+    /// The diagnostics of all files, each as `FILE:LINE SEVERITY CODE: MESSAGE`.
+    pub fn all_problems(&mut self) -> Vec<String> {
+        let mut problems = Vec::new();
+        for (file, diagnostics) in self.all_diagnostics() {
+            for diagnostic in &diagnostics.list {
+                let message = diagnostic["message"].as_str().unwrap();
+                problems.push(format!("{file}:{}: {message}", describe(diagnostic)));
+            }
+        }
+        problems
+    }
+
+    /// `file` is a path below the root, or else a whole URI.
+    pub fn diagnostics(&mut self, file: &str) -> &FileDiagnostics {
+        self.settle();
+        self.diagnostics.entry(file.to_owned()).or_default()
+    }
+
+    /// Leaves out the files without diagnostics.
+    pub fn all_diagnostics(&mut self) -> BTreeMap<&str, &FileDiagnostics> {
+        self.settle();
+        self.diagnostics
+            .iter()
+            .filter(|(_, diagnostics)| !diagnostics.list.is_empty())
+            .map(|(file, diagnostics)| (&**file, diagnostics))
+            .collect()
+    }
+
+    pub(super) fn handle_diagnostics(&mut self, params: &Value) {
+        assert!(
+            !self.options.pulls_diagnostics,
+            "the editor requests diagnostics, but got others: {params}"
+        );
+        let file = name_file(&self.root, &params["uri"]);
+        self.store_diagnostics(&file, params["version"].as_i64(), &params["diagnostics"]);
+    }
+
+    pub(super) fn store_diagnostics(&mut self, file: &str, version: Option<i64>, list: &Value) {
+        let list = list.as_array().expect("diagnostics are a list");
+        let stored = self.diagnostics.entry(file.to_owned()).or_default();
+        if self.options.checks_ranges
+            && let Some(document) = self.documents.get_mut(file)
+        {
+            assert!(
+                version >= stored.version && version <= Some(document.version),
+                "{file}: version {version:?} after {:?}, at {}",
+                stored.version,
+                document.version
+            );
+            if let Some(version) = version {
+                document.earlier.retain(|earlier, _| *earlier >= version);
+                assert!(
+                    fits_version(list, document, version),
+                    "{file}@{version}: {list:?} does not fit"
+                );
+            }
+        }
+        *stored = FileDiagnostics {
+            version,
+            list: list.clone(),
+            update_count: stored.update_count + 1,
+            root: self.root.clone(),
+        };
+    }
+}
+
+fn describe(diagnostic: &Value) -> String {
+    let line = diagnostic["range"]["start"]["line"].as_u64().unwrap() + 1;
+    format!("{line} {}", describe_kind(diagnostic))
+}
+
+fn describe_kind(diagnostic: &Value) -> String {
+    let severities = ["error", "warning", "information", "hint"];
+    let severity = severities[diagnostic["severity"].as_u64().unwrap() as usize - 1];
+    format!("{severity} {}", diagnostic["code"].as_str().unwrap())
+}
+
+/// Whether all diagnostics fit the text of a version. If that text has no unsaved edit, a newer file
+/// counts in its place.
+fn fits_version(list: &[Value], document: &Document, version: i64) -> bool {
+    let text = if version == document.version {
+        &document.text
+    } else {
+        &document.earlier[&version]
+    };
+    let fits_all = |text: &String| list.iter().all(|it| fits(it, text, document.encoding));
+    let saved = document.saved_texts.iter();
+    fits_all(text)
+        || saved
+            .skip_while(|it| it.lines().ne(text.lines()))
+            .any(fits_all)
+}
+
+/// Whether a diagnostic is about this text: its range exists, and contains what the message says.
+fn fits(diagnostic: &Value, text: &str, encoding: Encoding) -> bool {
+    let place = &diagnostic["range"];
+    let start = encoding.find_byte(text, &place["start"]);
+    let end = encoding.find_byte(text, &place["end"]);
+    let (Ok(start), Ok(end)) = (start, end) else {
+        return false;
+    };
+    let Some(there) = text.get(start..end) else {
+        return false;
+    };
+    let message = diagnostic["message"].as_str().unwrap_or_default();
+    match diagnostic["code"].as_str() {
+        Some("malformed-realm") => {
+            let is_literal =
+                message.starts_with("The realm \"") && !there.contains(['\\', '$', '%']);
+            // the range of an empty realm includes the quotes
+            !is_literal || there == "\"\"" || message.contains(&format!("{there:?}"))
+        }
+        Some("duplicate-identity" | "duplicate-in-stack" | "declaration-does-not-reach") => {
+            let blocks = ["resource", "module", "removed", "import"];
+            // A harm or a new problem stands at its edit, which can be any text.
+            let is_at_edit = diagnostic["data"]["headline"].is_string()
+                || diagnostic
+                    .to_string()
+                    .contains("the edit causes the problem");
+            // without a block: at the backend, in the first line, or where the block was
+            let is_at_deletion = message.contains("is gone")
+                && (place["start"]["character"] == 0 || there.starts_with("backend"));
+            is_at_edit || is_at_deletion || blocks.iter().any(|it| there.starts_with(it))
+        }
+        _ => true,
+    }
+}

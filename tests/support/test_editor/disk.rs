@@ -1,0 +1,113 @@
+//! Reports changes on disk to the server.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
+
+use serde_json::json;
+
+use super::{TestEditor, uri};
+
+/// Two quick writes can have one time, so the content of a file up to this size counts too.
+const MAX_COMPARED_BYTES: u64 = 1 << 20;
+
+/// The kinds of changes in the protocol.
+const CREATED: u32 = 1;
+const CHANGED: u32 = 2;
+const DELETED: u32 = 3;
+
+/// How the server learns of a change on disk.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub enum FileEvents {
+    /// Before each read, the editor reports all changes below its root, except those in `.git`.
+    Automatic,
+    /// Only through [`TestEditor::report_files`].
+    Manual,
+    /// Through its own watcher, so the test needs [`TestEditor::wait_until`].
+    RealWatcher,
+}
+
+/// The time and the checksum of each file. A directory has neither.
+#[derive(Default)]
+pub(super) struct DiskScan(BTreeMap<PathBuf, (Option<SystemTime>, Option<u32>)>);
+
+impl DiskScan {
+    pub(super) fn new(root: &Path) -> Self {
+        let entries = ignore::WalkBuilder::new(root)
+            .standard_filters(false)
+            .filter_entry(|entry| entry.file_name() != ".git")
+            .build();
+        let mut stamps = BTreeMap::new();
+        for entry in entries.flatten() {
+            let mut time = None;
+            let mut checksum = None;
+            if let Ok(metadata) = entry.metadata()
+                && !metadata.is_dir()
+            {
+                time = metadata.modified().ok();
+                if metadata.is_file() && metadata.len() <= MAX_COMPARED_BYTES {
+                    checksum = fs::read(entry.path()).ok().map(|it| crc32fast::hash(&it));
+                }
+            }
+            stamps.insert(entry.into_path(), (time, checksum));
+        }
+        Self(stamps)
+    }
+
+    fn list_changes_since(&self, earlier: Self) -> Vec<(PathBuf, u32)> {
+        let Self(mut earlier) = earlier;
+        let mut changes = Vec::new();
+        for (path, stamp) in &self.0 {
+            match earlier.remove(path) {
+                None => changes.push((path.clone(), CREATED)),
+                Some(old) if old != *stamp => changes.push((path.clone(), CHANGED)),
+                Some(_) => {}
+            }
+        }
+        changes.extend(earlier.into_keys().map(|path| (path, DELETED)));
+        changes
+    }
+}
+
+impl TestEditor {
+    /// Reports that these files or directories have changed, or are gone.
+    pub fn report_files(&mut self, files: &[&str]) {
+        let mut changes = Vec::new();
+        for file in files {
+            let path = self.root.join(file);
+            let kind = if path.exists() { CHANGED } else { DELETED };
+            changes.push((path, kind));
+        }
+        self.report(&changes);
+    }
+
+    pub(super) fn report_disk_changes(&mut self) {
+        if self.options.file_events == FileEvents::Automatic {
+            let earlier = std::mem::replace(&mut self.disk, DiskScan::new(&self.root));
+            self.report(&self.disk.list_changes_since(earlier));
+        }
+    }
+
+    fn report(&mut self, changes: &[(PathBuf, u32)]) {
+        for (file, document) in &mut self.documents {
+            let own = self.root.join(file);
+            if own.is_file() && changes.iter().any(|(path, _)| own.starts_with(path)) {
+                let saved = fs::read(own).unwrap_or_default();
+                document
+                    .saved_texts
+                    .push(String::from_utf8_lossy(&saved).into_owned());
+            }
+        }
+        if !changes.is_empty() && self.options.file_events != FileEvents::RealWatcher {
+            let events: Vec<_> = changes
+                .iter()
+                .map(|(path, kind)| json!({ "uri": uri(path), "type": kind }))
+                .collect();
+            self.notify(
+                "workspace/didChangeWatchedFiles",
+                json!({ "changes": events }),
+            );
+        }
+    }
+}

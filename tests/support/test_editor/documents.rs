@@ -1,0 +1,142 @@
+//! Opens, edits, saves and closes documents. None of that waits for the server.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::ops::Range;
+
+use serde_json::{Value, json};
+
+use super::TestEditor;
+use super::positions::{Encoding, range};
+
+pub(super) struct Document {
+    pub version: i64,
+    pub text: String,
+    pub encoding: Encoding,
+    /// The text with which it was opened, and each later text of its file.
+    pub saved_texts: Vec<String>,
+    /// The texts of the older versions for which the server may still send diagnostics.
+    pub earlier: BTreeMap<i64, String>,
+}
+
+impl TestEditor {
+    /// Opens a file with its saved text, as version 1.
+    pub fn open(&mut self, file: &str) {
+        self.open_with(file, &fs::read_to_string(self.root.join(file)).unwrap());
+    }
+
+    /// Opens a file with this text, as version 1.
+    pub fn open_with(&mut self, file: &str, text: &str) {
+        self.open_version(file, 1, text);
+    }
+
+    pub fn open_version(&mut self, file: &str, version: i64, text: &str) {
+        let encoding = match self.server_capabilities["positionEncoding"].as_str() {
+            Some("utf-8") => Encoding::Utf8,
+            _ => Encoding::Utf16,
+        };
+        let document = Document {
+            version,
+            text: text.to_owned(),
+            encoding,
+            saved_texts: vec![text.to_owned()],
+            earlier: BTreeMap::new(),
+        };
+        self.documents.insert(file.to_owned(), document);
+        if let Some(diagnostics) = self.diagnostics.get_mut(file) {
+            diagnostics.version = None;
+        }
+        let item = json!({
+            "uri": self.uri(file), "languageId": "terraform", "version": version, "text": text,
+        });
+        self.notify("textDocument/didOpen", json!({ "textDocument": item }));
+        self.pull(Some(file));
+    }
+
+    pub fn close(&mut self, file: &str) {
+        self.documents.remove(file);
+        self.notify("textDocument/didClose", self.document_params(file));
+        // The server asks for no refresh after the editor's own changes.
+        self.pull(None);
+    }
+
+    pub fn save(&mut self, file: &str) {
+        let path = self.root.join(file);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, self.text(file)).unwrap();
+        self.notify("textDocument/didSave", self.document_params(file));
+    }
+
+    /// The path, the version and the text of each open document.
+    pub fn documents(&self) -> impl Iterator<Item = (&str, i64, &str)> {
+        let documents = self.documents.iter();
+        documents.map(|(file, document)| (&**file, document.version, &*document.text))
+    }
+
+    pub fn text(&self, file: &str) -> &str {
+        &self.documents[file].text
+    }
+
+    /// Replaces the first `old` of a file, which it opens if necessary.
+    #[track_caller]
+    pub fn replace(&mut self, file: &str, old: &str, new: &str) {
+        if !self.documents.contains_key(file) {
+            self.open(file);
+        }
+        let Some(start) = self.text(file).find(old) else {
+            panic!("{file} lacks {old:?}");
+        };
+        self.replace_bytes(file, start..start + old.len(), new);
+    }
+
+    /// Replaces the whole text of an open document.
+    pub fn set_text(&mut self, file: &str, text: &str) {
+        self.replace_bytes(file, 0..self.text(file).len(), text);
+    }
+
+    /// Returns the new version.
+    pub fn replace_bytes(&mut self, file: &str, bytes: Range<usize>, text: &str) -> i64 {
+        let (line, character) = self.find_position(file, bytes.start);
+        let (end_line, end_character) = self.find_position(file, bytes.end);
+        self.edit(file, &[([line, character, end_line, end_character], text)])
+    }
+
+    /// Sends several edits in one message, and returns the new version. A range is
+    /// `[line, character, line, character]`.
+    pub fn edit(&mut self, file: &str, edits: &[([u32; 4], &str)]) -> i64 {
+        let document = self.documents.get_mut(file).expect("the file is open");
+        document
+            .earlier
+            .insert(document.version, document.text.clone());
+        document.version += 1;
+        let version = document.version;
+        let mut changes = Vec::new();
+        for (at, text) in edits {
+            let range = range(*at);
+            let find_byte = |side| {
+                let byte = document.encoding.find_byte(&document.text, &range[side]);
+                byte.unwrap_or_else(|nearest| nearest)
+            };
+            let bytes = find_byte("start")..find_byte("end");
+            document.text.replace_range(bytes, text);
+            changes.push(json!({ "range": range, "text": text }));
+        }
+        let mut params = self.document_params(file);
+        params["textDocument"]["version"] = version.into();
+        params["contentChanges"] = changes.into();
+        self.notify("textDocument/didChange", params);
+        self.pull(Some(file));
+        version
+    }
+
+    /// The line and the character of a byte in an open document.
+    pub fn find_position(&self, file: &str, byte: usize) -> (u32, u32) {
+        let document = &self.documents[file];
+        document.encoding.find_position(&document.text, byte)
+    }
+
+    /// The parameters of a message about a whole file.
+    pub fn document_params(&self, file: &str) -> Value {
+        json!({ "textDocument": { "uri": self.uri(file) } })
+    }
+}

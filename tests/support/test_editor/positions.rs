@@ -1,0 +1,73 @@
+//! URIs, positions and ranges, as the protocol writes them.
+
+use std::path::Path;
+
+use serde_json::{Value, json};
+
+/// The URI of a path, which must not contain characters that need escaping.
+pub fn uri(path: &Path) -> String {
+    format!("file://{}", path.display())
+}
+
+/// The path of a URI below a root. Any other URI stays as it is.
+pub(super) fn name_file(root: &Path, file_uri: &Value) -> String {
+    let whole = file_uri.as_str().unwrap();
+    let below = whole.strip_prefix(&uri(&root.join("")));
+    below.unwrap_or(whole).to_owned()
+}
+
+/// A range of the protocol.
+pub fn range([line, character, end_line, end_character]: [u32; 4]) -> Value {
+    json!({
+        "start": { "line": line, "character": character },
+        "end": { "line": end_line, "character": end_character },
+    })
+}
+
+/// A range as `line:character-line:character`.
+pub fn format_range(range: &Value) -> String {
+    let at = |it: &Value| format!("{}:{}", it["line"], it["character"]);
+    format!("{}-{}", at(&range["start"]), at(&range["end"]))
+}
+
+/// The unit in which a position counts characters.
+#[derive(Clone, Copy)]
+pub(super) enum Encoding {
+    Utf8,
+    Utf16,
+}
+
+impl Encoding {
+    fn width(self, letter: char) -> usize {
+        match self {
+            Self::Utf8 => letter.len_utf8(),
+            Self::Utf16 => letter.len_utf16(),
+        }
+    }
+
+    /// The line and the character of a byte.
+    pub(super) fn find_position(self, text: &str, byte: usize) -> (u32, u32) {
+        let before = &text[..byte];
+        let line = before.matches('\n').count();
+        let start = before.rfind('\n').map_or(0, |it| it + 1);
+        let character: usize = before[start..].chars().map(|it| self.width(it)).sum();
+        (line as u32, character as u32)
+    }
+
+    /// The byte of a position. If the text has no such position, the error is the nearest byte.
+    pub(super) fn find_byte(self, text: &str, position: &Value) -> Result<usize, usize> {
+        let start = match position["line"].as_u64().unwrap() as usize {
+            0 => 0,
+            line => text.match_indices('\n').nth(line - 1).ok_or(text.len())?.0 + 1,
+        };
+        let end = text[start..].find('\n').map_or(text.len(), |it| start + it);
+        let mut left = position["character"].as_u64().unwrap() as usize;
+        for (at, letter) in text[start..end].char_indices() {
+            if left == 0 {
+                return Ok(start + at);
+            }
+            left = left.checked_sub(self.width(letter)).ok_or(start + at)?;
+        }
+        if left == 0 { Ok(end) } else { Err(end) }
+    }
+}
