@@ -30,16 +30,6 @@ pub fn directory(package: &str) -> PathBuf {
     programs.join(format!("{package}-{}", version(package)))
 }
 
-/// Whether these packages are installed. If not, the test must return: it is skipped.
-pub fn can_test(feature: &str, packages: &[&str]) -> bool {
-    let missing: Vec<_> = packages
-        .iter()
-        .filter(|package| !directory(package).join("installed").exists())
-        .map(|package| format!("{package} {}", version(package)))
-        .collect();
-    tools::skip_if_missing(feature, &missing.join(", "))
-}
-
 /// Fails unless these packages are installed.
 #[track_caller]
 pub fn require(packages: &[&str]) {
@@ -88,17 +78,6 @@ impl Tool {
     /// A directory that contains this tool and not the other one.
     pub fn search_path(self) -> PathBuf {
         directory(self.package()).join("bin")
-    }
-
-    /// Whether the tool is installed. If not, the test must return: it is skipped.
-    pub fn can_test(self, feature: &str) -> bool {
-        if !can_test(&format!("{feature} ({self:?})"), &[self.package()]) {
-            return false;
-        }
-        let output = self.run(&self.search_path(), &["version", "-json"], &[]);
-        let output: Json = serde_json::from_slice(&output).unwrap();
-        assert_eq!(output["terraform_version"], version(self.package()));
-        true
     }
 
     /// Fails unless the tool is installed.

@@ -1,7 +1,7 @@
 //! Editors and other tools that tests drive.
 //!
 //! Tests install what a package registry has, below the target directory. Everything else must be
-//! there: `.ci/run` installs it on Debian.
+//! there: `.ci/full` installs it on Debian.
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
@@ -11,14 +11,6 @@ use std::time::{Duration, Instant};
 
 use super::paths;
 
-/// Whether the Debian packages that a feature's tests need are installed, or the same programs from
-/// elsewhere. If not, the test must return: it is skipped.
-pub fn can_test(feature: &str, packages: &[&str]) -> bool {
-    let missing = packages.iter().copied();
-    let missing: Vec<_> = missing.filter(|it| !is_installed(it)).collect();
-    skip_if_missing(feature, &missing.join(", "))
-}
-
 /// Fails unless these Debian packages are installed, or the same programs from elsewhere.
 #[track_caller]
 pub fn require(packages: &[&str]) {
@@ -27,8 +19,8 @@ pub fn require(packages: &[&str]) {
     }
 }
 
-/// Turns on the tests that install an editor or run for long, and the full size of the others.
-/// `.ci/run` sets it.
+/// Gives each test its full size, and lets the real tools confirm their recorded answers. `.ci/full`
+/// sets it.
 const SLOW_TESTS: &str = "GANTRYCD_SLOW_TESTS";
 
 pub fn are_slow_tests_on() -> bool {
@@ -44,43 +36,6 @@ pub fn full_or<T>(full: T, small: T) -> T {
 /// input does not change the rest of the sample.
 pub fn is_sampled(name: &str, count: u32) -> bool {
     are_slow_tests_on() || crc32fast::hash(name.as_bytes()).is_multiple_of(count)
-}
-
-/// Whether the slow tests are turned on. If not, the test must return: it is skipped.
-pub fn can_run_slow(feature: &str) -> bool {
-    if are_slow_tests_on() {
-        return skip_if_missing(feature, "");
-    }
-    skip_if_missing(feature, &format!("{SLOW_TESTS}=1"))
-}
-
-/// Skips the tests of a feature, unless `missing` is empty. Returns whether they can run.
-pub fn skip_if_missing(feature: &str, missing: &str) -> bool {
-    if missing.is_empty() {
-        _ = fs::remove_file(skipped_tests().join(feature));
-        return true;
-    }
-    skip(feature, missing);
-    false
-}
-
-/// Records that tests are skipped, for the summary at the end of `cargo test`. In CI, this is an
-/// error.
-pub fn skip(feature: &str, missing: &str) {
-    assert!(!is_ci(), "tests of {feature} need: {missing}");
-    fs::create_dir_all(skipped_tests()).unwrap();
-    fs::write(skipped_tests().join(feature), missing).unwrap();
-}
-
-/// Whether the tests decide about a merge, so that all of them must really run.
-pub fn is_ci() -> bool {
-    std::env::var("CI").is_ok_and(|it| it == "true")
-}
-
-/// A directory with one file for each feature whose tests were skipped. It contains what they
-/// need.
-pub fn skipped_tests() -> PathBuf {
-    paths::scratch().join("skipped_tests")
 }
 
 fn is_installed(package: &str) -> bool {
@@ -163,27 +118,12 @@ pub fn install_directory(tool: &str) -> (PathBuf, File) {
     (directory, lock)
 }
 
-/// Installs a program of Debian 13, and returns a script that starts it, or `None` if the test is
-/// skipped. `variable` is what the program needs in its environment, as `NAME=path/in/the/package`.
-pub fn from_debian_13(
-    feature: &str,
-    package: &str,
-    program: &str,
-    variable: &str,
-) -> Option<PathBuf> {
-    if !can_run_slow(feature) {
-        return None;
-    }
+/// Installs a program of Debian 13, and returns a script that starts it. `variable` is what the program
+/// needs in its environment, as `NAME=path/in/the/package`.
+pub fn from_debian_13(package: &str, program: &str, variable: &str) -> PathBuf {
     let (_, _lock) = install_directory("debian-13");
-    let script = paths::repository().join(".ci/debian-13");
-    let output = Command::new(script)
-        .args([package, program, variable])
-        .output();
-    let Some(output) = output.ok().filter(|it| it.status.success()) else {
-        skip(feature, &format!("{package} of Debian 13"));
-        return None;
-    };
-    Some(String::from_utf8(output.stdout).unwrap().trim().into())
+    let mut script = Command::new(paths::repository().join(".ci/debian-13"));
+    run(script.args([package, program, variable])).trim().into()
 }
 
 /// Runs a command that must succeed, and returns its output.

@@ -23,11 +23,9 @@ import type { Test } from './tools';
 const SUITES: Record<string, Test[]> = {
   one: [...findings, ...views, ...server],
   folders,
-  accidents: [...accidents, ...moves],
-  accidentsWithIndex: [...accidents, ...moves, ...elsewhere],
+  accidents: [...accidents, ...moves, ...elsewhere],
   across: [...across, ...names],
-  backend,
-  backendAndApplied: [...backend, ...applied],
+  backend: [...backend, ...applied],
   beside,
   github,
   repositories,

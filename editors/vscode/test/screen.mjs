@@ -31,18 +31,9 @@ async function focusEditor(page) {
   await page.locator('.editor-group-container .view-line').first().click();
 }
 
-/**
- * Waits for a text on the screen, or for its absence. A busy VS Code can drop its request for lenses,
- * and repeats it only when the editor gets the focus again.
- */
+/** Waits for a text on the screen, or for its absence. */
 async function waitForScreen(page, text, isWanted) {
-  let polls = 0;
   await waitUntil(`${isWanted ? 'shown' : 'gone'}: ${text}`, async () => {
-    polls += 1;
-    if (polls % 100 === 0) {
-      await page.evaluate('document.activeElement?.blur()');
-      await focusEditor(page);
-    }
     await showNotifications(page);
     return (await readScreen(page)).includes(text) === isWanted;
   });

@@ -20,15 +20,13 @@ static STATES: LazyLock<[(String, String); 2]> = LazyLock::new(|| {
     })
 });
 
-/// Adds the stacks to a workspace. `None` if the programs are missing.
-pub(super) fn with_applied_stacks(workspace: Example) -> Option<Example> {
-    let feature = "editors on applied states";
-    if !Tool::OpenTofu.can_test(feature) || !cloud::can_test(feature) {
-        return None;
-    }
+/// Adds the stacks to a workspace.
+pub(super) fn with_applied_stacks(workspace: Example) -> Example {
+    Tool::OpenTofu.require();
+    cloud::require();
     write_files(workspace.root(), FILES);
     for (path, state) in &*STATES {
         workspace.write(path, state);
     }
-    Some(workspace)
+    workspace
 }

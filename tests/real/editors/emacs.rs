@@ -8,17 +8,17 @@ use gantrycd_support::tools;
 use crate::editors::{configuration, run_editor, script};
 
 #[test]
+#[ignore = "needs Emacs"]
 fn diagnostics_hover_fixes_and_definitions_work() {
-    if tools::can_test("Emacs", &["emacs-nox", "elpa-eglot"]) {
-        // with -Q, Emacs would not find Debian's packages
-        let mut emacs = Command::new("emacs");
-        emacs.args(["--batch", "-l", &script("emacs.el")]);
-        let configuration = configuration("elisp");
-        run_editor(
-            &mut emacs,
-            &Example::copy(),
-            &Example::empty(),
-            &configuration,
-        );
-    }
+    tools::require(&["emacs-nox", "elpa-eglot"]);
+    // with -Q, Emacs would not find Debian's packages
+    let mut emacs = Command::new("emacs");
+    emacs.args(["--batch", "-l", &script("emacs.el")]);
+    let configuration = configuration("elisp");
+    run_editor(
+        &mut emacs,
+        &Example::copy(),
+        &Example::empty(),
+        &configuration,
+    );
 }

@@ -48,7 +48,7 @@ fn row(mode: &str, address: &str, arn: &str, realm: Option<&str>) -> Value {
 }
 
 /// Writes a stack with the addresses and ARNs of its resources and data sources.
-fn write_stack(
+fn add_objects(
     workspace: &Example,
     name: &str,
     resources: &[(&str, &str)],
@@ -71,9 +71,11 @@ fn write_stack(
             rows.push(row(mode, address, arn, realm));
         }
     }
-    let state = json!({ "version": 4, "serial": 1, "lineage": name, "resources": rows });
-    workspace.write(&format!("{name}/main.tf"), configuration);
-    workspace.write(&format!("{name}/terraform.tfstate"), state.to_string());
+    workspace
+        .stack(name)
+        .blocks(&configuration)
+        .state(rows)
+        .write();
 }
 
 /// A workspace with everything that the page can show.
@@ -87,31 +89,31 @@ fn workspace() -> Example {
     const B: &str = "arn:aws:sqs:eu-west-1:111122223333:b";
     let workspace = Example::empty();
     let network = [("aws_vpc.main", VPC), ("aws_subnet.a", SUBNET)];
-    write_stack(&workspace, "network", &network, &[]);
-    write_stack(&workspace, "shop/web", &[("aws_lb.web", LB)], &network);
-    write_stack(&workspace, "shop/orders", &[], &[("aws_lb.web", LB)]);
-    write_stack(&workspace, "shared/a", &[("aws_s3_bucket.x", LOGS)], &[]);
-    write_stack(&workspace, "shared/b", &[("aws_s3_bucket.x", LOGS)], &[]);
-    write_stack(
+    add_objects(&workspace, "network", &network, &[]);
+    add_objects(&workspace, "shop/web", &[("aws_lb.web", LB)], &network);
+    add_objects(&workspace, "shop/orders", &[], &[("aws_lb.web", LB)]);
+    add_objects(&workspace, "shared/a", &[("aws_s3_bucket.x", LOGS)], &[]);
+    add_objects(&workspace, "shared/b", &[("aws_s3_bucket.x", LOGS)], &[]);
+    add_objects(
         &workspace,
         "ring/a",
         &[("aws_sqs_queue.q", A)],
         &[("aws_sqs_queue.r", B)],
     );
-    write_stack(
+    add_objects(
         &workspace,
         "ring/b",
         &[("aws_sqs_queue.q", B)],
         &[("aws_sqs_queue.r", A)],
     );
-    write_stack(&workspace, "loss/a", &[("aws_s3_bucket.x", DATA)], &[]);
-    write_stack(&workspace, "loss/b", &[("aws_s3_bucket.x", DATA)], &[]);
+    add_objects(&workspace, "loss/a", &[("aws_s3_bucket.x", DATA)], &[]);
+    add_objects(&workspace, "loss/b", &[("aws_s3_bucket.x", DATA)], &[]);
     workspace.write("loss/a/main.tf", "provider \"aws\" {}\n");
-    write_stack(&workspace, "Alone", &[], &[]);
+    add_objects(&workspace, "Alone", &[], &[]);
     let backend = "terraform {\nbackend \"s3\" {\nbucket = \"states\"\nkey = \"a\"\n}\n}\n";
     workspace.write("unfetched/main.tf", backend);
     let odd = "odd \"<img src=x onerror=alert(1)>&amp; {{script}}";
-    write_stack(&workspace, odd, &[], &[]);
+    add_objects(&workspace, odd, &[], &[]);
     workspace
 }
 
@@ -127,10 +129,7 @@ fn write_graph(workspace: &Example, format: &str, path: &Path) {
 
 /// Runs a script of `graph_page/` on the page of the workspace.
 fn run(name: &str) {
-    let feature = "the graph page";
-    if !tools::can_run_slow(feature) || !tools::can_test(feature, &["chromium", "nodejs", "npm"]) {
-        return;
-    }
+    tools::require(&["chromium", "nodejs", "npm"]);
     let (workspace, output) = (workspace(), Example::empty());
     let (page, graph) = (output.path("graph.html"), output.path("graph.json"));
     write_graph(&workspace, "html", &page);
@@ -146,36 +145,43 @@ fn run(name: &str) {
 }
 
 #[test]
+#[ignore = "needs Chromium and Node"]
 fn the_page_shows_stacks_dependencies_and_duplicates() {
     run("drawing");
 }
 
 #[test]
+#[ignore = "needs Chromium and Node"]
 fn a_click_on_a_stack_shows_its_details() {
     run("panel");
 }
 
 #[test]
+#[ignore = "needs Chromium and Node"]
 fn search_finds_stacks_by_name_address_id_and_realm() {
     run("find");
 }
 
 #[test]
+#[ignore = "needs Chromium and Node"]
 fn the_page_works_without_a_mouse() {
     run("keys");
 }
 
 #[test]
+#[ignore = "needs Chromium and Node"]
 fn the_page_follows_the_light_or_dark_theme() {
     run("looks");
 }
 
 #[test]
+#[ignore = "needs Chromium and Node"]
 fn a_webview_opens_sources_in_the_editor() {
     run("webview");
 }
 
 #[test]
+#[ignore = "needs Chromium and Node"]
 fn the_page_runs_no_other_scripts_and_sends_no_requests() {
     run("shut");
 }

@@ -9,14 +9,11 @@ use gantrycd_support::tools;
 use crate::editors::{configuration, path_with_server};
 
 #[test]
+#[ignore = "installs Helix"]
 fn diagnostics_hover_fixes_and_definitions_work() {
     let runtime = "HELIX_RUNTIME=usr/lib/hx/runtime";
-    if !tools::can_test("Helix", &["tmux"]) {
-        return;
-    }
-    let Some(helix) = tools::from_debian_13("Helix", "hx", "usr/lib/hx/hx", runtime) else {
-        return;
-    };
+    tools::require(&["tmux"]);
+    let helix = tools::from_debian_13("hx", "usr/lib/hx/hx", runtime);
     let workspace = Example::copy();
     // Helix looks for it to find the root of a workspace
     fs::create_dir(workspace.path(".git")).unwrap();

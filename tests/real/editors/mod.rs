@@ -1,6 +1,6 @@
 //! The language server in real editors, and the graph page in a real browser.
 //!
-//! Each editor is set up as `docs/guide/editors.md` says. Tests whose editor is missing are skipped.
+//! Each editor is set up as `docs/guide/editors.md` says. The server has its shipped timers.
 
 #![cfg(unix)]
 
@@ -24,7 +24,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use gantrycd_support::{client::PATIENCE, example::Example, states::StateServer, tools};
+use gantrycd_support::{example::Example, states::StateServer, tools};
 
 /// Longer than any scenario takes, on the slowest machine.
 const TIMEOUT: Duration = Duration::from_secs(600);
@@ -121,7 +121,6 @@ fn run_editor(
         .env("XDG_DATA_HOME", home.root())
         .env("XDG_CACHE_HOME", home.root())
         .envs(StateServer::credentials())
-        .envs(PATIENCE)
         .stdin(Stdio::null())
         .stdout(output("stdout"))
         .stderr(output("stderr"))

@@ -3,8 +3,6 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::thread;
-use std::time::{Duration, Instant};
 
 use gantrycd_support::example::Example;
 use gantrycd_support::organization::Index;
@@ -15,29 +13,25 @@ use gantrycd_support::terragrunt::AppliedUnits;
 use gantrycd_support::tools;
 
 use crate::editors::applied::with_applied_stacks;
-use crate::editors::{TIMEOUT, configuration, run_editor, script};
+use crate::editors::{configuration, run_editor, script};
 
 const VERSION: &str = "0.11.4";
 
-/// The path of each version that this machine has.
+/// The path of each version.
 pub(super) fn neovims() -> impl Iterator<Item = PathBuf> {
-    let paths = neovim_0_11().into_iter().chain(newest_neovim());
+    let paths = [neovim_0_11(), newest_neovim()].into_iter();
     // The output of a failed test then names the version.
     paths.inspect(|path| println!("{}", path.display()))
 }
 
 /// A test with a slow setup runs only this version.
-pub(super) fn newest_neovim() -> Option<PathBuf> {
-    let can_test =
-        tools::can_run_slow("Neovim") && programs::can_test("the newest Neovim", &["nvim"]);
-    can_test.then(|| programs::directory("nvim").join("bin/nvim"))
+pub(super) fn newest_neovim() -> PathBuf {
+    programs::require(&["nvim"]);
+    programs::directory("nvim").join("bin/nvim")
 }
 
-/// `None` if it cannot be installed.
-fn neovim_0_11() -> Option<PathBuf> {
-    if !tools::can_run_slow("Neovim") || !tools::can_test("Neovim", &["python3-venv"]) {
-        return None;
-    }
+fn neovim_0_11() -> PathBuf {
+    tools::require(&["python3-venv"]);
     let (directory, _lock) = tools::install_directory("nvim");
     let binary = directory.join("nvim");
     let is_installed = || {
@@ -49,7 +43,7 @@ fn neovim_0_11() -> Option<PathBuf> {
         install(&directory, &binary);
         assert!(is_installed(), "Neovim {VERSION} does not start");
     }
-    Some(binary)
+    binary
 }
 
 fn install(directory: &Path, binary: &Path) {
@@ -79,12 +73,8 @@ fn run(name: &str, workspace: &Example, neovim: &Path, commands: &[&str], config
     let output = run_editor(&mut editor, workspace, &Example::empty(), configuration);
 
     // the script prints the servers that ran when Neovim quit
-    let deadline = Instant::now() + TIMEOUT;
     for process in output.lines().filter_map(|it| it.strip_prefix("left ")) {
-        while is_running(process) {
-            assert!(Instant::now() < deadline, "{name}: the server still runs");
-            thread::sleep(Duration::from_millis(10));
-        }
+        tools::wait_until("the server ends", || !is_running(process));
     }
 }
 
@@ -122,20 +112,22 @@ fn run_with_plugin_in(workspace: &Example, name: &str, neovim: &Path, commands: 
 }
 
 #[test]
+#[ignore = "needs Neovim"]
 fn diagnostics_appear_in_all_files() {
     run_without_plugin("diagnostics", &Example::copy());
 }
 
 #[test]
+#[ignore = "needs Neovim"]
 fn applied_stacks_are_checked_while_typing() {
     for neovim in neovims() {
-        if let Some(workspace) = with_applied_stacks(Example::empty()) {
-            run_with_plugin_in(&workspace, "applied", &neovim, &[]);
-        }
+        let workspace = with_applied_stacks(Example::empty());
+        run_with_plugin_in(&workspace, "applied", &neovim, &[]);
     }
 }
 
 #[test]
+#[ignore = "needs Neovim"]
 fn a_backend_file_is_checked_on_disk_and_while_typing() {
     for neovim in neovims() {
         run_with_plugin_in(&Example::with_backend_file(), "backend_file", &neovim, &[]);
@@ -143,6 +135,7 @@ fn a_backend_file_is_checked_on_disk_and_while_typing() {
 }
 
 #[test]
+#[ignore = "needs Neovim"]
 fn one_fix_creates_the_settings_and_decides_a_copy() {
     for neovim in neovims() {
         let workspace = Example::empty();
@@ -162,13 +155,15 @@ fn one_fix_creates_the_settings_and_decides_a_copy() {
 }
 
 #[test]
+#[ignore = "needs Neovim"]
 fn terragrunt_units_have_findings_after_a_refresh() {
-    if let Some((neovim, units)) = newest_neovim().zip(AppliedUnits::refreshed()) {
-        run_with_plugin_in(&units.workspace, "terragrunt", &neovim, &[]);
-    }
+    let neovim = newest_neovim();
+    let units = AppliedUnits::refreshed();
+    run_with_plugin_in(&units.workspace, "terragrunt", &neovim, &[]);
 }
 
 #[test]
+#[ignore = "needs Neovim"]
 fn values_are_shown_and_a_rename_adds_a_moved_block() {
     for neovim in neovims() {
         run_with_plugin("rename", &neovim, &[]);
@@ -176,6 +171,7 @@ fn values_are_shown_and_a_rename_adds_a_moved_block() {
 }
 
 #[test]
+#[ignore = "needs Neovim"]
 fn a_random_session_shows_the_diagnostics_of_a_new_server() {
     for neovim in neovims() {
         run_with_plugin_in(&super::session::generate(4), "session", &neovim, &[]);
@@ -183,6 +179,7 @@ fn a_random_session_shows_the_diagnostics_of_a_new_server() {
 }
 
 #[test]
+#[ignore = "needs Neovim"]
 fn one_server_compares_the_open_repositories() {
     let parent = with_second_checkouts();
     for neovim in neovims() {
@@ -192,31 +189,37 @@ fn one_server_compares_the_open_repositories() {
 }
 
 #[test]
+#[ignore = "needs Neovim"]
 fn hover_shows_the_identity() {
     run_without_plugin("hover", &Example::copy());
 }
 
 #[test]
+#[ignore = "needs Neovim"]
 fn definition_and_references_lead_to_other_stacks() {
     run_without_plugin("navigation", &Example::with_remote_state());
 }
 
 #[test]
+#[ignore = "needs Neovim"]
 fn a_quick_fix_changes_the_text_once() {
     run_without_plugin("fix", &Example::copy());
 }
 
 #[test]
+#[ignore = "needs Neovim"]
 fn accidents_are_reported_before_the_apply() {
     run_without_plugin("before_apply", &Example::copy());
 }
 
 #[test]
+#[ignore = "needs Neovim"]
 fn a_move_is_finished_or_refused() {
     run_without_plugin("move", &crate::editors::with_stack_to_split());
 }
 
 #[test]
+#[ignore = "needs Neovim"]
 fn one_save_writes_or_names_the_hidden_files_of_an_edit() {
     run_without_plugin("unsaved", &crate::editors::with_stack_to_split());
     for neovim in neovims() {
@@ -231,12 +234,10 @@ fn one_save_writes_or_names_the_hidden_files_of_an_edit() {
 }
 
 #[test]
+#[ignore = "needs Neovim"]
 fn a_reader_in_another_repository_is_named_with_and_without_states() {
-    let Some((neovim, (index, events, orders))) =
-        newest_neovim().zip(Index::with_two_repositories())
-    else {
-        return;
-    };
+    let neovim = newest_neovim();
+    let (index, events, orders) = Index::with_two_repositories();
     let link = orders.link("orders", "live/orders/main.tf", 7);
     let expected = serde_json::json!({ "server": index.url("reader"), "link": link });
     for checkout in [&events.fresh_clone(), &events] {
@@ -246,26 +247,31 @@ fn a_reader_in_another_repository_is_named_with_and_without_states() {
 }
 
 #[test]
+#[ignore = "needs Neovim"]
 fn fix_all_applies_every_safe_fix_of_a_file() {
     run_without_plugin("fixall", &Example::copy());
 }
 
 #[test]
+#[ignore = "needs Neovim"]
 fn diagnostics_of_other_blocks_stay_while_typing() {
     run_without_plugin("typing", &Example::copy());
 }
 
 #[test]
+#[ignore = "needs Neovim"]
 fn a_new_state_on_disk_updates_diagnostics() {
     run_without_plugin("state", &Example::copy());
 }
 
 #[test]
+#[ignore = "needs Neovim"]
 fn a_realm_is_completed_inside_merge() {
     run_without_plugin("completion", &Example::copy());
 }
 
 #[test]
+#[ignore = "needs Neovim"]
 fn github_settings_and_workflows_have_all_features() {
     for neovim in neovims() {
         run_with_plugin_in(
@@ -278,6 +284,7 @@ fn github_settings_and_workflows_have_all_features() {
 }
 
 #[test]
+#[ignore = "needs Neovim"]
 fn the_plugin_works() {
     for neovim in neovims() {
         run_with_plugin("plugin", &neovim, &[]);
@@ -285,20 +292,18 @@ fn the_plugin_works() {
 }
 
 #[test]
+#[ignore = "needs Neovim"]
 fn the_plugin_works_without_the_functions_of_neovim_0_11() {
-    if let Some(neovim) = neovim_0_11() {
-        let remove = "lua vim.lsp.enable = nil; vim.lsp.config = nil";
-        run_with_plugin("plugin", &neovim, &[remove]);
-    }
+    let neovim = neovim_0_11();
+    let remove = "lua vim.lsp.enable = nil; vim.lsp.config = nil";
+    run_with_plugin("plugin", &neovim, &[remove]);
 }
 
 #[test]
+#[ignore = "needs Neovim"]
 fn the_plugin_works_in_neovim_0_10() {
     let runtime = "VIMRUNTIME=usr/share/nvim/runtime";
-    let feature = "Neovim 0.10";
-    let Some(neovim) = tools::from_debian_13(feature, "neovim", "usr/bin/nvim", runtime) else {
-        return;
-    };
+    let neovim = tools::from_debian_13("neovim", "usr/bin/nvim", runtime);
     let version = Command::new(&neovim).arg("--version").output().unwrap();
     assert!(version.stdout.starts_with(b"NVIM v0.10."), "{version:?}");
     for name in ["plugin", "hover", "fix", "fixall", "beside"] {
@@ -307,6 +312,7 @@ fn the_plugin_works_in_neovim_0_10() {
 }
 
 #[test]
+#[ignore = "needs Neovim"]
 fn another_server_for_the_same_files_still_works() {
     for neovim in neovims() {
         run_with_plugin("beside", &neovim, &[]);
@@ -314,11 +320,11 @@ fn another_server_for_the_same_files_still_works() {
 }
 
 #[test]
+#[ignore = "needs Neovim"]
 fn refresh_downloads_remote_states() {
     let tool = Tool::OpenTofu;
-    let (true, Some(neovim)) = (tool.can_test("refresh in Neovim"), newest_neovim()) else {
-        return;
-    };
+    tool.require();
+    let neovim = newest_neovim();
     let (workspace, server) = (Example::copy(), StateServer::start());
     // both stacks manage the same bucket
     for stack in ["remote/a", "remote/b"] {

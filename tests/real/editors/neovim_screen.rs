@@ -9,11 +9,11 @@ use crate::editors::working_day::{FIRST_FILE, Screen, WorkingDay};
 use crate::editors::{path_with_server, with_reader_and_user};
 
 #[test]
+#[ignore = "needs Neovim and tmux"]
 fn the_harm_and_the_other_stack_are_readable_without_a_hover() {
-    if tools::can_test("the screen of Neovim", &["tmux"]) {
-        for neovim in neovims() {
-            check_harm_on_screen(&neovim);
-        }
+    tools::require(&["tmux"]);
+    for neovim in neovims() {
+        check_harm_on_screen(&neovim);
     }
 }
 
@@ -108,17 +108,16 @@ fn find_the_user(editor: &Terminal) {
 const STATUS_LINE: &str = "%{v:lua.require'gantrycd'.status()}";
 
 #[test]
+#[ignore = "needs Neovim, tmux, OpenTofu and moto"]
 fn the_screen_is_right_all_day() {
-    if tools::can_test("the screen of Neovim", &["tmux"])
-        && let Some(neovim) = newest_neovim()
-        && let Some(day) = WorkingDay::new()
-    {
-        let (home, variables) = (Example::empty(), day.variables());
-        let options = format!(
-            "let g:gantrycd = {{ 'cmd_env': {variables} }} | let &statusline = \"{STATUS_LINE}\""
-        );
-        day.play(&mut start(&neovim, [&day.own, &home], &options, FIRST_FILE));
-    }
+    tools::require(&["tmux"]);
+    let neovim = newest_neovim();
+    let day = WorkingDay::new();
+    let (home, variables) = (Example::empty(), day.variables());
+    let options = format!(
+        "let g:gantrycd = {{ 'cmd_env': {variables} }} | let &statusline = \"{STATUS_LINE}\""
+    );
+    day.play(&mut start(&neovim, [&day.own, &home], &options, FIRST_FILE));
 }
 
 impl Screen for Terminal {

@@ -2,10 +2,9 @@
 //! each step, it must show the diagnostics of a new server. `GANTRYCD_SEED` chooses other steps.
 
 use std::collections::HashMap;
-use std::process::Command;
 
-use gantrycd_support::client::{Client, uri};
-use gantrycd_support::{example::Example, random::Random, terraform::write_files, tools};
+use gantrycd_support::test_editor::TestEditor;
+use gantrycd_support::{example::Example, git, random::Random, terraform::write_files};
 use serde_json::{Value, json};
 
 const FILES: [&str; 3] = ["a/bucket.tf", "a/store.tf", "b/store.tf"];
@@ -48,7 +47,7 @@ pub(super) fn generate(rounds: usize) -> Example {
                     "delete" => model.remove(file),
                     "switch" => {
                         target = branches.next().unwrap();
-                        git(&model, &format!("checkout -qf {target}"));
+                        git::run(model.root(), &format!("checkout -qf {target}"));
                     }
                     _ => {}
                 }
@@ -118,34 +117,24 @@ fn create_repository() -> Example {
         "commit -qm main",
         "checkout -qb other",
     ] {
-        git(&workspace, command);
+        git::run(workspace.root(), command);
     }
     let call = swap_name(&workspace.read("a/store.tf"));
     workspace.remove("a/bucket.tf");
     workspace.write("a/store.tf", &call);
     workspace.write("b/store.tf", &call);
     for command in ["add -A", "commit -qm other", "checkout -q main"] {
-        git(&workspace, command);
+        git::run(workspace.root(), command);
     }
     workspace
 }
 
-fn git(workspace: &Example, arguments: &str) {
-    let mut git = Command::new("git");
-    git.current_dir(workspace.root())
-        .env("GIT_CONFIG_GLOBAL", "/dev/null");
-    git.args(["-c", "user.name=Test", "-c", "user.email=test@acme.example"]);
-    tools::run(git.args(arguments.split(' ')));
-}
-
 /// Sorted lines `FILE:LINE MESSAGE`.
 fn list_fresh_diagnostics(workspace: &Example) -> Vec<String> {
-    let mut client = Client::start(workspace.root(), json!({}));
-    let report = client.request("workspace/diagnostic", json!({ "previousResultIds": [] }));
+    let mut editor = TestEditor::start(workspace.root());
     let mut lines = Vec::new();
-    for file in report["items"].as_array().unwrap() {
-        let path = &file["uri"].as_str().unwrap()[uri(workspace.root()).len() + 1..];
-        for diagnostic in file["items"].as_array().unwrap() {
+    for (path, diagnostics) in editor.all_diagnostics() {
+        for diagnostic in &diagnostics.list {
             let message = diagnostic["message"].as_str().unwrap();
             // The notes are in the message only for a client without related information.
             let message = message.split("\nnote: ").next().unwrap();

@@ -3,14 +3,14 @@
 use std::io::{self, BufRead as _, BufReader, Write as _};
 use std::net::{TcpListener, TcpStream};
 use std::os::unix::fs::PermissionsExt as _;
-use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 
 use gantrycd_support::example::Example;
+use gantrycd_support::git;
 use gantrycd_support::programs::Tool;
-use gantrycd_support::tools::{self, wait_until};
+use gantrycd_support::tools::wait_until;
 use parking_lot::Mutex;
 
 use crate::tools::provider::cloud::{self, Cloud};
@@ -74,20 +74,15 @@ provider "aws" {{
     )
 }
 
-fn git(clone: &Example, commands: &[&str]) {
-    for arguments in commands {
-        let mut command = Command::new("git");
-        command.args(["-c", "user.name=test", "-c", "user.email=test@example.com"]);
-        tools::run(command.args(arguments.split(' ')).current_dir(clone.root()));
-    }
+fn push(clone: &Example) {
+    git::commit_all(clone.root());
+    git::run(clone.root(), "push origin HEAD");
 }
-
-const PUSH: &[&str] = &["add --all", "commit --message=change", "push origin HEAD"];
 
 /// A fetch of that repository would ask S3, and run the `terragrunt` in `bin`, which leaves the file `ran`.
 fn download_other_repository() -> Example {
     let downloads = Example::empty();
-    git(&downloads, &["init other"]);
+    git::run(downloads.root(), "init other");
     for stack in ["a", "b"] {
         downloads.write(
             &format!("other/{stack}/stranger.tf"),
@@ -112,19 +107,17 @@ fn download_other_repository() -> Example {
 }
 
 impl WorkingDay {
-    /// `None` if the programs are missing.
-    pub(super) fn new() -> Option<Self> {
-        let feature = "a working day in an editor";
-        if !Tool::OpenTofu.can_test(feature) || !cloud::can_test(feature) {
-            return None;
-        }
+    pub(super) fn new() -> Self {
+        Tool::OpenTofu.require();
+        cloud::require();
         let cloud = Cloud::start(Tool::OpenTofu);
         let bucket = ureq::put(format!("{}/states", cloud.address()));
         bucket.config().proxy(None).build().send_empty().unwrap();
         let [origin, colleague, own, home] = [(); 4].map(|()| Example::empty());
-        git(&origin, &["init --bare --initial-branch=main"]);
+        git::run(origin.root(), "init --bare --initial-branch=main");
         let clone = format!("clone {} .", origin.root().display());
-        git(&colleague, &[&clone, "checkout -B main"]);
+        git::run(colleague.root(), &clone);
+        git::run(colleague.root(), "checkout -B main");
         colleague.write(".gitignore", ".terraform*\n");
         for (stack, keyword) in [("live/alerts", "resource"), ("live/billing", "data")] {
             colleague.write(&format!("{stack}/setup.tf"), setup("states", stack));
@@ -148,15 +141,15 @@ impl WorkingDay {
             gate,
         };
         day.let_colleague_apply();
-        git(&day.own, &[&clone]);
-        Some(day)
+        git::run(day.own.root(), &clone);
+        day
     }
 
     fn let_colleague_apply(&self) {
         for stack in ["live/alerts", "live/billing"] {
             self.cloud.apply(&self.colleague.path(stack));
         }
-        git(&self.colleague, PUSH);
+        push(&self.colleague);
     }
 
     /// The value of the editor's setting for the environment of the server.
@@ -174,7 +167,6 @@ impl WorkingDay {
             "AWS_ENDPOINT_URL": self.gate.address,
             "AWS_EC2_METADATA_DISABLED": "true",
             "XDG_STATE_HOME": self.home.root(),
-            "GANTRYCD_LS_TEST_ROUND_MS": "1000",
         })
     }
 
@@ -248,17 +240,17 @@ impl WorkingDay {
         wait_until("the apply shows up", || !stored().contains("oncall"));
         screen.wait_until_gone(DUPLICATE);
         screen.wait_until_gone("The next apply");
-        git(&self.own, PUSH);
+        push(&self.own);
     }
 
     fn pull_an_applied_change(&self, screen: &mut impl Screen) {
-        git(&self.colleague, &["pull --ff-only origin main"]);
+        git::run(self.colleague.root(), "pull --ff-only origin main");
         self.colleague
             .write("live/alerts/sales.tf", topic("resource", "sales"));
         self.colleague
             .write("live/billing/report.tf", topic("data", "sales"));
         self.let_colleague_apply();
-        git(&self.own, &["pull --ff-only"]);
+        git::run(self.own.root(), "pull --ff-only");
         self.wait_for_stored("alerts", "sales");
         self.wait_for_stored("billing", "sales");
         screen.open("live/alerts/sales.tf");
@@ -271,13 +263,14 @@ impl WorkingDay {
     }
 
     fn visit_the_branch_of_a_stranger(&self, screen: &mut impl Screen) {
-        git(&self.colleague, &["checkout -b stranger"]);
+        git::run(self.colleague.root(), "checkout -b stranger");
         self.colleague
             .write("live/new/setup.tf", setup("stranger", "new"));
-        git(&self.colleague, PUSH);
-        git(&self.own, &["fetch", "checkout stranger"]);
+        push(&self.colleague);
+        git::run(self.own.root(), "fetch");
+        git::run(self.own.root(), "checkout stranger");
         screen.wait_for("1 not kept current");
-        git(&self.own, &["checkout main"]);
+        git::run(self.own.root(), "checkout main");
         screen.wait_until_gone("not kept current");
     }
 

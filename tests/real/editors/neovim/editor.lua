@@ -29,13 +29,15 @@ function M.processes()
   return vim.api.nvim_get_proc_children(vim.fn.getpid())
 end
 
---- Opens a file, waits for the server, and returns its client.
+--- Opens a file, waits for the server's analysis, and returns its client.
 function M.open(file, filetype)
   vim.cmd.edit(M.root .. '/' .. file)
   M.equal(vim.bo.filetype, filetype or 'terraform', 'the filetype of ' .. file)
   local clients = function() return vim.lsp.get_clients({ bufnr = 0, name = 'gantrycd' }) end
   M.becomes(function() return #clients() end, 1, 'servers of ' .. file)
   M.equal(#M.processes(), 1, 'processes')
+  -- After a second, other requests would get an early answer that knows only one stack.
+  assert(vim.lsp.buf_request_sync(0, 'workspace/symbol', { query = 'none' }, DEADLINE))
   return clients()[1]
 end
 
