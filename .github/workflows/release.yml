@@ -11,6 +11,9 @@ permissions:
   contents: read
 
 jobs:
+  test:
+    uses: ./.github/workflows/full.yml
+
   build:
     strategy:
       fail-fast: false
@@ -59,7 +62,7 @@ jobs:
           if-no-files-found: error
 
   release:
-    needs: build
+    needs: [test, build]
     if: startsWith(github.ref, 'refs/tags/v')
     runs-on: ubuntu-24.04
     permissions:

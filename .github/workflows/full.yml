@@ -1,0 +1,36 @@
+# All tests, by area. A release calls this workflow too.
+name: Full tests
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_call:
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    strategy:
+      fail-fast: false
+      matrix:
+        area: [editors, tools, laws, packaging]
+    runs-on: ubuntu-24.04
+    # .ci/full installs Debian packages as root
+    container:
+      image: rust:1-bookworm
+      # Chromium needs more shared memory than the default
+      options: --shm-size=1g
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+      # .ci/install-programs needs it for OpenTofu, Terraform and the AWS provider
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: rustup component add clippy
+      - run: .ci/full ${{ matrix.area }}
