@@ -8,6 +8,8 @@ use std::future::poll_fn;
 use std::sync::{Arc, LazyLock, Weak, mpsc};
 use std::task::{Context, Wake, Waker};
 
+use futures::FutureExt as _;
+use futures::future::BoxFuture;
 use parking_lot::Mutex;
 use tokio::sync::{oneshot, watch};
 use tokio::task::coop::unconstrained;
@@ -59,11 +61,11 @@ impl Drop for Work {
 pub(crate) fn spawn<T: Send + 'static>(
     task: impl Future<Output = T> + Send + 'static,
 ) -> JoinHandle<T> {
+    let mut task = task.boxed();
     if *IS_TEST {
-        tokio::spawn(count_while_awake(task))
-    } else {
-        tokio::spawn(task)
+        task = count_while_awake(task).boxed();
     }
+    tokio::spawn(task)
 }
 
 /// Starts a task, which continues if the returned future is dropped.
@@ -113,17 +115,17 @@ pub(crate) fn block_on(future: impl Future<Output = ()> + Send + 'static) {
     _ = ended.recv();
 }
 
-fn count_while_awake<T>(task: impl Future<Output = T>) -> impl Future<Output = T> {
+fn count_while_awake<T>(task: BoxFuture<'static, T>) -> impl Future<Output = T> {
     let next_poll = Arc::new(Mutex::new(Some(Work::start())));
     // If tokio interrupts a task for fairness, it wakes that task only after the poll.
-    let mut task = Box::pin(unconstrained(task));
+    let mut task = unconstrained(task);
     poll_fn(move |context| {
         let _this_poll = next_poll.lock().take().unwrap_or_else(Work::start);
         let waker = Waker::from(Arc::new(CountingWaker {
             next_poll: Arc::downgrade(&next_poll),
             inner: context.waker().clone(),
         }));
-        task.as_mut().poll(&mut Context::from_waker(&waker))
+        task.poll_unpin(&mut Context::from_waker(&waker))
     })
 }
 
