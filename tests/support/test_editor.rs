@@ -159,6 +159,13 @@ impl TestEditor {
         std::mem::take(&mut self.messages)
     }
 
+    /// Checks that the test has taken each message of the server.
+    #[track_caller]
+    pub fn assert_silent(&mut self) {
+        let messages = self.take_all();
+        assert!(messages.is_empty(), "{messages:#?}");
+    }
+
     /// Takes the messages that the user sees, as `warning: TEXT`. They have no buttons.
     pub fn take_notices(&mut self) -> Vec<String> {
         let notices = self.take("window/showMessage");
@@ -169,6 +176,14 @@ impl TestEditor {
     pub fn take_log(&mut self) -> Vec<String> {
         let lines = self.take("window/logMessage");
         lines.iter().map(describe_message).collect()
+    }
+
+    /// Takes the log, which must have exactly one line.
+    #[track_caller]
+    pub fn take_log_line(&mut self) -> String {
+        let mut lines = self.take_log();
+        assert_eq!(lines.len(), 1, "{lines:#?}");
+        lines.remove(0)
     }
 
     /// The parameters of the server's requests with this method that wait for the test.
@@ -263,7 +278,8 @@ impl TestEditor {
         }
     }
 
-    fn wait_for_answer(&mut self, id: i64) -> Value {
+    /// Waits for a whole answer. Unlike [`Self::answer`], it sends nothing, so it works after `exit`.
+    pub fn wait_for_answer(&mut self, id: i64) -> Value {
         self.read_until(TIMEOUT, |editor| editor.answers.contains_key(&id));
         let answer = self.answers.remove(&id);
         answer.unwrap_or_else(|| panic!("the server hangs: {:?}", self.unanswered))

@@ -6,9 +6,9 @@ use std::path::PathBuf;
 
 use serde_json::Value;
 
-use super::TestEditor;
 use super::documents::Document;
 use super::positions::{Encoding, format_range, name_file};
+use super::{FileEvents, TestEditor};
 
 /// The last list of one file.
 #[derive(Clone, Default, Debug)]
@@ -73,6 +73,25 @@ impl TestEditor {
             .filter(|(_, diagnostics)| !diagnostics.list.is_empty())
             .map(|(file, diagnostics)| (&**file, diagnostics))
             .collect()
+    }
+
+    /// The name of each file with diagnostics, and its [`FileDiagnostics`] on the next lines.
+    pub fn format_diagnostics(&mut self) -> String {
+        let files = self.all_diagnostics().into_iter();
+        files
+            .map(|(file, list)| format!("{file}\n{list}"))
+            .collect()
+    }
+
+    /// Checks [`Self::format_diagnostics`]. With the real watcher, it waits for that state.
+    #[track_caller]
+    pub fn expect_diagnostics(&mut self, expected: &str) {
+        if self.options.file_events == FileEvents::RealWatcher {
+            let condition = format!("the diagnostics are:\n{expected}");
+            self.wait_until(&condition, |editor| editor.format_diagnostics() == expected);
+        } else {
+            assert_eq!(self.format_diagnostics(), expected);
+        }
     }
 
     pub(super) fn handle_diagnostics(&mut self, params: &Value) {

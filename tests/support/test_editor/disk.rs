@@ -28,6 +28,11 @@ pub enum FileEvents {
     RealWatcher,
 }
 
+impl FileEvents {
+    /// The watcher of the client, and that of the server.
+    pub const BOTH_WATCHERS: [Self; 2] = [Self::Manual, Self::RealWatcher];
+}
+
 /// The time and the checksum of each file. A directory has neither.
 #[derive(Default)]
 pub(super) struct DiskScan(BTreeMap<PathBuf, (Option<SystemTime>, Option<u32>)>);

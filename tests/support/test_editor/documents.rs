@@ -46,11 +46,15 @@ impl TestEditor {
         if let Some(diagnostics) = self.diagnostics.get_mut(file) {
             diagnostics.version = None;
         }
-        let item = json!({
-            "uri": self.uri(file), "languageId": "terraform", "version": version, "text": text,
-        });
-        self.notify("textDocument/didOpen", json!({ "textDocument": item }));
+        self.send_open(&self.uri(file), version, text);
         self.pull(Some(file));
+    }
+
+    /// Sends `didOpen` for any URI. The editor keeps no document for it.
+    pub fn send_open(&mut self, uri: &str, version: i64, text: &str) {
+        let item =
+            json!({ "uri": uri, "languageId": "terraform", "version": version, "text": text });
+        self.notify("textDocument/didOpen", json!({ "textDocument": item }));
     }
 
     pub fn close(&mut self, file: &str) {
@@ -121,12 +125,22 @@ impl TestEditor {
             document.text.replace_range(bytes, text);
             changes.push(json!({ "range": range, "text": text }));
         }
-        let mut params = self.document_params(file);
-        params["textDocument"]["version"] = version.into();
-        params["contentChanges"] = changes.into();
-        self.notify("textDocument/didChange", params);
+        self.send_changes(&self.uri(file), version, changes.into());
         self.pull(Some(file));
         version
+    }
+
+    /// Sends an edit that may be invalid. The editor's own text and version do not change.
+    pub fn send_edit(&mut self, file: &str, version: i64, at: [u32; 4], text: &str) {
+        let changes = json!([{ "range": range(at), "text": text }]);
+        self.send_changes(&self.uri(file), version, changes);
+    }
+
+    /// The same for any URI and any `contentChanges`.
+    pub fn send_changes(&mut self, uri: &str, version: i64, changes: Value) {
+        let document = json!({ "uri": uri, "version": version });
+        let params = json!({ "textDocument": document, "contentChanges": changes });
+        self.notify("textDocument/didChange", params);
     }
 
     /// The line and the character of a byte in an open document.

@@ -20,6 +20,19 @@ impl TestEditor {
     #[track_caller]
     pub fn try_request(&mut self, method: &str, params: Value) -> Result<Value, Value> {
         self.settle();
+        self.request_at_once(method, params)
+    }
+
+    /// The same for a request that must fail. Returns the code of the error.
+    #[track_caller]
+    pub fn request_error(&mut self, method: &str, params: Value) -> i64 {
+        let error = self.try_request(method, params).expect_err(method);
+        error["code"].as_i64().unwrap()
+    }
+
+    /// Sends a request right behind the last change, so the server itself must wait for its analysis.
+    #[track_caller]
+    pub fn request_at_once(&mut self, method: &str, params: Value) -> Result<Value, Value> {
         let id = self.send_request(method, params);
         self.answer(id)
     }
