@@ -2,71 +2,80 @@
 
 use std::collections::BTreeMap;
 
-use gantrycd_support::client::{Client, range, uri};
 use gantrycd_support::example::Example;
+use gantrycd_support::test_editor::{TestEditor, range, uri};
 use serde_json::{Value, json};
 
 use super::{
-    COMMENT, EXAMPLE, FILES, MAIN, WORKERS, expected_diagnostics, format_files,
-    modern_capabilities, start, state,
+    COMMENT, EXAMPLE, MAIN, WORKERS, expected_diagnostics, modern_capabilities, modern_editor,
+    start, state,
 };
 
 #[test]
 fn the_server_publishes_diagnostics_after_its_start() {
     let example = Example::copy();
-    let mut client = Client::start(example.root(), modern_capabilities());
-    let all = client.receive_all_diagnostics(FILES);
-    assert_eq!(format_files(&all), EXAMPLE);
+    let mut editor = modern_editor(&example).start();
+    editor.expect_diagnostics(EXAMPLE);
+    let all = editor.all_diagnostics();
     assert!(all.values().all(|it| it.version.is_none()), "none is open");
-    for it in all.values().flat_map(|it| &it.diagnostics) {
+    assert!(all.values().all(|it| it.update_count == 1), "{all:#?}");
+    for it in all.values().flat_map(|it| &it.list) {
         assert_eq!(it["source"], "gantrycd");
         assert_ne!(it["message"], "");
     }
-    client.finish();
+    assert_eq!(editor.take_notices(), [""; 0]);
+    assert_eq!(editor.take_log(), [""; 0]);
+    editor.finish();
 }
 
 #[test]
 fn a_client_without_capabilities_gets_plain_diagnostics_and_edits() {
     let example = Example::copy();
-    let mut client = Client::start(example.root(), json!({}));
+    let mut editor = TestEditor::builder(example.root()).spawn();
+    editor.initialize(json!({ "rootUri": uri(example.root()), "capabilities": {} }));
     let lines = EXAMPLE.lines().filter(|it| !it.starts_with("    "));
     let without_related: String = lines.map(|it| format!("{it}\n")).collect();
-    let all = client.receive_all_diagnostics(FILES);
-    assert_eq!(format_files(&all), without_related);
-    for it in all.values().flat_map(|it| &it.diagnostics) {
+    editor.expect_diagnostics(&without_related);
+    let all = editor.all_diagnostics();
+    for it in all.values().flat_map(|it| &it.list) {
         assert_eq!(it.get("codeDescription"), None);
     }
 
-    let actions = client.code_actions(WORKERS, [6, 3, 6, 3], None);
+    let actions = editor.code_actions(WORKERS, [6, 3, 6, 3], None);
     let edits = &actions[0]["edit"]["changes"][uri(&example.path(WORKERS))];
     let edit = json!({ "range": range([6, 0, 6, 0]), "newText": COMMENT });
     assert_eq!(*edits, json!([edit]));
-    client.finish();
+    editor.take("textDocument/publishDiagnostics");
+    editor.assert_silent();
+    editor.finish();
 }
 
 /// The help pages that diagnostics link to, by code.
-fn links(client: &mut Client) -> BTreeMap<String, Value> {
-    client.initialize(modern_capabilities());
-    client.notify("initialized", json!({}));
-    let all = client.receive_all_diagnostics(FILES);
-    let all = all.values().flat_map(|it| &it.diagnostics);
+fn list_links(example: &Example, cache: &Example) -> BTreeMap<String, Value> {
+    let mut editor = modern_editor(example)
+        .env("XDG_CACHE_HOME", cache.root())
+        .start();
+    let all = editor.all_diagnostics();
+    let all = all.values().flat_map(|it| &it.list);
     let link = |it: &Value| {
         let code = it["code"].as_str().unwrap().to_owned();
         (code, it["codeDescription"]["href"].clone())
     };
-    all.map(link).collect()
+    let links = all.map(link).collect();
+    editor.finish();
+    links
 }
 
 #[test]
 fn diagnostics_link_to_the_help_page_of_their_check() {
-    let (example, cache) = (Example::copy(), Example::empty());
+    let example = Example::copy();
+    let cache = Example::empty();
     let pages = format!("gantrycd-ls/{}", env!("CARGO_PKG_VERSION"));
     let page = |code: &str| format!("{pages}/{code}.md");
     // an outdated page of another build
     cache.write(&page("malformed-realm"), "# malformed-realm\n\nOld.\n");
     for _ in 0..2 {
-        let mut client = Client::spawn_caching_in(example.root(), cache.root());
-        let links = links(&mut client);
+        let links = list_links(&example, &cache);
         assert_eq!(links.len(), 3);
         for (code, href) in links {
             assert_eq!(href, uri(&cache.path(&page(&code))));
@@ -74,7 +83,6 @@ fn diagnostics_link_to_the_help_page_of_their_check() {
             assert!(text.starts_with(&format!("# {code}\n\n")), "{text}");
             assert!(text.contains("\n## Example\n"), "{text}");
         }
-        client.finish();
     }
     let files = std::fs::read_dir(cache.path(&pages)).unwrap();
     assert_eq!(
@@ -86,12 +94,12 @@ fn diagnostics_link_to_the_help_page_of_their_check() {
 
 #[test]
 fn diagnostics_have_no_link_if_the_help_page_cannot_be_written() {
-    let (example, cache) = (Example::copy(), Example::empty());
+    let example = Example::copy();
+    let cache = Example::empty();
     cache.write("gantrycd-ls", "this is no directory");
-    let mut client = Client::spawn_caching_in(example.root(), cache.root());
-    let links = links(&mut client);
+    let links = list_links(&example, &cache);
+    assert_eq!(links.len(), 3);
     assert!(links.values().all(Value::is_null), "{links:?}");
-    client.finish();
 }
 
 #[test]
@@ -108,61 +116,60 @@ fn unused_comments_are_faded_if_the_client_supports_it() {
         example.write("main.tf", format!("{COMMENT}{block}"));
         let alias = r#""type": "aws_kms_alias", "name": "a""#;
         example.write("terraform.tfstate", state(alias, r#""name": "alias/a""#));
-        let mut client = Client::start(example.root(), capabilities);
-        let pushed = client.receive_diagnostics("main.tf");
+        let mut editor = TestEditor::builder(example.root())
+            .capabilities(capabilities)
+            .start();
+        let pushed = editor.diagnostics("main.tf");
         assert_eq!(pushed.to_string(), "  hint unused-ignore 0:2-0:41\n");
-        assert_eq!(pushed.diagnostics[0]["tags"], tags);
-        client.finish();
+        assert_eq!(pushed.list[0]["tags"], tags);
+        editor.finish();
     }
 }
 
 #[test]
 fn diagnostics_of_an_open_document_have_its_version() {
-    let (_example, mut client) = start(modern_capabilities());
-    client.open(MAIN);
-    let pushed = client.receive_diagnostics(MAIN);
+    let (_example, mut editor) = start(modern_capabilities());
+    editor.open(MAIN);
+    let pushed = editor.diagnostics(MAIN);
     assert_eq!(pushed.version, Some(1));
-    assert_eq!(pushed.to_string(), expected_diagnostics(MAIN));
+    editor.expect_diagnostics(EXAMPLE);
 
-    client.edit(MAIN, 7, &[([0, 0, 0, 0], "\n")]);
-    let pushed = client.receive_diagnostics(MAIN);
+    editor.send_edit(MAIN, 7, [0, 0, 0, 0], "\n");
+    let pushed = editor.diagnostics(MAIN);
     assert_eq!(pushed.version, Some(7));
     let moved = "  error duplicate-identity 6:0-6:30
     emulators/bob/main.tf 5:0-5:30
 ";
     assert_eq!(pushed.to_string(), moved);
-    let other_side = client
-        .receive_diagnostics("emulators/bob/main.tf")
-        .to_string();
+    let other_side = editor.diagnostics("emulators/bob/main.tf").to_string();
     assert!(other_side.ends_with(" emulators/alice/main.tf 6:0-6:30\n"));
 
-    client.edit(MAIN, 8, &[([0, 0, 1, 0], "")]);
-    let pushed = client.receive_diagnostics(MAIN);
+    editor.send_edit(MAIN, 8, [0, 0, 1, 0], "");
+    let pushed = editor.diagnostics(MAIN);
     assert_eq!(pushed.version, Some(8));
-    assert_eq!(pushed.to_string(), expected_diagnostics(MAIN));
-    client.receive_diagnostics("emulators/bob/main.tf");
-    client.finish();
+    editor.expect_diagnostics(EXAMPLE);
+    editor.finish();
 }
 
 #[test]
 fn a_file_gets_its_diagnostics_each_time_it_is_opened_or_closed() {
-    let (_example, mut client) = start(modern_capabilities());
+    let (_example, mut editor) = start(modern_capabilities());
     for _ in 0..3 {
-        client.open(MAIN);
-        let pushed = client.receive_diagnostics(MAIN);
+        editor.open(MAIN);
+        let pushed = editor.diagnostics(MAIN);
         assert_eq!(pushed.version, Some(1));
         assert_eq!(pushed.to_string(), expected_diagnostics(MAIN));
-        client.close(MAIN);
-        assert_eq!(client.receive_diagnostics(MAIN).version, None);
+        editor.close(MAIN);
+        assert_eq!(editor.diagnostics(MAIN).version, None);
     }
-    client.finish();
+    editor.finish();
 }
 
 #[test]
 fn a_syntax_error_hides_no_findings_in_other_blocks() {
-    let (_example, mut client) = start(modern_capabilities());
-    client.open(MAIN);
-    client.receive_diagnostics(MAIN);
+    let (_example, mut editor) = start(modern_capabilities());
+    editor.open(MAIN);
+    editor.settle();
     let broken = [
         "  description = \"no end\n",
         "  tags = {\n",
@@ -171,78 +178,58 @@ fn a_syntax_error_hides_no_findings_in_other_blocks() {
         "}\n",
         "  <<EOF\n",
     ];
-    let mut version = 1;
     for line in broken {
-        version += 1;
-        client.edit(MAIN, version, &[([1, 0, 1, 0], line)]);
-        let pushed = client.receive_diagnostics(MAIN);
+        let version = editor.edit(MAIN, &[([1, 0, 1, 0], line)]);
+        let pushed = editor.diagnostics(MAIN);
         assert_eq!(pushed.version, Some(version));
         let text = pushed.to_string();
         assert!(text.contains("duplicate-identity 6:0-6:30"), "{line}{text}");
-        client.receive_diagnostics("emulators/bob/main.tf");
 
-        version += 1;
-        client.edit(MAIN, version, &[([1, 0, 2, 0], "")]);
-        assert_eq!(
-            client.receive_diagnostics(MAIN).to_string(),
-            expected_diagnostics(MAIN)
-        );
-        client.receive_diagnostics("emulators/bob/main.tf");
+        editor.edit(MAIN, &[([1, 0, 2, 0], "")]);
+        editor.expect_diagnostics(EXAMPLE);
     }
-    client.finish();
+    editor.finish();
 }
 
 #[test]
 fn unsaved_changes_are_analysed_until_the_file_is_closed() {
     const REALM: &str = "emulators/bob/providers.tf";
-    let (example, mut client) = start(modern_capabilities());
+    let (example, mut editor) = start(modern_capabilities());
     let on_disk = example.read(REALM);
-    client.open(REALM);
+    editor.open(REALM);
     assert_eq!(
-        client.receive_diagnostics(REALM).to_string(),
+        editor.diagnostics(REALM).to_string(),
         expected_diagnostics(REALM)
     );
 
     // "localstack/bob" becomes "localstack-bob", a valid realm that a group of workers does not get
-    client.edit(REALM, 2, &[([21, 54, 21, 55], "-")]);
-    let pushed = client.receive_diagnostics(REALM);
-    assert_eq!(
-        (pushed.version, pushed.to_string()),
-        (Some(2), String::new())
-    );
-    let missed = client
-        .receive_diagnostics("emulators/bob/workers.tf")
-        .to_string();
+    editor.edit(REALM, &[([21, 54, 21, 55], "-")]);
+    let pushed = editor.diagnostics(REALM);
+    assert_eq!(pushed.version, Some(2));
+    assert_eq!(pushed.to_string(), "");
+    let missed = editor.diagnostics("emulators/bob/workers.tf").to_string();
     assert!(missed.starts_with("  information declaration-does-not-reach 6:0-6:42\n"));
     assert_eq!(example.read(REALM), on_disk);
 
-    client.close(REALM);
-    let pushed = client.receive_diagnostics(REALM);
-    assert_eq!(
-        (pushed.version, pushed.to_string()),
-        (None, expected_diagnostics(REALM))
-    );
-    assert_eq!(
-        client
-            .receive_diagnostics("emulators/bob/workers.tf")
-            .to_string(),
-        ""
-    );
-    client.finish();
+    editor.close(REALM);
+    let pushed = editor.diagnostics(REALM);
+    assert_eq!(pushed.version, None);
+    editor.expect_diagnostics(EXAMPLE);
+    editor.finish();
 }
 
 #[test]
 fn a_file_that_was_never_saved_is_analysed() {
     const NEW: &str = "emulators/bob/locals.tf";
-    let (_example, mut client) = start(modern_capabilities());
-    client.open_with(
+    let (_example, mut editor) = start(modern_capabilities());
+    editor.open_with(
         NEW,
         "# gantrycd:resource-identity: ignore=true\nlocals {}\n",
     );
-    let pushed = client.receive_diagnostics(NEW);
+    let pushed = editor.diagnostics(NEW);
     assert_eq!(pushed.version, Some(1));
     assert_eq!(pushed.to_string(), "  warning misplaced-ignore 0:2-0:41\n");
-    client.close(NEW);
-    assert_eq!(client.receive_diagnostics(NEW).to_string(), "");
-    client.finish();
+    editor.close(NEW);
+    assert_eq!(editor.diagnostics(NEW).to_string(), "");
+    editor.finish();
 }

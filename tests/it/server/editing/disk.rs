@@ -1,118 +1,98 @@
 //! States and other files that change on disk.
 
-use serde_json::Value;
+use gantrycd_support::test_editor::FileEvents;
 
 use super::{
-    LEGACY, UPLOADS, WORKERS, expected_diagnostics, hover, modern_capabilities, replace, start,
-    watching_capabilities,
+    EXAMPLE, LEGACY, UPLOADS, UPLOADS_FILES, WORKERS, example_without, read_hover, start_watching,
 };
 
-fn check_findings_after_a_state_change(capabilities: Value, client_watches: bool) {
-    let (example, mut client) = start(capabilities);
+/// [`EXAMPLE`] with one more file, whose name sorts right before `next_file`.
+fn example_with(added: &str, next_file: &str) -> String {
+    EXAMPLE.replace(
+        &format!("\n{next_file}\n"),
+        &format!("\n{added}{next_file}\n"),
+    )
+}
+
+fn check_findings_after_a_state_change(file_events: FileEvents) {
+    let (example, mut editor) = start_watching(file_events);
     let state = example.read(LEGACY);
     let other = state.replace(UPLOADS, "arn:aws-cn:s3:::another-bucket");
-    replace(&mut client, &example, LEGACY, &other, client_watches);
-    assert_eq!(
-        client
-            .receive_diagnostics("live/account/storage.tf")
-            .to_string(),
-        ""
-    );
-    assert_eq!(
-        client
-            .receive_diagnostics("live/legacy/main.tf")
-            .to_string(),
-        ""
-    );
+    example.replace(LEGACY, &other);
+    editor.report_files(&[LEGACY]);
+    editor.expect_diagnostics(&example_without(&UPLOADS_FILES));
 
-    replace(&mut client, &example, LEGACY, &state, client_watches);
-    for file in ["live/account/storage.tf", "live/legacy/main.tf"] {
-        assert_eq!(
-            client.receive_diagnostics(file).to_string(),
-            expected_diagnostics(file)
-        );
-    }
-    client.finish();
+    example.replace(LEGACY, &state);
+    editor.report_files(&[LEGACY]);
+    editor.expect_diagnostics(EXAMPLE);
+    editor.finish();
 }
 
 #[test]
 fn a_changed_state_updates_findings_if_the_client_watches_files() {
-    check_findings_after_a_state_change(watching_capabilities(), true);
+    check_findings_after_a_state_change(FileEvents::Manual);
 }
 
 #[test]
 fn a_changed_state_updates_findings_if_the_server_watches_files() {
-    check_findings_after_a_state_change(modern_capabilities(), false);
+    check_findings_after_a_state_change(FileEvents::RealWatcher);
 }
 
 #[test]
 fn a_truncated_state_is_reported_and_its_old_resources_are_used() {
-    for (capabilities, client_watches) in [
-        (watching_capabilities(), true),
-        (modern_capabilities(), false),
-    ] {
-        let (example, mut client) = start(capabilities);
+    for file_events in FileEvents::BOTH_WATCHERS {
+        let (example, mut editor) = start_watching(file_events);
         let state = example.read(LEGACY);
-        client.open("live/legacy/main.tf");
-        client.receive_diagnostics("live/legacy/main.tf");
+        editor.open("live/legacy/main.tf");
 
         let half = &state[..state.len() / 2];
-        replace(&mut client, &example, LEGACY, half, client_watches);
+        example.replace(LEGACY, half);
+        editor.report_files(&[LEGACY]);
         // the first file of the stack has the finding, because there is no backend block
-        let pushed = client.receive_diagnostics("live/legacy/alerts.tf");
-        assert_eq!(pushed.to_string(), "  warning unreadable-state 0:0-0:35\n");
+        let added = "live/legacy/alerts.tf\n  warning unreadable-state 0:0-0:35\n";
+        editor.expect_diagnostics(&example_with(added, "live/legacy/main.tf"));
+        let pushed = editor.diagnostics("live/legacy/alerts.tf");
         assert_eq!(
-            pushed.diagnostics[0]["message"],
+            pushed.list[0]["message"],
             "The state live/legacy/terraform.tfstate of live/legacy cannot be read\ntruncated: the \
              file ends before its JSON does; the last state that could be read is used instead"
         );
-        let (text, _) = hover(&mut client, "live/legacy/main.tf", 3, 0);
+        let (text, _) = read_hover(&mut editor, "live/legacy/main.tf", 3, 0);
         assert!(text.starts_with(&format!("Identity `{UPLOADS}`")), "{text}");
         assert!(text.contains("Also managed by"), "{text}");
 
-        replace(&mut client, &example, LEGACY, &state, client_watches);
-        assert_eq!(
-            client
-                .receive_diagnostics("live/legacy/alerts.tf")
-                .to_string(),
-            ""
-        );
-        client.finish();
+        example.replace(LEGACY, &state);
+        editor.report_files(&[LEGACY]);
+        editor.expect_diagnostics(EXAMPLE);
+        editor.finish();
     }
 }
 
 #[test]
 fn a_deleted_file_loses_its_findings() {
-    for (capabilities, client_watches) in [
-        (watching_capabilities(), true),
-        (modern_capabilities(), false),
-    ] {
-        let (example, mut client) = start(capabilities);
+    for file_events in FileEvents::BOTH_WATCHERS {
+        let (example, mut editor) = start_watching(file_events);
         example.remove(WORKERS);
-        if client_watches {
-            client.disk_changed(WORKERS);
-        }
-        assert_eq!(client.receive_diagnostics(WORKERS).to_string(), "");
-        client.finish();
+        editor.report_files(&[WORKERS]);
+        editor.expect_diagnostics(&example_without(&[WORKERS]));
+        editor.finish();
     }
 }
 
 #[test]
 fn a_new_stack_is_found_and_watched() {
-    let (example, mut client) = start(modern_capabilities());
+    let (example, mut editor) = start_watching(FileEvents::RealWatcher);
     let malformed = example.read("emulators/bob/providers.tf");
     example.write("emulators/carol/.terraform.lock.hcl", "");
     example.write("emulators/carol/providers.tf", &malformed);
     let file = "emulators/carol/providers.tf";
-    assert_eq!(
-        client.receive_diagnostics(file).to_string(),
-        "  error malformed-realm 21:44-21:58\n"
-    );
+    let added = format!("{file}\n  error malformed-realm 21:44-21:58\n");
+    editor.expect_diagnostics(&example_with(&added, "live/account/storage.tf"));
     // the server now watches the new directory
-    example.write(
+    example.replace(
         file,
         malformed.replace("localstack/bob", "localstack-carol"),
     );
-    assert_eq!(client.receive_diagnostics(file).to_string(), "");
-    client.finish();
+    editor.expect_diagnostics(EXAMPLE);
+    editor.finish();
 }

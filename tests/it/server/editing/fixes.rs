@@ -1,11 +1,12 @@
 //! Code actions, and their edits.
 
-use gantrycd_support::client::{Client, range, uri};
 use gantrycd_support::example::Example;
+use gantrycd_support::test_editor::{TestEditor, range, uri};
 use serde_json::{Value, json};
 
 use super::{
-    COMMENT, FILES, LEGACY, MAIN, UPLOADS, hover, modern_capabilities, start, state, titles,
+    COMMENT, LEGACY, MAIN, UPLOADS, UPLOADS_FILES, example_without, modern_capabilities,
+    modern_editor, read_hover, start, state, titles,
 };
 
 /// A client that requests the edit of a code action only when the user chooses it.
@@ -26,7 +27,7 @@ fn a_fix_is_offered_on_its_finding_and_nowhere_else() {
 }
 
 fn check_where_a_fix_is_offered(capabilities: Value) {
-    let (_example, mut client) = start(capabilities);
+    let (_example, mut editor) = start(capabilities);
     let ignore = ["Ignore aws_kms_alias.app with a comment"];
     for at in [
         [5, 0, 5, 0],
@@ -36,7 +37,7 @@ fn check_where_a_fix_is_offered(capabilities: Value) {
         [5, 0, 5, 30],
         [3, 0, 8, 0],
     ] {
-        let actions = client.code_actions(MAIN, at, Some(&["quickfix"]));
+        let actions = editor.code_actions(MAIN, at, Some(&["quickfix"]));
         assert_eq!(titles(&actions), ignore, "{at:?}");
         assert_eq!(actions[0]["kind"], "quickfix");
     }
@@ -47,15 +48,15 @@ fn check_where_a_fix_is_offered(capabilities: Value) {
         [6, 2, 8, 1],
         [9999, 0, 9999, 0],
     ] {
-        let actions = client.code_actions(MAIN, at, None);
+        let actions = editor.code_actions(MAIN, at, None);
         assert_eq!(titles(&actions), [""; 0], "{at:?}");
     }
-    client.finish();
+    editor.finish();
 }
 
 #[test]
 fn code_actions_are_filtered_by_kind() {
-    let (_example, mut client) = start(modern_capabilities());
+    let (_example, mut editor) = start(modern_capabilities());
     let kms_alias = [5, 3, 5, 3];
     let fix: &[&str] = &["Ignore aws_kms_alias.app with a comment"];
     for (only, offered) in [
@@ -68,7 +69,7 @@ fn code_actions_are_filtered_by_kind() {
         (&["source.fixAll"], &[]),
         (&[], &[]),
     ] {
-        let actions = client.code_actions(MAIN, kms_alias, Some(only));
+        let actions = editor.code_actions(MAIN, kms_alias, Some(only));
         assert_eq!(titles(&actions), offered, "{only:?}");
     }
     // the queue has no finding: to opt it out is a refactoring
@@ -80,17 +81,17 @@ fn code_actions_are_filtered_by_kind() {
         (&["refactor.extract"], &[]),
         (&["quickfix"], &[]),
     ] {
-        let actions = client.code_actions(MAIN, queue, Some(only));
+        let actions = editor.code_actions(MAIN, queue, Some(only));
         assert_eq!(titles(&actions), offered, "{only:?}");
     }
-    client.finish();
+    editor.finish();
 }
 
 #[test]
 fn a_fix_names_the_diagnostics_that_it_fixes() {
-    let (_example, mut client) = start(modern_capabilities());
-    client.open(MAIN);
-    let sent = client.receive_diagnostics(MAIN).diagnostics;
+    let (_example, mut editor) = start(modern_capabilities());
+    editor.open(MAIN);
+    let sent = editor.diagnostics(MAIN).list.clone();
     // some clients send only these properties back
     let bare = json!({ "code": sent[0]["code"], "message": "", "range": sent[0]["range"] });
     let other = json!({ "code": "other", "message": "", "range": sent[0]["range"] });
@@ -101,31 +102,28 @@ fn a_fix_names_the_diagnostics_that_it_fixes() {
         (json!([]), json!(null)),
     ] {
         let context = json!({ "diagnostics": diagnostics });
-        let actions = client.code_actions_with(MAIN, [5, 0, 5, 30], context);
+        let actions = editor.code_actions_with(MAIN, [5, 0, 5, 30], context);
         assert_eq!(actions.len(), 1);
         assert_eq!(actions[0]["diagnostics"], fixed);
     }
-    client.finish();
+    editor.finish();
 }
 
 #[test]
 fn an_applied_fix_removes_the_finding() {
-    let (example, mut client) = start(modern_capabilities());
+    let (example, mut editor) = start(modern_capabilities());
     // a closed document has no version
-    let actions = client.code_actions(MAIN, [5, 3, 5, 3], None);
+    let actions = editor.code_actions(MAIN, [5, 3, 5, 3], None);
     let document = &actions[0]["edit"]["documentChanges"][0]["textDocument"];
     assert_eq!(
         *document,
         json!({ "uri": uri(&example.path(MAIN)), "version": null })
     );
 
-    client.open(MAIN);
-    client.receive_diagnostics(MAIN);
-    client.edit(MAIN, 2, &[([5, 0, 5, 0], "\n")]);
-    client.receive_diagnostics_of_version(MAIN, 2);
-    client.receive_diagnostics("emulators/bob/main.tf");
+    editor.open(MAIN);
+    editor.edit(MAIN, &[([5, 0, 5, 0], "\n")]);
 
-    let actions = client.code_actions(MAIN, [6, 3, 6, 3], None);
+    let actions = editor.code_actions(MAIN, [6, 3, 6, 3], None);
     assert_eq!(
         titles(&actions),
         ["Ignore aws_kms_alias.app with a comment"]
@@ -135,28 +133,21 @@ fn an_applied_fix_removes_the_finding() {
     let change = json!({ "textDocument": document, "edits": [edit] });
     assert_eq!(actions[0]["edit"], json!({ "documentChanges": [change] }));
 
-    client.edit(MAIN, 3, &[([6, 0, 6, 0], COMMENT)]);
-    let pushed = client.receive_diagnostics(MAIN);
-    assert_eq!(
-        (pushed.version, pushed.to_string()),
-        (Some(3), String::new())
-    );
+    editor.edit(MAIN, &[([6, 0, 6, 0], COMMENT)]);
+    let pushed = editor.diagnostics(MAIN);
+    assert_eq!(pushed.version, Some(3));
+    assert_eq!(pushed.to_string(), "");
     // without a second claim, there is no duplicate
-    assert_eq!(
-        client
-            .receive_diagnostics("emulators/bob/main.tf")
-            .to_string(),
-        ""
-    );
+    assert_eq!(editor.diagnostics("emulators/bob/main.tf").to_string(), "");
     for line in [6, 7] {
         assert_eq!(
-            client.code_actions(MAIN, [line, 3, line, 3], None),
+            editor.code_actions(MAIN, [line, 3, line, 3], None),
             [json!(null); 0]
         );
     }
-    let (text, _) = hover(&mut client, MAIN, 7, 3);
+    let (text, _) = read_hover(&mut editor, MAIN, 7, 3);
     assert!(text.starts_with("No identity: an ignore comment"), "{text}");
-    client.finish();
+    editor.finish();
 }
 
 #[test]
@@ -179,36 +170,38 @@ fn the_server_announces_its_kinds_of_code_actions() {
         (other_property, false),
     ] {
         let example = Example::empty();
-        let mut client = Client::spawn(example.root());
-        let provider = client.initialize(capabilities)["codeActionProvider"].take();
+        let editor = TestEditor::builder(example.root())
+            .capabilities(capabilities)
+            .start();
+        let provider = &editor.server_capabilities["codeActionProvider"];
         let kinds = json!(["quickfix", "refactor.rewrite", "source.fixAll.gantrycd"]);
         assert_eq!(provider["codeActionKinds"], kinds);
         assert_eq!(
             provider.get("resolveProvider"),
             resolves.then_some(&json!(true))
         );
-        client.finish();
+        editor.finish();
     }
 }
 
 #[test]
 fn the_edit_of_a_fix_is_computed_when_the_user_chooses_it() {
-    let (_example, mut client) = start(modern_capabilities());
+    let (_example, mut editor) = start(modern_capabilities());
     let at = [5, 3, 5, 3];
-    let whole = client.code_actions(MAIN, at, None);
-    client.finish();
+    let whole = editor.code_actions(MAIN, at, None);
+    editor.finish();
 
-    let (example, mut client) = start(resolving_capabilities());
-    client.open(MAIN);
-    let sent = client.receive_diagnostics(MAIN).diagnostics;
+    let (example, mut editor) = start(resolving_capabilities());
+    editor.open(MAIN);
+    let sent = editor.diagnostics(MAIN).list.clone();
     let context = json!({ "diagnostics": [sent[0]] });
-    let mut offered = client.code_actions_with(MAIN, at, context);
+    let mut offered = editor.code_actions_with(MAIN, at, context);
     assert_eq!(titles(&offered), titles(&whole));
     let offered = offered.remove(0);
     assert_eq!(offered.get("edit"), None);
     assert!(offered["data"].to_string().len() < 500);
 
-    let chosen = client.request("codeAction/resolve", offered.clone());
+    let chosen = editor.request("codeAction/resolve", offered.clone());
     let document = json!({ "uri": uri(&example.path(MAIN)), "version": 1 });
     let edit = json!({ "range": range([5, 0, 5, 0]), "newText": COMMENT });
     let change = json!({ "textDocument": document, "edits": [edit] });
@@ -216,9 +209,9 @@ fn the_edit_of_a_fix_is_computed_when_the_user_chooses_it() {
     expected["edit"] = json!({ "documentChanges": [change] });
     assert_eq!(chosen, expected);
     // an action with an edit is returned unchanged
-    let again = client.request("codeAction/resolve", chosen.clone());
+    let again = editor.request("codeAction/resolve", chosen.clone());
     assert_eq!(again, chosen);
-    client.finish();
+    editor.finish();
 }
 
 /// The error code for requests about a text or finding that has changed.
@@ -226,53 +219,53 @@ const CONTENT_MODIFIED: i64 = -32801;
 
 #[test]
 fn a_fix_is_refused_after_the_text_changed() {
-    let (example, mut client) = start(resolving_capabilities());
+    let (example, mut editor) = start(resolving_capabilities());
     let at = [5, 3, 5, 3];
-    client.open(MAIN);
-    client.receive_diagnostics(MAIN);
-    let offered = client.code_actions(MAIN, at, None).remove(0);
+    editor.open(MAIN);
+    let offered = editor.code_actions(MAIN, at, None).remove(0);
+    editor.take_all();
 
     // although the fix would be the same
-    client.edit(MAIN, 2, &[([6, 0, 6, 0], "# within\n")]);
-    let refused = client.request_error("codeAction/resolve", offered.clone());
-    assert_eq!(refused, CONTENT_MODIFIED);
+    editor.edit(MAIN, &[([6, 0, 6, 0], "# within\n")]);
+    let refused = editor.request_at_once("codeAction/resolve", offered.clone());
+    assert_eq!(refused.unwrap_err()["code"], CONTENT_MODIFIED);
     // the same text again, with a new version
-    client.edit(MAIN, 3, &[([6, 0, 7, 0], "")]);
-    let resolved = client.request("codeAction/resolve", offered.clone());
-    let document = &resolved["edit"]["documentChanges"][0]["textDocument"];
+    editor.edit(MAIN, &[([6, 0, 7, 0], "")]);
+    let resolved = editor.request_at_once("codeAction/resolve", offered.clone());
+    let document = &resolved.unwrap()["edit"]["documentChanges"][0]["textDocument"];
     assert_eq!(document["version"], 3);
+    // the diagnostics have not changed, so the server does not send them again
+    editor.assert_silent();
 
     // another text with the version for which the fix was offered
-    client.close(MAIN);
-    assert_eq!(client.receive_diagnostics(MAIN).version, None);
-    client.open_with(MAIN, &format!("{}# below\n", example.read(MAIN)));
-    let refused = client.request_error("codeAction/resolve", offered);
+    editor.close(MAIN);
+    assert_eq!(editor.diagnostics(MAIN).version, None);
+    editor.open_with(MAIN, &format!("{}# below\n", example.read(MAIN)));
+    let refused = editor.request_error("codeAction/resolve", offered);
     assert_eq!(refused, CONTENT_MODIFIED);
-    client.receive_diagnostics(MAIN);
     for data in [json!(null), json!([1]), json!({ "uri": "untitled:a" })] {
         let other = json!({ "title": "x", "kind": "quickfix", "data": data });
-        let refused = client.request_error("codeAction/resolve", other);
+        let refused = editor.request_error("codeAction/resolve", other);
         assert_eq!(refused, CONTENT_MODIFIED);
     }
-    client.finish();
+    editor.finish();
 }
 
 #[test]
 fn a_fix_is_refused_after_its_finding_disappeared() {
     const STORAGE: &str = "live/account/storage.tf";
-    let (example, mut client) = start(resolving_capabilities());
-    let offered = client.code_actions(STORAGE, [1, 3, 1, 3], None).remove(0);
+    let (example, mut editor) = start(resolving_capabilities());
+    let offered = editor.code_actions(STORAGE, [1, 3, 1, 3], None).remove(0);
     assert_eq!(offered["kind"], "quickfix");
     let state = example.read(LEGACY);
     example.replace(
         LEGACY,
         state.replace(UPLOADS, "arn:aws-cn:s3:::another-bucket"),
     );
-    assert_eq!(client.receive_diagnostics(STORAGE).to_string(), "");
-    client.receive_diagnostics("live/legacy/main.tf");
-    let refused = client.request_error("codeAction/resolve", offered);
+    editor.expect_diagnostics(&example_without(&UPLOADS_FILES));
+    let refused = editor.request_error("codeAction/resolve", offered);
     assert_eq!(refused, CONTENT_MODIFIED);
-    client.finish();
+    editor.finish();
 }
 
 /// A workspace with a misspelt key, which has a safe fix, and a duplicate, which does not.
@@ -294,18 +287,19 @@ fn fix_all_applies_every_safe_fix_of_a_file() {
     let example = workspace_with_misspelt_key();
     let line = example.read(FILE).lines().count() as u32 - 2;
     for capabilities in [modern_capabilities(), resolving_capabilities()] {
-        let mut client = Client::start(example.root(), capabilities);
-        client.receive_all_diagnostics(FILES);
+        let mut editor = TestEditor::builder(example.root())
+            .capabilities(capabilities)
+            .start();
         let start = [0, 0, 0, 0];
         for only in ["source.fixAll.gantrycd", "source.fixAll", "source", ""] {
-            let actions = client.code_actions(FILE, start, Some(&[only]));
+            let actions = editor.code_actions(FILE, start, Some(&[only]));
             let [action] = &actions[..] else {
                 panic!("{only}: {actions:#?}");
             };
             assert_eq!(action["kind"], "source.fixAll.gantrycd");
             let action = match action.get("edit") {
                 Some(_) => action.clone(),
-                None => client.request("codeAction/resolve", action.clone()),
+                None => editor.request("codeAction/resolve", action.clone()),
             };
             let edits = &action["edit"]["documentChanges"][0]["edits"];
             let new_text = "\"gantrycd:resource-identity-realm\"";
@@ -319,16 +313,16 @@ fn fix_all_applies_every_safe_fix_of_a_file() {
             &["quickfix", "refactor"],
         ] {
             assert_eq!(
-                client.code_actions(FILE, start, Some(only)),
+                editor.code_actions(FILE, start, Some(only)),
                 [json!(null); 0]
             );
         }
         // menus do not list it
-        assert_eq!(client.code_actions(FILE, start, None), [json!(null); 0]);
+        assert_eq!(editor.code_actions(FILE, start, None), [json!(null); 0]);
         // this file has only fixes that need a decision
-        let fixes = client.code_actions(MAIN, [5, 0, 5, 0], Some(&["source.fixAll"]));
+        let fixes = editor.code_actions(MAIN, [5, 0, 5, 0], Some(&["source.fixAll"]));
         assert_eq!(fixes, [json!(null); 0]);
-        client.finish();
+        editor.finish();
     }
 }
 
@@ -336,10 +330,9 @@ fn fix_all_applies_every_safe_fix_of_a_file() {
 fn a_safe_fix_is_preferred() {
     const FILE: &str = "live/legacy/main.tf";
     let example = workspace_with_misspelt_key();
-    let mut client = Client::start(example.root(), modern_capabilities());
-    client.receive_all_diagnostics(FILES);
+    let mut editor = modern_editor(&example).start();
     let end = [0, 0, 9999, 0];
-    let actions = client.code_actions(FILE, end, Some(&["quickfix"]));
+    let actions = editor.code_actions(FILE, end, Some(&["quickfix"]));
     assert!(titles(&actions).contains(&"Ignore aws_s3_bucket.customer_uploads with a comment"));
     let (preferred, others): (Vec<_>, Vec<_>) = actions
         .into_iter()
@@ -349,7 +342,7 @@ fn a_safe_fix_is_preferred() {
         ["Write gantrycd:resource-identity-realm"]
     );
     assert!(others.iter().all(|it| it.get("isPreferred").is_none()));
-    client.finish();
+    editor.finish();
 }
 
 #[test]
@@ -370,13 +363,14 @@ fn installed_modules_get_no_fixes() {
     let queue = r#""module": "module.logs", "type": "aws_sqs_queue", "name": "q""#;
     let arn = r#""arn": "arn:aws:sqs:eu-west-1:111122223333:q""#;
     example.write("terraform.tfstate", state(queue, arn));
-    let mut client = Client::start(example.root(), modern_capabilities());
-    client.open(INSTALLED);
-    let (text, _) = hover(&mut client, INSTALLED, 0, 3);
+    let mut editor = modern_editor(&example).start();
+    editor.open(INSTALLED);
+    let (text, _) = read_hover(&mut editor, INSTALLED, 0, 3);
     assert!(text.starts_with("Identity "), "{text}");
     for only in [None, Some(&["source"][..]), Some(&["quickfix"][..])] {
-        let actions = client.code_actions(INSTALLED, [0, 0, 9999, 0], only);
+        let actions = editor.code_actions(INSTALLED, [0, 0, 9999, 0], only);
         assert_eq!(actions, [json!(null); 0]);
     }
-    client.finish();
+    editor.expect_diagnostics("");
+    editor.finish();
 }

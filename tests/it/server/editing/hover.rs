@@ -1,13 +1,13 @@
 //! The hover of resources, realms and comments.
 
-use gantrycd_support::client::uri;
+use gantrycd_support::test_editor::uri;
 
-use super::{MAIN, hover, modern_capabilities, start};
+use super::{MAIN, modern_capabilities, read_hover, start};
 
 #[test]
 fn hover_on_a_resource_shows_its_identity_its_state_and_its_readers() {
-    let (example, mut client) = start(modern_capabilities());
-    let (text, at) = hover(&mut client, "live/account/dns.tf", 6, 0);
+    let (example, mut editor) = start(modern_capabilities());
+    let (text, at) = read_hover(&mut editor, "live/account/dns.tf", 6, 0);
     let reader = uri(&example.path("live/web/data.tf"));
     let user = uri(&example.path("live/web/loadbalancer.tf"));
     let id = "arn:aws:acm:eu-west-1:111122223333:certificate/06298432-e806-4b29-a222-3bcc23aa9504";
@@ -23,7 +23,7 @@ fn hover_on_a_resource_shows_its_identity_its_state_and_its_readers() {
     );
     assert_eq!(at, "6:0-6:41");
 
-    let (text, at) = hover(&mut client, "live/web/data.tf", 1, 37);
+    let (text, at) = read_hover(&mut editor, "live/web/data.tf", 1, 37);
     let owner = uri(&example.path("live/account/dns.tf"));
     assert_eq!(
         text,
@@ -35,13 +35,13 @@ fn hover_on_a_resource_shows_its_identity_its_state_and_its_readers() {
         )
     );
     assert_eq!(at, "1:0-1:37");
-    client.finish();
+    editor.finish();
 }
 
 #[test]
 fn hover_explains_why_a_realm_does_not_reach_a_resource() {
-    let (example, mut client) = start(modern_capabilities());
-    let (text, at) = hover(&mut client, MAIN, 5, 12);
+    let (example, mut editor) = start(modern_capabilities());
+    let (text, at) = read_hover(&mut editor, MAIN, 5, 12);
     let realm = uri(&example.path("emulators/alice/providers.tf"));
     let other = uri(&example.path("emulators/bob/main.tf"));
     assert_eq!(
@@ -57,16 +57,16 @@ fn hover_explains_why_a_realm_does_not_reach_a_resource() {
     assert_eq!(at, "5:0-5:30");
 
     // the next resource supports tags
-    let (text, _) = hover(&mut client, MAIN, 10, 12);
+    let (text, _) = read_hover(&mut editor, MAIN, 10, 12);
     let from = format!("realm `localstack-alice` from [default_tags]({realm}#L22)  \n");
     assert!(text.contains(&from), "{text}");
-    client.finish();
+    editor.finish();
 }
 
 #[test]
 fn hover_on_a_realm_shows_what_it_applies_to() {
-    let (_example, mut client) = start(modern_capabilities());
-    let (text, at) = hover(&mut client, "emulators/alice/providers.tf", 21, 50);
+    let (_example, mut editor) = start(modern_capabilities());
+    let (text, at) = read_hover(&mut editor, "emulators/alice/providers.tf", 21, 50);
     let good = "Realm `localstack-alice` of every resource of this provider that has tags  \n\
                 Part of `emulators/alice`";
     assert_eq!((text.as_str(), at.as_str()), (good, "21:44-21:60"));
@@ -80,32 +80,32 @@ fn hover_on_a_realm_shows_what_it_applies_to() {
         (18, 4, "18:2-18:14"),
         (1, 0, "1:0-1:14"),
     ] {
-        let (text, here) = hover(&mut client, "emulators/bob/providers.tf", line, character);
+        let (text, here) = read_hover(&mut editor, "emulators/bob/providers.tf", line, character);
         assert_eq!((text.as_str(), here.as_str()), (bad, at));
     }
-    let (text, _) = hover(&mut client, "emulators/bob/main.tf", 10, 0);
+    let (text, _) = read_hover(&mut editor, "emulators/bob/main.tf", 10, 0);
     assert!(text.starts_with("No identity: the realm is malformed: it has the character `/`"));
-    client.finish();
+    editor.finish();
 }
 
 #[test]
 fn hover_on_an_ignore_comment_shows_what_it_does() {
-    let (_example, mut client) = start(modern_capabilities());
-    let (text, at) = hover(&mut client, "live/legacy/main.tf", 20, 20);
+    let (_example, mut editor) = start(modern_capabilities());
+    let (text, at) = read_hover(&mut editor, "live/legacy/main.tf", 20, 20);
     assert_eq!(
         text,
         "gantrycd gives `aws_cloudwatch_log_group.audit` no identity, for duplicates and for \
          dependencies. It covers 1 instance in the states."
     );
     assert_eq!(at, "20:2-20:41");
-    let (text, _) = hover(&mut client, "live/legacy/main.tf", 21, 20);
+    let (text, _) = read_hover(&mut editor, "live/legacy/main.tf", 21, 20);
     assert!(text.starts_with("No identity: an ignore comment opts this resource out"));
-    client.finish();
+    editor.finish();
 }
 
 #[test]
 fn other_places_have_no_hover() {
-    let (_example, mut client) = start(modern_capabilities());
+    let (_example, mut editor) = start(modern_capabilities());
     for (file, line, character) in [
         ("live/account/dns.tf", 8, 24),     // an ordinary text
         ("live/account/dns.tf", 5, 5),      // an ordinary comment
@@ -115,8 +115,8 @@ fn other_places_have_no_hover() {
         ("live/account/terraform.tfstate", 5, 5),
         ("live/account/no-such-file.tf", 0, 0),
     ] {
-        let shown = client.hover(file, line, character);
+        let shown = editor.hover(file, line, character);
         assert_eq!(shown, None, "{file}:{line}:{character}");
     }
-    client.finish();
+    editor.finish();
 }

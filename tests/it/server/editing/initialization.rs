@@ -1,10 +1,10 @@
 //! The request `initialize`.
 
-use gantrycd_support::client::Client;
 use gantrycd_support::example::Example;
+use gantrycd_support::test_editor::TestEditor;
 use serde_json::json;
 
-use super::FILES;
+use super::MAIN;
 
 #[test]
 fn the_server_chooses_a_position_encoding_that_the_client_supports() {
@@ -17,29 +17,30 @@ fn the_server_chooses_a_position_encoding_that_the_client_supports() {
     ];
     for (offered, agreed) in cases {
         let example = Example::empty();
-        let mut client = Client::spawn(example.root());
         let capabilities = if offered.is_null() {
             json!({})
         } else {
             json!({ "general": { "positionEncodings": offered } })
         };
-        let server = client.initialize(capabilities);
+        let editor = TestEditor::builder(example.root())
+            .capabilities(capabilities)
+            .start();
+        let server = &editor.server_capabilities;
         assert_eq!(server["positionEncoding"], agreed, "offered: {offered}");
         assert_eq!(server["textDocumentSync"]["openClose"], true);
         assert_eq!(server["textDocumentSync"]["change"], 2, "incremental");
         assert_eq!(server["hoverProvider"], true);
-        client.finish();
+        editor.finish();
     }
 }
 
 #[test]
 fn requests_before_initialize_are_refused() {
     let example = Example::copy();
-    let mut client = Client::spawn(example.root());
-    let not_initialized = client.request_error("textDocument/hover", json!({}));
+    let mut editor = TestEditor::builder(example.root()).spawn();
+    let not_initialized = editor.request_error("textDocument/hover", json!({}));
     assert_eq!(not_initialized, -32002);
-    client.initialize(json!({}));
-    client.notify("initialized", json!({}));
-    client.receive_all_diagnostics(FILES);
-    client.finish();
+    editor.initialize(editor.initialize_params());
+    assert_eq!(editor.problems(MAIN), ["6 error duplicate-identity"]);
+    editor.finish();
 }

@@ -1,60 +1,59 @@
 //! Shutdown, and invalid, cancelled or parallel messages.
 
-use gantrycd_support::client::{Client, uri};
 use gantrycd_support::example::Example;
+use gantrycd_support::test_editor::{Hold, TestEditor};
 use serde_json::json;
 
-use super::{MAIN, hover, modern_capabilities, start};
+use super::{MAIN, modern_capabilities, read_hover, start};
 
 #[test]
 fn requests_after_shutdown_are_refused() {
-    let (_example, mut client) = start(modern_capabilities());
-    assert!(client.request("shutdown", json!(null)).is_null());
+    let (_example, mut editor) = start(modern_capabilities());
+    assert!(editor.request("shutdown", json!(null)).is_null());
     assert_eq!(
-        client.request_error("textDocument/hover", json!({})),
+        editor.request_error("textDocument/hover", json!({})),
         -32600
     );
-    client.notify("exit", json!(null));
-    assert_eq!(client.wait_for_exit(), Some(0));
+    editor.notify("exit", json!(null));
+    assert_eq!(editor.connection.wait_for_exit(), Some(0));
 }
 
 #[test]
 fn the_server_exits_when_its_input_closes() {
-    let (_example, mut client) = start(modern_capabilities());
-    client.close_input();
-    assert_eq!(client.wait_for_exit(), Some(1));
+    let (_example, mut editor) = start(modern_capabilities());
+    editor.connection.close_input();
+    assert_eq!(editor.connection.wait_for_exit(), Some(1));
 
     let example = Example::empty();
-    let mut client = Client::spawn(example.root());
-    client.close_input();
-    assert_eq!(client.wait_for_exit(), Some(1));
+    let mut editor = TestEditor::builder(example.root()).spawn();
+    editor.connection.close_input();
+    assert_eq!(editor.connection.wait_for_exit(), Some(1));
 }
 
 #[test]
 fn pending_requests_do_not_delay_the_exit() {
     for hangs_up in [true, false] {
         let example = Example::copy();
-        let mut client = Client::spawn(example.root());
-        client.initialize(modern_capabilities());
+        let mut editor = TestEditor::builder(example.root()).spawn();
+        editor.request("initialize", editor.initialize_params());
         // the server analyses nothing before `initialized`, so the request waits
-        let at = json!({ "line": 5, "character": 0 });
-        let document = json!({ "uri": uri(&example.path(MAIN)) });
-        let params = json!({ "textDocument": document, "position": at });
-        let asked = client.send_request("textDocument/hover", params);
+        let params = editor.position_params(MAIN, 5, 0);
+        let asked = editor.send_request("textDocument/hover", params);
+        assert!(!editor.is_answered(asked));
         if hangs_up {
-            client.close_input()
+            editor.connection.close_input();
         } else {
-            client.notify("exit", json!(null));
-            let cancelled = client.receive("the answer", |it| it["id"] == asked);
+            editor.notify("exit", json!(null));
+            let cancelled = editor.wait_for_answer(asked);
             assert_eq!(cancelled["error"]["code"], -32800);
         }
-        assert_eq!(client.wait_for_exit(), Some(1));
+        assert_eq!(editor.connection.wait_for_exit(), Some(1));
     }
 }
 
 #[test]
 fn invalid_messages_are_logged_and_skipped() {
-    let (_example, mut client) = start(modern_capabilities());
+    let (_example, mut editor) = start(modern_capabilities());
     for body in [
         &b"{ this is no JSON"[..],
         b"",
@@ -63,81 +62,84 @@ fn invalid_messages_are_logged_and_skipped() {
         b"\"exit\"",
         "[".repeat(100_000).as_bytes(),
     ] {
-        client.send(body);
-        let message = client.receive_log_message();
+        editor.connection.send(body);
+        let message = editor.take_log_line();
         assert!(
-            message.starts_with("a message cannot be decoded: "),
+            message.starts_with("error: a message cannot be decoded: "),
             "{message}"
         );
     }
     assert_eq!(
-        client.request_error("gantrycd/noSuchThing", json!({})),
+        editor.request_error("gantrycd/noSuchThing", json!({})),
         -32601
     );
     assert_eq!(
-        client.request_error("textDocument/hover", json!({ "position": 1 })),
+        editor.request_error("textDocument/hover", json!({ "position": 1 })),
         -32602
     );
-    client.notify("$/noSuchThing", json!({}));
-    client.notify("textDocument/didOpen", json!({ "textDocument": 1 }));
-    assert!(client.hover(MAIN, 5, 0).is_some());
-    client.finish();
+    editor.notify("$/noSuchThing", json!({}));
+    editor.notify("textDocument/didOpen", json!({ "textDocument": 1 }));
+    assert!(editor.hover(MAIN, 5, 0).is_some());
+    editor.assert_silent();
+    editor.finish();
 }
 
 #[test]
 fn a_request_can_be_cancelled() {
-    let (example, mut client) = start(modern_capabilities());
-    let at = json!({ "line": 5, "character": 0 });
-    let document = json!({ "uri": uri(&example.path(MAIN)) });
-    let params = json!({ "textDocument": document, "position": at });
-    let asked = client.send_request("textDocument/hover", params);
-    client.notify("$/cancelRequest", json!({ "id": asked }));
-    // the answer may have been sent before
-    let answer = client.receive("an answer", |it| it["id"] == asked);
-    assert!(answer.get("result").is_some() || answer["error"]["code"] == -32800);
-    assert!(client.hover(MAIN, 5, 0).is_some());
-    client.finish();
+    let (_example, mut editor) = start(modern_capabilities());
+    let params = editor.position_params(MAIN, 5, 0);
+    // a request waits until the server has read the reported files
+    editor.hold(Hold::Pauses);
+    editor.report_files(&[MAIN]);
+    let waiting = editor.send_request("textDocument/hover", params.clone());
+    assert!(!editor.is_answered(waiting));
+    editor.cancel(waiting);
+    assert_eq!(editor.answer(waiting).unwrap_err()["code"], -32800);
+    editor.release(Hold::Pauses);
+
+    // a late cancellation causes no second answer, on which the editor would fail
+    let answered = editor.send_request("textDocument/hover", params);
+    assert!(editor.answer(answered).unwrap().is_object());
+    editor.cancel(answered);
+    assert!(editor.hover(MAIN, 5, 0).is_some());
+    editor.finish();
 }
 
 #[test]
 fn many_parallel_requests_are_answered() {
-    let (example, mut client) = start(modern_capabilities());
-    client.open(MAIN);
-    client.receive_diagnostics(MAIN);
+    let (_example, mut editor) = start(modern_capabilities());
+    editor.open(MAIN);
     let mut asked = Vec::new();
     for _ in 0..100 {
-        let at = json!({ "line": 5, "character": 0 });
-        let document = json!({ "uri": uri(&example.path(MAIN)) });
-        let params = json!({ "textDocument": document, "position": at });
-        asked.push(client.send_request("textDocument/hover", params));
+        let params = editor.position_params(MAIN, 5, 0);
+        asked.push(editor.send_request("textDocument/hover", params));
     }
     for id in asked {
-        let answer = client.receive("an answer", |it| it["id"] == id);
-        assert!(answer["result"].is_object(), "{answer}");
+        let answer = editor.answer(id).unwrap();
+        assert!(answer.is_object(), "{answer}");
     }
-    client.finish();
+    editor.finish();
 }
 
 #[test]
 fn after_many_quick_edits_the_result_is_that_of_the_last_text() {
-    let (_example, mut client) = start(modern_capabilities());
-    client.open(MAIN);
-    client.receive_diagnostics(MAIN);
-    for version in 2..=60 {
-        client.edit(MAIN, version, &[([0, 0, 0, 0], "\n")]);
+    let (_example, mut editor) = start(modern_capabilities());
+    editor.open(MAIN);
+    for _ in 2..=60 {
+        editor.edit(MAIN, &[([0, 0, 0, 0], "\n")]);
     }
-    let pushed = client.receive_diagnostics_of_version(MAIN, 60).to_string();
-    assert!(pushed.contains("duplicate-identity 64:0-64:30"), "{pushed}");
-    let (_, at) = hover(&mut client, MAIN, 64, 0);
+    let pushed = editor.diagnostics(MAIN);
+    assert_eq!(pushed.version, Some(60));
+    assert!(
+        pushed.to_string().contains("duplicate-identity 64:0-64:30"),
+        "{pushed}"
+    );
+    let (_, at) = read_hover(&mut editor, MAIN, 64, 0);
     assert_eq!(at, "64:0-64:30");
-    let actions = client.code_actions(MAIN, [64, 0, 64, 0], None);
+    let actions = editor.code_actions(MAIN, [64, 0, 64, 0], None);
     let document = &actions[0]["edit"]["documentChanges"][0]["textDocument"];
     assert_eq!(document["version"], 60);
-    // the other file with the duplicate got several updates
-    while !client
-        .receive_diagnostics("emulators/bob/main.tf")
-        .to_string()
-        .contains("emulators/alice/main.tf 64:0-64:30")
-    {}
-    client.finish();
+    let other_side = editor.diagnostics("emulators/bob/main.tf").to_string();
+    assert!(other_side.contains("emulators/alice/main.tf 64:0-64:30"));
+    editor.finish();
 }

@@ -9,10 +9,8 @@ mod initialization;
 mod messages;
 mod settings;
 
-use std::collections::BTreeMap;
-
-use gantrycd_support::client::{Client, FileDiagnostics, format_range};
 use gantrycd_support::example::Example;
+use gantrycd_support::test_editor::{EditorBuilder, FileEvents, TestEditor, format_range};
 use serde_json::{Value, json};
 
 /// All diagnostics of the example by file, each with its related locations.
@@ -45,10 +43,10 @@ const LEGACY: &str = "live/legacy/terraform.tfstate";
 const UPLOADS: &str = "arn:aws:s3:::example-shop-uploads-eu-west-1";
 const COMMENT: &str = "# gantrycd:resource-identity: ignore=true\n";
 
-/// The number of files with diagnostics in the example.
-const FILES: usize = 6;
+/// The files of the two stacks that manage [`UPLOADS`].
+const UPLOADS_FILES: [&str; 2] = ["live/account/storage.tf", "live/legacy/main.tf"];
 
-/// The capabilities of a modern client that does not watch files.
+/// The capabilities of a modern client.
 fn modern_capabilities() -> Value {
     json!({
         "general": { "positionEncodings": ["utf-8", "utf-16"] },
@@ -64,30 +62,24 @@ fn modern_capabilities() -> Value {
     })
 }
 
-/// A client that watches files for the server.
-fn watching_capabilities() -> Value {
-    let mut capabilities = modern_capabilities();
-    capabilities["workspace"]["didChangeWatchedFiles"] = json!({ "dynamicRegistration": true });
-    capabilities
+fn modern_editor(example: &Example) -> EditorBuilder {
+    TestEditor::builder(example.root()).capabilities(modern_capabilities())
 }
 
-/// Starts a client on a copy of the example, and receives all diagnostics.
-fn start(capabilities: Value) -> (Example, Client) {
+/// Starts an editor on a copy of the example, and takes the messages of the start.
+fn start(capabilities: Value) -> (Example, TestEditor) {
     let example = Example::copy();
-    let watches = capabilities["workspace"]
-        .get("didChangeWatchedFiles")
-        .is_some();
-    let mut client = Client::start(example.root(), capabilities);
-    client.receive_all_diagnostics(FILES);
-    if watches {
-        client.answer_request("client/registerCapability");
-    }
-    (example, client)
+    let mut editor = TestEditor::builder(example.root())
+        .capabilities(capabilities)
+        .start();
+    editor.take_all();
+    (example, editor)
 }
 
-fn format_files(all: &BTreeMap<String, FileDiagnostics>) -> String {
-    let text = all.iter().map(|(file, it)| format!("{file}\n{it}"));
-    text.collect()
+fn start_watching(file_events: FileEvents) -> (Example, TestEditor) {
+    let example = Example::copy();
+    let editor = modern_editor(&example).file_events(file_events).start();
+    (example, editor)
 }
 
 /// The part of [`EXAMPLE`] about one file.
@@ -95,6 +87,15 @@ fn expected_diagnostics(file: &str) -> String {
     let lines = EXAMPLE.lines().skip_while(|it| *it != file).skip(1);
     let lines = lines.take_while(|it| it.starts_with(' '));
     lines.map(|it| format!("{it}\n")).collect()
+}
+
+/// [`EXAMPLE`] without these files.
+fn example_without(files: &[&str]) -> String {
+    EXAMPLE
+        .lines()
+        .filter(|line| !line.starts_with(' ') && !files.contains(line))
+        .map(|file| format!("{file}\n{}", expected_diagnostics(file)))
+        .collect()
 }
 
 fn titles(actions: &[Value]) -> Vec<&str> {
@@ -112,8 +113,8 @@ fn state(resource: &str, attributes: &str) -> String {
 
 /// The text of a hover and its range. The age of the state is left out, because it depends on the
 /// speed of the test.
-fn hover(client: &mut Client, file: &str, line: u32, character: u32) -> (String, String) {
-    let (text, at) = client
+fn read_hover(editor: &mut TestEditor, file: &str, line: u32, character: u32) -> (String, String) {
+    let (text, at) = editor
         .hover(file, line, character)
         .unwrap_or_else(|| panic!("{file}:{line}:{character} has no hover"));
     let text = match text.split_once(", stored ") {
@@ -121,18 +122,4 @@ fn hover(client: &mut Client, file: &str, line: u32, character: u32) -> (String,
         None => text,
     };
     (text, format_range(&at))
-}
-
-/// Replaces a file. The client reports the change if it watches files.
-fn replace(
-    client: &mut Client,
-    example: &Example,
-    file: &str,
-    content: &str,
-    client_watches: bool,
-) {
-    example.replace(file, content);
-    if client_watches {
-        client.disk_changed(file);
-    }
 }

@@ -2,35 +2,34 @@
 
 use std::path::Path;
 
+use gantrycd_support::example::Example;
+use gantrycd_support::test_editor::{TestEditor, uri};
 use serde_json::{Value, json};
 
-use super::{Client, Example, modern_capabilities};
+use super::{modern_capabilities, modern_editor};
 
 const INVALID: i64 = -32602;
 const FAILED: i64 = -32803;
 
-fn start(capabilities: Value) -> (Example, Client) {
+fn start() -> (Example, TestEditor) {
     let example = Example::copy();
-    let mut client = Client::start(example.root(), capabilities);
-    // the number of files with diagnostics in the example
-    client.receive_all_diagnostics(6);
-    (example, client)
+    let editor = modern_editor(&example).start();
+    (example, editor)
 }
 
 fn graph_command(arguments: &Value) -> Value {
     json!({ "command": "gantrycd.showGraph", "arguments": [arguments] })
 }
 
-fn show_graph(client: &mut Client, arguments: &Value) -> Value {
-    client.request("workspace/executeCommand", graph_command(arguments))
+fn show_graph(editor: &mut TestEditor, arguments: &Value) -> Value {
+    editor.request("workspace/executeCommand", graph_command(arguments))
 }
 
 #[test]
 fn the_server_announces_its_commands() {
     let example = Example::empty();
-    let mut client = Client::spawn(example.root());
-    let capabilities = client.initialize(json!({}));
-    let commands = &capabilities["executeCommandProvider"]["commands"];
+    let editor = TestEditor::start(example.root());
+    let commands = &editor.server_capabilities["executeCommandProvider"]["commands"];
     let all = [
         "gantrycd.explain",
         "gantrycd.showGraph",
@@ -43,7 +42,7 @@ fn the_server_announces_its_commands() {
 
 #[test]
 fn the_graph_has_several_formats() {
-    let (example, mut client) = start(modern_capabilities());
+    let (example, mut editor) = start();
     let begins = [
         ("html", "<!DOCTYPE html>\n"),
         ("svg", "<svg xmlns=\"http://www.w3.org/2000/svg\" "),
@@ -52,34 +51,31 @@ fn the_graph_has_several_formats() {
         ("json", "{\n  \"coverage\": "),
     ];
     for (format, begin) in begins {
-        let answer = show_graph(&mut client, &json!({ "format": format, "open": false }));
+        let answer = show_graph(&mut editor, &json!({ "format": format, "open": false }));
         assert_eq!(answer["format"], format);
         assert!(
             answer["text"].as_str().unwrap().starts_with(begin),
             "{answer}"
         );
-        assert_eq!(
-            answer["root"],
-            gantrycd_support::client::uri(example.root())
-        );
+        assert_eq!(answer["root"], uri(example.root()));
         assert_eq!(answer.as_object().unwrap().len(), 3);
     }
     // HTML is the default
     let nothing = json!({ "command": "gantrycd.showGraph" });
-    let answer = client.request("workspace/executeCommand", nothing);
+    let answer = editor.request("workspace/executeCommand", nothing);
     assert_eq!(answer["format"], "html");
-    client.finish();
+    editor.finish();
 }
 
 #[test]
 fn the_graph_can_be_limited_to_some_stacks() {
-    let (example, mut client) = start(modern_capabilities());
+    let (example, mut editor) = start();
     let mut stacks = |arguments: Value| -> Vec<String> {
         let mut asked = json!({ "format": "json" });
         for (key, value) in arguments.as_object().unwrap() {
             asked[key] = value.clone();
         }
-        let answer = show_graph(&mut client, &asked);
+        let answer = show_graph(&mut editor, &asked);
         let document: Value = serde_json::from_str(answer["text"].as_str().unwrap()).unwrap();
         let stacks = document["stacks"].as_array().unwrap().iter();
         stacks
@@ -94,35 +90,37 @@ fn the_graph_can_be_limited_to_some_stacks() {
     );
     let alone = json!({ "realm": "localstack-alice" });
     assert_eq!(stacks(alone), [""; 0]);
-    let uri = gantrycd_support::client::uri(&example.path("live/web/main.tf"));
+    let uri = uri(&example.path("live/web/main.tf"));
     assert_eq!(stacks(json!({ "uri": uri, "stack": "live/web" })), near);
-    client.finish();
+    editor.finish();
 }
 
 #[test]
 fn the_graph_contains_unsaved_changes() {
-    let (_example, mut client) = start(modern_capabilities());
-    let groups = |client: &mut Client| -> Vec<String> {
-        let answer = show_graph(client, &json!({ "format": "json" }));
+    let (_example, mut editor) = start();
+    let groups = |editor: &mut TestEditor| -> Vec<String> {
+        let params = graph_command(&json!({ "format": "json" }));
+        let answer = editor
+            .request_at_once("workspace/executeCommand", params)
+            .unwrap();
         let document: Value = serde_json::from_str(answer["text"].as_str().unwrap()).unwrap();
         let groups = document["duplicates"].as_array().unwrap().iter();
         groups
             .map(|it| it["when"].as_str().unwrap().to_owned())
             .collect()
     };
-    assert_eq!(groups(&mut client), ["now", "now"]);
+    assert_eq!(groups(&mut editor), ["now", "now"]);
     let file = "live/legacy/main.tf";
-    client.open(file);
-    client.receive_diagnostics(file);
+    editor.open(file);
     let comment = "# gantrycd:resource-identity: ignore=true\n";
-    client.edit(file, 2, &[([3, 0, 3, 0], comment)]);
-    assert_eq!(groups(&mut client), ["now"]);
+    editor.edit(file, &[([3, 0, 3, 0], comment)]);
+    assert_eq!(groups(&mut editor), ["now"]);
 }
 
 #[test]
 fn invalid_graph_arguments_are_refused() {
-    let (_example, mut client) = start(modern_capabilities());
-    let mut refused = |params: Value| client.request_error("workspace/executeCommand", params);
+    let (_example, mut editor) = start();
+    let mut refused = |params: Value| editor.request_error("workspace/executeCommand", params);
     assert_eq!(refused(json!({ "command": "gantrycd.other" })), INVALID);
     assert_eq!(refused(graph_command(&json!({ "format": "png" }))), INVALID);
     assert_eq!(refused(graph_command(&json!({ "stacks": "*" }))), INVALID);
@@ -137,25 +135,27 @@ fn invalid_graph_arguments_are_refused() {
         refused(graph_command(&json!({ "uri": "file:///elsewhere/a.tf" }))),
         FAILED
     );
-    client.finish();
+    editor.finish();
 
     let nowhere = Example::empty();
-    let mut client = Client::start_in(nowhere.root(), &[], modern_capabilities());
+    let mut editor = modern_editor(&nowhere).folders(&[]).start();
     assert_eq!(
-        client.request_error("workspace/executeCommand", graph_command(&json!({}))),
+        editor.request_error("workspace/executeCommand", graph_command(&json!({}))),
         FAILED
     );
-    client.finish();
+    editor.finish();
 }
 
-/// Starts a client with an empty cache directory.
-fn start_with_cache(capabilities: Value) -> (Example, Example, Client) {
-    let (example, cache) = (Example::copy(), Example::empty());
-    let mut client = Client::spawn_caching_in(example.root(), cache.root());
-    client.initialize(capabilities);
-    client.notify("initialized", json!({}));
-    client.receive_all_diagnostics(6);
-    (example, cache, client)
+/// Starts an editor with an empty cache directory.
+fn start_with_cache(capabilities: Value) -> (Example, Example, TestEditor) {
+    let example = Example::copy();
+    let cache = Example::empty();
+    let editor = TestEditor::builder(example.root())
+        .capabilities(capabilities)
+        .env("XDG_CACHE_HOME", cache.root())
+        .leave_open("window/showDocument")
+        .start();
+    (example, cache, editor)
 }
 
 #[track_caller]
@@ -178,49 +178,48 @@ fn check_page(path: &str, cache: &Example) {
 fn the_client_opens_the_graph_page() {
     let mut capabilities = modern_capabilities();
     capabilities["window"] = json!({ "showDocument": { "support": true } });
-    let (_example, cache, mut client) = start_with_cache(capabilities.clone());
-    let answer = show_graph(&mut client, &json!({ "open": true }));
+    let (_example, cache, mut editor) = start_with_cache(capabilities.clone());
+    let answer = show_graph(&mut editor, &json!({ "open": true }));
     let path = answer["path"].as_str().unwrap().to_owned();
     assert_eq!(answer, json!({ "path": path }));
     check_page(&path, &cache);
     let shown = json!({ "success": true });
-    let request = client.answer_request_with("window/showDocument", shown);
-    let uri = gantrycd_support::client::uri(Path::new(&path));
+    let request = editor.answer_question("window/showDocument", shown);
+    let uri = uri(Path::new(&path));
     assert_eq!(
         request,
         json!({ "uri": uri, "external": true, "takeFocus": true })
     );
-    client.finish();
+    assert_eq!(editor.take_notices(), [""; 0]);
+    editor.finish();
 
     // a client that fails to open it
-    let (_example, cache, mut client) = start_with_cache(capabilities);
-    let answer = show_graph(&mut client, &json!({ "open": true, "format": "mermaid" }));
+    let (_example, cache, mut editor) = start_with_cache(capabilities);
+    let answer = show_graph(&mut editor, &json!({ "open": true, "format": "mermaid" }));
     let path = answer["path"].as_str().unwrap().to_owned();
     assert!(path.ends_with(".mmd"), "{path}");
     check_page(&path, &cache);
-    client.answer_request_with("window/showDocument", json!({ "success": false }));
-    expect_message(&mut client, &path);
-    client.finish();
+    editor.answer_question("window/showDocument", json!({ "success": false }));
+    expect_message(&mut editor, &path);
+    editor.finish();
 }
 
 #[track_caller]
-fn expect_message(client: &mut Client, path: &str) {
-    let shown = client.receive("a message", |it| it["method"] == "window/showMessage");
-    assert_eq!(shown["params"]["type"], 3);
-    let message = format!("The graph of the stacks is in {path}");
-    assert_eq!(shown["params"]["message"], *message);
+fn expect_message(editor: &mut TestEditor, path: &str) {
+    let notice = format!("information: The graph of the stacks is in {path}");
+    assert_eq!(editor.take_notices(), [notice]);
 }
 
 #[test]
 fn the_user_gets_the_path_if_the_client_cannot_open_documents() {
-    let (_example, cache, mut client) = start_with_cache(modern_capabilities());
-    let answer = show_graph(&mut client, &json!({ "open": true }));
+    let (_example, cache, mut editor) = start_with_cache(modern_capabilities());
+    let answer = show_graph(&mut editor, &json!({ "open": true }));
     let path = answer["path"].as_str().unwrap().to_owned();
     check_page(&path, &cache);
-    expect_message(&mut client, &path);
+    expect_message(&mut editor, &path);
     // the file is reused
-    let again = show_graph(&mut client, &json!({ "open": true }));
+    let again = show_graph(&mut editor, &json!({ "open": true }));
     assert_eq!(again, answer);
-    expect_message(&mut client, &path);
-    client.finish();
+    expect_message(&mut editor, &path);
+    editor.finish();
 }

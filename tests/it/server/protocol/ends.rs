@@ -3,28 +3,28 @@
 use std::io::Write as _;
 use std::process::{Command, Stdio};
 
-use gantrycd_support::client::{Client, server};
 use gantrycd_support::example::Example;
+use gantrycd_support::test_editor::{TestEditor, server};
 use serde_json::json;
 
-use super::{modern_capabilities, open_main};
+use super::open_main;
 
 #[test]
 fn the_server_exits_if_its_input_closes_within_a_message() {
     let message = "Content-Length: 60\r\n\r\n{\"jsonrpc\":\"2.0\",\"method\":";
     for end in [3, 17, 22, 23, 30, message.len()] {
-        let (_example, mut client) = open_main();
-        client.write(&message.as_bytes()[..end]);
-        client.close_input();
-        assert_eq!(client.wait_for_exit(), Some(1), "{end}");
+        let (_example, mut editor) = open_main();
+        editor.connection.write(&message.as_bytes()[..end]);
+        editor.connection.close_input();
+        assert_eq!(editor.connection.wait_for_exit(), Some(1), "{end}");
     }
 }
 
 #[test]
 fn exit_without_shutdown_is_an_error() {
-    let (_example, mut client) = open_main();
-    client.notify("exit", json!(null));
-    assert_eq!(client.wait_for_exit(), Some(1));
+    let (_example, mut editor) = open_main();
+    editor.notify("exit", json!(null));
+    assert_eq!(editor.connection.wait_for_exit(), Some(1));
 }
 
 #[test]
@@ -53,11 +53,11 @@ fn the_server_exits_if_its_output_is_closed() {
 fn the_server_exits_when_the_process_of_its_client_ends() {
     let mut parent = Command::new("sleep").arg("1000").spawn().unwrap();
     let example = Example::empty();
-    let mut client = Client::spawn(example.root());
-    client.process = parent.id();
-    client.initialize(modern_capabilities());
-    client.notify("initialized", json!({}));
+    let mut editor = TestEditor::builder(example.root()).spawn();
+    let mut params = editor.initialize_params();
+    params["processId"] = json!(parent.id());
+    editor.initialize(params);
     parent.kill().unwrap();
     parent.wait().unwrap();
-    assert_eq!(client.wait_for_exit(), Some(1));
+    assert_eq!(editor.connection.wait_for_exit(), Some(1));
 }

@@ -11,8 +11,8 @@ mod recording;
 mod uris;
 mod watching;
 
-use gantrycd_support::client::Client;
 use gantrycd_support::example::Example;
+use gantrycd_support::test_editor::{EditorBuilder, TestEditor};
 use serde_json::{Value, json};
 
 /// A file with one finding.
@@ -21,7 +21,7 @@ const COMMENT: &str = "# gantrycd:resource-identity: ignore=true\n";
 const DIAGNOSTIC: &str = "  warning misplaced-ignore 0:2-0:41\n";
 const CODE: &str = "misplaced-ignore";
 
-/// The capabilities of a modern client that does not watch files.
+/// The capabilities of a modern client.
 fn modern_capabilities() -> Value {
     json!({
         "textDocument": { "publishDiagnostics": { "versionSupport": true } },
@@ -29,11 +29,8 @@ fn modern_capabilities() -> Value {
     })
 }
 
-/// A client that watches files for the server.
-fn watching_capabilities() -> Value {
-    let mut capabilities = modern_capabilities();
-    capabilities["workspace"]["didChangeWatchedFiles"] = json!({ "dynamicRegistration": true });
-    capabilities
+fn modern_editor(example: &Example) -> EditorBuilder {
+    TestEditor::builder(example.root()).capabilities(modern_capabilities())
 }
 
 /// A workspace with one file, which has one finding.
@@ -43,22 +40,13 @@ fn workspace_with_finding(file: &str) -> Example {
     example
 }
 
-/// Starts a client that has `main.tf` open, and receives its diagnostics.
-fn open_main() -> (Example, Client) {
+/// Starts an editor that has `main.tf` open, and takes the messages so far.
+fn open_main() -> (Example, TestEditor) {
     let example = workspace_with_finding("main.tf");
-    let mut client = Client::start(example.root(), modern_capabilities());
-    assert_eq!(
-        client.receive_diagnostics("main.tf").to_string(),
-        DIAGNOSTIC
-    );
-    client.open("main.tf");
-    assert_eq!(client.receive_diagnostics("main.tf").version, Some(1));
-    (example, client)
-}
-
-fn hover_params(uri: &str, line: u32) -> Value {
-    json!({
-        "textDocument": { "uri": uri },
-        "position": { "line": line, "character": 3 },
-    })
+    let mut editor = modern_editor(&example).start();
+    assert_eq!(editor.diagnostics("main.tf").to_string(), DIAGNOSTIC);
+    editor.open("main.tf");
+    assert_eq!(editor.diagnostics("main.tf").version, Some(1));
+    editor.take_all();
+    (example, editor)
 }

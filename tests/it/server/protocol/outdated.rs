@@ -1,49 +1,42 @@
 //! Open documents whose files change on disk.
 
-use gantrycd_support::client::{Client, uri};
-use gantrycd_support::{example::Example, terraform::write_files, tools};
-use serde_json::json;
+use gantrycd_support::example::Example;
+use gantrycd_support::terraform::write_files;
+use gantrycd_support::test_editor::{FileEvents, TestEditor};
+use serde_json::{Value, json};
 
-use super::{DIAGNOSTIC, hover_params, open_main};
+use super::{DIAGNOSTIC, open_main};
 
 #[test]
 fn a_deleted_file_counts_only_with_an_unsaved_edit() {
-    let (example, mut client) = open_main();
+    let (example, mut editor) = open_main();
     example.remove("main.tf");
-    client.disk_changed("main.tf");
-    assert_eq!(client.receive_diagnostics("main.tf").to_string(), "");
-    client.edit("main.tf", 2, &[([2, 0, 2, 0], "# new\n")]);
-    assert_eq!(
-        client.receive_diagnostics("main.tf").to_string(),
-        DIAGNOSTIC
-    );
-    client.edit("main.tf", 3, &[([2, 0, 3, 0], "")]);
-    assert_eq!(client.receive_diagnostics("main.tf").to_string(), "");
+    assert_eq!(editor.diagnostics("main.tf").to_string(), "");
+    editor.edit("main.tf", &[([2, 0, 2, 0], "# new\n")]);
+    assert_eq!(editor.diagnostics("main.tf").to_string(), DIAGNOSTIC);
+    editor.edit("main.tf", &[([2, 0, 3, 0], "")]);
+    assert_eq!(editor.diagnostics("main.tf").to_string(), "");
 }
 
 #[test]
 fn a_finding_of_the_disk_is_placed_in_the_text_of_the_client() {
-    let (example, mut client) = open_main();
-    let text = std::fs::read_to_string(example.path("main.tf")).unwrap();
-    let params = json!({ "textDocument": { "uri": uri(&example.path("main.tf")) } });
-    let list_ranges = |client: &mut Client| {
-        let report = client.request("textDocument/diagnostic", params.clone());
+    let (example, mut editor) = open_main();
+    let text = example.read("main.tf");
+    let params = editor.document_params("main.tf");
+    let list_ranges = |editor: &mut TestEditor| -> Vec<Value> {
+        let report = editor.request("textDocument/diagnostic", params.clone());
         let items = report["items"].as_array().unwrap().iter();
-        Vec::from_iter(items.map(|it| it["range"].clone()))
+        items.map(|it| it["range"].clone()).collect()
     };
-    let before = list_ranges(&mut client);
+    let before = list_ranges(&mut editor);
 
     example.write(
         "main.tf",
         format!("\n# gantrycd-ls: allow nothing\n\n{text}"),
     );
-    client.disk_changed("main.tf");
-    tools::wait_until("the new finding is there", || {
-        list_ranges(&mut client).len() == 2
-    });
     let start = json!({ "line": 0, "character": 0 });
     let expected = [json!({ "start": start, "end": start }), before[0].clone()];
-    assert_eq!(list_ranges(&mut client), expected);
+    assert_eq!(list_ranges(&mut editor), expected);
 }
 
 #[test]
@@ -53,29 +46,25 @@ fn the_finding_of_a_deleted_block_leaves_its_file_when_that_is_saved() {
         example.root(),
         include_str!("../../../real/editors/session.txt"),
     );
-    let mut client = Client::start(example.root(), json!({}));
-    client.open("a/bucket.tf");
-    client.edit("a/bucket.tf", 2, &[([0, 0, 1, 0], "# gone\n")]);
-    tools::wait_until("the finding is at the deleted block", || {
-        list_problems(&example, &mut client) == ["a/bucket.tf"]
-    });
+    let mut editor = TestEditor::start(example.root());
+    editor.open("a/bucket.tf");
+    editor.edit("a/bucket.tf", &[([0, 0, 1, 0], "# gone\n")]);
+    assert_eq!(list_reported_files(&mut editor), ["a/bucket.tf"]);
 
     example.write("a/bucket.tf", "# gone\r\n");
-    client.disk_changed("a/bucket.tf");
-    let fresh = list_problems(&example, &mut Client::start(example.root(), json!({})));
-    assert_eq!(fresh, ["a/main.tf"]);
-    tools::wait_until("the finding is that of a new server", || {
-        list_problems(&example, &mut client) == fresh
-    });
+    let mut fresh = TestEditor::start(example.root());
+    assert_eq!(list_reported_files(&mut fresh), ["a/main.tf"]);
+    assert_eq!(list_reported_files(&mut editor), ["a/main.tf"]);
 }
 
 /// The files with diagnostics.
-fn list_problems(example: &Example, client: &mut Client) -> Vec<String> {
-    let report = client.request("workspace/diagnostic", json!({ "previousResultIds": [] }));
+fn list_reported_files(editor: &mut TestEditor) -> Vec<String> {
+    let report = editor.request("workspace/diagnostic", json!({ "previousResultIds": [] }));
     let files = report["items"].as_array().unwrap().iter();
     let uris = files.filter(|file| file["items"] != json!([]));
-    let root = format!("{}/", uri(example.root()));
-    Vec::from_iter(uris.map(|file| file["uri"].as_str().unwrap().replace(&root, "")))
+    let root = editor.uri("");
+    uris.map(|file| file["uri"].as_str().unwrap().replace(&root, ""))
+        .collect()
 }
 
 #[test]
@@ -83,21 +72,22 @@ fn a_rename_edits_no_outdated_document() {
     let example = Example::empty();
     example.write("a.tf", "locals {\n  old = 1\n}\n");
     example.write("b.tf", "locals { b = local.old }\n");
-    let mut client = Client::start(example.root(), json!({}));
-    let mut params = hover_params(&uri(&example.path("a.tf")), 1);
+    let mut editor = TestEditor::builder(example.root())
+        .file_events(FileEvents::Manual)
+        .start();
+    let mut params = editor.position_params("a.tf", 1, 3);
     params["newName"] = json!("new");
-    let rename = |client: &mut Client| {
-        client
-            .request_answer("textDocument/rename", params.clone())
-            .to_string()
+    let rename = |editor: &mut TestEditor| {
+        let answer = editor.request_at_once("textDocument/rename", params.clone());
+        answer.unwrap_or_else(|error| error).to_string()
     };
-    client.open("b.tf");
-    assert!(rename(&mut client).contains("newText"));
+    editor.open("b.tf");
+    assert!(rename(&mut editor).contains("newText"));
 
     example.write("b.tf", "locals { longer = local.old }\n");
-    client.disk_changed("b.tf");
-    assert!(rename(&mut client).contains("b.tf has changed on disk"));
+    editor.report_files(&["b.tf"]);
+    assert!(rename(&mut editor).contains("b.tf has changed on disk"));
 
-    client.edit("b.tf", 2, &[([0, 9, 0, 10], "longer")]);
-    assert!(rename(&mut client).contains("newText"));
+    editor.edit("b.tf", &[([0, 9, 0, 10], "longer")]);
+    assert!(rename(&mut editor).contains("newText"));
 }

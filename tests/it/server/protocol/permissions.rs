@@ -3,15 +3,16 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
-use gantrycd_support::client::{Client, uri};
 use gantrycd_support::example::Example;
+use gantrycd_support::test_editor::TestEditor;
 use serde_json::{Value, json};
 
 #[test]
 fn editor_settings_cannot_name_a_program_or_a_file() {
     let example = Example::with_backend_file();
-    let mut client = Client::start(example.root(), json!({}));
+    let mut editor = TestEditor::start(example.root());
     for (settings, key) in [
         (json!({ "states": { "tool": "./a/run.sh" } }), "tool"),
         (
@@ -23,14 +24,15 @@ fn editor_settings_cannot_name_a_program_or_a_file() {
             "stack",
         ),
     ] {
-        client.configure(json!({ "gantrycd": settings }));
-        let warning = client.receive_warning();
+        editor.configure(json!({ "gantrycd": settings }));
+        let [warning]: [String; 1] = editor.take_notices().try_into().unwrap();
+        assert!(warning.starts_with("warning: "), "{warning}");
         assert!(
             warning.contains(key) && warning.contains("ignored"),
             "{warning}"
         );
     }
-    client.finish();
+    editor.finish();
 }
 
 fn read_all_files(root: &Path) -> BTreeMap<PathBuf, Option<Vec<u8>>> {
@@ -43,10 +45,10 @@ fn read_all_files(root: &Path) -> BTreeMap<PathBuf, Option<Vec<u8>>> {
         .collect()
 }
 
-fn execute(client: &mut Client, command: &str, argument: Value) -> String {
-    let params = json!({ "command": command, "arguments": [argument] });
-    client
-        .request("workspace/executeCommand", params)
+fn execute(editor: &mut TestEditor, command: &str, argument: Value) -> String {
+    editor
+        .execute(command, json!([argument]))
+        .unwrap()
         .to_string()
 }
 
@@ -57,25 +59,26 @@ fn without_a_refresh_a_session_writes_nothing_and_sends_no_secret_of_a_state() {
     let state = example.read("live/orders/terraform.tfstate");
     assert!(state.contains("not-a-real-secret"));
     let before = read_all_files(example.root());
-    let mut client = Client::start(example.root(), json!({}));
-    // The graph waits until all states are read.
+    let mut editor = TestEditor::start(example.root());
     let graph = execute(
-        &mut client,
+        &mut editor,
         "gantrycd.showGraph",
         json!({ "format": "html", "open": false }),
     );
-    client.open(FILE);
-    client.edit(FILE, 2, &[([0, 0, 0, 0], "# gantrycd:ignore\n")]);
-    let document = json!({ "textDocument": { "uri": uri(&example.path(FILE)) } });
-    client.notify("textDocument/didSave", document);
-    let mut answers = graph + &json!(client.code_actions(FILE, [0, 0, 99, 0], None)).to_string();
+    editor.open(FILE);
+    editor.edit(FILE, &[([0, 0, 0, 0], "# gantrycd:ignore\n")]);
+    let document = editor.document_params(FILE);
+    editor.notify("textDocument/didSave", document);
+    let mut answers = graph + &json!(editor.code_actions(FILE, [0, 0, 99, 0], None)).to_string();
     for (line, _) in (0..).zip(example.read(FILE).lines()) {
-        answers += &format!("{:?}", client.hover(FILE, line, 3));
+        answers += &format!("{:?}", editor.hover(FILE, line, 3));
     }
     let subject = json!({ "subject": "aws_db_instance.orders" });
-    answers += &execute(&mut client, "gantrycd.explain", subject);
-    answers += &execute(&mut client, "gantrycd.status", json!({}));
+    answers += &execute(&mut editor, "gantrycd.explain", subject);
+    answers += &execute(&mut editor, "gantrycd.status", json!({}));
     assert!(answers.contains("decided by"), "{answers}");
     assert!(!answers.contains("not-a-real-secret"));
+    // Timers must write nothing either.
+    editor.advance(Duration::from_secs(60));
     assert!(read_all_files(example.root()) == before);
 }

@@ -1,10 +1,10 @@
 //! Logs and recordings of a session, and their replay.
 
-use gantrycd_support::client::{Client, server, uri};
 use gantrycd_support::example::Example;
+use gantrycd_support::test_editor::{server, uri};
 use serde_json::{Value, json};
 
-use super::{CODE, DIAGNOSTIC, TEXT, modern_capabilities, workspace_with_finding};
+use super::{CODE, DIAGNOSTIC, TEXT, modern_editor, workspace_with_finding};
 
 /// Records a session that edits non-ASCII text.
 fn record(example: &Example, output: &Example, redact: bool) {
@@ -14,30 +14,26 @@ fn record(example: &Example, output: &Example, redact: bool) {
     if redact {
         command.arg("--redact");
     }
-    let mut client = Client::run(&mut command, example.root());
-    client.initialize(modern_capabilities());
-    client.notify("initialized", json!({}));
-    assert_eq!(
-        client.receive_diagnostics("main.tf").to_string(),
-        DIAGNOSTIC
-    );
-    client.open_with(
+    let mut editor = modern_editor(example).command(command).spawn();
+    // As the first request, it has the id 1.
+    editor
+        .request_at_once("initialize", editor.initialize_params())
+        .unwrap();
+    editor.notify("initialized", json!({}));
+    assert_eq!(editor.diagnostics("main.tf").to_string(), DIAGNOSTIC);
+    editor.open_with(
         "main.tf",
         &format!("\u{feff}# hunter2 pässwörd 名 😀\r\n{TEXT}"),
     );
-    assert_eq!(client.receive_diagnostics("main.tf").version, Some(1));
+    assert_eq!(editor.diagnostics("main.tf").version, Some(1));
     // positions are UTF-16 units
-    client.edit(
-        "main.tf",
-        2,
-        &[([0, 21, 0, 23], "😀é"), ([0, 0, 0, 0], "\n")],
-    );
-    let pushed = client.receive_diagnostics("main.tf");
+    editor.edit("main.tf", &[([0, 21, 0, 23], "😀é"), ([0, 0, 0, 0], "\n")]);
+    let pushed = editor.diagnostics("main.tf");
     assert_eq!(pushed.to_string(), "  warning misplaced-ignore 2:2-2:41\n");
-    client.send(b"hunter2 is no message");
-    client.receive_log_message();
-    client.hover("main.tf", 2, 3);
-    client.finish();
+    editor.connection.send(b"hunter2 is no message");
+    editor.take_log_line();
+    editor.hover("main.tf", 2, 3);
+    editor.finish();
 }
 
 /// The messages of a server that replays the recording.
@@ -57,7 +53,8 @@ fn is_log(message: &Value) -> bool {
 
 #[test]
 fn the_log_contains_methods_and_times_but_no_texts() {
-    let (example, output) = (workspace_with_finding("main.tf"), Example::empty());
+    let example = workspace_with_finding("main.tf");
+    let output = Example::empty();
     record(&example, &output, false);
     let log = output.read("log");
     for line in [
@@ -81,7 +78,8 @@ fn the_log_contains_methods_and_times_but_no_texts() {
 #[test]
 fn a_recording_has_the_texts_of_documents_and_is_private() {
     use std::os::unix::fs::PermissionsExt as _;
-    let (example, output) = (workspace_with_finding("main.tf"), Example::empty());
+    let example = workspace_with_finding("main.tf");
+    let output = Example::empty();
     record(&example, &output, false);
     assert!(output.read("record").contains("hunter2 pässwörd"));
     let permissions = output.path("record").metadata().unwrap().permissions();
@@ -90,7 +88,8 @@ fn a_recording_has_the_texts_of_documents_and_is_private() {
 
 #[test]
 fn a_recording_can_be_replayed() {
-    let (example, output) = (workspace_with_finding("main.tf"), Example::empty());
+    let example = workspace_with_finding("main.tf");
+    let output = Example::empty();
     record(&example, &output, false);
     let messages = replay(&output);
     let pushed = messages
@@ -111,13 +110,15 @@ fn a_recording_can_be_replayed() {
 
 #[test]
 fn a_redacted_recording_contains_no_texts_and_can_be_replayed() {
-    let (example, output) = (workspace_with_finding("main.tf"), Example::empty());
+    let example = workspace_with_finding("main.tf");
+    let output = Example::empty();
     record(&example, &output, true);
     let record = output.read("record");
     for secret in ["hunter2", "locals", "gantrycd:", "pässwörd", "名"] {
         assert!(!record.contains(secret), "{secret}:\n{record}");
     }
-    assert_eq!(record.lines().count(), 8, "{record}");
+    // one line is the answer to the registration of the watcher
+    assert_eq!(record.lines().count(), 9, "{record}");
     let messages = replay(&output);
     let logs: Vec<_> = messages.iter().filter(|it| is_log(it)).collect();
     // about the invalid message, not about an edit

@@ -1,65 +1,47 @@
 //! Changes on disk, noticed by the server or reported by the client.
 
 use std::fs;
-use std::path::Path;
 use std::process::Command;
 
-use gantrycd_support::client::{Client, PATIENCE, server, uri};
 use gantrycd_support::example::Example;
+use gantrycd_support::test_editor::{FileEvents, TestEditor, server};
 use gantrycd_support::tools;
 use serde_json::json;
 
-use super::{DIAGNOSTIC, TEXT, modern_capabilities, watching_capabilities, workspace_with_finding};
+use super::{CODE, DIAGNOSTIC, TEXT, modern_editor, workspace_with_finding};
 
 /// A text that the server cannot read.
 const UTF_16: &[u8] = b"\xff\xfea\0";
 
-/// Whether the client watches files.
-const EITHER: [bool; 2] = [true, false];
-
-fn start(example: &Example, client_watches: bool) -> Client {
-    start_in(example.root(), client_watches)
+fn start(example: &Example, file_events: FileEvents) -> TestEditor {
+    modern_editor(example).file_events(file_events).start()
 }
 
-fn start_in(root: &Path, client_watches: bool) -> Client {
-    let capabilities = if client_watches {
-        watching_capabilities()
-    } else {
-        modern_capabilities()
-    };
-    let mut client = Client::start(root, capabilities);
-    if client_watches {
-        client.answer_request("client/registerCapability");
-    }
-    client
-}
-
-/// Reports changed files, if the client watches files.
-fn report_changes(client: &mut Client, example: &Example, client_watches: bool, files: &[&str]) {
-    if !client_watches {
-        return;
-    }
-    let change = |it: &&str| json!({ "uri": uri(&example.path(it)), "type": 1 });
-    let changes: Vec<_> = files.iter().map(change).collect();
-    let params = json!({ "changes": changes });
-    client.notify("workspace/didChangeWatchedFiles", params);
+/// Checks that these files have the finding of [`TEXT`], and that there is no other diagnostic.
+#[track_caller]
+fn expect_findings(editor: &mut TestEditor, files: &[&str]) {
+    let expected: String = files
+        .iter()
+        .map(|file| format!("{file}\n{DIAGNOSTIC}"))
+        .collect();
+    editor.expect_diagnostics(&expected);
 }
 
 #[test]
 fn the_client_watches_files_and_directories() {
     let example = Example::empty();
-    let mut client = Client::start(example.root(), watching_capabilities());
-    let asked = client.answer_request("client/registerCapability");
-    let watchers = &asked["registrations"][0]["registerOptions"]["watchers"];
+    let mut editor = start(&example, FileEvents::Manual);
+    let asked = editor.take("client/registerCapability");
+    assert_eq!(asked.len(), 1);
+    let watchers = &asked[0]["registrations"][0]["registerOptions"]["watchers"];
     assert_eq!(*watchers, json!([{ "globPattern": "**/*" }]));
-    client.finish();
+    editor.finish();
 }
 
 #[test]
+#[ignore = "needs strace"]
 fn without_a_watcher_one_message_names_the_limit_and_a_save_reads_all_files() {
-    if !tools::can_test("a refused file watcher", &["strace"]) {
-        return;
-    }
+    tools::require(&["strace"]);
     for (fault, limit) in [
         (
             "inject=inotify_init1:error=EMFILE",
@@ -74,117 +56,96 @@ fn without_a_watcher_one_message_names_the_limit_and_a_save_reads_all_files() {
         let mut command = Command::new("strace");
         command.args(["-f", "-o", "/dev/null", "-e", fault]);
         command.arg(server().get_program());
-        command.env("GANTRYCD_LS_NO_CACHE", "1").envs(PATIENCE);
-        let mut client = Client::run(&mut command, example.root());
-        client.initialize(modern_capabilities());
-        client.notify("initialized", json!({}));
-        let message = client.receive_warning();
+        command.env("GANTRYCD_LS_NO_CACHE", "1");
+        let mut editor = modern_editor(&example)
+            .command(command)
+            .file_events(FileEvents::RealWatcher)
+            .start();
+        let [message]: [String; 1] = editor.take_notices().try_into().unwrap();
+        assert!(message.starts_with("warning: "), "{message}");
         assert!(message.contains(limit), "{message}");
-        client.receive_diagnostics("main.tf");
+        expect_findings(&mut editor, &["main.tf"]);
 
         example.write("new/main.tf", TEXT);
-        let saved = json!({ "textDocument": { "uri": uri(&example.path("main.tf")) } });
-        client.notify("textDocument/didSave", saved);
-        assert_eq!(
-            client.receive_diagnostics("new/main.tf").to_string(),
-            DIAGNOSTIC
-        );
-        client.finish();
+        let saved = editor.document_params("main.tf");
+        editor.notify("textDocument/didSave", saved);
+        assert_eq!(editor.diagnostics("new/main.tf").to_string(), DIAGNOSTIC);
+        assert_eq!(editor.take_notices(), [""; 0]);
+        editor.finish();
     }
 }
 
 #[test]
 fn an_unreadable_file_has_a_diagnostic_and_is_logged_once() {
-    for client_watches in EITHER {
+    for file_events in FileEvents::BOTH_WATCHERS {
         let example = workspace_with_finding("main.tf");
         example.write("other.tf", UTF_16);
-        let mut client = start(&example, client_watches);
-        let other = "other.tf: the file is UTF-16; save it as UTF-8";
-        assert_eq!(client.receive_log_message(), other);
-        assert_eq!(
-            client.receive_diagnostics("main.tf").to_string(),
-            DIAGNOSTIC
-        );
+        let mut editor = start(&example, file_events);
+        let other = "warning: other.tf: the file is UTF-16; save it as UTF-8";
+        assert_eq!(editor.take_log_line(), other);
+        let unreadable = "  warning unreadable-file 0:0-0:0\n";
+        let before = format!("main.tf\n{DIAGNOSTIC}other.tf\n{unreadable}");
+        editor.expect_diagnostics(&before);
+
+        example.replace("third.tf", UTF_16);
+        editor.report_files(&["third.tf"]);
+        editor.expect_diagnostics(&format!("{before}third.tf\n{unreadable}"));
         // the first file is not reported again
-        example.write("third.tf", UTF_16);
-        report_changes(&mut client, &example, client_watches, &["third.tf"]);
-        assert_eq!(
-            client.receive_log_message(),
-            other.replace("other", "third")
-        );
-        for file in ["other.tf", "third.tf"] {
-            let found = client.receive_diagnostics(file).diagnostics;
-            assert_eq!(found[0]["code"], "unreadable-file");
-        }
-        client.finish();
+        assert_eq!(editor.take_log(), [other.replace("other", "third")]);
+        editor.finish();
     }
 }
 
 #[test]
 fn a_directory_can_be_renamed_and_removed() {
-    for client_watches in EITHER {
+    for file_events in FileEvents::BOTH_WATCHERS {
         let example = workspace_with_finding("a/b/main.tf");
-        let mut client = start(&example, client_watches);
-        assert_eq!(
-            client.receive_diagnostics("a/b/main.tf").to_string(),
-            DIAGNOSTIC
-        );
+        let mut editor = start(&example, file_events);
+        expect_findings(&mut editor, &["a/b/main.tf"]);
         // clients report the directory, not its files
         fs::rename(example.path("a"), example.path("c")).unwrap();
-        report_changes(&mut client, &example, client_watches, &["a", "c"]);
-        assert_eq!(client.receive_diagnostics("a/b/main.tf").to_string(), "");
-        assert_eq!(
-            client.receive_diagnostics("c/b/main.tf").to_string(),
-            DIAGNOSTIC
-        );
+        editor.report_files(&["a", "c"]);
+        expect_findings(&mut editor, &["c/b/main.tf"]);
+
         fs::remove_dir_all(example.path("c")).unwrap();
-        report_changes(&mut client, &example, client_watches, &["c"]);
-        assert_eq!(client.receive_diagnostics("c/b/main.tf").to_string(), "");
-        client.finish();
+        editor.report_files(&["c"]);
+        expect_findings(&mut editor, &[]);
+        editor.finish();
     }
 }
 
 #[test]
 fn a_directory_that_was_replaced_is_still_watched() {
     let example = workspace_with_finding("a/main.tf");
-    let mut client = start(&example, false);
-    client.receive_diagnostics("a/main.tf");
-    for text in [format!("\n{TEXT}"), TEXT.to_owned()] {
+    let mut editor = start(&example, FileEvents::RealWatcher);
+    let finding_in = |line: usize| format!("a/main.tf\n  warning {CODE} {line}:2-{line}:41\n");
+    for (old_line, new_line) in [(0, 1), (1, 0)] {
         // a new directory with the same name and file
-        let old = example.read("a/main.tf");
-        example.write("new/main.tf", &old);
+        example.write("new/main.tf", example.read("a/main.tf"));
         fs::rename(example.path("a"), example.path("old")).unwrap();
         fs::rename(example.path("new"), example.path("a")).unwrap();
         fs::remove_dir_all(example.path("old")).unwrap();
-        // wait until the server has seen the new directory
+
+        // events arrive in order, so later ones show that the server has seen the new directory
+        let before = finding_in(old_line);
         example.write("b.tf", TEXT);
-        while client.receive_diagnostics("b.tf").to_string() != DIAGNOSTIC {}
+        editor.expect_diagnostics(&format!("{before}b.tf\n{DIAGNOSTIC}"));
         example.remove("b.tf");
-        while !client.receive_diagnostics("b.tf").to_string().is_empty() {}
-        example.write("a/main.tf", &text);
-        // the server may first report that the directory was missing for a moment
-        let is_current = |pushed: &str| {
-            if text == TEXT {
-                pushed == DIAGNOSTIC
-            } else {
-                pushed.contains(" 1:2-1:41")
-            }
-        };
-        while !is_current(&client.receive_diagnostics("a/main.tf").to_string()) {}
+        editor.expect_diagnostics(&before);
+
+        example.write("a/main.tf", "\n".repeat(new_line) + TEXT);
+        editor.expect_diagnostics(&finding_in(new_line));
     }
-    // The server may also have reported `new` and `old`, so messages can stay unread.
+    editor.finish();
 }
 
 #[test]
 fn thousands_of_files_can_change_at_once() {
     const FILES: usize = 1_500;
-    for client_watches in EITHER {
+    for file_events in FileEvents::BOTH_WATCHERS {
         let example = workspace_with_finding("main.tf");
-        let mut client = start(&example, client_watches);
-        assert_eq!(
-            client.receive_diagnostics("main.tf").to_string(),
-            DIAGNOSTIC
-        );
+        let mut editor = start(&example, file_events);
+        expect_findings(&mut editor, &["main.tf"]);
         let files: Vec<_> = (0..FILES)
             .map(|it| format!("d{}/f{it}.tf", it / 50))
             .collect();
@@ -194,14 +155,14 @@ fn thousands_of_files_can_change_at_once() {
         let last = &files[FILES - 1];
         example.write(last, TEXT);
         let names: Vec<_> = files.iter().map(|it| &**it).collect();
-        report_changes(&mut client, &example, client_watches, &names);
-        assert_eq!(client.receive_diagnostics(last).to_string(), DIAGNOSTIC);
+        editor.report_files(&names);
+        expect_findings(&mut editor, &[last, "main.tf"]);
         for directory in 0..FILES / 50 {
             fs::remove_dir_all(example.path(&format!("d{directory}"))).unwrap();
         }
-        report_changes(&mut client, &example, client_watches, &names);
-        assert_eq!(client.receive_diagnostics(last).to_string(), "");
-        client.finish();
+        editor.report_files(&names);
+        expect_findings(&mut editor, &["main.tf"]);
+        editor.finish();
     }
 }
 
@@ -220,10 +181,18 @@ fn state(bucket: &str) -> String {
 
 const BUCKET: &str = "resource \"aws_s3_bucket\" \"x\" {}\n";
 
+const DUPLICATES: &str = "\
+a/main.tf
+  error duplicate-identity 0:0-0:28
+b/main.tf
+  error duplicate-identity 0:0-0:28
+";
+
 #[test]
 fn a_state_outside_of_the_workspace_is_watched() {
-    for client_watches in EITHER {
-        let (example, elsewhere) = (Example::empty(), Example::empty());
+    for file_events in FileEvents::BOTH_WATCHERS {
+        let example = Example::empty();
+        let elsewhere = Example::empty();
         let path = elsewhere.path("a.state").to_str().unwrap().to_owned();
         let backend =
             format!("terraform {{\n  backend \"local\" {{\n    path = \"{path}\"\n  }}\n}}\n");
@@ -231,57 +200,39 @@ fn a_state_outside_of_the_workspace_is_watched() {
         example.write("b/main.tf", BUCKET);
         elsewhere.write("a.state", state("one"));
         example.write("b/terraform.tfstate", state("two"));
-        let mut client = start(&example, client_watches);
-        // the server has read the states when it answers
-        client.hover("b/main.tf", 0, 3);
+        let mut editor = start(&example, file_events);
+        expect_findings(&mut editor, &[]);
         elsewhere.replace("a.state", state("two"));
-        for file in ["a/main.tf", "b/main.tf"] {
-            let pushed = client.receive_diagnostics(file).to_string();
-            assert_eq!(pushed, "  error duplicate-identity 0:0-0:28\n");
-        }
-        client.finish();
+        // the server watches this file for each kind of client
+        editor.wait_until("both stacks have the duplicate", |editor| {
+            editor.format_diagnostics() == DUPLICATES
+        });
+        editor.finish();
     }
 }
 
 #[test]
 fn an_invalid_state_is_reported_until_it_is_valid_again() {
-    for client_watches in EITHER {
+    for file_events in FileEvents::BOTH_WATCHERS {
         let example = Example::empty();
         for stack in ["a", "b"] {
             example.write(&format!("{stack}/main.tf"), BUCKET);
             example.write(&format!("{stack}/terraform.tfstate"), state("one"));
         }
-        let mut client = start(&example, client_watches);
-        let duplicate = "  error duplicate-identity 0:0-0:28\n";
-        for file in ["a/main.tf", "b/main.tf"] {
-            assert_eq!(client.receive_diagnostics(file).to_string(), duplicate);
-        }
+        let mut editor = start(&example, file_events);
+        editor.expect_diagnostics(DUPLICATES);
         let garbage: [&[u8]; 4] = [b"\x00\x01\x02", b"\xff\xfe{", b"{\"version\":", b"[[[["];
         for garbage in garbage {
             example.replace("a/terraform.tfstate", garbage);
-            report_changes(
-                &mut client,
-                &example,
-                client_watches,
-                &["a/terraform.tfstate"],
-            );
+            editor.report_files(&["a/terraform.tfstate"]);
             // the server still uses the resources of the last valid state
-            let pushed = client.receive_diagnostics("a/main.tf").to_string();
-            let unreadable = "  warning unreadable-state 0:0-0:31\n";
-            assert_eq!(pushed, [duplicate, unreadable].concat());
+            let with_warning = "  warning unreadable-state 0:0-0:31\nb/main.tf";
+            editor.expect_diagnostics(&DUPLICATES.replace("b/main.tf", with_warning));
             example.replace("a/terraform.tfstate", state("one"));
-            report_changes(
-                &mut client,
-                &example,
-                client_watches,
-                &["a/terraform.tfstate"],
-            );
-            assert_eq!(
-                client.receive_diagnostics("a/main.tf").to_string(),
-                duplicate
-            );
+            editor.report_files(&["a/terraform.tfstate"]);
+            editor.expect_diagnostics(DUPLICATES);
         }
-        client.finish();
+        editor.finish();
     }
 }
 
@@ -291,13 +242,13 @@ fn a_decoded_yaml_file_has_diagnostics_until_it_is_corrected() {
     let queue = "resource \"aws_sqs_queue\" \"q\" {\n  tags = yamldecode(file(\"tags.yaml\"))\n}\n";
     example.write("main.tf", queue);
     example.write("tags.yaml", "\ngantrycd:resource-identity-realm: a/b\n");
-    let mut client = Client::start(example.root(), modern_capabilities());
-    let diagnostics = client.receive_diagnostics("tags.yaml").to_string();
+    let mut editor = start(&example, FileEvents::Manual);
+    let diagnostics = editor.diagnostics("tags.yaml").to_string();
     assert_eq!(diagnostics, "  error malformed-realm 1:34-1:37\n");
     example.replace("tags.yaml", "\ngantrycd:resource-identity-realm: a-b\n");
-    client.disk_changed("tags.yaml");
-    assert_eq!(client.receive_diagnostics("tags.yaml").to_string(), "");
-    client.finish();
+    editor.report_files(&["tags.yaml"]);
+    assert_eq!(editor.diagnostics("tags.yaml").to_string(), "");
+    editor.finish();
 }
 
 #[test]
@@ -305,45 +256,34 @@ fn a_folder_that_an_unsaved_edit_includes_is_watched() {
     let example = workspace_with_finding("a/main.tf");
     example.write("b/main.tf", TEXT);
     example.write("gantrycd.hcl", "exclude = [\"b\"]\n");
-    let mut client = start(&example, false);
-    client.receive_diagnostics("a/main.tf");
-    client.open_with("gantrycd.hcl", "");
-    assert_eq!(
-        client.receive_diagnostics("b/main.tf").to_string(),
-        DIAGNOSTIC
-    );
+    let mut editor = start(&example, FileEvents::RealWatcher);
+    expect_findings(&mut editor, &["a/main.tf"]);
+    editor.open_with("gantrycd.hcl", "");
+    expect_findings(&mut editor, &["a/main.tf", "b/main.tf"]);
     example.write("b/main.tf", "");
-    assert_eq!(client.receive_diagnostics("b/main.tf").to_string(), "");
-    client.finish();
+    expect_findings(&mut editor, &["a/main.tf"]);
+    editor.finish();
 }
 
 #[test]
 #[cfg(unix)]
 fn the_new_target_of_a_link_is_watched_outside_of_the_workspace() {
-    let (example, first, second) = (
-        Example::empty(),
-        workspace_with_finding("x"),
-        Example::empty(),
-    );
+    let example = Example::empty();
+    let first = workspace_with_finding("x");
+    let second = Example::empty();
     second.write("x", "");
     let link_to = |outside: &Example| {
         std::os::unix::fs::symlink(outside.path("x"), example.path("link")).unwrap();
         fs::rename(example.path("link"), example.path("main.tf")).unwrap();
     };
     link_to(&first);
-    let mut client = start(&example, false);
-    assert_eq!(
-        client.receive_diagnostics("main.tf").to_string(),
-        DIAGNOSTIC
-    );
+    let mut editor = start(&example, FileEvents::RealWatcher);
+    expect_findings(&mut editor, &["main.tf"]);
     link_to(&second);
-    assert_eq!(client.receive_diagnostics("main.tf").to_string(), "");
+    expect_findings(&mut editor, &[]);
     second.write("x", TEXT);
-    assert_eq!(
-        client.receive_diagnostics("main.tf").to_string(),
-        DIAGNOSTIC
-    );
-    client.finish();
+    expect_findings(&mut editor, &["main.tf"]);
+    editor.finish();
 }
 
 #[test]
@@ -355,7 +295,7 @@ fn each_file_that_the_analysis_reads_is_watched() {
         ("repo/a/n.vars", "var.realm", "realm = \"REALM\"\n"),
     ];
     for (file, value, content) in cases {
-        for client_watches in EITHER {
+        for file_events in FileEvents::BOTH_WATCHERS {
             let example = Example::empty();
             example.write(
                 "repo/gantrycd.hcl",
@@ -374,13 +314,19 @@ resource "aws_sqs_queue" "q" {{
             );
             example.write("repo/a/main.tf", configuration);
             example.write(file, content.replace("REALM", "first/realm"));
-            let mut client = start_in(&example.path("repo"), client_watches);
+            let mut editor = TestEditor::builder(&example.path("repo"))
+                .file_events(file_events)
+                .start();
+            assert_eq!(editor.all_problems().len(), 1, "{file}");
             // The server reads a directory again when it starts to watch it, so one change proves little.
             for realm in ["first/realm", "second/realm", "third/realm"] {
                 example.write(file, content.replace("REALM", realm));
-                let is_reported = client_watches && file.starts_with("repo");
-                report_changes(&mut client, &example, is_reported, &[file]);
-                client.receive(file, |message| message.to_string().contains(realm));
+                if let Some(inside) = file.strip_prefix("repo/") {
+                    editor.report_files(&[inside]);
+                }
+                editor.wait_until(&format!("the only problem is {realm} of {file}"), |editor| {
+matches!(&editor.all_problems()[..], [problem] if problem.contains(realm))
+});
             }
         }
     }
@@ -389,14 +335,15 @@ resource "aws_sqs_queue" "q" {{
 #[test]
 fn a_change_of_the_log_is_not_logged() {
     let example = Example::empty();
-    let mut client = Client::run(
-        server().arg("--log").arg(example.path("log")),
-        example.root(),
-    );
-    client.initialize(watching_capabilities());
-    report_changes(&mut client, &example, true, &["log"]);
-    report_changes(&mut client, &example, true, &["log", "main.tf"]);
-    client.finish();
+    let mut command = server();
+    command.arg("--log").arg(example.path("log"));
+    let mut editor = modern_editor(&example)
+        .command(command)
+        .file_events(FileEvents::Manual)
+        .start();
+    editor.report_files(&["log"]);
+    editor.report_files(&["log", "main.tf"]);
+    editor.finish();
     let log = example.read("log");
     assert_eq!(
         log.matches("received workspace/didChange").count(),
