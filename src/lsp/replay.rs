@@ -11,6 +11,8 @@ use tokio::time::{sleep, timeout};
 
 use crate::protocol::codec;
 use crate::protocol::log::{LogOptions, RecordedContent, RecordedMessage, SessionLog};
+use crate::runtime::settle::{SettleParams, settle};
+use crate::runtime::{IS_TEST, tasks};
 use crate::transport;
 
 /// A server that sends nothing for this long has answered everything.
@@ -50,7 +52,7 @@ pub(crate) async fn replay(file: &Path, longest_pause: Duration) -> io::Result<(
             }
         }
     };
-    let serve = transport::serve(from_client, to_client, log);
+    let serve = tasks::count_while_awake(Box::pin(transport::serve(from_client, to_client, log)));
     let send = send_recording(recorded, to_server, activity, longest_pause);
     // when one of them ends, its pipes close, and so the others end too
     _ = tokio::join!(serve, print, send);
@@ -93,5 +95,9 @@ async fn send_recording(
 }
 
 async fn wait_until_quiet(activity: &mut watch::Receiver<()>) {
-    while let Ok(Ok(())) = timeout(QUIET_PERIOD, activity.changed()).await {}
+    if *IS_TEST {
+        settle(SettleParams::default()).await;
+    } else {
+        while let Ok(Ok(())) = timeout(QUIET_PERIOD, activity.changed()).await {}
+    }
 }

@@ -10,5 +10,5 @@ pub(crate) mod tasks;
 use std::sync::LazyLock;
 
 /// The switch for tests. It is no interface.
-static IS_TEST: LazyLock<bool> =
+pub(crate) static IS_TEST: LazyLock<bool> =
     LazyLock::new(|| std::env::var_os("GANTRYCD_LS_TEST_CLOCK").is_some());

@@ -26,7 +26,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::tools;
-pub use builder::{EditorBuilder, server};
+pub use builder::{EditorBuilder, TEST_SWITCH, server};
 pub use connection::Connection;
 use connection::TIMEOUT;
 pub use diagnostics::FileDiagnostics;

@@ -47,8 +47,8 @@ pub(crate) struct SettleRequest {
     params: SettleParams,
 }
 
-#[derive(Deserialize)]
-struct SettleParams {
+#[derive(Default, Deserialize)]
+pub(crate) struct SettleParams {
     /// The time to add to the clock.
     milliseconds: u64,
     /// These stay held until a later request omits them.
@@ -76,7 +76,7 @@ impl SettleRequest {
 }
 
 /// Ends one timer after the other, each when the work of the previous one is done.
-async fn settle(params: SettleParams) {
+pub(crate) async fn settle(params: SettleParams) {
     let target = clock::now() + Duration::from_millis(params.milliseconds);
     let ignores_network = params.held.contains(&Hold::Network);
     let ends_pauses = !params.held.contains(&Hold::Pauses);

@@ -9,7 +9,7 @@ use std::sync::{Arc, LazyLock, Weak, mpsc};
 use std::task::{Context, Wake, Waker};
 
 use futures::FutureExt as _;
-use futures::future::BoxFuture;
+use futures::future::Either;
 use parking_lot::Mutex;
 use tokio::sync::{oneshot, watch};
 use tokio::task::coop::unconstrained;
@@ -61,11 +61,7 @@ impl Drop for Work {
 pub(crate) fn spawn<T: Send + 'static>(
     task: impl Future<Output = T> + Send + 'static,
 ) -> JoinHandle<T> {
-    let mut task = task.boxed();
-    if *IS_TEST {
-        task = count_while_awake(task).boxed();
-    }
-    tokio::spawn(task)
+    tokio::spawn(count_while_awake(task.boxed()))
 }
 
 /// Starts a task, which continues if the returned future is dropped.
@@ -115,18 +111,22 @@ pub(crate) fn block_on(future: impl Future<Output = ()> + Send + 'static) {
     _ = ended.recv();
 }
 
-fn count_while_awake<T>(task: BoxFuture<'static, T>) -> impl Future<Output = T> {
+/// Counts a future as [`spawn`] counts a task.
+pub(crate) fn count_while_awake<F: Future + Unpin>(task: F) -> impl Future<Output = F::Output> {
+    if !*IS_TEST {
+        return Either::Left(task);
+    }
     let next_poll = Arc::new(Mutex::new(Some(Work::start())));
     // If tokio interrupts a task for fairness, it wakes that task only after the poll.
     let mut task = unconstrained(task);
-    poll_fn(move |context| {
+    Either::Right(poll_fn(move |context| {
         let _this_poll = next_poll.lock().take().unwrap_or_else(Work::start);
         let waker = Waker::from(Arc::new(CountingWaker {
             next_poll: Arc::downgrade(&next_poll),
             inner: context.waker().clone(),
         }));
         task.poll_unpin(&mut Context::from_waker(&waker))
-    })
+    }))
 }
 
 struct CountingWaker {

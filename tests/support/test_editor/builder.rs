@@ -9,6 +9,9 @@ use serde_json::{Value, json};
 use super::{Connection, DiskScan, FileEvents, Hold, TestEditor};
 use crate::paths;
 
+/// The variable that stops the clock of the server, and lets it say when it is done.
+pub const TEST_SWITCH: &str = "GANTRYCD_LS_TEST_CLOCK";
+
 /// The command of the binary, which leaves the user's cache and answers alone.
 pub fn server() -> Command {
     let mut server = Command::new(paths::binary());
@@ -130,7 +133,7 @@ impl EditorBuilder {
     /// Starts the server, but leaves `initialize` to the test.
     pub fn spawn(mut self) -> TestEditor {
         if !self.options.has_real_clock {
-            self.command.env("GANTRYCD_LS_TEST_CLOCK", "1");
+            self.command.env(TEST_SWITCH, "1");
         }
         let disk = match self.options.file_events {
             FileEvents::Automatic => DiskScan::new(&self.root),

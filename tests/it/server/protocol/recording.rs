@@ -1,7 +1,7 @@
 //! Logs and recordings of a session, and their replay.
 
 use gantrycd_support::example::Example;
-use gantrycd_support::test_editor::{server, uri};
+use gantrycd_support::test_editor::{TEST_SWITCH, server, uri};
 use serde_json::{Value, json};
 
 use super::{CODE, DIAGNOSTIC, TEXT, modern_editor, workspace_with_finding};
@@ -40,7 +40,7 @@ fn record(example: &Example, output: &Example, redact: bool) {
 fn replay(output: &Example) -> Vec<Value> {
     let mut command = server();
     let command = command.arg("replay").arg(output.path("record"));
-    let output = command.output().unwrap();
+    let output = command.env(TEST_SWITCH, "1").output().unwrap();
     assert!(output.status.success(), "{output:?}");
     let text = String::from_utf8(output.stdout).unwrap();
     let lines = text.lines().map(|it| serde_json::from_str(it).unwrap());

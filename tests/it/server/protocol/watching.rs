@@ -324,9 +324,13 @@ resource "aws_sqs_queue" "q" {{
                 if let Some(inside) = file.strip_prefix("repo/") {
                     editor.report_files(&[inside]);
                 }
-                editor.wait_until(&format!("the only problem is {realm} of {file}"), |editor| {
-matches!(&editor.all_problems()[..], [problem] if problem.contains(realm))
-});
+                editor.wait_until(
+                    &format!("the only problem is {realm} of {file}"),
+                    |editor| {
+                        let problems = editor.all_problems();
+                        problems.len() == 1 && problems[0].contains(realm)
+                    },
+                );
             }
         }
     }
