@@ -11,7 +11,7 @@ use super::template::{KeyInput, KeyValues, ValueTemplate, normalize};
 /// The provider's action when Terraform destroys a resource.
 #[derive(Default, Deserialize)]
 #[serde(rename_all = "kebab-case", bound(deserialize = "'de: 'static"))]
-pub(super) enum Deletion {
+pub enum Deletion {
     #[default]
     Deletes,
     Forgets,
@@ -26,7 +26,7 @@ pub(super) enum Deletion {
 /// Reads a DNS record and its zone from a state.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct DnsRecordFields {
+pub struct DnsRecordFields {
     #[serde(rename = "type")]
     record_type: ValueTemplate,
     name: ValueTemplate,
@@ -54,18 +54,6 @@ impl Deletion {
                 Some("NS") => fields.is_at_apex(row, state),
                 _ => Some(false),
             },
-        }
-    }
-
-    /// The text for the page of types. It is empty if the object is deleted.
-    #[cfg(test)]
-    pub(super) fn describe(&self) -> String {
-        match self {
-            Self::Deletes => String::new(),
-            Self::Forgets => "always".to_owned(),
-            Self::Unknown => "unknown".to_owned(),
-            Self::KeepsNames(_, kept) => format!("`{}`", kept.join("`, `")),
-            Self::KeepsApex(_) => "`SOA`, and `NS` of the apex".to_owned(),
         }
     }
 }

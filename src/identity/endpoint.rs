@@ -150,7 +150,7 @@ pub(super) fn is_in_domain(host: &str, domain: &str) -> bool {
 }
 
 /// The host of a URL or of a domain name, in lower case.
-pub(super) fn host(address: &str) -> String {
+pub fn host(address: &str) -> String {
     let (host, _) = split_url(address);
     let host = match host.strip_prefix('[') {
         Some(ipv6) => ipv6.split(']').next().unwrap_or(""),
@@ -159,7 +159,7 @@ pub(super) fn host(address: &str) -> String {
     host.trim_end_matches('.').to_ascii_lowercase()
 }
 
-fn is_local(host: &str) -> bool {
+pub fn is_local(host: &str) -> bool {
     match host.parse::<IpAddr>() {
         Ok(IpAddr::V4(it)) => it.is_loopback() || it.is_private() || it.is_link_local(),
         Ok(IpAddr::V6(it)) => {
@@ -169,46 +169,6 @@ fn is_local(host: &str) -> bool {
             let is_name = host.chars().any(|it| it.is_ascii_alphabetic());
             let ends = [".local", ".internal", ".localhost"];
             is_name && (!host.contains('.') || ends.iter().any(|it| host.ends_with(it)))
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn which_endpoints_are_local() {
-        for local in [
-            "http://localhost:4566",
-            "http://127.0.0.1:4566/x",
-            "https://user:secret@10.0.0.7",
-            "http://192.168.1.1",
-            "http://172.16.0.1",
-            "http://169.254.1.1",
-            "http://[::1]:4566",
-            "http://[fd00::1]",
-            "http://localstack:4566",
-            "http://MinIO.local",
-            "https://s3.internal:9000",
-            "http://s3.localhost",
-            "localhost:4566",
-        ] {
-            assert!(is_local(&host(local)), "{local}");
-        }
-        for public in [
-            "https://s3.eu-west-1.amazonaws.com",
-            "https://8.8.8.8",
-            "https://172.32.0.1",
-            "https://[2001:db8::1]",
-            "https://localhost.example.com",
-            "https://vpce-1.s3.eu-west-1.vpce.amazonaws.com",
-            "https://s3.example.com/http://localhost",
-            "",
-            "http://",
-            "1",
-        ] {
-            assert!(!is_local(&host(public)), "{public}");
         }
     }
 }

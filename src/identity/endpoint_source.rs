@@ -113,14 +113,13 @@ impl EndpointSource {
 pub struct EndpointObject(pub(super) &'static [&'static str]);
 
 /// By their type.
-pub(super) static ENDPOINT_OBJECTS: LazyLock<FxHashMap<&str, EndpointObject>> =
-    LazyLock::new(|| {
-        let sources = ProviderRules::built_in().filter_map(ProviderRules::endpoint);
-        let objects = sources.flat_map(|source| &source.objects);
-        objects
-            .map(|(name, attributes)| (*name, EndpointObject(attributes)))
-            .collect()
-    });
+pub static ENDPOINT_OBJECTS: LazyLock<FxHashMap<&str, EndpointObject>> = LazyLock::new(|| {
+    let sources = ProviderRules::built_in().filter_map(ProviderRules::endpoint);
+    let objects = sources.flat_map(|source| &source.objects);
+    objects
+        .map(|(name, attributes)| (*name, EndpointObject(attributes)))
+        .collect()
+});
 
 impl EndpointObject {
     pub fn find(resource_type: &str) -> Option<Self> {

@@ -36,16 +36,16 @@ type FormPart = (&'static str, ValueTemplate);
 
 #[derive(Deserialize)]
 #[serde(try_from = "&'static str")]
-pub(super) struct IdForm {
-    parts: Vec<FormPart>,
+pub struct IdForm {
+    pub parts: Vec<FormPart>,
     /// The fixed text after the last template.
-    end: &'static str,
+    pub end: &'static str,
     is_path: bool,
 }
 
 /// Why a form gives no id.
 #[derive(PartialEq, Debug)]
-pub(super) enum FormMiss {
+pub enum FormMiss {
     /// An argument is not set. The next form may fit.
     Mismatch,
     Unknown,
@@ -114,7 +114,7 @@ impl IdForm {
         names.next().filter(|_| names.next().is_none())
     }
 
-    pub(super) fn fill(&self, source: KeySource) -> Result<String, FormMiss> {
+    pub fn fill(&self, source: KeySource) -> Result<String, FormMiss> {
         let mut id = self.end.to_owned();
         // From the end, because the placement at the start can be slow to find.
         for (prefix, template) in self.parts.iter().rev() {
@@ -172,22 +172,9 @@ impl IdForm {
         Some(id + self.end)
     }
 
-    /// The form for the manual. A template is shown by its attributes, without their normal forms.
-    #[cfg(test)]
-    pub(super) fn describe(&self) -> String {
-        let parts = self.parts.iter().map(|(prefix, template)| {
-            let mut names = Vec::from_iter(template.attributes().map(|(name, _)| name));
-            names.dedup();
-            let is_whole = template.attributes().all(|(_, forms)| forms.is_empty());
-            let origin = if is_whole { "" } else { "from " };
-            format!("{prefix}{{{origin}{}}}", names.join(", "))
-        });
-        parts.collect::<String>() + self.end
-    }
-
     /// Adds the names in an id. The placement is left out: projects and regions have several
     /// spellings.
-    pub(super) fn add_names<'a>(&'static self, id: &'a str, names: &mut RecordedNames<'a>) {
+    pub fn add_names<'a>(&'static self, id: &'a str, names: &mut RecordedNames<'a>) {
         for &(template, text) in self.split(id).as_deref().unwrap_or_default() {
             // Providers before 3.0 added `:*` to the ARN of a log group.
             if placement_part(template).is_none()
@@ -469,6 +456,3 @@ fn are_different_domains(one: &str, other: &str) -> bool {
         && std::iter::zip(one.split_terminator('.'), other.split_terminator('.'))
             .any(|(one, other)| !one.eq_ignore_ascii_case(other))
 }
-
-#[cfg(test)]
-mod tests;

@@ -33,10 +33,10 @@ pub struct ImportRule {
     /// The harm of an import, as a clause. Beside `id`, it counts for the values that `id` refuses.
     harm: Option<&'static str>,
     /// The arguments that say where the object is, and that an import does not use.
-    pub(super) refused_with: Vec<&'static str>,
+    pub refused_with: Vec<&'static str>,
     /// Only for a provider without `imports.json`.
     effects: ImportEffects,
-    pub(super) evidence: RuleEvidence,
+    pub evidence: RuleEvidence,
 }
 
 /// Why a row gets no import id. Its text can follow a list of addresses and a colon.
@@ -145,7 +145,7 @@ impl StateRow {
 }
 
 impl ImportRule {
-    pub(super) fn attributes(&self) -> impl Iterator<Item = &'static str> {
+    pub fn attributes(&self) -> impl Iterator<Item = &'static str> {
         self.id_attributes().map(|(name, _)| name)
     }
 
@@ -155,7 +155,7 @@ impl ImportRule {
     }
 
     /// The template, unless all resources of the type are refused.
-    pub(super) fn form(&self) -> Result<&IdForm, ImportRefusal> {
+    pub fn form(&self) -> Result<&IdForm, ImportRefusal> {
         match (&self.id, self.harm) {
             (Some(form), _) => Ok(form),
             (None, Some(harm)) => Err(ImportRefusal::Harmful(harm)),
@@ -264,6 +264,3 @@ impl ResourceType {
         Ok(values)
     }
 }
-
-#[cfg(test)]
-mod tests;

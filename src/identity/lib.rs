@@ -402,52 +402,24 @@ impl IdentityRegistry {
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn each_source_belongs_to_one_provider() {
-        let mut sources = IdentityRegistry::sources();
-        sources.sort_unstable();
-        assert!(sources.is_sorted_by(|a, b| a < b), "{sources:?}");
-    }
-
-    #[test]
-    fn reason_names_round_trip() {
-        let scheme = TagScheme::for_provider("google");
-        for reason in [
-            NoIdentity::UnsupportedProvider,
-            NoIdentity::OptedOutByTag(scheme),
-            NoIdentity::OptedOutByComment,
-            NoIdentity::IdentityInDefaultTags(scheme),
-            NoIdentity::MalformedRealm("a".into()),
-            NoIdentity::ForeignArn("b".into()),
-            NoIdentity::OtherCatalog("c".into()),
-            NoIdentity::DataSource,
-            NoIdentity::NoArn,
-            NoIdentity::UnanchoredArn("d".into()),
-            NoIdentity::ProviderOff("e".into()),
-            NoIdentity::NoRecordedIdentity,
-            NoIdentity::UnanchoredIdentity("f".into()),
-            NoIdentity::NoId,
-            NoIdentity::OlderInventory,
-            NoIdentity::UnanchoredId("g".into()),
-            NoIdentity::ForeignId("h".into()),
-            NoIdentity::OtherUniverse,
-        ] {
-            let again = NoIdentity::from_name(reason.name(), reason.detail(), scheme);
-            assert_eq!(again, Some(reason));
-        }
-        assert_eq!(
-            NoIdentity::from_name("of-a-later-version", None, scheme),
-            None
-        );
-    }
-}
-
 /// Items that only the tests of other crates use.
 #[doc(hidden)]
 pub mod internals {
+    pub use crate::aws::parents::{find_parent, find_reference, has_key};
+    pub use crate::deletion::Deletion;
+    pub use crate::endpoint::{host, is_local};
+    pub use crate::endpoint_source::ENDPOINT_OBJECTS;
+    pub use crate::id_form::{IdForm, RecordedNames};
+    pub use crate::mention::names::Name;
+    pub use crate::mention::plain_name::NameShape;
+    pub use crate::mention::references::TABLE as REFERENCE_TABLE;
+    pub use crate::overlap::key::{key_value, stored_value};
+    pub use crate::provider::is_type_without_objects;
+    pub use crate::provider_file::ProviderFile;
+    pub use crate::resource_type::SecondResource;
     pub use crate::resource_type::schema_names::{lacks_reader, schema_names};
+    pub use crate::rule::RuleStep;
+    pub use crate::tables::types_file::cut_out_rows;
+    pub use crate::tables::{TABLES, load_all_rows, load_all_rules};
+    pub use crate::template::normal_form::NormalForm;
 }

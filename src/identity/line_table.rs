@@ -8,7 +8,7 @@ use serde::Deserialize;
 use super::{CLOUDS, ProviderRules};
 
 /// A workspace uses few of the types, so each line is parsed at its first use.
-pub(super) struct LineTable<Line> {
+pub struct LineTable<Line> {
     /// The version of the provider that was asked.
     pub version: &'static str,
     types: FxHashMap<&'static str, (&'static str, OnceLock<Line>)>,
@@ -56,7 +56,7 @@ impl<Line> LineTable<Line> {
         table
     }
 
-    pub(crate) fn find(&self, resource_type: &str) -> Option<&Line>
+    pub fn find(&self, resource_type: &str) -> Option<&Line>
     where
         Line: Deserialize<'static>,
     {
@@ -86,11 +86,6 @@ impl<Line> LineTable<Line> {
         Line: Deserialize<'static>,
     {
         Some(parse_line(self.types.get(resource_type)?.0))
-    }
-
-    #[cfg(test)]
-    pub(crate) fn types(&self) -> impl Iterator<Item = &'static str> {
-        self.types.keys().copied()
     }
 }
 

@@ -7,17 +7,14 @@
 mod attributes;
 mod document;
 mod keys;
-mod names;
+pub(crate) mod names;
 mod own_ids;
 mod own_names;
 mod parent;
 mod parts;
-mod plain_name;
+pub(crate) mod plain_name;
 mod pointer;
-mod references;
-
-#[cfg(test)]
-mod tests;
+pub(crate) mod references;
 
 use std::borrow::Cow;
 use std::fmt;
@@ -53,7 +50,7 @@ pub struct IdHash(u64);
 
 impl IdHash {
     /// SipHash-1-3 with a zero key. The lowest bit is replaced.
-    fn new(id: &str, is_regional: bool) -> Self {
+    pub fn new(id: &str, is_regional: bool) -> Self {
         Self(SipHasher13::new().hash(id.as_bytes()) & !1 | u64::from(is_regional))
     }
 

@@ -141,38 +141,3 @@ pub fn unique_ids(row: &StateRow) -> impl Iterator<Item = &str> {
     let generated = short.into_iter().chain(text("id")).filter(is_generated);
     arn.into_iter().chain(generated)
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_the_own_noun_of_a_type_makes_a_name() {
-        for (resource_type, argument, expected) in [
-            ("aws_lambda_function", "function_name", true),
-            ("aws_s3_bucket", "bucket", true),
-            ("aws_db_instance", "db_instance_identifier", true),
-            ("google_bigquery_dataset", "dataset_id", true),
-            ("aws_subnet", "vpc_id", false),
-            ("aws_subnet", "net_id", false),
-            ("aws_s3_object", "bucket", false),
-            ("azurerm_key_vault", "resource_group_name", false),
-        ] {
-            assert_eq!(
-                is_name_argument(resource_type, argument),
-                expected,
-                "{argument}"
-            );
-        }
-    }
-
-    #[test]
-    fn a_name_starts_after_a_separator() {
-        assert!(id_has_name("arn:aws:ssm:r:1:parameter/app/db", "/app/db"));
-        assert!(id_has_name("/subscriptions/s/resourcegroups/shop", "Shop"));
-        assert!(id_has_name("shop.test", "shop.test."));
-        assert!(!id_has_name("arn:aws:s3:::old-shop", "shop"));
-        assert!(!id_has_name("arn:aws:s3:::", ""));
-        assert!(!id_has_name("ä", "a"));
-    }
-}

@@ -43,7 +43,7 @@ pub(super) fn has_no_objects(source: &str) -> bool {
     name.is_some_and(|name| WITHOUT_OBJECTS.contains(&name))
 }
 
-pub(super) fn is_type_without_objects(resource_type: &str) -> bool {
+pub fn is_type_without_objects(resource_type: &str) -> bool {
     let (name, _) = resource_type.split_once('_').unwrap_or_default();
     let mut namespaces = WITHOUT_OBJECTS
         .iter()
@@ -58,15 +58,15 @@ pub struct ProviderRules {
     /// Its sources: `namespace/type` in any registry, or with the host of one registry.
     pub(super) sources: &'static [&'static str],
     /// The text of its `types.json`.
-    pub(super) types: &'static str,
+    pub types: &'static str,
     /// The text of its `ids.json`.
-    pub(super) id_forms: &'static str,
+    pub id_forms: &'static str,
     /// The text of its `replaces.json`.
-    pub(super) replaces: &'static str,
+    pub replaces: &'static str,
     /// The text of its `replaces_by_version.json`.
-    pub(super) replaces_by_version: &'static str,
+    pub replaces_by_version: &'static str,
     /// The text of its `imports.json`.
-    pub(super) imports: &'static str,
+    pub imports: &'static str,
     /// The identity rules in order. The last one always decides. Empty if it has no identities.
     pub(super) rules: &'static [IdentityRule],
     /// The start of a full id in an argument.
@@ -131,7 +131,7 @@ impl ProviderRules {
         self.endpoint().map_or(self.name, |endpoint| endpoint.kind)
     }
 
-    pub(super) fn has_type(&self, resource_type: &str) -> bool {
+    pub fn has_type(&self, resource_type: &str) -> bool {
         let rest = resource_type.strip_prefix(self.name);
         rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('_'))
     }
@@ -179,48 +179,5 @@ impl ProviderRules {
     /// The provider that a resource type is named after, or else one that knows nothing.
     pub fn for_type(resource_type: &str) -> &'static Self {
         Self::find(|it| it.has_type(resource_type)).unwrap_or(&UNKNOWN)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use gantrycd_language::eval::Value;
-
-    use super::*;
-    use crate::Mode;
-    use crate::{PlacementPart, ResourceType};
-
-    #[test]
-    fn an_unknown_type_has_no_provider() {
-        for name in ["awscc_s3_bucket", "random_id", ""] {
-            let provider = ProviderRules::for_type(name);
-            assert_eq!(provider.public_source(), None);
-            assert_eq!(provider.behavior.lookup_argument(), None);
-            assert!(
-                ResourceType::find(name)
-                    .id_source(Mode::Managed)
-                    .attributes()
-                    .is_empty()
-            );
-        }
-        assert_eq!(
-            ProviderRules::for_type("cloudflare_record")
-                .public_source()
-                .unwrap(),
-            "registry.terraform.io/cloudflare/cloudflare"
-        );
-    }
-
-    #[test]
-    fn a_provider_can_add_a_part_to_the_placement() {
-        struct Clusters;
-        impl ProviderBehavior for Clusters {
-            fn placement_settings(&self) -> &'static [(PlacementPart, &'static str)] {
-                &[(PlacementPart::Other("cluster"), "host")]
-            }
-        }
-        let placement = Clusters.configured_placement(&|name| Value::text(name));
-        assert_eq!(**placement.get("cluster".into()).unwrap(), *"host");
-        assert_eq!(placement.get(PlacementPart::Account), None);
     }
 }

@@ -2,8 +2,6 @@
 //! format.
 
 mod mistakes;
-#[cfg(test)]
-mod tests;
 mod user_files;
 
 use std::collections::BTreeMap;
@@ -26,13 +24,13 @@ const BUILT_IN: &[&str] = &include!(concat!(env!("OUT_DIR"), "/provider_files.rs
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct ProviderFile {
+pub struct ProviderFile {
     provider: &'static str,
     sources: Vec<&'static str>,
     /// The version of the provider that was read or run.
     #[serde(default, rename = "source")]
     _source: IgnoredAny,
-    endpoint: Option<EndpointSource>,
+    pub endpoint: Option<EndpointSource>,
     #[serde(default)]
     scopes: Scopes,
     rules: Vec<OverlapRule>,
@@ -57,8 +55,7 @@ struct TypeFacts {
 
 impl ProviderFile {
     /// The provider and the text of each built-in file. This parses no rules.
-    pub(super) fn built_in_providers()
-    -> impl Iterator<Item = (&'static ProviderRules, &'static str)> {
+    pub fn built_in_providers() -> impl Iterator<Item = (&'static ProviderRules, &'static str)> {
         BUILT_IN.iter().map(|&text| {
             let head = text
                 .split_once(
@@ -71,7 +68,7 @@ impl ProviderFile {
         })
     }
 
-    pub(super) fn parse_built_in(text: &'static str) -> Self {
+    pub fn parse_built_in(text: &'static str) -> Self {
         serde_json::from_str(text).expect("the file ships with the build")
     }
 

@@ -6,8 +6,6 @@
 mod comparison;
 mod digest;
 mod recorded;
-#[cfg(test)]
-mod tests;
 mod versions;
 
 use std::collections::BTreeMap;
@@ -90,7 +88,7 @@ enum TableFact {
     from = "BTreeMap<&'static str, Vec<TableFact>>",
     bound(deserialize = "'de: 'static")
 )]
-pub(crate) struct ArgumentList(Box<[ComparedArgument]>);
+pub struct ArgumentList(pub Box<[ComparedArgument]>);
 
 impl From<BTreeMap<&'static str, Vec<TableFact>>> for ArgumentList {
     fn from(arguments: BTreeMap<&'static str, Vec<TableFact>>) -> Self {

@@ -31,7 +31,7 @@ use super::{
 #[serde(default, deny_unknown_fields)]
 pub struct ResourceType {
     /// The word for its objects in messages, if that is not the last word of the type.
-    pub(super) noun: Option<&'static str>,
+    pub noun: Option<&'static str>,
 
     /// The attribute with the id, and then the others that the identity rules read. It is empty for
     /// a refused id, which can contain a ciphertext, a signature or the address of a person.
@@ -45,18 +45,18 @@ pub struct ResourceType {
     pub(super) unread_identity: Option<&'static str>,
     /// Why several objects can have one id. For AWS: the object that the `arn` belongs to. A type
     /// lacks this if only one resource can exist for each id, because two are then a real conflict.
-    pub(super) foreign_id: Option<&'static str>,
+    pub foreign_id: Option<&'static str>,
     /// Whether each of its objects is a scope, as a project is.
     pub is_scope: bool,
     /// Whether its id can have another account than its provider.
     pub(super) has_foreign_account: bool,
 
     /// The forms of its id. For a new object, the first one that fits the arguments counts.
-    pub(super) id: Vec<IdForm>,
+    pub id: Vec<IdForm>,
     /// The form of the full id, if an import takes only the part that the cloud generates (`id`).
     generated_id: Option<Box<IdForm>>,
     /// The id that an `import` block takes, or why the type must not be imported.
-    pub(super) import: Option<Arc<ImportRule>>,
+    pub import: Option<Arc<ImportRule>>,
     /// The parts of the placement that the ids of its settings have, and its own id lacks.
     pub(super) id_lacks: Vec<PlacementPart>,
     /// The result of creating an object whose id exists. `None` if it is not known.
@@ -69,7 +69,7 @@ pub struct ResourceType {
     pub renames: Vec<&'static str>,
     /// The arguments in the id for which the provider plans an update that is no such renaming.
     uncompared: Vec<&'static str>,
-    pub(super) deletion: Deletion,
+    pub deletion: Deletion,
     /// For a setting without a rule as a content: the type of its parent, and the key that names it.
     pub(super) setting_of: Option<(&'static str, &'static str)>,
     /// The type that this type is an alias for. A data source of that type can ask for its object
@@ -80,9 +80,9 @@ pub struct ResourceType {
     pub reads: Option<(&'static str, &'static str)>,
 
     /// The prefix of its short id, such as `subnet`.
-    pub(super) short_id: Option<&'static str>,
+    pub short_id: Option<&'static str>,
     /// The attributes by which other resources can mention its object, beside the usual id.
-    pub(super) further_ids: BTreeMap<&'static str, FurtherId>,
+    pub further_ids: BTreeMap<&'static str, FurtherId>,
     /// The paths of the attributes with its unique names, such as a generated host name. A name counts
     /// only if it has a form of `mention/names.json`.
     pub names: Vec<&'static str>,
@@ -104,7 +104,7 @@ pub struct ResourceType {
     pub(super) binds: Option<BindingAttributes>,
     /// Whether it is a setting of another object, and has the id of that object. Unlike
     /// [`Self::foreign_id`], this does not change its identity.
-    pub(super) carries_id: bool,
+    pub carries_id: bool,
     /// Whether its users need the object only while they are created or started, such as an image.
     pub users_survive: bool,
     /// Whether several objects have one name, such as the revisions of an API.
@@ -138,7 +138,7 @@ pub struct ResourceType {
 
     pub placement: Option<Box<PlacementSource>>,
     pub data_source: Option<Box<DataSourceType>>,
-    pub(crate) search: Option<Box<SearchType>>,
+    pub search: Option<Box<SearchType>>,
     /// The computed attributes through which blocks refer to an object. The value is the argument
     /// that the attribute repeats, or null if only a state has it.
     pub(super) references: BTreeMap<&'static str, Option<&'static str>>,
@@ -149,7 +149,7 @@ pub struct ResourceType {
     pub(super) overlaps: Vec<OverlapRule>,
 
     #[serde(skip)]
-    pub(super) keys: OverlapType,
+    pub keys: OverlapType,
     /// Whether a table has a written row for the type, or for its ending.
     #[serde(skip)]
     pub(super) is_listed: bool,
@@ -241,11 +241,11 @@ impl ResourceType {
         names.copied().filter(|name| *name != part.argument())
     }
 
-    pub(super) fn tag_scheme(&self) -> &'static TagScheme {
+    pub fn tag_scheme(&self) -> &'static TagScheme {
         self.tag_scheme.unwrap_or(&TagScheme::USUAL)
     }
 
-    pub(super) fn id_source(&'static self, mode: Mode) -> IdSource {
+    pub fn id_source(&'static self, mode: Mode) -> IdSource {
         match (&self.terraform_identity, mode) {
             (Some(keys), Mode::Managed) => IdSource::TerraformIdentity(keys),
             // A data source never has a Terraform identity.
@@ -596,47 +596,5 @@ fn read_input<'a>(
         KeyInput::Provider(_) | KeyInput::Id | KeyInput::Host | KeyInput::Service => {
             KeyValues::new()
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::tables::{load_all_rows, load_all_rules};
-
-    #[test]
-    fn each_type_has_a_singular_noun() {
-        for (resource_type, noun) in [
-            ("aws_s3_bucket", "bucket"),
-            ("aws_kms_alias", "alias"),
-            ("aws_security_group", "security group"),
-            ("aws_s3_bucket_ownership_controls", "ownership rule"),
-            ("aws_backup_region_settings", "setting"),
-            ("aws_datasync_location_s3", "object"),
-            ("google_new_iam_member", "grant"),
-            ("other_things", "object"),
-        ] {
-            assert_eq!(object_noun(resource_type), noun);
-        }
-        for (name, row) in load_all_rows() {
-            let noun = row.noun.unwrap_or_default();
-            let is_singular = ["address", "analysis", "bus"]
-                .iter()
-                .any(|it| noun.ends_with(it));
-            assert!(is_singular || !noun.ends_with('s'), "{name}");
-        }
-    }
-
-    #[test]
-    fn a_rule_of_a_cloud_has_a_noun_only_for_a_part_of_its_object() {
-        let rules =
-            load_all_rules().filter(|rule| rule.list.is_none() && rule.types.names().is_empty());
-        let mut nouns = Vec::from_iter(rules.filter_map(|rule| rule.noun));
-        nouns.sort_unstable();
-        nouns.dedup();
-        assert_eq!(
-            nouns,
-            ["DNS record", "alias", "port", "rule priority", "stage"]
-        );
     }
 }

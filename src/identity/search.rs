@@ -42,7 +42,7 @@ pub struct SearchType {
     /// The filters that compare an argument of the resource. A data source can have the same
     /// argument.
     #[serde(default)]
-    filters: BTreeMap<&'static str, &'static str>,
+    pub filters: BTreeMap<&'static str, &'static str>,
 }
 
 impl SearchType {
@@ -144,7 +144,7 @@ impl PropertyKind {
 }
 
 impl Property {
-    pub(crate) fn new(name: TextHash, value: &str, kind: PropertyKind) -> Self {
+    pub fn new(name: TextHash, value: &str, kind: PropertyKind) -> Self {
         let value = TextHash::new(value);
         Self { name, value, kind }
     }
@@ -190,28 +190,4 @@ impl fmt::Display for Property {
 /// A search finds a domain with or without its final dot.
 pub fn to_attribute_form(value: &str) -> &str {
     value.strip_suffix('.').unwrap_or(value)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::tables::load_all_rows;
-
-    #[test]
-    fn the_stored_form_is_stable() {
-        let property = Property::new(TextHash::new("a"), "foobar", PropertyKind::DefaultTag);
-        assert_eq!(property.to_string(), "default-tag:e40c292c=bf9cf968");
-        assert_eq!(Property::parse(&property.to_string()), Some(property));
-        assert_eq!(TextHash::for_tag("Name"), TextHash::new("tag:Name"));
-    }
-
-    #[test]
-    fn each_search_finds_a_type_that_has_its_filters() {
-        for (name, row) in load_all_rows() {
-            if let Some(search) = &row.search {
-                assert_eq!(SearchType::find(search.finds).unwrap().finds, search.finds);
-                assert!(name == search.finds || search.filters.is_empty(), "{name}");
-            }
-        }
-    }
 }

@@ -5,7 +5,7 @@
 
 mod summary;
 mod type_table;
-mod types_file;
+pub(crate) mod types_file;
 
 use std::sync::LazyLock;
 
@@ -20,7 +20,7 @@ pub(crate) use type_table::TypeTable;
 pub(crate) use types_file::{RowSource, TypesFile};
 
 /// The tables of the clouds, then those of the built-in provider files.
-pub(crate) static TABLES: LazyLock<Vec<TypeTable>> = LazyLock::new(|| {
+pub static TABLES: LazyLock<Vec<TypeTable>> = LazyLock::new(|| {
     let mut tables = Vec::new();
     for cloud in CLOUDS {
         let read = || TypesFile::split(cloud.types);
@@ -66,24 +66,16 @@ pub(crate) fn user_tables() -> impl Iterator<Item = &'static TypeTable> {
 }
 
 /// The written rows of all built-in tables. See [`TypeTable::load_rows`].
-pub(crate) fn load_all_rows() -> impl Iterator<Item = (&'static str, &'static ResourceType)> {
+pub fn load_all_rows() -> impl Iterator<Item = (&'static str, &'static ResourceType)> {
     let others = TYPES_WITHOUT_OBJECTS.iter();
     let rows = TABLES.iter().flat_map(TypeTable::load_rows);
     rows.chain(others.map(|(name, row)| (*name, &**row)))
 }
 
 /// The rules of all built-in tables.
-pub(crate) fn load_all_rules() -> impl Iterator<Item = &'static OverlapRule> {
+pub fn load_all_rules() -> impl Iterator<Item = &'static OverlapRule> {
     TABLES
         .iter()
         .flat_map(TypeTable::load_rules)
         .map(RuleId::rule)
-}
-
-/// The types that have a line in an `ids.json`.
-#[cfg(test)]
-pub(crate) fn types_with_generated_form() -> impl Iterator<Item = &'static str> {
-    let clouds = CLOUDS.iter();
-    let tables = clouds.filter_map(|cloud| type_table::ID_FORMS.for_type(cloud.name));
-    tables.flat_map(|table| table.types())
 }

@@ -8,7 +8,7 @@
 //! - `?text`: a default for a new object. An existing object keeps its value if the argument is not set.
 //! - `*`: a text that the cloud generates. `*6` has six characters.
 
-mod normal_form;
+pub(crate) mod normal_form;
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -53,7 +53,7 @@ pub enum KeyInput {
 /// rules share the templates of their scope or family.
 #[derive(Clone, PartialEq, Eq, Debug, Deserialize)]
 #[serde(try_from = "&'static str", bound(deserialize = "'de: 'static"))]
-pub(crate) struct ValueTemplate(Arc<[Vec<TemplateTerm>]>);
+pub struct ValueTemplate(Arc<[Vec<TemplateTerm>]>);
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum TemplateTerm {
@@ -77,7 +77,7 @@ impl ValueTemplate {
         })
     }
 
-    pub(super) fn attributes(&self) -> impl Iterator<Item = (&'static str, &[NormalForm])> {
+    pub fn attributes(&self) -> impl Iterator<Item = (&'static str, &[NormalForm])> {
         self.inputs().filter_map(|(input, forms)| match input {
             KeyInput::Attribute(path) | KeyInput::Written(path) => Some((path, forms)),
             _ => None,
@@ -124,7 +124,7 @@ impl ValueTemplate {
     }
 
     /// The values for one resource. `apply_forms` gets each known value of an input.
-    pub(super) fn evaluate<'a>(
+    pub fn evaluate<'a>(
         &self,
         source: KeySource<'_, 'a>,
         apply_forms: impl Fn(Cow<'a, str>, &[NormalForm]) -> KeyValues<'a>,

@@ -1,8 +1,63 @@
+mod address;
 mod aws;
 mod azurerm;
+mod comment;
+mod declaration;
 mod deletion;
+mod endpoint;
 mod google;
 mod id_form;
 mod import;
 mod mention;
+mod naming;
+mod overlap;
+mod provider;
+mod provider_file;
+mod realm;
 mod replacement;
+mod resource_type;
+mod rule;
+mod search;
+mod stand_in;
+mod tables;
+
+use gantrycd_identity::{IdentityRegistry, NoIdentity, TagScheme};
+
+#[test]
+fn each_source_belongs_to_one_provider() {
+    let mut sources = IdentityRegistry::sources();
+    sources.sort_unstable();
+    assert!(sources.is_sorted_by(|a, b| a < b), "{sources:?}");
+}
+
+#[test]
+fn reason_names_round_trip() {
+    let scheme = TagScheme::for_provider("google");
+    for reason in [
+        NoIdentity::UnsupportedProvider,
+        NoIdentity::OptedOutByTag(scheme),
+        NoIdentity::OptedOutByComment,
+        NoIdentity::IdentityInDefaultTags(scheme),
+        NoIdentity::MalformedRealm("a".into()),
+        NoIdentity::ForeignArn("b".into()),
+        NoIdentity::OtherCatalog("c".into()),
+        NoIdentity::DataSource,
+        NoIdentity::NoArn,
+        NoIdentity::UnanchoredArn("d".into()),
+        NoIdentity::ProviderOff("e".into()),
+        NoIdentity::NoRecordedIdentity,
+        NoIdentity::UnanchoredIdentity("f".into()),
+        NoIdentity::NoId,
+        NoIdentity::OlderInventory,
+        NoIdentity::UnanchoredId("g".into()),
+        NoIdentity::ForeignId("h".into()),
+        NoIdentity::OtherUniverse,
+    ] {
+        let again = NoIdentity::from_name(reason.name(), reason.detail(), scheme);
+        assert_eq!(again, Some(reason));
+    }
+    assert_eq!(
+        NoIdentity::from_name("of-a-later-version", None, scheme),
+        None
+    );
+}

@@ -1,4 +1,5 @@
-//! Tests of single modules that need a whole workspace, and all tests of the engine and the views.
+//! All tests of the identity rules, the inputs, the engine and the views, and those tests of other
+//! modules that need shared helpers.
 //!
 //! Each file has the path of the module that it tests.
 

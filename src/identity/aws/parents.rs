@@ -16,7 +16,7 @@ use super::parse_queue_url;
 type ParentReference = (&'static str, &'static str);
 
 /// The parent of a setting. Each parent refers to itself, without a key.
-fn find_reference(resource_type: &str) -> Option<ParentReference> {
+pub fn find_reference(resource_type: &str) -> Option<ParentReference> {
     let parents = &TableSummary::built_in().parent_types;
     match parents.binary_search(&resource_type) {
         Ok(position) => Some((parents[position], "")),
@@ -25,7 +25,7 @@ fn find_reference(resource_type: &str) -> Option<ParentReference> {
 }
 
 /// A setting is a content whose id names its parent.
-pub(crate) fn find_parent(row: &'static ResourceType) -> Option<ParentReference> {
+pub fn find_parent(row: &'static ResourceType) -> Option<ParentReference> {
     let rules = row.keys.rules.iter().map(|id| id.rule());
     let mut references = rules
         .filter(|rule| rule.role == OverlapRole::Content)
@@ -34,7 +34,7 @@ pub(crate) fn find_parent(row: &'static ResourceType) -> Option<ParentReference>
         .or_else(|| references.find(|(_, key)| has_key(row, key)))
 }
 
-fn has_key(row: &'static ResourceType, key: &str) -> bool {
+pub fn has_key(row: &'static ResourceType, key: &str) -> bool {
     match row.id_source(Mode::Managed) {
         IdSource::TerraformIdentity(keys) => keys.contains(key),
         source => source.name() == key,
@@ -112,47 +112,4 @@ fn object_name<'a>(arn: &Arn<'a>) -> &'a str {
         _ => arn.resource.split_once(['/', ':']),
     };
     parts.map_or(arn.resource, |(_, name)| name)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn each_setting_has_the_key_of_its_parent() {
-        for (setting, row) in crate::tables::load_all_rows() {
-            if let Some((parent, key)) = find_parent(row) {
-                assert!(has_key(row, key), "{setting}");
-                assert_eq!(
-                    find_reference(setting),
-                    Some((parent, key)),
-                    "{setting} is a parent too"
-                );
-            }
-        }
-    }
-
-    #[test]
-    fn settings_name_their_parents() {
-        let table = "
-aws_iam_role_policy aws:ACCOUNT::name=n&role=a%3Db == aws_iam_role arn:aws:iam::ACCOUNT:role/path/a=b
-aws_iam_role_policy aws:444455556666::name=n&role=r != aws_iam_role arn:aws:iam::ACCOUNT:role/r
-aws_route53_record aws:ACCOUNT::name=n&type=A&zone_id=Z == aws_route53_zone arn:aws:route53:::hostedzone/Z
-aws_apigatewayv2_route aws:ACCOUNT:REGION:api_id=a&id=i == aws_apigatewayv2_api arn:aws:apigateway:REGION::/apis/a
-aws_ecr_lifecycle_policy aws:ACCOUNT:REGION:repository=a/b == aws_ecr_repository arn:aws:ecr:REGION:ACCOUNT:repository/a/b
-aws_ecr_lifecycle_policy aws:ACCOUNT:REGION:repository=b != aws_ecr_repository arn:aws:ecr:REGION:ACCOUNT:repository/a/b
-aws_lambda_permission aws:ACCOUNT:us-east-1:function_name=f != aws_lambda_function FUNCTION
-aws_lambda_permission aws:ACCOUNT:REGION:function_name=FUNCTION == aws_lambda_function FUNCTION
-aws_sqs_queue_policy https://sqs.REGION.amazonaws.com/ACCOUNT/q == aws_sqs_queue arn:aws:sqs:REGION:ACCOUNT:q
-";
-        let table = table.replace("FUNCTION", "arn:aws:lambda:REGION:ACCOUNT:function:f");
-        let table = table
-            .replace("ACCOUNT", "111122223333")
-            .replace("REGION", "eu-west-1");
-        for line in table.trim().lines() {
-            let words: Vec<_> = line.split(' ').collect();
-            let parent = |at: usize| ParentObject::for_claim(words[at], words[at + 1]).unwrap();
-            assert_eq!(parent(0) == parent(3), words[2] == "==", "{line}");
-        }
-    }
 }

@@ -26,7 +26,7 @@ pub struct ImportEffects {
     /// import has shown that it does.
     pub unconfirmed: Vec<&'static str>,
     /// Whether the real provider has imported the type with its optional arguments.
-    pub(crate) run: bool,
+    pub run: bool,
     /// The first version of the provider that takes the import id of the template.
     pub since: Option<&'static str>,
     /// Whether each new object gets other credentials.
@@ -75,14 +75,6 @@ impl ImportEffects {
             Some(table) => table.find(resource_type),
             None => Some(&ResourceType::find(resource_type).import.as_ref()?.effects),
         }
-    }
-
-    /// The types that have a line in a table.
-    #[cfg(test)]
-    pub(crate) fn generated_types<'a>() -> impl Iterator<Item = &'a str> {
-        let clouds = crate::CLOUDS.iter();
-        let tables = clouds.filter_map(|cloud| TABLES.for_type(cloud.name));
-        tables.flat_map(|table| table.types().map(|name| -> &'a str { name }))
     }
 
     pub fn unread(&'static self) -> impl Iterator<Item = UnreadArgument> {

@@ -166,7 +166,7 @@ impl KeyMeaning {
     }
 
     /// Its last word, and its last two words. The second is empty if it has only one.
-    pub(super) fn nouns(&self) -> [&str; 2] {
+    pub fn nouns(&self) -> [&str; 2] {
         self.noun_starts.map(|start| &self.words[start..])
     }
 }
@@ -191,18 +191,4 @@ fn to_singular(word: &str) -> CompactString {
 /// Whether the value of an argument or a key is a policy, and not the id of one.
 pub fn is_policy_key(key: &str) -> bool {
     key == "Statement" || key.contains("polic") && !key.contains("arn")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::KeyMeaning;
-
-    #[test]
-    fn each_spelling_of_a_key_has_the_same_nouns() {
-        for key in ["vpc_security_group_ids", "SecurityGroups", "SECURITY-GROUP"] {
-            assert_eq!(KeyMeaning::find(key).nouns(), ["group", "security_group"]);
-        }
-        assert_eq!(KeyMeaning::find("policies").nouns(), ["policy", ""]);
-        assert_eq!(KeyMeaning::find("names").nouns(), ["", ""]);
-    }
 }

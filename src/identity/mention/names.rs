@@ -73,9 +73,9 @@ struct ShortForm {
 pub(super) struct KeyEndings(Vec<&'static str>);
 
 /// A name in a text.
-pub(super) struct Name {
+pub struct Name {
     pub id: IdHash,
-    pub kind: KindByKey,
+    pub(super) kind: KindByKey,
 }
 
 /// The kind of a mention, while the key above it is not known.
@@ -109,7 +109,7 @@ impl KindByKey {
 
 impl Name {
     /// `None` unless the whole text is a name, or a URL with one.
-    pub(super) fn find(text: &str) -> Option<Self> {
+    pub fn find(text: &str) -> Option<Self> {
         if is_guid(text) {
             return Some(Self {
                 id: IdHash::new(&text.to_ascii_lowercase(), false),
@@ -272,81 +272,5 @@ impl ShortForm {
             id: IdHash::new(&[self.id, name].concat(), false),
             kind: KindByKey::Always(MentionKind::Use),
         })
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn hash(text: &str) -> Option<IdHash> {
-        Name::find(text).map(|name| name.id)
-    }
-
-    #[test]
-    fn each_spelling_of_a_name_has_one_hash() {
-        for (name, spellings) in [
-            (
-                "web-12.eu-west-1.elb.amazonaws.com",
-                &[
-                    "dualstack.Web-12.eu-west-1.elb.amazonaws.com.",
-                    "https://web-12.eu-west-1.elb.amazonaws.com:8443/health?a=b",
-                ][..],
-            ),
-            (
-                "shop.c1a2.eu-west-1.rds.amazonaws.com",
-                &[
-                    "shop.c1a2.eu-west-1.rds.amazonaws.com:5432",
-                    "postgres://app:p@ss@shop.c1a2.eu-west-1.rds.amazonaws.com/shop",
-                    "jdbc:sqlserver://shop.c1a2.eu-west-1.rds.amazonaws.com;user=app",
-                ],
-            ),
-            (
-                "111122223333.dkr.ecr.eu-west-1.amazonaws.com/shop/api",
-                &[
-                    "111122223333.dkr.ecr.eu-west-1.amazonaws.com/shop/api:1.2",
-                    "111122223333.dkr.ecr.eu-west-1.amazonaws.com/shop/api@sha256:0a",
-                ],
-            ),
-            (
-                "europe-docker.pkg.dev/shop-1/images",
-                &["europe-docker.pkg.dev/shop-1/images/api:1"],
-            ),
-            (
-                "api@shop-1.iam.gserviceaccount.com",
-                &[
-                    "serviceAccount:api@shop-1.iam.gserviceaccount.com",
-                    "projects/-/serviceAccounts/api@shop-1.iam.gserviceaccount.com",
-                ],
-            ),
-            ("arn:aws:s3:::logs", &["s3://logs", "s3://logs/2024/"]),
-            ("projects/_/buckets/logs", &["gs://logs/a.zip"]),
-        ] {
-            for spelling in spellings {
-                assert_eq!(hash(spelling), Some(IdHash::new(name, false)), "{spelling}");
-            }
-        }
-    }
-
-    #[test]
-    fn other_texts_are_never_hashed() {
-        for text in [
-            "al@shop.example",
-            "user:al@shop.example",
-            "al@mail.cloudfront.net",
-            "deleted:serviceAccount:api@shop-1.iam.gserviceaccount.com?uid=1",
-            "ec2.amazonaws.com",
-            "monitoring.rds.amazonaws.com",
-            "com.amazonaws.eu-west-1.s3",
-            "*.cloudfront.net",
-            "d1.cloudfront.net.shop.example",
-            "see https://d1.cloudfront.net",
-            "111122223333.dkr.ecr.eu-west-1.amazonaws.com",
-            "https://sqs.eu-west-1.amazonaws.com/111122223333/",
-            "s3://${bucket}/a",
-            "10.0.0.0/16",
-        ] {
-            assert_eq!(hash(text), None, "{text}");
-        }
     }
 }

@@ -23,7 +23,7 @@ type OwnIds = SmallVec<[IdHash; 4]>;
 /// An attribute with another id of the object, or with the id of one of its parts.
 #[derive(Clone, Default, Deserialize)]
 #[serde(default, deny_unknown_fields, bound(deserialize = "'de: 'static"))]
-pub(crate) struct FurtherId {
+pub struct FurtherId {
     /// The arguments whose change ends the id, also in an update.
     pub changes_with: Vec<&'static str>,
     /// Whether the new object of a replacement has the id again.

@@ -18,7 +18,7 @@ const MIN_CODE_LENGTH: usize = 6;
 
 /// How likely it is that two unrelated objects have a name. The likeliest comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub(crate) enum NameShape {
+pub enum NameShape {
     /// `main`, `default`
     Common,
     /// `orders`, `PAY_PER_REQUEST`
@@ -35,7 +35,7 @@ pub(crate) enum NameShape {
 #[derive(Clone, Copy)]
 pub struct PlainName {
     pub id: IdHash,
-    pub(crate) shape: NameShape,
+    pub shape: NameShape,
 }
 
 impl PlainName {
@@ -144,47 +144,4 @@ fn find_address_shape(address: Ipv4Addr) -> Option<NameShape> {
 fn has_random_part(text: &str) -> bool {
     let mut parts = text.as_bytes().split(|byte| !byte.is_ascii_alphanumeric());
     parts.any(|part| part.len() >= MIN_CODE_LENGTH && part.iter().any(u8::is_ascii_digit))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::{NameShape, PlainName};
-
-    #[test]
-    fn a_name_has_a_shape() {
-        for (text, shape) in [
-            ("Default", Some(NameShape::Common)),
-            ("orders", Some(NameShape::Word)),
-            ("PAY_PER_REQUEST", Some(NameShape::Word)),
-            ("PABCDEF", Some(NameShape::Code)),
-            ("1234567", Some(NameShape::Code)),
-            ("eu-west-1", Some(NameShape::Compound)),
-            ("10.0.1.5", Some(NameShape::Compound)),
-            ("203.0.113.5/32", Some(NameShape::Random)),
-            ("eu-west-1:0a1b2c3d-0000", Some(NameShape::Random)),
-            ("443", None),
-            ("10.0.0.0/16", None),
-            ("1.2.3", None),
-            ("Enabled", None),
-            ("two words", None),
-            ("orders-*", None),
-            ("al@shop.example", None),
-            ("https://al:pw@shop.example", None),
-            ("https://shop.example/hooks/Winter2024", None),
-            ("http://hooks:8080/Winter2024", None),
-            ("2024-01-01T00:00:00Z", None),
-            ("arn:aws:iam::aws:policy/ReadOnlyAccess", None),
-        ] {
-            assert_eq!(PlainName::find(text).map(|it| it.shape), shape, "{text}");
-        }
-    }
-
-    #[test]
-    fn the_stored_hash_is_stable_and_ignores_the_spelling() {
-        let hash = |text| PlainName::find(text).unwrap().id.to_string();
-        for text in ["Shop.example.", "https://shop.example/", "shop.example:443"] {
-            assert_eq!(hash(text), hash("shop.example"), "{text}");
-        }
-        assert_eq!(hash("/shop/db"), "4818ed0ed62fd57c");
-    }
 }

@@ -25,13 +25,13 @@ const FOUND_OBJECTS: [&str; 5] = ["id", "arn", "ids", "arns", "names"];
 /// Older states do not mark the value of a parameter or a variable as sensitive.
 const ANY_VALUE: &str = "value";
 
-static TABLE: LazyLock<LineTable<TypeReferences>> =
+pub static TABLE: LazyLock<LineTable<TypeReferences>> =
     LazyLock::new(|| LineTable::split(include_str!("references.json")));
 
 /// One line of the table. A path is a top-level attribute, perhaps with the innermost key below it.
 #[derive(Default, Deserialize)]
 #[serde(default, deny_unknown_fields, bound(deserialize = "'de: 'static"))]
-struct TypeReferences {
+pub struct TypeReferences {
     /// By path. In the line `PROVIDER.*`, by the words of a key.
     arguments: FxHashMap<&'static str, ListedTypes>,
     /// The paths of its names, beside the usual ones.
@@ -319,17 +319,4 @@ pub(super) fn join(start: &str, end: &str) -> CompactString {
     path.push('.');
     path.push_str(end);
     path
-}
-
-#[cfg(test)]
-mod tests {
-    use super::TABLE;
-
-    #[test]
-    fn each_line_of_the_table_can_be_read() {
-        assert!(TABLE.types().count() > 1000);
-        for name in TABLE.types() {
-            assert!(TABLE.find(name).is_some(), "{name}");
-        }
-    }
 }

@@ -308,7 +308,7 @@ fn is_personal(text: &str, forms: &[NormalForm]) -> bool {
 }
 
 /// The text that stands for a recorded value in memory and in inventories.
-pub(super) fn stored_value<'a>(text: &'a str, forms: &[NormalForm]) -> Option<Cow<'a, str>> {
+pub fn stored_value<'a>(text: &'a str, forms: &[NormalForm]) -> Option<Cow<'a, str>> {
     if is_personal(text, forms) {
         key_value(text.into(), forms).into_iter().next()?
     } else {
@@ -343,7 +343,7 @@ fn entry_value<'a>(text: Cow<'a, str>, forms: &[NormalForm]) -> KeyValues<'a> {
 }
 
 /// The normal form of a value, or the hash of that form if the value may name a person.
-pub(super) fn key_value<'a>(text: Cow<'a, str>, forms: &[NormalForm]) -> KeyValues<'a> {
+pub fn key_value<'a>(text: Cow<'a, str>, forms: &[NormalForm]) -> KeyValues<'a> {
     if is_hashed(&text) {
         return smallvec![Some(text)];
     }
@@ -358,83 +358,4 @@ pub(super) fn key_value<'a>(text: Cow<'a, str>, forms: &[NormalForm]) -> KeyValu
         *text = hash_value(text).into();
     }
     values
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::overlap::{OverlapRole, OverlapType, RuleId};
-
-    fn first_rule(resource_type: &str, role: OverlapRole) -> RuleId {
-        let mut rules = OverlapType::find(resource_type).unwrap().rules.iter();
-        *rules.find(|id| id.rule().role == role).unwrap()
-    }
-
-    /// Repositories that publish with different releases must still meet.
-    #[test]
-    fn the_published_hashes_never_change() {
-        let source = |input| match input {
-            KeyInput::Attribute("bucket") => smallvec![Some("logs".into())],
-            KeyInput::Attribute("route_table_id") => smallvec![Some("rtb-1".into())],
-            KeyInput::Attribute("destination_cidr_block") => smallvec![Some("10.0.0.0/8".into())],
-            _ => SmallVec::new(),
-        };
-        let key = |id: RuleId| id.rule().keys(&source)[0];
-        let slot = key(first_rule("aws_s3_bucket_notification", OverlapRole::Slot));
-        let realm = Realm::parse("dev").unwrap();
-        let child = first_rule("aws_route", OverlapRole::Child);
-        let content = first_rule("aws_route", OverlapRole::Content);
-        let list = first_rule("aws_route_table", OverlapRole::List);
-
-        assert_eq!(slot, OverlapKey(0x299061c06859193c));
-        assert_eq!(slot.in_realm(&realm), OverlapKey(0xd6ef67627918da5d));
-        assert_eq!(key(child), OverlapKey(0x8a95503eb0be8986));
-        assert_eq!(key(content), OverlapKey(0x19c656f63dfa2507));
-        assert_eq!(
-            child.rule().entries(&source)[..],
-            [ListEntry([0x9d6b5d61, u32::MAX, u32::MAX, u32::MAX])]
-        );
-        assert_eq!(child.stable_id(), 0x7b690b8b);
-        assert_eq!(list.stable_id(), 0x6b94a8a2);
-    }
-
-    #[test]
-    fn a_part_has_the_normal_values_of_its_first_alternative() {
-        let group = "/subscriptions/s/resourcegroups/g";
-        let network = "/subscriptions/s/resourcegroups/g/providers/n/networks/v";
-        let subnet = "/subscriptions/S/resourceGroups/G/providers/N/networks/V/subnets/a|/other";
-        for (part, value, expected) in [
-            ("a|dns", "\\052.Shop.Test.", "*.shop.test"),
-            ("a|after:projects, =none", "projects/p/topics/t", "p"),
-            ("a|after:projects, =none", "t", "none"),
-            ("b, a|last + =too", "b/name", "name too"),
-            ("a|no-arn, =default", "arn:aws:events", "?"),
-            ("a|protocol + a|port", "-1", "-1 ?"),
-            ("a|flag + =x", "false", "x"),
-            ("a|parent", subnet, network),
-            ("a|resource-group", network, group),
-            ("a|resource-group", subnet, "?"),
-            (
-                "a|ancestors",
-                network,
-                &format!("{group} {group}/providers/n {network}"),
-            ),
-            (
-                "a|lower",
-                "Al@shop.test",
-                &stored_value("al@shop.test", &[]).unwrap(),
-            ),
-        ] {
-            let values = ValueTemplate::try_from(part).unwrap().evaluate(
-                &|input| match input {
-                    KeyInput::Attribute("a") => smallvec![Some(value.into())],
-                    _ => KeyValues::new(),
-                },
-                key_value,
-            );
-            let texts = Vec::from_iter(values.iter().map(|it| it.as_deref().unwrap_or("?")));
-            assert_eq!(texts.join(" "), expected, "{part}");
-        }
-        assert!(ValueTemplate::try_from("a|upper").is_err());
-    }
 }

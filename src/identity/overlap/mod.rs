@@ -3,10 +3,8 @@
 //! A [rule](OverlapRule) gives the resources of a type a [role](OverlapRole) and a [key](key).
 //! Resources with equal keys meet in the index of claims. Keys never take part in an identity.
 
-mod key;
+pub(crate) mod key;
 mod overlap_type;
-#[cfg(test)]
-mod page;
 mod rule_id;
 
 use std::collections::BTreeMap;
@@ -89,7 +87,7 @@ pub enum OverlapEffect {
 /// The proof of a rule.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum RuleEvidence {
+pub enum RuleEvidence {
     /// Two stacks were applied with the real provider, and a real server or an emulator.
     Run,
     /// It follows from the schema and the known behavior of the type.
@@ -100,7 +98,7 @@ pub(crate) enum RuleEvidence {
 /// The types of a rule in a provider file.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(untagged, expecting = "`type` must be a text or a list of texts")]
-pub(super) enum RuleTypes {
+pub enum RuleTypes {
     One(&'static str),
     Several(Vec<&'static str>),
 }
@@ -112,7 +110,7 @@ impl Default for RuleTypes {
 }
 
 impl RuleTypes {
-    pub(super) fn names(&self) -> &[&'static str] {
+    pub fn names(&self) -> &[&'static str] {
         match self {
             Self::One(name) => std::slice::from_ref(name),
             Self::Several(names) => names,
@@ -127,7 +125,7 @@ pub struct OverlapRule {
     #[serde(skip)]
     pub resource_type: Box<str>,
     #[serde(default, rename = "type")]
-    pub(super) types: RuleTypes,
+    pub types: RuleTypes,
     /// The [scope name](super::ProviderRules::scope_name) of its provider.
     #[serde(skip)]
     service: &'static str,
@@ -137,15 +135,15 @@ pub struct OverlapRule {
     pub role: OverlapRole,
     /// Only rules of one group meet. The default is the type.
     #[serde(default)]
-    pub(super) group: Box<str>,
+    pub group: Box<str>,
     #[serde(skip)]
     group_key: OverlapKey,
     /// Names the parts that say where the key is unique, such as account and region.
     pub scope: Option<&'static str>,
     #[serde(skip)]
-    scope_parts: Vec<ValueTemplate>,
+    pub scope_parts: Vec<ValueTemplate>,
     #[serde(default)]
-    pub(super) key: Vec<ValueTemplate>,
+    pub key: Vec<ValueTemplate>,
     /// The rule applies only if these attributes have one of these values, as in `A|AAAA`.
     #[serde(default)]
     when: BTreeMap<&'static str, &'static str>,
@@ -166,7 +164,7 @@ pub struct OverlapRule {
     pub redirects: bool,
     /// The parts of the key and of the scope form one path, so that `a/b`, `c` meets `a`, `b/c`.
     #[serde(default)]
-    pub(super) joins_paths: bool,
+    pub joins_paths: bool,
     /// For a slot: the last part of the key is a range of addresses, which also meets each range
     /// that contains it.
     #[serde(default)]
@@ -178,7 +176,7 @@ pub struct OverlapRule {
     /// The parts that tell the entries of a list apart. In a slot, resources with equal entries do not
     /// meet: an A record excludes a CNAME record, but no AAAA record.
     #[serde(default)]
-    pub(super) entry: Vec<ValueTemplate>,
+    pub entry: Vec<ValueTemplate>,
     #[serde(default)]
     pub effect: OverlapEffect,
     /// For a slot: a destruction empties it only if this recorded attribute is true.
@@ -199,11 +197,7 @@ pub struct OverlapRule {
     /// The word for an entry of a list in messages, or for a slot that is only a part of its object.
     pub noun: Option<&'static str>,
     #[serde(default)]
-    #[cfg_attr(
-        not(test),
-        expect(dead_code, reason = "only the generated page shows it")
-    )]
-    evidence: RuleEvidence,
+    pub evidence: RuleEvidence,
     /// The file of the provider that was read.
     #[serde(default, rename = "source")]
     _source: IgnoredAny,
@@ -306,7 +300,7 @@ impl OverlapRule {
     }
 
     /// The rules for the same service that have this relation and group.
-    fn related_rules(&self) -> impl Iterator<Item = &'static Self> {
+    pub fn related_rules(&self) -> impl Iterator<Item = &'static Self> {
         let tables = TABLES.iter().chain(user_tables());
         tables
             .filter(|table| table.provider.scope_name() == self.service || self.is_for_host())

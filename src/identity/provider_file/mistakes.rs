@@ -85,7 +85,7 @@ fn is_name(text: &str) -> bool {
 }
 
 impl ProviderFile {
-    pub(super) fn check(&self) -> FirstMistake {
+    pub fn check(&self) -> FirstMistake {
         let name = self.provider;
         require(
             is_name(name) && !name.contains('_'),

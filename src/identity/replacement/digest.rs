@@ -99,7 +99,7 @@ impl ValueDigest {
     }
 
     /// Reads the text that [`fmt::Display`] writes. A form of a later release is unknown.
-    pub(super) fn parse(text: &str) -> Self {
+    pub fn parse(text: &str) -> Self {
         let with_hash =
             |form: fn(u16) -> Self| u16::from_str_radix(&text[1..], 16).map_or(Self::Unknown, form);
         match text.as_bytes() {

@@ -13,12 +13,11 @@ use crate::{EndpointObject, Mode, ProviderRules, ResourceType};
 use super::{EMPTY_ROW, TypesFile};
 
 /// The generated id forms. For a type that `types.json` lacks, its line is the whole row.
-pub(super) static ID_FORMS: CloudTables<Box<ResourceType>> =
-    CloudTables::new(|cloud| cloud.id_forms);
+static ID_FORMS: CloudTables<Box<ResourceType>> = CloudTables::new(|cloud| cloud.id_forms);
 
 type Lazy<T> = LazyLock<T, Box<dyn FnOnce() -> T + Send>>;
 
-pub(crate) struct TypeTable {
+pub struct TypeTable {
     /// The first part of the id of its rules.
     pub number: u16,
     pub provider: &'static ProviderRules,
@@ -87,7 +86,7 @@ impl TypeTable {
         rows.map(|(name, row)| (name.trim_start_matches('*'), row.facts))
     }
 
-    pub(crate) fn load_rules(&self) -> impl Iterator<Item = RuleId> {
+    pub fn load_rules(&self) -> impl Iterator<Item = RuleId> {
         let table = self.number;
         (0..)
             .zip(&self.content.rows)

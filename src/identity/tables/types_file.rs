@@ -70,7 +70,7 @@ impl TypesFile {
 
 /// The JSON without `types`, and the name and the JSON of each row. A row starts in the first column,
 /// and its further lines are indented.
-fn cut_out_rows(text: &str) -> Option<(String, Vec<(&str, &str)>)> {
+pub fn cut_out_rows(text: &str) -> Option<(String, Vec<(&str, &str)>)> {
     let (before, rest) = text.split_once("\n\"types\": {")?;
     let mut rows = Vec::new();
     let (mut unread, after) = rest.split_at(memmem::find(rest.as_bytes(), b"\n}")?);
@@ -85,28 +85,4 @@ fn cut_out_rows(text: &str) -> Option<(String, Vec<(&str, &str)>)> {
 
 fn parse<T: Deserialize<'static>>(text: &'static str) -> T {
     serde_json::from_str(text).expect("the table ships with the build")
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::Value as Json;
-
-    use super::*;
-    use crate::CLOUDS;
-
-    #[test]
-    fn the_parts_of_each_table_are_its_whole_json() {
-        for cloud in CLOUDS {
-            for text in [cloud.types, &cloud.types.replace('\n', "\r\n")] {
-                let (rest, rows) = cut_out_rows(text).unwrap();
-                let mut joined: Json = rest.parse().unwrap();
-                for (name, row) in rows {
-                    assert!(joined["types"][name].is_null(), "{name} has two rows");
-                    assert!(name.starts_with('*') || cloud.has_type(name), "{name}");
-                    joined["types"][name] = row.parse().expect(name);
-                }
-                assert!(joined == text.parse::<Json>().unwrap(), "{}", cloud.name);
-            }
-        }
-    }
 }

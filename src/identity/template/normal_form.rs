@@ -15,7 +15,7 @@ use super::{KeyValues, unknown};
 /// Makes all spellings of a value equal.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum NormalForm {
+pub enum NormalForm {
     Lower,
     /// A name in an id that the cloud may record in another case.
     AnyCase,

@@ -94,30 +94,3 @@ impl BlockOutlines {
         outline
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use std::path::Path;
-    use std::sync::Arc;
-
-    use gantrycd_base::text::Source;
-
-    use crate::config::{BlockRef, ConfigFile, MergedBlock};
-
-    #[test]
-    fn a_missing_name_needs_no_body() {
-        let text = "resource \"t\" \"n\" {\n  name = 1\n  dynamic \"tag\" {}\n}\n";
-        let file = Arc::new(ConfigFile::parse(
-            Path::new("a.tf").into(),
-            Source::new(text),
-        ));
-        let id = file.block_ids().next().unwrap();
-        let block = MergedBlock::new(BlockRef::new(&file, id));
-        let is_cached = || Arc::strong_count(&file.parse_body_uncached(id)) > 1;
-        assert!(block.is_complete());
-        file.drop_bodies();
-        assert!(block.attribute("count").is_none() && block.lifecycle("enabled").is_none());
-        assert!(block.is_complete() && !is_cached());
-        assert!(block.attribute("name").is_some() && block.has_blocks(&["tag"]) && is_cached());
-    }
-}

@@ -22,18 +22,3 @@ pub fn environment_key(name: &str) -> String {
     let folded: String = letters.flat_map(char::to_lowercase).collect();
     folded.trim_end_matches(' ').to_owned()
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn environments_can_differ_in_case_accents_and_trailing_spaces() {
-        for same in ["production", "Production", "PRODUCTION  ", "pródüction"] {
-            assert!(is_same_environment("production", same), "{same}");
-        }
-        for other in ["productions", " production", "pro duction", ""] {
-            assert!(!is_same_environment("production", other), "{other}");
-        }
-    }
-}

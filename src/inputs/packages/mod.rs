@@ -7,7 +7,7 @@
 mod directory;
 mod package;
 mod record;
-mod source;
+pub(crate) mod source;
 mod store;
 
 pub(crate) use directory::StoredDirectory;

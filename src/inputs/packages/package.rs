@@ -28,7 +28,7 @@ pub enum Package {
 
 /// The name of a package's record. It is part of the stored format.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub struct PackageKey(pub(super) String);
+pub struct PackageKey(pub String);
 
 impl Package {
     /// Equal for the spellings of one package, with any login.

@@ -2,9 +2,9 @@
 //!
 //! A [`Workspace`] holds everything that was read, and reads changed files again.
 
-mod discovery;
+pub(crate) mod discovery;
 pub(crate) mod loading;
-mod states;
+pub(crate) mod states;
 mod variables;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -145,16 +145,16 @@ pub struct TrackedConfigFile {
 }
 
 #[derive(Clone)]
-struct StateFile {
-    stamp: Option<FileStamp>,
-    loaded: LoadedState,
+pub struct StateFile {
+    pub stamp: Option<FileStamp>,
+    pub loaded: LoadedState,
 }
 
 /// The result of reading a state file.
 #[derive(Clone, Debug, Default)]
-struct LoadedState {
+pub struct LoadedState {
     /// The last state that could be read.
-    state: Option<Arc<State>>,
+    pub state: Option<Arc<State>>,
     /// Why the current file cannot be read.
     problem: Option<Problem>,
 }

@@ -61,13 +61,3 @@ pub fn compile_glob(text: &str) -> Result<GlobMatcher, InvalidGlob> {
 pub(super) fn is_below_root(glob: &str) -> bool {
     !glob.split('/').any(|part| matches!(part, "" | "." | ".."))
 }
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn two_stars_before_an_environment_cross_directories() {
-        let glob = super::compile_glob("src/**@dev").unwrap();
-        assert!(glob.is_match("src/x@dev") && glob.is_match("src/x/y@dev"));
-        assert!(!glob.is_match("src/x/y@prod") && !glob.is_match("other/x@dev"));
-    }
-}

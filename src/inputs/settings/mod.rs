@@ -9,7 +9,7 @@ mod constants;
 mod extent;
 mod globs;
 pub mod keys;
-mod placeholders;
+pub(crate) mod placeholders;
 mod problem;
 mod read;
 mod scopes;

@@ -13,7 +13,7 @@ enum ValuePart<'a> {
 }
 
 /// The first text in braces that is no placeholder, or a brace without its counterpart.
-pub(super) fn find_invalid_placeholder(text: &str) -> Option<&str> {
+pub fn find_invalid_placeholder(text: &str) -> Option<&str> {
     parse(text).err()
 }
 
@@ -62,47 +62,4 @@ fn parse_placeholder(placeholder: &str) -> Option<ValuePart<'static>> {
     };
     let position = |text: &str| text.parse::<isize>().ok().filter(|it| *it != 0);
     Some(ValuePart::Steps(position(first)?, position(last)?))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn steps_count_from_both_ends() {
-        for (text, expected) in [
-            ("plain", Some("plain")),
-            (
-                "é/{directory}/{environment}.tfstate",
-                Some("é/a/b/c/dev.tfstate"),
-            ),
-            ("{directory:1}-{directory:-1}", Some("a-c")),
-            ("{directory:2..}", Some("b/c")),
-            ("{directory:1..-2}", Some("a/b")),
-            ("{directory:-2..3}", Some("b/c")),
-            ("{directory:4}", None),
-            ("{directory:-4}", None),
-            ("{directory:3..2}", None),
-            ("{directory:3..1}", None),
-        ] {
-            let filled = fill_placeholders(text, "a/b/c", Some("dev"));
-            assert_eq!(filled.as_deref(), expected, "{text}");
-        }
-        assert_eq!(fill_placeholders("{environment}", "a", None), None);
-    }
-
-    #[test]
-    fn other_braces_are_invalid() {
-        for invalid in [
-            "{dir}",
-            "{}",
-            "{directory:0}",
-            "{directory:..2}",
-            "{directory",
-            "}",
-        ] {
-            let text = format!("{{directory}}/{invalid}");
-            assert_eq!(find_invalid_placeholder(&text), Some(invalid));
-        }
-    }
 }

@@ -23,7 +23,7 @@ mod objects;
 mod outputs;
 mod packed_rows;
 mod properties;
-mod recognise;
+pub(crate) mod recognise;
 mod rows;
 pub mod saved_plan;
 mod secret_copies;

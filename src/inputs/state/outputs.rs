@@ -5,8 +5,6 @@ mod inventory_form;
 mod raw_value;
 mod references;
 mod shape;
-#[cfg(test)]
-mod tests;
 
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;

@@ -14,7 +14,7 @@ const MAX_UNKNOWN_KEYS: usize = 4;
 
 /// Whether a file may be the output of `show -json`, or its beginning. The keys can have any order.
 /// Only [`read`](super::read) decides whether it is.
-pub(crate) fn may_be_show_output(file: impl Read) -> bool {
+pub fn may_be_show_output(file: impl Read) -> bool {
     let Ok(mut input) = files::decode_stream(file) else {
         return false;
     };
@@ -74,39 +74,5 @@ impl FromJson for Section {
             object.next_value::<IgnoredAny>()?;
         }
         Ok(Some(Self))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::may_be_show_output;
-
-    #[test]
-    fn the_output_is_recognised_in_any_order_and_also_if_it_is_cut_off() {
-        for text in [
-            r#"{"format_version":"1.0"}"#,
-            r#"{"applyable": tr"#,
-            r#"{"checks": [], "configuration": {"provider_config": {"#,
-            r#"{"values": {"outputs": {"a": {}}, "root_module": {"#,
-            r#"{"action_invocations": [], "variables": {}, "format_version": "1.2"}"#,
-            "hook: start\n{\"format_version\":",
-            "12:00:00 STDOUT tofu: {\"format_version\":\"1.0\"}\n",
-        ] {
-            assert!(may_be_show_output(text.as_bytes()), "{text}");
-        }
-    }
-
-    #[test]
-    fn other_files_are_not() {
-        for text in [
-            "",
-            "[1, 2]",
-            r#"{"Version": "2012-10-17", "Statement": [${statements}]}"#,
-            r#"{"values": [1], "configuration": {"size": 1}, "variables": {"#,
-            r#"{"input": {"format_version": "1.0", "planned_values": {}}}"#,
-            r#"{"a": 1, "b": 1, "c": 1, "d": 1, "e": 1, "format_version": "1.0"}"#,
-        ] {
-            assert!(!may_be_show_output(text.as_bytes()), "{text}");
-        }
     }
 }

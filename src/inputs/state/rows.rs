@@ -26,7 +26,7 @@ impl ReadRows {
 }
 
 /// The rows of a state, in a form that needs little memory. `None` means that they are lost.
-pub(crate) trait RowSource: Send + Sync {
+pub trait RowSource: Send + Sync {
     fn read_all(&self) -> Option<Vec<RecordedRow>>;
 
     /// `None` also if only all rows can be read.
@@ -70,7 +70,7 @@ pub struct RecordedRows {
 }
 
 impl RecordedRows {
-    pub(super) fn new(count: usize, source: Arc<dyn RowSource>) -> Self {
+    pub fn new(count: usize, source: Arc<dyn RowSource>) -> Self {
         Self {
             count,
             unpacked: Arc::default(),
@@ -143,21 +143,5 @@ impl From<Vec<RecordedRow>> for RecordedRows {
 impl fmt::Debug for RecordedRows {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.unpack_all().fmt(f)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn rows_that_cannot_be_loaded_are_no_empty_state() {
-        let load = |count, rows: Option<Vec<RecordedRow>>| {
-            let rows = RecordedRows::new(count, Arc::new(move || rows.clone()));
-            LostRows::catch(|| (rows.get(0).is_some(), rows.unpack_all().to_vec().len())).ok()
-        };
-        assert_eq!(load(1, None), None);
-        assert_eq!(load(1, Some(Vec::new())), None);
-        assert_eq!(load(0, Some(Vec::new())), Some((false, 0)));
     }
 }

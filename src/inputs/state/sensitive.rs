@@ -304,32 +304,3 @@ impl Field<SensitivityMarks> {
         }
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use gantrycd_identity::{IDENTITY_TAG, REALM_TAG};
-    use serde_json::json;
-
-    #[test]
-    fn copies_of_a_sensitive_value_are_hidden_too() {
-        let marks =
-            ["tags", "pipeline_name"].map(|name| json!([{ "type": "get_attr", "value": name }]));
-        let instance = json!({
-            "attributes": {
-                "tags": { IDENTITY_TAG: "secret" },
-                "tags_all": { IDENTITY_TAG: "secret", REALM_TAG: "public" },
-            },
-            "identity": { "name": "secret" },
-            "sensitive_attributes": marks,
-        });
-        let state = json!({ "version": 4, "resources": [
-            { "mode": "managed", "type": "aws_osis_pipeline", "name": "p", "instances": [instance] },
-        ] });
-        let state = crate::state::read(state.to_string().as_bytes()).unwrap();
-        let kept = format!("{:?}", state.rows.unpack_all()[0].row);
-        assert!(
-            kept.contains("public") && !kept.contains("secret"),
-            "{kept}"
-        );
-    }
-}

@@ -1,11 +1,14 @@
 use std::time::UNIX_EPOCH;
 
+use gantrycd_identity::internals::load_all_rows;
 use gantrycd_identity::overlap::KeyValues;
 use gantrycd_identity::template::known;
-use gantrycd_identity::{IdentityRegistry, ImportRefusal, StateRow};
+use gantrycd_identity::{IdentityRegistry, ImportEffects, ImportRefusal, StateRow};
 use gantrycd_inputs::state;
 use gantrycd_inputs::state::{InventoryWriter, RowVerdict, State, binary};
 use serde_json::{Value as Json, json};
+
+use crate::identity::tables::types_with_import_effects;
 
 const TABLE_ARN: &str = "arn:aws:dynamodb:eu-west-1:111122223333:table/Orders";
 
@@ -259,5 +262,24 @@ fn an_older_inventory_gives_an_id_only_if_it_has_the_values() {
         assert_eq!(row.import_id(), Err(ImportRefusal::NotStored));
         let id = row.import_id_for_block(&|_| KeyValues::new());
         assert_eq!(id.as_deref(), for_plain_block);
+    }
+}
+
+#[test]
+fn each_line_of_the_generated_tables_can_be_read() {
+    for name in types_with_import_effects() {
+        assert!(ImportEffects::find(name).is_some(), "{name}");
+    }
+}
+
+#[test]
+fn each_key_and_each_type_that_holds_data_has_a_template_or_a_reason() {
+    let rows = load_all_rows().filter(|(_, row)| row.holds_data || row.is_key);
+    for (name, row) in rows {
+        let mut rules = row.import.iter();
+        assert!(
+            rules.any(|it| matches!(it.form(), Ok(_) | Err(ImportRefusal::Harmful(_)))),
+            "{name}"
+        );
     }
 }

@@ -1,4 +1,10 @@
-use gantrycd_identity::{IdHash, Mention, MentionKind, StateRow, find_ids};
+mod keys;
+mod names;
+mod plain_name;
+mod pointer;
+mod references;
+
+use gantrycd_identity::{IdHash, Mention, MentionKind, StateRow, find_ids, is_echo};
 use gantrycd_inputs::state;
 use gantrycd_support::fixture::state_json;
 use serde_json::{Value, json};
@@ -357,4 +363,10 @@ fn a_plan_shows_the_ids_that_an_object_loses() {
     };
     assert_eq!(replace(json!({"family": "web"})), [hash(&revision)]);
     assert_eq!(replace(json!({"family": "shop"})).len(), 2);
+}
+
+#[test]
+fn lists_and_some_policies_are_echoes() {
+    assert!(is_echo("aws_security_group", "ingress") && is_echo("aws_sqs_queue", "policy"));
+    assert!(!is_echo("aws_security_group", "vpc_id") && !is_echo("aws_sqs_queue_policy", "policy"));
 }

@@ -1,4 +1,9 @@
-use gantrycd_identity::replacement::ValueDigest;
+use gantrycd_identity::replacement::ArgumentChange::{MayReplace, Replaces, Same, Unknown};
+use gantrycd_identity::replacement::{
+    ArgumentChange, ArgumentList, ComparedArgument, ConfiguredArgument, ProviderVersion,
+    RecordedArguments, ReplacementTable, ValueDigest,
+};
+use gantrycd_identity::{CLOUDS, Mode};
 use gantrycd_inputs::state::read;
 use serde_json::{Value as Json, json};
 
@@ -52,5 +57,217 @@ fn a_sensitive_value_and_a_document_leave_no_hash() {
     ] {
         let instance = json!({ "attributes": { "key_name": document } });
         assert_eq!(recorded(instance, "key_name"), [ValueDigest::Document]);
+    }
+}
+
+/// `facts` is the list of a table, without its brackets.
+fn argument(facts: &str) -> ComparedArgument {
+    let line = format!(r#"{{"a": [{facts}]}}"#).leak();
+    let arguments: ArgumentList = serde_json::from_str(line).unwrap();
+    arguments.0[0].clone()
+}
+
+/// `?` is unknown, `-` no block, and `null` no value. `|` separates the blocks, `,` the elements.
+fn compare(facts: &str, recorded: &str, configured: &str) -> ArgumentChange {
+    let digests = |text: &str| {
+        let values = text.split(['|', ',']).filter(|value| *value != "null");
+        Vec::from_iter(values.map(|value| match value {
+            "?" => ValueDigest::Unknown,
+            "-" => ValueDigest::NoBlock,
+            _ => ValueDigest::from_text(value),
+        }))
+    };
+    let configured = match configured {
+        "-" => ConfiguredArgument::default(),
+        _ => ConfiguredArgument {
+            blocks: configured.split('|').count(),
+            digests: digests(configured).into(),
+            is_omitted: configured.contains("null"),
+            has_more: false,
+        },
+    };
+    argument(facts).compare(&digests(recorded), &configured)
+}
+
+#[track_caller]
+fn check(cases: &[(&str, &str, &str, ArgumentChange)]) {
+    for &(facts, recorded, configured, expected) in cases {
+        let found = compare(facts, recorded, configured);
+        assert_eq!(found, expected, "[{facts}] {recorded} => {configured}");
+    }
+}
+
+#[test]
+fn only_another_value_of_the_same_form_replaces() {
+    let key = "arn:aws:kms:eu-west-1:111122223333:key/1234";
+    let group = "arn:aws:logs:eu-west-1:111122223333:log-group:app";
+    check(&[
+        ("", "10.0.0.0/16", "10.1.0.0/16", Replaces),
+        ("", "10.0.0.0/16", "10.0.0.0/17", Replaces),
+        ("", "null", "new", Replaces),
+        ("", "80", "443", Replaces),
+        ("", "Web 443/tcp", "Database 5432/tcp", Replaces),
+        (r#""ignorable""#, "80", "443", Replaces),
+        (r#""ignorable""#, "0", "443", Same),
+        ("", key, &key.replace("1234", "5678"), Replaces),
+        (r#""may""#, "old", "new", MayReplace),
+        ("", "westeurope", "West Europe", Same),
+        ("", "example.com.", "example.com", Same),
+        ("", "", ".", Same),
+        ("", "www", ".", Replaces),
+        ("", "80", "080.0", Same),
+        ("", key, "1234", Same),
+        ("", group, &format!("{group}:*"), Same),
+        ("", "https://example.com/v1/networks/core", "core", Same),
+        (
+            "",
+            "https://example.com/v1/networks/core",
+            "edge",
+            MayReplace,
+        ),
+        ("", "{}", "{}", Unknown),
+        ("", "?", "new", Unknown),
+        ("", "?", "false", Same),
+    ]);
+}
+
+#[test]
+fn a_default_counts_only_if_the_state_has_another_value() {
+    let text = r#""removed", {"default": "gp2"}"#;
+    let switch = r#""switch", "removed", {"default": true}"#;
+    check(&[
+        (text, "null", "gp2", Same),
+        (text, "?", "gp2", Same),
+        (text, "gp2", "null", Same),
+        (text, "projects/shop/types/gp2", "null", Same),
+        (text, "gp3", "gp2", Replaces),
+        (text, "gp3", "null", Replaces),
+        (r#"{"default": "gp2"}"#, "gp3", "null", Same),
+        (r#""removed""#, "gp3", "null", MayReplace),
+        (r#""removed", "computed""#, "gp3", "null", Same),
+        (switch, "null", "true", Same),
+        (switch, "false", "true", Replaces),
+        (switch, "false", "null", Replaces),
+        (switch, "true", "null", Same),
+    ]);
+}
+
+#[test]
+fn a_switch_replaces_in_both_directions() {
+    check(&[
+        (r#""switch""#, "false", "true", Replaces),
+        (r#""switch", "computed""#, "true", "false", Replaces),
+        (r#""switch", "removed""#, "true", "null", Replaces),
+        (r#""switch", "computed""#, "true", "null", Same),
+        (r#""switch", "removed""#, "false", "null", Same),
+        (r#""switch""#, "null", "false", Same),
+        // Another block of the state has the `true`.
+        (r#""switch""#, "false|true", "false", MayReplace),
+    ]);
+}
+
+#[test]
+fn lists_and_blocks_follow_the_table() {
+    let list = r#""list", "lost_element""#;
+    check(&[
+        (list, "a,b", "b,a", Same),
+        (list, "a", "a,b", Replaces),
+        (list, "a,b", "a", Replaces),
+        (r#""list""#, "a,b", "a", Same),
+        (
+            r#""list", "lost_element", "computed""#,
+            "a,b",
+            "a",
+            MayReplace,
+        ),
+        (r#""new_block""#, "-", "a", Replaces),
+        (r#""new_block", "computed""#, "-", "a", MayReplace),
+        ("", "-", "a", Same),
+        (r#""new_block""#, "a", "a|b", Replaces),
+        ("", "a", "a|b", MayReplace),
+        ("", "a|b", "a|c", Replaces),
+        (r#""new_block""#, "a", "-", Unknown),
+        (r#""new_block", "computed""#, "a", "-", Same),
+    ]);
+}
+
+#[test]
+fn a_value_of_any_type_changes_if_it_loses_a_part() {
+    let any = r#""dynamic""#;
+    check(&[
+        (any, "a,b,tuple,string", "a,b", Same),
+        (any, "a,b,tuple,string", "a", Replaces),
+        (any, "a,string", "null", Replaces),
+        (any, "false,bool", "null", Replaces),
+        (any, "object", "null", Same),
+    ]);
+}
+
+#[test]
+fn an_argument_that_the_writer_of_an_inventory_lacked_is_unknown() {
+    let arguments: ArgumentList =
+        serde_json::from_str(r#"{"a": [], "b": [], "c": [], "d": []}"#).unwrap();
+    let stored = ["a", "c", "cc", "d"].map(String::from);
+    let read = RecordedArguments::parse(&arguments.0, &stored, "=1 /2,f,=3").unwrap();
+    assert_eq!(read.to_text(), "=1 /2,?,f");
+}
+
+#[test]
+fn each_line_of_each_table_is_valid_and_has_no_secret() {
+    const SECRETS: [&str; 7] = [
+        "password",
+        "private_key",
+        "user_data",
+        "custom_data",
+        "script",
+        "secret_string",
+        "token",
+    ];
+    for cloud in CLOUDS {
+        let [mut whole, differences]: [Json; 2] = [cloud.replaces, cloud.replaces_by_version]
+            .map(|text| serde_json::from_str(text).unwrap());
+        assert_eq!(differences["version"], whole["version"]);
+        for (name, arguments) in differences["types"].as_object().unwrap() {
+            for (path, facts) in arguments.as_object().unwrap() {
+                if whole["types"][name][path].is_null() {
+                    whole["types"][name][path] = facts.clone();
+                }
+            }
+            whole["types"][name].sort_all_objects();
+        }
+        let table = ReplacementTable::for_type(cloud.name).unwrap();
+        let version = ProviderVersion::parse(whole["version"].as_str().unwrap());
+        assert_eq!(Some(table.version()), version);
+        for (name, arguments) in whole["types"].as_object().unwrap() {
+            let paths = ComparedArgument::list(Mode::Managed, name).iter();
+            let paths = Vec::from_iter(paths.map(|argument| argument.path));
+            assert_eq!(paths, Vec::from_iter(arguments.as_object().unwrap().keys()));
+            let is_secret = |path: &&&str| {
+                **path != "creation_token" && SECRETS.iter().any(|word| path.ends_with(word))
+            };
+            let secrets = Vec::from_iter(paths.iter().filter(is_secret));
+            assert!(
+                secrets.iter().all(|path| arguments[**path]
+                    .as_array()
+                    .unwrap()
+                    .contains(&json!("switch"))),
+                "{name}: {secrets:?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn stored_digests_never_change() {
+    let texts = [
+        "eu-west-1a",
+        "arn:aws:iam::111122223333:role/Deploy",
+        "443",
+        "true",
+    ];
+    let stored = texts.map(|text| ValueDigest::from_text(text).to_string());
+    assert_eq!(stored, ["=6f61", "/1bad", "=2689", "=5c57"]);
+    for (text, stored) in texts.iter().zip(stored) {
+        assert_eq!(ValueDigest::parse(&stored), ValueDigest::from_text(text));
     }
 }

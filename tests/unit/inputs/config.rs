@@ -1,1 +1,7 @@
+mod address_index;
+mod backend_arguments;
+mod block_outline;
+mod body_cache;
 mod generator;
+mod module;
+mod refactoring;

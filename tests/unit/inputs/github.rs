@@ -1,2 +1,5 @@
+mod cache;
+mod file;
 mod inputs;
+mod names;
 mod workflows;

@@ -1,4 +1,6 @@
 mod backend_config;
+mod globs;
+mod placeholders;
 mod read;
 
 use std::time::Duration;

@@ -1,2 +1,11 @@
+mod binary;
 mod formats;
+mod inventory_writer;
 mod outputs;
+mod packed_rows;
+mod properties;
+mod recognise;
+mod rows;
+mod saved_plan;
+mod sensitive;
+mod surrogates;

@@ -60,28 +60,28 @@ impl Display for SettingPath {
 
 /// The written paths of all settings.
 #[derive(Default, Debug)]
-pub(super) struct Provenance {
+pub struct Provenance {
     /// Maps a logical path to its written path. An entry also maps all paths below it.
-    written: BTreeMap<SettingPath, SettingPath>,
+    pub written: BTreeMap<SettingPath, SettingPath>,
 }
 
 impl Provenance {
     /// Records where a setting is written. Paths that [`Self::resolve`] already knows need no entry.
-    pub(super) fn record(&mut self, path: &SettingPath, written: &SettingPath) {
+    pub fn record(&mut self, path: &SettingPath, written: &SettingPath) {
         if self.resolve(path) != *written {
             self.written.insert(path.clone(), written.clone());
         }
     }
 
     /// Removes the entries of a setting that is left out.
-    pub(super) fn forget(&mut self, path: &SettingPath) {
+    pub fn forget(&mut self, path: &SettingPath) {
         let below = format!("{path}.");
         self.written
             .retain(|entry, _| entry != path && !entry.0.starts_with(&below));
     }
 
     /// The written path of a logical one.
-    pub(super) fn resolve(&self, path: &SettingPath) -> SettingPath {
+    pub fn resolve(&self, path: &SettingPath) -> SettingPath {
         let dots = path.0.rmatch_indices('.').map(|(at, _)| at);
         let ends = std::iter::once(path.0.len()).chain(dots);
         for (prefix, rest) in ends.map(|end| path.0.split_at(end)) {
@@ -90,40 +90,5 @@ impl Provenance {
             }
         }
         path.clone()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_longest_recorded_prefix_is_replaced() {
-        let path = |text: &str| SettingPath::new(text);
-        let mut provenance = Provenance::default();
-        provenance.record(&path("environments.1"), &path("environments.items.2"));
-        provenance.record(
-            &path("environments.1.variables.0"),
-            &path("environments.items.2.variables.5"),
-        );
-        for (logical, written) in [
-            ("environments.1", "environments.items.2"),
-            ("environments.1.name", "environments.items.2.name"),
-            (
-                "environments.1.variables.0.name",
-                "environments.items.2.variables.5.name",
-            ),
-            (
-                "environments.1.variables.1",
-                "environments.items.2.variables.1",
-            ),
-            ("environments.10.name", "environments.10.name"),
-            ("variables.1", "variables.1"),
-        ] {
-            let resolved = provenance.resolve(&path(logical));
-            assert_eq!(resolved.to_string(), written, "{logical}");
-        }
-        provenance.forget(&path("environments.1"));
-        assert!(provenance.written.is_empty());
     }
 }

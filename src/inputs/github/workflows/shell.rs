@@ -6,7 +6,7 @@ use std::iter::Peekable;
 use std::str::Chars;
 
 /// Stands for text that is known only when the workflow runs.
-pub(super) const UNKNOWN: char = '\u{fffc}';
+pub const UNKNOWN: char = '\u{fffc}';
 
 /// Words that can stand before a command without changing it.
 const KEYWORDS: &[&str] = &[
@@ -205,79 +205,6 @@ impl CommandSplitter<'_> {
             if depth == 0 {
                 return;
             }
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// The commands with `?` for unknown text, and `|` between words.
-    #[track_caller]
-    fn check(script: &str, expected: &[&str]) {
-        let commands = split_commands(script);
-        let lines = commands
-            .iter()
-            .map(|words| words.join("|").replace(UNKNOWN, "?"));
-        assert_eq!(lines.collect::<Vec<_>>(), expected, "{script}");
-    }
-
-    #[test]
-    fn commands_end_at_operators_and_lines() {
-        check("a b\nc", &["a|b", "c"]);
-        check("a && b || c; d | e & f", &["a", "b", "c", "d", "e", "f"]);
-        check("a \\\n  -b \\\n  -c", &["a|-b|-c"]);
-        check("a # b\n# c\nd#e", &["a", "d#e"]);
-        check("(a b)", &["a|b"]);
-    }
-
-    #[test]
-    fn a_backslash_continues_only_commands() {
-        check("a\\\nb \"c\\\nd\"", &["ab|cd"]);
-        check("a # b \\\nc", &["a", "c"]);
-        check("a b\\\\\nc", &["a|b\\", "c"]);
-        check("a <<'X'\nb \\\nX\nc", &["a", "c"]);
-        check("a 'b\\\nc'", &["a|b\\\nc"]);
-        check("a > \\\n  b c", &["a|c"]);
-    }
-
-    #[test]
-    fn quotes_are_removed() {
-        check(
-            r#"a 'b c' "d e" f\ g "h\"i" 'j'k"#,
-            &["a|b c|d e|f g|h\"i|jk"],
-        );
-        check("a 'b && c' \"# d\"", &["a|b && c|# d"]);
-    }
-
-    #[test]
-    fn expansions_are_unknown() {
-        check("a $B ${C}d \"e$(f \"g\" ')')h\" `i`", &["a|?|?d|e?h|?"]);
-        check("a *.x b? ~/c $ d~", &["a|?.x|b?|?/c|$|d~"]);
-    }
-
-    #[test]
-    fn keywords_and_assignments_are_no_commands() {
-        check("if ! a; then b; else c; fi", &["a", "b", "c", "fi"]);
-        check("X=1 Y='2 3' a b=c", &["a|b=c"]);
-        check("X=1", &[]);
-    }
-
-    #[test]
-    fn redirections_and_heredocs_are_skipped() {
-        check("a >b 2>&1 c &> d", &["a|c"]);
-        check("a <<< 'b' c", &["a|c"]);
-        check("a <<'END' | b\nc d\n  END\ne", &["a", "b", "e"]);
-        check("a <<-X <<Y\nb\nX\nc\nY\nd", &["a", "d"]);
-    }
-
-    #[test]
-    fn unclosed_text_ends_with_the_script() {
-        for script in [
-            "a 'b", "a \"b", "a $(b", "a `b", "a \\", "a <<X\nb", "a $", "a >",
-        ] {
-            assert_eq!(split_commands(script)[0][0], "a", "{script}");
         }
     }
 }

@@ -9,7 +9,7 @@ mod ignored_stacks;
 mod input_digest;
 pub(super) mod module_sources;
 mod old_copies;
-pub(super) mod provider_version;
+pub(crate) mod provider_version;
 pub(super) mod refusals;
 pub(super) mod root_modules;
 pub(super) mod stack_definition;

@@ -27,7 +27,7 @@ pub fn find_provider_version(
 }
 
 /// A newer major version than `known` may not exist, so only a lower bound selects one.
-fn choose_version<'a>(
+pub fn choose_version<'a>(
     constraints: impl Iterator<Item = &'a str>,
     known: ProviderVersion,
 ) -> ProviderVersion {
@@ -73,31 +73,4 @@ fn find_predecessor(ProviderVersion(mut numbers): ProviderVersion) -> Option<Pro
     numbers[last] -= 1;
     numbers[last + 1..].fill(u64::MAX);
     Some(ProviderVersion(numbers))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::{ProviderVersion, choose_version};
-
-    #[test]
-    fn the_newest_allowed_version_counts() {
-        const ANY: u64 = u64::MAX;
-        for (constraints, expected) in [
-            (&[][..], [6, ANY, ANY]),
-            (&[">= 4.0"], [6, ANY, ANY]),
-            (&[">= 4.0", "~> 5.3"], [5, ANY, ANY]),
-            (&["~> 5"], [5, ANY, ANY]),
-            (&["~> 5.3.1"], [5, 3, ANY]),
-            (&[">= 4, < 6"], [5, ANY, ANY]),
-            (&["< 5.40.0"], [5, 39, ANY]),
-            (&["5.100.0"], [5, 100, 0]),
-            (&["= v5.1"], [5, 1, 0]),
-            (&["< 9"], [6, ANY, ANY]),
-            (&["~> 8.0"], [8, 0, 0]),
-            (&["!= 5.0", "latest", "< 0", ""], [6, ANY, ANY]),
-        ] {
-            let found = choose_version(constraints.iter().copied(), ProviderVersion([6, 46, 0]));
-            assert_eq!(found.0, expected, "{constraints:?}");
-        }
-    }
 }

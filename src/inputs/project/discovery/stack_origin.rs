@@ -141,26 +141,3 @@ impl fmt::Display for StackOrigin {
         }
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::StackOrigin;
-
-    #[test]
-    fn known_directories_decide_where_a_name_is_split() {
-        for (name, directory, workspace) in [
-            ("app", "app", "default"),
-            ("app@dev", "app", "dev"),
-            ("app@eu", "app@eu", "default"),
-            ("app@eu@dev", "app@eu", "dev"),
-            ("app@me@home", "app", "me@home"),
-            ("app@", "app@", "default"),
-            ("gone@dev", "gone", "dev"),
-            ("@scope/gone", "@scope/gone", "default"),
-        ] {
-            let origin = StackOrigin::parse(name, |it| ["app", "app@eu"].contains(&it));
-            assert_eq!(origin, StackOrigin::in_workspace(directory, workspace));
-            assert_eq!(origin.to_string(), name);
-        }
-    }
-}

@@ -36,7 +36,7 @@ pub(super) const SKIPPED_DIRECTORIES: &[&str] = &[
 #[derive(Clone, Default, Debug)]
 pub struct Listing {
     /// Also those of installed modules under `.terraform`.
-    pub(crate) config_files: BTreeSet<PathBuf>,
+    pub config_files: BTreeSet<PathBuf>,
     /// Backend files and `var_files`. They are in `config_files` too.
     pub passed_files: PassedFiles,
     /// The configuration files in directories that git ignores.
@@ -44,7 +44,7 @@ pub struct Listing {
     /// Targets of the configuration files that are symbolic links.
     pub symlinks: BTreeMap<PathBuf, PathBuf>,
     /// `*.tfstate`, and the output of `terraform show -json` beside configuration.
-    pub(crate) states: BTreeSet<PathBuf>,
+    pub states: BTreeSet<PathBuf>,
     /// The symbolic links with such a name. They are not in `states`.
     pub(crate) state_links: StateLinks,
     /// Each `.terraform` and `.terraform/modules`.
@@ -71,7 +71,7 @@ pub struct Listing {
 }
 
 impl Listing {
-    pub(super) fn new(root: &Path, layout: &WorkspaceLayout, walk: Walk) -> Self {
+    pub fn new(root: &Path, layout: &WorkspaceLayout, walk: Walk) -> Self {
         let mut listing = Self {
             ignored_directories: walk.find_ignored(root, layout),
             ..Self::default()
@@ -334,7 +334,7 @@ pub(crate) fn may_be_file(entry: &DirEntry) -> bool {
 
 /// Skips entries that were removed during a walk. Records the paths at which it failed for another
 /// reason, so that the user learns which files were not read.
-pub(crate) fn check_entry(
+pub fn check_entry(
     entry: Result<DirEntry, ignore::Error>,
     unreadable: &mut BTreeMap<PathBuf, String>,
 ) -> Option<DirEntry> {
@@ -377,49 +377,4 @@ pub(super) fn config_files_in(directory: &Path) -> Vec<PathBuf> {
         .collect();
     files.sort();
     files
-}
-
-#[cfg(all(test, unix))]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn unreadable_directories_are_recorded_and_removed_ones_are_not() {
-        let refused = |kind: ErrorKind, path: &str| ignore::Error::WithDepth {
-            depth: 1,
-            err: Box::new(ignore::Error::WithPath {
-                path: path.into(),
-                err: Box::new(ignore::Error::Io(kind.into())),
-            }),
-        };
-        let mut unreadable = BTreeMap::new();
-        for (kind, path) in [
-            (ErrorKind::PermissionDenied, "/shop/.gantrycd/state"),
-            (ErrorKind::NotFound, "/shop/removed"),
-        ] {
-            assert!(check_entry(Err(refused(kind, path)), &mut unreadable).is_none());
-        }
-        let reason = "permission denied".to_owned();
-        let closed = BTreeMap::from([(PathBuf::from("/shop/.gantrycd/state"), reason)]);
-        assert_eq!(unreadable, closed);
-    }
-
-    #[test]
-    fn pipes_and_sockets_are_skipped() {
-        let root = tempfile::tempdir().unwrap();
-        let names = ["x.tf", "x.tfstate", "x.json"];
-        let sockets: Vec<_> = names
-            .iter()
-            .map(|name| std::os::unix::net::UnixListener::bind(root.path().join(name)))
-            .collect();
-        assert!(sockets.iter().all(Result::is_ok));
-        fs::write(root.path().join("main.tf"), "").unwrap();
-        let layout = WorkspaceLayout::default();
-        let listing = Listing::new(root.path(), &layout, Walk::new(root.path(), &layout));
-        assert_eq!(
-            listing.config_files,
-            BTreeSet::from([root.path().join("main.tf")])
-        );
-        assert!(listing.states.is_empty());
-    }
 }

@@ -76,7 +76,7 @@ pub(crate) fn read_state(path: &Path) -> Result<State, ReadError> {
 }
 
 /// A state that became unreadable keeps its `old` rows.
-pub(super) fn load_state(read: Result<State, ReadError>, old: LoadedState) -> LoadedState {
+pub fn load_state(read: Result<State, ReadError>, old: LoadedState) -> LoadedState {
     match read {
         Ok(state) => LoadedState {
             state: Some(Arc::new(state)),

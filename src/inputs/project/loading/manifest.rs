@@ -18,14 +18,14 @@ pub(crate) struct Manifest {
 
 /// A module that `terraform init` installed.
 #[derive(Debug)]
-pub(crate) struct InstalledModule {
+pub struct InstalledModule {
     pub directory: PathBuf,
     /// `None` unless the directory is a download.
     pub installed_at: Option<SystemTime>,
     /// The source of the call, as `terraform init` writes it.
-    source: Option<String>,
+    pub source: Option<String>,
     /// Only modules from a registry have one.
-    version: Option<String>,
+    pub version: Option<String>,
 }
 
 impl Manifest {
@@ -94,7 +94,7 @@ impl InstalledModule {
     /// Whether a call with this source and version certainly does not match the installed module.
     /// Terraform then refuses to plan before the next `init`. `None` stands for a missing or unknown
     /// argument.
-    pub(crate) fn is_outdated_for(&self, source: Option<&str>, version: Option<&str>) -> bool {
+    pub fn is_outdated_for(&self, source: Option<&str>, version: Option<&str>) -> bool {
         // The bucket's name moves from the host into the path.
         let is_bucket = |source: &str| source.starts_with("s3::") || source.starts_with("gcs::");
         let compared = match (&self.version, self.source.as_deref()) {
@@ -127,7 +127,7 @@ fn may_match(written: &str, installed: &str, compared: usize) -> bool {
 /// Whether a version satisfies a constraint. `None` if the constraint cannot be read or a
 /// pre-release is involved:
 /// <https://developer.hashicorp.com/terraform/language/expressions/version-constraints>.
-fn satisfies(constraint: &str, version: &str) -> Option<bool> {
+pub fn satisfies(constraint: &str, version: &str) -> Option<bool> {
     let version = version_numbers(version)?;
     let mut is_satisfied = true;
     for part in constraint.split(',') {
@@ -174,113 +174,4 @@ fn version_numbers(version: &str) -> Option<Vec<u64>> {
     let version = version.trim();
     let version = version.strip_prefix('v').unwrap_or(version);
     version.split('.').map(|part| part.parse().ok()).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn version_constraints() {
-        for (constraint, version, expected) in [
-            ("5.1.0", "5.1.0", Some(true)),
-            ("5.1.0", "5.1.1", Some(false)),
-            ("= 5.1", "5.1.0", Some(true)),
-            ("v5.1.0", "5.1.0", Some(true)),
-            ("~> 5.0", "5.9.3", Some(true)),
-            ("~> 5.0", "6.0.0", Some(false)),
-            ("~> 5.1.2", "5.1.9", Some(true)),
-            ("~> 5.1.2", "5.1.1", Some(false)),
-            ("~> 5.1.2", "5.2.0", Some(false)),
-            ("~> 5", "6.0.0", Some(true)),
-            (">= 4.0, < 5.0", "4.9.9", Some(true)),
-            (">= 4.0, < 5.0", "5.0.0", Some(false)),
-            (">=4,!=4.2.0", "4.2.0", Some(false)),
-            ("> 4.0", "4.0.0", Some(false)),
-            ("<= 4.0", "4.0.0", Some(true)),
-            (">= 5.0.0-beta1", "5.0.0", None),
-            ("5.0.0", "5.0.0-rc1", None),
-            ("latest", "5.0.0", None),
-            ("", "5.0.0", None),
-            ("^5.0", "5.0.0", None),
-        ] {
-            assert_eq!(
-                satisfies(constraint, version),
-                expected,
-                "{constraint} {version}"
-            );
-        }
-    }
-
-    #[test]
-    fn sources_match_what_init_records() {
-        let vpc = "registry.terraform.io/terraform-aws-modules/vpc/aws";
-        let git = "git::https://github.com/acme/modules.git//vpc?ref=v1.2.0";
-        for (written, installed, expected) in [
-            ("terraform-aws-modules/vpc/aws", vpc, true),
-            (
-                "registry.terraform.io/terraform-aws-modules/vpc/aws",
-                vpc,
-                true,
-            ),
-            ("terraform-aws-modules/rds/aws", vpc, false),
-            ("acme/vpc/aws", vpc, false),
-            ("terraform-aws-modules/vpc/aws//modules/x", vpc, false),
-            (git, git, true),
-            ("github.com/acme/modules//vpc?ref=v1.2.0", git, true),
-            ("github.com/acme/modules/vpc?ref=v1.2.0", git, true),
-            (
-                "git::https://github.com/acme/modules//vpc?ref=v1.2.0",
-                git,
-                true,
-            ),
-            ("github.com/acme/modules//./vpc/?ref=v1.2.0", git, true),
-            ("github.com/acme/modules//vpc?ref=v1.3.0", git, false),
-            ("github.com/acme/modules//vpc", git, false),
-            ("github.com/acme/modules//rds?ref=v1.2.0", git, false),
-            (
-                "git@github.com:acme/modules.git?ref=v1",
-                "git::ssh://git@github.com/acme/modules.git?ref=v1",
-                true,
-            ),
-            (
-                "git::ssh://git@example.com/modules.git?depth=1&ref=v1",
-                "git::ssh://git@example.com/modules.git?depth=1&ref=v2",
-                false,
-            ),
-            (
-                "s3::https://s3-eu-west-1.amazonaws.com/acme/vpc.zip",
-                "s3::https://s3-eu-west-1.amazonaws.com/acme/vpc.zip",
-                true,
-            ),
-            (
-                "acme.s3-eu-west-1.amazonaws.com/vpc.zip",
-                "s3::https://s3-eu-west-1.amazonaws.com/acme/vpc.zip",
-                true,
-            ),
-            (
-                "https://example.com/vpc-1.2.zip",
-                "https://example.com/vpc-1.1.zip",
-                false,
-            ),
-            ("terraform-aws-modules/vpc/aws", "./vpc", false),
-            (
-                "github.com/acme/a%20b?ref=v1",
-                "git::https://github.com/acme/a b.git?ref=v1",
-                true,
-            ),
-        ] {
-            let version = installed
-                .starts_with("registry")
-                .then(|| "1.0.0".to_owned());
-            let module = InstalledModule {
-                directory: PathBuf::new(),
-                installed_at: None,
-                source: Some(installed.to_owned()),
-                version,
-            };
-            let is_another = module.is_outdated_for(Some(written), None);
-            assert_eq!(is_another, !expected, "{written} {installed}");
-        }
-    }
 }

@@ -1,24 +1,24 @@
 //! Lists and reads the files of a workspace, and reads changed files again.
 
-pub(super) mod disk;
+pub(crate) mod disk;
 pub(super) mod downloaded_modules;
 pub(super) mod file_patterns;
 mod inventory_headers;
-pub(super) mod layout;
-pub(super) mod load;
-pub(super) mod manifest;
+pub(crate) mod layout;
+pub(crate) mod load;
+pub(crate) mod manifest;
 pub(super) mod missing_content;
 pub(super) mod overlay;
 pub(super) mod paths;
 pub(super) mod pending_changes;
 pub(super) mod progress;
 mod provider_files;
-pub(super) mod reload;
+pub(crate) mod reload;
 pub(super) mod repositories;
 pub(super) mod schemas;
 pub(super) mod state_cache;
 mod state_links;
 pub(super) mod units;
 pub(super) mod unread;
-pub(super) mod walk;
+pub(crate) mod walk;
 pub(super) mod workspace_file;

@@ -376,7 +376,7 @@ fn reload_config_file(
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum StateChange {
+pub enum StateChange {
     None,
     /// The state has a new content, whose results can be cached.
     NewDigest,
@@ -385,7 +385,7 @@ enum StateChange {
 }
 
 /// Reads a state file again if its stamp changed.
-fn reload_state(
+pub fn reload_state(
     path: &Path,
     old: Option<StateFile>,
     cache: Option<&Cache>,
@@ -396,7 +396,7 @@ fn reload_state(
     })
 }
 
-fn reload_state_with(
+pub fn reload_state_with(
     path: &Path,
     old: Option<StateFile>,
     load: impl FnOnce(Option<FileStamp>, &LoadedState) -> LoadedState,
@@ -424,44 +424,5 @@ fn reload_state_with(
 impl StateFile {
     pub(crate) fn modified(&self) -> Option<SystemTime> {
         self.stamp.as_ref()?.modified
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::fs;
-
-    use serde_json::json;
-
-    use super::*;
-    use crate::project::loading::load::read_state;
-
-    fn state_json(names: &[&str]) -> String {
-        let resources = Vec::from_iter(names.iter().map(|name| {
-            json!({
-                "mode": "managed",
-                "type": "aws_vpc",
-                "name": name,
-                "provider": "provider.aws",
-                "instances": [{"attributes": {}}],
-            })
-        }));
-        json!({"version": 4, "serial": 1, "lineage": "x", "resources": resources}).to_string()
-    }
-
-    #[test]
-    fn a_state_that_is_replaced_during_the_read_is_read_again() {
-        let directory = tempfile::tempdir().unwrap();
-        let path: Arc<Path> = directory.path().join("terraform.tfstate").into();
-        fs::write(&path, state_json(&["a"])).unwrap();
-        let (old, _) = reload_state_with(&path, None, |_, previous| {
-            let loaded = load_state(read_state(&path), previous.clone());
-            fs::write(&path, state_json(&["a", "b"])).unwrap();
-            loaded
-        });
-        assert_eq!(old.loaded.state.as_ref().unwrap().rows.len(), 1);
-        assert_ne!(old.stamp, FileStamp::from_path(&path));
-        let (new, _) = reload_state(&path, Some(old), None);
-        assert_eq!(new.loaded.state.unwrap().rows.len(), 2);
     }
 }

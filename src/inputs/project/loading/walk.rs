@@ -23,11 +23,11 @@ const WALKS_PER_THREAD: usize = 64;
 
 /// The entries below a root, sorted by path. Links to directories are not followed: their content is
 /// listed at its real path.
-pub(super) struct Walk(Vec<Entry>);
+pub struct Walk(Vec<Entry>);
 
 impl Walk {
     /// Enters all nested repositories, because only the walk shows which ones exist.
-    pub(super) fn new(root: &Path, layout: &WorkspaceLayout) -> Self {
+    pub fn new(root: &Path, layout: &WorkspaceLayout) -> Self {
         let (walk_root, walk_layout) = (root.to_path_buf(), layout.without_nested());
         let is_wanted = Arc::new(move |entry: &DirEntry| {
             let (name, path) = (entry.file_name().to_string_lossy(), entry.path());

@@ -21,10 +21,10 @@ use crate::project::{StackOrigin, Workspace};
 const SKIPPED_DIRECTORIES: &[&str] = &[".git", "node_modules", ".terraform", ".terragrunt-cache"];
 
 /// An `external` block.
-struct ExternalBlock {
+pub struct ExternalBlock {
     name: Box<str>,
     /// The directory that contains all its files.
-    base: PathBuf,
+    pub base: PathBuf,
     glob: GlobMatcher,
     /// One pattern for each directory and file name below `base`.
     path_globs: Vec<GlobMatcher>,
@@ -46,7 +46,7 @@ pub(crate) struct ExternalFiles {
 }
 
 impl ExternalBlock {
-    fn new(root: &Path, name: &str, path: &str) -> Option<Self> {
+    pub fn new(root: &Path, name: &str, path: &str) -> Option<Self> {
         let special = |component: Component| {
             let text = component.as_os_str().to_string_lossy();
             // The root of a Windows path has a backslash.
@@ -80,7 +80,7 @@ impl ExternalBlock {
 
     /// Whether a directory or file of this name, `depth` levels below the base, can match or
     /// contain a match.
-    fn may_contain(&self, name: &str, depth: usize) -> bool {
+    pub fn may_contain(&self, name: &str, depth: usize) -> bool {
         match depth.checked_sub(1) {
             None => true,
             Some(at) => match self.path_globs.get(at) {
@@ -90,7 +90,7 @@ impl ExternalBlock {
         }
     }
 
-    fn matches(&self, path: &Path) -> bool {
+    pub fn matches(&self, path: &Path) -> bool {
         self.glob.is_match(path)
     }
 }
@@ -208,43 +208,5 @@ pub(crate) fn use_inventory_names(stacks: &mut [FoundStack]) {
             stack.origin = origin;
         }
         taken.insert(stack.name.clone());
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::path::Path;
-
-    use super::ExternalBlock;
-
-    #[test]
-    fn only_matching_directories_are_visited() {
-        let root = Path::new("/w/here");
-        let external = |path: &str| ExternalBlock::new(root, "x", path).unwrap();
-        let beside = external("../*-infra/.gantrycd/state/**/*.json");
-        assert_eq!(beside.base, Path::new("/w"));
-        for (name, depth, expected) in [
-            ("w", 0, true),
-            ("net-infra", 1, true),
-            ("other", 1, false),
-            (".gantrycd", 2, true),
-            ("src", 2, false),
-            ("state", 3, true),
-            ("anything", 4, true),
-            ("anything", 9, true),
-            (".git", 9, false),
-        ] {
-            assert_eq!(beside.may_contain(name, depth), expected, "{name}");
-        }
-        let flat = external("/shared/*.tfstate");
-        assert_eq!(flat.base, Path::new("/shared"));
-        assert!(flat.may_contain("a.tfstate", 1));
-        assert!(!flat.may_contain("deep", 1) && !flat.may_contain("a.tfstate", 2));
-        let one = external("../a/one.json");
-        assert!(one.matches(Path::new("/w/a/one.json")));
-        assert!(!one.matches(Path::new("/w/a/another.json")));
-        let grouped = external("../{a/b,c}/*.json");
-        assert!(grouped.may_contain("a", 1) && grouped.may_contain("b", 2));
-        assert!(grouped.matches(Path::new("/w/a/b/x.json")));
     }
 }

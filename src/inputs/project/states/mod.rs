@@ -2,7 +2,7 @@
 
 pub(super) mod address_outputs;
 pub(super) mod assumptions;
-pub(super) mod external;
+pub(crate) mod external;
 pub(super) mod given_plans;
 mod output_values;
 pub(super) mod plan_fit;

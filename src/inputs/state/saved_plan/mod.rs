@@ -12,8 +12,6 @@ mod outputs;
 mod prior_state;
 mod reader;
 mod secrets;
-#[cfg(test)]
-mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;

@@ -1,2 +1,331 @@
 mod mentions;
 mod scripts;
+mod shell;
+mod terraform_call;
+
+use gantrycd_base::text::Source;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::github::workflows::{
+    JobEnvironment, SelectedWorkspace, StackApply, TextPart, UnknownSource, Workflow,
+};
+use gantrycd_language::syntax::parse_yaml;
+
+/// `directory[@workspace] [in environment] NAME=value …` for each step that applies a stack.
+/// `?` is unknown.
+fn applies(workflow: &str) -> Vec<String> {
+    let source = Source::new(workflow);
+    let (_, error) = parse_yaml(&source);
+    assert_eq!(error, None, "{workflow}");
+    let repository = tempfile::tempdir().unwrap();
+    let path = repository.path().join(".github/workflows/deploy.yml");
+    let file = ConfigFile::parse(path.into(), source.clone());
+    let applies = Workflow::read(&file.into(), repository.path()).applies;
+    let describe = |apply: &StackApply| {
+        let mut line = apply.directory.to_string_lossy().replace('\\', "/");
+        if apply.may_be_below {
+            line += "/**";
+        } else if !apply.is_directory_known {
+            line += "?";
+        }
+        match &apply.workspace {
+            SelectedWorkspace::Unselected => {}
+            SelectedWorkspace::Named(name) => line += &format!("@{name}"),
+            SelectedWorkspace::Unknown => line += "@?",
+        }
+        match &apply.environment {
+            JobEnvironment::None => {}
+            JobEnvironment::Named(name) => line += &format!(" in {name}"),
+            JobEnvironment::Unknown => line += " in ?",
+        }
+        for (name, value) in &apply.inputs {
+            let parts = value.text.parts.iter().map(|part| match part {
+                TextPart::Literal(text) => text.to_string(),
+                TextPart::Variable(name) => {
+                    assert_eq!(source.slice(name.span), format!("vars.{}", name.text));
+                    format!("<{}>", name.text)
+                }
+                TextPart::Unknown => "?".to_owned(),
+            });
+            line += &format!(" {name}={}", parts.collect::<String>());
+        }
+        for name in &apply.overridden {
+            line += &format!(" -var={name}");
+        }
+        for file in &apply.variable_files {
+            line += &format!(" {}", file.display());
+        }
+        if apply.may_have_other_inputs
+            || apply.unknown_sources.last() > Some(&UnknownSource::Environment)
+        {
+            line += " any";
+        }
+        line
+    };
+    applies.iter().map(describe).collect()
+}
+
+/// The stacks that a job with these keys applies.
+fn of_job(job: &str) -> Vec<String> {
+    let job = job.trim().replace('\n', "\n    ");
+    applies(&format!("jobs:\n  deploy:\n    {job}\n"))
+}
+
+/// The stacks that one step applies.
+fn of_step(step: &str) -> Vec<String> {
+    let step = step.trim().replace('\n', "\n    ");
+    of_job(&format!("steps:\n  - {step}"))
+}
+
+#[test]
+fn the_directory_is_that_of_the_step_the_job_or_the_workflow() {
+    assert_eq!(of_step("run: tofu apply"), [""]);
+    assert_eq!(
+        of_step("run: tofu -chdir=../web apply\nworking-directory: ./live/api/"),
+        ["live/web"]
+    );
+    let with_defaults = |step: &str, job: &str| {
+        applies(&format!(
+            "defaults: {{ run: {{ working-directory: a }} }}\n\
+                 jobs:\n  x:\n    {job}\n    steps:\n      - run: tofu apply\n        {step}\n"
+        ))
+    };
+    let job = "defaults: { run: { working-directory: b } }";
+    assert_eq!(with_defaults("", ""), ["a"]);
+    assert_eq!(with_defaults("", job), ["b"]);
+    assert_eq!(with_defaults("working-directory: c", job), ["c"]);
+    assert_eq!(
+        with_defaults("shell: bash", "defaults: { run: { shell: sh } }"),
+        ["a"]
+    );
+}
+
+#[test]
+fn a_directory_that_is_not_constant_is_unknown() {
+    for (step, expected) in [
+        (
+            "run: tofu apply\nworking-directory: live/${{ inputs.stack }}",
+            "live/**",
+        ),
+        (
+            "run: tofu apply\nworking-directory: live/a-${{ vars.STACK }}/b",
+            "live/**",
+        ),
+        ("run: tofu -chdir=live/$STACK/../.. apply", "/**"),
+        (
+            "run: tofu -chdir=$STACK apply\nworking-directory: live",
+            "/**",
+        ),
+        (
+            "run: cd web && tofu apply\nworking-directory: live",
+            "live? live/web?",
+        ),
+        ("run: cd live && cd web && tofu apply", "/**"),
+    ] {
+        assert_eq!(of_step(step).join(" "), expected, "{step}");
+    }
+    for step in [
+        "run: tofu apply\nworking-directory: ../elsewhere",
+        "run: tofu apply\nworking-directory: /tmp/live",
+        "run: ./deploy.sh",
+        "uses: acme/tofu-apply@v1\nwith: { directory: live/web }",
+    ] {
+        assert_eq!(of_step(step), [""; 0], "{step}");
+    }
+    assert_eq!(
+        of_job("uses: ./.github/workflows/apply.yml\nwith: { directory: a }"),
+        [""; 0]
+    );
+}
+
+#[test]
+fn another_repository_is_not_this_one() {
+    let checkout = |inputs: &str| {
+        of_job(&format!(
+            "steps:\n  - uses: actions/checkout@v5\n    with: {{ {inputs} }}\n  \
+                 - run: tofu -chdir=a apply\n  - run: tofu -chdir=b/c apply"
+        ))
+    };
+    assert_eq!(checkout("fetch-depth: 0"), ["a", "b/c"]);
+    assert_eq!(checkout("repository: acme/b, path: b"), ["a"]);
+    assert_eq!(checkout("path: b"), ["a", "c"]);
+    assert_eq!(checkout("path: b, ref: old"), ["a"]);
+    assert_eq!(checkout("repository: acme/infra"), [""; 0]);
+}
+
+#[test]
+fn entries_of_the_step_override_those_of_the_job_and_the_workflow() {
+    assert_eq!(
+        applies(
+            r#"
+env: { TF_VAR_a: workflow, TF_VAR_b: workflow, TF_VAR_c: workflow, AWS_REGION: x }
+jobs:
+  deploy:
+    env: { TF_VAR_b: job, TF_VAR_c: job }
+    steps:
+      - run: tofu apply
+        env: { TF_VAR_c: step, tf_var_d: lower case }
+"#
+        ),
+        [" a=workflow b=job c=step"]
+    );
+}
+
+#[test]
+fn values_are_literals_and_variables_of_github() {
+    for (value, expected) in [
+        ("live", "live"),
+        ("'1.10'", "1.10"),
+        ("1.10", "?"),
+        ("12", "12"),
+        ("true", "true"),
+        ("", ""),
+        ("${{ vars.REALM }}", "<REALM>"),
+        ("\"${{vars.REALM}}\"", "<REALM>"),
+        ("a-${{ vars.A }}-${{ vars.B }}", "a-<A>-<B>"),
+        ("${{ vars.REALM || 'live' }}", "<REALM>"),
+        ("${{ env.OUTER }}", "<OUTER>"),
+        ("${{ env.NONE || 'live' }}", "?"),
+        ("${{ secrets.REALM }}", "?"),
+        ("${{ inputs.realm }}", "?"),
+        ("${{ needs.a.outputs.realm }}", "?"),
+        ("${{ toJSON(vars) }}", "?"),
+        ("${{ format('{0}', vars.REALM) }}", "?"),
+        ("${{ vars.A && vars.B }}", "?"),
+        ("a${{ vars.A", "a?"),
+    ] {
+        let step = format!("run: tofu apply\nenv:\n  TF_VAR_x: {value}");
+        let job = format!(
+            "env:\n  OUTER: ${{{{ vars.OUTER }}}}\nsteps:\n  - {}",
+            step.replace('\n', "\n    ")
+        );
+        assert_eq!(of_job(&job), [format!(" x={expected}")], "{value}");
+    }
+}
+
+#[test]
+fn earlier_steps_can_override_entries_of_the_job() {
+    let after = |step: &str| {
+        of_job(&format!(
+            "env: {{ TF_VAR_a: a, TF_VAR_b: b }}\nsteps:\n  - {step}\n  - run: tofu apply\n    \
+                 env: {{ TF_VAR_b: b }}"
+        ))
+    };
+    for harmless in [
+        "run: echo $TF_VAR_a",
+        "run: echo \"IMAGE=1\" >> $GITHUB_ENV",
+        "uses: acme/login@v1",
+    ] {
+        assert_eq!(after(harmless), [" a=a b=b"], "{harmless}");
+    }
+    for change in [
+        "run: echo \"TF_VAR_a=$X\" >> $GITHUB_ENV",
+        "run: cat .env >> \"$GITHUB_ENV\"",
+        "{ uses: acme/secrets@v1, with: { secrets: realm | TF_VAR_a } }",
+    ] {
+        assert_eq!(after(change), [" a=? b=b"], "{change}");
+    }
+}
+
+#[test]
+fn options_override_entries() {
+    let with = |options: &str| {
+        of_step(&format!(
+            "run: tofu -chdir=live apply {options}\nenv: {{ TF_VAR_a: a, TF_VAR_b: b }}"
+        ))
+    };
+    assert_eq!(with("-var a=c"), ["live a=a b=b -var=a"]);
+    assert_eq!(with("-var-file=../x.tfvars"), ["live a=a b=b x.tfvars"]);
+    assert_eq!(with("-var-file=$X"), ["live a=a b=b any"]);
+    assert_eq!(with("$OPTIONS"), ["live a=a b=b any"]);
+    let with_arguments = "run: tofu apply\nenv: { TF_CLI_ARGS_apply: -var=a=b, TF_VAR_a: a }";
+    assert_eq!(of_step(with_arguments), [" a=a any"]);
+}
+
+#[test]
+fn the_step_that_wrote_a_plan_file_counts() {
+    let plan = "- run: tofu plan -out=x.tfplan\n    env: { TF_VAR_a: plan }";
+    let apply = "- run: tofu apply x.tfplan\n    env: { TF_VAR_a: apply }";
+    assert_eq!(of_job(&format!("steps:\n  {plan}\n  {apply}")), [" a=plan"]);
+    assert_eq!(of_job(&format!("steps:\n  {apply}")), [" a=apply any"]);
+    let in_two_jobs = format!(
+        "jobs:\n  plan:\n   environment: test\n   steps:\n    {plan}\n  apply:\n   steps:\n    {apply}\n"
+    );
+    let in_two_jobs = in_two_jobs.replace("\n    env", "\n      env");
+    assert_eq!(applies(&in_two_jobs), [" in test a=plan"]);
+}
+
+#[test]
+fn environment_of_the_job() {
+    let environment = |environment: &str| {
+        let job = format!("environment: {environment}\nsteps:\n  - run: tofu apply");
+        of_job(&job).join("")
+    };
+    assert_eq!(environment("live"), " in live");
+    assert_eq!(environment("{ name: live, url: x }"), " in live");
+    assert_eq!(environment("''"), "");
+    assert_eq!(environment("${{ inputs.environment }}"), " in ?");
+    assert_eq!(environment("${{ vars.ENVIRONMENT }}"), " in ?");
+}
+
+#[test]
+fn each_run_of_a_matrix_counts() {
+    let with_matrix = |matrix: &str| {
+        of_job(&format!(
+            "strategy:\n  matrix: {matrix}\nenvironment: ${{{{ matrix.stage }}}}\nsteps:\n  \
+                 - run: tofu apply\n    working-directory: live/${{{{ matrix.stack }}}}\n    \
+                 env:\n      TF_VAR_x: ${{{{ matrix.x }}}}"
+        ))
+    };
+    assert_eq!(
+        with_matrix("{ stage: [a, b], stack: [c, d], exclude: [{ stage: b, stack: d }] }"),
+        ["live/c in a x=?", "live/d in a x=?", "live/c in b x=?"]
+    );
+    assert_eq!(
+        with_matrix("{ include: [{ stage: a, stack: c, x: 1 }, { stage: b, stack: d }] }"),
+        ["live/c in a x=1", "live/d in b x=?"]
+    );
+    assert_eq!(
+        with_matrix(
+            "{ stage: [a], stack: [c], include: [{ stage: a, x: 1 }, { x: 2, stage: b, stack: e }] }"
+        ),
+        ["live/c in a x=1", "live/e in b x=2"]
+    );
+    for unknown in [
+        "${{ fromJSON(inputs.matrix) }}",
+        "{ stage: [a], stack: 1 }",
+        "{ stage: [a] }",
+    ] {
+        assert!(with_matrix(unknown)[0].starts_with("live/** "), "{unknown}");
+    }
+}
+
+#[test]
+fn workspace_of_terraform() {
+    let workspace = |env: &str, before: &str| {
+        of_job(&format!(
+            "env: {{ {env} }}\nsteps:\n  - run: tofu -chdir=a {before}\n  - run: tofu -chdir=a apply"
+        ))
+    };
+    assert_eq!(workspace("", "init"), ["a"]);
+    assert_eq!(workspace("TF_WORKSPACE: dev", "init"), ["a@dev"]);
+    assert_eq!(
+        workspace("TF_WORKSPACE: dev", "workspace select x"),
+        ["a@dev"]
+    );
+    assert_eq!(workspace("", "workspace select dev"), ["a@dev"]);
+    assert_eq!(workspace("", "workspace select $X"), ["a@?"]);
+}
+
+#[test]
+fn malformed_workflows_apply_nothing() {
+    for workflow in [
+        "",
+        "[]",
+        "jobs: 1",
+        "jobs: { a: }",
+        "jobs: { a: { steps: x, strategy: 1, environment: [] } }",
+        "jobs: { a: { steps: [1, { run: }, { run: [] }, { uses: 1, with: 2 }] } }",
+    ] {
+        assert_eq!(applies(workflow), [""; 0], "{workflow}");
+    }
+}

@@ -1,6 +1,7 @@
 mod completeness;
 mod discover;
 mod module_sources;
+mod provider_version;
 mod root_modules;
 mod stack_origin;
 mod stack_trees;

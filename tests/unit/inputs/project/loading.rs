@@ -1,2 +1,5 @@
+#[cfg(unix)]
+mod disk;
 mod layout;
 mod manifest;
+mod reload;

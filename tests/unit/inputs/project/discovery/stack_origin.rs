@@ -1,3 +1,4 @@
+use gantrycd_inputs::project::StackOrigin;
 use gantrycd_inputs::settings::{Settings, Tool};
 use gantrycd_support::fixture::Fixture;
 
@@ -51,4 +52,22 @@ resource "aws_vpc" "v" {}
         ]
     );
     assert!(gantrycd_checks::run(&snapshot, &Settings::default()).is_empty());
+}
+
+#[test]
+fn known_directories_decide_where_a_name_is_split() {
+    for (name, directory, workspace) in [
+        ("app", "app", "default"),
+        ("app@dev", "app", "dev"),
+        ("app@eu", "app@eu", "default"),
+        ("app@eu@dev", "app@eu", "dev"),
+        ("app@me@home", "app", "me@home"),
+        ("app@", "app@", "default"),
+        ("gone@dev", "gone", "dev"),
+        ("@scope/gone", "@scope/gone", "default"),
+    ] {
+        let origin = StackOrigin::parse(name, |it| ["app", "app@eu"].contains(&it));
+        assert_eq!(origin, StackOrigin::in_workspace(directory, workspace));
+        assert_eq!(origin.to_string(), name);
+    }
 }

@@ -1,3 +1,6 @@
+use std::path::PathBuf;
+
+use gantrycd_inputs::internals::{InstalledModule, satisfies};
 use gantrycd_plan::IdentityAfter;
 use gantrycd_support::fixture::Fixture;
 
@@ -38,5 +41,109 @@ module.m.aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
             changes,
             "{version}"
         );
+    }
+}
+
+#[test]
+fn version_constraints() {
+    for (constraint, version, expected) in [
+        ("5.1.0", "5.1.0", Some(true)),
+        ("5.1.0", "5.1.1", Some(false)),
+        ("= 5.1", "5.1.0", Some(true)),
+        ("v5.1.0", "5.1.0", Some(true)),
+        ("~> 5.0", "5.9.3", Some(true)),
+        ("~> 5.0", "6.0.0", Some(false)),
+        ("~> 5.1.2", "5.1.9", Some(true)),
+        ("~> 5.1.2", "5.1.1", Some(false)),
+        ("~> 5.1.2", "5.2.0", Some(false)),
+        ("~> 5", "6.0.0", Some(true)),
+        (">= 4.0, < 5.0", "4.9.9", Some(true)),
+        (">= 4.0, < 5.0", "5.0.0", Some(false)),
+        (">=4,!=4.2.0", "4.2.0", Some(false)),
+        ("> 4.0", "4.0.0", Some(false)),
+        ("<= 4.0", "4.0.0", Some(true)),
+        (">= 5.0.0-beta1", "5.0.0", None),
+        ("5.0.0", "5.0.0-rc1", None),
+        ("latest", "5.0.0", None),
+        ("", "5.0.0", None),
+        ("^5.0", "5.0.0", None),
+    ] {
+        assert_eq!(
+            satisfies(constraint, version),
+            expected,
+            "{constraint} {version}"
+        );
+    }
+}
+
+#[test]
+fn sources_match_what_init_records() {
+    let vpc = "registry.terraform.io/terraform-aws-modules/vpc/aws";
+    let git = "git::https://github.com/acme/modules.git//vpc?ref=v1.2.0";
+    for (written, installed, expected) in [
+        ("terraform-aws-modules/vpc/aws", vpc, true),
+        (
+            "registry.terraform.io/terraform-aws-modules/vpc/aws",
+            vpc,
+            true,
+        ),
+        ("terraform-aws-modules/rds/aws", vpc, false),
+        ("acme/vpc/aws", vpc, false),
+        ("terraform-aws-modules/vpc/aws//modules/x", vpc, false),
+        (git, git, true),
+        ("github.com/acme/modules//vpc?ref=v1.2.0", git, true),
+        ("github.com/acme/modules/vpc?ref=v1.2.0", git, true),
+        (
+            "git::https://github.com/acme/modules//vpc?ref=v1.2.0",
+            git,
+            true,
+        ),
+        ("github.com/acme/modules//./vpc/?ref=v1.2.0", git, true),
+        ("github.com/acme/modules//vpc?ref=v1.3.0", git, false),
+        ("github.com/acme/modules//vpc", git, false),
+        ("github.com/acme/modules//rds?ref=v1.2.0", git, false),
+        (
+            "git@github.com:acme/modules.git?ref=v1",
+            "git::ssh://git@github.com/acme/modules.git?ref=v1",
+            true,
+        ),
+        (
+            "git::ssh://git@example.com/modules.git?depth=1&ref=v1",
+            "git::ssh://git@example.com/modules.git?depth=1&ref=v2",
+            false,
+        ),
+        (
+            "s3::https://s3-eu-west-1.amazonaws.com/acme/vpc.zip",
+            "s3::https://s3-eu-west-1.amazonaws.com/acme/vpc.zip",
+            true,
+        ),
+        (
+            "acme.s3-eu-west-1.amazonaws.com/vpc.zip",
+            "s3::https://s3-eu-west-1.amazonaws.com/acme/vpc.zip",
+            true,
+        ),
+        (
+            "https://example.com/vpc-1.2.zip",
+            "https://example.com/vpc-1.1.zip",
+            false,
+        ),
+        ("terraform-aws-modules/vpc/aws", "./vpc", false),
+        (
+            "github.com/acme/a%20b?ref=v1",
+            "git::https://github.com/acme/a b.git?ref=v1",
+            true,
+        ),
+    ] {
+        let version = installed
+            .starts_with("registry")
+            .then(|| "1.0.0".to_owned());
+        let module = InstalledModule {
+            directory: PathBuf::new(),
+            installed_at: None,
+            source: Some(installed.to_owned()),
+            version,
+        };
+        let is_another = module.is_outdated_for(Some(written), None);
+        assert_eq!(is_another, !expected, "{written} {installed}");
     }
 }

@@ -1,3 +1,6 @@
+use std::path::Path;
+
+use gantrycd_inputs::internals::ExternalBlock;
 use gantrycd_support::fixture::{Fixture, check};
 
 /// The stacks of the workspace `here`, which has another repository beside it.
@@ -108,4 +111,35 @@ aws_s3_bucket.ignored arn=arn:aws:s3:::y
 {"version": 1, "name": "live", "resources": [{"address": "aws_s3_bucket.theirs", "provider": "registry.terraform.io/hashicorp/aws", "attributes": {"arn": "arn:aws:s3:::x"}}, {"address": "aws_s3_bucket.ignored", "provider": "registry.terraform.io/hashicorp/aws", "no_identity": {"reason": "opted-out-by-comment", "detail": null}, "attributes": {"arn": "arn:aws:s3:::y"}}]}
 "#,
     );
+}
+
+#[test]
+fn only_matching_directories_are_visited() {
+    let root = Path::new("/w/here");
+    let external = |path: &str| ExternalBlock::new(root, "x", path).unwrap();
+    let beside = external("../*-infra/.gantrycd/state/**/*.json");
+    assert_eq!(beside.base, Path::new("/w"));
+    for (name, depth, expected) in [
+        ("w", 0, true),
+        ("net-infra", 1, true),
+        ("other", 1, false),
+        (".gantrycd", 2, true),
+        ("src", 2, false),
+        ("state", 3, true),
+        ("anything", 4, true),
+        ("anything", 9, true),
+        (".git", 9, false),
+    ] {
+        assert_eq!(beside.may_contain(name, depth), expected, "{name}");
+    }
+    let flat = external("/shared/*.tfstate");
+    assert_eq!(flat.base, Path::new("/shared"));
+    assert!(flat.may_contain("a.tfstate", 1));
+    assert!(!flat.may_contain("deep", 1) && !flat.may_contain("a.tfstate", 2));
+    let one = external("../a/one.json");
+    assert!(one.matches(Path::new("/w/a/one.json")));
+    assert!(!one.matches(Path::new("/w/a/another.json")));
+    let grouped = external("../{a/b,c}/*.json");
+    assert!(grouped.may_contain("a", 1) && grouped.may_contain("b", 2));
+    assert!(grouped.matches(Path::new("/w/a/b/x.json")));
 }

@@ -1,8 +1,9 @@
 use std::io::Read;
 
+use gantrycd_inputs::state::saved_plan::{PlanFileError, ResourceAction, SavedPlan, read_plan};
+use gantrycd_inputs::state::{self, State};
+use gantrycd_support::paths;
 use serde_json::{Value, json};
-
-use super::{PlanFileError, ResourceAction, SavedPlan, State, read_plan};
 
 /// Returns a few bytes at a time, like a slow pipe.
 struct SlowPipe<'a>(&'a [u8], u64);
@@ -175,10 +176,7 @@ fn the_prior_state_of_real_plans_equals_that_of_the_state_reader() {
         "names-from-outside",
         "replace-option",
     ] {
-        let path = format!(
-            "{}/tests/data/cases/plans/{case}/plan.json",
-            concat!(env!("CARGO_MANIFEST_DIR"), "/../..")
-        );
+        let path = paths::repository().join(format!("tests/data/cases/plans/{case}/plan.json"));
         let mut json: Value = serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap();
         let first = &mut json["prior_state"]["values"]["root_module"]["resources"][0];
         first["values"]["tags"] = json!({ "a": "b", "gantrycd:resource-identity": "c" });
@@ -186,7 +184,7 @@ fn the_prior_state_of_real_plans_equals_that_of_the_state_reader() {
         let describe = |state: State| format!("{:?}", state.rows.unpack_all());
         assert_eq!(
             describe(read(text.as_bytes()).unwrap().0),
-            describe(crate::state::read(text.as_bytes()).unwrap()),
+            describe(state::read(text.as_bytes()).unwrap()),
             "{case}"
         );
     }

@@ -1,4 +1,5 @@
-use super::{ProviderFile, UserFile};
+use gantrycd_identity::UserFile;
+use gantrycd_identity::internals::ProviderFile;
 
 const VALID: &str = r#"{"provider": "flags", "sources": ["acme/flags"],
 "endpoint": {"kind": "flag-server", "argument": "url"},
@@ -35,7 +36,7 @@ fn the_built_in_files_have_no_mistake() {
 
 #[test]
 fn each_built_in_rule_was_run_or_names_its_source() {
-    for text in super::BUILT_IN {
+    for (_, text) in ProviderFile::built_in_providers() {
         let file: serde_json::Value = serde_json::from_str(text).unwrap();
         for rule in file["rules"].as_array().unwrap() {
             assert!(

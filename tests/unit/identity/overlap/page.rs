@@ -3,15 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::fs;
-use std::path::Path;
 
-use crate::endpoint_source::ENDPOINT_OBJECTS;
-use crate::provider::is_type_without_objects;
-use crate::resource_type::SecondResource;
-use crate::tables::{load_all_rows, load_all_rules, types_with_generated_form};
-use crate::{ImportEffect, ImportEffects, ImportRefusal, ProviderRules, ResourceType};
+use gantrycd_identity::internals::{
+    Deletion, ENDPOINT_OBJECTS, IdForm, SecondResource, is_type_without_objects, load_all_rows,
+    load_all_rules,
+};
+use gantrycd_identity::overlap::{OverlapEffect, OverlapRole, OverlapRule, RuleEvidence};
+use gantrycd_identity::{ImportEffect, ImportEffects, ImportRefusal, ProviderRules, ResourceType};
+use gantrycd_support::paths;
 
-use super::{OverlapEffect, OverlapRole, OverlapRule, RuleEvidence};
+use crate::identity::tables::{types_with_generated_form, types_with_import_effects};
 
 const INTRODUCTION: &str = "\
 # Resource types
@@ -56,7 +57,7 @@ fn the_page_of_types_is_up_to_date() {
                     || own_rules(name, row).next().is_some()
                     || row.second_resource.is_some()
                     || has_own_import(row, general)
-                    || !row.deletion.describe().is_empty())
+                    || !describe_deletion(&row.deletion).is_empty())
         });
         rows.sort_by_key(|(name, _)| *name);
         rows.dedup_by_key(|(name, _)| *name);
@@ -68,8 +69,7 @@ fn the_page_of_types_is_up_to_date() {
         _ = writeln!(page, "| `{name}` | {} |", describe_import(row));
     }
     page += &describe_import_effects();
-    let path =
-        Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../..")).join("docs/reference/types.md");
+    let path = paths::repository().join("docs/reference/types.md");
     if std::env::var_os("GANTRYCD_REGENERATE").is_some() {
         fs::write(&path, &page).unwrap();
     }
@@ -149,9 +149,32 @@ fn describe_type(name: &str, row: &ResourceType) -> String {
         cell(&[OverlapRole::Slot, OverlapRole::Reader]),
         cell(&[OverlapRole::List, OverlapRole::Child]),
         cell(&[OverlapRole::Parent, OverlapRole::Content]),
-        row.deletion.describe(),
+        describe_deletion(&row.deletion),
         describe_import(row),
     )
+}
+
+/// Empty if the object is deleted.
+fn describe_deletion(deletion: &Deletion) -> String {
+    match deletion {
+        Deletion::Deletes => String::new(),
+        Deletion::Forgets => "always".to_owned(),
+        Deletion::Unknown => "unknown".to_owned(),
+        Deletion::KeepsNames(_, kept) => format!("`{}`", kept.join("`, `")),
+        Deletion::KeepsApex(_) => "`SOA`, and `NS` of the apex".to_owned(),
+    }
+}
+
+/// Shows each template by its attributes, without their normal forms.
+fn describe_form(form: &IdForm) -> String {
+    let parts = form.parts.iter().map(|(prefix, template)| {
+        let mut names: Vec<_> = template.attributes().map(|(name, _)| name).collect();
+        names.dedup();
+        let is_whole = template.attributes().all(|(_, forms)| forms.is_empty());
+        let origin = if is_whole { "" } else { "from " };
+        format!("{prefix}{{{origin}{}}}", names.join(", "))
+    });
+    parts.collect::<String>() + form.end
 }
 
 fn has_own_import(row: &ResourceType, general: &ResourceType) -> bool {
@@ -163,7 +186,7 @@ fn describe_import(row: &ResourceType) -> String {
         return String::new();
     };
     let mut text = match rule.form() {
-        Ok(form) => format!("`{}`", form.describe().replace('|', "\\|")),
+        Ok(form) => format!("`{}`", describe_form(form).replace('|', "\\|")),
         Err(ImportRefusal::NoTemplate) => String::new(),
         Err(refusal) => refusal.to_string(),
     };
@@ -194,7 +217,7 @@ comes from the sources and the offline plans of the providers.
 fn describe_import_effects() -> String {
     let written = load_all_rows().map(|(name, _)| name);
     let mut table = IMPORT_EFFECTS.to_owned();
-    for name in BTreeSet::from_iter(ImportEffects::generated_types().chain(written)) {
+    for name in BTreeSet::from_iter(types_with_import_effects().chain(written)) {
         let effects = ImportEffects::find(name);
         let Some(effects) = effects.filter(|it| it.run || it.unread().next().is_some()) else {
             continue;

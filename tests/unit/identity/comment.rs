@@ -1,0 +1,249 @@
+use gantrycd_identity::comment::{IGNORE_TRUE, IgnoreDirective, parse_directives};
+
+fn only(comment: &str) -> Option<IgnoreDirective> {
+    let mut found = parse_directives(comment);
+    assert!(found.len() < 2, "{comment}: {found:?}");
+    found.pop()
+}
+
+#[test]
+fn well_formed() {
+    for (comment, ignore, covered) in [
+        (
+            "# gantrycd:resource-identity: ignore=true",
+            true,
+            IGNORE_TRUE,
+        ),
+        (
+            "//gantrycd:resource-identity: ignore=true",
+            true,
+            IGNORE_TRUE,
+        ),
+        (
+            "/*gantrycd:resource-identity: ignore=true*/",
+            true,
+            IGNORE_TRUE,
+        ),
+        (
+            "#gantrycd:resource-identity:ignore=true",
+            true,
+            "gantrycd:resource-identity:ignore=true",
+        ),
+        (
+            "# gantrycd:resource-identity :  ignore = true",
+            true,
+            "gantrycd:resource-identity :  ignore = true",
+        ),
+        (
+            "# gantrycd:resource-identity: ignore=false",
+            false,
+            "gantrycd:resource-identity: ignore=false",
+        ),
+        (
+            "# gantrycd:resource-identity: ignore=true, shared with team a",
+            true,
+            IGNORE_TRUE,
+        ),
+        (
+            "# gantrycd:resource-identity: ignore=true.",
+            true,
+            IGNORE_TRUE,
+        ),
+        (
+            "# tfsec:ignore:x gantrycd:resource-identity: ignore=true # owned by team a",
+            true,
+            IGNORE_TRUE,
+        ),
+        (
+            "# see above; gantrycd:resource-identity: ignore=true",
+            true,
+            IGNORE_TRUE,
+        ),
+    ] {
+        match only(comment) {
+            Some(IgnoreDirective::Ignore {
+                ignore: found,
+                span,
+            }) => {
+                assert_eq!((found, &comment[span.range()]), (ignore, covered));
+            }
+            other => panic!("{comment}: {other:?}"),
+        }
+    }
+}
+
+#[test]
+fn near_misses() {
+    for (comment, error) in [
+        (
+            "# gantrycd.resource-identity: ignore=true",
+            "not `gantrycd.resource-identity`",
+        ),
+        (
+            "# Gantrycd:Resource-Identity: ignore=true",
+            "not `Gantrycd:Resource-Identity`",
+        ),
+        (
+            "# gantrycd:resource_identity: ignore=true",
+            "not `gantrycd:resource_identity`",
+        ),
+        (
+            "# gantrycd:resouce-identity: ignore=true",
+            "not `gantrycd:resouce-identity`",
+        ),
+        (
+            "# gantrycd:resource-identiy:ignore=true",
+            "not `gantrycd:resource-identiy`",
+        ),
+        (
+            "# gantrycd:resource-identity ignore=true",
+            "a colon is missing",
+        ),
+        (
+            "# gantrycd:resource-identity: ignore=yes",
+            "`ignore` takes `true` or `false`, not `yes`",
+        ),
+        (
+            "# gantrycd:resource-identity: ignore=True",
+            "`ignore` takes `true` or `false`, not `True`",
+        ),
+        (
+            "# gantrycd:resource-identity: ignore=\"true\"",
+            "`ignore` takes `true` or `false`, not `\"true\"`",
+        ),
+        (
+            "# gantrycd:resource-identity: ignore",
+            "`ignore` has no value",
+        ),
+        (
+            "# gantrycd:resource-identity: ignore=",
+            "`ignore` has no value",
+        ),
+        (
+            "/* gantrycd:resource-identity: ignore */",
+            "`ignore` has no value",
+        ),
+        (
+            "# gantrycd:resource-identity: ignore: true",
+            "`ignore` has no value",
+        ),
+        (
+            "# gantrycd:resource-identity: Ignore=true",
+            "the only parameter is `ignore`, not `Ignore`",
+        ),
+        (
+            "# gantrycd:resource-identity: skip=true",
+            "the only parameter is `ignore`, not `skip`",
+        ),
+    ] {
+        match only(comment) {
+            Some(IgnoreDirective::NearMiss { error: found, .. }) => {
+                assert!(found.contains(error), "{comment}: {found}");
+            }
+            other => panic!("{comment}: {other:?}"),
+        }
+    }
+}
+
+#[test]
+fn near_misses_show_the_intended_value() {
+    for (comment, expected) in [
+        ("# gantrycd.resource-identity: ignore=true", Some(true)),
+        (
+            "# gantrycd.resource-identity: ignore=NO, reason",
+            Some(false),
+        ),
+        ("# gantrycd:resource-identity ignore=off", Some(false)),
+        ("# gantrycd:resource-identity: Ignore=yes", Some(true)),
+        ("# gantrycd:resource-identity: ignore=\"true\"", Some(true)),
+        ("# gantrycd:resource-identity: ignore='False'", Some(false)),
+        ("# gantrycd:resource-identity: ignore: true", Some(true)),
+        ("/* gantrycd:resource-identity: ignore on */", Some(true)),
+        ("# gantrycd:resource-identity: ignore=maybe", None),
+        ("# gantrycd.resource-identity: ignore=maybe", None),
+        ("# gantrycd:resource-identity: ignore=", None),
+        ("# gantrycd:resource-identity: ignore", None),
+        (
+            "# gantrycd:resource-identity: ignore no longer needed",
+            None,
+        ),
+        ("# gantrycd:resource-identity: ignore: on staging", None),
+        ("# gantrycd:resource-identity: skip=true", None),
+    ] {
+        match only(comment) {
+            Some(IgnoreDirective::NearMiss { intended, .. }) => {
+                assert_eq!(intended, expected, "{comment}");
+            }
+            other => panic!("{comment}: {other:?}"),
+        }
+    }
+}
+
+#[test]
+fn short_forms_are_near_misses() {
+    for (before, form, after, expected) in [
+        ("# ", "gantrycd: ignore", "", Some(true)),
+        ("#", "gantrycd:ignore", "\r", Some(true)),
+        ("// ", "GantryCD ignore", "", Some(true)),
+        ("/* ", "gantrycd-ignore", " */", Some(true)),
+        ("# ", "gantrycd-ls: ignore", " -- shared", Some(true)),
+        ("# ", "gantrycd:skip", ", shared", Some(true)),
+        ("# ", "gantrycd-disable-next-line", "", Some(true)),
+        ("# tfsec:ignore:x ", "gantrycd:ignore", "", Some(true)),
+        ("# ", "gantrycd: ignore=true", "", Some(true)),
+        ("# ", "gantrycd: ignore = \"false\"", "", Some(false)),
+        ("# ", "gantrycd:identity: ignore=true", "", Some(true)),
+        (
+            "# ",
+            "gantrycd: resource-identity: ignore=true",
+            "",
+            Some(true),
+        ),
+        ("# ", "gantrycd:resource-identity=ignore", "", Some(true)),
+        ("# ", "gantrycd-ls: ignore duplicate-identity", "", None),
+    ] {
+        let comment = format!("{before}{form}{after}");
+        match only(&comment) {
+            Some(IgnoreDirective::NearMiss { intended, span, .. }) => {
+                assert_eq!((&comment[span.range()], intended), (form, expected));
+            }
+            other => panic!("{comment}: {other:?}"),
+        }
+    }
+}
+
+#[test]
+fn prose_and_other_tools_are_ignored() {
+    for comment in [
+        "# gantrycd ignores this",
+        "# gantrycd: ignore the next one",
+        "# we could let gantrycd ignore",
+        "# gantrycd-ls: allow unused-ignore",
+        "# gantrycd_enabled = false",
+        "# the tag gantrycd:resource-identity names the object",
+        "# gantrycd:resource-identity: see the handbook",
+        "# \"gantrycd:resource-identity\" = \"null\"",
+        "# gantrycd:resource-identity = \"x\"",
+        "# gantrycd:resource-identity-realm: ignore=true",
+        "# gantrycd:resource-identity: ignore the next one, it is shared",
+        "# tfsec:ignore:aws-s3-enable-versioning",
+        "# checkov:skip=CKV_AWS_18: ignore=true",
+        "# resource-identity: ignore=true",
+        "# gantrycd",
+        "#",
+        "",
+    ] {
+        assert_eq!(only(comment), None, "{comment}");
+    }
+}
+
+#[test]
+fn two_in_one_comment_are_both_found() {
+    let block =
+        "/* gantrycd:resource-identity: ignore=false\n gantrycd:resource-identity: ignore=true */";
+    let ignores: Vec<_> = parse_directives(block)
+        .into_iter()
+        .map(|it| matches!(it, IgnoreDirective::Ignore { ignore: true, .. }))
+        .collect();
+    assert_eq!(ignores, [false, true]);
+}

@@ -1,0 +1,45 @@
+use gantrycd_identity::{IDENTITY_TAG, LookalikeKey, REALM_TAG, TagScheme};
+
+#[test]
+fn lookalike_keys() {
+    for (key, intended) in [
+        ("gantrycd:resource-identiy", Some(IDENTITY_TAG)),
+        ("gantrycd.resource-identity", Some(IDENTITY_TAG)),
+        ("Gantrycd:Resource-Identity", Some(IDENTITY_TAG)),
+        ("gantrycd/resource_identity", Some(IDENTITY_TAG)),
+        ("gntrycd:resource-identity", Some(IDENTITY_TAG)),
+        ("GANTRYCD_RESOURCE_IDENTITY_REALM", Some(REALM_TAG)),
+        ("gantrycd:resource-identity:realm", Some(REALM_TAG)),
+        ("gantrycd:resource-identity-relam", Some(REALM_TAG)),
+        ("gantrycd:realm", None),
+        ("gantrycd:", None),
+        ("gantrycd-team", None),
+    ] {
+        assert_eq!(
+            LookalikeKey::detect(key, TagScheme::for_provider("aws")),
+            Some(LookalikeKey { intended }),
+            "{key}"
+        );
+    }
+}
+
+#[test]
+fn unrelated_keys() {
+    for key in [
+        IDENTITY_TAG,
+        REALM_TAG,
+        "Name",
+        "gantrycd",
+        "gantrycdresource-identity-of-mine",
+        "my-gantrycd:resource-identity",
+        "resource-identity",
+        "kubernetes.io/resource-identity",
+        "",
+    ] {
+        assert_eq!(
+            LookalikeKey::detect(key, TagScheme::for_provider("aws")),
+            None,
+            "{key}"
+        );
+    }
+}

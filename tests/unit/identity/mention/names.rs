@@ -1,0 +1,73 @@
+use gantrycd_identity::IdHash;
+use gantrycd_identity::internals::Name;
+
+fn hash(text: &str) -> Option<IdHash> {
+    Name::find(text).map(|name| name.id)
+}
+
+#[test]
+fn each_spelling_of_a_name_has_one_hash() {
+    for (name, spellings) in [
+        (
+            "web-12.eu-west-1.elb.amazonaws.com",
+            &[
+                "dualstack.Web-12.eu-west-1.elb.amazonaws.com.",
+                "https://web-12.eu-west-1.elb.amazonaws.com:8443/health?a=b",
+            ][..],
+        ),
+        (
+            "shop.c1a2.eu-west-1.rds.amazonaws.com",
+            &[
+                "shop.c1a2.eu-west-1.rds.amazonaws.com:5432",
+                "postgres://app:p@ss@shop.c1a2.eu-west-1.rds.amazonaws.com/shop",
+                "jdbc:sqlserver://shop.c1a2.eu-west-1.rds.amazonaws.com;user=app",
+            ],
+        ),
+        (
+            "111122223333.dkr.ecr.eu-west-1.amazonaws.com/shop/api",
+            &[
+                "111122223333.dkr.ecr.eu-west-1.amazonaws.com/shop/api:1.2",
+                "111122223333.dkr.ecr.eu-west-1.amazonaws.com/shop/api@sha256:0a",
+            ],
+        ),
+        (
+            "europe-docker.pkg.dev/shop-1/images",
+            &["europe-docker.pkg.dev/shop-1/images/api:1"],
+        ),
+        (
+            "api@shop-1.iam.gserviceaccount.com",
+            &[
+                "serviceAccount:api@shop-1.iam.gserviceaccount.com",
+                "projects/-/serviceAccounts/api@shop-1.iam.gserviceaccount.com",
+            ],
+        ),
+        ("arn:aws:s3:::logs", &["s3://logs", "s3://logs/2024/"]),
+        ("projects/_/buckets/logs", &["gs://logs/a.zip"]),
+    ] {
+        for spelling in spellings {
+            assert_eq!(hash(spelling), Some(IdHash::new(name, false)), "{spelling}");
+        }
+    }
+}
+
+#[test]
+fn other_texts_are_never_hashed() {
+    for text in [
+        "al@shop.example",
+        "user:al@shop.example",
+        "al@mail.cloudfront.net",
+        "deleted:serviceAccount:api@shop-1.iam.gserviceaccount.com?uid=1",
+        "ec2.amazonaws.com",
+        "monitoring.rds.amazonaws.com",
+        "com.amazonaws.eu-west-1.s3",
+        "*.cloudfront.net",
+        "d1.cloudfront.net.shop.example",
+        "see https://d1.cloudfront.net",
+        "111122223333.dkr.ecr.eu-west-1.amazonaws.com",
+        "https://sqs.eu-west-1.amazonaws.com/111122223333/",
+        "s3://${bucket}/a",
+        "10.0.0.0/16",
+    ] {
+        assert_eq!(hash(text), None, "{text}");
+    }
+}

@@ -1,0 +1,40 @@
+use gantrycd_identity::internals::NameShape;
+use gantrycd_identity::mention::PlainName;
+
+#[test]
+fn a_name_has_a_shape() {
+    for (text, shape) in [
+        ("Default", Some(NameShape::Common)),
+        ("orders", Some(NameShape::Word)),
+        ("PAY_PER_REQUEST", Some(NameShape::Word)),
+        ("PABCDEF", Some(NameShape::Code)),
+        ("1234567", Some(NameShape::Code)),
+        ("eu-west-1", Some(NameShape::Compound)),
+        ("10.0.1.5", Some(NameShape::Compound)),
+        ("203.0.113.5/32", Some(NameShape::Random)),
+        ("eu-west-1:0a1b2c3d-0000", Some(NameShape::Random)),
+        ("443", None),
+        ("10.0.0.0/16", None),
+        ("1.2.3", None),
+        ("Enabled", None),
+        ("two words", None),
+        ("orders-*", None),
+        ("al@shop.example", None),
+        ("https://al:pw@shop.example", None),
+        ("https://shop.example/hooks/Winter2024", None),
+        ("http://hooks:8080/Winter2024", None),
+        ("2024-01-01T00:00:00Z", None),
+        ("arn:aws:iam::aws:policy/ReadOnlyAccess", None),
+    ] {
+        assert_eq!(PlainName::find(text).map(|it| it.shape), shape, "{text}");
+    }
+}
+
+#[test]
+fn the_stored_hash_is_stable_and_ignores_the_spelling() {
+    let hash = |text| PlainName::find(text).unwrap().id.to_string();
+    for text in ["Shop.example.", "https://shop.example/", "shop.example:443"] {
+        assert_eq!(hash(text), hash("shop.example"), "{text}");
+    }
+    assert_eq!(hash("/shop/db"), "4818ed0ed62fd57c");
+}

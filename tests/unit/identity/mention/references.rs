@@ -1,0 +1,16 @@
+use std::fs;
+
+use gantrycd_identity::internals::REFERENCE_TABLE;
+use gantrycd_support::paths;
+
+use crate::identity::tables::list_types;
+
+#[test]
+fn each_line_of_the_table_can_be_read() {
+    let path = paths::repository().join("src/identity/mention/references.json");
+    let text = fs::read_to_string(path).unwrap();
+    assert!(list_types(&text).count() > 1000);
+    for name in list_types(&text) {
+        assert!(REFERENCE_TABLE.find(name).is_some(), "{name}");
+    }
+}

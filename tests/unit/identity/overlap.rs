@@ -1,0 +1,3 @@
+mod key;
+mod page;
+mod rule_id;

@@ -1,0 +1,27 @@
+use gantrycd_identity::ResourceType;
+use gantrycd_identity::internals::TABLES;
+use gantrycd_identity::overlap::RuleId;
+
+#[test]
+fn the_children_of_a_list_are_from_its_provider() {
+    for (list, child) in [
+        ("aws_route_table", "aws_route"),
+        ("azurerm_route_table", "azurerm_route"),
+    ] {
+        let mut rules = ResourceType::find(list).keys.rules.iter();
+        let routes = rules.find(|id| id.rule().list == Some("route")).unwrap();
+        assert_eq!(Vec::from_iter(routes.child_types()), [child]);
+    }
+}
+
+#[test]
+fn each_id_leads_to_a_rule_of_the_same_type_and_role() {
+    for id in TABLES.iter().flat_map(|table| table.load_rules()) {
+        let (rule, found) = (id.rule(), RuleId::from_stable_id(id.stable_id()));
+        let found = found.unwrap().rule();
+        assert_eq!(
+            (&found.resource_type, found.role),
+            (&rule.resource_type, rule.role)
+        );
+    }
+}

@@ -1,0 +1,25 @@
+use gantrycd_identity::Realm;
+
+#[test]
+fn realms_are_accepted_or_refused() {
+    for valid in ["a", "localstack-alice", "A.b_c-9", "null", &"x".repeat(64)] {
+        let realm = Realm::parse(valid).map(|realm| realm.to_string());
+        assert_eq!(realm.as_deref(), Ok(valid));
+    }
+    for (invalid, reason) in [
+        ("", "it is empty"),
+        ("two words", "it has a space"),
+        ("localstack/bob", "it has the character `/`"),
+        ("émile", "it has the character `é`"),
+        ("a\n", "it has the control character U+000A"),
+        ("(sensitive value)", "it has the character `(`"),
+        ("${var.realm}", "it has the character `$`"),
+        (&"é".repeat(65), "it is longer than 64 characters"),
+    ] {
+        assert_eq!(
+            Realm::parse(invalid).unwrap_err().to_string(),
+            reason,
+            "{invalid:?}"
+        );
+    }
+}

@@ -1,0 +1,38 @@
+use gantrycd_identity::internals::{load_all_rows, load_all_rules};
+use gantrycd_identity::object_noun;
+
+#[test]
+fn each_type_has_a_singular_noun() {
+    for (resource_type, noun) in [
+        ("aws_s3_bucket", "bucket"),
+        ("aws_kms_alias", "alias"),
+        ("aws_security_group", "security group"),
+        ("aws_s3_bucket_ownership_controls", "ownership rule"),
+        ("aws_backup_region_settings", "setting"),
+        ("aws_datasync_location_s3", "object"),
+        ("google_new_iam_member", "grant"),
+        ("other_things", "object"),
+    ] {
+        assert_eq!(object_noun(resource_type), noun);
+    }
+    for (name, row) in load_all_rows() {
+        let noun = row.noun.unwrap_or_default();
+        let is_singular = ["address", "analysis", "bus"]
+            .iter()
+            .any(|it| noun.ends_with(it));
+        assert!(is_singular || !noun.ends_with('s'), "{name}");
+    }
+}
+
+#[test]
+fn a_rule_of_a_cloud_has_a_noun_only_for_a_part_of_its_object() {
+    let rules =
+        load_all_rules().filter(|rule| rule.list.is_none() && rule.types.names().is_empty());
+    let mut nouns = Vec::from_iter(rules.filter_map(|rule| rule.noun));
+    nouns.sort_unstable();
+    nouns.dedup();
+    assert_eq!(
+        nouns,
+        ["DNS record", "alias", "port", "rule priority", "stage"]
+    );
+}

@@ -1,0 +1,32 @@
+use gantrycd_inputs::config::is_backend_secret;
+
+#[test]
+fn credentials_are_recognised_by_name_and_by_value() {
+    for (name, value) in [
+        ("access_key", "x"),
+        ("client_key", "x"),
+        ("credentials", "{}"),
+        ("http_auth", "a:b"),
+        ("sas_token", "x"),
+        ("address", "https://token@states.example/a"),
+        ("address", "https://states.example/a?sig=x"),
+        ("conn_str", "postgres://me:a/b@db.example/states"),
+        ("conn_str", "postgres://db.example/states?password=a/b"),
+        ("conn_str", "host=db.example password = x"),
+    ] {
+        assert!(is_backend_secret(name, value), "{name} = {value}");
+    }
+    for (name, value) in [
+        ("key", "secrets/terraform.tfstate"),
+        ("key", "team=secrets/terraform.tfstate"),
+        ("secret_suffix", "app"),
+        ("shared_credentials_file", "~/.aws/ci"),
+        ("address", "https://states.example/tokens"),
+        (
+            "conn_str",
+            "postgres://me@db.example/states?sslmode=disable",
+        ),
+    ] {
+        assert!(!is_backend_secret(name, value), "{name} = {value}");
+    }
+}

@@ -1,0 +1,45 @@
+use std::path::Path;
+use std::sync::Arc;
+
+use gantrycd_base::text::Source;
+use gantrycd_inputs::config::ConfigFile;
+
+fn file(name: &str, text: &str) -> ConfigFile {
+    ConfigFile::parse(Path::new(name).into(), Source::new(text))
+}
+
+#[test]
+fn dropped_bodies_are_parsed_again() {
+    for (name, text) in [
+        ("a.tf", "locals {\n  a = 1\n}\nlocals {\n  a = 1\n}\n"),
+        ("a.tf.json", r#"{"locals": [{"a": 1}, {"a": 1}]}"#),
+    ] {
+        let file = file(name, text);
+        let read = || file.block_ids().map(|id| file.body(id));
+        let first: Vec<_> = read().collect();
+        let same = read().zip(&first).all(|(a, b)| Arc::ptr_eq(&a, b));
+        assert!(same, "{name}: bodies are parsed once");
+        let gone = Arc::downgrade(&first[0]);
+        file.drop_bodies();
+        assert!(gone.upgrade().is_some(), "{name}: it is still in use");
+        drop(first);
+        assert!(gone.upgrade().is_none(), "{name}");
+        for body in read() {
+            assert!(body.attribute("a").is_some(), "{name}");
+        }
+    }
+    for (name, text) in [("a.tfvars", "a = 1\n"), ("a.tfvars.json", r#"{"a": 1}"#)] {
+        let file = file(name, text);
+        let gone = Arc::downgrade(&file.top_level());
+        file.drop_bodies();
+        assert!(gone.upgrade().is_none(), "{name}");
+        assert!(file.top_level().attribute("a").is_some(), "{name}");
+    }
+}
+
+#[test]
+fn uncached_bodies_are_dropped() {
+    let file = file("a.tf", "locals {\n  a = 1\n}\n");
+    let gone = Arc::downgrade(&file.parse_body_uncached(file.block_ids().next().unwrap()));
+    assert!(gone.upgrade().is_none());
+}

@@ -1,0 +1,326 @@
+use std::path::Path;
+use std::sync::Arc;
+
+use gantrycd_base::text::Source;
+use gantrycd_identity::{Address, ModulePath};
+use gantrycd_inputs::config::{BlockRef, ConfigFile, MoveEndpoint, MovedBlock};
+
+fn block(name: &str, text: &str) -> BlockRef {
+    let file = Arc::new(ConfigFile::parse(Path::new(name).into(), Source::new(text)));
+    let first = file.block_ids().next().unwrap();
+    BlockRef::new(&file, first)
+}
+
+fn moved(from: &str, to: &str) -> MovedBlock {
+    let text = format!("moved {{\n  from = {from}\n  to = {to}\n}}\n");
+    MovedBlock::from_block(&block("main.tf", &text)).unwrap_or_else(|| panic!("{text}"))
+}
+
+fn endpoint(text: &str) -> Option<MoveEndpoint> {
+    let block = block("main.tf", &format!("removed {{\n  from = {text}\n}}\n"));
+    MoveEndpoint::from_expression(block.body().attribute("from")?)
+}
+
+fn path(text: &str) -> ModulePath {
+    match text {
+        "" => ModulePath::default(),
+        text => Address::parse(&format!("{text}.x.y")).unwrap().module,
+    }
+}
+
+fn applied(block_module: &str, from: &str, to: &str, address: &str) -> Option<String> {
+    let address = Address::parse(address).unwrap_or_else(|| panic!("{address}"));
+    let to = moved(from, to).apply(&path(block_module), &address)?;
+    Some(to.to_string())
+}
+
+/// `tests/real/tools/terraform/moved.rs` compares each line with Terraform.
+#[test]
+fn moved_blocks_change_addresses() {
+    let moves = [
+        // resources: every instance keeps its key
+        ("", "x.a", "x.b", "x.a", "x.b"),
+        ("", "x.a", "x.b", "x.a[1]", "x.b[1]"),
+        ("", "x.a", "x.b", r#"x.a["k"]"#, r#"x.b["k"]"#),
+        ("", "x.a", "y.b", "x.a[1]", "y.b[1]"),
+        // if one side has a key, the other is one instance
+        ("", "x.a", "x.a[0]", "x.a", "x.a[0]"),
+        ("", "x.a[0]", "x.a", "x.a[0]", "x.a"),
+        ("", "x.a[0]", r#"x.a["k"]"#, "x.a[0]", r#"x.a["k"]"#),
+        (
+            "",
+            r#"x.a["k"]"#,
+            r#"x.b["l"]"#,
+            r#"x.a["k"]"#,
+            r#"x.b["l"]"#,
+        ),
+        // into modules, out of them, between them
+        ("", "x.a", "module.m.x.a", "x.a[1]", "module.m.x.a[1]"),
+        ("", "x.a", "module.m[1].x.b", "x.a", "module.m[1].x.b"),
+        ("", "module.m.x.a", "x.b", "module.m.x.a", "x.b"),
+        (
+            "",
+            r#"module.m["k"].x.a"#,
+            r#"x.b["k"]"#,
+            r#"module.m["k"].x.a"#,
+            r#"x.b["k"]"#,
+        ),
+        (
+            "",
+            "module.m.x.a",
+            "module.n.module.o.x.a",
+            "module.m.x.a",
+            "module.n.module.o.x.a",
+        ),
+        // modules with all their resources
+        (
+            "",
+            "module.m",
+            "module.n",
+            "module.m.x.a[0]",
+            "module.n.x.a[0]",
+        ),
+        (
+            "",
+            "module.m",
+            "module.n",
+            "module.m[1].x.a",
+            "module.n[1].x.a",
+        ),
+        (
+            "",
+            "module.m",
+            "module.n",
+            "module.m.module.o[2].x.a",
+            "module.n.module.o[2].x.a",
+        ),
+        (
+            "",
+            "module.m",
+            "module.m[0]",
+            "module.m.x.a",
+            "module.m[0].x.a",
+        ),
+        (
+            "",
+            "module.m[1]",
+            "module.m",
+            "module.m[1].x.a",
+            "module.m.x.a",
+        ),
+        (
+            "",
+            "module.m[1]",
+            r#"module.m["k"]"#,
+            "module.m[1].x.a",
+            r#"module.m["k"].x.a"#,
+        ),
+        (
+            "",
+            "module.m",
+            "module.n.module.o",
+            "module.m[1].x.a",
+            "module.n.module.o[1].x.a",
+        ),
+        (
+            "",
+            "module.m.module.o",
+            "module.o",
+            "module.m.module.o.x.a",
+            "module.o.x.a",
+        ),
+        // within the instances of a module
+        ("module.i", "x.a", "x.b", "module.i.x.a", "module.i.x.b"),
+        (
+            "module.i[1]",
+            "x.a",
+            "x.b",
+            "module.i[1].x.a",
+            "module.i[1].x.b",
+        ),
+        (
+            "module.i[1]",
+            "module.m",
+            "module.n[0]",
+            "module.i[1].module.m.x.a",
+            "module.i[1].module.n[0].x.a",
+        ),
+    ];
+    for (block_module, from, to, address, expected) in moves {
+        let moved = applied(block_module, from, to, address);
+        assert_eq!(
+            moved.as_deref(),
+            Some(expected),
+            "{from} to {to}: {address}"
+        );
+    }
+}
+
+#[test]
+fn moved_blocks_do_not_change_other_addresses() {
+    let stays = [
+        ("", "x.a", "x.b", "x.c"),
+        ("", "x.a", "x.b", "y.a"),
+        ("", "x.a", "x.b", "data.x.a"),
+        ("", "x.a", "x.b", "module.m.x.a"),
+        ("module.i", "x.a", "x.b", "x.a"),
+        ("module.i[0]", "x.a", "x.b", "module.i[1].x.a"),
+        // one instance without a key
+        ("", "x.a", "x.a[0]", "x.a[1]"),
+        ("", "x.a", r#"x.b["k"]"#, "x.a[0]"),
+        ("", "x.a[0]", "x.b", "x.a"),
+        ("", "module.m", r#"module.m["k"]"#, "module.m[0].x.a"),
+        // the module of a resource, and all but the last of a module, are one instance
+        ("", "module.m.x.a", "module.n.x.a", "module.m[0].x.a"),
+        ("", "module.m.x.a", "x.a", "module.m[0].x.a"),
+        (
+            "",
+            "module.m.module.o",
+            "module.n.module.o",
+            "module.m[0].module.o.x.a",
+        ),
+        ("", "module.m", "module.n", "module.mm.x.a"),
+        ("", "module.m", "module.n", "x.m"),
+        // Terraform refuses it
+        ("", "module.m", "x.a", "module.m.x.a"),
+    ];
+    for (block_module, from, to, address) in stays {
+        assert_eq!(
+            applied(block_module, from, to, address),
+            None,
+            "{from} to {to}: {address}"
+        );
+    }
+}
+
+#[test]
+fn removed_blocks_cover_all_instances_without_a_key() {
+    let covers = |from: &str, block_module: &str, address: &str| {
+        endpoint(from)
+            .unwrap()
+            .covers(&path(block_module), &Address::parse(address).unwrap())
+    };
+    for (from, block_module, address) in [
+        ("x.a", "", "x.a"),
+        ("x.a", "", "x.a[1]"),
+        ("x.a", "", r#"x.a["k"]"#),
+        ("module.m", "", "module.m.x.a"),
+        ("module.m", "", "module.m[0].module.o.x.a[1]"),
+        ("module.m.x.a", "", "module.m[0].x.a"),
+        ("x.a", "module.i[1]", "module.i[1].x.a"),
+        ("data.x.a", "", "data.x.a"),
+    ] {
+        assert!(covers(from, block_module, address), "{from} {address}");
+    }
+    for (from, block_module, address) in [
+        ("x.a", "", "x.b"),
+        ("x.a", "", "y.a"),
+        ("x.a", "", "data.x.a"),
+        ("x.a", "", "module.m.x.a"),
+        ("module.m", "", "module.n.x.a"),
+        ("module.m", "", "x.m"),
+        ("module.m.x.a", "", "module.m.module.o.x.a"),
+        ("x.a", "module.i", "x.a"),
+        ("x.a", "module.i[1]", "module.i[0].x.a"),
+        ("x.a[0]", "", "x.a[1]"),
+    ] {
+        assert!(!covers(from, block_module, address), "{from} {address}");
+    }
+}
+
+#[test]
+fn import_blocks_name_one_instance() {
+    let named = |text: &str, block_module: &str| {
+        let address = endpoint(text)?.instance_address(&path(block_module))?;
+        Some(address.to_string())
+    };
+    for (text, block_module, expected) in [
+        ("x.a", "", Some("x.a")),
+        ("x.a[0]", "", Some("x.a[0]")),
+        (r#"x.a["a.b[0]"]"#, "", Some(r#"x.a["a.b[0]"]"#)),
+        (
+            r#"module.m["k"].module.o[0].x.a"#,
+            "",
+            Some(r#"module.m["k"].module.o[0].x.a"#),
+        ),
+        ("x.a", "module.i[1]", Some("module.i[1].x.a")),
+        ("module.m", "", None),
+        // not a literal
+        ("x.a[each.key]", "", None),
+        ("x.a[var.n]", "", None),
+        (r#"x.a["k-${var.n}"]"#, "", None),
+        // not an address
+        ("x", "", None),
+        ("x.a.b", "", None),
+        ("x[0].a", "", None),
+        ("module", "", None),
+        ("module.m[0][1]", "", None),
+        ("x.a[-1]", "", None),
+        ("x.a[1.5]", "", None),
+        (r#""x.a""#, "", None),
+        ("f(x)", "", None),
+    ] {
+        assert_eq!(named(text, block_module).as_deref(), expected, "{text}");
+    }
+}
+
+#[test]
+fn a_key_that_is_not_a_literal_can_match_any_instance() {
+    let expression = |text: &str| {
+        let block = block("main.tf", &format!("import {{\n  to = {text}\n}}\n"));
+        block.body().attribute("to").unwrap().clone()
+    };
+    for (text, address, expected) in [
+        ("x.a[each.key]", r#"x.a["k"]"#, true),
+        ("x.a[each.key]", "x.a[0]", true),
+        ("x.a[each.key]", "x.b[0]", false),
+        ("x.a[1]", "x.a[0]", false),
+        ("module.m[each.key].x.a[1]", r#"module.m["k"].x.a[1]"#, true),
+        (
+            "module.m[each.key].x.a[1]",
+            r#"module.m["k"].x.a[0]"#,
+            false,
+        ),
+    ] {
+        let endpoint = MoveEndpoint::from_expression_any_key(&expression(text)).unwrap();
+        let address = Address::parse(address).unwrap();
+        let covers = endpoint.covers(&ModulePath::default(), &address);
+        assert_eq!(covers, expected, "{text} {address}");
+    }
+    for text in ["x.a[each.key][0]", "x.a[0][each.key]"] {
+        assert_eq!(
+            MoveEndpoint::from_expression_any_key(&expression(text)),
+            None,
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn addresses_in_json_are_strings() {
+    let text = r#"{ "moved": [{ "from": "x.a[0]", "to": "module.m[\"k\"].x.a" }] }"#;
+    let moved = MovedBlock::from_block(&block("main.tf.json", text)).unwrap();
+    let address = Address::parse("x.a[0]").unwrap();
+    let to = moved.apply(&ModulePath::default(), &address).unwrap();
+    assert_eq!(to.to_string(), r#"module.m["k"].x.a"#);
+}
+
+#[test]
+fn moved_blocks_run_in_the_order_of_terraform() {
+    let after = |a: (&str, &str), b: (&str, &str)| {
+        moved(a.0, a.1)
+            .scope(&[])
+            .runs_after(&moved(b.0, b.1).scope(&[]))
+    };
+    assert!(after(("x.b", "x.c"), ("x.a", "x.b")));
+    assert!(!after(("x.a", "x.b"), ("x.b", "x.c")));
+    assert!(after(("x.b[0]", "x.c"), ("x.a", "x.b[0]")));
+    assert!(!after(("x.b[0]", "x.c"), ("x.a", "x.b[1]")));
+    assert!(after(("module.n.x.a", "x.a"), ("module.m", "module.n")));
+    assert!(after(("module.m", "module.n"), ("module.m.x.a", "x.a")));
+    let inner = |module: &str| moved("x.a", "x.b").scope(&[module.into()]);
+    let outer = moved("module.i", "module.j").scope(&[]);
+    assert!(inner("j").runs_after(&outer));
+    assert!(!outer.runs_after(&inner("j")));
+    assert!(!inner("k").runs_after(&outer));
+}

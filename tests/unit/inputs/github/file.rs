@@ -1,0 +1,195 @@
+mod path;
+
+use gantrycd_base::text::Source;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::github::file::{
+    BranchPolicy, Environment, RepositorySettings, Reviewer, SettingPath, SettingsFile,
+    SettingsSection, Variable,
+};
+
+fn read(path: &str, text: &str) -> SettingsFile {
+    let file = ConfigFile::parse(std::path::Path::new(path).into(), Source::new(text));
+    SettingsFile::read(&file.into())
+}
+
+/// The text at a logical path.
+#[track_caller]
+fn text_at<'f>(file: &'f SettingsFile, path: &str) -> &'f str {
+    let location = file.location(&SettingPath::new(path));
+    file.file.source().slice(location.span)
+}
+
+const HCL_BLOCK: &str = r#"
+environments {
+  prune = true
+  items = [
+    {
+      name                     = "production"
+      wait_timer               = 15
+      reviewers                = [{ team = "platform" }, { user = "ada" }]
+      prevent_self_review      = true
+      can_admins_bypass        = false
+      deployment_branch_policy = { branches = ["main"], tags = ["v*"] }
+      variables = [{ name = "REALM", value = "live" }, { name = "VERSION", value = 1.10 }]
+    },
+    { name = "staging", deployment_branch_policy = null, variables = [] },
+    { "name" = "test", deployment_branch_policy = "protected" },
+  ]
+}
+variables = [{ name = "AWS_REGION", value = "eu-west-1" }]
+"#;
+
+const YAML_OBJECT: &str = r#"
+environments:
+  prune: true
+  items:
+    - name: production
+      wait_timer: 15
+      reviewers: [{ team: platform }, { user: ada }]
+      prevent_self_review: true
+      can_admins_bypass: false
+      deployment_branch_policy:
+        branches: [main]
+        tags: ["v*"]
+      variables:
+        - { name: REALM, value: live }
+        - name: VERSION
+          value: 1.10
+    - { name: staging, deployment_branch_policy: null, variables: [] }
+    - { name: test, deployment_branch_policy: protected }
+variables:
+  - { name: AWS_REGION, value: eu-west-1 }
+labels:
+  - name: bug
+"#;
+
+fn variable(name: &str, value: &str) -> Variable {
+    Variable {
+        name: name.to_owned(),
+        value: value.to_owned(),
+    }
+}
+
+#[test]
+fn hcl_and_yaml_declare_the_same() {
+    let environment = |name: &str| Environment {
+        name: name.to_owned(),
+        ..Environment::default()
+    };
+    let production = Environment {
+        wait_timer: Some(15),
+        reviewers: Some(vec![
+            Reviewer::Team("platform".to_owned()),
+            Reviewer::User("ada".to_owned()),
+        ]),
+        prevent_self_review: Some(true),
+        can_admins_bypass: Some(false),
+        deployment_branch_policy: Some(BranchPolicy::Custom {
+            branches: Some(vec!["main".to_owned()]),
+            tags: Some(vec!["v*".to_owned()]),
+        }),
+        variables: Some(vec![variable("REALM", "live"), variable("VERSION", "1.10")]),
+        ..environment("production")
+    };
+    let staging = Environment {
+        deployment_branch_policy: Some(BranchPolicy::Any),
+        variables: Some(Vec::new()),
+        ..environment("staging")
+    };
+    let test = Environment {
+        deployment_branch_policy: Some(BranchPolicy::Protected),
+        ..environment("test")
+    };
+    let expected = RepositorySettings {
+        environments: Some(SettingsSection {
+            prune: true,
+            items: vec![production, staging, test],
+        }),
+        variables: Some(SettingsSection {
+            prune: false,
+            items: vec![variable("AWS_REGION", "eu-west-1")],
+        }),
+    };
+    for (path, text) in [("/settings.hcl", HCL_BLOCK), ("/settings.yml", YAML_OBJECT)] {
+        let file = read(path, text);
+        assert!(file.problems.is_empty(), "{:#?}", file.problems);
+        assert_eq!(file.settings, expected, "{path}");
+        for (path, text) in [
+            ("environments.0.name", "production"),
+            ("environments.0.variables.1.value", "1.10"),
+            ("environments.2.name", "test"),
+            ("variables.0.value", "eu-west-1"),
+        ] {
+            assert_eq!(text_at(&file, path), text);
+        }
+        let object = text_at(&file, "environments.2.wait_timer");
+        assert!(object.starts_with('{') && object.ends_with('}'), "{object}");
+    }
+}
+
+#[test]
+fn anchors_and_comments_are_not_part_of_a_value() {
+    for (path, text, expected) in [
+        (
+            "/settings.yml",
+            "variables: [{ name: A, value: &a 1.10 }]",
+            "1.10",
+        ),
+        (
+            "/settings.yml",
+            "variables: [{ name: A, value: &a True }]",
+            "True",
+        ),
+        (
+            "/settings.yml",
+            "version: &a # b\n  12\nvariables: [{ name: A, value: *a }]",
+            "12",
+        ),
+        (
+            "/settings.hcl",
+            "variables = [{ name = \"A\", value = - /* b */ 1.10 }]",
+            "-1.10",
+        ),
+    ] {
+        let variables = read(path, text).settings.variables.unwrap();
+        assert_eq!(variables.items, [variable("A", expected)], "{text}");
+    }
+}
+
+#[test]
+fn items_with_errors_are_left_out() {
+    for (path, text) in [
+        (
+            "/settings.hcl",
+            "environments = [{ variables = [{ name = 1 }, { name = \"A\", value = 1 }] }, 7, \
+                 { name = \"b\", variables = [{}, { name = \"B\", value = 2 }] }]\n",
+        ),
+        (
+            "/settings.yml",
+            "environments:\n- variables: [{ name: 1 }, { name: A, value: 1 }]\n- 7\n\
+                 - name: b\n  variables: [{}, { name: B, value: 2 }]\n",
+        ),
+    ] {
+        let file = read(path, text);
+        assert!(file.has_errors());
+        let environments = &file.settings.environments.as_ref().unwrap().items;
+        assert_eq!(environments.len(), 1);
+        let variables = environments[0].variables.as_deref();
+        assert_eq!(variables, Some(&[variable("B", "2")][..]));
+        assert_eq!(text_at(&file, "environments.0.name"), "b");
+        assert_eq!(text_at(&file, "environments.0.variables.0.value"), "2");
+    }
+}
+
+#[test]
+fn missing_sections_and_keys_are_unmanaged() {
+    for (path, text) in [
+        ("/settings.hcl", ""),
+        ("/settings.yml", ""),
+        ("/settings.yml", "labels: []\n"),
+    ] {
+        let file = read(path, text);
+        assert!(file.problems.is_empty(), "{:#?}", file.problems);
+        assert_eq!(file.settings, RepositorySettings::default());
+    }
+}

@@ -1,0 +1,32 @@
+use gantrycd_inputs::github::file::SettingPath;
+use gantrycd_inputs::internals::Provenance;
+
+#[test]
+fn the_longest_recorded_prefix_is_replaced() {
+    let path = |text: &str| SettingPath::new(text);
+    let mut provenance = Provenance::default();
+    provenance.record(&path("environments.1"), &path("environments.items.2"));
+    provenance.record(
+        &path("environments.1.variables.0"),
+        &path("environments.items.2.variables.5"),
+    );
+    for (logical, written) in [
+        ("environments.1", "environments.items.2"),
+        ("environments.1.name", "environments.items.2.name"),
+        (
+            "environments.1.variables.0.name",
+            "environments.items.2.variables.5.name",
+        ),
+        (
+            "environments.1.variables.1",
+            "environments.items.2.variables.1",
+        ),
+        ("environments.10.name", "environments.10.name"),
+        ("variables.1", "variables.1"),
+    ] {
+        let resolved = provenance.resolve(&path(logical));
+        assert_eq!(resolved.to_string(), written, "{logical}");
+    }
+    provenance.forget(&path("environments.1"));
+    assert!(provenance.written.is_empty());
+}

@@ -1,0 +1,46 @@
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::io::ErrorKind;
+use std::path::PathBuf;
+
+use gantrycd_inputs::internals::{Listing, Walk, WorkspaceLayout, check_entry};
+
+#[test]
+fn unreadable_directories_are_recorded_and_removed_ones_are_not() {
+    let refused = |kind: ErrorKind, path: &str| ignore::Error::WithDepth {
+        depth: 1,
+        err: Box::new(ignore::Error::WithPath {
+            path: path.into(),
+            err: Box::new(ignore::Error::Io(kind.into())),
+        }),
+    };
+    let mut unreadable = BTreeMap::new();
+    for (kind, path) in [
+        (ErrorKind::PermissionDenied, "/shop/.gantrycd/state"),
+        (ErrorKind::NotFound, "/shop/removed"),
+    ] {
+        assert!(check_entry(Err(refused(kind, path)), &mut unreadable).is_none());
+    }
+    let reason = "permission denied".to_owned();
+    let closed = BTreeMap::from([(PathBuf::from("/shop/.gantrycd/state"), reason)]);
+    assert_eq!(unreadable, closed);
+}
+
+#[test]
+fn pipes_and_sockets_are_skipped() {
+    let root = tempfile::tempdir().unwrap();
+    let names = ["x.tf", "x.tfstate", "x.json"];
+    let sockets: Vec<_> = names
+        .iter()
+        .map(|name| std::os::unix::net::UnixListener::bind(root.path().join(name)))
+        .collect();
+    assert!(sockets.iter().all(Result::is_ok));
+    fs::write(root.path().join("main.tf"), "").unwrap();
+    let layout = WorkspaceLayout::default();
+    let listing = Listing::new(root.path(), &layout, Walk::new(root.path(), &layout));
+    assert_eq!(
+        listing.config_files,
+        BTreeSet::from([root.path().join("main.tf")])
+    );
+    assert!(listing.states.is_empty());
+}
