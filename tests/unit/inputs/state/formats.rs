@@ -8,7 +8,7 @@ use gantrycd_inputs::state::{
     Problem, ReadError, RecordedRow, State, StateFormat, read, read_stream,
 };
 use gantrycd_support::paths;
-use gantrycd_support::tools::{can_run_slow, full_or};
+use gantrycd_support::tools::full_or;
 use serde_json::{Value, json};
 
 const AWS: &str = "registry.terraform.io/hashicorp/aws";
@@ -1246,10 +1246,8 @@ fn texts_can_be_long() {
 
 /// No value of a wrong type may stop the parser: its errors would quote the value.
 #[test]
+#[ignore = "slow"]
 fn only_syntax_errors_refuse_a_damaged_file() {
-    if !can_run_slow("only_syntax_errors_refuse_a_damaged_file") {
-        return;
-    }
     let mut random = Random(4);
     let bytes = b"\"{}[],:0-e.+n tx\n\t\x01\x0c";
     for json in all_formats() {

@@ -504,7 +504,7 @@ fn a_doubt_is_a_gap_only_if_another_stack_needs_the_object() {
 
 /// `GANTRYCD_WORKSPACES` is a directory of workspaces. In applied code, each listed row is false.
 #[test]
-#[ignore = "it needs workspaces with real states"]
+#[ignore = "manual: needs workspaces with real states"]
 fn list_the_replacements_of_workspaces() {
     let directory = std::env::var_os("GANTRYCD_WORKSPACES").expect("GANTRYCD_WORKSPACES");
     let mut compared = 0;
