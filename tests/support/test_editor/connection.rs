@@ -20,6 +20,9 @@ pub struct Connection {
     stdin: Option<ChildStdin>,
     messages: Receiver<Vec<u8>>,
     sent_count: i64,
+    /// The times of the last messages. With them, a benchmark omits the editor's own work.
+    pub sent_at: Instant,
+    pub received_at: Instant,
 }
 
 impl Connection {
@@ -39,6 +42,8 @@ impl Connection {
             server,
             messages,
             sent_count: 0,
+            sent_at: Instant::now(),
+            received_at: Instant::now(),
         }
     }
 
@@ -79,6 +84,7 @@ impl Connection {
     /// Sends a body, which may be invalid, with its header.
     pub fn send(&mut self, body: &[u8]) {
         self.sent_count += 1;
+        self.sent_at = Instant::now();
         let header = format!("Content-Length: {}\r\n\r\n", body.len());
         self.write(&[header.as_bytes(), body].concat());
     }
@@ -95,7 +101,11 @@ impl Connection {
     /// The next message, or `None` if there is none in this time.
     pub fn receive(&mut self, time: Duration) -> Option<Value> {
         match self.messages.recv_timeout(time) {
-            Ok(body) => Some(parse_body(&body)),
+            Ok(body) => {
+                let message = parse_body(&body);
+                self.received_at = Instant::now();
+                Some(message)
+            }
             Err(RecvTimeoutError::Timeout) => None,
             Err(RecvTimeoutError::Disconnected) => panic!("the server has ended"),
         }
