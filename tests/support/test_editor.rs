@@ -70,6 +70,8 @@ pub struct TestEditor {
     unanswered: BTreeMap<i64, String>,
     answers: BTreeMap<i64, Value>,
     held: BTreeSet<Hold>,
+    /// The id of the request of [`Self::release_in_background`], until the next read.
+    open_release: Option<i64>,
 }
 
 impl TestEditor {
@@ -104,9 +106,15 @@ impl TestEditor {
 
     /// Lets a step continue, after the server has done all that it can without it.
     pub fn release(&mut self, step: Hold) {
+        self.release_in_background(step);
+        self.settle();
+    }
+
+    /// Like [`Self::release`], but returns at once, so that the step runs beside the next changes.
+    pub fn release_in_background(&mut self, step: Hold) {
         self.settle();
         assert!(self.held.remove(&step), "{step:?} is not held");
-        self.settle();
+        self.open_release = Some(self.send_settle(Duration::ZERO));
     }
 
     /// Waits for an event that the server cannot know of: one of the real watcher, or one while
@@ -124,10 +132,12 @@ impl TestEditor {
         if self.options.has_real_clock {
             return;
         }
+        // One request could answer while another one starts the work of a timer.
+        if let Some(id) = self.open_release.take() {
+            self.wait_for_answer(id);
+        }
         loop {
-            let milliseconds = std::mem::take(&mut time).as_millis() as u64;
-            let params = json!({ "milliseconds": milliseconds, "held": self.held });
-            let id = self.send_request("gantrycd/settle", params);
+            let id = self.send_settle(std::mem::take(&mut time));
             let sent_count = self.connection.sent_count();
             let answer = self.wait_for_answer(id);
             assert!(answer["error"].is_null(), "{answer}");
@@ -136,6 +146,11 @@ impl TestEditor {
                 return;
             }
         }
+    }
+
+    fn send_settle(&mut self, time: Duration) -> i64 {
+        let params = json!({ "milliseconds": time.as_millis() as u64, "held": self.held });
+        self.send_request("gantrycd/settle", params)
     }
 
     /// The last `gantrycd/status`, or null.

@@ -154,6 +154,7 @@ impl EditorBuilder {
             unanswered: Default::default(),
             answers: Default::default(),
             held: self.held.into_iter().collect(),
+            open_release: None,
         }
     }
 }
