@@ -1,7 +1,7 @@
 //! Completion in Terraform files.
 
-use gantrycd_support::client::{Client, range};
 use gantrycd_support::example::Example;
+use gantrycd_support::test_editor::{TestEditor, range};
 use serde_json::{Value, json};
 
 const FILE: &str = "live/orders/queues.tf";
@@ -13,14 +13,14 @@ fn completion_capabilities(item: Value) -> Value {
 }
 
 /// Opens a text, and requests the completions at `|`.
-fn complete(client: &mut Client, text: &str) -> Value {
+fn complete(editor: &mut TestEditor, text: &str) -> Value {
     let before = text.split('|').next().unwrap();
     let line = before.matches('\n').count() as u32;
     let last = before.rsplit('\n').next().unwrap();
     let character = last.encode_utf16().count() as u32;
-    client.open_with(FILE, &text.replacen('|', "", 1));
-    let complete = client.complete(FILE, line, character);
-    client.close(FILE);
+    editor.open_with(FILE, &text.replacen('|', "", 1));
+    let complete = editor.complete(FILE, line, character);
+    editor.close(FILE);
     complete
 }
 
@@ -39,18 +39,16 @@ const MERGED: &str =
 #[test]
 fn tag_keys_are_snippets_if_the_editor_supports_them() {
     let example = Example::copy();
-    let mut client = Client::spawn(example.root());
-    let can = client.initialize(completion_capabilities(json!({
-        "snippetSupport": true,
-        "insertReplaceSupport": true,
-    })));
-    let triggers = &can["completionProvider"]["triggerCharacters"];
+    let item = json!({ "snippetSupport": true, "insertReplaceSupport": true });
+    let mut editor = TestEditor::builder(example.root())
+        .capabilities(completion_capabilities(item))
+        .start();
+    let triggers = &editor.server_capabilities["completionProvider"]["triggerCharacters"];
     assert_eq!(*triggers, json!(["\"", ":", "-", "."]));
-    client.notify("initialized", json!({}));
 
     // positions are UTF-16 units, also after wide characters
     let text = format!("{MERGED}locals {{\n  common = {{ \"é😀\" = 1, gan|tr");
-    let found = complete(&mut client, &text);
+    let found = complete(&mut editor, &text);
     assert_eq!(item_labels(&found), [REALM, "gantrycd:resource-identity"]);
     assert_eq!(found["isIncomplete"], false);
     let first = &found["items"][0];
@@ -62,7 +60,7 @@ fn tag_keys_are_snippets_if_the_editor_supports_them() {
     assert_eq!(edit["replace"], range([4, 24, 4, 29]));
     // a key inside of quotes is completed without a snippet
     let text = format!("{MERGED}locals {{\n  common = {{ \"|\" }}\n}}\n");
-    let found = complete(&mut client, &text);
+    let found = complete(&mut editor, &text);
     assert_eq!(found["isIncomplete"], true);
     assert_eq!(found["items"][0]["insertTextFormat"], json!(null));
     assert_eq!(found["items"][0]["textEdit"]["newText"], REALM);
@@ -71,9 +69,9 @@ fn tag_keys_are_snippets_if_the_editor_supports_them() {
 #[test]
 fn tag_keys_are_plain_text_in_other_editors() {
     let example = Example::copy();
-    let mut client = Client::start(example.root(), json!({}));
+    let mut editor = TestEditor::start(example.root());
     let text = format!("{MERGED}locals {{\n  common = {{\n    gan|\n  }}\n}}\n");
-    let found = complete(&mut client, &text);
+    let found = complete(&mut editor, &text);
     let first = &found["items"][0];
     assert_eq!(first["insertTextFormat"], json!(null));
     let edit = json!({ "range": range([5, 4, 5, 7]), "newText": format!("\"{REALM}\" = ") });
@@ -83,13 +81,11 @@ fn tag_keys_are_plain_text_in_other_editors() {
 #[test]
 fn realms_are_completed_with_the_number_of_stacks_that_use_them() {
     let example = Example::copy();
-    let mut client = Client::start(example.root(), json!({}));
-    // This duplicate appears when all states are loaded.
-    client.receive_diagnostics("live/legacy/main.tf");
+    let mut editor = TestEditor::start(example.root());
     let realm = |value: &str| {
         format!("{MERGED}locals {{\n  common = {{\n    \"{REALM}\" = {value}\n  }}\n}}\n")
     };
-    let found = complete(&mut client, &realm("\"loc|"));
+    let found = complete(&mut editor, &realm("\"loc|"));
     assert_eq!(item_labels(&found), ["localstack-alice"]);
     let only = &found["items"][0];
     assert_eq!(only["detail"], "used by 1 stack");
@@ -98,17 +94,17 @@ fn realms_are_completed_with_the_number_of_stacks_that_use_them() {
     // unsaved changes in other stacks count
     let providers = example.read("emulators/bob/providers.tf");
     let mended = providers.replace("localstack/bob", "localstack-alice");
-    client.open_with("emulators/bob/providers.tf", &mended);
-    let found = complete(&mut client, &realm("\"|\""));
+    editor.open_with("emulators/bob/providers.tf", &mended);
+    let found = complete(&mut editor, &realm("\"|\""));
     assert_eq!(found["items"][0]["detail"], "used by 2 stacks");
 }
 
 #[test]
 fn the_ignore_comment_is_completed_only_above_resources() {
     let example = Example::copy();
-    let mut client = Client::start(example.root(), json!({}));
+    let mut editor = TestEditor::start(example.root());
     let comment = "# gan|\nresource \"aws_sqs_queue\" \"q\" {}\n";
-    let found = complete(&mut client, comment);
+    let found = complete(&mut editor, comment);
     assert_eq!(
         item_labels(&found),
         [
@@ -125,6 +121,6 @@ fn the_ignore_comment_is_completed_only_above_resources() {
         "resource \"aws_sqs_queue\" \"q\" {\n  tags = {\n    Na|\n  }\n}\n",
         "locals {\n  common = { \"gan|\n}\n",
     ] {
-        assert_eq!(complete(&mut client, text), json!(null), "{text}");
+        assert_eq!(complete(&mut editor, text), json!(null), "{text}");
     }
 }

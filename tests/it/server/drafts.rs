@@ -1,8 +1,10 @@
-//! Answers before the stacks are planned. The server waits for an hour before these plans.
+//! Answers before the stacks are planned. The tests hold these plans.
 
-use gantrycd_support::client::{Client, server};
+use std::time::Duration;
+
 use gantrycd_support::example::Example;
-use serde_json::{Value, json};
+use gantrycd_support::test_editor::{FileEvents, Hold, TestEditor};
+use serde_json::Value;
 
 const MODULE: &str = "m/main.tf";
 const STACK: &str = "s0/main.tf";
@@ -30,23 +32,13 @@ fn workspace(stacks: usize) -> Example {
     example
 }
 
-fn start(example: &Example, durations: &[(&str, &str)]) -> Client {
-    let mut server = server();
-    for (name, milliseconds) in durations {
-        server.env(format!("GANTRYCD_LS_TEST_{name}_MS"), milliseconds);
-    }
-    let mut client = Client::run(&mut server, example.root());
-    client.initialize(json!({}));
-    client.notify("initialized", json!({}));
-    client
-}
-
-fn start_and_hold_edits(example: &Example) -> Client {
-    let mut client = start(example, &[("SHARED_PLANS", "3600000")]);
-    client.open(MODULE);
-    // The answer waits for the first analysis.
-    client.all_diagnostics();
-    client
+fn start_and_hold_edits(example: &Example) -> TestEditor {
+    let mut editor = TestEditor::builder(example.root())
+        .file_events(FileEvents::Manual)
+        .start();
+    editor.open(MODULE);
+    editor.hold(Hold::Plans);
+    editor
 }
 
 fn labels(list: Value) -> Vec<Value> {
@@ -59,19 +51,6 @@ fn labels(list: Value) -> Vec<Value> {
     )
 }
 
-/// The line and the code of each diagnostic.
-fn receive(client: &mut Client, file: &str, version: i64) -> Vec<String> {
-    let list = client.receive_diagnostics_of_version(file, version);
-    let describe = |it: &Value| {
-        format!(
-            "{} {}",
-            it["range"]["start"]["line"],
-            it["code"].as_str().unwrap()
-        )
-    };
-    list.diagnostics.iter().map(describe).collect()
-}
-
 fn with_realm(realm: &str) -> String {
     QUEUE.replace("{}", &format!("{{ \"{}\" = \"{realm}\" }}", TAGS[0]))
 }
@@ -79,13 +58,13 @@ fn with_realm(realm: &str) -> String {
 #[test]
 fn a_key_in_a_module_of_300_stacks_delays_neither_completion_nor_values() {
     let example = workspace(300);
-    let mut client = start_and_hold_edits(&example);
-    client.edit(MODULE, 2, &[([4, 10, 4, 13], "new")]);
-    assert!(client.hover(MODULE, 4, 3).unwrap().0.contains("\"new\""));
+    let mut editor = start_and_hold_edits(&example);
+    editor.edit(MODULE, &[([4, 10, 4, 13], "new")]);
+    assert!(editor.hover(MODULE, 4, 3).unwrap().0.contains("\"new\""));
+    editor.open(STACK);
     for file in [MODULE, STACK] {
-        client.open(file);
-        client.edit(file, 3, &[START_OF_KEY]);
-        assert_eq!(labels(client.complete(file, 1, 20)), TAGS);
+        editor.edit(file, &[START_OF_KEY]);
+        assert_eq!(labels(editor.complete(file, 1, 20)), TAGS);
     }
 }
 
@@ -94,17 +73,31 @@ fn the_first_start_delays_no_completion() {
     let example = workspace(300);
     let state = r#"{"version": 4, "serial": 1, "lineage": "x", "resources": []}"#;
     example.write("s1/terraform.tfstate", state);
-    let mut client = start(&example, &[("FIRST_PLANS", "3600000"), ("LOADING", "0")]);
+    let mut editor = TestEditor::builder(example.root())
+        .file_events(FileEvents::Manual)
+        .hold(Hold::Plans)
+        .start();
     for file in [STACK, MODULE, "s1/main.tf"] {
-        client.open(file);
-        client.edit(file, 2, &[START_OF_KEY]);
-        assert_eq!(labels(client.complete(file, 1, 20)), TAGS);
+        editor.open(file);
+        editor.edit(file, &[START_OF_KEY]);
+        assert_eq!(labels(editor.complete(file, 1, 20)), TAGS);
     }
     let file = "s2/main.tf";
-    client.open(file);
-    client.edit(file, 2, &[([0, 0, 6, 0], &with_realm("a b"))]);
-    assert_eq!(receive(&mut client, file, 2), ["1 malformed-realm"]);
-    assert!(client.hover(file, 4, 3).unwrap().0.contains("\"old\""));
+    editor.open(file);
+    editor.edit(file, &[([0, 0, 6, 0], &with_realm("a b"))]);
+    let hover = editor.send_request("textDocument/hover", editor.position_params(file, 4, 3));
+
+    // A quick analysis would know more, so findings wait for 50 ms, and the hover for a second.
+    editor.advance(Duration::from_millis(49));
+    assert!(editor.problems(file).is_empty());
+    editor.advance(Duration::from_millis(1));
+    assert_eq!(editor.problems(file), ["2 error malformed-realm"]);
+    assert_eq!(editor.diagnostics(file).version, Some(2));
+    editor.advance(Duration::from_millis(949));
+    assert!(!editor.is_answered(hover));
+    editor.advance(Duration::from_millis(1));
+    let text = &editor.answer(hover).unwrap()["contents"]["value"];
+    assert!(text.as_str().unwrap().contains("\"old\""), "{text}");
 }
 
 #[test]
@@ -112,17 +105,17 @@ fn a_value_follows_the_disk_and_a_closed_document() {
     let (example, other) = (workspace(16), "m/other.tf");
     let text = |value| format!("locals {{\n  other = \"{value}\"\n}}\n");
     example.write(other, text("first"));
-    let mut client = start_and_hold_edits(&example);
-    client.edit(MODULE, 2, &[([4, 9, 4, 14], "local.other")]);
-    let value = |client: &mut Client| client.hover(MODULE, 4, 17).unwrap().0;
-    assert!(value(&mut client).contains("first"));
+    let mut editor = start_and_hold_edits(&example);
+    editor.edit(MODULE, &[([4, 9, 4, 14], "local.other")]);
+    let value = |editor: &mut TestEditor| editor.hover(MODULE, 4, 17).unwrap().0;
+    assert!(value(&mut editor).contains("first"));
     example.write(other, text("second"));
-    client.disk_changed(other);
-    assert!(value(&mut client).contains("second"));
-    client.open_with(other, &text("unsaved"));
-    assert!(value(&mut client).contains("unsaved"));
-    client.close(other);
-    assert!(value(&mut client).contains("second"));
+    editor.report_files(&[other]);
+    assert!(value(&mut editor).contains("second"));
+    editor.open_with(other, &text("unsaved"));
+    assert!(value(&mut editor).contains("unsaved"));
+    editor.close(other);
+    assert!(value(&mut editor).contains("second"));
 }
 
 #[test]
@@ -136,9 +129,9 @@ fn the_realm_from_before_the_key_is_not_offered() {
         "other/main.tf",
         with_id("live") + "terraform {\n  backend \"local\" {}\n}\n",
     );
-    let mut client = start_and_hold_edits(&example);
-    client.edit(MODULE, 2, &[([1, 51, 1, 51], "v")]);
-    assert_eq!(labels(client.complete(MODULE, 1, 52)), ["live"]);
+    let mut editor = start_and_hold_edits(&example);
+    editor.edit(MODULE, &[([1, 51, 1, 51], "v")]);
+    assert_eq!(labels(editor.complete(MODULE, 1, 52)), ["live"]);
 }
 
 #[test]
@@ -149,13 +142,15 @@ fn one_stack_checks_the_edit_and_other_findings_move() {
         TAGS[1]
     );
     example.write(MODULE, format!("{QUEUE}{shared}"));
-    let mut client = start_and_hold_edits(&example);
-    client.edit(
+    let mut editor = start_and_hold_edits(&example);
+    assert_eq!(editor.problems(MODULE), ["7 hint duplicate-identity"]);
+    editor.edit(
         MODULE,
-        2,
         &[([0, 0, 6, 0], &format!("# é\n{}", with_realm("a b")))],
     );
-    let mut lines = receive(&mut client, MODULE, 2);
-    lines.dedup();
-    assert_eq!(lines, ["2 malformed-realm", "7 duplicate-identity"]);
+    assert_eq!(editor.diagnostics(MODULE).version, Some(2));
+    assert_eq!(
+        editor.problems(MODULE),
+        ["3 error malformed-realm", "8 hint duplicate-identity"]
+    );
 }

@@ -1,8 +1,7 @@
 //! A workspace whose modules are read after those of the open files.
 
-use gantrycd_support::client::Client;
 use gantrycd_support::example::Example;
-use serde_json::json;
+use gantrycd_support::test_editor::{FileEvents, Hold, TestEditor};
 
 const OPENED: &str = "s0/main.tf";
 
@@ -23,18 +22,19 @@ fn every_stack_gets_its_findings() {
     for file in 0..1000 {
         example.write(&format!("s1/part_{file}.tf"), "");
     }
-    let mut client = Client::start(example.root(), json!({}));
-    client.open(OPENED);
-    for (file, code) in [
-        (OPENED, "malformed-realm"),
-        ("s1/main.tf", "duplicate-identity"),
-        ("s2/main.tf", "duplicate-identity"),
+    let mut editor = TestEditor::builder(example.root())
+        .file_events(FileEvents::Manual)
+        .hold(Hold::Plans)
+        .start();
+    editor.open(OPENED);
+    editor.release(Hold::Plans);
+    for (file, problem) in [
+        (OPENED, "5 error malformed-realm"),
+        ("s1/main.tf", "4 error duplicate-identity"),
+        ("s2/main.tf", "4 error duplicate-identity"),
     ] {
-        let diagnostics = client.receive_diagnostics(file).diagnostics;
-        assert_eq!(
-            Vec::from_iter(diagnostics.iter().map(|it| &it["code"])),
-            [code]
-        );
+        assert_eq!(editor.problems(file), [problem]);
+        assert_eq!(editor.diagnostics(file).update_count, 1, "{file}");
     }
-    client.finish();
+    editor.finish();
 }

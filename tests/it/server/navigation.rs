@@ -1,7 +1,7 @@
 //! Features that lead from one stack to another: definitions, references, links, lenses, symbols.
 
-use gantrycd_support::client::{Client, format_range, range, uri};
 use gantrycd_support::example::Example;
+use gantrycd_support::test_editor::{Hold, TestEditor, format_range, range, uri};
 use serde_json::{Value, json};
 
 /// The number of files with diagnostics in the example.
@@ -23,31 +23,25 @@ fn modern_capabilities() -> Value {
     })
 }
 
-/// Starts a client on a copy of the example, and receives all diagnostics.
-fn start(capabilities: Value, settings: Value) -> (Example, Client) {
+/// Starts an editor on a copy of the example.
+fn start(capabilities: Value, settings: Value) -> (Example, TestEditor) {
     let example = Example::copy();
     let refreshes = capabilities["workspace"].get("codeLens").is_some();
-    let mut client = Client::start_with(example.root(), capabilities, settings);
-    client.receive_all_diagnostics(FILES);
-    if refreshes {
-        client.answer_request(LENSES);
-        client.answer_request(HINTS);
-    }
-    (example, client)
+    let mut editor = TestEditor::builder(example.root())
+        .capabilities(capabilities)
+        .settings(settings)
+        .start();
+    assert_eq!(editor.all_diagnostics().len(), FILES);
+    assert_eq!(count_refreshes(&mut editor), [usize::from(refreshes); 2]);
+    (example, editor)
 }
 
 const LENSES: &str = "workspace/codeLens/refresh";
 const HINTS: &str = "workspace/inlayHint/refresh";
 
-fn position(example: &Example, file: &str, line: u32, character: u32) -> Value {
-    json!({
-        "textDocument": { "uri": uri(&example.path(file)) },
-        "position": { "line": line, "character": character },
-    })
-}
-
-fn text_document(example: &Example, file: &str) -> Value {
-    json!({ "textDocument": { "uri": uri(&example.path(file)) } })
+/// Takes the requests to reload lenses and hints.
+fn count_refreshes(editor: &mut TestEditor) -> [usize; 2] {
+    [LENSES, HINTS].map(|method| editor.take(method).len())
 }
 
 /// Locations as `file range`.
@@ -69,11 +63,18 @@ fn relative_path(example: &Example, uri_of: &Value) -> String {
 // ------------------------------------------------------------------------------------------------
 // Definition and references
 
+/// Asks at once, so the server itself must wait for the analysis of the last edit.
+fn request_definition(editor: &mut TestEditor, file: &str, line: u32, character: u32) -> Value {
+    let params = editor.position_params(file, line, character);
+    let id = editor.send_request("textDocument/definition", params);
+    editor.answer(id).unwrap()
+}
+
 #[test]
 fn the_definition_of_a_data_source_is_the_resource_in_another_stack() {
-    let (example, mut client) = start(modern_capabilities(), json!(null));
-    client.open(DATA);
-    let answer = client.request("textDocument/definition", position(&example, DATA, 1, 10));
+    let (example, mut editor) = start(modern_capabilities(), json!(null));
+    editor.open(DATA);
+    let answer = request_definition(&mut editor, DATA, 1, 10);
     let link = json!([{
         "originSelectionRange": range([1, 0, 1, 37]),
         "targetUri": uri(&example.path(OWNER)),
@@ -81,32 +82,32 @@ fn the_definition_of_a_data_source_is_the_resource_in_another_stack() {
         "targetSelectionRange": range([6, 0, 6, 41]),
     }]);
     assert_eq!(answer, link);
-    let nowhere = client.request("textDocument/definition", position(&example, DATA, 1, 39));
+    let nowhere = request_definition(&mut editor, DATA, 1, 39);
     assert_eq!(nowhere, json!(null));
-    let unmanaged = client.request("textDocument/definition", position(&example, DATA, 12, 3));
+    let unmanaged = request_definition(&mut editor, DATA, 12, 3);
     assert_eq!(unmanaged, json!(null), "no stack manages the network");
-    client.finish();
+    editor.finish();
 }
 
 #[test]
 fn definitions_are_plain_locations_if_the_client_has_no_links() {
-    let (example, mut client) = start(json!({}), json!(null));
+    let (example, mut editor) = start(json!({}), json!(null));
     // for a file that is not open
-    let answer = client.request("textDocument/definition", position(&example, DATA, 1, 0));
+    let answer = request_definition(&mut editor, DATA, 1, 0);
     assert_eq!(
         format_locations(&example, &answer),
         [format!("{OWNER} 6:0-6:41")]
     );
-    client.finish();
+    editor.finish();
 }
 
 #[test]
 fn references_are_readers_users_and_duplicates() {
-    let (example, mut client) = start(json!({}), json!(null));
+    let (example, mut editor) = start(json!({}), json!(null));
     let mut ask = |file: &str, line: u32, declaration: bool| {
-        let mut params = position(&example, file, line, 3);
+        let mut params = editor.position_params(file, line, 3);
         params["context"] = json!({ "includeDeclaration": declaration });
-        let answer = client.request("textDocument/references", params);
+        let answer = editor.request("textDocument/references", params);
         format_locations(&example, &answer)
     };
     let reader = format!("{DATA} 1:0-1:37");
@@ -117,20 +118,20 @@ fn references_are_readers_users_and_duplicates() {
     let duplicate = "live/legacy/main.tf 3:0-3:43";
     assert_eq!(ask("live/account/storage.tf", 1, false), [duplicate]);
     assert_eq!(ask("live/legacy/main.tf", 20, true), [""; 0], "it opts out");
-    client.finish();
+    editor.finish();
 }
 
 /// Also with Windows line ends and positions in UTF-16 units.
 #[test]
 fn definitions_follow_unsaved_changes_in_both_stacks() {
-    let (example, mut client) = start(modern_capabilities(), json!(null));
+    let (example, mut editor) = start(modern_capabilities(), json!(null));
     let text = example.read(OWNER).replace('\n', "\r\n");
     let header = "resource \"aws_acm_certificate\"";
     let moved = text.replace(header, &format!("/* 🌍é */ {header}"));
-    client.open_with(OWNER, &format!("\u{feff}# é\r\n{moved}"));
-    client.open(DATA);
-    client.edit(DATA, 2, &[([1, 0, 1, 0], "/* 🌍 */ ")]);
-    let answer = client.request("textDocument/definition", position(&example, DATA, 1, 9));
+    editor.open_with(OWNER, &format!("\u{feff}# é\r\n{moved}"));
+    editor.open(DATA);
+    editor.edit(DATA, &[([1, 0, 1, 0], "/* 🌍 */ ")]);
+    let answer = request_definition(&mut editor, DATA, 1, 9);
     let link = json!([{
         "originSelectionRange": range([1, 9, 1, 46]),
         "targetUri": uri(&example.path(OWNER)),
@@ -141,29 +142,29 @@ fn definitions_follow_unsaved_changes_in_both_stacks() {
 
     // an unsaved ignore comment in either stack removes the dependency
     let ignore = "# gantrycd:resource-identity: ignore=true\n";
-    client.edit(DATA, 3, &[([1, 0, 1, 0], ignore)]);
-    let answer = client.request("textDocument/definition", position(&example, DATA, 2, 9));
+    editor.edit(DATA, &[([1, 0, 1, 0], ignore)]);
+    let answer = request_definition(&mut editor, DATA, 2, 9);
     assert_eq!(answer, json!(null));
-    client.edit(DATA, 4, &[([1, 0, 2, 0], "")]);
-    client.edit(OWNER, 2, &[([7, 0, 7, 0], ignore)]);
-    let answer = client.request("textDocument/definition", position(&example, DATA, 1, 9));
+    editor.edit(DATA, &[([1, 0, 2, 0], "")]);
+    editor.edit(OWNER, &[([7, 0, 7, 0], ignore)]);
+    let answer = request_definition(&mut editor, DATA, 1, 9);
     assert_eq!(answer, json!(null));
-    client.edit(OWNER, 3, &[([7, 0, 8, 0], "")]);
-    let answer = client.request("textDocument/definition", position(&example, DATA, 1, 9));
+    editor.edit(OWNER, &[([7, 0, 8, 0], "")]);
+    let answer = request_definition(&mut editor, DATA, 1, 9);
     assert_eq!(answer, link);
-    client.answer_request(LENSES);
-    client.notify("textDocument/didClose", text_document(&example, OWNER));
-    drop(client);
+    assert_eq!(count_refreshes(&mut editor), [4, 4], "one for each pause");
+    editor.close(OWNER);
+    editor.finish();
 }
 
 #[test]
 fn an_arn_in_a_file_links_to_the_resource() {
-    let (example, mut client) = start(json!({}), json!(null));
+    let (example, mut editor) = start(json!({}), json!(null));
     let text = format!("# é {CERTIFICATE}.\nlocals {{\n  a = \"{CERTIFICATE}/x\"\n}}\n");
-    client.open_with("live/web/notes.tf", &text);
-    let links = client.request(
+    editor.open_with("live/web/notes.tf", &text);
+    let links = editor.request(
         "textDocument/documentLink",
-        text_document(&example, "live/web/notes.tf"),
+        editor.document_params("live/web/notes.tf"),
     );
     let link = json!([{
         "range": range([0, 4, 0, 4 + CERTIFICATE.len() as u32]),
@@ -171,15 +172,12 @@ fn an_arn_in_a_file_links_to_the_resource() {
         "tooltip": "Owned by aws_acm_certificate.wildcard of live/account",
     }]);
     assert_eq!(links, link);
-    let answer = client.request(
-        "textDocument/definition",
-        position(&example, "live/web/notes.tf", 0, 9),
-    );
+    let answer = request_definition(&mut editor, "live/web/notes.tf", 0, 9);
     assert_eq!(
         format_locations(&example, &answer),
         [format!("{OWNER} 6:0-6:41")]
     );
-    client.finish();
+    editor.finish();
 }
 
 // ------------------------------------------------------------------------------------------------
@@ -187,17 +185,17 @@ fn an_arn_in_a_file_links_to_the_resource() {
 
 #[test]
 fn the_call_hierarchy_shows_which_stacks_read_each_other() {
-    let (example, mut client) = start(json!({}), json!(null));
-    let prepared = |client: &mut Client, file: &str, line: u32| {
-        let position = position(&example, file, line, 0);
-        let items = client.request("textDocument/prepareCallHierarchy", position);
+    let (example, mut editor) = start(json!({}), json!(null));
+    let prepared = |editor: &mut TestEditor, file: &str, line: u32| {
+        let position = editor.position_params(file, line, 0);
+        let items = editor.request("textDocument/prepareCallHierarchy", position);
         items.as_array().cloned().unwrap_or_default()
     };
-    let item = &prepared(&mut client, OWNER, 6)[0];
+    let item = &prepared(&mut editor, OWNER, 6)[0];
     assert_eq!(item["name"], "live/account");
     assert_eq!(item["kind"], 2, "a module");
     assert_eq!(item["selectionRange"], range([6, 0, 6, 41]));
-    let incoming = client.request("callHierarchy/incomingCalls", json!({ "item": item }));
+    let incoming = editor.request("callHierarchy/incomingCalls", json!({ "item": item }));
     let calls = |calls: &Value, other: &str| -> Vec<String> {
         let call = |it: &Value| {
             let spans = it["fromRanges"]
@@ -223,37 +221,37 @@ fn the_call_hierarchy_shows_which_stacks_read_each_other() {
 
     // the opposite direction
     let item = json!({ "item": incoming[1]["from"] });
-    let outgoing = client.request("callHierarchy/outgoingCalls", item);
+    let outgoing = editor.request("callHierarchy/outgoingCalls", item);
     assert_eq!(
         calls(&outgoing, "to"),
         ["live/account live/account/dns.tf 1:0-1:37 7:0-7:32"]
     );
     assert_eq!(
-        prepared(&mut client, OWNER, 8),
+        prepared(&mut editor, OWNER, 8),
         [json!(null); 0],
         "no header"
     );
 
     // a stack that no longer exists has no calls
-    let mut gone = prepared(&mut client, OWNER, 6).remove(0);
+    let mut gone = prepared(&mut editor, OWNER, 6).remove(0);
     gone["data"]["stack"] = json!("live/gone");
-    let calls = client.request("callHierarchy/incomingCalls", json!({ "item": gone }));
+    let calls = editor.request("callHierarchy/incomingCalls", json!({ "item": gone }));
     assert_eq!(calls, json!(null));
-    client.finish();
+    editor.finish();
 }
 
 // ------------------------------------------------------------------------------------------------
 // Code lenses and inlay hints
 
 /// The resolved lenses of a file as `range: title -> locations`.
-fn lenses(client: &mut Client, example: &Example, file: &str) -> Vec<String> {
-    let lenses = client.request("textDocument/codeLens", text_document(example, file));
+fn lenses(editor: &mut TestEditor, example: &Example, file: &str) -> Vec<String> {
+    let lenses = editor.request("textDocument/codeLens", editor.document_params(file));
     let lenses = lenses.as_array().cloned().unwrap_or_default();
     let lenses = lenses.into_iter().map(|lens| {
         assert_eq!(lens.get("command"), None);
         let position = format_range(&lens["range"]);
         let start = lens["range"]["start"].clone();
-        let lens = client.request("codeLens/resolve", lens);
+        let lens = editor.request("codeLens/resolve", lens);
         let command = &lens["command"];
         assert_eq!(command["command"], "gantrycd.showReferences");
         assert_eq!(relative_path(example, &command["arguments"][0]), file);
@@ -269,16 +267,16 @@ fn lenses(client: &mut Client, example: &Example, file: &str) -> Vec<String> {
 
 #[test]
 fn lenses_show_readers_duplicates_and_owners() {
-    let (example, mut client) = start(json!({}), json!(null));
+    let (example, mut editor) = start(json!({}), json!(null));
     assert_eq!(
-        lenses(&mut client, &example, OWNER),
+        lenses(&mut editor, &example, OWNER),
         [
             "0:0-0:36: read and used by live/web -> live/web/data.tf 7:0-7:32, live/web/loadbalancer.tf 36:0-36:35",
             "6:0-6:41: read and used by live/web -> live/web/data.tf 1:0-1:37, live/web/loadbalancer.tf 23:0-23:34",
         ]
     );
     assert_eq!(
-        lenses(&mut client, &example, DATA),
+        lenses(&mut editor, &example, DATA),
         [
             "1:0-1:37: owned by live/account → aws_acm_certificate.wildcard -> \
              live/account/dns.tf 6:0-6:41",
@@ -286,7 +284,7 @@ fn lenses_show_readers_duplicates_and_owners() {
              live/account/dns.tf 0:0-0:36",
         ]
     );
-    let storage = lenses(&mut client, &example, "live/account/storage.tf");
+    let storage = lenses(&mut editor, &example, "live/account/storage.tf");
     assert_eq!(
         storage,
         [
@@ -294,32 +292,34 @@ fn lenses_show_readers_duplicates_and_owners() {
             "19:0-19:31: used by live/web -> live/web/loadbalancer.tf 0:0-0:23"
         ]
     );
-    client.finish();
+    editor.finish();
 }
 
 #[test]
 fn a_lens_is_refused_after_the_text_changed() {
-    let (example, mut client) = start(json!({}), json!(null));
-    client.open(OWNER);
-    let all = client.request("textDocument/codeLens", text_document(&example, OWNER));
-    client.edit(OWNER, 2, &[([0, 0, 0, 0], "\n")]);
+    let (_example, mut editor) = start(json!({}), json!(null));
+    editor.open(OWNER);
+    let all = editor.request("textDocument/codeLens", editor.document_params(OWNER));
+    editor.edit(OWNER, &[([0, 0, 0, 0], "\n")]);
     const CONTENT_MODIFIED: i64 = -32801;
     assert_eq!(
-        client.request_error("codeLens/resolve", all[0].clone()),
+        editor
+            .try_request("codeLens/resolve", all[0].clone())
+            .unwrap_err()["code"],
         CONTENT_MODIFIED
     );
     let broken = json!({ "range": range([0, 0, 0, 1]), "data": { "uri": 7 } });
     assert_eq!(
-        client.request_error("codeLens/resolve", broken),
+        editor.try_request("codeLens/resolve", broken).unwrap_err()["code"],
         CONTENT_MODIFIED
     );
-    client.finish();
+    editor.finish();
 }
 
-fn hints(client: &mut Client, example: &Example, file: &str) -> Vec<String> {
-    let mut params = text_document(example, file);
+fn hints(editor: &mut TestEditor, file: &str) -> Vec<String> {
+    let mut params = editor.document_params(file);
     params["range"] = range([0, 0, 1000, 0]);
-    let hints = client.request("textDocument/inlayHint", params);
+    let hints = editor.request("textDocument/inlayHint", params);
     let hints = hints.as_array().cloned().unwrap_or_default();
     let hint = |it: &Value| {
         let position = &it["position"];
@@ -331,18 +331,18 @@ fn hints(client: &mut Client, example: &Example, file: &str) -> Vec<String> {
 
 #[test]
 fn inlay_hints_are_off_by_default() {
-    let (example, mut client) = start(json!({}), json!(null));
-    assert_eq!(hints(&mut client, &example, DATA), [""; 0]);
-    client.configure(json!({ "gantrycd": { "inlayHints": { "enable": true } } }));
+    let (_example, mut editor) = start(json!({}), json!(null));
+    assert_eq!(hints(&mut editor, DATA), [""; 0]);
+    editor.configure(json!({ "gantrycd": { "inlayHints": { "enable": true } } }));
     assert_eq!(
-        hints(&mut client, &example, DATA),
+        hints(&mut editor, DATA),
         [
             "1:37 reads acm:…:certificate/06298432-e806-4b29-a222-3bcc23aa9504",
             "7:32 reads route53:…:hostedzone/Z08423091KQXN5R7V2M4T",
             "12:21 reads ec2:…:vpc/vpc-038faba71b3a6cfc9",
         ]
     );
-    client.finish();
+    editor.finish();
 }
 
 #[test]
@@ -353,9 +353,9 @@ fn harm_replaces_the_lens_of_its_block() {
         file,
         text.replacen("description = \"", "description = \"New ", 1),
     );
-    let mut client = Client::start(example.root(), json!({}));
-    client.receive("the harm", |it| it.to_string().contains("breaks-reader"));
-    let all = client.request("textDocument/codeLens", text_document(&example, file));
+    let mut editor = TestEditor::start(example.root());
+    assert!(editor.all_problems().concat().contains("breaks-reader"));
+    let all = editor.request("textDocument/codeLens", editor.document_params(file));
     let lines = all
         .as_array()
         .unwrap()
@@ -366,42 +366,42 @@ fn harm_replaces_the_lens_of_its_block() {
 
 #[test]
 fn lenses_can_be_turned_off() {
-    let (example, mut client) = start(
+    let (example, mut editor) = start(
         modern_capabilities(),
         json!({ "codeLens": { "enable": false } }),
     );
-    assert_eq!(lenses(&mut client, &example, OWNER), [""; 0]);
-    client.configure(json!({ "gantrycd": {} }));
-    client.answer_request(LENSES);
-    client.answer_request(HINTS);
-    assert_eq!(lenses(&mut client, &example, OWNER).len(), 2);
-    client.finish();
+    assert_eq!(lenses(&mut editor, &example, OWNER), [""; 0]);
+    editor.configure(json!({ "gantrycd": {} }));
+    assert_eq!(count_refreshes(&mut editor), [1, 1]);
+    assert_eq!(lenses(&mut editor, &example, OWNER).len(), 2);
+    editor.finish();
 }
 
 /// The server asks for it when the user stops typing.
 #[test]
 fn the_client_reloads_lenses_after_a_change_between_stacks() {
-    let (example, mut client) = start(
+    let (example, mut editor) = start(
         modern_capabilities(),
         json!({ "inlayHints": { "enable": true } }),
     );
-    client.open(DATA);
-    client.edit(
+    editor.open(DATA);
+    editor.hold(Hold::Pauses);
+    editor.edit(
         DATA,
-        2,
         &[([1, 0, 1, 0], "# gantrycd:resource-identity: ignore=true\n")],
     );
-    client.answer_request(LENSES);
-    client.answer_request(HINTS);
-    assert!(lenses(&mut client, &example, OWNER)[1].contains(": used by live/web"));
-    client.finish();
+    assert_eq!(count_refreshes(&mut editor), [0, 0]);
+    editor.release(Hold::Pauses);
+    assert_eq!(count_refreshes(&mut editor), [1, 1]);
+    assert!(lenses(&mut editor, &example, OWNER)[1].contains(": used by live/web"));
+    editor.finish();
 }
 
 // ------------------------------------------------------------------------------------------------
 // Symbols
 
-fn symbols(client: &mut Client, example: &Example, query: &str) -> Vec<String> {
-    let symbols = client.request("workspace/symbol", json!({ "query": query }));
+fn symbols(editor: &mut TestEditor, example: &Example, query: &str) -> Vec<String> {
+    let symbols = editor.request("workspace/symbol", json!({ "query": query }));
     let symbol = |it: &Value| {
         let location = format_locations(example, &json!([it["location"]])).remove(0);
         let container = it["containerName"].as_str().unwrap_or("-");
@@ -416,42 +416,44 @@ fn symbols(client: &mut Client, example: &Example, query: &str) -> Vec<String> {
 
 #[test]
 fn symbol_search_finds_resources_by_arn_id_and_address() {
-    let (example, mut client) = start(json!({}), json!(null));
+    let (example, mut editor) = start(json!({}), json!(null));
     let owner =
         format!("5 aws_acm_certificate.wildcard | live/account: {CERTIFICATE} | {OWNER} 6:0-6:41");
     let reader = format!(
         "13 data.aws_acm_certificate.wildcard | live/web: reads {CERTIFICATE} | {DATA} 1:0-1:37"
     );
     assert_eq!(
-        symbols(&mut client, &example, CERTIFICATE),
+        symbols(&mut editor, &example, CERTIFICATE),
         [&*owner, &*reader]
     );
-    assert_eq!(symbols(&mut client, &example, "06298432-E806"), [&*owner]);
+    assert_eq!(symbols(&mut editor, &example, "06298432-E806"), [&*owner]);
     let by_address = symbols(
-        &mut client,
+        &mut editor,
         &example,
         "live/account/aws_acm_certificate.wildcard",
     );
     assert_eq!(by_address, [&*owner]);
     assert_eq!(
-        symbols(&mut client, &example, "nothing of the kind"),
+        symbols(&mut editor, &example, "nothing of the kind"),
         [""; 0]
     );
 
     // unsaved changes move the symbol
-    client.open(OWNER);
-    client.edit(OWNER, 2, &[([0, 0, 0, 0], "\n\n")]);
+    editor.open(OWNER);
+    editor.edit(OWNER, &[([0, 0, 0, 0], "\n\n")]);
     let moved = owner.replace("6:0-6:41", "8:0-8:41");
-    assert_eq!(symbols(&mut client, &example, "06298432"), [moved]);
-    client.finish();
+    assert_eq!(symbols(&mut editor, &example, "06298432"), [moved]);
+    editor.finish();
 }
 
 #[test]
 fn symbol_search_covers_all_folders() {
     let example = Example::copy();
     let folders = ["live/account", "live/web"];
-    let mut client = Client::start_in(example.root(), &folders, json!({}));
-    let found = symbols(&mut client, &example, "aws_acm_certificate.wildcard");
+    let mut editor = TestEditor::builder(example.root())
+        .folders(&folders)
+        .start();
+    let found = symbols(&mut editor, &example, "aws_acm_certificate.wildcard");
     let names: Vec<_> = found
         .iter()
         .map(|it| it.split(" | ").next().unwrap())
@@ -463,21 +465,24 @@ fn symbol_search_covers_all_folders() {
             "13 data.aws_acm_certificate.wildcard"
         ]
     );
-    client.finish();
+    editor.finish();
 }
 
 #[test]
 fn a_symbol_search_can_be_cancelled() {
-    let (example, mut client) = start(json!({}), json!(null));
-    let id = client.send_request("workspace/symbol", json!({ "query": "aws" }));
-    client.notify("$/cancelRequest", json!({ "id": id }));
-    let answer = client.receive("an answer", |it| {
-        it["id"] == id && it.get("method").is_none()
-    });
-    // the answer may have been sent before
-    if let Some(error) = answer.get("error") {
-        assert_eq!(error["code"], -32800);
-    }
-    assert!(!symbols(&mut client, &example, "aws").is_empty());
-    client.finish();
+    const CANCELLED: i64 = -32800;
+    let example = Example::copy();
+    let mut editor = TestEditor::builder(example.root())
+        .hold(Hold::Plans)
+        .start();
+    let waiting = editor.send_request("workspace/symbol", json!({ "query": "aws" }));
+    editor.cancel(waiting);
+    assert_eq!(editor.answer(waiting).unwrap_err()["code"], CANCELLED);
+
+    editor.release(Hold::Plans);
+    let answered = editor.send_request("workspace/symbol", json!({ "query": "aws" }));
+    assert!(editor.answer(answered).is_ok());
+    editor.cancel(answered);
+    assert!(!symbols(&mut editor, &example, "aws").is_empty());
+    editor.finish();
 }

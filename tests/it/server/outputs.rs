@@ -1,7 +1,7 @@
 //! Outputs that other stacks read: findings, lenses, references, completion and fixes.
 
-use gantrycd_support::client::{Client, range, uri};
 use gantrycd_support::example::Example;
+use gantrycd_support::test_editor::{TestEditor, range, uri};
 use serde_json::{Value, json};
 
 use crate::cli;
@@ -38,17 +38,17 @@ fn workspace() -> Example {
 #[test]
 fn an_output_has_a_lens_and_references() {
     let example = workspace();
-    let mut client = Client::start(example.root(), json!({}));
-    client.open(OUTPUTS);
-    client.open(READER);
+    let mut editor = TestEditor::start(example.root());
+    editor.open(OUTPUTS);
+    editor.open(READER);
     let reads = json!([
         { "uri": uri(&example.path(READER)), "range": range([0, 23, 0, 26]) },
         { "uri": uri(&example.path("web/main.tf")), "range": range([0, 28, 0, 31]) },
     ]);
-    let document = json!({ "textDocument": { "uri": uri(&example.path(OUTPUTS)) } });
-    let lenses = client.request("textDocument/codeLens", document);
+    let document = editor.document_params(OUTPUTS);
+    let lenses = editor.request("textDocument/codeLens", document);
     assert_eq!(lenses.as_array().unwrap().len(), 1);
-    let lens = client.request("codeLens/resolve", lenses[0].clone());
+    let lens = editor.request("codeLens/resolve", lenses[0].clone());
     assert_eq!(lens["range"], range([1, 0, 1, 12]));
     assert_eq!(lens["command"]["title"], "read by 2 stacks");
     assert_eq!(lens["command"]["arguments"][2], reads);
@@ -58,14 +58,14 @@ fn an_output_has_a_lens_and_references() {
             "position": { "line": line, "character": character },
             "context": { "includeDeclaration": false },
         });
-        assert_eq!(client.request("textDocument/references", params), reads);
+        assert_eq!(editor.request("textDocument/references", params), reads);
     }
 }
 
 #[test]
 fn the_outputs_of_the_owner_are_completed() {
     let example = workspace();
-    let mut client = Client::start(example.root(), json!({}));
+    let mut editor = TestEditor::start(example.root());
     for (value, is_completed) in [
         ("data.terraform_remote_state.net.outputs.|", true),
         ("local.alias.|", true),
@@ -84,9 +84,9 @@ fn the_outputs_of_the_owner_are_completed() {
             "locals {{\n  a = {}\n  alias = local.net\n}}\n",
             value.replace('|', "")
         );
-        client.open_with(READER, &text);
-        let found = client.complete(READER, 1, 6 + value.find('|').unwrap() as u32);
-        client.close(READER);
+        editor.open_with(READER, &text);
+        let found = editor.complete(READER, 1, 6 + value.find('|').unwrap() as u32);
+        editor.close(READER);
         let items = found["items"].as_array().into_iter().flatten();
         let labels: Vec<_> = items.map(|item| &item["label"]).collect();
         assert_eq!(
@@ -98,16 +98,10 @@ fn the_outputs_of_the_owner_are_completed() {
     }
 }
 
-/// Waits until a file has this number of diagnostics.
-fn wait_for_diagnostics(client: &mut Client, file: &str, count: usize) -> Value {
-    let mut message = client.receive(file, |message| {
-        let params = &message["params"];
-        params["uri"]
-            .as_str()
-            .is_some_and(|uri| uri.ends_with(file))
-            && params["diagnostics"].as_array().map(Vec::len) == Some(count)
-    });
-    message["params"]["diagnostics"].take()
+/// The diagnostics of a file, which must have `COUNT` of them.
+#[track_caller]
+fn expect_diagnostics<const COUNT: usize>(editor: &mut TestEditor, file: &str) -> [Value; COUNT] {
+    editor.diagnostics(file).list.clone().try_into().unwrap()
 }
 
 #[test]
@@ -119,12 +113,10 @@ fn a_renamed_output_is_marked_in_its_file_and_a_fix_updates_the_readers() {
                 json!({ "version": 4, "lineage": "l", "outputs": { "vpc": {} }, "resources": [] });
             example.write("net/terraform.tfstate", state.to_string());
         }
-        let mut client = Client::start(example.root(), json!({}));
-        client.open(OUTPUTS);
-        // The answer shows that the server has analysed the old text.
-        client.hover(OUTPUTS, 0, 0);
-        client.edit(OUTPUTS, 2, &[([1, 8, 1, 11], "network")]);
-        let found = &wait_for_diagnostics(&mut client, OUTPUTS, 1)[0];
+        let mut editor = TestEditor::start(example.root());
+        editor.open(OUTPUTS);
+        editor.edit(OUTPUTS, &[([1, 8, 1, 11], "network")]);
+        let [found] = expect_diagnostics(&mut editor, OUTPUTS);
         assert_eq!(found["code"], code);
         assert_eq!(found["range"]["start"]["line"], 1);
         assert!(
@@ -133,12 +125,10 @@ fn a_renamed_output_is_marked_in_its_file_and_a_fix_updates_the_readers() {
                 .unwrap()
                 .contains("breaks app: it removes the output vpc")
         );
-        assert_eq!(
-            wait_for_diagnostics(&mut client, READER, 1)[0]["range"],
-            range([0, 23, 0, 26])
-        );
+        let [in_reader] = expect_diagnostics(&mut editor, READER);
+        assert_eq!(in_reader["range"], range([0, 23, 0, 26]));
 
-        let fix = &client.code_actions(OUTPUTS, [1, 15, 1, 15], None)[0];
+        let fix = &editor.code_actions(OUTPUTS, [1, 15, 1, 15], None)[0];
         assert_eq!(
             fix["title"],
             "Update the readers of vpc to network (apply net first)"
@@ -148,9 +138,11 @@ fn a_renamed_output_is_marked_in_its_file_and_a_fix_updates_the_readers() {
             uri(&example.path("web/main.tf")): [{ "range": range([0, 28, 0, 31]), "newText": "network" }],
         });
         assert_eq!(fix["edit"]["changes"], edits);
-        client.open_with(READER, "locals { a = local.net.network }\n");
-        wait_for_diagnostics(&mut client, READER, 0);
-        assert!(client.code_actions(OUTPUTS, [1, 0, 1, 15], None).is_empty());
+        editor.open_with(READER, "locals { a = local.net.network }\n");
+        // Only a state shows that the new output is not applied yet.
+        let note = has_state.then_some("1 information apply-order");
+        assert_eq!(editor.problems(READER), note.as_slice());
+        assert!(editor.code_actions(OUTPUTS, [1, 0, 1, 15], None).is_empty());
     }
 }
 
@@ -176,16 +168,15 @@ fn units_with_one_module(output: &str) -> Example {
 #[test]
 fn a_renamed_output_of_a_shared_module_has_one_diagnostic_and_one_fix() {
     let example = units_with_one_module("vpc");
-    let mut client = Client::start(example.root(), json!({}));
-    client.open(OUTPUTS);
-    client.hover(OUTPUTS, 0, 0);
-    client.edit(OUTPUTS, 2, &[([0, 8, 0, 11], "network")]);
-    let found = &wait_for_diagnostics(&mut client, OUTPUTS, 1)[0];
+    let mut editor = TestEditor::start(example.root());
+    editor.open(OUTPUTS);
+    editor.edit(OUTPUTS, &[([0, 8, 0, 11], "network")]);
+    let [found] = expect_diagnostics(&mut editor, OUTPUTS);
     let lines = Vec::from_iter(found["message"].as_str().unwrap().lines());
     let title = "The applies of 2 stacks remove the output vpc that dev/app and prod/app need";
     assert_eq!((lines[0], lines.len()), (title, 3));
 
-    let mut fixes = client.code_actions(OUTPUTS, [0, 9, 0, 9], None);
+    let mut fixes = editor.code_actions(OUTPUTS, [0, 9, 0, 9], None);
     assert_eq!(fixes.pop().unwrap()["title"], "Fetch the states");
     fixes.retain(|fix| !fix["title"].as_str().unwrap().starts_with("Allow"));
     assert_eq!(fixes.len(), 1);
@@ -215,13 +206,15 @@ fn a_file_has_one_diagnostic_and_one_fix_for_each_missing_output() {
         "locals {\na = local.net.unred\nb = local.net.unred\nc = local.net.zone\n}\n",
     );
     let diagnostics = json!({ "publishDiagnostics": { "relatedInformation": true } });
-    let mut client = Client::start(example.root(), json!({ "textDocument": diagnostics }));
-    client.open(READER);
-    let found = wait_for_diagnostics(&mut client, READER, 2);
-    let further = &found[0]["relatedInformation"][0]["location"];
+    let mut editor = TestEditor::builder(example.root())
+        .capabilities(json!({ "textDocument": diagnostics }))
+        .start();
+    editor.open(READER);
+    let [first, second] = expect_diagnostics(&mut editor, READER);
+    let further = &first["relatedInformation"][0]["location"];
     assert_eq!(further["range"], range([2, 14, 2, 19]));
-    assert_eq!(found[1]["range"], range([3, 14, 3, 18]));
-    let fix = &client.code_actions(READER, [1, 15, 1, 15], None)[0];
+    assert_eq!(second["range"], range([3, 14, 3, 18]));
+    let fix = &editor.code_actions(READER, [1, 15, 1, 15], None)[0];
     let edits = json!([
         { "range": range([1, 14, 1, 19]), "newText": "unread" },
         { "range": range([2, 14, 2, 19]), "newText": "unread" },
@@ -241,8 +234,8 @@ fn the_cause_of_a_diagnostic_has_the_reason_for_doubt() {
         READER,
         "variable \"on\" {}\nlocals { a = var.on ? local.net.old : 1 }\n",
     );
-    let mut client = Client::start(example.root(), json!({}));
-    let found = &wait_for_diagnostics(&mut client, "net/main.tf", 1)[0];
+    let mut editor = TestEditor::start(example.root());
+    let [found] = expect_diagnostics(&mut editor, "net/main.tf");
     let lines = Vec::from_iter(found["message"].as_str().unwrap().lines());
     let doubt = "it is unknown whether app still needs it";
     assert!(lines.len() == 4 && lines[1].ends_with(doubt), "{lines:?}");
@@ -252,8 +245,10 @@ fn the_cause_of_a_diagnostic_has_the_reason_for_doubt() {
     );
 
     let diagnostics = json!({ "publishDiagnostics": { "relatedInformation": true } });
-    let mut client = Client::start(example.root(), json!({ "textDocument": diagnostics }));
-    let short = &wait_for_diagnostics(&mut client, "net/main.tf", 1)[0];
+    let mut editor = TestEditor::builder(example.root())
+        .capabilities(json!({ "textDocument": diagnostics }))
+        .start();
+    let [short] = expect_diagnostics(&mut editor, "net/main.tf");
     assert_eq!(short["message"], lines[..3].join("\n"));
     assert_eq!(short["relatedInformation"][0]["message"], lines[3]);
 }

@@ -1,7 +1,7 @@
 //! Extensions of the protocol: the status, the tree of stacks, and explanations.
 
-use gantrycd_support::client::{Client, range, uri};
 use gantrycd_support::example::Example;
+use gantrycd_support::test_editor::{TestEditor, range, uri};
 use serde_json::{Value, json};
 
 const LEGACY: &str = "live/legacy/main.tf";
@@ -14,41 +14,29 @@ fn status_capabilities() -> Value {
     json!({ "experimental": { "gantrycd": { "status": true } } })
 }
 
-/// Starts a client on a copy of the example, and receives all diagnostics.
-fn start(capabilities: Value) -> (Example, Client) {
+/// Starts an editor on a copy of the example.
+fn start(capabilities: Value) -> (Example, TestEditor) {
     let example = Example::copy();
-    let mut client = Client::start(example.root(), capabilities);
-    client.receive_all_diagnostics(FILES);
-    (example, client)
+    let mut editor = TestEditor::builder(example.root())
+        .capabilities(capabilities)
+        .start();
+    assert_eq!(editor.all_diagnostics().len(), FILES);
+    (example, editor)
 }
 
-/// Waits for a status that meets a condition.
-fn wait_for_status(client: &mut Client, condition: impl Fn(&Value) -> bool) -> Value {
-    loop {
-        let mut status = client.receive("a status", |it| it["method"] == "gantrycd/status");
-        if condition(&status["params"]) {
-            return status["params"].take();
-        }
-    }
-}
-
-fn request_tree(client: &mut Client, node: Option<&Value>) -> Vec<Value> {
+fn request_tree(editor: &mut TestEditor, node: Option<&Value>) -> Vec<Value> {
     let params = node.map_or_else(|| json!({}), |it| json!({ "node": it }));
-    let items = client.request("gantrycd/tree", params);
+    let items = editor.request("gantrycd/tree", params);
     items.as_array().unwrap().clone()
 }
 
 /// The child of a node with this label.
-fn find_node(client: &mut Client, node: Option<&Value>, label: &str) -> Value {
-    let items = request_tree(client, node);
+fn find_node(editor: &mut TestEditor, node: Option<&Value>, label: &str) -> Value {
+    let items = request_tree(editor, node);
     let found = items.iter().find(|it| it["label"] == label);
     found
         .unwrap_or_else(|| panic!("no {label} in {items:#?}"))
         .clone()
-}
-
-fn command(name: &str, arguments: Value) -> Value {
-    json!({ "command": name, "arguments": arguments })
 }
 
 // ------------------------------------------------------------------------------------------------
@@ -56,10 +44,8 @@ fn command(name: &str, arguments: Value) -> Value {
 
 #[test]
 fn the_status_has_the_number_of_stacks_and_findings() {
-    let (example, mut client) = start(status_capabilities());
-    let mut status = wait_for_status(&mut client, |it| {
-        it["loading"] == false && it["errors"] == 5
-    });
+    let (example, mut editor) = start(status_capabilities());
+    let mut status = editor.status();
     let oldest = ["live/web", "live/account", "emulators/bob"].map(|it| {
         let state = example.path(&format!("{it}/terraform.tfstate"));
         let written = std::fs::metadata(state).unwrap().modified().unwrap();
@@ -84,33 +70,34 @@ fn the_status_has_the_number_of_stacks_and_findings() {
             "index": { "state": "off", "since": null, "answered_at": null },
         })
     );
-    client.finish();
+    editor.finish();
 }
 
 #[test]
 fn clients_that_do_not_show_the_status_do_not_get_it() {
-    let (_example, client) = start(json!({ "experimental": { "gantrycd": {} } }));
-    // fails if the server sent a status
-    client.finish();
+    let (_example, mut editor) = start(json!({ "experimental": { "gantrycd": {} } }));
+    assert_eq!(editor.status(), Value::Null);
+    editor.finish();
 }
 
 #[test]
 fn edits_and_changed_files_update_the_status() {
-    let (example, mut client) = start(status_capabilities());
-    let before = wait_for_status(&mut client, |it| it["errors"] == 5);
-    client.open(LEGACY);
-    client.edit(
+    let (example, mut editor) = start(status_capabilities());
+    let before = editor.status();
+    assert_eq!(before["errors"], 5);
+    editor.open(LEGACY);
+    editor.edit(
         LEGACY,
-        2,
         &[([3, 0, 3, 0], "# gantrycd:resource-identity: ignore=true\n")],
     );
-    let after = wait_for_status(&mut client, |it| it["errors"] == 3);
+    let after = editor.status();
+    assert_eq!(after["errors"], 3);
     assert_eq!(after["duplicates"], 1);
     assert_ne!(after["tree"], before["tree"]);
 
     example.write("live/web/terraform.tfstate", "{ \"version\": 4,");
-    client.disk_changed("live/web/terraform.tfstate");
-    let after = wait_for_status(&mut client, |it| it["unreadable"] == 1);
+    let after = editor.status();
+    assert_eq!(after["unreadable"], 1);
     assert_eq!(
         after["stacks"], 8,
         "the resources of its last state are used"
@@ -120,17 +107,17 @@ fn edits_and_changed_files_update_the_status() {
 
 #[test]
 fn the_status_and_the_tree_name_the_harm_first() {
-    let (_example, mut client) = start(status_capabilities());
-    wait_for_status(&mut client, |it| it["errors"] == 5);
-    client.open(LEGACY);
-    client.edit(LEGACY, 2, &[([3, 0, 10, 0], "")]);
-    wait_for_status(&mut client, |it| it["harm"] == "1 destruction");
-    let first = &request_tree(&mut client, None)[0];
+    let (_example, mut editor) = start(status_capabilities());
+    assert_eq!(editor.status()["errors"], 5);
+    editor.open(LEGACY);
+    editor.edit(LEGACY, &[([3, 0, 10, 0], "")]);
+    assert_eq!(editor.status()["harm"], "1 destruction");
+    let first = &request_tree(&mut editor, None)[0];
     assert_eq!(
         [&first["kind"], &first["description"]],
         ["harms", "1 destruction"]
     );
-    let harm = &request_tree(&mut client, Some(&first["id"]))[0];
+    let harm = &request_tree(&mut editor, Some(&first["id"]))[0];
     assert_eq!(harm["label"], "live/legacy: bucket customer_uploads");
     assert_eq!(
         harm["description"],
@@ -138,19 +125,19 @@ fn the_status_and_the_tree_name_the_harm_first() {
     );
 
     let forget = "removed {\n  from = aws_s3_bucket.customer_uploads\n  lifecycle {\n    destroy = false\n  }\n}\n";
-    client.edit(LEGACY, 3, &[([3, 0, 3, 0], forget)]);
-    wait_for_status(&mut client, |it| it.get("harm").is_none());
-    assert_eq!(request_tree(&mut client, None)[0]["kind"], "duplicates");
+    editor.edit(LEGACY, &[([3, 0, 3, 0], forget)]);
+    assert_eq!(editor.status().get("harm"), None);
+    assert_eq!(request_tree(&mut editor, None)[0]["kind"], "duplicates");
 }
 
 #[test]
 fn files_without_a_meaning_do_not_update_the_status() {
-    let (example, mut client) = start(status_capabilities());
-    wait_for_status(&mut client, |it| it["errors"] == 5);
+    let (example, mut editor) = start(status_capabilities());
+    assert_eq!(editor.status()["errors"], 5);
+    editor.take_all();
     example.write("README.md", "# Stacks\n");
-    client.disk_changed("README.md");
-    request_tree(&mut client, None);
-    client.finish();
+    assert_eq!(editor.take_all(), [Value::Null; 0]);
+    editor.finish();
 }
 
 // ------------------------------------------------------------------------------------------------
@@ -158,14 +145,14 @@ fn files_without_a_meaning_do_not_update_the_status() {
 
 #[test]
 fn the_tree_loads_each_node_on_request() {
-    let (example, mut client) = start(json!({}));
-    let top = request_tree(&mut client, None);
+    let (example, mut editor) = start(json!({}));
+    let top = request_tree(&mut editor, None);
     let labels: Vec<_> = top.iter().map(|it| it["label"].as_str().unwrap()).collect();
     assert_eq!(labels, ["Duplicates", "Stacks", "Compared"]);
     assert_eq!(top[0]["isOpen"], true);
 
-    let bucket = find_node(&mut client, Some(&top[0]["id"]), "aws_s3_bucket");
-    let claimants = request_tree(&mut client, Some(&bucket["id"]));
+    let bucket = find_node(&mut editor, Some(&top[0]["id"]), "aws_s3_bucket");
+    let claimants = request_tree(&mut editor, Some(&bucket["id"]));
     let legacy = &claimants[1];
     assert_eq!(
         *legacy,
@@ -181,71 +168,73 @@ fn the_tree_loads_each_node_on_request() {
             "isOpen": false,
         })
     );
-    client.finish();
+    editor.finish();
 }
 
 #[test]
 fn tree_nodes_keep_their_id_after_an_edit() {
-    let (_example, mut client) = start(json!({}));
-    let top = request_tree(&mut client, None);
-    let stack = find_node(&mut client, Some(&top[1]["id"]), "live/legacy");
-    let duplicates = find_node(&mut client, Some(&stack["id"]), "Duplicates");
-    assert_eq!(request_tree(&mut client, Some(&duplicates["id"])).len(), 1);
+    let (_example, mut editor) = start(json!({}));
+    let top = request_tree(&mut editor, None);
+    let stack = find_node(&mut editor, Some(&top[1]["id"]), "live/legacy");
+    let duplicates = find_node(&mut editor, Some(&stack["id"]), "Duplicates");
+    assert_eq!(request_tree(&mut editor, Some(&duplicates["id"])).len(), 1);
 
-    client.open(LEGACY);
-    client.edit(
+    editor.open(LEGACY);
+    editor.edit(
         LEGACY,
-        2,
         &[([3, 0, 3, 0], "# gantrycd:resource-identity: ignore=true\n")],
     );
     assert_eq!(
-        request_tree(&mut client, Some(&duplicates["id"])),
+        request_tree(&mut editor, Some(&duplicates["id"])),
         [json!(null); 0]
     );
     assert_eq!(
-        find_node(&mut client, Some(&top[1]["id"]), "live/legacy"),
+        find_node(&mut editor, Some(&top[1]["id"]), "live/legacy"),
         stack
     );
-    client.receive_diagnostics_of_version(LEGACY, 2);
-    client.receive_diagnostics("live/account/storage.tf");
-    client.finish();
+    for file in [LEGACY, "live/account/storage.tf"] {
+        assert_eq!(editor.problems(file), [""; 0]);
+    }
+    editor.finish();
 }
 
 #[test]
 fn a_window_has_one_tree() {
     let example = Example::copy();
-    let mut client = Client::start_in(example.root(), &["emulators", "live"], json!({}));
-    client.receive_all_diagnostics(FILES);
-    let top = request_tree(&mut client, None);
+    let mut editor = TestEditor::builder(example.root())
+        .folders(&["emulators", "live"])
+        .start();
+    assert_eq!(editor.all_diagnostics().len(), FILES);
+    let top = request_tree(&mut editor, None);
     let kinds = Vec::from_iter(top.iter().map(|it| &it["kind"]));
     assert_eq!(kinds, ["duplicates", "stacks", "gaps"]);
     for stack in ["live/web", "emulators/bob"] {
         assert_eq!(
-            find_node(&mut client, Some(&top[1]["id"]), stack)["kind"],
+            find_node(&mut editor, Some(&top[1]["id"]), stack)["kind"],
             "stack"
         );
     }
-    client.finish();
+    editor.finish();
 }
 
 #[test]
 fn an_invalid_tree_node_is_refused() {
-    let (_example, mut client) = start(json!({}));
+    let (_example, mut editor) = start(json!({}));
     for node in [
         "",
         "live/web",
         "{}",
         "{\"root\":\"/\",\"node\":{\"stack\":1}}",
     ] {
-        let refused = client.request_error("gantrycd/tree", json!({ "node": node }));
-        assert_eq!(refused, -32602, "{node}");
+        let answer = editor.try_request("gantrycd/tree", json!({ "node": node }));
+        assert_eq!(answer.unwrap_err()["code"], -32602, "{node}");
     }
     let elsewhere = json!("{\"root\":\"/nowhere\",\"node\":\"duplicates\"}");
     assert_eq!(
-        request_tree(&mut client, Some(&elsewhere)),
+        request_tree(&mut editor, Some(&elsewhere)),
         [json!(null); 0]
     );
-    client.finish();
+    editor.finish();
 }
 
 // ------------------------------------------------------------------------------------------------
@@ -253,15 +242,14 @@ fn an_invalid_tree_node_is_refused() {
 
 #[test]
 fn explain_accepts_a_position_or_an_address() {
-    let (example, mut client) = start(json!({}));
+    let (example, mut editor) = start(json!({}));
     let at = json!([{
         "uri": uri(&example.path(LEGACY)),
         "position": { "line": 4, "character": 3 },
     }]);
     let subject = json!([{ "subject": "live/legacy/aws_s3_bucket.customer_uploads" }]);
     for asked in [at, subject] {
-        let asked = command("gantrycd.explain", asked);
-        let answer = client.request("workspace/executeCommand", asked);
+        let answer = editor.execute("gantrycd.explain", asked).unwrap();
         assert_eq!(answer["title"], "aws_s3_bucket.customer_uploads");
         assert_eq!(answer["root"], uri(example.root()));
         let text = answer["text"].as_str().unwrap();
@@ -273,12 +261,12 @@ fn explain_accepts_a_position_or_an_address() {
         assert!(text.contains("duplicate-identity"), "its findings: {text}");
         assert!(!text.contains('\u{1b}'), "colours are for terminals");
     }
-    client.finish();
+    editor.finish();
 }
 
 #[test]
 fn explain_returns_a_reason_if_there_is_no_resource() {
-    let (example, mut client) = start(json!({}));
+    let (example, mut editor) = start(json!({}));
     let at = |file: &str, line: u32| {
         let position = json!({ "line": line, "character": 0 });
         json!([{ "uri": uri(&example.path(file)), "position": position }])
@@ -295,31 +283,26 @@ fn explain_returns_a_reason_if_there_is_no_resource() {
         ),
     ];
     for (asked, why) in cases {
-        let asked = command("gantrycd.explain", asked);
-        let answer = client.request("workspace/executeCommand", asked);
+        let answer = editor.execute("gantrycd.explain", asked).unwrap();
         assert_eq!(answer, json!({ "why": why }));
     }
-    client.finish();
+    editor.finish();
 }
 
 #[test]
 fn unknown_commands_and_invalid_arguments_are_refused() {
-    let example = Example::copy();
-    let mut client = Client::spawn(example.root());
-    let server = client.initialize(json!({}));
-    let commands = server["executeCommandProvider"]["commands"].as_array();
+    let (_example, mut editor) = start(json!({}));
+    let commands = editor.server_capabilities["executeCommandProvider"]["commands"].as_array();
     assert!(commands.unwrap().contains(&json!("gantrycd.explain")));
-    client.notify("initialized", json!({}));
-    client.receive_all_diagnostics(FILES);
-    for asked in [
-        command("gantrycd.nothing", json!([])),
-        command("gantrycd.explain", json!([])),
-        command("gantrycd.explain", json!([{ "uri": "file:///x" }])),
+    for (command, arguments) in [
+        ("gantrycd.nothing", json!([])),
+        ("gantrycd.explain", json!([])),
+        ("gantrycd.explain", json!([{ "uri": "file:///x" }])),
     ] {
-        let refused = client.request_error("workspace/executeCommand", asked.clone());
-        assert_eq!(refused, -32602, "{asked}");
+        let refusal = editor.execute(command, arguments.clone()).unwrap_err();
+        assert_eq!(refusal["code"], -32602, "{command} {arguments}");
     }
-    client.finish();
+    editor.finish();
 }
 
 #[test]
@@ -331,14 +314,16 @@ fn a_gap_in_the_tree_has_the_fetch_that_closes_it() {
             "a/main.tf",
             format!("terraform {{\nbackend \"s3\" {{\n{arguments}\n}}\n}}\n"),
         );
-        let mut client = Client::start(example.root(), status_capabilities());
-        wait_for_status(&mut client, |status| status["stacks"] == 1);
+        let mut editor = TestEditor::builder(example.root())
+            .capabilities(status_capabilities())
+            .start();
+        assert_eq!(editor.status()["stacks"], 1);
         if refresh.is_object() {
-            refresh["uri"] = gantrycd_support::client::uri(example.root()).into();
+            refresh["uri"] = uri(example.root()).into();
         }
-        let gaps = find_node(&mut client, None, "Compared");
+        let gaps = find_node(&mut editor, None, "Compared");
         assert_eq!(
-            request_tree(&mut client, Some(&gaps["id"]))[0]["refresh"],
+            request_tree(&mut editor, Some(&gaps["id"]))[0]["refresh"],
             refresh
         );
     }

@@ -1,29 +1,24 @@
 //! A provider file of the user, while it is edited.
 
-use gantrycd_support::client::Client;
-use serde_json::json;
+use gantrycd_support::test_editor::TestEditor;
 
 use crate::cli::incidents::read_incident;
 
 const RULES: &str = "rules/flags.json";
 const STACK: &str = "live/web/main.tf";
 
-/// Waits until the first diagnostic of a file has this code.
-fn receive_code(client: &mut Client, file: &str, code: Option<&str>) {
-    client.receive(&format!("{code:?} in {file}"), |message| {
-        let params = &message["params"];
-        params["uri"]
-            .as_str()
-            .is_some_and(|uri| uri.ends_with(file))
-            && params["diagnostics"][0]["code"].as_str() == code
-    });
+fn list_codes<'a>(editor: &'a mut TestEditor, file: &str) -> Vec<&'a str> {
+    let diagnostics = editor.diagnostics(file).list.iter();
+    diagnostics
+        .map(|diagnostic| diagnostic["code"].as_str().unwrap())
+        .collect()
 }
 
 #[test]
 fn a_mistake_is_underlined_and_turns_the_rules_off() {
     let (workspace, _) = read_incident("private-provider.txt");
-    let mut client = Client::start(workspace.root(), json!({}));
-    receive_code(&mut client, STACK, Some("same-slot"));
+    let mut editor = TestEditor::start(workspace.root());
+    assert_eq!(list_codes(&mut editor, STACK), ["same-slot"]);
     let valid = workspace.read(RULES);
     for (text, in_rules, in_stack) in [
         (
@@ -34,10 +29,9 @@ fn a_mistake_is_underlined_and_turns_the_rules_off() {
         (&valid, None, Some("same-slot")),
     ] {
         workspace.write(RULES, text);
-        client.disk_changed(RULES);
-        receive_code(&mut client, RULES, in_rules);
-        receive_code(&mut client, STACK, in_stack);
+        assert_eq!(list_codes(&mut editor, RULES), in_rules.as_slice());
+        assert_eq!(list_codes(&mut editor, STACK), in_stack.as_slice());
     }
-    client.open_with(RULES, &valid.replace("slot", "place"));
-    receive_code(&mut client, RULES, Some("workspace-file"));
+    editor.open_with(RULES, &valid.replace("slot", "place"));
+    assert_eq!(list_codes(&mut editor, RULES), ["workspace-file"]);
 }

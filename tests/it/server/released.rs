@@ -1,8 +1,8 @@
 //! The capabilities, commands and requests that releases offered to editors, and the commands and
 //! settings of their plugins.
 
-use gantrycd_support::client::Client;
 use gantrycd_support::released::{RELEASES_WITH_SERVER, assert_has_fields, read_json, stored_by};
+use gantrycd_support::test_editor::TestEditor;
 use serde_json::{Value, json};
 
 #[test]
@@ -15,9 +15,10 @@ fn all_commands_and_requests_answer_with_their_fields() {
 fn assert_answers(release: &str) {
     let workspace = stored_by(release);
     let recorded = |name: &str| format!("{release}/server/{name}.json");
-    let mut client = Client::spawn(workspace.root());
-    let new = client.initialize(json!({ "experimental": { "gantrycd": { "status": true } } }));
-    client.notify("initialized", json!({}));
+    let mut editor = TestEditor::builder(workspace.root())
+        .capabilities(json!({ "experimental": { "gantrycd": { "status": true } } }))
+        .start();
+    let new = editor.server_capabilities.clone();
     assert_has_fields(&new, &recorded("capabilities"));
     let old = read_json(&recorded("capabilities"));
     for list in [
@@ -28,12 +29,11 @@ fn assert_answers(release: &str) {
         assert!(old.iter().all(|name| new.contains(name)), "{new:?}");
     }
 
-    let status = client.receive("a status with errors", |message| {
-        message["method"] == "gantrycd/status" && message["params"]["errors"] != 0
-    });
-    assert_has_fields(&status["params"], &recorded("notification"));
+    let status = editor.status();
+    assert_ne!(status["errors"], 0);
+    assert_has_fields(&status, &recorded("notification"));
     assert_has_fields(
-        &client.request("gantrycd/tree", json!({})),
+        &editor.request("gantrycd/tree", json!({})),
         &recorded("tree"),
     );
     for (name, argument) in [
@@ -41,11 +41,8 @@ fn assert_answers(release: &str) {
         ("explain", json!({ "subject": "a/aws_s3_bucket.files" })),
         ("showGraph", json!({ "format": "dot" })),
     ] {
-        let command = json!({ "command": format!("gantrycd.{name}"), "arguments": [argument] });
-        assert_has_fields(
-            &client.request("workspace/executeCommand", command),
-            &recorded(name),
-        );
+        let answer = editor.execute(&format!("gantrycd.{name}"), json!([argument]));
+        assert_has_fields(&answer.unwrap(), &recorded(name));
     }
 }
 
@@ -61,9 +58,9 @@ fn the_stored_variables_of_github_are_shown() {
             "[remote \"origin\"]\nurl = git@github.com:acme/infra.git\n",
         );
         workspace.write(WORKFLOW, "jobs:\n  apply:\n    name: ${{ vars.REALM }}\n");
-        let mut client = Client::start(workspace.root(), json!({}));
-        client.open(WORKFLOW);
-        let (text, _) = client.hover(WORKFLOW, 2, 21).expect(release);
+        let mut editor = TestEditor::start(workspace.root());
+        editor.open(WORKFLOW);
+        let (text, _) = editor.hover(WORKFLOW, 2, 21).expect(release);
         assert!(text.contains("a/b"), "{release}: {text}");
     }
 }

@@ -3,65 +3,59 @@
 use std::fs;
 use std::os::unix::fs::symlink;
 
-use gantrycd_support::client::{Client, server, uri};
 use gantrycd_support::example::Example;
 use gantrycd_support::git;
 use gantrycd_support::repositories::*;
-use serde_json::{Value, json};
+use gantrycd_support::test_editor::{FileEvents, TestEditor, uri};
+use serde_json::json;
 
 const NOTHING: [&str; 0] = [];
 const HARM: &str = "warning breaks-reader: The next apply destroys a topic that shop/orders reads";
+const BROKEN_READER: &str = "2 warning breaks-reader";
+const DUPLICATE: &str = "1 error duplicate-identity";
 const OWNER: &str = "platform/events/main.tf";
 
-fn start(parent: &Example, folders: &[&str]) -> Client {
-    Client::start_in(parent.root(), folders, json!({}))
+fn start(parent: &Example, folders: &[&str]) -> TestEditor {
+    TestEditor::builder(parent.root()).folders(folders).start()
 }
 
 /// The first line of each error and warning.
-fn list_problems(client: &mut Client) -> Vec<String> {
-    let all = client.all_diagnostics().into_iter();
+fn list_problems(editor: &mut TestEditor) -> Vec<String> {
+    let all = editor.all_problems().into_iter();
     let problems = all.filter(|it| matches!(it.split(' ').nth(1), Some("error" | "warning")));
     problems
         .map(|it| it.lines().next().unwrap().to_owned())
         .collect()
 }
 
-fn rename_topic(client: &mut Client, file: &str) {
-    client.open(file);
-    client.edit(file, 2, &[([1, 10, 1, 16], "sales")]);
-}
-
-/// Waits until a file gets a list with this code, or an empty one.
-fn wait_for_code(client: &mut Client, parent: &Example, file: &str, code: Option<&str>) {
-    let uri = uri(&parent.path(file));
-    client.receive(file, |it| {
-        it["params"]["uri"] == uri && it["params"]["diagnostics"][0]["code"].as_str() == code
-    });
+fn rename_topic(editor: &mut TestEditor, file: &str) {
+    editor.open(file);
+    editor.edit(file, &[([1, 10, 1, 16], "sales")]);
 }
 
 #[test]
 fn an_edit_in_any_checkout_warns_of_harm_to_another_repository() {
     let parent = with_second_checkouts();
-    let mut client = start(&parent, &["fix", "platform", "platform-clone", "shop"]);
-    assert_eq!(list_problems(&mut client), NOTHING);
+    let mut editor = start(&parent, &["fix", "platform", "platform-clone", "shop"]);
+    assert_eq!(list_problems(&mut editor), NOTHING);
     for checkout in ["fix", "platform", "platform-clone"] {
         let file = format!("{checkout}/events/main.tf");
-        rename_topic(&mut client, &file);
-        assert_eq!(list_problems(&mut client), [format!("{file}:2 {HARM}")]);
-        client.close(&file);
+        rename_topic(&mut editor, &file);
+        assert_eq!(list_problems(&mut editor), [format!("{file}:2 {HARM}")]);
+        editor.close(&file);
     }
-    rename_topic(&mut client, OWNER);
-    wait_for_code(&mut client, &parent, OWNER, Some("breaks-reader"));
-    client.change_folders(&[], &["shop"]);
-    assert_eq!(list_problems(&mut client), NOTHING);
+    rename_topic(&mut editor, OWNER);
+    assert_eq!(editor.problems(OWNER), [BROKEN_READER]);
+    editor.change_folders(&[], &["shop"]);
+    assert_eq!(list_problems(&mut editor), NOTHING);
 }
 
 #[test]
 fn the_parent_directory_has_the_base_of_each_repository() {
     let parent = with_second_checkouts();
-    let mut client = Client::start(parent.root(), json!({}));
-    rename_topic(&mut client, OWNER);
-    assert_eq!(list_problems(&mut client), [format!("{OWNER}:2 {HARM}")]);
+    let mut editor = TestEditor::start(parent.root());
+    rename_topic(&mut editor, OWNER);
+    assert_eq!(list_problems(&mut editor), [format!("{OWNER}:2 {HARM}")]);
 }
 
 #[test]
@@ -78,37 +72,40 @@ fn findings_within_one_repository_appear_once() {
     add_stack(&parent, "not-open", "not-open", TOPIC);
     let alone = list_problems(&mut start(&parent, &["shop"]));
     assert_eq!(alone.len(), 2);
-    let mut client = start(&parent, &["platform", "shop"]);
-    let together = list_problems(&mut client).into_iter();
+    let mut editor = start(&parent, &["platform", "shop"]);
+    let together = list_problems(&mut editor).into_iter();
     assert_eq!(
         Vec::from_iter(together.map(|it| it.replace(" shop/", " "))),
         alone
     );
 
     add_stack(&parent, "shop/c", "c", TOPIC);
-    wait_for_code(&mut client, &parent, OWNER, Some("duplicate-identity"));
+    assert_eq!(editor.problems(OWNER), [DUPLICATE]);
     fs::remove_dir_all(parent.path("shop/c")).unwrap();
-    wait_for_code(&mut client, &parent, OWNER, None);
+    assert_eq!(editor.problems(OWNER), NOTHING);
 }
 
 #[test]
 fn a_lens_and_the_references_lead_to_the_other_repository() {
     let parent = two_repositories();
     let capabilities = json!({ "experimental": { "gantrycd": { "resolvedLenses": true } } });
-    let mut client = Client::start_in(parent.root(), &["platform", "shop"], capabilities);
-    client.open(OWNER);
-    assert_eq!(list_problems(&mut client), NOTHING);
+    let mut editor = TestEditor::builder(parent.root())
+        .folders(&["platform", "shop"])
+        .capabilities(capabilities)
+        .start();
+    editor.open(OWNER);
+    assert_eq!(list_problems(&mut editor), NOTHING);
     let at = json!({
         "textDocument": { "uri": uri(&parent.path(OWNER)) },
         "position": { "line": 0, "character": 28 },
         "context": { "includeDeclaration": false },
     });
     assert_eq!(
-        client.request("textDocument/codeLens", at.clone())[0]["command"]["title"],
+        editor.request("textDocument/codeLens", at.clone())[0]["command"]["title"],
         "used by shop/orders"
     );
     assert_eq!(
-        client.request("textDocument/references", at)[0]["uri"],
+        editor.request("textDocument/references", at)[0]["uri"],
         uri(&parent.path("shop/orders/main.tf"))
     );
 }
@@ -138,10 +135,10 @@ fn a_file_outside_of_the_folders_brings_its_repository() {
         (&["shop"][..], OWNER),
         (&["platform", "shop"], "platform/inner/events/main.tf"),
     ] {
-        let mut client = start(&parent, folders);
-        rename_topic(&mut client, file);
-        assert_eq!(list_problems(&mut client), [format!("{file}:2 {HARM}")]);
-        assert!(client.hover(file, 0, 28).is_some());
+        let mut editor = start(&parent, folders);
+        rename_topic(&mut editor, file);
+        assert_eq!(list_problems(&mut editor), [format!("{file}:2 {HARM}")]);
+        assert!(editor.hover(file, 0, 28).is_some());
     }
 }
 
@@ -151,19 +148,19 @@ fn each_open_spelling_of_a_file_gets_its_findings() {
     symlink("platform", parent.path("link")).unwrap();
     let linked = "link/events/main.tf";
     for (folder, [edited, other]) in [("link", [OWNER, linked]), ("platform", [linked, OWNER])] {
-        let mut client = start(&parent, &[folder, "shop"]);
-        client.open(other);
-        rename_topic(&mut client, edited);
+        let mut editor = start(&parent, &[folder, "shop"]);
+        editor.open(other);
+        rename_topic(&mut editor, edited);
         for file in [edited, other] {
-            wait_for_code(&mut client, &parent, file, Some("breaks-reader"));
+            assert_eq!(editor.problems(file), [BROKEN_READER]);
         }
-        assert!(client.hover(edited, 0, 28).is_some());
-        client.close(edited);
+        assert!(editor.hover(edited, 0, 28).is_some());
+        editor.close(edited);
         for file in [edited, other] {
-            wait_for_code(&mut client, &parent, file, None);
+            assert_eq!(editor.problems(file), NOTHING);
         }
-        client.edit(other, 2, &[([1, 10, 1, 16], "sales")]);
-        wait_for_code(&mut client, &parent, other, Some("breaks-reader"));
+        editor.edit(other, &[([1, 10, 1, 16], "sales")]);
+        assert_eq!(editor.problems(other), [BROKEN_READER]);
     }
 }
 
@@ -180,9 +177,9 @@ fn the_target_of_a_link_shows_the_harm_of_its_edit() {
         )
         .unwrap();
         git::commit_all(&parent.path("platform"));
-        let mut client = start(&parent, &["platform"]);
-        rename_topic(&mut client, &file);
-        let shown = list_problems(&mut client);
+        let mut editor = start(&parent, &["platform"]);
+        rename_topic(&mut editor, &file);
+        let shown = list_problems(&mut editor);
         assert!(
             shown
                 .iter()
@@ -204,11 +201,12 @@ fn a_loose_file_starts_no_search_of_the_home_directory() {
         ),
     );
     for folders in [&[][..], &["."]] {
-        let mut client = Client::run(server().env("HOME", home.root()), home.root());
-        client.initialize_with(folders, json!({}), Value::Null);
-        client.notify("initialized", json!({}));
-        client.open("scratch.tf");
-        let shown = list_problems(&mut client);
+        let mut editor = TestEditor::builder(home.root())
+            .env("HOME", home.root())
+            .folders(folders)
+            .start();
+        editor.open("scratch.tf");
+        let shown = list_problems(&mut editor);
         assert!(
             shown.len() == 1 && shown[0].starts_with("scratch.tf"),
             "{shown:?}"
@@ -225,13 +223,18 @@ fn an_ignored_tree_is_watched_only_with_a_stack() {
     for number in 0..50 {
         parent.write(&format!("platform/out/{number}/file"), "");
     }
-    let mut client = start(&parent, &["platform"]);
-    wait_for_code(&mut client, &parent, OWNER, Some("duplicate-identity"));
-    let files = fs::read_dir(format!("/proc/{}/fdinfo", client.process()))
+    let mut editor = TestEditor::builder(parent.root())
+        .folders(&["platform"])
+        .file_events(FileEvents::RealWatcher)
+        .start();
+    assert_eq!(editor.problems(OWNER), [DUPLICATE]);
+    let files = fs::read_dir(format!("/proc/{}/fdinfo", editor.connection.process_id()))
         .unwrap()
         .flatten();
     let lines = String::from_iter(files.flat_map(|it| fs::read_to_string(it.path())));
     assert_eq!(lines.matches("inotify wd").count(), 4);
     parent.write("platform/out/generated/main.tf", "");
-    wait_for_code(&mut client, &parent, OWNER, None);
+    editor.wait_until("the duplicate is gone", |editor| {
+        editor.problems(OWNER).is_empty()
+    });
 }

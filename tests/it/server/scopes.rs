@@ -1,7 +1,7 @@
 //! The quick fixes for `unknown-scope`, and edits of `scopes`.
 
-use gantrycd_support::client::Client;
 use gantrycd_support::example::Example;
+use gantrycd_support::test_editor::TestEditor;
 use serde_json::json;
 
 #[test]
@@ -15,26 +15,23 @@ fn the_fix_creates_the_settings_and_the_server_follows_them() {
         workspace.write(&format!("{name}/main.tf"), text);
     }
     let resolves = json!({ "dataSupport": true, "resolveSupport": { "properties": ["edit"] } });
-    let mut without_files = Client::start(
-        workspace.root(),
-        json!({ "textDocument": { "codeAction": resolves } }),
-    );
+    let mut without_files = TestEditor::builder(workspace.root())
+        .capabilities(json!({ "textDocument": { "codeAction": resolves } }))
+        .start();
     let offered = json!(without_files.code_actions("b/main.tf", [1, 3, 1, 3], None));
     assert!(!offered.to_string().contains("Declare"), "{offered}");
 
     let edits = json!({ "documentChanges": true, "resourceOperations": ["create"] });
     let capabilities = json!({ "workspace": { "workspaceEdit": edits } });
-    let mut client = Client::start(workspace.root(), capabilities);
-    let receive = |client: &mut Client, code: &str| {
-        for _ in ["a", "b"] {
-            client.receive(code, |it| it["params"]["diagnostics"][0]["code"] == code);
-        }
-    };
-    receive(&mut client, "unknown-scope");
-    client.open("b/main.tf");
-    client.receive_diagnostics_of_version("b/main.tf", 1);
+    let mut editor = TestEditor::builder(workspace.root())
+        .capabilities(capabilities)
+        .start();
+    for file in ["a/main.tf", "b/main.tf"] {
+        assert_eq!(editor.problems(file), ["2 information unknown-scope"]);
+    }
+    editor.open("b/main.tf");
 
-    let actions = client.code_actions("b/main.tf", [1, 3, 1, 3], None);
+    let actions = editor.code_actions("b/main.tf", [1, 3, 1, 3], None);
     assert_eq!(
         actions[0]["title"],
         "Declare that b has the same account as a"
@@ -45,26 +42,29 @@ fn the_fix_creates_the_settings_and_the_server_follows_them() {
         "gantrycd.hcl",
         changes[1]["edits"][0]["newText"].as_str().unwrap(),
     );
-    client.disk_changed("gantrycd.hcl");
-    receive(&mut client, "duplicate-identity");
-    client.finish();
+    for file in ["a/main.tf", "b/main.tf"] {
+        assert_eq!(editor.problems(file), ["4 error duplicate-identity"]);
+    }
+    editor.finish();
 }
 
 const PROVIDER: &str = "provider \"aws\" { region = \"eu-west-1\" }\n";
 const QUEUE: &str = "resource \"aws_sqs_queue\" \"q\" { name = \"orders\" }\n";
 
 /// The user types a block into `b`. Returns the diagnostics of all files.
-fn type_block(workspace: &Example, block: &str) -> (Client, String) {
+fn type_block(workspace: &Example, block: &str) -> (TestEditor, String) {
     let edits = json!({ "documentChanges": true, "resourceOperations": ["create"] });
     let capabilities = json!({ "workspace": { "workspaceEdit": edits } });
-    let mut client = Client::start(workspace.root(), capabilities);
-    assert_eq!(client.all_diagnostics(), [""; 0]);
-    client.open_with(
+    let mut editor = TestEditor::builder(workspace.root())
+        .capabilities(capabilities)
+        .start();
+    assert_eq!(editor.all_problems(), [""; 0]);
+    editor.open_with(
         "b/main.tf",
         &format!("{block}{}", workspace.read("b/main.tf")),
     );
-    let diagnostics = client.all_diagnostics().join("\n");
-    (client, diagnostics)
+    let diagnostics = editor.all_problems().join("\n");
+    (editor, diagnostics)
 }
 
 #[test]
@@ -76,18 +76,17 @@ fn one_answer_decides_a_copy_between_stacks_without_a_backend() {
         let workspace = Example::empty();
         workspace.write("a/main.tf", format!("{QUEUE}{PROVIDER}"));
         workspace.write("b/main.tf", PROVIDER);
-        let (mut client, note) = type_block(&workspace, QUEUE);
+        let (mut editor, note) = type_block(&workspace, QUEUE);
         let expected = "b/main.tf:1 information unknown-scope: This queue may collide with a\n";
         assert!(note.starts_with(expected), "{note}");
 
-        let actions = client.code_actions("b/main.tf", [0, 3, 0, 3], None);
+        let actions = editor.code_actions("b/main.tf", [0, 3, 0, 3], None);
         let fix = actions
             .iter()
             .find(|it| it["title"] == format!("Declare that b has {title} a"));
         let edit = &fix.unwrap()["edit"]["documentChanges"][1]["edits"][0];
         workspace.write("gantrycd.hcl", edit["newText"].as_str().unwrap());
-        client.disk_changed("gantrycd.hcl");
-        let after = client.all_diagnostics().concat();
+        let after = editor.all_problems().concat();
         assert_eq!(after.contains("duplicate-identity"), is_duplicate);
         assert!(!after.contains("unknown-scope"), "{after}");
     }
@@ -177,9 +176,9 @@ fn the_note_names_the_unknown_parts_and_asks_only_for_an_open_scope() {
             format!("{block}{provider}variable \"v\" {{}}\n"),
         );
         workspace.write("b/main.tf", format!("{provider}variable \"v\" {{}}\n"));
-        let (mut client, note) = type_block(&workspace, &block);
+        let (mut editor, note) = type_block(&workspace, &block);
         assert!(note.contains(&format!("; {doubt}")), "{note}");
-        let actions = json!(client.code_actions("b/main.tf", [0, 3, 0, 3], None));
+        let actions = json!(editor.code_actions("b/main.tf", [0, 3, 0, 3], None));
         assert_eq!(actions.to_string().contains("Declare"), asks, "{note}");
     }
 }

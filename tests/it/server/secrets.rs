@@ -3,7 +3,7 @@
 //! A search for the secret would miss its encodings. So two workspaces differ only in the secret,
 //! and all their answers must be equal.
 
-use gantrycd_support::client::{Client, uri};
+use gantrycd_support::test_editor::{FileEvents, TestEditor};
 use gantrycd_support::{example::Example, random::Random, terraform::write_files};
 use regex::Regex;
 use serde_json::{Value, json};
@@ -136,34 +136,36 @@ switches = upper(jsonencode([{{ use_token = "yes" }}, {{ name = "USE_TOKEN", val
     files
 }
 
-fn explain(client: &mut Client, subject: &str) -> Value {
-    let params = json!({ "command": "gantrycd.explain", "arguments": [{ "subject": subject }] });
-    client.request("workspace/executeCommand", params)["text"].take()
+fn explain(editor: &mut TestEditor, subject: &str) -> Value {
+    let answer = editor.execute("gantrycd.explain", json!([{ "subject": subject }]));
+    answer.unwrap()["text"].take()
 }
 
 /// The hover of each argument and key, `explain`, the diagnostics with their fixes, and the tree.
 fn collect_answers(files: &str) -> Vec<String> {
     let workspace = Example::empty();
     write_files(workspace.root(), files);
-    let mut client = Client::start(workspace.root(), json!({}));
+    let mut editor = TestEditor::builder(workspace.root())
+        .file_events(FileEvents::Manual)
+        .start();
     let mut answers = Vec::new();
     let key = Regex::new(r"\w+ += ").unwrap();
     for file in ["a/main.tf", "a/terraform.tfvars", "unit/terragrunt.hcl"] {
         for (line, text) in (0..).zip(workspace.read(file).lines()) {
             for found in key.find_iter(text) {
-                answers.push(json!(client.hover(file, line, found.start() as u32)));
+                answers.push(json!(editor.hover(file, line, found.start() as u32)));
             }
         }
-        let params = json!({ "textDocument": { "uri": uri(&workspace.path(file)) } });
-        answers.push(client.request("textDocument/diagnostic", params));
-        answers.extend(client.code_actions(file, [0, 0, 1000, 0], None));
+        let params = editor.document_params(file);
+        answers.push(editor.request("textDocument/diagnostic", params));
+        answers.extend(editor.code_actions(file, [0, 0, 1000, 0], None));
     }
     for number in 0..12 {
         answers.push(explain(
-            &mut client,
+            &mut editor,
             &format!("a/local.v{}", 4 * number + 1),
         ));
-        answers.push(explain(&mut client, &format!("aws_s3_bucket.b{number}")));
+        answers.push(explain(&mut editor, &format!("aws_s3_bucket.b{number}")));
     }
     for (subject, visible) in [
         ("a/local.yaml", "VISIBLE"),
@@ -173,12 +175,12 @@ fn collect_answers(files: &str) -> Vec<String> {
         ("a/local.switches", "VISIBLE"),
         ("unit/var.passed", "{ a = sensitive, b = sensitive, c = 1 }"),
     ] {
-        let text = explain(&mut client, subject).to_string();
+        let text = explain(&mut editor, subject).to_string();
         assert!(text.contains(visible), "{text}");
     }
     let mut nodes = vec![json!({})];
     while let Some(node) = nodes.pop() {
-        let lines = client.request("gantrycd/tree", node);
+        let lines = editor.request("gantrycd/tree", node);
         let parents = lines
             .as_array()
             .unwrap()

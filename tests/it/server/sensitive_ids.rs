@@ -2,8 +2,8 @@
 
 use std::process::Command;
 
-use gantrycd_support::client::{Client, range, uri};
 use gantrycd_support::example::Example;
+use gantrycd_support::test_editor::{TestEditor, range, server, uri};
 use gantrycd_support::tools;
 use serde_json::{Value, json};
 
@@ -12,9 +12,11 @@ const SECRET: &str = "hidden-heron";
 /// Gives a stack a stored state with one topic. That state marks one attribute.
 fn add_stack(workspace: &Example, stack: &str, name: &str, marked: &str) {
     let text = "resource \"aws_sns_topic\" \"t\" {\n  name = var.name\n}\nvariable \"name\" {}\n";
-    let backend =
-        format!("terraform {{\nbackend \"s3\" {{\nbucket = \"b\"\nkey = \"{stack}\"\n}}\n}}\n");
-    workspace.write(&format!("{stack}/main.tf"), format!("{text}{backend}"));
+    workspace
+        .stack(stack)
+        .blocks(text)
+        .s3_backend(stack)
+        .write();
     let arn = format!("arn:aws:sns:eu-west-1:111122223333:{name}");
     let state = json!({ "version": 4, "serial": 1, "lineage": stack, "resources": [{
         "mode": "managed", "type": "aws_sns_topic", "name": "t",
@@ -30,22 +32,22 @@ fn add_stack(workspace: &Example, stack: &str, name: &str, marked: &str) {
 }
 
 fn binary(workspace: &Example) -> Command {
-    let mut command = gantrycd_support::client::server();
+    let mut command = server();
     command.current_dir(workspace.root());
     command
 }
 
 /// The texts of all items below a node.
-fn read_tree(client: &mut Client, node: &Value) -> String {
+fn read_tree(editor: &mut TestEditor, node: &Value) -> String {
     let mut text = String::new();
-    for item in client
+    for item in editor
         .request("gantrycd/tree", json!({ "node": node }))
         .as_array()
         .unwrap()
     {
         text.extend(["label", "description", "tooltip"].map(|key| item[key].to_string()));
         if item["hasChildren"] == true {
-            text += &read_tree(client, &item["id"]);
+            text += &read_tree(editor, &item["id"]);
         }
     }
     text
@@ -59,12 +61,10 @@ fn each_request_hides_the_id_only_if_a_state_marks_its_name() {
         add_stack(&workspace, "a", SECRET, marked);
         add_stack(&workspace, "b", SECRET, "policy");
         add_stack(&workspace, "c", &format!("{SECRET}-dlq"), "policy");
-        let mut client = Client::start_with(
-            workspace.root(),
-            json!({}),
-            json!({ "inlayHints": { "enable": true } }),
-        );
-        client.open("b/main.tf");
+        let mut editor = TestEditor::builder(workspace.root())
+            .settings(json!({ "inlayHints": { "enable": true } }))
+            .start();
+        editor.open("b/main.tf");
         let document = json!({ "uri": uri(&workspace.path("b/main.tf")) });
         let command = |name: &str, argument| {
             (
@@ -82,10 +82,10 @@ fn each_request_hides_the_id_only_if_a_state_marks_its_name() {
             command("gantrycd.showGraph", json!({ "format": "html" })),
         ];
         let mut answers = requests
-            .map(|(method, params)| client.request(method, params).to_string())
+            .map(|(method, params)| editor.request(method, params).to_string())
             .to_vec();
-        answers.push(client.hover("b/main.tf", 0, 12).unwrap().0);
-        answers.push(read_tree(&mut client, &Value::Null));
+        answers.push(editor.hover("b/main.tf", 0, 12).unwrap().0);
+        answers.push(read_tree(&mut editor, &Value::Null));
         for answer in answers {
             assert_eq!(
                 answer.contains(SECRET) || answer.contains("-dlq"),

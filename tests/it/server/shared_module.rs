@@ -1,13 +1,13 @@
 //! A module that many stacks share: the findings of one stack come first, then those of all.
 
-use gantrycd_support::client::{Client, uri};
 use gantrycd_support::example::Example;
-use serde_json::{Value, json};
+use gantrycd_support::test_editor::{Hold, TestEditor};
 
 const MODULE: &str = "m/main.tf";
 const TEXT: &str = "resource \"aws_sqs_queue\" \"q\" {\n  \
     tags = { \"gantrycd:resource-identity-realm\" = \"ab\" }\n}\n";
 const SPACE_IN_REALM: ([u32; 4], &str) = ([1, 50, 1, 50], " ");
+const UNDO: ([u32; 4], &str) = ([1, 50, 1, 51], "");
 const ALL_STACKS: &str = "20 resources in 20 stacks";
 
 fn workspace() -> Example {
@@ -22,64 +22,57 @@ fn workspace() -> Example {
     example
 }
 
-/// The message of the only diagnostic, which must be about the realm.
-fn realm_message(diagnostics: &[Value]) -> String {
-    let codes = Vec::from_iter(diagnostics.iter().map(|it| &it["code"]));
-    assert_eq!(codes, ["malformed-realm"]);
-    diagnostics[0]["message"].as_str().unwrap().to_owned()
+/// The only diagnostic, which must be about the realm, with its notes.
+fn describe_finding(editor: &mut TestEditor) -> String {
+    assert_eq!(editor.problems(MODULE), ["2 error malformed-realm"]);
+    let diagnostics = editor.diagnostics(MODULE);
+    assert_eq!(diagnostics.version, Some(2));
+    diagnostics.list[0].to_string()
 }
 
-fn start(example: &Example, capabilities: Value) -> Client {
-    let mut client = Client::start(example.root(), capabilities);
-    client.open(MODULE);
-    // The answer waits for the analysis.
-    client.hover(MODULE, 0, 0);
-    client
+/// Breaks the realm while the plans are held, so that a draft gives the finding.
+fn show_draft(editor: &mut TestEditor) {
+    editor.open(MODULE);
+    editor.hold(Hold::Plans);
+    editor.edit(MODULE, &[SPACE_IN_REALM]);
+    assert!(!describe_finding(editor).contains(ALL_STACKS));
 }
 
 #[test]
 fn the_published_draft_is_replaced() {
     let example = workspace();
-    let mut client = start(&example, json!({}));
-    client.edit(MODULE, 2, &[SPACE_IN_REALM]);
-    let mut next = || realm_message(&client.receive_diagnostics_of_version(MODULE, 2).diagnostics);
-    // On a busy machine, the analysis can be ready before the draft starts.
-    assert!(next().contains(ALL_STACKS) || next().contains(ALL_STACKS));
+    let mut editor = TestEditor::start(example.root());
+    show_draft(&mut editor);
+    editor.release(Hold::Plans);
+    assert!(describe_finding(&mut editor).contains(ALL_STACKS));
 
-    client.edit(MODULE, 3, &[([1, 50, 1, 51], "")]);
-    let fixed = client.receive_diagnostics_of_version(MODULE, 3);
-    assert_eq!(fixed.to_string(), "");
-    client.finish();
+    editor.edit(MODULE, &[UNDO]);
+    assert!(editor.problems(MODULE).is_empty());
+    editor.finish();
 }
 
 #[test]
 fn an_undo_during_the_analysis_removes_the_draft() {
     let example = workspace();
-    let mut client = start(&example, json!({}));
-    client.edit(MODULE, 2, &[SPACE_IN_REALM]);
-    realm_message(&client.receive_diagnostics_of_version(MODULE, 2).diagnostics);
-    client.edit(MODULE, 3, &[([1, 50, 1, 51], "")]);
-    let undone = client.receive_diagnostics_of_version(MODULE, 3);
-    assert_eq!(undone.to_string(), "");
-    client.finish();
+    let mut editor = TestEditor::start(example.root());
+    show_draft(&mut editor);
+    editor.edit(MODULE, &[UNDO]);
+    assert!(editor.problems(MODULE).is_empty());
+    editor.take_all();
+    editor.release(Hold::Plans);
+    assert!(editor.take_all().is_empty());
+    editor.finish();
 }
 
 #[test]
 fn a_client_that_requested_a_draft_is_told_to_ask_again() {
     let example = workspace();
-    let capabilities = json!({
-        "textDocument": { "diagnostic": {} },
-        "workspace": { "diagnostics": { "refreshSupport": true } },
-    });
-    let mut client = start(&example, capabilities);
-    client.edit(MODULE, 2, &[SPACE_IN_REALM]);
-    let params = json!({ "textDocument": { "uri": uri(&example.path(MODULE)) } });
-    let request = |client: &mut Client| {
-        let report = client.request("textDocument/diagnostic", params.clone());
-        realm_message(report["items"].as_array().unwrap())
-    };
-    while !request(&mut client).contains(ALL_STACKS) {
-        client.answer_request("workspace/diagnostic/refresh");
-    }
-    client.finish();
+    let mut editor = TestEditor::builder(example.root())
+        .pull_diagnostics()
+        .start();
+    show_draft(&mut editor);
+    editor.release(Hold::Plans);
+    // Without an edit, the editor asks again only at the server's request.
+    assert!(describe_finding(&mut editor).contains(ALL_STACKS));
+    editor.finish();
 }

@@ -2,28 +2,21 @@
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
-use std::process::Command;
 use std::time::Duration;
 
-use gantrycd_support::client::{Client, server, uri};
 use gantrycd_support::example::Example;
 use gantrycd_support::git;
 use gantrycd_support::repositories::*;
+use gantrycd_support::test_editor::{EditorBuilder, FileEvents, Hold, TestEditor, server, uri};
 use serde_json::{Value, json};
 
 const OWNER: &str = "platform/events/main.tf";
 const USER: &str = "shop/orders/main.tf";
+const DUPLICATE: &str = "1 error duplicate-identity";
 const BOTH: [&str; 2] = ["platform", "shop"];
 
-fn start(command: &mut Command, parent: &Example, folders: &[&str], capabilities: Value) -> Client {
-    let mut client = Client::run(command, parent.root());
-    client.initialize_with(folders, capabilities, Value::Null);
-    client.notify("initialized", json!({}));
-    client
-}
-
-fn open_both(parent: &Example) -> Client {
-    start(&mut server(), parent, &BOTH, json!({}))
+fn open_both(parent: &Example) -> TestEditor {
+    TestEditor::builder(parent.root()).folders(&BOTH).start()
 }
 
 /// Gives a stack a local state with topics. An address is `aws_sns_topic.NAME`, or its data source.
@@ -51,9 +44,8 @@ fn apply(parent: &Example, stack: &str, addresses: &[&str]) {
     git::commit_all(&parent.path(stack));
 }
 
-fn list_titles(client: &mut Client, file: &str, at: [u32; 4]) -> String {
-    client.all_diagnostics();
-    let actions = client.code_actions(file, at, None);
+fn list_titles(editor: &mut TestEditor, file: &str, at: [u32; 4]) -> String {
+    let actions = editor.code_actions(file, at, None);
     Vec::from_iter(actions.iter().map(|it| it["title"].as_str().unwrap())).join("\n")
 }
 
@@ -74,9 +66,9 @@ fn one_problem_has_the_proven_and_the_assumed_victims_of_all_repositories() {
         &["aws_sns_topic.events", "aws_sns_topic.audit"],
     );
     apply(&parent, "platform/logs", &["data.aws_sns_topic.audit"]);
-    let mut client = open_both(&parent);
-    client.open_with(OWNER, "\n");
-    let shown = client.all_diagnostics();
+    let mut editor = open_both(&parent);
+    editor.open_with(OWNER, "\n");
+    let shown = editor.all_problems();
     assert_eq!(shown.len(), 1, "{shown:#?}");
     assert!(
         shown[0].starts_with(&format!("{OWNER}:1 error")),
@@ -93,15 +85,11 @@ fn a_hover_and_a_command_know_the_other_repository() {
     let parent = two_repositories();
     apply(&parent, "platform/events", &["aws_sns_topic.events"]);
     apply(&parent, "shop/orders", &["data.aws_sns_topic.events"]);
-    let mut client = open_both(&parent);
-    let (text, _) = client.hover(USER, 0, 8).unwrap();
+    let mut editor = open_both(&parent);
+    let (text, _) = editor.hover(USER, 0, 8).unwrap();
     assert!(text.contains("platform/events"), "{text}");
-    let mut run = |command: &str, argument: Value| {
-        client.request(
-            "workspace/executeCommand",
-            json!({ "command": command, "arguments": [argument] }),
-        )
-    };
+    let mut run =
+        |command: &str, argument: Value| editor.execute(command, json!([argument])).unwrap();
     for stack in ["events", "platform/events"] {
         let answer = run(
             "gantrycd.explain",
@@ -123,7 +111,7 @@ fn a_hover_and_a_command_know_the_other_repository() {
         "orders"
     );
     let released = json!({ "root": parent.path("shop"), "node": { "reads-from": "orders" } });
-    let items = client.request("gantrycd/tree", json!({ "node": released.to_string() }));
+    let items = editor.request("gantrycd/tree", json!({ "node": released.to_string() }));
     assert_eq!(items[0]["label"], "platform/events");
 }
 
@@ -156,12 +144,12 @@ fn a_deletion_names_its_block_and_has_its_fix_on_the_whole_line() {
     let audit = TOPIC.replace("events", "audit");
     parent.write(OWNER, format!("{TOPIC}{audit}"));
     git::commit_all(&parent.path("platform"));
-    let mut client = open_both(&parent);
-    client.open_with(OWNER, &audit);
-    assert!(client.all_diagnostics()[0].contains("reads (aws_sns_topic.events is deleted)\n"));
-    let at_start = list_titles(&mut client, OWNER, [0; 4]);
+    let mut editor = open_both(&parent);
+    editor.open_with(OWNER, &audit);
+    assert!(editor.all_problems()[0].contains("reads (aws_sns_topic.events is deleted)\n"));
+    let at_start = list_titles(&mut editor, OWNER, [0; 4]);
     assert!(at_start.contains("Fetch the states of shop"), "{at_start}");
-    assert_eq!(list_titles(&mut client, OWNER, [0, 14, 0, 14]), at_start);
+    assert_eq!(list_titles(&mut editor, OWNER, [0, 14, 0, 14]), at_start);
 }
 
 #[test]
@@ -179,9 +167,9 @@ fn a_label_does_not_hide_a_reader_in_another_repository() {
         );
         git::commit_all(&parent.path(repository));
     }
-    let mut client = open_both(&parent);
-    client.open_with(OWNER, "\n");
-    let shown = client.all_diagnostics().concat();
+    let mut editor = open_both(&parent);
+    editor.open_with(OWNER, "\n");
+    let shown = editor.all_problems().concat();
     assert!(shown.contains("warning breaks-reader"), "{shown}");
 }
 
@@ -195,23 +183,20 @@ fn a_save_asks_git_once_and_only_in_its_own_repository() {
         format!("#!/bin/sh\necho \"$PWD $*\" >> {calls:?}\nPATH={path:?} exec git \"$@\"\n"),
     );
     fs::set_permissions(parent.path("bin/git"), fs::Permissions::from_mode(0o755)).unwrap();
-    let watches =
-        json!({ "workspace": { "didChangeWatchedFiles": { "dynamicRegistration": true } } });
-    let mut client = start(
-        server().env("PATH", parent.path("bin")),
-        &parent,
-        &BOTH,
-        watches,
-    );
-    client.open(OWNER);
-    client.all_diagnostics();
-    let [first, second] = [2, 3].map(|version| {
+    let mut editor = TestEditor::builder(parent.root())
+        .folders(&BOTH)
+        .env("PATH", parent.path("bin"))
+        .file_events(FileEvents::Manual)
+        .start();
+    editor.open(OWNER);
+    editor.settle();
+    let [first, second] = [(); 2].map(|()| {
         parent.write("calls", "");
-        client.edit(OWNER, version, &[([0; 4], "#\n")]);
-        client.save(OWNER, &format!("#\n{}", parent.read(OWNER)));
-        client.disk_changed(OWNER);
-        client.disk_changed("platform/events/main.tf~");
-        client.all_diagnostics();
+        editor.edit(OWNER, &[([0; 4], "#\n")]);
+        editor.save(OWNER);
+        editor.report_files(&[OWNER]);
+        editor.report_files(&["platform/events/main.tf~"]);
+        editor.settle();
         parent.read("calls")
     });
     assert!(
@@ -224,14 +209,21 @@ fn a_save_asks_git_once_and_only_in_its_own_repository() {
 #[test]
 fn a_window_plans_each_stack_once() {
     let parent = two_repositories();
-    let mut command = server();
-    command.arg("--log").arg(parent.path("log"));
-    let mut client = start(&mut command, &parent, &BOTH, json!({}));
-    client.all_diagnostics();
-    client.finish();
+    build_with_log(&parent).start().finish();
     assert_eq!(count_plans(&parent), 2);
 }
 
+fn build_with_log(parent: &Example) -> EditorBuilder {
+    let mut command = server();
+    command.arg("--log").arg(parent.path("log"));
+    // Otherwise the editor would report each line of the log as a change.
+    TestEditor::builder(parent.root())
+        .command(command)
+        .folders(&BOTH)
+        .file_events(FileEvents::Manual)
+}
+
+/// The log is complete after the server has ended.
 fn count_plans(parent: &Example) -> u32 {
     let log = parent.read("log");
     let (before, _) = log.rsplit_once(" plans so far").unwrap();
@@ -241,51 +233,57 @@ fn count_plans(parent: &Example) -> u32 {
 #[test]
 fn keys_get_their_findings_while_the_job_is_held_and_one_review_follows() {
     const REFRESH: &str = "workspace/codeLens/refresh";
-    let parent = two_repositories();
-    parent.write("hold", "");
-    let capabilities = json!({ "workspace": { "codeLens": { "refreshSupport": true } } });
-    let mut command = server();
-    command.env("GANTRYCD_LS_TEST_HOLD", parent.path("hold"));
-    command.arg("--log").arg(parent.path("log"));
-    let mut client = start(&mut command, &parent, &BOTH, capabilities);
-    client.answer_request(REFRESH);
-    let tags = "  tags = { \"gantrycd:resource-identity-realm\" = \"a b\" }\n}";
-    client.open_with(OWNER, &TOPIC.replace("events", "other").replace('}', tags));
-    // The server could otherwise plan this text together with the first key.
-    client.receive_diagnostics_of_version(OWNER, 1);
-    for version in 2..12 {
-        client.edit(OWNER, version, &[([2, 50, 2, 50], "x")]);
-        let list = client
-            .receive("the key", |it| it["params"]["version"] == version)
-            .to_string();
-        assert!(
-            list.contains("malformed-realm") && !list.contains("breaks-reader"),
-            "{list}"
-        );
-        // Each pause starts a job.
-        std::thread::sleep(Duration::from_millis(200));
-    }
-    fs::remove_file(parent.path("hold")).unwrap();
-    assert!(client.all_diagnostics().concat().contains("breaks-reader"));
-    client.answer_request(REFRESH);
     // The start plans both stacks, each of the 11 texts one, and the review four. If git delivers the
     // base after the first edit, its stack is planned again. A second review would add two plans.
-    let plans = count_plans(&parent);
-    assert!(matches!(plans, 17 | 18), "{plans} plans");
+    for (is_git_first, plans) in [(true, 17), (false, 18)] {
+        let parent = two_repositories();
+        let mut editor = build_with_log(&parent)
+            .capabilities(json!({ "workspace": { "codeLens": { "refreshSupport": true } } }))
+            .hold(Hold::Git)
+            .hold(Hold::Job)
+            .start();
+        assert_eq!(editor.take(REFRESH).len(), 1);
+        let tags = "  tags = { \"gantrycd:resource-identity-realm\" = \"a b\" }\n}";
+        let text = TOPIC.replace("events", "other").replace('}', tags);
+        if is_git_first {
+            editor.release(Hold::Git);
+            editor.open_with(OWNER, &text);
+        } else {
+            editor.open_with(OWNER, &text);
+            editor.release(Hold::Git);
+        }
+        // The server could otherwise plan this text together with the first key.
+        editor.settle();
+        for _ in 0..10 {
+            let version = editor.edit(OWNER, &[([2, 50, 2, 50], "x")]);
+            // Each read ends the pause after the key, which starts a job.
+            assert_eq!(editor.problems(OWNER), ["3 error malformed-realm"]);
+            assert_eq!(editor.diagnostics(OWNER).version, Some(version));
+        }
+        assert!(editor.take(REFRESH).is_empty());
+
+        editor.release(Hold::Job);
+        assert!(editor.all_problems().concat().contains("breaks-reader"));
+        assert_eq!(editor.take(REFRESH).len(), 1);
+        editor.finish();
+        assert_eq!(count_plans(&parent), plans);
+    }
 }
 
 #[test]
 fn a_pull_arrives_in_a_client_that_reports_only_its_own_files() {
     let parent = two_repositories();
-    let watches =
-        json!({ "workspace": { "didChangeWatchedFiles": { "dynamicRegistration": true } } });
-    let mut client = start(&mut server(), &parent, &["platform"], watches);
-    assert!(client.all_diagnostics().is_empty());
+    let mut editor = TestEditor::builder(parent.root())
+        .folders(&["platform"])
+        .file_events(FileEvents::Manual)
+        .start();
+    assert!(editor.all_problems().is_empty());
     add_stack(&parent, "platform/copy", "copy", TOPIC);
     git::commit_all(&parent.path("platform"));
-    client.receive("the duplicate", |it| {
-        it["params"]["diagnostics"][0]["code"] == "duplicate-identity"
-    });
+    assert!(editor.all_problems().is_empty());
+    // The server looks at the branches once a second.
+    editor.advance(Duration::from_secs(1));
+    assert_eq!(editor.problems(OWNER), [DUPLICATE]);
 }
 
 #[test]
@@ -299,16 +297,19 @@ fn an_installed_module_arrives_in_a_client_that_watches_nothing() {
         &format!("module \"m\" {{\n  source = {source:?}\n}}\n"),
     );
     parent.write("platform/copy/.terraform/modules/m/main.tf", TOPIC);
-    let mut client = start(&mut server(), &parent, &["platform"], json!({}));
-    assert!(client.all_diagnostics().is_empty());
+    let mut editor = TestEditor::builder(parent.root())
+        .folders(&["platform"])
+        .file_events(FileEvents::RealWatcher)
+        .start();
+    assert!(editor.all_problems().is_empty());
     let manifest =
         json!({ "Modules": [{ "Key": "m", "Source": source, "Dir": ".terraform/modules/m" }] });
     parent.write(
         "platform/copy/.terraform/modules/modules.json",
         manifest.to_string(),
     );
-    client.receive("the duplicate", |it| {
-        it["params"]["diagnostics"][0]["code"] == "duplicate-identity"
+    editor.wait_until("the duplicate appears", |editor| {
+        editor.problems(OWNER) == [DUPLICATE]
     });
 }
 
@@ -319,14 +320,24 @@ fn a_client_without_our_plugin_gets_a_message_in_place_of_the_question() {
         ("helix", json!({})),
         ("Neovim", json!({ "window": { "showMessage": {} } })),
     ] {
-        let mut client = Client::spawn(parent.root());
-        let root = uri(&parent.path("shop"));
-        client.request("initialize", json!({ "clientInfo": { "name": name }, "capabilities": capabilities, "rootUri": root }));
-        client.notify("initialized", json!({}));
-        let message = client.receive_advice_to_fetch();
+        let mut editor = TestEditor::builder(parent.root())
+            .folders(&["shop"])
+            .capabilities(capabilities)
+            .spawn();
+        let mut params = editor.initialize_params();
+        params["clientInfo"] = json!({ "name": name });
+        // Such a client may name only its root.
+        params["workspaceFolders"].take();
+        editor.initialize(params);
+        editor.advance(Duration::from_millis(500));
+        assert_eq!(
+            editor.take_notices(),
+            ["information: gantrycd: to find duplicates, take the quick fix \"Fetch the states\""]
+        );
         assert!(
-            message.to_string().contains("Fetch the states"),
-            "{message}"
+            editor
+                .open_questions("window/showMessageRequest")
+                .is_empty()
         );
     }
 }

@@ -1,8 +1,8 @@
 //! The hover and a typed duplicate in a fresh clone, where no account is known.
 
-use gantrycd_support::client::Client;
 use gantrycd_support::example::Example;
 use gantrycd_support::git;
+use gantrycd_support::test_editor::TestEditor;
 use serde_json::json;
 
 const QUEUE: &str = "resource \"aws_sqs_queue\" \"q\" {\n  name = \"orders\"\n}\n";
@@ -34,7 +34,7 @@ fn fresh_clone() -> Example {
 #[test]
 fn the_hover_has_the_known_part_the_missing_part_and_one_remedy() {
     let clone = fresh_clone();
-    let mut client = Client::start(clone.root(), json!({}));
+    let mut editor = TestEditor::start(clone.root());
     let variables = "variable \"open\" {}\nvariable \"env\" {\n  default = \"dev\"\n}\n\
                      variable \"secret\" {\n  default = \"hidden\"\n  sensitive = true\n}\n";
     for (resource_type, argument, start) in [
@@ -84,11 +84,11 @@ fn the_hover_has_the_known_part_the_missing_part_and_one_remedy() {
             "Grant `m`. Its provider gives this type no identity.",
         ),
     ] {
-        client.open_with(
+        editor.open_with(
             "live/b/main.tf",
             &format!("resource {resource_type:?} \"r\" {{\n{argument}\n}}\n{variables}"),
         );
-        let (text, _) = client.hover("live/b/main.tf", 0, 12).unwrap();
+        let (text, _) = editor.hover("live/b/main.tf", 0, 12).unwrap();
         assert!(text.starts_with(start), "{text}");
         assert_eq!(
             text.lines().filter(|it| it.contains("state")).count(),
@@ -97,8 +97,8 @@ fn the_hover_has_the_known_part_the_missing_part_and_one_remedy() {
         );
         assert!(text.ends_with("Quick fix: \"Fetch the states\""), "{text}");
     }
-    client.open_with("live/a/setup.tf", "terraform {\n  backend \"s3\" {}\n}\n");
-    let (text, _) = client.hover("live/a/main.tf", 0, 12).unwrap();
+    editor.open_with("live/a/setup.tf", "terraform {\n  backend \"s3\" {}\n}\n");
+    let (text, _) = editor.hover("live/a/main.tf", 0, 12).unwrap();
     assert!(
         text.contains("needs the account and the region")
             && text.ends_with("run `gantrycd-ls init`"),
@@ -110,15 +110,17 @@ fn the_hover_has_the_known_part_the_missing_part_and_one_remedy() {
 fn a_typed_copy_is_marked_at_its_block_and_one_answer_decides_it() {
     let clone = fresh_clone();
     let capabilities = json!({ "workspace": { "workspaceEdit": { "documentChanges": true, "resourceOperations": ["create"] } } });
-    let mut client = Client::start(clone.root(), capabilities);
-    client.open_with("live/b/main.tf", QUEUE);
-    let shown = client.all_diagnostics();
+    let mut editor = TestEditor::builder(clone.root())
+        .capabilities(capabilities)
+        .start();
+    editor.open_with("live/b/main.tf", QUEUE);
+    let shown = editor.all_problems();
     assert!(
         shown.len() == 1 && shown[0].starts_with("live/b/main.tf:1 information unknown-scope"),
         "{shown:#?}"
     );
 
-    let actions = client.code_actions("live/b/main.tf", [0; 4], None);
+    let actions = editor.code_actions("live/b/main.tf", [0; 4], None);
     assert_eq!(
         actions[0]["title"],
         "Declare that live/b has the same account as live/a"
@@ -128,8 +130,8 @@ fn a_typed_copy_is_marked_at_its_block_and_one_answer_decides_it() {
         "Declare one account of aws for 3 stacks: live/*"
     );
     let settings = &actions[2]["edit"]["documentChanges"][1]["edits"][0]["newText"];
-    client.open_with("gantrycd.hcl", settings.as_str().unwrap());
-    let shown = client.all_diagnostics().concat();
+    editor.open_with("gantrycd.hcl", settings.as_str().unwrap());
+    let shown = editor.all_problems().concat();
     assert!(
         shown.contains("duplicate-identity") && !shown.contains("unknown-scope"),
         "{shown}"
@@ -141,13 +143,13 @@ fn another_edit_of_a_block_does_not_move_its_note() {
     let clone = fresh_clone();
     clone.write("live/b/main.tf", QUEUE);
     git::commit_all(clone.root());
-    let mut client = Client::start(clone.root(), json!({}));
-    let before = client.all_diagnostics();
-    client.open_with(
+    let mut editor = TestEditor::start(clone.root());
+    let before = editor.all_problems();
+    editor.open_with(
         "live/b/main.tf",
         &QUEUE.replace('}', "  delay_seconds = 1\n}"),
     );
-    assert_eq!((client.all_diagnostics(), before.len()), (before, 2));
+    assert_eq!((editor.all_problems(), before.len()), (before, 2));
 }
 
 #[test]
@@ -174,9 +176,9 @@ fn a_copy_in_a_module_is_marked_there_but_its_environments_are_no_copies() {
         ),
         (QUEUE.replace("orders", "jobs"), None),
     ] {
-        let mut client = Client::start(clone.root(), json!({}));
-        client.open_with("shared/main.tf", &text);
-        let shown = client.all_diagnostics();
+        let mut editor = TestEditor::start(clone.root());
+        editor.open_with("shared/main.tf", &text);
+        let shown = editor.all_problems();
         let expected =
             expected.map(|it| format!("shared/main.tf:1 information unknown-scope: {it}"));
         assert_eq!(
@@ -193,9 +195,9 @@ fn a_copy_of_a_slot_is_told_from_the_typed_side() {
     clone.write("live/a/main.tf", &template);
     clone.write("gantrycd.hcl", "scopes = { aws = \"111122223333\" }\n");
     git::commit_all(clone.root());
-    let mut client = Client::start(clone.root(), json!({}));
-    client.open_with("live/b/main.tf", &template);
-    let shown = client.all_diagnostics().concat();
+    let mut editor = TestEditor::start(clone.root());
+    editor.open_with("live/b/main.tf", &template);
+    let shown = editor.all_problems().concat();
     let expected = "live/b/main.tf:1 error same-slot: The second apply fails: this launch template is also in live/a\n";
     assert!(shown.starts_with(expected), "{shown}");
 }
