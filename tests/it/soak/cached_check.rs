@@ -12,7 +12,6 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::time::{Duration, UNIX_EPOCH};
 
-use gantrycd_support::tools::can_run_slow;
 use gantrycd_support::tools::wait_until_cacheable;
 use versions::{EMPTY_STACKS, FIXED_FILES, Version, changing_files, state};
 
@@ -85,10 +84,8 @@ pub fn check(root: &Path, cache: Option<&Path>, format: &str) -> Output {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_output_is_the_same_with_and_without_the_cache() {
-    if !can_run_slow("random edits with the cache") {
-        return;
-    }
     let (workspace, files) = (Workspace(tempfile::tempdir().unwrap()), changing_files());
     for (file, text) in FIXED_FILES {
         workspace.write(file, &Version::Text((*text).into()));

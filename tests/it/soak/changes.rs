@@ -2,8 +2,6 @@
 
 use std::fs;
 
-use gantrycd_support::editor::{CHANGED, CREATED, DELETED};
-
 use crate::soak::disk::Disk;
 use crate::soak::edits::SNIPPETS;
 use crate::soak::script::{Script, is_state};
@@ -50,8 +48,8 @@ impl Script {
             0 => Disk::write,
             _ => Disk::replace,
         };
-        let is_new = how(&self.disk, &to, &content);
-        self.report_changes(&[(&to, if is_new { CREATED } else { CHANGED })]);
+        how(&self.disk, &to, &content);
+        self.editor.report_files(&[&to]);
         Some(format!("wrote {what} of {from} to {to}"))
     }
 
@@ -63,12 +61,12 @@ impl Script {
             0 => {
                 let to = format!("{}_{}", file.trim_end_matches(".tf"), "renamed.tf");
                 fs::rename(self.disk.path(&file), self.disk.path(&to)).unwrap();
-                self.report_changes(&[(&file, DELETED), (&to, CREATED)]);
+                self.editor.report_files(&[&file, &to]);
                 Some(format!("renamed {file} to {to}"))
             }
             1 => {
                 self.disk.remove(&file);
-                self.report_changes(&[(&file, DELETED)]);
+                self.editor.report_files(&[&file]);
                 Some(format!("deleted {file}"))
             }
             _ => {
@@ -76,7 +74,7 @@ impl Script {
                 let at = self.random_line(&text);
                 text.insert_str(at, SNIPPETS[self.random.below(SNIPPETS.len())]);
                 self.disk.replace(&file, text.as_bytes());
-                self.report_changes(&[(&file, CHANGED)]);
+                self.editor.report_files(&[&file]);
                 Some(format!("edited {file} at {at} on the disk"))
             }
         }
@@ -93,12 +91,12 @@ impl Script {
             .filter(|it| it.starts_with(&format!("{directory}/")));
         // some clients report the files, others only the directory
         let mut changes: Vec<_> = match self.random.below(2) {
-            0 => vec![(directory, DELETED)],
-            _ => within.map(|it| (&**it, DELETED)).collect(),
+            0 => vec![directory],
+            _ => within.map(String::as_str).collect(),
         };
         if self.random.below(2) == 0 {
             self.disk.remove(directory);
-            self.report_changes(&changes);
+            self.editor.report_files(&changes);
             return Some(format!("deleted {directory}"));
         }
         let to = format!("{directory}-renamed");
@@ -106,8 +104,8 @@ impl Script {
             return None;
         }
         fs::rename(self.disk.path(directory), self.disk.path(&to)).unwrap();
-        changes.push((&to, CREATED));
-        self.report_changes(&changes);
+        changes.push(&to);
+        self.editor.report_files(&changes);
         Some(format!("renamed {directory} to {to}"))
     }
 
@@ -121,22 +119,22 @@ impl Script {
         for file in self.disk.files("") {
             if file.starts_with(&below) && !self.disk.original.contains_key(&file) {
                 self.disk.remove(&file);
-                changes.push((file, DELETED));
+                changes.push(file);
             }
         }
         let renamed = format!("{directory}-renamed");
         if self.disk.path(&renamed).exists() {
             self.disk.remove(&renamed);
-            changes.push((renamed, DELETED));
+            changes.push(renamed);
         }
         for (file, content) in &self.disk.original {
             if file.starts_with(&below) {
-                let is_new = self.disk.replace(file, content);
-                changes.push((file.clone(), if is_new { CREATED } else { CHANGED }));
+                self.disk.replace(file, content);
+                changes.push(file.clone());
             }
         }
-        let changes: Vec<_> = changes.iter().map(|(file, it)| (&**file, *it)).collect();
-        self.report_changes(&changes);
+        let changes: Vec<_> = changes.iter().map(String::as_str).collect();
+        self.editor.report_files(&changes);
         Some(format!("put back {directory}"))
     }
 
@@ -144,14 +142,13 @@ impl Script {
         let file = ["one/gantrycd.hcl", "two/gantrycd.hcl"][self.random.below(2)];
         let text = SETTINGS[self.random.below(SETTINGS.len())];
         if self.editor.documents().any(|it| it.0 == file) {
-            let length = self.editor.text(file).len();
-            self.editor.replace(file, 0..length, text);
+            self.editor.set_text(file, text);
         } else if text.is_empty() && self.disk.path(file).exists() {
             self.disk.remove(file);
-            self.report_changes(&[(file, DELETED)]);
+            self.editor.report_files(&[file]);
         } else {
-            let is_new = self.disk.replace(file, text.as_bytes());
-            self.report_changes(&[(file, if is_new { CREATED } else { CHANGED })]);
+            self.disk.replace(file, text.as_bytes());
+            self.editor.report_files(&[file]);
         }
         Some(format!("made {file} {text:?}"))
     }

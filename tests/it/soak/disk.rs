@@ -93,22 +93,18 @@ impl Disk {
         String::from_utf8(bytes).unwrap_or_default()
     }
 
-    /// Writes a file, and returns whether it is new.
-    pub fn write(&self, file: &str, content: &[u8]) -> bool {
+    /// Writes a file, and creates its directory.
+    pub fn write(&self, file: &str, content: &[u8]) {
         let path = self.path(file);
-        let is_new = !path.exists();
         fs::create_dir_all(path.parent().unwrap()).unwrap();
         fs::write(path, content).unwrap();
-        is_new
     }
 
     /// Replaces a file by renaming a new one.
-    pub fn replace(&self, file: &str, content: &[u8]) -> bool {
+    pub fn replace(&self, file: &str, content: &[u8]) {
         let new = format!("{file}.new");
         self.write(&new, content);
-        let is_new = !self.path(file).exists();
         fs::rename(self.path(&new), self.path(file)).unwrap();
-        is_new
     }
 
     pub fn remove(&self, file: &str) {

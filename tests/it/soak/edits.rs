@@ -35,13 +35,13 @@ impl Script {
         let mut typed = String::new();
         for _ in 0..=self.random.below(8) {
             let letter = letters[self.random.below(letters.len())];
-            self.editor.replace(&file, at..at, letter);
+            self.editor.replace_bytes(&file, at..at, letter);
             at += letter.len();
             typed += letter;
         }
         // most users remove what they broke
         if self.random.below(3) > 0 {
-            self.editor.replace(&file, at - typed.len()..at, "");
+            self.editor.replace_bytes(&file, at - typed.len()..at, "");
             typed += " and removed it";
         }
         Some(format!("typed {typed:?} at {at} of {file}"))
@@ -52,7 +52,7 @@ impl Script {
         let text = self.editor.text(&file).to_owned();
         let at = self.random_line(&text);
         let snippet = SNIPPETS[self.random.below(SNIPPETS.len())];
-        self.editor.replace(&file, at..at, snippet);
+        self.editor.replace_bytes(&file, at..at, snippet);
         Some(format!("inserted {snippet:?} at {at} of {file}"))
     }
 
@@ -68,7 +68,7 @@ impl Script {
             0 => self.random_line(&text),
             _ => text.len(),
         };
-        self.editor.replace(&file, at..at, &block);
+        self.editor.replace_bytes(&file, at..at, &block);
         Some(format!("pasted {block:?} of {from} at {at} of {file}"))
     }
 
@@ -82,7 +82,7 @@ impl Script {
         let (start, end) = (start.min(end), start.max(end));
         let end = text.len().min(start + (end - start).min(400));
         let end = (end..=text.len()).find(|it| text.is_char_boundary(*it))?;
-        self.editor.replace(&file, start..end, "");
+        self.editor.replace_bytes(&file, start..end, "");
         Some(format!("deleted {start}..{end} of {file}"))
     }
 
@@ -91,8 +91,7 @@ impl Script {
         let file = self.document()?;
         let first = self.disk.original.get(&file)?;
         let first = String::from_utf8(first.clone()).unwrap();
-        let length = self.editor.text(&file).len();
-        self.editor.replace(&file, 0..length, &first);
+        self.editor.set_text(&file, &first);
         Some(format!("took back all of {file}"))
     }
 }

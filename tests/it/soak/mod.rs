@@ -7,7 +7,7 @@
 //!
 //! The seed decides everything. If it is even, the server watches files. If it is divisible by
 //! three, the client requests diagnostics. To run the test longer: `GANTRYCD_SOAK_STEPS=50000
-//! GANTRYCD_SOAK_SEED=7 GANTRYCD_SOAK_EVERY=500 cargo test --release --test quick soak:: -- --nocapture`. A
+//! GANTRYCD_SOAK_SEED=7 GANTRYCD_SOAK_EVERY=500 cargo test --release --test it soak:: -- --nocapture`. A
 //! failure prints its seed and step. To find the step that caused it, set `GANTRYCD_SOAK_STEPS` to
 //! this step, and `GANTRYCD_SOAK_EVERY` to a smaller number.
 
@@ -23,18 +23,11 @@ mod script;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::thread::panicking;
-use std::time::Duration;
 
-use gantrycd_support::editor::Editor;
-use gantrycd_support::tools::{are_slow_tests_on, can_run_slow, full_or};
+use gantrycd_support::test_editor::{FileEvents, TestEditor};
+use gantrycd_support::tools::{are_slow_tests_on, full_or};
 use script::Script;
-use serde_json::{Value, json};
-
-/// Longer than any answer takes, on the slowest machine.
-const TIMEOUT: Duration = Duration::from_secs(120);
-
-/// A server that still has work is never silent for this long.
-const SILENCE: Duration = Duration::from_millis(400);
+use serde_json::Value;
 
 /// The memory check needs this many comparisons: three for each third of the session.
 const MEMORY_SAMPLES: usize = 9;
@@ -46,15 +39,10 @@ fn after_a_long_session_diagnostics_equal_those_of_a_new_server() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_same_for_a_client_that_requests_diagnostics() {
-    if !can_run_slow("long editor sessions") {
-        return;
-    }
     let seed = number_from_environment("GANTRYCD_SOAK_SEED", 1);
-    // the other test already runs such a client
-    if !seed.is_multiple_of(3) {
-        run_session(3 * seed, false);
-    }
+    run_session(3 * seed, false);
 }
 
 #[test]
@@ -84,7 +72,7 @@ fn run_session(seed: usize, has_base: bool) {
         if last.step.is_multiple_of(interval) || last.step == step_limit {
             compare(&mut script);
             memory.push(gantrycd_support::process::memory(
-                script.editor.client.process(),
+                script.editor.connection.process_id(),
             ));
             let megabytes = memory[memory.len() - 1] as f64 / 1e6;
             println!("{} steps, {megabytes:.1} MB", last.step);
@@ -105,48 +93,35 @@ fn number_from_environment(name: &str, default: usize) -> usize {
 fn compare(script: &mut Script) {
     script.repair_states();
     script.edit_differing_documents();
+    script.release_job();
     let mut fresh = script.fresh();
-    let warm = &mut script.editor;
-    for editor in [&mut *warm, &mut fresh] {
-        // the server answers after it has handled all earlier messages
-        let document = json!({ "uri": "file:///nowhere.tf" });
-        let at = json!({ "line": 0, "character": 0 });
-        let id = editor.send_request(
-            "textDocument/hover",
-            json!({ "textDocument": document, "position": at }),
-        );
-        editor.answer(id, TIMEOUT);
-    }
-    loop {
-        let quiet = warm.silence().min(fresh.silence());
-        let is_same = all_diagnostics(warm) == all_diagnostics(&fresh);
-        if is_same && quiet > SILENCE {
-            break;
-        }
-        if quiet > TIMEOUT {
-            panic!(
-                "{}",
-                difference(&all_diagnostics(warm), &all_diagnostics(&fresh))
-            );
-        }
-        warm.read_message(Duration::from_millis(20));
-        fresh.read_message(Duration::from_millis(20));
-    }
-    let answered = warm.read_until(TIMEOUT, |it| it.unanswered().is_empty());
-    assert!(answered, "no answer: {:?}", warm.unanswered());
-    warm.forget_answers();
+    let expected = all_diagnostics(&mut fresh);
     fresh.finish();
+    let found = all_diagnostics(&mut script.editor);
+    if found != expected {
+        let difference = difference(&found, &expected);
+        // Only an event of the watcher can still be on its way.
+        assert!(
+            script.file_events == FileEvents::RealWatcher,
+            "{difference}"
+        );
+        let condition = format!("the watcher has reported all changes; at first, {difference}");
+        script
+            .editor
+            .wait_until(&condition, |editor| all_diagnostics(editor) == expected);
+    }
+    script.check_messages();
 }
 
 type Diagnostics = BTreeMap<String, Vec<Value>>;
 
 /// All diagnostics, sorted. Only the server that saw an edit knows where a deleted block was, so
 /// findings about such blocks are compared by their titles.
-fn all_diagnostics(editor: &Editor) -> Diagnostics {
+fn all_diagnostics(editor: &mut TestEditor) -> Diagnostics {
     let mut all = Diagnostics::new();
     let mut deletions = BTreeSet::new();
-    for (file, list) in editor.all_diagnostics() {
-        for diagnostic in list {
+    for (file, diagnostics) in editor.all_diagnostics() {
+        for diagnostic in &diagnostics.list {
             let range = &diagnostic["range"];
             if diagnostic["code"] == "breaks-reader"
                 || diagnostic.to_string().contains("its block is gone")

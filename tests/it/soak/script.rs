@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::time::Duration;
 
-use gantrycd_support::editor::{CHANGED, Editor, EditorOptions};
+use gantrycd_support::git;
+use gantrycd_support::test_editor::{EditorBuilder, FileEvents, Hold, TestEditor};
 use gantrycd_support::tools::wait_until_cacheable;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::soak::cached_check::check;
 use crate::soak::disk::{Disk, FOLDERS};
@@ -15,67 +16,75 @@ use crate::soak::generate::Random;
 /// The highest number of open documents.
 const MAX_OPEN: usize = 6;
 
+/// Longer than the server's patience, and than the time between its looks at the branches.
+const MAX_PAUSE_MILLISECONDS: usize = 1500;
+
+/// Codes of the protocol.
+const CANCELLED: i64 = -32800;
+const CONTENT_MODIFIED: i64 = -32801;
+const ERROR_MESSAGE: i64 = 1;
+
 /// A session with a server.
 pub struct Script {
     pub(super) random: Random,
     pub(super) disk: Disk,
     folders: BTreeSet<&'static str>,
-    options: EditorOptions,
+    pub file_events: FileEvents,
+    is_job_held: bool,
+    /// The ids of the cancelled requests.
+    cancelled: BTreeSet<i64>,
     /// Never reused, so that diagnostics for an earlier document can be recognised.
     version: i64,
-    pub editor: Editor,
+    pub editor: TestEditor,
 }
 
 impl Script {
     pub fn begin(seed: u64, has_base: bool) -> Self {
         let disk = Disk::new(seed);
         let folders = BTreeSet::from(["one", "two"]);
-        let options = EditorOptions {
-            watches_files: !seed.is_multiple_of(2),
-            requests_diagnostics: seed.is_multiple_of(3),
-        };
         if has_base {
             // The other repository has none.
-            for arguments in [
-                "init --initial-branch=main",
-                "add --all",
-                "commit --message=base",
-            ] {
-                let mut git = std::process::Command::new("git");
-                git.args(["-c", "user.name=test", "-c", "user.email=test@example.com"]);
-                gantrycd_support::tools::run(
-                    git.args(arguments.split(' ')).current_dir(disk.path("one")),
-                );
-            }
+            git::run(&disk.path("one"), "init --initial-branch=main");
+            git::commit_all(&disk.path("one"));
         }
         fill_cache(&disk);
+        let file_events = if seed.is_multiple_of(2) {
+            FileEvents::RealWatcher
+        } else {
+            FileEvents::Manual
+        };
+        let mut builder = build_editor(&disk, &folders, "cache").file_events(file_events);
+        if seed.is_multiple_of(3) {
+            // The server would publish them to a client that supports both ways.
+            let capabilities = json!({ "workspace": { "workspaceFolders": true } });
+            builder = builder.capabilities(capabilities).pull_diagnostics();
+        }
         Self {
             random: Random::new(seed),
-            editor: start(&disk, &folders, "cache", options),
+            editor: start_without_waiting(builder),
             disk,
             folders,
-            options,
+            file_events,
+            is_job_held: false,
+            cancelled: BTreeSet::new(),
             version: 0,
         }
     }
 
     /// Starts a new server for the same files, folders and documents.
-    pub fn fresh(&self) -> Editor {
+    pub fn fresh(&self) -> TestEditor {
         // without the cache of another server
         let cache = "empty-cache";
         _ = fs::remove_dir_all(self.disk.cache(cache));
-        let options = EditorOptions {
-            requests_diagnostics: false,
-            ..self.options
-        };
-        let mut fresh = start(&self.disk, &self.folders, cache, options);
+        let builder = build_editor(&self.disk, &self.folders, cache);
+        let mut fresh = start_without_waiting(builder.file_events(FileEvents::Manual));
         for (file, version, text) in self.editor.documents() {
             if self.disk.path(file).exists() {
-                fresh.open(file, version, text);
+                fresh.open_version(file, version, text);
             } else {
                 // A document without a file counts only after an edit.
-                fresh.open(file, version - 1, "");
-                fresh.replace(file, 0..0, text);
+                fresh.open_version(file, version - 1, "");
+                fresh.replace_bytes(file, 0..0, text);
             }
         }
         fresh
@@ -101,13 +110,49 @@ impl Script {
             88 => self.report_unchanged_file(),
             _ => self.request(),
         };
-        let pause = match self.random.below(4) {
-            0 => self.random.below(60),
-            _ => 0,
-        };
-        self.editor
-            .read_message(Duration::from_millis(pause as u64));
+        if self.random.below(4) == 0 {
+            self.pause();
+        } else {
+            // An editor also answers the server while the user types.
+            while self.editor.read_message(Duration::ZERO) {}
+        }
         did.unwrap_or_else(|| "nothing to do".into())
+    }
+
+    /// Ends a burst of steps. The job of each second burst runs beside the next burst.
+    fn pause(&mut self) {
+        let milliseconds = self.random.below(MAX_PAUSE_MILLISECONDS);
+        self.editor
+            .advance(Duration::from_millis(milliseconds as u64));
+        if self.is_job_held {
+            self.release_job();
+        } else {
+            self.editor.hold(Hold::Job);
+            self.is_job_held = true;
+        }
+    }
+
+    pub fn release_job(&mut self) {
+        if std::mem::take(&mut self.is_job_held) {
+            self.editor.release_in_background(Hold::Job);
+        }
+    }
+
+    /// Checks that each request has an answer, and that the server has reported no error.
+    pub fn check_messages(&mut self) {
+        for (id, answer) in self.editor.take_answers() {
+            let is_cancelled = self.cancelled.remove(&id);
+            if let Err(error) = answer {
+                let code = &error["code"];
+                assert!(
+                    code == CONTENT_MODIFIED || is_cancelled && code == CANCELLED,
+                    "request {id}: {error}"
+                );
+            }
+        }
+        for message in self.editor.take_all() {
+            assert_ne!(message["params"]["type"], ERROR_MESSAGE, "{message}");
+        }
     }
 
     /// Repairs all states. A server that has read a state before its damage knows more than a new
@@ -123,7 +168,7 @@ impl Script {
             let own = self.disk.original.get(&file);
             let state = own.or_else(|| states.next().map(|it| it.1));
             self.disk.replace(&file, state.expect("there are states"));
-            self.report_changes(&[(&file, CHANGED)]);
+            self.editor.report_files(&[&file]);
         }
     }
 
@@ -137,7 +182,7 @@ impl Script {
         for (file, version) in Vec::from_iter(differing.map(|it| (it.0.to_owned(), it.1))) {
             let end = self.editor.text(&file).len();
             self.editor
-                .replace(&file, end..end, &format!("\n# {version}\n"));
+                .replace_bytes(&file, end..end, &format!("\n# {version}\n"));
         }
     }
 
@@ -197,7 +242,7 @@ impl Script {
         let file = self.one_of(&files)?;
         let text = self.disk.text(&file);
         self.version += 1000;
-        self.editor.open(&file, self.version, &text);
+        self.editor.open_version(&file, self.version, &text);
         Some(format!("opened {file}"))
     }
 
@@ -210,6 +255,7 @@ impl Script {
     fn save(&mut self) -> Option<String> {
         let file = self.document()?;
         self.editor.save(&file);
+        self.editor.report_files(&[&file]);
         Some(format!("saved {file}"))
     }
 
@@ -219,21 +265,21 @@ impl Script {
             return None;
         }
         if self.folders.insert(folder) {
-            self.editor.client.change_folders(&[folder], &[]);
+            self.editor.change_folders(&[folder], &[]);
             return Some(format!("added the folder {folder}"));
         }
         if self.folders.len() == 1 {
             return None;
         }
         self.folders.remove(folder);
-        self.editor.client.change_folders(&[], &[folder]);
+        self.editor.change_folders(&[], &[folder]);
         Some(format!("removed the folder {folder}"))
     }
 
     /// Reports a change of a file that has not changed.
     fn report_unchanged_file(&mut self) -> Option<String> {
         let file = self.one_of(&self.disk.files(""))?;
-        self.report_changes(&[(&file, CHANGED)]);
+        self.editor.report_files(&[&file]);
         Some(format!("touched {file}"))
     }
 
@@ -250,12 +296,9 @@ impl Script {
         let id = self.editor.send_request_at(method, &file, at);
         if self.random.below(2) == 0 {
             self.editor.cancel(id);
+            self.cancelled.insert(id);
         }
         Some(format!("asked for {method} at {at} of {file}"))
-    }
-
-    pub(super) fn report_changes(&mut self, changes: &[(&str, u32)]) {
-        self.editor.disk_changed(changes);
     }
 }
 
@@ -271,12 +314,24 @@ fn fill_cache(disk: &Disk) {
     }
 }
 
-fn start(
-    disk: &Disk,
-    folders: &BTreeSet<&'static str>,
-    cache: &str,
-    options: EditorOptions,
-) -> Editor {
+fn build_editor(disk: &Disk, folders: &BTreeSet<&str>, cache: &str) -> EditorBuilder {
     let folders: Vec<_> = folders.iter().copied().collect();
-    Editor::start(disk.root(), &folders, &disk.cache(cache), options)
+    let capabilities = json!({
+        "textDocument": {
+            "publishDiagnostics": { "relatedInformation": true, "versionSupport": true },
+        },
+        "workspace": { "workspaceFolders": true },
+    });
+    TestEditor::builder(disk.root())
+        .folders(&folders)
+        .capabilities(capabilities)
+        .env("XDG_CACHE_HOME", disk.cache(cache))
+        .check_ranges()
+}
+
+/// The first changes then meet the first analysis.
+fn start_without_waiting(builder: EditorBuilder) -> TestEditor {
+    let mut editor = builder.spawn();
+    editor.initialize(editor.initialize_params());
+    editor
 }
