@@ -172,8 +172,9 @@ fn measure(
 ) -> io::Result<()> {
     let product = Path::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
     let arguments = ["check", "--format", "json"];
-    let (output, cost) =
-        meter::measure(product, |it| it.args(arguments).current_dir(root).output())?;
+    let (output, cost) = meter::measure(product, |mut command| {
+        command.args(arguments).current_dir(root).output()
+    })?;
     check(&serde_json::from_slice(&output?.stdout)?);
 
     let mut commands = [Command::new("cat"), Command::new(product)];

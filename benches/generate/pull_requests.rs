@@ -1,8 +1,9 @@
 //! The edits of typical pull requests in a settled workspace.
 
 use std::path::Path;
-use std::process::Command;
 use std::{fs, io};
+
+use gantrycd_support::git;
 
 use super::saved_workspace::Restored;
 use super::settled::{MODULE, OWNERS, READER, TOPIC, VICTIMS, calls_module};
@@ -78,25 +79,13 @@ impl PullRequest {
 
 /// Makes a workspace a git repository, whose last commit has all files but the states.
 pub fn commit_all(root: &Path) -> io::Result<()> {
-    let git = |arguments: &str| {
-        let mut command = Command::new("git");
-        command.args([
-            "-c",
-            "user.name=test",
-            "-c",
-            "user.email=test@example.com",
-            "-c",
-            "gc.auto=0",
-        ]);
-        command.args(arguments.split(' ')).current_dir(root);
-        assert!(command.status()?.success(), "git {arguments}");
-        io::Result::Ok(())
-    };
-    git("init --quiet")?;
+    git::run(root, "init");
+    // A collection in the background would slow the measurement.
+    git::run(root, "config gc.auto 0");
     fs::create_dir_all(root.join(".git/info"))?;
     fs::write(root.join(".git/info/exclude"), "*.tfstate\n.gantrycd\n")?;
-    git("add --all")?;
-    git("commit --quiet --allow-empty --message=base")
+    git::commit_all(root);
+    Ok(())
 }
 
 /// Copies the cache of the default branch for a pull request.

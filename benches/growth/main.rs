@@ -5,7 +5,6 @@
 //! two sizes, the runs of which the cheapest counts, another build, and a word in the names of the
 //! inputs to run. The benchmark fails if an answer is wrong, or if a figure misses its target.
 
-use gantrycd_support::client;
 use gantrycd_support::growth;
 use gantrycd_support::large_inputs;
 mod meter;
@@ -15,13 +14,16 @@ use std::process::{Command, ExitCode};
 use std::time::Duration;
 use std::{fs, io};
 
-use client::Client;
 use gantrycd_base::files::canonical_path;
+use gantrycd_support::test_editor::{FileEvents, TestEditor};
 use growth::{ENVIRONMENTS, GrowingShape, Usage, WITH_SHARED_FILE, list_shapes};
 use large_inputs::{Files, LARGE_INPUTS, LargeInput, SLOW_INPUTS};
 use meter::{Cost, measure};
 use serde_json::{Value, json};
 use tempfile::TempDir;
+
+/// The longest time to wait for diagnostics.
+const MAX_WAIT: Duration = Duration::from_secs(180);
 
 /// Ten times the input may take this many times the time and the memory.
 const MAX_RATIO: f64 = 15.0;
@@ -145,7 +147,7 @@ fn write(files: Files) -> io::Result<TempDir> {
 
 /// Runs `check`, and returns its output followed by its standard error.
 fn check(program: &Path, root: &Path, options: &[&str]) -> io::Result<(String, Cost)> {
-    let run = |command: &mut Command| {
+    let run = |mut command: Command| {
         command
             .arg("check")
             .args(options)
@@ -201,7 +203,7 @@ fn run_shape(program: &Path, shape: &GrowingShape, usage: Usage, size: usize) ->
 }
 
 fn finish_move(program: &Path, root: &Path, size: usize) -> io::Result<Cost> {
-    let (output, cost) = measure(program, |command| {
+    let (output, cost) = measure(program, |mut command| {
         command
             .args(["finish-move", "--write"])
             .current_dir(root)
@@ -218,7 +220,7 @@ fn finish_move(program: &Path, root: &Path, size: usize) -> io::Result<Cost> {
 }
 
 fn run_init(program: &Path, root: &Path, size: usize) -> io::Result<Cost> {
-    let (output, cost) = measure(program, |command| {
+    let (output, cost) = measure(program, |mut command| {
         command.arg("init").current_dir(root).output()
     })?;
     assert!(output?.status.success(), "init fails");
@@ -228,26 +230,37 @@ fn run_init(program: &Path, root: &Path, size: usize) -> io::Result<Cost> {
     Ok(cost)
 }
 
+/// Opens `a/main.tf`, and waits until the diagnostics of a file start with this code.
+fn start_editor(command: Command, root: &Path, capabilities: Value, code: &str) -> TestEditor {
+    let mut editor = TestEditor::builder(root)
+        .command(command)
+        .capabilities(capabilities)
+        .file_events(FileEvents::RealWatcher)
+        .real_clock()
+        .start();
+    editor.open("a/main.tf");
+    let has_code = editor.read_until(MAX_WAIT, |editor| {
+        let files = editor.all_diagnostics();
+        files.values().any(|file| file.list[0]["code"] == code)
+    });
+    assert!(has_code, "no file has {code}");
+    editor
+}
+
 /// The cost of a whole session, because the system measures a process more exactly than a request.
 fn request_actions(program: &Path, root: &Path) -> io::Result<Cost> {
     let root = canonical_path(root)?;
-    let session = |command: &mut Command| {
-        let mut client = Client::run(command, &root);
+    let session = |command| {
         let literals = json!({ "codeActionKind": { "valueSet": ["quickfix"] } });
-        client.initialize(
-            json!({ "textDocument": { "codeAction": { "codeActionLiteralSupport": literals } } }),
-        );
-        client.notify("initialized", json!({}));
-        client.open("a/main.tf");
-        let is_complete =
-            |message: &Value| message["params"]["diagnostics"][0]["code"] == "duplicate-identity";
-        client.receive("duplicates", is_complete);
+        let capabilities =
+            json!({ "textDocument": { "codeAction": { "codeActionLiteralSupport": literals } } });
+        let mut editor = start_editor(command, &root, capabilities, "duplicate-identity");
         for _ in 0..10 {
-            let actions = client.code_actions("a/main.tf", [0, 1, 0, 1], None);
+            let actions = editor.code_actions("a/main.tf", [0, 1, 0, 1], None);
             assert_eq!(actions[0]["title"], "Read it here, manage it in b");
         }
-        while client.next(Duration::from_millis(300)).is_some() {}
-        client.finish();
+        while editor.read_message(Duration::from_millis(300)) {}
+        editor.finish();
     };
     Ok(measure(program, session)?.1)
 }
@@ -257,21 +270,18 @@ fn type_prefix(program: &Path, root: &Path, code: &str) -> io::Result<Cost> {
     let root = canonical_path(root)?;
     let column = fs::read_to_string(root.join("a/main.tf"))?.find("PREFIX");
     let column = column.expect("the shape has this value") as u32;
-    let session = |command: &mut Command| {
-        let mut client = Client::run(command, &root);
-        client.initialize(json!({}));
-        client.notify("initialized", json!({}));
-        client.open("a/main.tf");
-        client.receive(code, |message| {
-            message["params"]["diagnostics"][0]["code"] == code
-        });
-        for version in 2..12 {
-            client.edit("a/main.tf", version, &[([0, column, 0, column], "x")]);
-            client.receive_diagnostics_of_version("a/main.tf", version);
+    let session = |command| {
+        let mut editor = start_editor(command, &root, json!({}), code);
+        for _ in 0..10 {
+            let version = editor.edit("a/main.tf", &[([0, column, 0, column], "x")]);
+            let is_current = editor.read_until(MAX_WAIT, |editor| {
+                editor.diagnostics("a/main.tf").version == Some(version)
+            });
+            assert!(is_current, "no diagnostics of version {version}");
             // The checks between stacks run after a pause.
-            while client.next(Duration::from_millis(500)).is_some() {}
+            while editor.read_message(Duration::from_millis(500)) {}
         }
-        client.finish();
+        editor.finish();
     };
     Ok(measure(program, session)?.1)
 }

@@ -30,11 +30,12 @@ impl Cost {
 }
 
 /// Passes a command to `run`, and returns its result with the cost of the process.
-pub fn measure<T>(program: &Path, run: impl FnOnce(&mut Command) -> T) -> io::Result<(T, Cost)> {
+pub fn measure<T>(program: &Path, run: impl FnOnce(Command) -> T) -> io::Result<(T, Cost)> {
     let report = NamedTempFile::new()?;
     let mut command = Command::new(env::current_exe()?);
     command.arg(program).env(REPORT_FILE, report.path());
-    let result = run(command.env("GANTRYCD_LS_NO_CACHE", "1"));
+    command.env("GANTRYCD_LS_NO_CACHE", "1");
+    let result = run(command);
     let (seconds, megabytes) = serde_json::from_slice(&fs::read(report.path())?)?;
     Ok((result, Cost { seconds, megabytes }))
 }

@@ -2,9 +2,9 @@
 
 use std::time::{Duration, Instant};
 
-use gantrycd_support::client::Client;
 use gantrycd_support::organization::Repository;
 use gantrycd_support::postgres_proxy::PostgresProxy;
+use gantrycd_support::test_editor::{FileEvents, TestEditor};
 use serde_json::json;
 
 use crate::database::{CLAIMS_PER_STACK, Database, NAME, object_id};
@@ -34,20 +34,22 @@ pub fn compare_typing(database: &Database) {
     let urls = [String::new(), silent, database.url("reader")];
     let repositories = urls.each_ref().map(|_| create_repository());
     let mut editors = Vec::from_iter(urls.iter().zip(&repositories).map(|(url, repository)| {
-        let mut client = Client::run(&mut repository.command(url), repository.root());
-        client.initialize(json!({}));
-        client.notify("initialized", json!({}));
-        client.open_with(FILE, &format!("# \n{}", repository.read(FILE)));
-        (client, Vec::new())
+        let mut editor = TestEditor::builder(repository.root())
+            .command(repository.command(url))
+            .file_events(FileEvents::RealWatcher)
+            .real_clock()
+            .start();
+        editor.open_with(FILE, &format!("# \n{}", repository.read(FILE)));
+        (editor, Vec::new())
     }));
     let start = Instant::now();
-    for version in (2..).take_while(|_| start.elapsed() < TYPING) {
-        for (client, durations) in &mut editors {
-            let pressed = Instant::now();
-            client.edit(FILE, version, &[([0, 2, 0, 2], "a")]);
-            client.hover(FILE, 7, 1).expect("a resource has a hover");
+    while start.elapsed() < TYPING {
+        for (editor, durations) in &mut editors {
+            editor.edit(FILE, &[([0, 2, 0, 2], "a")]);
+            let pressed = editor.connection.sent_at;
+            editor.hover(FILE, 7, 1).expect("a resource has a hover");
             durations.push(pressed.elapsed());
-            while client.next(Duration::ZERO).is_some() {}
+            while editor.read_message(Duration::ZERO) {}
         }
     }
     let medians = Vec::from_iter(editors.iter_mut().map(|(_, durations)| median(durations)));

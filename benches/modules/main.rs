@@ -102,7 +102,7 @@ fn product(workspace: &Path, arguments: &[&str]) -> Command {
 
 /// `expected` has the codes of the findings.
 fn measure_memory(workspace: &Path, arguments: &[&str], expected: &[&str]) -> io::Result<()> {
-    let run = |it: &mut Command| it.args(arguments).current_dir(workspace).output();
+    let run = |mut command: Command| command.args(arguments).current_dir(workspace).output();
     let (output, cost) = meter::measure(&OPTIONS.binary, run)?;
     let report: Value = serde_json::from_slice(&output?.stdout)?;
     let findings = report["findings"].as_array().into_iter().flatten();

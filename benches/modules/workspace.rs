@@ -3,8 +3,9 @@
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
 use std::{fs, io};
+
+use gantrycd_support::git;
 
 pub const CALLS_PER_STACK: usize = 6;
 
@@ -95,7 +96,7 @@ pub fn write_all(root: &Path, stacks: usize, packages: usize) -> io::Result<Writ
                 &format!("# Package {package}\n{text}"),
             )?;
         }
-        commit(&directory)?;
+        commit(&directory);
     }
     let workspace = root.join("workspace");
     write(&workspace.join("gantrycd.hcl"), "")?;
@@ -121,7 +122,7 @@ pub fn write_all(root: &Path, stacks: usize, packages: usize) -> io::Result<Writ
     }
     let reader = "data \"aws_sns_topic\" \"events\" {\n  name = \"team-0-part-0\"\n}\n";
     write(&workspace.join("teams/team-1/reader.tf"), reader)?;
-    commit(&workspace)?;
+    commit(&workspace);
     let edited = workspace.join("teams/team-0/call-0.tf");
     write(
         &edited,
@@ -196,13 +197,10 @@ fn write(path: &Path, text: &str) -> io::Result<()> {
 }
 
 /// Makes a directory a repository with the tag `v1`.
-fn commit(directory: &Path) -> io::Result<()> {
-    let identity = "-c user.name=bench -c user.email=bench@example.com -c gc.auto=0";
-    for arguments in ["init -q", "add -A", "commit -qm first", "tag v1"] {
-        let mut git = Command::new("git");
-        git.args(identity.split(' ')).args(arguments.split(' '));
-        let status = git.current_dir(directory).stderr(Stdio::null()).status()?;
-        assert!(status.success(), "git {arguments} failed");
-    }
-    Ok(())
+fn commit(directory: &Path) {
+    git::run(directory, "init");
+    // A collection in the background would slow the measurement.
+    git::run(directory, "config gc.auto 0");
+    git::commit_all(directory);
+    git::run(directory, "tag v1");
 }

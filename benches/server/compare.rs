@@ -4,8 +4,9 @@ use std::io;
 use std::path::Path;
 use std::time::Duration;
 
-use gantrycd_support::editor::Editor;
+use gantrycd_support::test_editor::TestEditor;
 
+use crate::editor::read_until_silent;
 use crate::generate::saved_workspace::SavedWorkspace;
 use crate::keys::{Keys, Typed};
 use crate::start::Start;
@@ -40,7 +41,7 @@ pub fn sizes(sides: [Side; 2], column: &mut Column) -> io::Result<()> {
             column.add(format!("{name} ÷ first workspace, {what}"), "≤ 1.2", ratio);
         }
     }
-    editors.into_iter().for_each(Editor::finish);
+    editors.into_iter().for_each(TestEditor::finish);
     Ok(())
 }
 
@@ -71,7 +72,7 @@ pub fn builds(sides: [Side; 2], column: &mut Column) -> io::Result<()> {
         }
     }
     let [own, other] = editors.map(|editor| {
-        let peak = process::peak_memory(editor.client.process());
+        let peak = process::peak_memory(editor.connection.process_id());
         editor.finish();
         peak as f64
     });
@@ -89,28 +90,28 @@ fn start([own, other]: [Side; 2]) -> io::Result<[Start; 2]> {
         let mut start = Start::new(workspace, program, &workspace.beside(cache)?, opened);
         start.editor.close(&opened.path);
         // It saves its cache in the background, which would slow the other start.
-        start.editor.read_until_silent(Duration::from_secs(2));
+        read_until_silent(&mut start.editor, Duration::from_secs(2));
         io::Result::Ok(start)
     };
     Ok([start(own, "own-cache")?, start(other, "other-cache")?])
 }
 
-fn type_in_turns(editors: &mut [Editor; 2], file: &str, text: &str, keys: Keys) -> String {
+fn type_in_turns(editors: &mut [TestEditor; 2], file: &str, text: &str, keys: Keys) -> String {
     let mut texts = editors.each_mut().map(|editor| {
-        editor.open_from_disk(file);
+        editor.open(file);
         let typed = Typed::begin(editor, file, editor.text(file).len(), text);
-        editor.read_until_silent(Duration::from_secs(2));
+        read_until_silent(editor, Duration::from_secs(2));
         typed.with_keys(keys)
     });
     let ratio = take_turns(KEYS, |side| {
         let time = texts[side].time_key(&mut editors[side]);
-        editors[side].read_until_silent(Duration::from_millis(10));
+        read_until_silent(&mut editors[side], Duration::from_millis(10));
         time
     });
     for (typed, editor) in texts.into_iter().zip(editors) {
         typed.undo(editor);
         // Otherwise the answer to the undo arrives when the file is open again.
-        editor.read_until_silent(Duration::from_secs(2));
+        read_until_silent(editor, Duration::from_secs(2));
         editor.close(file);
     }
     ratio

@@ -3,10 +3,9 @@
 use std::path::Path;
 use std::time::Duration;
 
-use gantrycd_support::editor::Editor;
+use gantrycd_support::test_editor::TestEditor;
 
-use crate::MAX_WAIT;
-use crate::start::connect;
+use crate::editor::{connect, wait_for_analysis};
 use crate::table::Times;
 
 const BEFORE_CURSOR: &str = "\nresource \"aws_sqs_queue\" \"completed\" {\n  tags = {\n    \"";
@@ -17,28 +16,29 @@ const TYPED: &str = "gantrycd:resource-id";
 const PAUSE: Duration = Duration::from_millis(200);
 
 /// Types the key of a tag into an open file, and removes it again.
-pub fn after_keys(editor: &mut Editor, file: &str) -> Times {
+pub fn after_keys(editor: &mut TestEditor, file: &str) -> Times {
     let end = editor.text(file).len();
-    editor.replace(file, end..end, &[BEFORE_CURSOR, AFTER_CURSOR].concat());
+    editor.replace_bytes(file, end..end, &[BEFORE_CURSOR, AFTER_CURSOR].concat());
     let mut times = Times::default();
     for (at, letter) in (end + BEFORE_CURSOR.len()..).zip(TYPED.chars()) {
-        editor.replace(file, at..at, &letter.to_string());
+        editor.replace_bytes(file, at..at, &letter.to_string());
+        let pressed = editor.connection.sent_at;
         let id = editor.send_request_at("textDocument/completion", file, at + 1);
-        let answer = editor.answer(id, MAX_WAIT);
-        times.add(editor.edited.elapsed());
+        let answer = editor.answer(id).unwrap();
+        times.add(pressed.elapsed());
         assert!(answer["items"][0].is_object(), "no completion in {file}");
         editor.read_until(PAUSE, |_| false);
     }
-    editor.replace(file, end..editor.text(file).len(), "");
-    // This answer waits for the analysis.
-    let id = editor.send_request_at("textDocument/references", file, 0);
-    editor.answer(id, MAX_WAIT);
+    editor.replace_bytes(file, end..editor.text(file).len(), "");
+    wait_for_analysis(editor);
     times
 }
 
 /// The same in a server that has just started. The cache must be empty.
 pub fn during_start(root: &Path, program: &Path, cache: &Path, file: &str) -> Times {
     let mut editor = connect(root, program, cache);
-    editor.open_from_disk(file);
-    after_keys(&mut editor, file)
+    editor.open(file);
+    let times = after_keys(&mut editor, file);
+    editor.finish();
+    times
 }

@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::{fs, io};
 
+use crate::editor::{connect, wait_for_analysis};
 use crate::keys::Typed;
 use crate::options::measured_or;
 use crate::table::Column;
@@ -44,14 +45,15 @@ pub fn measure(binary: &Path) -> io::Result<()> {
     let (workspace, cache) = (tempfile::tempdir()?, tempfile::tempdir()?);
     let stacks = measured_or(STACKS, 40);
     write_workspace(workspace.path(), stacks)?;
-    let mut editor = crate::start::connect(workspace.path(), binary, cache.path());
+    let mut editor = connect(workspace.path(), binary, cache.path());
+    wait_for_analysis(&mut editor);
     let mut column = Column::new(stacks);
     for (what, file, text) in [
         ("a .tfvars file", "live/0/terraform.tfvars", VALUE),
         ("terragrunt.hcl", "units/0/terragrunt.hcl", INPUTS),
         ("a file that all units include", "units/root.hcl", INPUTS),
     ] {
-        editor.open_from_disk(file);
+        editor.open(file);
         let end = editor.text(file).len();
         let mut typed = Typed::begin(&mut editor, file, end, text);
         let name = format!("key to its list, {what}");

@@ -3,9 +3,10 @@
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use gantrycd_support::editor::Editor;
+use gantrycd_support::test_editor::TestEditor;
 
 use crate::MAX_WAIT;
+use crate::editor::{read_until_silent, save, wait_for_analysis};
 use crate::generate::{FileLine, Random};
 use crate::options::measured_or;
 use crate::table::Times;
@@ -50,9 +51,9 @@ impl Keys {
 
 impl Typed {
     /// Inserts a text. `|` in it is the cursor.
-    pub fn begin(editor: &mut Editor, file: &str, at: usize, text: &str) -> Self {
+    pub fn begin(editor: &mut TestEditor, file: &str, at: usize, text: &str) -> Self {
         let (before, after) = text.split_once('|').expect("there is a cursor");
-        let version = editor.replace(file, at..at, &[before, after].concat());
+        let version = editor.replace_bytes(file, at..at, &[before, after].concat());
         wait_for(editor, file, version);
         Self {
             file: file.to_owned(),
@@ -69,7 +70,7 @@ impl Typed {
     }
 
     /// Times from a key press to the diagnostics of the new text.
-    pub fn keys(&mut self, editor: &mut Editor) -> Times {
+    pub fn keys(&mut self, editor: &mut TestEditor) -> Times {
         let mut random = Random::new(1);
         let mut times = Times::default();
         let begin = Instant::now();
@@ -80,93 +81,94 @@ impl Typed {
                 0 => random.below(300),
                 _ => 5,
             };
-            let until = Instant::now() + Duration::from_millis(pause as u64);
-            listen_until(editor, until);
+            editor.read_until(Duration::from_millis(pause as u64), |_| false);
         }
         times
     }
 
     /// Times from a key press to the answer to a hover request that follows it.
-    pub fn hovers(&mut self, editor: &mut Editor) -> Times {
+    pub fn hovers(&mut self, editor: &mut TestEditor) -> Times {
         let mut times = Times::default();
         let begin = Instant::now();
         while times.len() < enough_samples() / 3 && begin.elapsed() < BUDGET / 3 {
             self.key(editor);
+            let pressed = editor.connection.sent_at;
             let id = editor.send_request_at("textDocument/hover", &self.file, self.cursor);
-            editor.answer(id, MAX_WAIT);
-            times.add(editor.edited.elapsed());
-            listen_until(editor, Instant::now() + Duration::from_millis(5));
+            editor.answer(id).unwrap();
+            times.add(pressed.elapsed());
+            editor.read_until(Duration::from_millis(5), |_| false);
         }
         times
     }
 
     /// Times from adding or removing a line at the top of the file to the new diagnostics.
-    pub fn lines(&mut self, editor: &mut Editor) -> Times {
+    pub fn lines(&mut self, editor: &mut TestEditor) -> Times {
         let mut times = Times::default();
         let begin = Instant::now();
         while times.len() < 2 || times.len() < enough_samples() / 3 && begin.elapsed() < BUDGET / 3
         {
             for (bytes, text) in [(0..0, "\n"), (0..1, "")] {
-                let version = editor.replace(&self.file, bytes, text);
+                let version = editor.replace_bytes(&self.file, bytes, text);
+                let pressed = editor.connection.sent_at;
                 wait_for(editor, &self.file, version);
-                times.add(editor.received - editor.edited);
-                listen_until(editor, Instant::now() + Duration::from_millis(5));
+                times.add(editor.connection.received_at - pressed);
+                editor.read_until(Duration::from_millis(5), |_| false);
             }
         }
         times
     }
 
     /// Times from saving the file to the answer to a hover request that follows it.
-    pub fn saves(&mut self, editor: &mut Editor) -> Times {
+    pub fn saves(&mut self, editor: &mut TestEditor) -> Times {
         let mut times = Times::default();
         let begin = Instant::now();
         while times.len() < enough_samples() / 3 && begin.elapsed() < BUDGET / 3 {
             self.key(editor);
-            editor.read_until_silent(Duration::from_millis(100));
+            read_until_silent(editor, Duration::from_millis(100));
             let saved = Instant::now();
-            editor.save(&self.file);
+            save(editor, &self.file);
             let id = editor.send_request_at("textDocument/hover", &self.file, self.cursor);
-            editor.answer(id, MAX_WAIT);
+            editor.answer(id).unwrap();
             times.add(saved.elapsed());
         }
         times
     }
 
     /// The time from one key press to the diagnostics of the new text.
-    pub fn time_key(&mut self, editor: &mut Editor) -> Duration {
+    pub fn time_key(&mut self, editor: &mut TestEditor) -> Duration {
         let version = self.key(editor);
+        let pressed = editor.connection.sent_at;
         wait_for(editor, &self.file, version);
-        editor.received - editor.edited
+        editor.connection.received_at - pressed
     }
 
     /// Types a letter, or removes the typed word. Returns the new version.
-    fn key(&mut self, editor: &mut Editor) -> i64 {
+    fn key(&mut self, editor: &mut TestEditor) -> i64 {
         if self.letters == self.keys.word {
             let word = self.cursor - self.letters..self.cursor;
             self.cursor -= self.letters;
             self.end -= self.letters;
             self.letters = 0;
-            return editor.replace(&self.file, word, "");
+            return editor.replace_bytes(&self.file, word, "");
         }
         let at = self.cursor;
         self.cursor += 1;
         self.end += 1;
         self.letters += 1;
-        editor.replace(&self.file, at..at, self.keys.letter)
+        editor.replace_bytes(&self.file, at..at, self.keys.letter)
     }
 
     /// Removes the typed text.
-    pub fn undo(self, editor: &mut Editor) {
-        editor.replace(&self.file, self.start..self.end, "");
+    pub fn undo(self, editor: &mut TestEditor) {
+        editor.replace_bytes(&self.file, self.start..self.end, "");
         // The diagnostics may stay the same, so only an answer shows the end of the analysis.
-        let id = editor.send_request_at("textDocument/hover", &self.file, 0);
-        editor.answer(id, MAX_WAIT);
+        wait_for_analysis(editor);
     }
 }
 
 /// Times from an edit that resolves a duplicate to the diagnostics of the other stack, and from the
 /// edit that restores it. Each pair of edits is about another object.
-pub fn across(editor: &mut Editor, objects: &[Vec<FileLine>]) -> [Times; 2] {
+pub fn across(editor: &mut TestEditor, objects: &[Vec<FileLine>]) -> [Times; 2] {
     const IGNORED: &str = "# gantrycd:resource-identity: ignore=true\n";
     let pairs = objects.iter().filter_map(|owners| match &owners[..] {
         [here, there] => Some((here, there)),
@@ -178,28 +180,27 @@ pub fn across(editor: &mut Editor, objects: &[Vec<FileLine>]) -> [Times; 2] {
         .take(enough_samples())
         .take_while(|_| begin.elapsed() < 2 * BUDGET)
     {
-        editor.open_from_disk(&here.path);
+        editor.open(&here.path);
         let lines = editor.text(&here.path).split_inclusive('\n');
         let at: usize = lines.take(here.line).map(str::len).sum();
         let edits = [(at..at, IGNORED), (at..at + IGNORED.len(), "")];
         for ((bytes, text), times) in edits.into_iter().zip(&mut times) {
-            editor.replace(&here.path, bytes, text);
+            editor.replace_bytes(&here.path, bytes, text);
+            let pressed = editor.connection.sent_at;
             let has_diagnostics =
                 editor.read_until(MAX_WAIT, |it| is_duplicate(it, there) == text.is_empty());
             assert!(has_diagnostics, "no diagnostics of {there:?}");
-            times.add(editor.received - editor.edited);
+            times.add(editor.connection.received_at - pressed);
             // waits until the server has handled the edit completely
-            editor.read_until_silent(Duration::from_millis(200));
+            read_until_silent(editor, Duration::from_millis(200));
         }
         editor.close(&here.path);
     }
     times
 }
 
-fn is_duplicate(editor: &Editor, location: &FileLine) -> bool {
-    let list = editor
-        .diagnostics(&location.path)
-        .map_or(&[][..], |it| &it.list);
+fn is_duplicate(editor: &mut TestEditor, location: &FileLine) -> bool {
+    let list = &editor.diagnostics(&location.path).list;
     list.iter().any(|it| {
         let line = &it["range"]["start"]["line"];
         it["code"] == "duplicate-identity" && *line == location.line
@@ -207,7 +208,7 @@ fn is_duplicate(editor: &Editor, location: &FileLine) -> bool {
 }
 
 /// Times of a request at random positions of a file.
-pub fn requests(editor: &mut Editor, method: &str, file: &str) -> Times {
+pub fn requests(editor: &mut TestEditor, method: &str, file: &str) -> Times {
     let mut random = Random::new(1);
     repeated(editor, &mut |editor| {
         let text = editor.text(file);
@@ -216,15 +217,16 @@ pub fn requests(editor: &mut Editor, method: &str, file: &str) -> Times {
             at -= 1;
         }
         let id = editor.send_request_at(method, file, at);
-        editor.answer(id, MAX_WAIT);
+        editor.answer(id).unwrap();
     })
 }
 
 /// Times of a repeated request.
-pub fn repeated(editor: &mut Editor, ask: &mut dyn FnMut(&mut Editor)) -> Times {
+pub fn repeated(editor: &mut TestEditor, ask: &mut dyn FnMut(&mut TestEditor)) -> Times {
     let mut times = Times::default();
-    // waits until the server has handled earlier edits
-    editor.read_until_silent(Duration::from_secs(1));
+    wait_for_analysis(editor);
+    // The checks between stacks follow.
+    read_until_silent(editor, Duration::from_secs(1));
     let begin = Instant::now();
     while times.len() < enough_samples() && begin.elapsed() < BUDGET {
         let asked = Instant::now();
@@ -235,20 +237,12 @@ pub fn repeated(editor: &mut Editor, ask: &mut dyn FnMut(&mut Editor)) -> Times 
     times
 }
 
-fn wait_for(editor: &mut Editor, file: &str, version: i64) {
-    let has_diagnostics = editor.read_until(MAX_WAIT, |it| {
-        it.diagnostics(file)
-            .is_some_and(|it| it.version >= Some(version))
+fn wait_for(editor: &mut TestEditor, file: &str, version: i64) {
+    let has_diagnostics = editor.read_until(MAX_WAIT, |editor| {
+        editor.diagnostics(file).version >= Some(version)
     });
     assert!(
         has_diagnostics,
         "no diagnostics of {file} at version {version}"
     );
-}
-
-fn listen_until(editor: &mut Editor, end: Instant) {
-    let left = || end.saturating_duration_since(Instant::now());
-    while !left().is_zero() {
-        editor.read_message(left());
-    }
 }

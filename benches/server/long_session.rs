@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use gantrycd_support::editor::Editor;
+use gantrycd_support::test_editor::TestEditor;
 
+use crate::editor::read_until_silent;
 use crate::generate::Answers;
 use crate::keys::Typed;
 use crate::options::measured_or;
@@ -17,7 +18,7 @@ const EDITS_PER_FILE: usize = 10;
 const SAMPLES: usize = 4;
 
 /// The first edit of a stack adds its plan and those of its neighbours. Further edits must add nothing.
-pub fn measure(editor: &mut Editor, answers: &Answers, column: &mut Column) {
+pub fn measure(editor: &mut TestEditor, answers: &Answers, column: &mut Column) {
     let paths = answers.across.iter().flatten().map(|it| &*it.path);
     let by_stack = paths.filter_map(|path| Some((path.rsplit_once('/')?.0, path)));
     let files = Vec::from_iter(BTreeMap::from_iter(by_stack).into_values());
@@ -26,12 +27,12 @@ pub fn measure(editor: &mut Editor, answers: &Answers, column: &mut Column) {
     }
 }
 
-fn edit_files(editor: &mut Editor, files: &[&str], column: &mut Column) {
-    let server = editor.client.process();
+fn edit_files(editor: &mut TestEditor, files: &[&str], column: &mut Column) {
+    let server = editor.connection.process_id();
     let mut memory = vec![process::memory(server)];
     let visits = measured_or(FILES, SAMPLES);
     for (number, file) in (1..=visits).zip(files.iter().cycle()) {
-        editor.open_from_disk(file);
+        editor.open(file);
         let mut typed = Typed::begin(editor, file, editor.text(file).len(), BLOCK);
         // Inserting the block and removing it are two of the edits.
         for _ in 2..EDITS_PER_FILE {
@@ -41,7 +42,7 @@ fn edit_files(editor: &mut Editor, files: &[&str], column: &mut Column) {
         editor.close(file);
         if number % 5 == 0 {
             // The checks between stacks run only in a pause.
-            editor.read_until_silent(Duration::from_millis(300));
+            read_until_silent(editor, Duration::from_millis(300));
         }
         if number % (visits / SAMPLES) == 0 {
             memory.push(process::memory(server));

@@ -10,6 +10,7 @@
 mod base;
 mod compare;
 mod completion;
+mod editor;
 #[path = "../generate/mod.rs"]
 mod generate;
 mod inputs;
@@ -27,6 +28,7 @@ mod typing;
 
 use std::time::Duration;
 
+use editor::{read_until_silent, save};
 use generate::saved_workspace::{Restored, SavedWorkspace};
 use generate::{Answers, FileLine, Shape};
 use keys::{Keys, Typed};
@@ -98,8 +100,8 @@ fn measure(
     let name = "first start: the opened file's findings ÷ terraform-ls";
     column.add_ratio(name, "≤ 1", first.opened_file, peer.map(|it| it.start));
     // The server saves its cache in the background.
-    first.editor.read_until_silent(Duration::from_secs(2));
-    let memory = process::memory(first.editor.client.process());
+    read_until_silent(&mut first.editor, Duration::from_secs(2));
+    let memory = process::memory(first.editor.connection.process_id());
     column.add(
         "memory after the first start",
         "≤ 200 MB",
@@ -111,7 +113,7 @@ fn measure(
     let name = "second start: all findings ÷ cat";
     column.add_ratio(name, "≤ 1", second.all_files, Some(cat));
     let mut editor = second.editor;
-    let server = editor.client.process();
+    let server = editor.connection.process_id();
     let memory = megabytes(process::memory(server));
     column.add("memory after the second start", "≤ 200 MB", memory);
 
@@ -132,7 +134,7 @@ fn measure(
         ("gantrycd.hcl", settings),
     ] {
         if file != opened.path {
-            editor.open_from_disk(file);
+            editor.open(file);
         }
         if file != settings {
             let completions = completion::after_keys(&mut editor, file);
@@ -163,7 +165,7 @@ fn measure(
         let saves = typed.saves(&mut editor);
         column.add(format!("save and hover, {what}"), "", saves);
         typed.undo(&mut editor);
-        editor.save(file);
+        save(&mut editor, file);
         drop(restored);
         if file != opened.path {
             editor.close(file);

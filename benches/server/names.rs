@@ -4,13 +4,13 @@ use std::path::Path;
 use std::time::Duration;
 use std::{fs, io};
 
-use gantrycd_support::client::uri;
-use gantrycd_support::editor::Editor;
+use gantrycd_support::test_editor::{TestEditor, uri};
 use serde_json::json;
 
+use crate::BLOCK;
+use crate::editor::{connect, wait_for_analysis};
 use crate::keys::{Typed, repeated};
 use crate::table::Column;
-use crate::{BLOCK, MAX_WAIT};
 
 const MODULE: &str = r#"locals {
   name = lower("${var.project}-${var.stage}-queue")
@@ -60,7 +60,7 @@ pub fn measure(binary: &Path) -> io::Result<()> {
 fn with_readers<T>(
     binary: &Path,
     count: usize,
-    measure: impl FnOnce(&mut Editor, &Path) -> T,
+    measure: impl FnOnce(&mut TestEditor, &Path) -> T,
 ) -> io::Result<T> {
     let (workspace, cache) = (tempfile::tempdir()?, tempfile::tempdir()?);
     let root = workspace.path();
@@ -90,19 +90,22 @@ fn with_readers<T>(
             &format!("stage = \"s{number}\"\n"),
         )?;
     }
-    let mut editor = crate::start::connect(root, binary, cache.path());
-    Ok(measure(&mut editor, root))
+    let mut editor = connect(root, binary, cache.path());
+    wait_for_analysis(&mut editor);
+    let result = measure(&mut editor, root);
+    editor.finish();
+    Ok(result)
 }
 
 /// The medians of the hover, and of a key in the file of one stack.
-fn time_hover(editor: &mut Editor) -> [Duration; 2] {
+fn time_hover(editor: &mut TestEditor) -> [Duration; 2] {
     let [module, stack] = ["modules/queue/main.tf", "live/0/main.tf"];
-    editor.open_from_disk(module);
-    editor.open_from_disk(stack);
+    editor.open(module);
+    editor.open(stack);
     let keys = Typed::begin(editor, stack, READER.len(), BLOCK).keys(editor);
     let hovers = repeated(editor, &mut |editor| {
         let id = editor.send_request_at("textDocument/hover", module, "locals {\n  n".len());
-        let hover = editor.answer(id, MAX_WAIT).to_string();
+        let hover = editor.answer(id).unwrap().to_string();
         assert!(
             hover.contains("shop-s0-queue") && hover.contains("240 more values"),
             "{hover}"
@@ -111,7 +114,7 @@ fn time_hover(editor: &mut Editor) -> [Duration; 2] {
     [hovers, keys].map(|times| times.percentile(50))
 }
 
-fn time_rename(editor: &mut Editor, root: &Path, readers: usize) -> Duration {
+fn time_rename(editor: &mut TestEditor, root: &Path, readers: usize) -> Duration {
     let params = json!({
         "textDocument": { "uri": uri(&root.join("network/main.tf")) },
         "position": { "line": 0, "character": 9 },
@@ -119,7 +122,7 @@ fn time_rename(editor: &mut Editor, root: &Path, readers: usize) -> Duration {
     });
     let times = repeated(editor, &mut |editor| {
         let id = editor.send_request("textDocument/rename", params.clone());
-        let edit = editor.answer(id, MAX_WAIT).to_string();
+        let edit = editor.answer(id).unwrap().to_string();
         assert_eq!(edit.matches("network_id").count(), readers + 1);
     });
     times.percentile(50)

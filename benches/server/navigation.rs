@@ -4,18 +4,16 @@
 use std::path::Path;
 use std::time::Instant;
 
-use gantrycd_support::client::uri;
-use gantrycd_support::editor::Editor;
+use gantrycd_support::test_editor::{TestEditor, uri};
 use serde_json::{Value, json};
 
-use crate::MAX_WAIT;
 use crate::keys::repeated;
 use crate::table::Column;
 
 const READER: &str = "data \"aws_iam_role\" \"upstream_0\"";
 const OWNER: &str = "resource \"aws_iam_role\" \"exported\"";
 
-pub fn measure(editor: &mut Editor, root: &Path, column: &mut Column) {
+pub fn measure(editor: &mut TestEditor, root: &Path, column: &mut Column) {
     let (reader, role) = reader(root);
     let directory = role.strip_suffix("-exported").and_then(|it| {
         let (team, number) = it.rsplit_once('-')?;
@@ -32,7 +30,7 @@ pub fn measure(editor: &mut Editor, root: &Path, column: &mut Column) {
     };
     let (reader, owner) = (below(&reader), below(&owner));
     for file in [&reader, &owner] {
-        editor.open_from_disk(file);
+        editor.open(file);
     }
     for (what, file, header) in [
         ("definition", &reader, READER),
@@ -42,7 +40,7 @@ pub fn measure(editor: &mut Editor, root: &Path, column: &mut Column) {
         let method = format!("textDocument/{what}");
         let times = repeated(editor, &mut |editor| {
             let id = editor.send_request_at(&method, file, at);
-            assert_ne!(editor.answer(id, MAX_WAIT), Value::Null, "{what}");
+            assert_ne!(editor.answer(id).unwrap(), Value::Null, "{what}");
         });
         column.add(what, "p99 ≤ 5 ms", times);
     }
@@ -50,8 +48,11 @@ pub fn measure(editor: &mut Editor, root: &Path, column: &mut Column) {
     for what in ["codeLens", "documentLink"] {
         let method = format!("textDocument/{what}");
         let times = repeated(editor, &mut |editor| {
-            let id = editor.send_request(&method, document.clone());
-            assert_ne!(editor.answer(id, MAX_WAIT), Value::Null, "{what}");
+            assert_ne!(
+                editor.request(&method, document.clone()),
+                Value::Null,
+                "{what}"
+            );
         });
         column.add(what, "p99 ≤ 5 ms", times);
     }
@@ -63,15 +64,15 @@ pub fn measure(editor: &mut Editor, root: &Path, column: &mut Column) {
 }
 
 /// Measures completion of the keys and values of tags.
-fn completions(editor: &mut Editor, file: &str, column: &mut Column) {
+fn completions(editor: &mut TestEditor, file: &str, column: &mut Column) {
     const TYPED: &str = "\nresource \"aws_sqs_queue\" \"typed\" {\n  tags = {\n                             \"gantrycd:resource-identity-realm\" = \"\"\n    \"gan\" = 1\n  }\n}\n";
     let end = editor.text(file).len();
-    editor.replace(file, end..end, TYPED);
+    editor.replace_bytes(file, end..end, TYPED);
     for (what, before) in [("realms", "realm\" = \""), ("keys", "\"gan")] {
         let at = end + TYPED.find(before).expect("it is typed") + before.len();
         let times = repeated(editor, &mut |editor| {
             let id = editor.send_request_at("textDocument/completion", file, at);
-            let answer = editor.answer(id, MAX_WAIT);
+            let answer = editor.answer(id).unwrap();
             let items = answer["items"].as_array().or(answer.as_array());
             assert!(items.is_some_and(|it| !it.is_empty()), "{what}: {answer}");
         });
@@ -79,10 +80,9 @@ fn completions(editor: &mut Editor, file: &str, column: &mut Column) {
     }
 }
 
-fn symbols(editor: &mut Editor, role: &str, column: &mut Column) {
-    let search = |editor: &mut Editor, query: &str| {
-        let id = editor.send_request("workspace/symbol", json!({ "query": query }));
-        editor.answer(id, MAX_WAIT)
+fn symbols(editor: &mut TestEditor, role: &str, column: &mut Column) {
+    let search = |editor: &mut TestEditor, query: &str| {
+        editor.request("workspace/symbol", json!({ "query": query }))
     };
     let begin = Instant::now();
     let found = search(editor, role);

@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 use std::{env, fs, io};
 
-use gantrycd_support::client::{Client, uri};
+use gantrycd_support::test_editor::{Connection, FileEvents, TestEditor, uri};
 use serde_json::{Value, json};
 
 use crate::MAX_WAIT;
@@ -43,13 +43,20 @@ impl Peer {
         let document = uri(&root.join(file));
         let begin = Instant::now();
         let mut server = Command::new(PROGRAM);
-        let mut client = Client::run(server.arg("serve").stderr(Stdio::null()), root);
-        client.initialize_with(&[""], json!({}), json!({}));
-        client.notify("initialized", json!({}));
+        server.arg("serve").stderr(Stdio::null());
+        let editor = TestEditor::builder(root)
+            .command(server)
+            .settings(json!({}))
+            .file_events(FileEvents::RealWatcher)
+            .real_clock()
+            .start();
+        let mut connection = editor.connection;
         let item =
             json!({ "uri": document, "languageId": "terraform", "version": 0, "text": text(true) });
-        client.notify("textDocument/didOpen", json!({ "textDocument": item }));
-        wait_for(&mut client, &document, |list| list.iter().any(has_error));
+        connection.notify("textDocument/didOpen", json!({ "textDocument": item }));
+        wait_for(&mut connection, &document, |list| {
+            list.iter().any(has_error)
+        });
         let start = begin.elapsed();
         let mut keys = Times::default();
         for version in 1..=KEYS {
@@ -59,30 +66,24 @@ impl Peer {
                 "contentChanges": [{ "text": text(is_broken) }],
             });
             // Its work for the last key must not delay this one.
-            std::thread::sleep(Duration::from_millis(200));
+            read_for(&mut connection, Duration::from_millis(200));
             let pressed = Instant::now();
-            client.notify("textDocument/didChange", change);
-            wait_for(&mut client, &document, |list| {
+            connection.notify("textDocument/didChange", change);
+            wait_for(&mut connection, &document, |list| {
                 list.iter().any(has_error) == is_broken
             });
             keys.add(pressed.elapsed());
         }
         let key = keys.percentile(50);
-        let memory = gantrycd_support::process::memory(client.process());
+        let memory = gantrycd_support::process::memory(connection.process_id());
         Ok(Some(Self { start, key, memory }))
     }
 }
 
 /// Its diagnostics have no version, so the syntax error shows which text they are about.
-fn wait_for(client: &mut Client, document: &str, is_wanted: impl Fn(&[Value]) -> bool) {
+fn wait_for(connection: &mut Connection, document: &str, is_wanted: impl Fn(&[Value]) -> bool) {
     loop {
-        let message = client
-            .next(MAX_WAIT)
-            .expect("terraform-ls sends diagnostics");
-        if message["method"].is_string() && !message["id"].is_null() {
-            let answer = json!({ "jsonrpc": "2.0", "id": message["id"], "result": Value::Null });
-            client.send(answer.to_string().as_bytes());
-        }
+        let message = receive(connection, MAX_WAIT).expect("terraform-ls sends diagnostics");
         let params = &message["params"];
         if params["uri"] == document
             && params["diagnostics"]
@@ -92,4 +93,21 @@ fn wait_for(client: &mut Client, document: &str, is_wanted: impl Fn(&[Value]) ->
             return;
         }
     }
+}
+
+/// During a sleep, a full pipe would stop the server.
+fn read_for(connection: &mut Connection, time: Duration) {
+    let end = Instant::now() + time;
+    while let Some(left) = end.checked_duration_since(Instant::now()) {
+        receive(connection, left);
+    }
+}
+
+/// The next message. A request gets null as its answer.
+fn receive(connection: &mut Connection, time: Duration) -> Option<Value> {
+    let message = connection.receive(time)?;
+    if message["method"].is_string() && !message["id"].is_null() {
+        connection.respond(&message["id"], Value::Null);
+    }
+    Some(message)
 }

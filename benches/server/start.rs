@@ -2,21 +2,20 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::process::Command;
 use std::time::{Duration, Instant};
 
-use gantrycd_support::client::Client;
-use gantrycd_support::editor::{Editor, EditorOptions};
+use gantrycd_support::test_editor::TestEditor;
 use serde_json::Value;
 
 use crate::MAX_WAIT;
+use crate::editor::connect;
 use crate::generate::saved_workspace::SavedWorkspace;
 use crate::generate::{Answers, FileLine};
 use crate::table::Column;
 
 /// A server that has sent all diagnostics, and the times until then.
 pub struct Start {
-    pub editor: Editor,
+    pub editor: TestEditor,
     pub opened_file: Duration,
     pub all_files: Duration,
 }
@@ -32,12 +31,9 @@ impl Start {
     ) -> Self {
         let begin = Instant::now();
         let mut editor = connect(workspace.root(), program, cache);
-        editor.open_from_disk(&opened.path);
-        let has_finding = editor.read_until(MAX_WAIT, |it| {
-            let mut list = it
-                .diagnostics(&opened.path)
-                .into_iter()
-                .flat_map(|it| &it.list);
+        editor.open(&opened.path);
+        let has_finding = editor.read_until(MAX_WAIT, |editor| {
+            let mut list = editor.diagnostics(&opened.path).list.iter();
             list.any(|it| it["range"]["start"]["line"] == opened.line)
         });
         assert!(has_finding, "no finding at {opened:?}");
@@ -45,16 +41,15 @@ impl Start {
         let wanted = wanted(&workspace.answers);
         // Files arrive one by one. Those that are complete need no second look.
         let mut missing = Vec::from_iter(&wanted);
-        editor.read_until(MAX_WAIT, |it| {
-            let is_complete = |(file, list): &mut (&String, &Vec<_>)| {
-                it.diagnostics(file)
-                    .is_some_and(|it| it.list.len() == list.len())
+        editor.read_until(MAX_WAIT, |editor| {
+            let mut is_complete = |(file, list): &mut (&String, &Vec<_>)| {
+                editor.diagnostics(file).list.len() == list.len()
             };
-            while missing.pop_if(is_complete).is_some() {}
+            while missing.pop_if(&mut is_complete).is_some() {}
             missing.is_empty()
         });
         let all_files = begin.elapsed();
-        let found = found(&editor);
+        let found = found(&mut editor);
         for (file, list) in &wanted {
             assert_eq!(found.get(file), Some(list), "{file}");
         }
@@ -76,17 +71,6 @@ impl Start {
     }
 }
 
-/// Starts and initializes a server.
-pub fn connect(root: &Path, program: &Path, cache: &Path) -> Editor {
-    let options = EditorOptions {
-        watches_files: true,
-        requests_diagnostics: false,
-    };
-    let mut server = Command::new(program);
-    let client = Client::run(server.env("XDG_CACHE_HOME", cache), root);
-    Editor::connect(client, root, &[""], options)
-}
-
 /// Lines and codes by file.
 type Lists = BTreeMap<String, Vec<(u64, String)>>;
 
@@ -99,13 +83,13 @@ fn wanted(answers: &Answers) -> Lists {
     lists
 }
 
-fn found(editor: &Editor) -> Lists {
+fn found(editor: &mut TestEditor) -> Lists {
     let line = |it: &Value| it["range"]["start"]["line"].as_u64().unwrap_or_default();
     let one = |it: &Value| (line(it), it["code"].as_str().unwrap_or_default().to_owned());
     let diagnostics = editor.all_diagnostics().into_iter();
     diagnostics
-        .map(|(file, list)| {
-            let mut list: Vec<_> = list.iter().map(one).collect();
+        .map(|(file, diagnostics)| {
+            let mut list: Vec<_> = diagnostics.list.iter().map(one).collect();
             list.sort();
             (file.to_owned(), list)
         })

@@ -4,9 +4,10 @@ use std::collections::VecDeque;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use gantrycd_support::editor::Editor;
 use gantrycd_support::process::processor_time;
+use gantrycd_support::test_editor::TestEditor;
 
+use crate::editor::{read_until_silent, save};
 use crate::generate::saved_workspace::Restored;
 use crate::table::{Column, Times};
 use crate::{BLOCK, MAX_WAIT};
@@ -19,21 +20,21 @@ const SAVED: usize = 60;
 /// Types in a file for a time. Each key press changes the findings or their positions, so the editor
 /// notices diagnostics that do not fit their version of the text.
 pub fn measure(
-    editor: &mut Editor,
+    editor: &mut TestEditor,
     root: &Path,
     file: &str,
     seconds: Duration,
     column: &mut Column,
 ) {
     let _restored = Restored::new(root.join(file));
-    editor.open_from_disk(file);
+    editor.open(file);
     let (before, after) = BLOCK.split_once('|').expect("there is a cursor");
     let mut cursor = editor.text(file).len();
-    editor.replace(file, cursor..cursor, &[before, after].concat());
+    editor.replace_bytes(file, cursor..cursor, &[before, after].concat());
     cursor += before.len();
-    editor.read_until_silent(Duration::from_millis(500));
+    read_until_silent(editor, Duration::from_millis(500));
 
-    let server = editor.client.process();
+    let server = editor.connection.process_id();
     let (begin, spent) = (Instant::now(), processor_time(server));
     let mut behind = Times::default();
     let mut waiting = VecDeque::new();
@@ -44,26 +45,27 @@ pub fn measure(
             // moves everything below
             0 => {
                 cursor += 1;
-                editor.replace(file, 0..0, "\n")
+                editor.replace_bytes(file, 0..0, "\n")
             }
             9 => {
                 cursor -= 2;
-                editor.replace(file, cursor..cursor + 2, "")
+                editor.replace_bytes(file, cursor..cursor + 2, "")
             }
             _ => {
                 cursor += 1;
-                editor.replace(file, cursor - 1..cursor - 1, "x")
+                editor.replace_bytes(file, cursor - 1..cursor - 1, "x")
             }
         };
-        waiting.push_back((version, editor.edited));
+        waiting.push_back((version, editor.connection.sent_at));
         if key % SAVED == 0 {
-            editor.save(file);
+            save(editor, file);
         }
         while Instant::now() < next {
             editor.read_message(next.saturating_duration_since(Instant::now()));
             answered(editor, file, &mut waiting, &mut behind);
         }
-        if begin.elapsed() >= seconds {
+        // The last key must give a new list, even if a busy server skips the keys before it.
+        if key % 10 == 0 && begin.elapsed() >= seconds {
             break;
         }
     }
@@ -81,16 +83,16 @@ pub fn measure(
 
 /// Removes the key presses that the server has handled.
 fn answered(
-    editor: &Editor,
+    editor: &mut TestEditor,
     file: &str,
     waiting: &mut VecDeque<(i64, Instant)>,
     behind: &mut Times,
 ) {
-    let seen = editor.diagnostics(file).and_then(|it| it.version);
+    let seen = editor.diagnostics(file).version;
     while let Some((version, sent)) = waiting.front()
         && Some(*version) <= seen
     {
-        behind.add(editor.received - *sent);
+        behind.add(editor.connection.received_at - *sent);
         waiting.pop_front();
     }
 }
