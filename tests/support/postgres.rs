@@ -29,6 +29,7 @@ pub struct Postgres {
 impl Postgres {
     /// Creates the data directory. The superuser is `postgres`.
     pub fn create(settings: &[&str]) -> Self {
+        tools::require(&["postgresql"]);
         let postgres = Self {
             directory: tempfile::tempdir().unwrap().keep(),
             port: 0,

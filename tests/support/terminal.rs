@@ -26,7 +26,6 @@ impl Terminal {
         let mut tmux = terminal.tmux(&["-f", "/dev/null", "new-session", "-d"]);
         tmux.args(["-x", "160", "-y", "48"]).args(program);
         tmux.current_dir(directory)
-            .envs(super::client::PATIENCE)
             .env_remove("TMUX")
             .env_remove("XDG_CONFIG_HOME")
             .envs(environment.iter().map(|(name, value)| (name, value)));

@@ -70,11 +70,8 @@ pub struct AppliedUnits {
 }
 
 impl AppliedUnits {
-    /// `None` if the programs are missing. The test must then return: it is skipped.
-    pub fn create() -> Option<Self> {
-        if !programs::can_test("Terragrunt", &["terragrunt", "opentofu"]) {
-            return None;
-        }
+    pub fn create() -> Self {
+        programs::require(&["terragrunt", "opentofu"]);
         let units = Self {
             workspace: Example::empty(),
             server: StateServer::start(),
@@ -100,14 +97,14 @@ impl AppliedUnits {
             fs::remove_dir_all(units.workspace.path(unit).join(".terragrunt-cache")).unwrap();
         }
         units.server.requests();
-        Some(units)
+        units
     }
 
     /// The same after `refresh --all`.
-    pub fn refreshed() -> Option<Self> {
-        let units = Self::create()?;
+    pub fn refreshed() -> Self {
+        let units = Self::create();
         tools::run(units.gantrycd_ls("").args(["refresh", "--all"]));
-        Some(units)
+        units
     }
 
     pub fn terragrunt(&self, directory: &str) -> Command {

@@ -22,6 +22,7 @@ jobs:
 ";
 
 #[test]
+#[ignore = "needs OpenTofu and Terraform"]
 fn the_settings_of_init_fetch_the_states_of_the_pipeline() {
     with_each_tool(compare_with_pipeline);
 }

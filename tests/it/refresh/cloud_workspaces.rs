@@ -94,6 +94,7 @@ impl Service {
 }
 
 #[test]
+#[ignore = "needs OpenTofu and Terraform"]
 fn tags_and_prefixes_stand_for_the_listed_workspaces() {
     with_each_tool(|tool| {
         let service = Service::start(tool);
@@ -151,6 +152,7 @@ fn tags_and_prefixes_stand_for_the_listed_workspaces() {
 }
 
 #[test]
+#[ignore = "needs OpenTofu and Terraform"]
 fn a_name_stands_for_the_stack_itself() {
     with_each_tool(|tool| {
         let service = Service::start(tool);
@@ -180,6 +182,7 @@ fn a_name_stands_for_the_stack_itself() {
 }
 
 #[test]
+#[ignore = "needs OpenTofu and Terraform"]
 fn without_a_workspaces_block_the_user_names_the_workspace() {
     with_each_tool(|tool| {
         let service = Service::start(tool);

@@ -33,13 +33,13 @@ fn start_bucket() -> ReadOnlyServer {
     })
 }
 
-fn write_stack(world: &Example, bucket: &ReadOnlyServer, stack: &str, prefix: &str) {
-    let backend = format!(
-        "terraform {{\n  backend \"gcs\" {{\n    bucket = \"bk\"\n    {prefix}\n    \
-         storage_custom_endpoint = \"http://{}/storage/v1/\"\n  }}\n}}\n",
+fn add_gcs_stack(world: &Example, bucket: &ReadOnlyServer, stack: &str, prefix: &str) {
+    let endpoint = format!(
+        "storage_custom_endpoint = \"http://{}/storage/v1/\"",
         bucket.host
     );
-    world.write(&format!("{stack}/main.tf"), backend);
+    let arguments = ["bucket = \"bk\"", prefix, &endpoint];
+    world.stack(stack).backend("gcs", &arguments).write();
     world.write("gantrycd.hcl", "");
     world.write("tool.tfrc", "");
 }
@@ -48,6 +48,7 @@ const NOT_READ: &str = "the workspace `default` was not read, because that creat
                         has none. If it has one, use `--workspace default`";
 
 #[test]
+#[ignore = "needs OpenTofu and Terraform"]
 fn gcs_gets_no_state_in_the_default_workspace() {
     with_each_tool(refresh_initialised);
 }
@@ -55,7 +56,7 @@ fn gcs_gets_no_state_in_the_default_workspace() {
 fn refresh_initialised(tool: Tool) {
     let (world, bucket) = (Example::empty(), start_bucket());
     for (stack, workspace) in [("net", "prod"), ("both", "prod"), ("plain", "default")] {
-        write_stack(&world, &bucket, stack, &format!("prefix = \"{stack}\""));
+        add_gcs_stack(&world, &bucket, stack, &format!("prefix = \"{stack}\""));
         init(tool, &world, stack, workspace);
     }
     let refresh = |arguments: &str| {
@@ -101,16 +102,17 @@ fn refresh_initialised(tool: Tool) {
 }
 
 #[test]
+#[ignore = "needs OpenTofu and Terraform"]
 fn init_creates_no_state_for_a_named_workspace_or_without_a_prefix() {
     with_each_tool(refresh_fresh_clone);
 }
 
 fn refresh_fresh_clone(tool: Tool) {
     let (world, bucket) = (Example::empty(), start_bucket());
-    write_stack(&world, &bucket, "net", "prefix = \"net\"");
-    write_stack(&world, &bucket, "both", "prefix = \"both\"");
-    write_stack(&world, &bucket, "plain", "prefix = \"plain\"");
-    write_stack(&world, &bucket, "partial", "");
+    add_gcs_stack(&world, &bucket, "net", "prefix = \"net\"");
+    add_gcs_stack(&world, &bucket, "both", "prefix = \"both\"");
+    add_gcs_stack(&world, &bucket, "plain", "prefix = \"plain\"");
+    add_gcs_stack(&world, &bucket, "partial", "");
     let arguments = "refresh --init net@prod plain@prd partial both";
     let run = run_binary(&mut isolated_command(tool, &world, arguments));
     assert_eq!(bucket.take_writes(), [""; 0]);

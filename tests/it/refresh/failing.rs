@@ -2,9 +2,9 @@
 //! and does not affect other stacks.
 
 use std::ffi::OsStr;
+use std::fs;
 use std::os::unix::ffi::OsStrExt as _;
 use std::os::unix::fs::{PermissionsExt as _, symlink};
-use std::{fs, thread};
 
 use gantrycd_support::states::bucket;
 
@@ -258,8 +258,16 @@ fn stacks_can_be_selected_by_name_glob_and_change() {
         ["live/a", "local", "test/a"]
     );
     assert_eq!(names(&["--changed"]), [""; 0]);
-    thread::sleep(std::time::Duration::from_millis(1100));
-    world.stack("live/b");
+    let stored_at = world
+        .inventory("live/b")
+        .metadata()
+        .unwrap()
+        .modified()
+        .unwrap();
+    let edited = fs::File::open(world.workspace.path("live/b/main.tf")).unwrap();
+    edited
+        .set_modified(stored_at + std::time::Duration::from_secs(1))
+        .unwrap();
     fs::remove_file(world.inventory("test/a")).unwrap();
     assert_eq!(names(&["--changed"]), ["live/b", "test/a"]);
     assert_eq!(

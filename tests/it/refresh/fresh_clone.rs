@@ -9,6 +9,7 @@ use crate::refresh::real::{push, run};
 use crate::refresh::{World, arn};
 
 #[test]
+#[ignore = "needs OpenTofu and Terraform"]
 fn each_backend_file_is_fetched_without_a_write() {
     with_each_tool(refresh_fresh_clone);
 }
@@ -52,11 +53,10 @@ fn refresh_fresh_clone(tool: Tool) {
 }
 
 #[test]
+#[ignore = "needs OpenTofu"]
 fn a_passphrase_from_a_variable_needs_no_init() {
     let tool = Tool::OpenTofu;
-    if !tool.can_test("refresh in a fresh clone") {
-        return;
-    }
+    tool.require();
     let (clone, server) = (Example::empty(), StateServer::start());
     let encryption = r#"
 variable "p" { sensitive = true }

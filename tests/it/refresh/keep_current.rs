@@ -1,16 +1,25 @@
 //! The question of the editor, and the fetches that keep the states current.
 
 use std::sync::Arc;
+use std::time::Duration;
 
-use gantrycd_support::client::{self, Client};
 use gantrycd_support::mock::{ReadOnlyServer, StateBucket, state};
-use gantrycd_support::tools::wait_until;
+use gantrycd_support::test_editor::{FileEvents, TestEditor};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 
 use super::World;
+use super::editor_steps::{
+    FIRST_ROUND, QUESTION, ROUND, UNWATCHED_ROUND, assert_no_message, choose, refresh, take_message,
+};
 
-const QUESTION: &str = "window/showMessageRequest";
+/// After this long without an edit or a request, the user counts as away.
+const AWAY_AFTER: Duration = Duration::from_secs(10 * 60);
+
+/// The paths of the list of workspaces, and of both states.
+const LIST: &str = "/states";
+const A: &str = "/states/a";
+const B: &str = "/states/b";
 
 /// A workspace with the stacks `a` and `b` in one bucket, and a user.
 struct Day {
@@ -29,7 +38,7 @@ impl Day {
         );
         let (log, current) = (requests.clone(), serial.clone());
         let bucket = StateBucket(ReadOnlyServer::start(move |_, path, _| {
-            log.lock().push(path.to_owned());
+            log.lock().push(path.trim_end_matches('/').to_owned());
             match path.trim_matches('/').split_once('/') {
                 Some((_, key)) => Some(state(key, *current.lock())),
                 None => Some("<ListBucketResult></ListBucketResult>".to_owned()),
@@ -49,94 +58,81 @@ impl Day {
         }
     }
 
-    fn start_with(&self, variables: &[(&str, &str)], settings: Value) -> Client {
-        let mut server = client::server();
-        let outside = &self.world.outside;
-        server
-            .env("PATH", self.world.path())
-            .envs([("HOME", outside.root()), ("XDG_STATE_HOME", outside.root())])
-            .envs([
-                ("AWS_EC2_METADATA_DISABLED", "true"),
-                ("GANTRYCD_LS_TEST_ROUND_MS", "1"),
-            ])
-            .envs(variables.iter().copied());
-        let mut client = Client::run(&mut server, self.world.workspace.root());
+    /// Also lets the time of the first round pass.
+    fn start_with(&self, settings: Value) -> TestEditor {
         let capabilities = json!({
             "window": { "showMessage": {} },
             "experimental": { "gantrycd": { "status": true } },
         });
-        client.initialize_with(&[""], capabilities, settings);
-        client.notify("initialized", json!({}));
-        client
+        let home = self.world.outside.root();
+        let mut editor = TestEditor::builder(self.world.workspace.root())
+            .env("PATH", self.world.path())
+            .env("HOME", home)
+            .env("XDG_STATE_HOME", home)
+            .env("AWS_EC2_METADATA_DISABLED", "true")
+            .capabilities(capabilities)
+            .settings(settings)
+            .file_events(FileEvents::Manual)
+            .start();
+        editor.advance(FIRST_ROUND);
+        editor
     }
 
-    fn start(&self) -> Client {
-        self.start_with(&[], json!(null))
+    fn start(&self) -> TestEditor {
+        self.start_with(json!(null))
     }
 
     /// Answers the question of a first session.
     fn answer(&self, title: &str) {
-        let mut client = self.start();
-        let question = client.answer_request_with(QUESTION, json!({ "title": title }));
-        assert!(
-            question["message"]
-                .as_str()
-                .unwrap()
-                .starts_with("gantrycd: 2 stacks have remote states.")
-        );
-        let answers = self.world.outside.path("gantrycd-ls/repositories");
-        let is_stored =
-            |file: std::fs::DirEntry| file.path().extension().is_some_and(|it| it == "json");
-        wait_until("the answer is stored", || {
-            answers
-                .read_dir()
-                .is_ok_and(|it| it.flatten().any(is_stored))
-        });
+        let mut editor = self.start();
+        let question = choose(&mut editor, title);
+        assert!(question.starts_with("gantrycd: 2 stacks have remote states."));
         if title.starts_with("Fetch") {
-            let is_message =
-                |it: &Value| it["method"] == "window/showMessage" || it["method"] == QUESTION;
-            let summary = client.receive("the summary", is_message);
             assert_eq!(
-                summary["params"]["message"],
+                take_message(&mut editor),
                 "gantrycd: 2 of 2 stacks refreshed"
             );
+            assert_eq!(self.take_requests(), [LIST, A, B]);
         }
     }
 
-    fn wait_for_serial(&self, stack: &str, serial: u64) {
-        *self.serial.lock() = serial;
-        let path = format!(".gantrycd/state/{stack}.json");
-        let has_serial = || {
-            self.world
-                .workspace
-                .read(&path)
-                .contains(&format!("\"serial\":{serial}}}"))
-        };
-        wait_until("the state is current", has_serial);
+    /// The sorted paths since the last call.
+    fn take_requests(&self) -> Vec<String> {
+        let mut paths = std::mem::take(&mut *self.requests.lock());
+        paths.sort();
+        paths
     }
 
-    /// Lets the server run for several rounds. A slow machine can only hide a fault, never invent one.
-    fn assert_no_request(&self, mut client: Client) {
-        self.requests.lock().clear();
-        client.open("a/main.tf");
-        client.all_diagnostics();
-        while let Some(message) = client.next(std::time::Duration::from_millis(1500)) {
-            assert_ne!(message["method"], QUESTION);
-        }
-        assert_eq!(*self.requests.lock(), [""; 0]);
+    #[track_caller]
+    fn assert_serial(&self, stack: &str, serial: u64) {
+        let stored = std::fs::read_to_string(self.world.inventory(stack)).unwrap();
+        assert!(
+            stored.contains(&format!("\"serial\":{serial}}}")),
+            "{stored}"
+        );
+    }
+
+    /// Lets the time of ten rounds pass, with an open file.
+    #[track_caller]
+    fn assert_no_request(&self, mut editor: TestEditor) {
+        editor.open("a/main.tf");
+        editor.advance(10 * ROUND);
+        assert_no_message(&mut editor);
+        assert_eq!(self.take_requests(), [""; 0]);
     }
 }
 
 #[test]
 fn nothing_is_fetched_without_the_answer_of_this_user() {
     let day = Day::new();
-    day.assert_no_request(day.start_with(&[], json!({ "trusted": false })));
+    day.assert_no_request(day.start_with(json!({ "trusted": false })));
     // A closed question comes again.
-    let mut client = day.start();
-    client.answer_request(QUESTION);
-    day.assert_no_request(client);
+    let mut editor = day.start();
+    take_message(&mut editor);
+    editor.answer_question(QUESTION, Value::Null);
+    day.assert_no_request(editor);
     day.answer("Not for this repository");
-    assert_eq!(*day.requests.lock(), [""; 0]);
+    assert_eq!(day.take_requests(), [""; 0]);
     day.assert_no_request(day.start());
 }
 
@@ -144,7 +140,7 @@ fn nothing_is_fetched_without_the_answer_of_this_user() {
 fn one_fetch_is_not_repeated() {
     let day = Day::new();
     day.answer("Fetch once");
-    day.wait_for_serial("b", 1);
+    day.assert_serial("b", 1);
     day.assert_no_request(day.start());
 }
 
@@ -153,15 +149,30 @@ fn all_states_are_fetched_at_the_start_and_later_those_of_open_files() {
     let day = Day::new();
     day.answer("Fetch and keep current");
     *day.serial.lock() = 2;
-    let mut client = day.start();
-    day.wait_for_serial("a", 2);
-    day.wait_for_serial("b", 2);
-    client.open("a/main.tf");
-    day.wait_for_serial("a", 3);
-    day.wait_for_serial("a", 4);
-    day.wait_for_serial("b", 2);
-    drop(client);
-    day.assert_no_request(day.start_with(&[("GANTRYCD_LS_TEST_AWAY_MS", "0")], json!(null)));
+    let mut editor = day.start();
+    day.assert_serial("a", 2);
+    day.assert_serial("b", 2);
+    assert_eq!(day.take_requests(), [LIST, A, B]);
+    editor.open("a/main.tf");
+    for serial in [3, 4] {
+        *day.serial.lock() = serial;
+        editor.advance(ROUND);
+        assert_eq!(day.take_requests(), [LIST, A]);
+        day.assert_serial("a", serial);
+    }
+    editor.advance(UNWATCHED_ROUND - 3 * ROUND);
+    day.assert_serial("b", 2);
+    editor.advance(ROUND);
+    day.assert_serial("b", 4);
+
+    // The rounds stop while the user is away.
+    editor.advance(AWAY_AFTER - UNWATCHED_ROUND);
+    day.take_requests();
+    editor.advance(10 * ROUND);
+    assert_eq!(day.take_requests(), [""; 0]);
+    editor.hover("a/main.tf", 0, 0);
+    editor.advance(ROUND);
+    assert_eq!(day.take_requests(), [LIST, A, B]);
 }
 
 #[test]
@@ -178,28 +189,21 @@ fn a_new_address_a_new_login_and_a_backend_for_the_tool_wait_for_the_user() {
         "d/main.tf",
         "terraform {\n  backend \"consul\" {\n    path = \"d\"\n  }\n}\n",
     );
-    day.requests.lock().clear();
-    let mut client = day.start();
+    let mut editor = day.start();
     for stack in ["a", "b", "c", "d"] {
-        client.open(&format!("{stack}/main.tf"));
+        editor.open(&format!("{stack}/main.tf"));
     }
-    let status = client.receive("a status", |it| {
-        it["params"]["notKeptCurrent"]["stacks"] == 3
-    });
-    day.wait_for_serial("a", 2);
-    day.wait_for_serial("a", 3);
-    let is_known = |path: &String| ["/states/a", "/states", "/states/"].contains(&path.as_str());
-    assert!(
-        day.requests.lock().iter().all(is_known),
-        "{:?}",
-        day.requests.lock()
-    );
+    assert_eq!(day.take_requests(), [LIST, A]);
+    for serial in [2, 3] {
+        *day.serial.lock() = serial;
+        editor.advance(ROUND);
+        assert_eq!(day.take_requests(), [LIST, A]);
+        day.assert_serial("a", serial);
+    }
     assert!(day.world.take_calls().is_empty());
 
-    let command =
-        json!({ "command": "gantrycd.refresh", "arguments": [status["params"]["refresh"]] });
-    client.send_request("workspace/executeCommand", command);
-    wait_until("the new address is read", || {
-        day.requests.lock().contains(&"/stranger/b".to_owned())
-    });
+    let status = editor.status();
+    assert_eq!(status["notKeptCurrent"]["stacks"], 3);
+    refresh(&mut editor, status["refresh"].clone());
+    assert!(day.take_requests().contains(&"/stranger/b".to_owned()));
 }

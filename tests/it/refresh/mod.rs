@@ -9,6 +9,7 @@ mod creating_backends;
 #[cfg(target_os = "linux")] // other systems ignore `SSL_CERT_FILE`
 mod direct;
 mod editor;
+mod editor_steps;
 mod failing;
 mod fresh_clone;
 mod importing;
@@ -33,7 +34,6 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
-use gantrycd_support::client::PATIENCE;
 use gantrycd_support::example::Example;
 use gantrycd_support::states::{self, SECRET};
 use gantrycd_support::tools::wait_until;
@@ -158,7 +158,6 @@ impl World {
             .current_dir(self.workspace.root())
             .args(arguments)
             .stdin(Stdio::null())
-            .envs(PATIENCE)
             // Without a region, an `s3` backend is left to the fake tool, whatever login the user has.
             .env_remove("AWS_REGION")
             .env_remove("AWS_DEFAULT_REGION")

@@ -2,21 +2,12 @@
 
 use gantrycd_support::organization::Outcome;
 use gantrycd_support::terragrunt::AppliedUnits;
-use gantrycd_support::tools;
+use gantrycd_support::{git, tools};
 
 #[test]
+#[ignore = "needs Terragrunt and OpenTofu"]
 fn a_moved_unit_is_reported_until_its_state_is_pushed() {
-    let Some(units) = AppliedUnits::create() else {
-        return;
-    };
-    let git = |arguments: &str| {
-        let mut git = std::process::Command::new("git");
-        git.args(["-c", "user.name=test", "-c", "user.email=test@example.com"]);
-        tools::run(
-            git.args(arguments.split(' '))
-                .current_dir(units.workspace.root()),
-        )
-    };
+    let units = AppliedUnits::create();
     let terragrunt =
         |unit: &str, arguments: &[&str]| tools::run(units.terragrunt(unit).args(arguments));
     let check = || {
@@ -38,7 +29,7 @@ fn a_moved_unit_is_reported_until_its_state_is_pushed() {
         "commit --message=units",
         "mv live/app live/web",
     ] {
-        git(arguments);
+        git::run(units.workspace.root(), arguments);
     }
     let checked = check();
     let title = "The next apply of live/web creates its resources again";
@@ -47,12 +38,12 @@ fn a_moved_unit_is_reported_until_its_state_is_pushed() {
         "{checked:?}"
     );
 
-    git("mv live/web live/app");
+    git::run(units.workspace.root(), "mv live/web live/app");
     terragrunt("live/app", &["init", "-reconfigure"]);
     units
         .workspace
         .write(".git/pulled", terragrunt("live/app", &["state", "pull"]));
-    git("mv live/app live/web");
+    git::run(units.workspace.root(), "mv live/app live/web");
     terragrunt("live/web", &["init", "-reconfigure"]);
     let pulled = units.workspace.path(".git/pulled");
     terragrunt("live/web", &["state", "push", pulled.to_str().unwrap()]);

@@ -11,6 +11,7 @@ use crate::refresh::{World, arn, run_binary};
 const REQUIRE: [&str; 2] = ["check", "--require-states"];
 
 #[test]
+#[ignore = "needs OpenTofu and Terraform"]
 fn an_empty_default_workspace_does_not_hide_the_others() {
     with_each_tool(|tool| {
         let states = StateBucket::start(vec![("env:/prod/named", state("prod", 1))]);

@@ -7,7 +7,6 @@ use gantrycd_support::example::Example;
 use gantrycd_support::postgres::Postgres;
 use gantrycd_support::programs::{Tool, with_each_tool};
 use gantrycd_support::states::{SECRET, bucket};
-use gantrycd_support::tools;
 
 use crate::refresh::{run_binary, search_secrets};
 
@@ -20,10 +19,9 @@ fn push(tool: Tool, directory: &Path, environment: &[(&str, &str)], state: &serd
 }
 
 #[test]
+#[ignore = "needs PostgreSQL, OpenTofu and Terraform"]
 fn a_pg_backend_with_workspaces() {
-    if tools::can_test("refresh with PostgreSQL", &["postgresql"]) {
-        with_each_tool(refresh_pg_backend);
-    }
+    with_each_tool(refresh_pg_backend);
 }
 
 fn refresh_pg_backend(tool: Tool) {

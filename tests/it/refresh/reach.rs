@@ -10,10 +10,9 @@ use crate::refresh::{World, run_binary};
 
 /// The manual warns of this. `check` must stay free of it.
 #[test]
+#[ignore = "needs OpenTofu"]
 fn the_tool_runs_a_program_that_the_configuration_names() {
-    if !Tool::OpenTofu.can_test("refresh with real backends") {
-        return;
-    }
+    Tool::OpenTofu.require();
     let (world, server) = (Example::empty(), ReadOnlyServer::start(|_, _, _| None));
     let configuration = r#"
 terraform {
@@ -35,10 +34,9 @@ terraform {
 
 /// Direct reading refuses both arguments, so the note must say that the tool does not.
 #[test]
+#[ignore = "needs OpenTofu"]
 fn the_tool_uses_the_server_and_the_profile_that_the_repository_names() {
-    if !Tool::OpenTofu.can_test("refresh with real backends") {
-        return;
-    }
+    Tool::OpenTofu.require();
     let (world, bucket) = (
         Example::empty(),
         StateBucket::start(vec![("a", state("a", 1))]),

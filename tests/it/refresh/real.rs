@@ -43,6 +43,7 @@ pub(crate) fn push(tool: Tool, world: &Example, stack: &str, state: &serde_json:
 }
 
 #[test]
+#[ignore = "needs OpenTofu and Terraform"]
 fn a_local_backend_with_a_path_and_several_workspaces() {
     with_each_tool(refresh_local_backend);
 }
@@ -111,6 +112,7 @@ fn refresh_local_backend(tool: Tool) {
 }
 
 #[test]
+#[ignore = "needs OpenTofu and Terraform"]
 fn an_http_backend_with_locking_and_authentication() {
     with_each_tool(refresh_http_backend);
 }

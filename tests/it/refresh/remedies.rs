@@ -506,10 +506,9 @@ fn read_remedies() -> Vec<Regex> {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn each_remedy_shrinks_its_gap() {
-    if !Tool::Terraform.can_test("remedies") {
-        return;
-    }
+    Tool::Terraform.require();
     let groups: [fn(&mut User); 5] = [
         get_states,
         get_files,

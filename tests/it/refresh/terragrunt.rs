@@ -2,11 +2,10 @@
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
-use std::process::Command;
 
 use gantrycd_support::states::bucket;
 use gantrycd_support::terragrunt::AppliedUnits;
-use gantrycd_support::tools;
+use gantrycd_support::{git, tools};
 use serde_json::Value;
 
 use crate::refresh::{Run, World, run_binary};
@@ -24,10 +23,9 @@ const BROKEN_READER: [&str; 2] = [
 ];
 
 #[test]
+#[ignore = "needs Terragrunt and OpenTofu"]
 fn a_fresh_clone_gets_its_states_and_terragrunt_confirms_the_harm() {
-    let Some(units) = AppliedUnits::create() else {
-        return;
-    };
+    let units = AppliedUnits::create();
     let refreshed = run_binary(units.gantrycd_ls("").args(["refresh", "--all"]));
     assert_eq!(refreshed.code, Some(0), "{refreshed:?}");
     assert!(
@@ -91,10 +89,9 @@ fn a_fresh_clone_gets_its_states_and_terragrunt_confirms_the_harm() {
 }
 
 #[test]
+#[ignore = "needs Terragrunt and OpenTofu"]
 fn all_workspaces_are_fetched_from_a_backend_that_has_only_the_default() {
-    let Some(units) = AppliedUnits::create() else {
-        return;
-    };
+    let units = AppliedUnits::create();
     let arguments = ["refresh", "--all", "--all-workspaces"];
     let refreshed = run_binary(units.gantrycd_ls("").args(arguments));
     assert_eq!(refreshed.code, Some(0), "{refreshed:?}");
@@ -103,10 +100,9 @@ fn all_workspaces_are_fetched_from_a_backend_that_has_only_the_default() {
 
 /// Each form of a mock, with an owner that has other outputs.
 #[test]
+#[ignore = "needs Terragrunt and OpenTofu"]
 fn a_mock_counts_exactly_when_terragrunt_uses_it() {
-    let Some(units) = AppliedUnits::refreshed() else {
-        return;
-    };
+    let units = AppliedUnits::refreshed();
     let (path, mock) = (
         "live/app/terragrunt.hcl",
         "mock_outputs = { other = \"m\" }",
@@ -140,26 +136,15 @@ fn a_mock_counts_exactly_when_terragrunt_uses_it() {
 }
 
 #[test]
+#[ignore = "needs Terragrunt and OpenTofu"]
 fn a_downloaded_module_counts_until_its_version_changes() {
-    let Some(units) = AppliedUnits::create() else {
-        return;
-    };
+    let units = AppliedUnits::create();
     let workspace = &units.workspace;
     let catalog = crate::refresh::Example::empty();
     catalog.write("network/main.tf", "output \"subnet_id\" { value = 1 }\n");
-    let git = |arguments: &[&str]| {
-        let identity = ["-c", "user.name=test", "-c", "user.email=test@example.com"];
-        tools::run(
-            Command::new("git")
-                .current_dir(catalog.root())
-                .args(identity)
-                .args(arguments),
-        );
-    };
-    git(&["init", "--quiet"]);
-    git(&["add", "."]);
-    git(&["commit", "--quiet", "--message=network"]);
-    git(&["tag", "network/v1"]);
+    git::run(catalog.root(), "init");
+    git::commit_all(catalog.root());
+    git::run(catalog.root(), "tag network/v1");
     let path = "live/network/terragrunt.hcl";
     let source = format!(
         "git::file://{}//network?ref=network/v1",

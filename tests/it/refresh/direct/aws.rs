@@ -42,8 +42,7 @@ pub struct Bucket {
     pub faults: Vec<Vec<u8>>,
 }
 
-/// `None` if the test is skipped.
-pub fn start(keys: &[&str]) -> Option<(Gateway, Arc<Mutex<Bucket>>)> {
+pub fn start(keys: &[&str]) -> (Gateway, Arc<Mutex<Bucket>>) {
     let serials = keys.iter().map(|key| (key.to_string(), 1)).collect();
     let bucket = Arc::new(Mutex::new(Bucket {
         serials,
@@ -56,8 +55,8 @@ pub fn start(keys: &[&str]) -> Option<(Gateway, Arc<Mutex<Bucket>>)> {
             ("states.blob.cloud.test", key) => served.lock().answer(request, key),
             _ => error("404", "NoSuchBucket"),
         },
-    )?;
-    Some((gateway, bucket))
+    );
+    (gateway, bucket)
 }
 
 pub fn arguments(key: &str) -> String {

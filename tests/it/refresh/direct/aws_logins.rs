@@ -8,7 +8,7 @@ use sha1::{Digest as _, Sha1};
 
 use super::FreshClone;
 use super::aws::{self, SERVERS, backend, identity};
-use super::gateway::Gateway;
+use super::gateway::{Gateway, authority_file};
 
 const CONFIG: &str = "
 [default]
@@ -127,7 +127,7 @@ fn prepare<'a>(
         format!("[{name}]\r\naws_access_key_id={name}\r\naws_secret_access_key=dummy\r\n")
     });
     home.write(".aws/credentials", keys.concat());
-    home.write("bundle", gateway.keys.read("authority.pem"));
+    home.write("bundle", std::fs::read(authority_file()).unwrap());
     home.write("token", "jwt1");
     let keys = json!({ "Version": 1, "AccessKeyId": "process", "SecretAccessKey": "dummy" });
     home.write("my keys.json", keys.to_string());
@@ -163,11 +163,10 @@ fn take_readers(gateway: &Gateway) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs OpenTofu and Terraform"]
 fn each_login_for_aws_is_that_of_the_tool() {
     with_each_tool(|tool| {
-        let Some((gateway, _)) = aws::start(&["a"]) else {
-            return;
-        };
+        let (gateway, _) = aws::start(&["a"]);
         let mut differences = Vec::new();
         for (arguments, environment, expected) in LOGINS {
             let (clone, environment) = prepare(&gateway, arguments, environment);
@@ -189,9 +188,7 @@ fn each_login_for_aws_is_that_of_the_tool() {
 
 #[test]
 fn an_untrusted_or_uncertain_login_for_aws_sends_nothing() {
-    let Some((gateway, _)) = aws::start(&["a"]) else {
-        return;
-    };
+    let (gateway, _) = aws::start(&["a"]);
     for (arguments, environment, reason) in [
         (
             "endpoints = { s3 = 'https://other.cloud.test' }",
@@ -265,9 +262,7 @@ fn an_untrusted_or_uncertain_login_for_aws_sends_nothing() {
 
 #[test]
 fn a_refused_login_for_aws_names_its_cause_and_is_tried_once() {
-    let Some((gateway, _)) = aws::start(&["a"]) else {
-        return;
-    };
+    let (gateway, _) = aws::start(&["a"]);
     for (arguments, cause, requests) in [
         (
             "role_arn = 'ROLE/forbidden'",

@@ -98,9 +98,7 @@ fn add_stack(clone: &FreshClone, stack: &str, arguments: &str) {
 
 #[test]
 fn each_login_of_a_service_principal_gives_a_token_or_the_key() {
-    let Some(gateway) = Gateway::start(answer) else {
-        return;
-    };
+    let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
     clone.home.write("job", "job\n");
     let oidc = ("ARM_USE_OIDC", "true");
@@ -144,9 +142,7 @@ fn each_login_of_a_service_principal_gives_a_token_or_the_key() {
 
 #[test]
 fn the_azure_cli_is_asked_once_for_all_stacks() {
-    let Some(gateway) = Gateway::start(answer) else {
-        return;
-    };
+    let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
     add_stack(&clone, "a", "");
     let missing = "a: there is no login for Azure: run `az login`";
@@ -186,9 +182,7 @@ fn the_azure_cli_is_asked_once_for_all_stacks() {
 
 #[test]
 fn a_repository_cannot_redirect_direct_reading_for_azure() {
-    let Some(gateway) = Gateway::start(answer) else {
-        return;
-    };
+    let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
     let login = [
         ("ARM_USE_OIDC", "true"),

@@ -70,10 +70,9 @@ fn backend(container: &str, key: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs Azurite, OpenTofu and Terraform"]
 fn states_that_the_tools_wrote_to_azure_are_read_without_a_write() {
-    if !programs::can_test("reading states from Azurite", &["azurite"]) {
-        return;
-    }
+    programs::require(&["azurite"]);
     let azurite = start_azurite();
     with_each_tool(|tool| write_and_read(tool, &azurite));
 }
@@ -84,9 +83,6 @@ fn write_and_read(tool: Tool, azurite: &Server) {
         "account.blob.cloud.test" => request.forward(&address),
         _ => describe_cloud(),
     });
-    let Some(gateway) = gateway else {
-        return;
-    };
     let (clone, container) = (FreshClone::new(&gateway), tool.name());
     create_container(azurite, container);
     // One key is the start of another.

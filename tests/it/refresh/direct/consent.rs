@@ -3,19 +3,15 @@
 use std::fs;
 
 use gantrycd_base::files::canonical_path;
-use gantrycd_support::client::uri;
 use gantrycd_support::released::released;
-use gantrycd_support::tools::wait_until;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
 use super::FreshClone;
 use super::aws::{self, LOGGED_IN};
-use super::editor::{
-    HTTP, assert_no_message, choose, keep_current, list_commands, receive_message, refresh,
-    wait_for_status,
-};
+use super::editor::{HTTP, keep_current, list_commands};
 use super::gateway::Gateway;
+use crate::refresh::editor_steps::{ROUND, assert_no_message, choose, refresh, take_message};
 
 const BOTH: &[&str] = &["own", "other"];
 
@@ -64,16 +60,14 @@ fn assert_other_is_untouched(clone: &FreshClone) {
 
 #[test]
 fn no_command_fetches_a_refused_repository_beside_another_one() {
-    let Some((gateway, _)) = aws::start(&["own/a", "other/a"]) else {
-        return;
-    };
+    let (gateway, _) = aws::start(&["own/a", "other/a"]);
     let clone = two_repositories(&gateway);
     refuse_other(&clone);
-    let mut client = clone.start_editor(BOTH, LOGGED_IN);
-    client.open("own/a/topic.tf");
-    let quick_fix = list_commands(&mut client, "own/a/topic.tf")[0]["arguments"][0].clone();
-    client.open("other/a/topic.tf");
-    let other = uri(&clone.files.path("other"));
+    let mut editor = clone.start_editor(BOTH, LOGGED_IN);
+    editor.open("own/a/topic.tf");
+    let quick_fix = list_commands(&mut editor, "own/a/topic.tf")[0]["arguments"][0].clone();
+    editor.open("other/a/topic.tf");
+    let other = editor.uri("other");
     for (argument, refreshed, refused) in [
         (quick_fix, 1, json!(null)),
         (json!({ "workspaces": "all" }), 1, json!([other])),
@@ -82,18 +76,19 @@ fn no_command_fetches_a_refused_repository_beside_another_one() {
         (json!({ "answer": "keep" }), 1, json!(null)),
         (json!({ "uri": other }), 0, json!([other])),
     ] {
-        let result = refresh(&mut client, argument.clone());
+        let result = refresh(&mut editor, argument.clone());
         assert_eq!(
             [&result["refreshed"], &result["refused"]],
             [&json!(refreshed), &refused],
             "{argument}"
         );
+        editor.advance(ROUND);
         assert_other_is_untouched(&clone);
     }
     assert_eq!(stored_answer(&clone, "own"), "keep");
     assert_eq!(stored_answer(&clone, "other"), "never");
 
-    let result = refresh(&mut client, json!({ "uri": other, "answer": "once" }));
+    let result = refresh(&mut editor, json!({ "uri": other, "answer": "once" }));
     assert_eq!(result["refreshed"], 2, "{result}");
     assert!(!clone.take_calls().is_empty());
     assert_eq!(stored_answer(&clone, "own"), "keep");
@@ -101,21 +96,18 @@ fn no_command_fetches_a_refused_repository_beside_another_one() {
 
 #[test]
 fn a_refusal_holds_for_the_settings_and_below_an_open_directory() {
-    let Some((gateway, _)) = aws::start(&["own/a", "other/a"]) else {
-        return;
-    };
+    let (gateway, _) = aws::start(&["own/a", "other/a"]);
     let clone = two_repositories(&gateway);
     refuse_other(&clone);
-    let mut client = clone.start_editor(BOTH, LOGGED_IN);
-    client.configure(json!({ "gantrycd": { "states": { "refresh_on_save": true } } }));
-    client.all_diagnostics();
+    let mut editor = clone.start_editor(BOTH, LOGGED_IN);
+    editor.configure(json!({ "gantrycd": { "states": { "refresh_on_save": true } } }));
+    editor.settle();
     for file in ["other/a/main.tf", "other/b/main.tf", "own/a/main.tf"] {
-        client.open(file);
-        client.save(file, &clone.files.read(file));
+        editor.open(file);
+        editor.save(file);
     }
-    wait_until("the save has fetched", || {
-        !clone.stored("own", "a").is_empty()
-    });
+    editor.settle();
+    assert!(!clone.stored("own", "a").is_empty());
     assert_other_is_untouched(&clone);
 
     let message = keep_current(&mut clone.start_editor(&[""], LOGGED_IN));
@@ -128,58 +120,50 @@ fn a_refusal_holds_for_the_settings_and_below_an_open_directory() {
 
 #[test]
 fn a_nested_repository_is_refused_and_allowed_alone() {
-    let Some((gateway, _)) = aws::start(&["own/a", "other/a"]) else {
-        return;
-    };
+    let (gateway, _) = aws::start(&["own/a", "other/a"]);
     let clone = two_repositories(&gateway);
-    let mut client = clone.start_editor(&[""], LOGGED_IN);
-    let file = uri(&clone.files.path("other/a/main.tf"));
-    refresh(&mut client, json!({ "uri": file, "answer": "never" }));
-    assert_eq!(refresh(&mut client, json!({}))["refreshed"], 1);
+    let mut editor = clone.start_editor(&[""], LOGGED_IN);
+    let file = editor.uri("other/a/main.tf");
+    refresh(&mut editor, json!({ "uri": file, "answer": "never" }));
+    assert_eq!(refresh(&mut editor, json!({}))["refreshed"], 1);
     assert_other_is_untouched(&clone);
-    let result = refresh(&mut client, json!({ "uri": file, "answer": "once" }));
+    let result = refresh(&mut editor, json!({ "uri": file, "answer": "once" }));
     assert_eq!(result["summary"], "2 of 2 stacks refreshed");
     assert_eq!(stored_answer(&clone, ""), json!(null));
 }
 
 #[test]
 fn an_answer_without_a_uri_is_for_the_file_in_use() {
-    let Some((gateway, _)) = aws::start(&["own/a", "other/a"]) else {
-        return;
-    };
+    let (gateway, _) = aws::start(&["own/a", "other/a"]);
     let clone = two_repositories(&gateway);
-    let mut client = clone.start_editor(BOTH, LOGGED_IN);
-    let command = json!({ "command": "gantrycd.refresh", "arguments": [{ "answer": "keep" }] });
+    let mut editor = clone.start_editor(BOTH, LOGGED_IN);
+    let refusal = editor.execute("gantrycd.refresh", json!([{ "answer": "keep" }]));
+    assert_eq!(refusal.unwrap_err()["code"], -32602);
+    editor.open("own/a/topic.tf");
     assert_eq!(
-        client.request_error("workspace/executeCommand", command),
-        -32602
-    );
-    client.open("own/a/topic.tf");
-    assert_eq!(
-        refresh(&mut client, json!({ "answer": "keep" }))["refreshed"],
+        refresh(&mut editor, json!({ "answer": "keep" }))["refreshed"],
         1
     );
+    editor.advance(ROUND);
     assert_other_is_untouched(&clone);
     assert_eq!(stored_answer(&clone, "other"), json!(null));
 }
 
 #[test]
 fn a_retry_repeats_only_what_has_failed() {
-    let Some((gateway, bucket)) = aws::start(&["a"]) else {
-        return;
-    };
+    let (gateway, bucket) = aws::start(&["a"]);
     let clone = FreshClone::new(&gateway);
     clone.add_s3_stack("a", "");
     bucket.lock().faults.push(aws::error("400", "ExpiredToken"));
-    let mut client = clone.start_editor(&[""], LOGGED_IN);
-    choose(&mut client, "Fetch once");
-    wait_for_status(&mut client, |it| it["fetchFailure"].is_string());
+    let mut editor = clone.start_editor(&[""], LOGGED_IN);
+    choose(&mut editor, "Fetch once");
+    assert!(editor.status()["fetchFailure"].is_string());
     clone.install_fake_tool();
     clone.add_stack("a/other", HTTP);
-    client.disk_changed("a/other/main.tf");
-    assert!(choose(&mut client, "Retry").contains("Your AWS login has expired."));
+    editor.report_files(&["a/other/main.tf"]);
+    assert!(choose(&mut editor, "Retry").contains("Your AWS login has expired."));
     assert_eq!(
-        receive_message(&mut client),
+        take_message(&mut editor),
         "gantrycd: 1 of 1 stack refreshed"
     );
     assert_other_is_untouched(&clone);
@@ -187,26 +171,23 @@ fn a_retry_repeats_only_what_has_failed() {
 
 #[test]
 fn a_newer_file_gives_no_consent_and_an_unstored_answer_holds() {
-    let Some((gateway, _)) = aws::start(&["own/a", "other/a"]) else {
-        return;
-    };
+    let (gateway, _) = aws::start(&["own/a", "other/a"]);
     let clone = two_repositories(&gateway);
     let newer = r#"{"version":9,"root":"","answer":"keep","backends":[]}"#;
     clone.home.write(&consent_file(&clone, "other"), newer);
-    let mut client = clone.start_editor(&["other"], LOGGED_IN);
-    choose(&mut client, "Not for this repository");
-    assert!(receive_message(&mut client).contains("holds only until the server ends"));
-    client.change_folders(&["own"], &[]);
-    assert_eq!(refresh(&mut client, json!({}))["refreshed"], 1);
+    let mut editor = clone.start_editor(&["other"], LOGGED_IN);
+    choose(&mut editor, "Not for this repository");
+    assert!(take_message(&mut editor).contains("holds only until the server ends"));
+    editor.change_folders(&["own"], &[]);
+    assert_eq!(refresh(&mut editor, json!({}))["refreshed"], 1);
+    editor.advance(ROUND);
     assert_other_is_untouched(&clone);
     assert_eq!(clone.home.read(&consent_file(&clone, "other")), newer);
 }
 
 #[test]
 fn the_answers_of_a_release_still_count() {
-    let Some((gateway, _)) = aws::start(&["a"]) else {
-        return;
-    };
+    let (gateway, _) = aws::start(&["a"]);
     let clone = FreshClone::new(&gateway);
     clone.files.remove("gantrycd.hcl");
     let answers = ["keep", "never", "once"];
@@ -216,10 +197,10 @@ fn the_answers_of_a_release_still_count() {
         clone.home.write(&consent_file(&clone, answer), stored);
     }
     let list_fetched = || answers.map(|answer| !clone.stored(answer, "a").is_empty());
-    let mut client = clone.start_editor(&answers, LOGGED_IN);
-    wait_until("a round has run", || list_fetched()[0]);
-    assert_no_message(&mut client);
+    let mut editor = clone.start_editor(&answers, LOGGED_IN);
+    editor.advance(10 * ROUND);
+    assert_no_message(&mut editor);
     assert_eq!(list_fetched(), [true, false, false]);
-    refresh(&mut client, json!({ "workspaces": "all" }));
+    refresh(&mut editor, json!({ "workspaces": "all" }));
     assert_eq!(list_fetched(), [true, false, true]);
 }

@@ -1,18 +1,15 @@
-//! A language server in a fresh clone, whose rounds follow each other at once.
+//! A language server in a fresh clone.
 
 use std::fs;
 use std::os::unix::fs::{PermissionsExt as _, symlink};
-use std::time::Duration;
 
-use gantrycd_support::client::{Client, PATIENCE};
 use gantrycd_support::mock::state;
-use gantrycd_support::tools::wait_until;
+use gantrycd_support::test_editor::{FileEvents, TestEditor};
 use serde_json::{Value, json};
 
 use super::FreshClone;
 use super::aws::backend;
-
-pub const QUESTION: &str = "window/showMessageRequest";
+use crate::refresh::editor_steps::{FIRST_ROUND, choose, take_message};
 
 pub const HTTP: &str = "backend \"http\" {;address = \"https://http.cloud.test/state\";}";
 
@@ -53,21 +50,24 @@ impl FreshClone<'_> {
         calls.lines().map(str::to_owned).collect()
     }
 
-    pub(super) fn start_editor(&self, folders: &[&str], variables: &[(&str, &str)]) -> Client {
+    /// Also lets the time of the first round pass. The server gets no file events, so it must reload the
+    /// fetched states by itself.
+    pub(super) fn start_editor(&self, folders: &[&str], variables: &[(&str, &str)]) -> TestEditor {
         let mut server = self.binary("--log", variables);
-        server
-            .arg(self.home.path("log"))
-            .envs(PATIENCE)
-            .env("GANTRYCD_LS_TEST_ROUND_MS", "1");
-        let mut client = Client::run(&mut server, self.files.root());
+        server.arg(self.home.path("log"));
         let capabilities = json!({
             "window": { "showMessage": {} },
             "workspace": { "codeLens": { "refreshSupport": true } },
             "experimental": { "gantrycd": { "status": true } },
         });
-        client.initialize_with(folders, capabilities, json!(null));
-        client.notify("initialized", json!({}));
-        client
+        let mut editor = TestEditor::builder(self.files.root())
+            .command(server)
+            .folders(folders)
+            .capabilities(capabilities)
+            .file_events(FileEvents::Manual)
+            .start();
+        editor.advance(FIRST_ROUND);
+        editor
     }
 
     /// Empty if the state is not stored.
@@ -79,63 +79,21 @@ impl FreshClone<'_> {
         fs::read_to_string(path).unwrap_or_default()
     }
 
-    pub(super) fn wait_for_serial(&self, stack: &str, serial: u64) {
+    pub(super) fn has_serial(&self, stack: &str, serial: u64) -> bool {
         let field = format!("\"serial\":{serial}}}");
-        wait_until(&format!("{stack} has {field}"), || {
-            self.stored("", stack).contains(&field)
-        });
+        self.stored("", stack).contains(&field)
     }
-}
-
-pub fn refresh(client: &mut Client, argument: Value) -> Value {
-    let command = json!({ "command": "gantrycd.refresh", "arguments": [argument] });
-    client.request("workspace/executeCommand", command)
 }
 
 /// Answers the question of the only workspace, and returns the message after the fetch.
-pub fn keep_current(client: &mut Client) -> String {
-    choose(client, "Fetch and keep current");
-    receive_message(client)
-}
-
-/// Clicks a button of the next message that has it, and returns that message.
-pub fn choose(client: &mut Client, title: &str) -> String {
-    let button = json!({ "title": title });
-    let question = client.receive(title, |it| {
-        it["params"]["actions"]
-            .as_array()
-            .is_some_and(|all| all.contains(&button))
-    });
-    let answer = json!({ "jsonrpc": "2.0", "id": question["id"], "result": button });
-    client.send(answer.to_string().as_bytes());
-    question["params"]["message"].as_str().unwrap().to_owned()
-}
-
-fn is_message(message: &Value) -> bool {
-    message["method"] == "window/showMessage" || message["method"] == QUESTION
-}
-
-pub fn receive_message(client: &mut Client) -> String {
-    let message = client.receive("a message", is_message);
-    message["params"]["message"].as_str().unwrap().to_owned()
-}
-
-/// Drops all that the server has sent so far.
-pub fn assert_no_message(client: &mut Client) {
-    client.all_diagnostics();
-    while let Some(message) = client.next(Duration::ZERO) {
-        assert!(!is_message(&message), "{message}");
-    }
-}
-
-pub fn wait_for_status(client: &mut Client, condition: impl Fn(&Value) -> bool) -> Value {
-    let is_wanted = |it: &Value| it["method"] == "gantrycd/status" && condition(&it["params"]);
-    client.receive("a status", is_wanted)["params"].take()
+pub fn keep_current(editor: &mut TestEditor) -> String {
+    choose(editor, "Fetch and keep current");
+    take_message(editor)
 }
 
 /// The commands among the quick fixes at the first block of a file.
-pub fn list_commands(client: &mut Client, file: &str) -> Vec<Value> {
-    let actions = client.code_actions(file, [0, 12, 0, 12], None);
+pub fn list_commands(editor: &mut TestEditor, file: &str) -> Vec<Value> {
+    let actions = editor.code_actions(file, [0, 12, 0, 12], None);
     actions
         .iter()
         .filter_map(|it| it.get("command").cloned())

@@ -174,9 +174,7 @@ impl Services {
 fn inject_faults(backends: [String; 2]) {
     let services = Arc::<Mutex<Services>>::default();
     let served = services.clone();
-    let Some(gateway) = Gateway::start(move |request| served.lock().answer(request)) else {
-        return;
-    };
+    let gateway = Gateway::start(move |request| served.lock().answer(request));
     let clone = FreshClone::new(&gateway);
     let (files, variables) = (&clone.files, [aws::LOGGED_IN, &LOGINS].concat());
     clone.add_stack("a", &backends[0]);

@@ -3,19 +3,19 @@
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
-use std::process::Command;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::thread;
 
-use gantrycd_support::example::Example;
-use gantrycd_support::tools;
+use gantrycd_support::paths;
 use parking_lot::Mutex;
 use percent_encoding::percent_decode_str;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::{ServerConfig, ServerConnection, StreamOwned};
 
-const HOSTS: &str = "subjectAltName=DNS:*.cloud.test,DNS:*.blob.cloud.test";
+/// The header of an Ed25519 key in PKCS #8. The gateway's key is all zeros, because it protects nothing.
+const KEY_HEADER: &[u8] = b"\x30\x2e\x02\x01\x00\x30\x05\x06\x03\x2b\x65\x70\x04\x22\x04\x20";
 
 #[derive(Clone, Debug)]
 pub struct Request {
@@ -122,24 +122,18 @@ pub fn respond(status: &str, body: impl ToString) -> Vec<u8> {
 
 pub struct Gateway {
     address: String,
-    /// Has the certificate of the authority, and the RSA key `key.pem`.
-    pub keys: Example,
     requests: Arc<Mutex<Vec<Request>>>,
 }
 
 impl Gateway {
-    /// `None` if the test is skipped.
-    pub fn start(answer: impl Fn(&Request) -> Vec<u8> + Send + Sync + 'static) -> Option<Self> {
-        if !tools::can_test("reading states directly", &["openssl"]) {
-            return None;
-        }
+    pub fn start(answer: impl Fn(&Request) -> Vec<u8> + Send + Sync + 'static) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let gateway = Self {
             address: listener.local_addr().unwrap().to_string(),
-            keys: Example::empty(),
             requests: Arc::default(),
         };
-        let (tls, requests) = (create_certificates(&gateway.keys), gateway.requests.clone());
+        let tls = configure_tls();
+        let requests = gateway.requests.clone();
         let answer = Arc::new(move |request: &Request| {
             requests.lock().push(request.clone());
             answer(request)
@@ -150,13 +144,13 @@ impl Gateway {
                 thread::spawn(move || serve(stream, tls, &*answer));
             }
         });
-        Some(gateway)
+        gateway
     }
 
     /// The environment that sends all requests here.
     pub fn variables(&self) -> [(&str, String); 3] {
         let proxy = format!("http://{}", self.address);
-        let authority = self.keys.path("authority.pem").display().to_string();
+        let authority = authority_file().display().to_string();
         [
             ("HTTP_PROXY", proxy.clone()),
             ("HTTPS_PROXY", proxy),
@@ -194,21 +188,15 @@ fn serve(
     stream.flush().ok()
 }
 
-fn create_certificates(keys: &Example) -> Arc<ServerConfig> {
-    let common = "req -x509 -nodes -days 1";
-    for options in [
-        "-newkey rsa:2048 -keyout key.pem -out authority.pem -subj /CN=authority".to_owned(),
-        format!(
-            "-key key.pem -CA authority.pem -CAkey key.pem -out host.pem -subj /CN=host \
-             -addext basicConstraints=CA:FALSE -addext {HOSTS}"
-        ),
-    ] {
-        let mut command = Command::new("openssl");
-        command.args(common.split(' ').chain(options.split(' ')));
-        tools::run(command.current_dir(keys.root()));
-    }
-    let certificate = CertificateDer::from_pem_file(keys.path("host.pem")).unwrap();
-    let key = PrivateKeyDer::from_pem_file(keys.path("key.pem")).unwrap();
+/// The certificate that a client must trust.
+pub fn authority_file() -> PathBuf {
+    paths::repository().join("tests/it/refresh/direct/certificates/authority.pem")
+}
+
+fn configure_tls() -> Arc<ServerConfig> {
+    let certificate =
+        CertificateDer::from_pem_slice(include_bytes!("certificates/host.pem")).unwrap();
+    let key = PrivateKeyDer::Pkcs8([KEY_HEADER, &[0; 32]].concat().into());
     #[allow(deprecated)] // as in the product
     let config = ServerConfig::builder().with_no_client_auth();
     Arc::new(config.with_single_cert(vec![certificate], key).unwrap())

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use base64::Engine as _;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
+use gantrycd_support::example::Example;
 use gantrycd_support::mock::state;
 use gantrycd_support::programs::Tool;
 use gantrycd_support::tools;
@@ -99,9 +100,7 @@ fn external_account(source: Value) -> Value {
 
 #[test]
 fn gcs_is_read_without_a_write_and_other_workspaces_are_named() {
-    let Some(gateway) = Gateway::start(answer) else {
-        return;
-    };
+    let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
     for (stack, prefix) in [("both", "/x/../both//"), ("net", "net"), ("new", "new")] {
         clone.add_stack(stack, &backend(&format!("prefix = \"{prefix}\"")));
@@ -145,9 +144,7 @@ fn gcs_is_read_without_a_write_and_other_workspaces_are_named() {
 
 #[test]
 fn the_location_comes_from_backend_files_or_from_the_last_init() {
-    let Some(gateway) = Gateway::start(answer) else {
-        return;
-    };
+    let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
     let record = |stack: &str, prefix: Value| {
         let config = json!({ "bucket": "bk", "prefix": prefix, "future": null });
@@ -193,9 +190,7 @@ fn the_location_comes_from_backend_files_or_from_the_last_init() {
 
 #[test]
 fn a_unit_is_read_without_terragrunt() {
-    let Some(gateway) = Gateway::start(answer) else {
-        return;
-    };
+    let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
     let root = r#"
 remote_state {
@@ -217,9 +212,7 @@ remote_state {
 
 #[test]
 fn each_login_of_google_cloud_gives_a_token() {
-    let Some(gateway) = Gateway::start(answer) else {
-        return;
-    };
+    let gateway = Gateway::start(answer);
     let clone = clone_with_stack(&gateway, "");
     let missing =
         "a: there is no login for Google Cloud: run `gcloud auth application-default login`";
@@ -269,11 +262,17 @@ fn each_login_of_google_cloud_gives_a_token() {
 }
 
 #[test]
+#[ignore = "needs OpenSSL"]
 fn openssl_accepts_the_signature_of_a_service_account() {
-    let Some(gateway) = Gateway::start(answer) else {
-        return;
+    tools::require(&["openssl"]);
+    let gateway = Gateway::start(answer);
+    let clone = clone_with_stack(&gateway, "");
+    let keys = Example::empty();
+    let openssl = |arguments: &str| {
+        let mut command = std::process::Command::new("openssl");
+        tools::run(command.current_dir(keys.root()).args(arguments.split(' ')));
     };
-    let (clone, keys) = (clone_with_stack(&gateway, ""), &gateway.keys);
+    openssl("genpkey -algorithm RSA -out key.pem");
     let account = json!({
         "type": "service_account", "client_email": "reader@cloud.test",
         "private_key": keys.read("key.pem"), "token_uri": "https://login.cloud.test/token",
@@ -285,9 +284,7 @@ fn openssl_accepts_the_signature_of_a_service_account() {
     let decode = |part: &str| BASE64_URL_SAFE_NO_PAD.decode(part).unwrap();
     keys.write("message", message);
     keys.write("signature", decode(signature));
-    let verify = "dgst -sha256 -prverify key.pem -signature signature message";
-    let mut openssl = std::process::Command::new("openssl");
-    tools::run(openssl.current_dir(keys.root()).args(verify.split(' ')));
+    openssl("dgst -sha256 -prverify key.pem -signature signature message");
     let claims: Value =
         serde_json::from_slice(&decode(message.split_once('.').unwrap().1)).unwrap();
     assert_eq!(claims["iss"], account["client_email"]);
@@ -297,9 +294,7 @@ fn openssl_accepts_the_signature_of_a_service_account() {
 
 #[test]
 fn a_repository_cannot_redirect_direct_reading_for_google_cloud() {
-    let Some(gateway) = Gateway::start(answer) else {
-        return;
-    };
+    let gateway = Gateway::start(answer);
     let endpoint = format!("storage_custom_endpoint = \"{}\"", ENDPOINT.1);
     let own_token = format!("{endpoint};access_token = \"reader\"");
     let token = ("GOOGLE_OAUTH_ACCESS_TOKEN", "reader");
@@ -335,9 +330,7 @@ fn a_repository_cannot_redirect_direct_reading_for_google_cloud() {
 
 #[test]
 fn a_customer_supplied_key_goes_with_the_download() {
-    let Some(gateway) = Gateway::start(answer) else {
-        return;
-    };
+    let gateway = Gateway::start(answer);
     let clone = clone_with_stack(&gateway, "encryption_key = \"key\"");
     clone.files.write("a/key", "YWJj\n");
     assert_eq!(clone.message(LOGGED_IN), FETCHED);
@@ -377,9 +370,7 @@ fn add_failing_stack(clone: &FreshClone, name: &str) {
 
 #[test]
 fn a_failure_of_a_service_is_never_an_empty_state() {
-    let Some(gateway) = Gateway::start(misbehave) else {
-        return;
-    };
+    let gateway = Gateway::start(misbehave);
     let clone = FreshClone::new(&gateway);
     let expected = [
         "busy: 1 resource",
@@ -410,9 +401,7 @@ fn a_failure_of_a_service_is_never_an_empty_state() {
 
 #[test]
 fn a_silent_service_ends_at_the_time_limit_or_at_an_interrupt() {
-    let Some(gateway) = Gateway::start(misbehave) else {
-        return;
-    };
+    let gateway = Gateway::start(misbehave);
     let clone = FreshClone::new(&gateway);
     add_failing_stack(&clone, "silent");
     let mut command = clone.command("--all --workspace default", LOGGED_IN);
@@ -434,16 +423,14 @@ fn a_silent_service_ends_at_the_time_limit_or_at_an_interrupt() {
 }
 
 #[test]
+#[ignore = "needs OpenTofu"]
 fn the_tool_runs_for_an_encrypted_state_and_the_note_says_so() {
     let encrypted = json!({ "serial": 1, "encrypted_data": "eA==", "encryption_version": "v0" });
     let gateway = Gateway::start(move |request| match request.place() {
         place if place.ends_with(".tfstate") => respond("200", &encrypted),
         _ => answer(request),
     });
-    let Some(gateway) = gateway.filter(|_| Tool::OpenTofu.can_test("reading states directly"))
-    else {
-        return;
-    };
+    Tool::OpenTofu.require();
     let clone = clone_with_stack(&gateway, "");
     let path = Tool::OpenTofu.search_path();
     let run = clone.refresh(
@@ -477,9 +464,6 @@ fn an_unchanged_generation_is_not_downloaded() {
             )
         }
     });
-    let Some(gateway) = gateway else {
-        return;
-    };
     let clone = clone_with_stack(&gateway, "");
     for (arguments, generation, expected) in [
         ("a", "1", (false, 2)),
@@ -501,9 +485,8 @@ fn an_unchanged_generation_is_not_downloaded() {
 
 #[test]
 fn the_proxy_the_universe_and_the_token_of_a_unit_count_as_for_the_tool() {
-    let (Some(gateway), Some(other)) = (Gateway::start(answer), Gateway::start(answer)) else {
-        return;
-    };
+    let gateway = Gateway::start(answer);
+    let other = Gateway::start(answer);
     let clone = clone_with_stack(&gateway, "");
     let refresh = |more: &[(&str, &str)]| clone.refresh("a", &[LOGGED_IN, more].concat()).err;
     let [(_, proxy), ..] = other.variables();

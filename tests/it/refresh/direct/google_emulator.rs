@@ -33,15 +33,13 @@ fn start_emulator(data: &Example) -> Server {
 }
 
 #[test]
-#[ignore = "needs fake-gcs-server on the PATH, which takes minutes to build"]
+#[ignore = "manual: needs fake-gcs-server on the PATH, which takes minutes to build"]
 fn states_that_the_tools_wrote_to_cloud_storage_are_read_without_a_write() {
     with_each_tool(|tool| {
         let data = Example::empty();
         let emulator = start_emulator(&data);
         let address = emulator.address.clone();
-        let Some(gateway) = Gateway::start(move |request| request.forward(&address)) else {
-            return;
-        };
+        let gateway = Gateway::start(move |request| request.forward(&address));
         let clone = FreshClone::new(&gateway);
         for (stack, prefix) in [
             ("both", "/live/a b+é/"),

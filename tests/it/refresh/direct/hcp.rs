@@ -115,9 +115,7 @@ const SELECTIONS: [(&str, &str, &str); 4] = [
 
 #[test]
 fn hcp_terraform_is_read_without_a_write() {
-    let Some(gateway) = Gateway::start(answer) else {
-        return;
-    };
+    let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
     for (stack, block, workspaces) in SELECTIONS {
         add_stack(&clone, stack, block, workspaces);
@@ -166,11 +164,10 @@ fn hcp_terraform_is_read_without_a_write() {
 }
 
 #[test]
+#[ignore = "needs OpenTofu and Terraform"]
 fn the_tools_list_the_same_workspaces() {
     with_each_tool(|tool| {
-        let Some(gateway) = Gateway::start(answer) else {
-            return;
-        };
+        let gateway = Gateway::start(answer);
         let clone = FreshClone::new(&gateway);
         for (stack, block, workspaces) in &SELECTIONS[..3] {
             add_stack(&clone, stack, block, workspaces);
@@ -191,9 +188,7 @@ fn the_tools_list_the_same_workspaces() {
 
 #[test]
 fn the_token_of_hcp_terraform_reaches_no_other_host() {
-    let Some(gateway) = Gateway::start(answer) else {
-        return;
-    };
+    let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
     for name in ["solo", "signed", "plain"] {
         add_stack(&clone, name, "cloud", &format!("name = \"{name}\""));
@@ -230,9 +225,7 @@ fn the_token_of_hcp_terraform_reaches_no_other_host() {
 
 #[test]
 fn the_token_comes_from_the_settings_of_the_tools() {
-    let Some(gateway) = Gateway::start(answer) else {
-        return;
-    };
+    let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
     add_stack(&clone, "a", "cloud", "name = \"solo\"");
     let block = |token: &str| {
@@ -276,9 +269,7 @@ fn the_token_comes_from_the_settings_of_the_tools() {
 
 #[test]
 fn an_unchanged_state_version_is_not_downloaded() {
-    let Some(gateway) = Gateway::start(answer) else {
-        return;
-    };
+    let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
     for (name, is_downloaded) in [("solo", true), ("solo", false), ("signed", true)] {
         add_stack(&clone, "a", "cloud", &format!("name = \"{name}\""));

@@ -13,9 +13,7 @@ use super::gateway::{Gateway, respond};
 
 #[test]
 fn a_denied_list_gets_a_note_and_deletes_no_copy() {
-    let Some((gateway, bucket)) = aws::start(&["a", "env:/prod/a"]) else {
-        return;
-    };
+    let (gateway, bucket) = aws::start(&["a", "env:/prod/a"]);
     let clone = FreshClone::new(&gateway);
     clone.add_stack("a", &backend("a", ""));
     assert_eq!(clone.refresh("a --all-workspaces", LOGGED_IN).code, Some(0));
@@ -30,11 +28,18 @@ fn a_denied_list_gets_a_note_and_deletes_no_copy() {
         run.err
             .contains("note: a: its workspaces could not be listed")
     );
+}
 
-    // The real tool hides the denial, and lists only `default`.
-    if !Tool::OpenTofu.can_test("the tool after a refusal of S3") {
-        return;
-    }
+/// The real tool hides the denial, and lists only `default`.
+#[test]
+#[ignore = "needs OpenTofu"]
+fn a_denied_list_deletes_no_copy_with_the_tool_either() {
+    Tool::OpenTofu.require();
+    let (gateway, bucket) = aws::start(&["a", "env:/prod/a"]);
+    let clone = FreshClone::new(&gateway);
+    clone.add_stack("a", &backend("a", ""));
+    assert_eq!(clone.refresh("a --all-workspaces", LOGGED_IN).code, Some(0));
+    bucket.lock().refuses_lists = true;
     let path = Tool::OpenTofu.search_path();
     let variables = [LOGGED_IN, &[("PATH", path.to_str().unwrap())]].concat();
     let copies =
@@ -53,9 +58,7 @@ fn a_denied_list_gets_a_note_and_deletes_no_copy() {
 
 #[test]
 fn a_missing_state_proves_nothing_without_the_list_of_workspaces() {
-    let Some((gateway, bucket)) = aws::start(&[]) else {
-        return;
-    };
+    let (gateway, bucket) = aws::start(&[]);
     let clone = FreshClone::new(&gateway);
     clone.add_stack("a", &backend("a", ""));
     bucket.lock().refuses_lists = true;
@@ -70,9 +73,7 @@ fn a_missing_state_proves_nothing_without_the_list_of_workspaces() {
 
 #[test]
 fn a_state_without_resources_does_not_hide_other_workspaces() {
-    let Some((gateway, bucket)) = aws::start(&["env:/prod/a"]) else {
-        return;
-    };
+    let (gateway, bucket) = aws::start(&["env:/prod/a"]);
     let clone = FreshClone::new(&gateway);
     clone.add_stack("a", &backend("a", ""));
     let empty = json!({ "version": 4, "serial": 1, "lineage": "a", "resources": [] });
@@ -84,9 +85,7 @@ fn a_state_without_resources_does_not_hide_other_workspaces() {
 
 #[test]
 fn a_blank_body_is_a_damaged_state() {
-    let Some((gateway, bucket)) = aws::start(&["a"]) else {
-        return;
-    };
+    let (gateway, bucket) = aws::start(&["a"]);
     let clone = FreshClone::new(&gateway);
     clone.add_stack("a", &backend("a", ""));
     for blank in [
@@ -112,9 +111,7 @@ fn a_blank_body_is_a_damaged_state() {
 
 #[test]
 fn an_address_from_the_environment_must_be_in_the_files_too() {
-    let Some((gateway, _)) = aws::start(&["prod/a"]) else {
-        return;
-    };
+    let (gateway, _) = aws::start(&["prod/a"]);
     let clone = FreshClone::new(&gateway);
     let files = &clone.files;
     clone.add_stack("a", &backend("${var.env}/a", ""));
@@ -166,12 +163,10 @@ fn an_address_from_the_environment_must_be_in_the_files_too() {
 
 #[test]
 fn only_one_stack_of_a_silent_server_waits_for_the_tool() {
-    let Some(gateway) = Gateway::start(|_| {
+    let gateway = Gateway::start(|_| {
         std::thread::sleep(Duration::from_secs(3600));
         Vec::new()
-    }) else {
-        return;
-    };
+    });
     let clone = FreshClone::new(&gateway);
     for number in 0..9 {
         clone.add_stack(&format!("s{number}"), &backend(&format!("s{number}"), ""));

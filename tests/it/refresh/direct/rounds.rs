@@ -1,30 +1,30 @@
 //! An apply shows up in the editor, or the editor says that it will not.
 
 use std::fs;
-use std::process::Command;
 
-use gantrycd_support::client::Client;
-use gantrycd_support::tools::{self, wait_until};
+use gantrycd_support::git;
+use gantrycd_support::test_editor::TestEditor;
+use regex::Regex;
 use serde_json::json;
 use sha1::{Digest as _, Sha1};
 
 use super::FreshClone;
 use super::aws::{self, LOGGED_IN, SERVERS, backend};
-use super::editor::{
-    HTTP, assert_no_message, choose, keep_current, list_commands, receive_message, refresh,
-    wait_for_status,
+use super::editor::{HTTP, keep_current, list_commands};
+use super::gateway::{Request, respond};
+use crate::refresh::editor_steps::{
+    ROUND, UNWATCHED_ROUND, assert_no_message, choose, refresh, take_message,
 };
-use super::gateway::respond;
 
 const TOPIC: &str = "a/topic.tf";
 
 const PROCESS: &str =
     "[default]\ncredential_process = echo login >> $HOME/calls && /bin/cat $HOME/keys\n";
 
-fn start(clone: &FreshClone, variables: &[(&str, &str)]) -> Client {
-    let mut client = clone.start_editor(&[""], variables);
-    client.open(TOPIC);
-    client
+fn start(clone: &FreshClone, variables: &[(&str, &str)]) -> TestEditor {
+    let mut editor = clone.start_editor(&[""], variables);
+    editor.open(TOPIC);
+    editor
 }
 
 fn use_process(clone: &FreshClone, expiration: &str) {
@@ -34,41 +34,43 @@ fn use_process(clone: &FreshClone, expiration: &str) {
     clone.home.write("keys", keys.to_string());
 }
 
-/// The status and the hover give the reason, without a message or a program.
-fn assert_not_kept_current(clone: &FreshClone, client: &mut Client, reason: &str) {
-    let status = wait_for_status(client, |it| {
-        it["notKeptCurrent"].to_string().contains(reason)
-    });
-    let (hover, _) = client.hover(TOPIC, 0, 12).unwrap();
+/// After a round, the status and the hover give the reason, without a message or a program.
+fn assert_not_kept_current(clone: &FreshClone, editor: &mut TestEditor, reason: &str) {
+    editor.advance(ROUND);
+    let status = editor.status();
+    assert!(
+        status["notKeptCurrent"].to_string().contains(reason),
+        "{status}"
+    );
+    let (hover, _) = editor.hover(TOPIC, 0, 12).unwrap();
     assert!(
         hover.contains(reason) && hover.contains("The stored state of a is "),
         "{hover}"
     );
     assert_eq!(
-        list_commands(client, TOPIC)[0]["arguments"][0],
+        list_commands(editor, TOPIC)[0]["arguments"][0],
         status["refresh"]
     );
-    assert_no_message(client);
+    assert_no_message(editor);
     assert_eq!(clone.take_calls(), [""; 0]);
 }
 
 #[test]
 fn a_login_is_kept_until_it_expires() {
-    let Some((gateway, bucket)) = aws::start(&["a"]) else {
-        return;
-    };
+    let (gateway, bucket) = aws::start(&["a"]);
     let clone = FreshClone::new(&gateway);
     clone.install_fake_tool();
     use_process(&clone, "2099-01-01T00:00:00Z");
     clone.add_s3_stack("a", "role_arn = \"arn:aws:iam::111122223333:role/r\"");
-    let mut client = start(&clone, &SERVERS);
+    let mut editor = start(&clone, &SERVERS);
     assert_eq!(
-        keep_current(&mut client),
+        keep_current(&mut editor),
         "gantrycd: 1 of 1 stack refreshed"
     );
     for serial in [2, 3] {
         bucket.lock().serials.insert("a".into(), serial);
-        clone.wait_for_serial("a", serial);
+        editor.advance(ROUND);
+        assert!(clone.has_serial("a", serial));
     }
     assert_eq!(clone.take_calls(), ["login"]);
     let requests = gateway.take_requests();
@@ -79,24 +81,22 @@ fn a_login_is_kept_until_it_expires() {
             .count(),
         1
     );
-    drop(client);
+    drop(editor);
     assert_not_kept_current(&clone, &mut start(&clone, &SERVERS), "runs a program");
 
     clone.add_s3_stack("a", "");
     use_process(&clone, "2001-01-01T00:00:00Z");
-    let mut client = start(&clone, &SERVERS);
-    assert_not_kept_current(&clone, &mut client, "its backend is new");
-    refresh(&mut client, json!({}));
-    receive_message(&mut client);
+    let mut editor = start(&clone, &SERVERS);
+    assert_not_kept_current(&clone, &mut editor, "its backend is new");
+    refresh(&mut editor, json!({}));
+    take_message(&mut editor);
     assert_eq!(clone.take_calls(), ["login"]);
-    assert_not_kept_current(&clone, &mut client, "runs a program");
+    assert_not_kept_current(&clone, &mut editor, "runs a program");
 }
 
 #[test]
 fn the_first_fetch_names_a_stack_that_no_round_can_follow() {
-    let Some((gateway, _)) = aws::start(&["a"]) else {
-        return;
-    };
+    let (gateway, _) = aws::start(&["a"]);
     for (block, reason) in [
         (
             HTTP.to_owned(),
@@ -115,20 +115,20 @@ fn the_first_fetch_names_a_stack_that_no_round_can_follow() {
         clone.install_fake_tool();
         clone.add_s3_stack("a", "");
         clone.add_stack("a", &block);
-        let mut client = start(&clone, LOGGED_IN);
-        let message = keep_current(&mut client);
+        let mut editor = start(&clone, LOGGED_IN);
+        let message = keep_current(&mut editor);
         assert!(
             message.starts_with("gantrycd: 1 stack cannot be kept current."),
             "{message}"
         );
-        refresh(&mut client, json!({}));
+        refresh(&mut editor, json!({}));
         assert_eq!(
-            receive_message(&mut client),
+            take_message(&mut editor),
             "gantrycd: 1 of 1 stack refreshed"
         );
         clone.take_calls();
-        assert_not_kept_current(&clone, &mut client, reason);
-        drop(client);
+        assert_not_kept_current(&clone, &mut editor, reason);
+        drop(editor);
         assert_not_kept_current(&clone, &mut start(&clone, LOGGED_IN), reason);
         assert!(gateway.take_requests().is_empty());
     }
@@ -137,9 +137,7 @@ fn the_first_fetch_names_a_stack_that_no_round_can_follow() {
 #[test]
 fn one_run_of_the_tool_renews_an_expired_token_of_sso() {
     let stacks = ["a", "b", "c"];
-    let Some((gateway, bucket)) = aws::start(&stacks) else {
-        return;
-    };
+    let (gateway, bucket) = aws::start(&stacks);
     let clone = FreshClone::new(&gateway);
     clone.install_fake_tool();
     stacks
@@ -167,22 +165,21 @@ fn one_run_of_the_tool_renews_an_expired_token_of_sso() {
     assert_eq!(clone.take_calls(), ["init", "workspace"]);
 
     clone.home.write(&file, token(2001));
-    let mut client = start(&clone, &SERVERS);
-    assert_not_kept_current(&clone, &mut client, "its token for AWS SSO has expired");
+    let mut editor = start(&clone, &SERVERS);
+    assert_not_kept_current(&clone, &mut editor, "its token for AWS SSO has expired");
     assert_eq!(clone.home.read(&file), token(2001));
 
     // An apply in a terminal renews it too.
     clone.home.write(&file, token(2099));
     bucket.lock().serials.insert("b".into(), 2);
-    clone.wait_for_serial("b", 2);
-    wait_for_status(&mut client, |it| it["notKeptCurrent"].is_null());
+    editor.advance(ROUND);
+    assert!(clone.has_serial("b", 2));
+    assert!(editor.status()["notKeptCurrent"].is_null());
 }
 
 #[test]
 fn only_an_answer_of_the_backend_changes_a_stored_state() {
-    let Some((gateway, bucket)) = aws::start(&["a", "env:/prod/a"]) else {
-        return;
-    };
+    let (gateway, bucket) = aws::start(&["a", "env:/prod/a"]);
     let clone = FreshClone::new(&gateway);
     clone.add_s3_stack("a", "");
     keep_current(&mut start(&clone, LOGGED_IN));
@@ -194,12 +191,13 @@ fn only_an_answer_of_the_backend_changes_a_stored_state() {
     let read_all = || ["a", "a@prod", "a@test"].map(|stack| clone.stored("", stack));
     let before = read_all();
     let assert_unchanged = |variables: &[(&str, &str)], problem: &str| {
-        let mut client = start(&clone, variables);
-        let status = wait_for_status(&mut client, |it| it["refresh"].is_object());
+        let mut editor = start(&clone, variables);
+        let status = editor.status();
+        assert!(status["refresh"].is_object(), "{status}");
         assert!(status.to_string().contains(problem), "{status}");
-        assert_no_message(&mut client);
+        assert_no_message(&mut editor);
         assert_eq!(read_all(), before, "{problem}");
-        refresh(&mut client, json!({ "workspaces": "all", "force": true }));
+        refresh(&mut editor, json!({ "workspaces": "all", "force": true }));
         assert_eq!(read_all(), before, "{problem}");
         assert_eq!(clone.require_states().code, Some(2));
     };
@@ -218,99 +216,101 @@ fn only_an_answer_of_the_backend_changes_a_stored_state() {
     }
 
     bucket.lock().faults.clear();
-    let _client = start(&clone, LOGGED_IN);
-    clone.wait_for_serial("a@test", 1);
+    start(&clone, LOGGED_IN);
+    assert!(clone.has_serial("a@test", 1));
 }
 
 #[test]
 fn deleted_states_come_back_with_their_workspaces() {
-    let Some((gateway, bucket)) = aws::start(&["a", "env:/prod/b"]) else {
-        return;
-    };
+    let (gateway, bucket) = aws::start(&["a", "env:/prod/b"]);
     let clone = FreshClone::new(&gateway);
     clone.add_s3_stack("a", "");
     clone.add_s3_stack("b", "");
-    let mut client = clone.start_editor(&[""], LOGGED_IN);
-    keep_current(&mut client);
+    let mut editor = clone.start_editor(&[""], LOGGED_IN);
+    keep_current(&mut editor);
     bucket.lock().faults = vec![aws::error("403", "AccessDenied")];
     fs::rename(clone.files.path(".gantrycd"), clone.home.path("deleted")).unwrap();
-    client.disk_changed(".gantrycd");
-    clone.wait_for_serial("a", 1);
-    clone.wait_for_serial("b@prod", 1);
-    wait_until("all states are current", || {
-        clone.require_states().code == Some(0)
-    });
-    assert_no_message(&mut client);
+    editor.report_files(&[".gantrycd"]);
+    editor.advance(ROUND);
+    assert!(clone.has_serial("a", 1));
+    // A named workspace is read first, so it has got the refusal.
+    assert_eq!(clone.stored("", "b@prod"), "");
+    editor.advance(ROUND);
+    assert!(clone.has_serial("b@prod", 1));
+    assert_eq!(clone.require_states().code, Some(0));
+    assert_no_message(&mut editor);
+}
+
+/// Lets a round read the closed stacks, while the user is not away.
+fn run_unwatched_round(editor: &mut TestEditor) {
+    editor.hover("gantrycd.hcl", 0, 0);
+    editor.advance(UNWATCHED_ROUND);
 }
 
 #[test]
 fn a_new_and_a_deleted_workspace_show_up_also_in_a_closed_stack() {
-    let Some((gateway, bucket)) = aws::start(&["a"]) else {
-        return;
-    };
+    let (gateway, bucket) = aws::start(&["a"]);
     let clone = FreshClone::new(&gateway);
     clone.add_s3_stack("a", "");
-    let variables = [LOGGED_IN, &[("GANTRYCD_LS_TEST_UNWATCHED_MS", "1")]].concat();
-    let mut client = clone.start_editor(&[""], &variables);
-    keep_current(&mut client);
+    let mut editor = clone.start_editor(&[""], LOGGED_IN);
+    keep_current(&mut editor);
     bucket.lock().serials.insert("env:/blue/a".into(), 1);
-    clone.wait_for_serial("a@blue", 1);
+    run_unwatched_round(&mut editor);
+    assert!(clone.has_serial("a@blue", 1));
 
     bucket.lock().serials.remove("env:/blue/a");
-    wait_for_status(&mut client, |it| {
-        it.to_string().contains("there is no workspace blue")
-    });
-    let result = refresh(&mut client, json!({ "stacks": "outdated", "force": true }));
+    run_unwatched_round(&mut editor);
+    let status = editor.status().to_string();
+    assert!(status.contains("there is no workspace blue"), "{status}");
+    let result = refresh(&mut editor, json!({ "stacks": "outdated", "force": true }));
     assert_eq!(result["failed"], json!([]));
     assert_eq!(clone.stored("", "a@blue"), "");
 
     // A denied list is not repeated in each round.
     bucket.lock().refuses_lists = true;
+    gateway.take_requests();
     for serial in [2, 3, 4] {
-        gateway.take_requests();
         bucket.lock().serials.insert("a".into(), serial);
-        clone.wait_for_serial("a", serial);
+        run_unwatched_round(&mut editor);
+        assert!(clone.has_serial("a", serial));
     }
-    assert!(
-        gateway
-            .take_requests()
-            .iter()
-            .all(|it| it.place().ends_with("/a"))
-    );
+    let places: Vec<_> = gateway.take_requests().iter().map(Request::place).collect();
+    let expected = ["", "a", "a", "a"].map(|key| format!("states.blob.cloud.test/{key}"));
+    assert_eq!(places, expected);
 }
 
 #[test]
 fn a_restored_or_deleted_state_can_replace_the_stored_one() {
-    let Some((gateway, bucket)) = aws::start(&[]) else {
-        return;
-    };
+    let (gateway, bucket) = aws::start(&[]);
     let clone = FreshClone::new(&gateway);
     clone.add_s3_stack("a", "");
     bucket.lock().serials.insert("a".into(), 5);
-    let mut client = start(&clone, LOGGED_IN);
-    keep_current(&mut client);
+    let mut editor = start(&clone, LOGGED_IN);
+    keep_current(&mut editor);
     bucket.lock().serials.insert("a".into(), 4);
-    let status = wait_for_status(&mut client, |it| it["fetchFailure"].is_string());
-    refresh(&mut client, status["refresh"].clone());
+    editor.advance(ROUND);
+    let status = editor.status();
+    assert!(status["fetchFailure"].is_string(), "{status}");
+    refresh(&mut editor, status["refresh"].clone());
     assert!(clone.stored("", "a").contains("\"serial\":5"));
-    let message = choose(&mut client, "Replace the outdated states");
+    let message = choose(&mut editor, "Replace the outdated states");
     assert!(
         !format!("{message} {status}").contains("--force"),
         "{message}"
     );
     assert_eq!(
-        receive_message(&mut client),
+        take_message(&mut editor),
         "gantrycd: 1 of 1 stack refreshed"
     );
-    clone.wait_for_serial("a", 4);
+    assert!(clone.has_serial("a", 4));
 
     bucket.lock().serials.clear();
-    wait_for_status(&mut client, |it| {
-        it.to_string().contains("no longer has the state")
-    });
-    let replace = list_commands(&mut client, TOPIC).remove(1);
+    editor.advance(ROUND);
+    let status = editor.status().to_string();
+    assert!(status.contains("no longer has the state"), "{status}");
+    let replace = list_commands(&mut editor, TOPIC).remove(1);
     assert_eq!(replace["title"], "Replace the outdated states (a)");
-    refresh(&mut client, replace["arguments"][0].clone());
+    refresh(&mut editor, replace["arguments"][0].clone());
     assert!(clone.stored("", "a").contains("no_state"));
 }
 
@@ -319,9 +319,7 @@ fn the_stacks_of_open_modules_take_turns_and_open_settings_add_none() {
     let names = Vec::from_iter((0..40).map(|number| format!("s{number:02}")));
     let mut stacks = Vec::from_iter(names.iter().map(String::as_str));
     stacks.push("closed");
-    let Some((gateway, bucket)) = aws::start(&stacks) else {
-        return;
-    };
+    let (gateway, bucket) = aws::start(&stacks);
     let clone = FreshClone::new(&gateway);
     stacks
         .iter()
@@ -333,33 +331,43 @@ fn the_stacks_of_open_modules_take_turns_and_open_settings_add_none() {
         );
     }
     clone.files.write("m/main.tf", "");
-    let variables = [LOGGED_IN, &[("GANTRYCD_LS_TEST_UNWATCHED_MS", "86400000")]].concat();
-    let mut client = clone.start_editor(&[""], &variables);
-    keep_current(&mut client);
-    client.open("gantrycd.hcl");
-    client.open("m/main.tf");
+    let mut editor = clone.start_editor(&[""], LOGGED_IN);
+    keep_current(&mut editor);
+    editor.open("gantrycd.hcl");
+    editor.open("m/main.tf");
     for serial in [2, 3] {
         bucket
             .lock()
             .serials
             .values_mut()
             .for_each(|it| *it = serial);
-        names
-            .iter()
-            .for_each(|name| clone.wait_for_serial(name, serial));
+        for expected in [32, 40] {
+            editor.advance(ROUND);
+            let current = names.iter().filter(|name| clone.has_serial(name, serial));
+            assert_eq!(current.count(), expected);
+        }
     }
-    assert!(!clone.stored("", "closed").contains("\"serial\":3"));
+    assert!(clone.has_serial("closed", 1));
 }
 
 /// The number of plans that the server has made, after it has seen two new dates of each state.
-fn count_plans_after_rounds(clone: &FreshClone, client: &mut Client) -> u64 {
-    assert_no_message(client);
-    let mut date = None;
-    for _ in 0..2 {
-        date =
-            wait_for_status(client, |it| it["oldestState"].as_u64() > date)["oldestState"].as_u64();
+fn count_plans_after_rounds(clone: &FreshClone, editor: &mut TestEditor) -> u64 {
+    // A round writes the real date in seconds, which may be the stored one.
+    const OLD_DATE: u64 = 1_700_000_000;
+    let date = Regex::new(r#""cached_at":\d+"#).unwrap();
+    for stack in ["a", "b", "c"] {
+        let file = format!(".gantrycd/state/{stack}.json");
+        let stored = clone.files.read(&file);
+        let older = date.replace(&stored, format!("\"cached_at\":{OLD_DATE}"));
+        clone.files.write(&file, &*older);
+        editor.report_files(&[&file]);
     }
-    client.all_diagnostics();
+    assert_eq!(editor.status()["oldestState"], OLD_DATE);
+    editor.advance(ROUND);
+    assert!(editor.status()["oldestState"].as_u64() > Some(OLD_DATE));
+    assert_no_message(editor);
+    // The server logs the number with each answer.
+    editor.request("workspace/diagnostic", json!({ "previousResultIds": [] }));
     let log = clone.home.read("log");
     let mut counts = log
         .lines()
@@ -371,9 +379,7 @@ fn count_plans_after_rounds(clone: &FreshClone, client: &mut Client) -> u64 {
 fn an_unchanged_state_is_not_planned_after_a_round_or_a_restart() {
     const MODULE: &str = "m/main.tf";
     let stacks = ["a", "b", "c"];
-    let Some((gateway, bucket)) = aws::start(&stacks) else {
-        return;
-    };
+    let (gateway, bucket) = aws::start(&stacks);
     let clone = FreshClone::new(&gateway);
     for stack in stacks {
         clone.add_stack(stack, &backend(stack, ""));
@@ -381,33 +387,25 @@ fn an_unchanged_state_is_not_planned_after_a_round_or_a_restart() {
         clone.files.write(&format!("{stack}/call.tf"), blocks);
     }
     clone.files.write(MODULE, "");
-    for arguments in [
-        "init",
-        "add .",
-        "-c user.name=test -c user.email=test@example.com commit -m first",
-    ] {
-        tools::run(
-            Command::new("git")
-                .args(arguments.split(' '))
-                .current_dir(clone.files.root()),
-        );
-    }
+    git::run(clone.files.root(), "init");
+    git::commit_all(clone.files.root());
     let path = std::env::var("PATH").unwrap();
     let variables = [LOGGED_IN, &[("PATH", &path)]].concat();
-    let mut client = clone.start_editor(&[""], &variables);
-    client.open(MODULE);
-    keep_current(&mut client);
-    let first = count_plans_after_rounds(&clone, &mut client);
+    let mut editor = clone.start_editor(&[""], &variables);
+    editor.open(MODULE);
+    keep_current(&mut editor);
+    let first = count_plans_after_rounds(&clone, &mut editor);
     bucket.lock().serials.insert("b".into(), 2);
-    clone.wait_for_serial("b", 2);
-    assert_eq!(count_plans_after_rounds(&clone, &mut client), first + 1);
+    editor.advance(ROUND);
+    assert!(clone.has_serial("b", 2));
+    assert_eq!(count_plans_after_rounds(&clone, &mut editor), first + 1);
 
-    client.edit(MODULE, 2, &[([0, 0, 0, 0], "locals { a = 1 }\n")]);
-    let edited = count_plans_after_rounds(&clone, &mut client);
-    assert_eq!(count_plans_after_rounds(&clone, &mut client), edited);
-    drop(client);
+    editor.edit(MODULE, &[([0, 0, 0, 0], "locals { a = 1 }\n")]);
+    let edited = count_plans_after_rounds(&clone, &mut editor);
+    assert_eq!(count_plans_after_rounds(&clone, &mut editor), edited);
+    drop(editor);
 
-    let mut client = clone.start_editor(&[""], &variables);
-    client.open(MODULE);
-    assert_eq!(count_plans_after_rounds(&clone, &mut client), 0);
+    let mut editor = clone.start_editor(&[""], &variables);
+    editor.open(MODULE);
+    assert_eq!(count_plans_after_rounds(&clone, &mut editor), 0);
 }

@@ -14,9 +14,7 @@ const INVENTORY: &str = ".gantrycd/state/a.json";
 
 #[test]
 fn many_stacks_share_one_login_and_one_list() {
-    let Some((gateway, bucket)) = aws::start(&["env:/dev/live/0", "env:/dev/x/live/1"]) else {
-        return;
-    };
+    let (gateway, bucket) = aws::start(&["env:/dev/live/0", "env:/dev/x/live/1"]);
     let clone = FreshClone::new(&gateway);
     let role = "assume_role = { role_arn = \"arn:aws:iam::111122223333:role/r\" }";
     for key in (0..25).map(|number| format!("live/{number}")) {
@@ -57,9 +55,7 @@ fn many_stacks_share_one_login_and_one_list() {
 
 #[test]
 fn only_a_whole_copy_with_the_same_inputs_is_current_again() {
-    let Some((gateway, bucket)) = aws::start(&["a", "b"]) else {
-        return;
-    };
+    let (gateway, bucket) = aws::start(&["a", "b"]);
     let clone = FreshClone::new(&gateway);
     let files = &clone.files;
     clone.add_stack("a", &backend("a", ""));
@@ -96,9 +92,7 @@ fn only_a_whole_copy_with_the_same_inputs_is_current_again() {
 
 #[test]
 fn temporary_errors_are_retried_and_others_keep_the_copy() {
-    let Some((gateway, bucket)) = aws::start(&["a"]) else {
-        return;
-    };
+    let (gateway, bucket) = aws::start(&["a"]);
     let clone = FreshClone::new(&gateway);
     clone.add_stack("a", &backend("a", "").replace("eu-west-1", "us-east-2"));
     let cut_off = respond("200", state("a", 2))[..200].to_vec();
@@ -134,21 +128,25 @@ fn temporary_errors_are_retried_and_others_keep_the_copy() {
     let long = state("a", 2).replacen(',', &format!(",{}", " ".repeat(9 << 20)), 1);
     bucket.lock().faults = vec![respond("200", long)];
     assert_eq!(clone.message(LOGGED_IN), "a: 1 resource, serial 2");
+}
 
-    if Tool::OpenTofu.can_test("the tool after a refusal of S3") {
-        clone.add_stack("a", &backend("a", ""));
-        bucket.lock().faults = vec![error("403", "AccessDenied")];
-        let path = Tool::OpenTofu.search_path();
-        let variables = [LOGGED_IN, &[("PATH", path.to_str().unwrap())]].concat();
-        assert_eq!(clone.message(&variables), FETCHED);
-    }
+#[test]
+#[ignore = "needs OpenTofu"]
+fn the_tool_reads_a_state_that_s3_has_refused() {
+    Tool::OpenTofu.require();
+    let (gateway, bucket) = aws::start(&["a"]);
+    let clone = FreshClone::new(&gateway);
+    clone.add_stack("a", &backend("a", ""));
+    bucket.lock().faults = vec![error("403", "AccessDenied"), respond("200", state("a", 2))];
+    assert_eq!(clone.message(LOGGED_IN), "a: 1 resource, serial 2");
+    let path = Tool::OpenTofu.search_path();
+    let variables = [LOGGED_IN, &[("PATH", path.to_str().unwrap())]].concat();
+    assert_eq!(clone.message(&variables), FETCHED);
 }
 
 #[test]
 fn a_missing_object_does_not_hide_other_workspaces() {
-    let Some((gateway, bucket)) = aws::start(&["env:/prod/a"]) else {
-        return;
-    };
+    let (gateway, bucket) = aws::start(&["env:/prod/a"]);
     let clone = FreshClone::new(&gateway);
     clone.add_stack("a", &backend("a", ""));
     assert!(
@@ -173,9 +171,7 @@ fn a_missing_object_does_not_hide_other_workspaces() {
 
 #[test]
 fn declared_workspaces_are_fetched_with_default() {
-    let Some((gateway, _bucket)) = aws::start(&["env:/prod/a", "env:/prod/b", "b"]) else {
-        return;
-    };
+    let (gateway, _bucket) = aws::start(&["env:/prod/a", "env:/prod/b", "b"]);
     let declare = |names: &str| {
         let clone = FreshClone::new(&gateway);
         for name in ["a", "b"] {
@@ -227,12 +223,10 @@ fn add_unit(clone: &FreshClone, name: &str, more: &str) {
 }
 
 #[test]
+#[ignore = "needs Terragrunt and OpenTofu"]
 fn a_unit_needs_terragrunt_only_for_a_login_of_its_own() {
-    let Some((gateway, _)) = aws::start(&["a"])
-        .filter(|_| programs::can_test("units on S3", &["terragrunt", "opentofu"]))
-    else {
-        return;
-    };
+    programs::require(&["terragrunt", "opentofu"]);
+    let (gateway, _) = aws::start(&["a"]);
     let clone = FreshClone::new(&gateway);
     let refresh = |more: &[(&str, &str)]| clone.refresh("a --force", &[LOGGED_IN, more].concat());
     add_unit(&clone, "new", "");

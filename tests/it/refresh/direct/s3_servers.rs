@@ -10,10 +10,9 @@ use super::gateway::{Gateway, respond};
 use super::{FreshClone, counts};
 
 #[test]
+#[ignore = "needs rclone and OpenTofu"]
 fn states_in_rclone_are_read_with_a_valid_signature() {
-    if !programs::can_test("reading states from rclone", &["rclone", "opentofu"]) {
-        return;
-    }
+    programs::require(&["rclone", "opentofu"]);
     let disk = Example::empty();
     disk.write("states/other", "");
     let mut command = Command::new(programs::directory("rclone").join("bin/rclone"));
@@ -26,10 +25,9 @@ fn states_in_rclone_are_read_with_a_valid_signature() {
 }
 
 #[test]
+#[ignore = "needs moto and Terraform"]
 fn states_in_moto_are_read_with_a_role() {
-    if !programs::can_test("reading states from moto", &["moto", "terraform"]) {
-        return;
-    }
+    programs::require(&["moto", "terraform"]);
     let mut command = Command::new(programs::directory("moto").join("bin/moto_server"));
     command.env_clear().args(["-H", "127.0.0.1", "-p", "0"]);
     let server = Server::start(&mut command, r"Running on (http://127\.0\.0\.1:\d+)\s");
@@ -41,9 +39,7 @@ fn states_in_moto_are_read_with_a_role() {
 }
 
 fn write_and_read(tool: Tool, server: &Server, arguments: &str) {
-    let Some(gateway) = Gateway::start(|_| respond("403", "")) else {
-        return;
-    };
+    let gateway = Gateway::start(|_| respond("403", ""));
     let variables = &[
         ("AWS_ENDPOINT_URL", &*server.address),
         ("AWS_ACCESS_KEY_ID", "dummy"),

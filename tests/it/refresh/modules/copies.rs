@@ -15,14 +15,14 @@ use super::{BUCKET, Shop, state};
 const HARM: [&str; 1] = ["a/main.tf breaks-reader"];
 
 /// `a` gets the bucket `extra` from a module, and another stack reads it.
-fn shop_with_reader(revision: &str, name: &str) -> Option<Shop> {
-    let shop = Shop::with_opentofu()?;
+fn shop_with_reader(revision: &str, name: &str) -> Shop {
+    let shop = Shop::with_opentofu();
     shop.publish("m", "v1", &[("main.tf", BUCKET), ("empty/.gitkeep", "")]);
     let source = format!("github.com/acme/m?ref={revision}");
     shop.stack("a", &source, &format!("name = \"{name}\""));
     shop.reader();
     import_state(&shop, 1);
-    Some(shop)
+    shop
 }
 
 fn import_state(shop: &Shop, serial: u64) {
@@ -46,10 +46,9 @@ fn wait_for_next_second() {
 }
 
 #[test]
+#[ignore = "needs OpenTofu"]
 fn only_a_changed_state_outdates_a_download() {
-    let Some(shop) = shop_with_reader("main", "renamed") else {
-        return;
-    };
+    let shop = shop_with_reader("main", "renamed");
     shop.refresh("1 module package downloaded");
     wait_for_next_second();
     import_state(&shop, 1);
@@ -59,11 +58,10 @@ fn only_a_changed_state_outdates_a_download() {
 }
 
 #[test]
+#[ignore = "needs OpenTofu"]
 fn damaged_files_are_replaced_or_deleted() {
     for revision in ["v1", "main"] {
-        let Some(shop) = shop_with_reader(revision, "extra") else {
-            return;
-        };
+        let shop = shop_with_reader(revision, "extra");
         shop.refresh("1 module package downloaded");
         fs::write(stored_file(&shop), "variable \"name\" {}\n").unwrap();
         shop.refresh("1 module package downloaded");
@@ -93,10 +91,9 @@ fn the_download_of_a_release_matches_its_hash() {
 }
 
 #[test]
+#[ignore = "needs OpenTofu"]
 fn the_newer_one_of_an_installed_and_a_stored_copy_counts() {
-    let Some(shop) = shop_with_reader("main", "extra") else {
-        return;
-    };
+    let shop = shop_with_reader("main", "extra");
     let install = || shop.shell(&shop.workspace.path("a"), "tofu get -update");
     install();
     assert_eq!(shop.findings(), [""; 0]);
@@ -109,10 +106,9 @@ fn the_newer_one_of_an_installed_and_a_stored_copy_counts() {
 }
 
 #[test]
+#[ignore = "needs OpenTofu"]
 fn the_newer_one_of_terragrunts_and_a_stored_copy_counts() {
-    let Some(shop) = Shop::with_opentofu() else {
-        return;
-    };
+    let shop = Shop::with_opentofu();
     let files = &shop.workspace;
     shop.publish("m", "v1", &[("main.tf", "variable \"name\" {}\n")]);
     super::units::write_unit(&shop, "a", "github.com/acme/m");

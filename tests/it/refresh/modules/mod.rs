@@ -13,7 +13,6 @@ use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use gantrycd_support::client::PATIENCE;
 use gantrycd_support::example::Example;
 use gantrycd_support::programs::Tool;
 use gantrycd_support::states::SECRET;
@@ -59,9 +58,9 @@ impl Shop {
     }
 
     /// A shop for a test that does not depend on the tool.
-    fn with_opentofu() -> Option<Self> {
-        let tool = Tool::OpenTofu;
-        tool.can_test("remote modules").then(|| Self::new(tool))
+    fn with_opentofu() -> Self {
+        Tool::OpenTofu.require();
+        Self::new(Tool::OpenTofu)
     }
 
     /// A command without the user's credentials. Git can reach no host.
@@ -73,7 +72,6 @@ impl Shop {
             .current_dir(directory)
             .stdin(Stdio::null())
             .env_clear()
-            .envs(PATIENCE)
             .env("PATH", path)
             .env("HOME", self.outside.root())
             .env("TMPDIR", self.outside.path("tmp"))

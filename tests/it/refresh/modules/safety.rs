@@ -11,6 +11,7 @@ use super::{BUCKET, Shop};
 use crate::refresh::search_secrets;
 
 #[test]
+#[ignore = "needs OpenTofu and Terraform"]
 fn no_login_of_a_source_is_stored_or_printed() {
     with_each_tool(|tool| {
         let shop = Shop::new(tool);
@@ -42,10 +43,9 @@ fn no_login_of_a_source_is_stored_or_printed() {
 }
 
 #[test]
+#[ignore = "needs OpenTofu"]
 fn no_link_and_no_path_of_a_package_leaves_the_store() {
-    let Some(shop) = Shop::with_opentofu() else {
-        return;
-    };
+    let shop = Shop::with_opentofu();
     shop.outside.write("private/secret.tf", SECRET);
     shop.outside.write("git/m.git/shared/bucket.tf", BUCKET);
     fs::create_dir(shop.outside.path("git/m.git/broken")).unwrap();

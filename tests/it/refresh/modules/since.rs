@@ -5,8 +5,8 @@ use super::Shop;
 const TOPIC: &str = "variable \"name\" {}\nresource \"aws_sns_topic\" \"t\" { name = var.name }\n";
 
 /// A fresh clone in which `billing` reads the topic of `orders`.
-fn clone() -> Option<Shop> {
-    let shop = Shop::with_opentofu()?;
+fn clone() -> Shop {
+    let shop = Shop::with_opentofu();
     shop.publish("topic", "v1", &[("main.tf", TOPIC)]);
     shop.workspace.remove("gantrycd.hcl");
     shop.stack(
@@ -30,7 +30,7 @@ fn clone() -> Option<Shop> {
                   rm -rf .git *; cp -a \"$HOME/clone/.\" .";
     shop.shell(shop.workspace.root(), script);
     assert_eq!(shop.run("init").code, Some(0));
-    Some(shop)
+    shop
 }
 
 fn edit_owner(shop: &Shop, old: &str, new: &str) {
@@ -49,10 +49,9 @@ fn assert_breaks_billing(shop: &Shop, expected: bool) {
 }
 
 #[test]
+#[ignore = "needs OpenTofu"]
 fn a_new_user_learns_which_stack_reads_a_renamed_topic() {
-    let Some(shop) = clone() else {
-        return;
-    };
+    let shop = clone();
     shop.refresh("1 module package downloaded");
     assert_breaks_billing(&shop, false);
     edit_owner(&shop, "name = \"orders\"", "name = \"sales\"");
@@ -60,10 +59,9 @@ fn a_new_user_learns_which_stack_reads_a_renamed_topic() {
 }
 
 #[test]
+#[ignore = "needs OpenTofu"]
 fn an_upgrade_is_compared_with_the_older_version_of_the_module() {
-    let Some(shop) = clone() else {
-        return;
-    };
+    let shop = clone();
     shop.workspace.write("billing/main.tf", {
         let text = shop.workspace.read("billing/main.tf");
         text[text.find("terraform {").unwrap()..].to_owned()

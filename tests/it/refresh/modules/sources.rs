@@ -7,6 +7,7 @@ use super::{BUCKET, Shop, call};
 const NOT_INSTALLED: &str = "module-not-installed";
 
 #[test]
+#[ignore = "needs OpenTofu and Terraform"]
 fn each_package_is_downloaded_once_and_compared() {
     with_each_tool(|tool| {
         let shop = Shop::new(tool);
@@ -56,6 +57,7 @@ fn each_package_is_downloaded_once_and_compared() {
 }
 
 #[test]
+#[ignore = "needs OpenTofu and Terraform"]
 fn a_failed_download_is_a_reason_and_the_others_continue() {
     with_each_tool(|tool| {
         let shop = Shop::new(tool);
@@ -87,10 +89,9 @@ fn a_failed_download_is_a_reason_and_the_others_continue() {
 }
 
 #[test]
+#[ignore = "needs OpenTofu"]
 fn a_stored_module_has_the_path_and_the_files_of_an_installed_one() {
-    let Some(shop) = Shop::with_opentofu() else {
-        return;
-    };
+    let shop = Shop::with_opentofu();
     let module = "resource \"aws_s3_bucket\" \"b\" {\n  bucket = \
                   \"${file(\"${path.module}/../name\")}-${basename(dirname(path.module))}\"\n}\n";
     shop.publish("m", "v1", &[("sub/main.tf", module), ("name", "logs")]);

@@ -14,10 +14,9 @@ pub(super) fn write_unit(shop: &Shop, name: &str, source: &str) {
 }
 
 #[test]
+#[ignore = "needs OpenTofu"]
 fn units_get_their_modules_without_terragrunt() {
-    let Some(shop) = Shop::with_opentofu() else {
-        return;
-    };
+    let shop = Shop::with_opentofu();
     shop.archive("bucket-1.0.0", &[("main.tf", BUCKET)]);
     let nested = call("acme/bucket/aws", "version = \"1.0.0\"\n  name = var.name");
     let nested = format!("variable \"name\" {{}}\n{nested}");
@@ -46,10 +45,9 @@ fn units_get_their_modules_without_terragrunt() {
 }
 
 #[test]
+#[ignore = "needs OpenTofu"]
 fn a_unit_predicts_no_deletion_from_a_copy_that_is_older_than_its_state() {
-    let Some(shop) = Shop::with_opentofu() else {
-        return;
-    };
+    let shop = Shop::with_opentofu();
     shop.publish("m", "v1", &[("main.tf", BUCKET)]);
     write_unit(&shop, "a", "github.com/acme/m");
     shop.reader();

@@ -5,10 +5,9 @@ use std::fs;
 use super::{BUCKET, Shop, call, state};
 
 #[test]
+#[ignore = "needs OpenTofu"]
 fn a_copy_of_a_branch_predicts_no_deletion_if_the_state_is_newer() {
-    let Some(shop) = Shop::with_opentofu() else {
-        return;
-    };
+    let shop = Shop::with_opentofu();
     shop.publish("m", "v1", &[("main.tf", BUCKET)]);
     shop.stack("a", "github.com/acme/m?ref=main", "name = \"logs\"");
     shop.stack("b", "github.com/acme/m?ref=main", "name = \"other\"");
@@ -48,10 +47,9 @@ fn a_copy_of_a_branch_predicts_no_deletion_if_the_state_is_newer() {
 }
 
 #[test]
+#[ignore = "needs OpenTofu"]
 fn a_range_is_downloaded_by_each_run_and_stored_once() {
-    let Some(shop) = Shop::with_opentofu() else {
-        return;
-    };
+    let shop = Shop::with_opentofu();
     shop.archive("m-1.0.0", &[("main.tf", BUCKET)]);
     shop.stack("a", "acme/m/aws", "version = \"~> 1.0\"\n  name = \"x\"");
     shop.stack("b", "acme/m/aws", "version = \"1.0.0\"\n  name = \"x\"");
