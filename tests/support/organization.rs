@@ -9,7 +9,13 @@ use serde_json::{Value, json};
 
 use super::example::Example;
 use super::postgres::Postgres;
-use super::{client, tools};
+use super::{git, test_editor, tools};
+
+/// Gives PostgreSQL an hour. On a busy machine, the binary would otherwise give up on it.
+pub const DATABASE_TIMEOUTS: [(&str, &str); 2] = [
+    ("GANTRYCD_LS_TEST_CONNECT_MS", "3600000"),
+    ("GANTRYCD_LS_TEST_ANSWER_MS", "3600000"),
+];
 
 /// One database with the schema. Its users are `publisher`, `reader` and `auditor`.
 pub struct Index {
@@ -17,16 +23,18 @@ pub struct Index {
     pub database: String,
 }
 
-/// Whether PostgreSQL is installed. If not, the test must return.
-pub fn can_test_index() -> bool {
-    tools::can_test("the organization index", &["git", "postgresql"])
+fn command_with_index(url: &str) -> Command {
+    let mut command = test_editor::server();
+    command
+        .env("GANTRYCD_LS_INDEX", url)
+        .envs(DATABASE_TIMEOUTS);
+    command
 }
 
 /// Creates the index and its users in a database.
 pub fn set_up(postgres: &Postgres, database: &str) {
     postgres.sql("postgres", &format!("create database {database}"));
-    let mut init = client::server();
-    init.env("GANTRYCD_LS_INDEX", postgres.url("postgres", database));
+    let mut init = command_with_index(&postgres.url("postgres", database));
     tools::run(init.args(["index", "init"]));
     let users = ["publisher", "reader", "auditor"];
     let users = users.map(|user| format!("create role {user} login in role gantrycd_{user};"));
@@ -34,30 +42,31 @@ pub fn set_up(postgres: &Postgres, database: &str) {
 }
 
 impl Index {
-    /// An empty index. `None` if the test is skipped.
-    pub fn new() -> Option<Self> {
+    /// An empty index.
+    #[expect(clippy::new_without_default, reason = "it starts a server")]
+    pub fn new() -> Self {
         static COUNT: AtomicUsize = AtomicUsize::new(0);
         static POSTGRES: LazyLock<Arc<Postgres>> = LazyLock::new(|| {
             let postgres = Postgres::started();
             set_up(&postgres, "empty_index");
             Arc::new(postgres)
         });
-        let postgres = can_test_index().then(|| POSTGRES.clone())?;
+        let postgres = POSTGRES.clone();
         let database = format!("index_{}", COUNT.fetch_add(1, Ordering::SeqCst));
         postgres.sql(
             "postgres",
             &format!("create database {database} template empty_index"),
         );
-        Some(Self { postgres, database })
+        Self { postgres, database }
     }
 
     /// An index to which [`Repository::events`] and [`Repository::orders`] have published.
-    pub fn with_two_repositories() -> Option<(Self, Repository, Repository)> {
-        let index = Self::new()?;
+    pub fn with_two_repositories() -> (Self, Repository, Repository) {
+        let index = Self::new();
         let (events, orders) = (Repository::events(Example::empty()), Repository::orders());
         index.publish(&events, &[]);
         index.publish(&orders, &[]);
-        Some((index, events, orders))
+        (index, events, orders)
     }
 
     pub fn url(&self, login: &str) -> String {
@@ -147,7 +156,7 @@ impl Repository {
     /// A repository with one committed stack `live/NAME`.
     pub fn with_stack(name: &str, blocks: &str, rows: &[(&str, Value)]) -> Self {
         let repository = Self::new(name, Example::empty());
-        repository.write_stack(&format!("live/{name}"), blocks, rows);
+        repository.write_applied_stack(&format!("live/{name}"), blocks, rows);
         repository.commit(FIRST_COMMIT);
         repository
     }
@@ -165,7 +174,7 @@ impl Repository {
                 (&*format!("aws_sns_topic.{name}"), topic_attributes(name)),
                 ("output.arn", json!(1)),
             ];
-            repository.write_stack(&format!("live/{name}"), &blocks, &rows);
+            repository.write_applied_stack(&format!("live/{name}"), &blocks, &rows);
         }
         repository.commit(FIRST_COMMIT);
         repository
@@ -190,16 +199,13 @@ impl Repository {
     }
 
     /// Writes `main.tf` and the state. The blocks start in line 7, after a backend.
-    pub fn write_stack(&self, stack: &str, blocks: &str, rows: &[(&str, Value)]) {
+    pub fn write_applied_stack(&self, stack: &str, blocks: &str, rows: &[(&str, Value)]) {
         self.write_blocks(stack, blocks);
         self.write_state(stack, stack, 1, rows);
     }
 
     pub fn write_blocks(&self, stack: &str, blocks: &str) {
-        let backend = format!(
-            "terraform {{\n  backend \"s3\" {{\n    bucket = \"states\"\n    key    = \"{stack}\"\n  }}\n}}\n"
-        );
-        self.write(&format!("{stack}/main.tf"), backend + blocks);
+        self.stack(stack).s3_backend(stack).blocks(blocks).write();
     }
 
     /// A row is an address with its attributes, or `output.NAME` with its value.
@@ -223,7 +229,7 @@ impl Repository {
     /// Commits all files at a time in seconds since 1970.
     pub fn commit(&self, time: u64) {
         self.git(&["add", "-A"]);
-        let mut git = self.git_command();
+        let mut git = git::command(self.root());
         git.env("GIT_COMMITTER_DATE", format!("{time} +0000"));
         tools::run(git.args(["commit", "-q", "--allow-empty", "-m", "Change"]));
     }
@@ -244,25 +250,15 @@ impl Repository {
     }
 
     pub fn git(&self, arguments: &[&str]) -> String {
-        tools::run(self.git_command().args(arguments))
+        tools::run(git::command(self.root()).args(arguments))
             .trim()
             .to_owned()
     }
 
-    fn git_command(&self) -> Command {
-        let mut git = Command::new("git");
-        git.current_dir(self.root())
-            .env("GIT_CONFIG_GLOBAL", "/dev/null");
-        git.args(["-c", "user.name=Test", "-c", "user.email=test@acme.example"]);
-        git
-    }
-
     /// gantrycd-ls in this checkout, with an index and without a password file.
     pub fn command(&self, url: &str) -> Command {
-        let mut command = client::server();
-        command
-            .current_dir(self.root())
-            .env("GANTRYCD_LS_INDEX", url);
+        let mut command = command_with_index(url);
+        command.current_dir(self.root());
         command.env("PGPASSFILE", self.path(".git/pgpass"));
         command.env("XDG_CACHE_HOME", self.path(".git/cache"));
         command

@@ -9,10 +9,9 @@ use crate::index::editor::IndexEditor;
 use crate::index::{titles, with_topic};
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn each_role_can_do_only_its_job() {
-    let Some((index, events, _)) = Index::with_two_repositories() else {
-        return;
-    };
+    let (index, events, _) = Index::with_two_repositories();
     let may = |user: &str, statement: &str| match psql(&index.url(user), statement) {
         Ok(_) => true,
         Err(error) if error.contains("permission denied") || error.contains("must be owner") => {
@@ -83,18 +82,19 @@ fn all_output(index: &Index, events: &Repository) -> Vec<String> {
         outcome.stdout
     });
     let mut editor = IndexEditor::start(events, &index.url("reader"), "live/sales/main.tf");
-    let diagnostics = editor.wait_for_diagnostics(|it| !it.is_empty());
+    let diagnostics = editor.expect_diagnostics();
     let in_editor = [
         json!(diagnostics).to_string(),
         json!(editor.lenses()).to_string(),
-        editor.hover(6),
+        editor.hover_line(6),
     ];
     [&outputs[..], &in_editor].concat()
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_hidden_repository_shows_only_its_contact() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let (events, vault) = (
         Repository::events(Example::empty()),
         with_topic("vault", "sales"),
@@ -159,10 +159,9 @@ fn a_hidden_repository_shows_only_its_contact() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_hidden_reader_is_protected_too() {
-    let Some((index, events, orders)) = Index::with_two_repositories() else {
-        return;
-    };
+    let (index, events, orders) = Index::with_two_repositories();
     orders.write("gantrycd.hcl", "index {\n  hidden = true\n}\n");
     orders.commit(FIRST_COMMIT);
     index.publish(&orders, &[]);
@@ -175,8 +174,9 @@ fn a_hidden_reader_is_protected_too() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn texts_from_the_index_stay_text() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let events = Repository::events(Example::empty());
     index.publish(&with_topic("other", "sales"), &[]);
     index.sql(

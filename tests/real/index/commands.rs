@@ -12,8 +12,9 @@ use serde_json::{Value, json};
 use crate::index::with_topic;
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn init_can_run_again_and_prints_the_same_schema() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let web = with_topic("web", "a");
     let init = |database: &str| {
         web.run(
@@ -48,10 +49,9 @@ fn init_can_run_again_and_prints_the_same_schema() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn an_auditor_lists_stacks_and_duplicates() {
-    let Some((index, events, _)) = Index::with_two_repositories() else {
-        return;
-    };
+    let (index, events, _) = Index::with_two_repositories();
     let web = with_topic("web", "sales");
     web.write("gantrycd.hcl", "index {\n  hidden = true\n  links = \"https://git.example/{relative}?at={commit}#{line}\"\n}\n");
     index.publish(&web, &["--instance", "blue"]);
@@ -83,8 +83,9 @@ fn an_auditor_lists_stacks_and_duplicates() {
 
 /// `GANTRYCD_REPOSITORIES` sets their number.
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn the_duplicates_of_generated_repositories_are_those_of_export() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let count = std::env::var("GANTRYCD_REPOSITORIES").map_or(30, |it| it.parse().unwrap());
     let (all, mut random) = (Repository::new("all", Example::empty()), Random(29));
     all.commit(FIRST_COMMIT);
@@ -140,10 +141,9 @@ fn the_duplicates_of_generated_repositories_are_those_of_export() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn explain_finds_the_owner_also_outside_of_a_checkout() {
-    let Some((index, events, orders)) = Index::with_two_repositories() else {
-        return;
-    };
+    let (index, events, orders) = Index::with_two_repositories();
     let owner = format!(
         "  owned by aws_sns_topic.sales of live/sales in github.com/acme/events \
          (published less than a minute ago) {}\n",
@@ -187,10 +187,9 @@ fn explain_finds_the_owner_also_outside_of_a_checkout() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn the_graph_has_the_direct_neighbours_with_and_without_states() {
-    let Some((index, events, orders)) = Index::with_two_repositories() else {
-        return;
-    };
+    let (index, events, orders) = Index::with_two_repositories();
     for name in ["one", "two"] {
         let hidden = with_topic(name, "alerts");
         hidden.write(

@@ -3,12 +3,12 @@
 use std::process::Stdio;
 use std::sync::Barrier;
 use std::thread;
-use std::time::Duration;
 
 use gantrycd_network::organization_index::{IndexQuery, StackToPublish};
 use gantrycd_support::index_client::{IndexClient, queue_key, stack_with_queues};
 use gantrycd_support::organization::{Index, topic_attributes};
 use gantrycd_support::postgres_proxy::PostgresProxy;
+use gantrycd_support::tools::wait_until;
 
 use crate::index::with_topic;
 
@@ -30,8 +30,9 @@ fn permutations<T: Copy>(items: &[T]) -> Vec<Vec<T>> {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn the_order_of_arrival_does_not_matter() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let client = IndexClient::open(&index.url("publisher"));
     // Pairs of serial and commit. The last one is a rollback.
     let history = [(3, 30), (4, 40), (4, 41), (5, 50), (6, 10)];
@@ -56,8 +57,9 @@ fn the_order_of_arrival_does_not_matter() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn eight_publishers_of_one_stack_leave_the_highest_serial() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let (url, start) = (index.url("publisher"), Barrier::new(8));
     thread::scope(|scope| {
         for publisher in 0..8 {
@@ -80,8 +82,9 @@ fn eight_publishers_of_one_stack_leave_the_highest_serial() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn checkouts_with_different_orders_do_not_deadlock() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     thread::scope(|scope| {
         for is_reversed in [false, true] {
             let client = IndexClient::open(&index.url("publisher"));
@@ -110,8 +113,9 @@ fn checkouts_with_different_orders_do_not_deadlock() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_killed_publisher_leaves_the_old_rows() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let web = with_topic("web", "old");
     index.publish(&web, &[]);
     let rows =
@@ -135,9 +139,9 @@ fn a_killed_publisher_leaves_the_old_rows() {
             .stdout(Stdio::null())
             .spawn()
             .unwrap();
-        while proxy.round_trips() <= statements && publish.try_wait().unwrap().is_none() {
-            thread::sleep(Duration::from_millis(2));
-        }
+        wait_until("the publisher hangs or has ended", || {
+            proxy.round_trips() > statements || publish.try_wait().unwrap().is_some()
+        });
         publish.kill().unwrap();
         if publish.wait().unwrap().success() {
             assert!(
@@ -151,8 +155,9 @@ fn a_killed_publisher_leaves_the_old_rows() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_look_up_is_one_round_trip_unless_its_answer_is_too_long() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let ids = || (0..2000).map(|number| number.to_string());
     IndexClient::open(&index.url("publisher")).publish("a", 1, &[stack_with_queues("a", 1, ids())]);
     let proxy = PostgresProxy::start(index.postgres.port, usize::MAX);

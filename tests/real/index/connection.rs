@@ -5,7 +5,7 @@ use std::net::TcpListener;
 use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
 
-use gantrycd_support::organization::{Index, Outcome, can_test_index, set_up};
+use gantrycd_support::organization::{Index, Outcome, set_up};
 use gantrycd_support::postgres::{Postgres, free_port};
 use gantrycd_support::server::Server;
 use gantrycd_support::tools;
@@ -25,12 +25,10 @@ openssl req -x509 $key -subj /CN=localhost -keyout data/server.key -out data/ser
 ";
 
 #[test]
+#[ignore = "needs PostgreSQL and OpenSSL"]
 fn tls_checks_the_certificate_and_its_name() {
-    let Some(without_tls) =
-        Index::new().filter(|_| tools::can_test("TLS of the index", &["openssl"]))
-    else {
-        return;
-    };
+    tools::require(&["openssl"]);
+    let without_tls = Index::new();
     let mut postgres = Postgres::create(&["ssl=on"]);
     tools::run(postgres.command("sh").args(["-ec", CERTIFICATES]));
     postgres.start();
@@ -76,10 +74,9 @@ fn tls_checks_the_certificate_and_its_name() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn the_password_has_three_sources_and_appears_nowhere() {
-    let Some((index, events, _)) = Index::with_two_repositories() else {
-        return;
-    };
+    let (index, events, _) = Index::with_two_repositories();
     index.sql(&format!(
         "create role guarded login password '{PASSWORD}' in role gantrycd_reader"
     ));
@@ -115,18 +112,17 @@ fn the_password_has_three_sources_and_appears_nowhere() {
         setting(index.url(&wrong)),
         "live/sales/main.tf",
     );
-    editor.wait_for_state("denied");
-    editor.client.configure(setting(index.url(&right)));
-    editor.wait_for_state("answered");
-    editor
-        .client
-        .configure(setting(index.url(&format!("{right}/2"))));
-    let warning = editor.client.receive_warning();
+    editor.expect_state("denied");
+    editor.configure(setting(index.url(&right)));
+    editor.expect_state("answered");
+    editor.configure(setting(index.url(&format!("{right}/2"))));
+    let [warning] = editor.take_notices().try_into().unwrap();
+    assert!(warning.starts_with("warning: "), "{warning}");
     assert!(
         warning.contains("is not valid") && !warning.contains(PASSWORD),
         "{warning}"
     );
-    while let Some(message) = editor.client.next(std::time::Duration::from_millis(100)) {
+    for message in editor.take_all() {
         assert!(!message.to_string().contains(PASSWORD), "{message}");
     }
     assert!(
@@ -143,8 +139,9 @@ fn the_password_has_three_sources_and_appears_nowhere() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn no_child_process_inherits_the_login() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let web = with_topic("web", "a");
     for program in ["git", "tofu"] {
         let (path, log) = (
@@ -172,9 +169,6 @@ fn no_child_process_inherits_the_login() {
 
 #[test]
 fn a_repository_cannot_choose_the_server() {
-    if !can_test_index() {
-        return;
-    }
     let (web, listener) = (
         with_topic("web", "a"),
         TcpListener::bind("127.0.0.1:0").unwrap(),
@@ -201,8 +195,9 @@ fn a_repository_cannot_choose_the_server() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn check_says_that_it_could_not_ask() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let (web, silent) = (
         with_topic("web", "a"),
         TcpListener::bind("127.0.0.1:0").unwrap(),
@@ -250,12 +245,10 @@ fn check_says_that_it_could_not_ask() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL and PgBouncer"]
 fn a_pooler_in_transaction_mode_works() {
-    let Some(index) =
-        Index::new().filter(|_| tools::can_test("the index behind a pooler", &["pgbouncer"]))
-    else {
-        return;
-    };
+    tools::require(&["pgbouncer"]);
+    let index = Index::new();
     let (postgres, port) = (&index.postgres, free_port());
     let settings = format!(
         "[databases]\n* = host=127.0.0.1 port={}\n[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\n\

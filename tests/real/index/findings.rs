@@ -22,10 +22,9 @@ fn check_edit(index: &Index, repository: &Repository, stack: &str, blocks: &str)
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn removing_a_topic_breaks_its_reader_in_another_repository() {
-    let Some((index, events, orders)) = Index::with_two_repositories() else {
-        return;
-    };
+    let (index, events, orders) = Index::with_two_repositories();
     let check =
         |blocks: &str| check_edit(&index, &events, "live/sales", &[blocks, OUTPUT].concat());
     assert_eq!(titles(&check(&topic("resource", "sales"))), NO_FINDINGS);
@@ -75,10 +74,9 @@ fn removing_a_topic_breaks_its_reader_in_another_repository() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_real_plan_needs_no_state() {
-    let Some((index, events, orders)) = Index::with_two_repositories() else {
-        return;
-    };
+    let (index, events, orders) = Index::with_two_repositories();
     let clone = events.fresh_clone();
     let check = |actions: Value, after: Value| {
         let resource = |key: &str, value: Value| {
@@ -113,10 +111,9 @@ fn a_real_plan_needs_no_state() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn outputs_are_compared_in_both_directions() {
-    let Some((index, events, orders)) = Index::with_two_repositories() else {
-        return;
-    };
+    let (index, events, orders) = Index::with_two_repositories();
     let report = check_edit(&index, &events, "live/sales", &topic("resource", "sales"));
     assert_eq!(
         titles(&report),
@@ -149,8 +146,9 @@ fn outputs_are_compared_in_both_directions() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_recorded_duplicate_is_information_and_new_harm_is_a_warning() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let (web, orders) = (with_topic("web", "sales"), with_topic("orders", "sales"));
     index.publish(&web, &[]);
     assert_eq!(titles(&index.check(&web, &[])), NO_FINDINGS);
@@ -203,12 +201,11 @@ fn a_recorded_duplicate_is_information_and_new_harm_is_a_warning() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn findings_within_the_workspace_do_not_depend_on_the_index() {
-    let Some((index, events, _)) = Index::with_two_repositories() else {
-        return;
-    };
+    let (index, events, _) = Index::with_two_repositories();
     let row = ("data.aws_sns_topic.sales", topic_attributes("sales"));
-    events.write_stack("live/mail", &topic("data", "sales"), &[row]);
+    events.write_applied_stack("live/mail", &topic("data", "sales"), &[row]);
     events.commit(2_000_000_000);
     index.publish(&events, &[]);
     let report = check_edit(&index, &events, "live/sales", OUTPUT);
@@ -238,8 +235,9 @@ fn findings_within_the_workspace_do_not_depend_on_the_index() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_reader_finds_a_successor_by_a_name_that_the_id_lacks() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let group = |keyword: &str, label: &str, name: &str| {
         format!("{keyword} \"aws_security_group\" \"{label}\" {{\n  name = \"{name}\"\n}}\n")
     };
@@ -276,8 +274,9 @@ fn a_reader_finds_a_successor_by_a_name_that_the_id_lacks() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn slots_and_parents_are_compared() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let notification = |bucket: &str| {
         format!("resource \"aws_s3_bucket_notification\" \"n\" {{\n  bucket = \"{bucket}\"\n}}\n")
     };
@@ -340,8 +339,9 @@ fn slots_and_parents_are_compared() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_list_and_its_child_both_get_a_finding() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let grant = |kind: &str, argument: &str| {
         format!(
             "resource \"google_project_iam_{kind}\" \"sql\" {{\n  project = \"shop\"\n  role = \"roles/sql\"\n  {argument}\n}}\n"
@@ -404,8 +404,9 @@ fn a_list_and_its_child_both_get_a_finding() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_finding_says_how_old_the_published_state_is() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let web = with_topic("web", "sales");
     index.publish(&with_topic("orders", "sales"), &[]);
     index.sql("update stack set published_at = now() - interval '9 days'");

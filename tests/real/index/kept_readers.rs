@@ -42,12 +42,13 @@ struct Organization {
 }
 
 impl Organization {
-    fn new(blocks: &str) -> Option<Self> {
-        let (index, events) = (Index::new()?, Repository::events(Example::empty()));
+    fn new(blocks: &str) -> Self {
+        let index = Index::new();
+        let events = Repository::events(Example::empty());
         index.publish(&events, &[]);
         let web = Repository::with_stack("web", blocks, &[]);
         write_state(&web, 1, None);
-        Some(Self { index, events, web })
+        Self { index, events, web }
     }
 
     /// Whether `events` is warned before it removes the topic, and before it removes the output.
@@ -83,12 +84,11 @@ impl Organization {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn the_readers_in_a_module_that_is_not_installed_stay() {
     let source = "git::https://git.acme.example/shop.git";
     let call = format!("module \"shop\" {{\n  source = \"{source}\"\n}}\n");
-    let Some(organization) = Organization::new(&call) else {
-        return;
-    };
+    let organization = Organization::new(&call);
     let (index, web) = (&organization.index, &organization.web);
     let install = |blocks: &str| {
         let module = json!({ "Key": "shop", "Source": source, "Dir": ".terraform/modules/shop" });
@@ -121,10 +121,9 @@ fn the_readers_in_a_module_that_is_not_installed_stay() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn the_readers_of_a_unit_that_is_not_downloaded_stay() {
-    let Some(organization) = Organization::new("") else {
-        return;
-    };
+    let organization = Organization::new("");
     let write_unit = |web: &Repository, source: &str| {
         let unit = format!("terraform {{\n  source = \"{source}\"\n}}\n");
         web.write("live/web/terragrunt.hcl", unit);
@@ -136,15 +135,14 @@ fn the_readers_of_a_unit_that_is_not_downloaded_stay() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn the_readers_in_a_file_with_a_syntax_error_stay() {
     for (valid, broken) in [
         ("outputs.arn }", "outputs.arn + }"),
         ("outputs.arn }", "outp"),
         ("\"eu-west-1\" }", "\"eu"),
     ] {
-        let Some(organization) = Organization::new(&readers()) else {
-            return;
-        };
+        let organization = Organization::new(&readers());
         let (index, web) = (&organization.index, &organization.web);
         index.publish(web, &[]);
         web.write_blocks("live/web", &readers().replace(valid, broken));
@@ -155,6 +153,7 @@ fn the_readers_in_a_file_with_a_syntax_error_stay() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn the_readers_that_depend_on_an_unknown_variable_stay() {
     let object = "data \"aws_sns_topic\" \"sales\" {\n  name = var.name\n}\n";
     for (key, reference) in [
@@ -163,9 +162,7 @@ fn the_readers_that_depend_on_an_unknown_variable_stay() {
     ] {
         let variables = "variable \"name\" {}\nvariable \"output\" {}\n";
         let blocks = [variables, object, &output_reader(key, reference)].concat();
-        let Some(organization) = Organization::new(&blocks) else {
-            return;
-        };
+        let organization = Organization::new(&blocks);
         let values = "live/web/terraform.tfvars";
         organization
             .web
@@ -175,14 +172,13 @@ fn the_readers_that_depend_on_an_unknown_variable_stay() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn an_unknown_state_keeps_no_reader_of_a_known_one() {
     let unknown = output_reader("var.key", "outputs.a")
         .replace("sales", "other")
         .replace("topic", "other");
     let unknown = format!("variable \"key\" {{}}\n{unknown}");
-    let Some(organization) = Organization::new(&(readers() + &unknown)) else {
-        return;
-    };
+    let organization = Organization::new(&(readers() + &unknown));
     let (index, web) = (&organization.index, &organization.web);
     index.publish(web, &[]);
     let blocks = readers().replace("outputs.arn", "backend") + &unknown;

@@ -8,11 +8,10 @@ use crate::index::titles;
 const SETTING: &str = "resource \"aws_iam_account_password_policy\" \"p\" {}\n";
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn repositories_meet_in_an_account_but_not_in_a_label() {
     for (scope, expected) in [("prod", 0), ("111122223333", 1)] {
-        let Some(index) = Index::new() else {
-            return;
-        };
+        let index = Index::new();
         let row = ("aws_iam_account_password_policy.p", json!({ "id": "iam" }));
         let owner = Repository::with_stack("owner", SETTING, &[row]);
         let other = Repository::with_stack("other", SETTING, &[]);

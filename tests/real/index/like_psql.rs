@@ -8,7 +8,7 @@ use std::process::Command;
 use std::thread;
 use std::time::Duration;
 
-use gantrycd_support::organization::{Index, Outcome, Repository, can_test_index, set_up};
+use gantrycd_support::organization::{Index, Outcome, Repository, set_up};
 use gantrycd_support::postgres::Postgres;
 use gantrycd_support::tools;
 use serde_json::json;
@@ -86,10 +86,8 @@ struct TlsServer {
 }
 
 impl TlsServer {
-    fn start() -> Option<Self> {
-        if !can_test_index() || !tools::can_test("TLS of the index", &["openssl"]) {
-            return None;
-        }
+    fn start() -> Self {
+        tools::require(&["openssl"]);
         let mut postgres = Postgres::create(&["ssl=on"]);
         tools::run(postgres.command("sh").args(["-ec", CERTIFICATES]));
         let rules = fs::read_to_string(postgres.path("data/pg_hba.conf")).unwrap();
@@ -103,7 +101,7 @@ impl TlsServer {
             postgres.sql("tls", &role);
         }
         let web = with_topic("web", "a");
-        Some(Self { postgres, web })
+        Self { postgres, web }
     }
 
     /// Waits until the server uses the new value.
@@ -112,9 +110,9 @@ impl TlsServer {
         sql(&format!(
             "alter system set {setting} = '{value}'; select pg_reload_conf()"
         ));
-        while sql(&format!("show {setting}")) != value {
-            thread::sleep(Duration::from_millis(5));
-        }
+        tools::wait_until("the setting is loaded", || {
+            sql(&format!("show {setting}")) == value
+        });
     }
 
     fn present(&self, certificate: &str) {
@@ -144,13 +142,9 @@ impl TlsServer {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL and OpenSSL"]
 fn certificates_are_accepted_and_refused_as_by_psql() {
-    if !tools::can_run_slow("certificates_are_accepted_and_refused_as_by_psql") {
-        return;
-    }
-    let Some(server) = TlsServer::start() else {
-        return;
-    };
+    let server = TlsServer::start();
     #[rustfmt::skip]
     let cases = [
         ("self", "localhost", "verify-full", "self", true),
@@ -233,13 +227,9 @@ fn certificates_are_accepted_and_refused_as_by_psql() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL and OpenSSL"]
 fn parameters_and_variables_work_as_in_psql() {
-    if !tools::can_run_slow("parameters_and_variables_work_as_in_psql") {
-        return;
-    }
-    let Some(server) = TlsServer::start() else {
-        return;
-    };
+    let server = TlsServer::start();
     server.present("named");
     let (root, password) = (("PGSSLROOTCERT", "~root.crt"), ("PGPASSWORD", PASSWORD));
     let system = ("SSL_CERT_FILE", "~root.crt");
@@ -311,8 +301,9 @@ fn parameters_and_variables_work_as_in_psql() {
 
 /// Some editors read their settings from the repository.
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn the_server_of_an_editor_setting_never_gets_pgpassword() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let web = with_topic("web", "a");
     index.sql(&format!(
         "create role editing login password '{PASSWORD}' in role gantrycd_reader"
@@ -323,13 +314,14 @@ fn the_server_of_an_editor_setting_never_gets_pgpassword() {
         let mut command = web.command(variable);
         command.env("PGPASSWORD", PASSWORD);
         let settings = json!({ "index": { "server": setting } });
-        IndexEditor::start_with(command, &web, settings, "live/web/main.tf").wait_for_state(state);
+        IndexEditor::start_with(command, &web, settings, "live/web/main.tf").expect_state(state);
     }
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_required_index_may_take_longer_to_accept() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let (web, listener) = (
         with_topic("web", "a"),
         TcpListener::bind("127.0.0.1:0").unwrap(),

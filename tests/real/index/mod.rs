@@ -1,4 +1,4 @@
-//! The organization index, with a real PostgreSQL. Without it, these tests are skipped.
+//! The organization index, with a real PostgreSQL.
 
 #![cfg(unix)]
 

@@ -31,8 +31,9 @@ fn owner_and_reader(index: &Index) -> (Repository, Repository) {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn of_two_names_of_a_state_only_the_higher_serial_counts() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let (events, web) = owner_and_reader(&index);
     assert_eq!(readers_of_sales(&index, &events), ["live/web"]);
     rename(&web, "shop");
@@ -47,8 +48,9 @@ fn of_two_names_of_a_state_only_the_higher_serial_counts() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_moved_directory_replaces_its_old_name_whatever_its_backend_is() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let (events, web) = owner_and_reader(&index);
     fs::rename(web.path("live/web"), web.path("live/shop")).unwrap();
     web.write("live/shop/main.tf", PARTIAL_BACKEND);
@@ -59,8 +61,9 @@ fn a_moved_directory_replaces_its_old_name_whatever_its_backend_is() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_copied_state_with_another_address_stays_a_stack() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let (events, web) = owner_and_reader(&index);
     let copy = Repository::with_stack("copy", "", &[]);
     copy.write_state("live/copy", "live/web", 9, &[]);
@@ -95,8 +98,9 @@ fn a_copied_state_with_another_address_stays_a_stack() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_copied_state_has_duplicates() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let (web, copy) = (with_topic("web", "a"), with_topic("copy", "a"));
     let rows = [("aws_sns_topic.a", topic_attributes("a"))];
     copy.write_state("live/copy", "live/web", 2, &rows);
@@ -108,10 +112,11 @@ fn a_copied_state_has_duplicates() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_deleted_directory_is_pruned_although_its_inventory_stays() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let web = with_topic("web", "a");
-    web.write_stack("live/old", "", &[]);
+    web.write_applied_stack("live/old", "", &[]);
     store_state(&web, "live/old", "live/old");
     index.publish(&web, &[]);
     fs::remove_dir_all(web.path("live/old")).unwrap();
@@ -125,8 +130,9 @@ fn a_deleted_directory_is_pruned_although_its_inventory_stays() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_stack_is_pruned_with_its_backend_file() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let web = Repository::new("web", Example::empty());
     web.write(".gitignore", ".gantrycd\ngenerated.*\n");
     web.write("a/main.tf", PARTIAL_BACKEND);
@@ -152,8 +158,9 @@ fn a_stack_is_pruned_with_its_backend_file() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn the_last_stack_is_pruned_unless_git_has_not_checked_it_out() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let web = with_topic("web", "a");
     index.publish(&web, &[]);
     fs::remove_dir_all(web.path("live")).unwrap();
@@ -182,8 +189,9 @@ fn set_age(web: &Repository, seconds: u64) {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_publication_is_as_old_as_its_state() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let web = with_topic("web", "a");
     web.write("gantrycd.hcl", "states {\n  max_age_days = 7\n}\n");
     web.commit(FIRST_COMMIT);
@@ -206,8 +214,9 @@ fn a_publication_is_as_old_as_its_state() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn the_file_of_a_local_backend_is_current_at_any_age() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let web = with_topic("web", "a");
     web.write("live/web/main.tf", topic("resource", "a"));
     let file = fs::File::open(web.path("live/web/terraform.tfstate")).unwrap();
@@ -217,8 +226,9 @@ fn the_file_of_a_local_backend_is_current_at_any_age() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_state_without_a_lineage_is_not_another_state() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let web = with_topic("web", "a");
     let publish = |lineage: Option<&str>, topic: &str, minutes_ago: u64| {
         let rows = [("aws_sns_topic.a", topic_attributes(topic))];

@@ -10,10 +10,9 @@ fn gate(index: &Index, repository: &Repository, arguments: &[&str]) -> Outcome {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_stack_finds_its_rows_by_its_backend_address() {
-    let Some((index, events, _)) = Index::with_two_repositories() else {
-        return;
-    };
+    let (index, events, _) = Index::with_two_repositories();
     let changes: [fn(&Repository); _] = [
         |clone| _ = clone.git(&["mv", "live/sales", "live/moved"]),
         |clone| rename(clone, "renamed"),
@@ -35,8 +34,9 @@ fn a_stack_finds_its_rows_by_its_backend_address() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn the_index_must_know_a_stack_of_a_checkout_without_states() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let web = with_topic("web", "a");
     let clone = web.fresh_clone();
     let outcome = gate(&index, &clone, &[]);
@@ -60,10 +60,9 @@ fn the_index_must_know_a_stack_of_a_checkout_without_states() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn rows_from_another_address_prove_nothing() {
-    let Some((index, events, _)) = Index::with_two_repositories() else {
-        return;
-    };
+    let (index, events, _) = Index::with_two_repositories();
     let clone = events.fresh_clone();
     let text = clone.read("live/alerts/main.tf");
     clone.write(
@@ -89,8 +88,9 @@ fn rows_from_another_address_prove_nothing() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn an_inventory_that_is_older_than_the_index_is_not_current() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     for backend in [None, Some("terraform {\n  backend \"s3\" {}\n}\n")] {
         let name = backend.map_or("web", |_| "partial");
         let (web, stack) = (

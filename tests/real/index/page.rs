@@ -6,7 +6,7 @@ use std::process::Command;
 use gantrycd_support::example::Example;
 use gantrycd_support::manual;
 use gantrycd_support::organization::{
-    FIRST_COMMIT, Outcome, Repository, can_test_index, topic, topic_attributes,
+    DATABASE_TIMEOUTS, FIRST_COMMIT, Outcome, Repository, topic, topic_attributes,
 };
 use gantrycd_support::postgres::Postgres;
 use gantrycd_support::programs::Tool;
@@ -46,10 +46,9 @@ fn use_backend(events: &Repository, backend: &StateServer) {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL and OpenTofu"]
 fn the_commands_of_the_page_set_everything_up() {
-    if !can_test_index() || !Tool::OpenTofu.can_test("the page of the index") {
-        return;
-    }
+    Tool::OpenTofu.require();
     let (postgres, backend, home) = (Postgres::started(), StateServer::start(), Example::empty());
     postgres.sql(
         "postgres",
@@ -77,6 +76,7 @@ fn the_commands_of_the_page_set_everything_up() {
         .current_dir(events.root());
     shell
         .env("PATH", path.unwrap())
+        .envs(DATABASE_TIMEOUTS)
         .envs([("HOME", home.root()), ("XDG_CACHE_HOME", home.root())]);
     shell.envs([
         ("ADMIN_PASSWORD", "one"),
@@ -119,8 +119,5 @@ fn the_commands_of_the_page_set_everything_up() {
     server.env_remove("PGPASSFILE").env("HOME", home.root());
     let settings = json!({ "index": { "server": setting["gantrycd.index.server"] } });
     let mut editor = IndexEditor::start_with(server, &clone, settings, "live/sales/main.tf");
-    assert_eq!(
-        editor.wait_for_diagnostics(|it| !it.is_empty())[0]["code"],
-        "breaks-reader"
-    );
+    assert_eq!(editor.expect_diagnostics()[0]["code"], "breaks-reader");
 }

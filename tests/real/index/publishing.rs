@@ -19,8 +19,9 @@ fn write_topics(repository: &Repository, lineage: &str, serial: u64, names: &[&s
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn only_changed_rows_are_written() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let web = with_topic("web", "a");
     write_topics(&web, "one", 1, &["a", "b", "c"]);
     assert_eq!(
@@ -67,8 +68,9 @@ fn only_changed_rows_are_written() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn an_older_state_is_kept_out_and_a_replaced_one_is_refused() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let web = with_topic("web", "a");
     let publish = |lineage, serial, minutes_ago: u64| {
         write_topics(&web, lineage, serial, &[lineage]);
@@ -102,8 +104,9 @@ fn an_older_state_is_kept_out_and_a_replaced_one_is_refused() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn arguments_select_stacks_and_decide_the_exit_code() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let events = Repository::events(Example::empty());
     events.remove("live/alerts/terraform.tfstate");
     let publish = |arguments: &[&str]| {
@@ -151,8 +154,9 @@ fn arguments_select_stacks_and_decide_the_exit_code() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn no_value_of_a_state_is_published() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let tags = json!({ "owner": "not-a-real-secret" });
     let rows = [
         (
@@ -185,10 +189,9 @@ fn no_value_of_a_state_is_published() {
 
 /// The keys and details are a stored format: other releases must compute the same ones.
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn the_published_format_stays_the_same() {
-    let Some((index, ..)) = Index::with_two_repositories() else {
-        return;
-    };
+    let (index, ..) = Index::with_two_repositories();
     let row = json!({ "project": "shop", "role": "roles/sql", "member": "group:a@shop.example" });
     index.publish(
         &Repository::with_stack("access", "", &[("google_project_iam_member.sql", row)]),
@@ -213,13 +216,14 @@ fn the_published_format_stays_the_same() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn pruning_removes_only_what_is_certainly_gone() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let repository = Repository::new("all", Example::empty());
     let stacks = ["a/gone", "a/excluded", "a/kept", "a/nested/own", "b/other"];
     stacks
         .iter()
-        .for_each(|stack| repository.write_stack(stack, "", &[]));
+        .for_each(|stack| repository.write_applied_stack(stack, "", &[]));
     repository.write_state("a/kept/terraform.tfstate.d/blue", "blue", 1, &[]);
     for root in ["a", "a/nested", "b"] {
         repository.write(&format!("{root}/gantrycd.hcl"), "");
@@ -229,7 +233,7 @@ fn pruning_removes_only_what_is_certainly_gone() {
     index.publish(&repository, &["-C", "b"]);
     index.publish(&repository, &["-C", "a", "gone", "--instance", "pr-1"]);
     let old = repository.fresh_clone();
-    repository.write_stack("a/newer", "", &[]);
+    repository.write_applied_stack("a/newer", "", &[]);
     repository.commit(FIRST_COMMIT + 60);
     index.publish(&repository, &["-C", "a", "newer"]);
 

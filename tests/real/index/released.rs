@@ -14,17 +14,17 @@ use gantrycd_support::terraform::write_files;
 use crate::index::{NO_FINDINGS, rename, titles, with_topic};
 
 /// The index as a release left it.
-fn released_index(release: &str) -> Option<Index> {
+fn released_index(release: &str) -> Index {
     load_dump(&format!("{release}/organization/index.sql"))
 }
 
-fn load_dump(path: &str) -> Option<Index> {
-    let index = Index::new()?;
+fn load_dump(path: &str) -> Index {
+    let index = Index::new();
     let dump = fs::read_to_string(released(path)).unwrap();
     index.sql(&format!("drop schema gantrycd_index cascade;\n{dump}"));
     // The result must not depend on the date.
     index.sql("update stack set published_at = now(), read_at = now()");
-    Some(index)
+    index
 }
 
 fn migrate(index: &Index) {
@@ -34,13 +34,13 @@ fn migrate(index: &Index) {
 }
 
 /// The same after `index init` of today's version.
-fn restored_index(release: &str) -> Option<Index> {
-    let index = released_index(release)?;
+fn restored_index(release: &str) -> Index {
+    let index = released_index(release);
     // Later releases have today's schema.
     if release == "1aa028a" {
         migrate(&index);
     }
-    Some(index)
+    index
 }
 
 fn repository(name: &str) -> Repository {
@@ -52,11 +52,10 @@ fn repository(name: &str) -> Repository {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn harm_is_found_against_released_rows() {
     for release in RELEASES_WITH_INDEX {
-        let Some(index) = restored_index(release) else {
-            return;
-        };
+        let index = restored_index(release);
         let shop = repository("shop");
         let report = index.check(&shop, &[]);
         assert_same_findings(&report, &format!("{release}/organization/shop-check.json"));
@@ -68,11 +67,10 @@ fn harm_is_found_against_released_rows() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_fresh_clone_reads_its_own_released_rows() {
     for release in RELEASES_WITH_INDEX {
-        let Some(index) = restored_index(release) else {
-            return;
-        };
+        let index = restored_index(release);
         let report = index.check(&repository("shop").fresh_clone(), &[]);
         assert_same_findings(&report, &format!("{release}/organization/clone-check.json"));
     }
@@ -80,12 +78,12 @@ fn a_fresh_clone_reads_its_own_released_rows() {
 
 /// If a key changes, repositories with different versions no longer meet, and no finding says so.
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn the_same_keys_and_rows_are_published() {
     let parent = regex::Regex::new(r#""parent":"\w+","#).unwrap();
     for release in RELEASES_WITH_INDEX {
-        let (Some(old), Some(new)) = (restored_index(release), Index::new()) else {
-            return;
-        };
+        let old = restored_index(release);
+        let new = Index::new();
         for name in ["shop", "platform", "types"] {
             new.publish(&repository(name), &[]);
         }
@@ -117,10 +115,9 @@ const RELEASED_COLUMNS: &str = "identity_key, is_lookup, details, address, path,
     repository, stack, instance, commit_id, links";
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn the_migration_changes_nothing_that_released_clients_use() {
-    let Some(index) = released_index("1aa028a") else {
-        return;
-    };
+    let index = released_index("1aa028a");
     let read = || {
         let statement = format!(
             "select {RELEASED_COLUMNS} from gantrycd_index.visible_resource order by {RELEASED_COLUMNS}; \
@@ -136,10 +133,9 @@ fn the_migration_changes_nothing_that_released_clients_use() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn each_command_works_before_the_migration_and_asks_for_it() {
-    let Some(index) = released_index("1aa028a") else {
-        return;
-    };
+    let index = released_index("1aa028a");
     let run = |repository: &Repository, user, arguments: &[&str]| {
         let outcome = repository.run(&index.url(user), arguments);
         assert!(
@@ -172,11 +168,10 @@ fn each_command_works_before_the_migration_and_asks_for_it() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn the_released_hash_of_a_password_is_removed_although_its_state_is_unchanged() {
     const INVENTORY: &str = ".gantrycd/state/db.json";
-    let Some(index) = load_dump("8ba7de5/secrets/index.sql") else {
-        return;
-    };
+    let index = load_dump("8ba7de5/secrets/index.sql");
     let repository = Repository::new("secrets", Example::empty());
     write_files(
         repository.root(),

@@ -11,8 +11,9 @@ const PROVIDER: &str =
     "provider \"aws\" {\n  region = \"eu-west-1\"\n  allowed_account_ids = [\"111122223333\"]\n}\n";
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_renamed_repository_a_fork_and_a_moved_directory_have_no_duplicates() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let web = with_topic("web", "sales");
     web.write("live/web/provider.tf", PROVIDER);
     web.commit(FIRST_COMMIT);
@@ -45,8 +46,9 @@ fn a_renamed_repository_a_fork_and_a_moved_directory_have_no_duplicates() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_partial_backend_without_a_state_may_be_the_published_stack() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let web = with_topic("web", "sales");
     let blocks = [
         "terraform {\n  backend \"s3\" {}\n}\n",
@@ -73,8 +75,9 @@ fn a_partial_backend_without_a_state_may_be_the_published_stack() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_state_without_lineage_and_its_instances_are_not_their_own_duplicates() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let web = with_topic("web", "sales");
     web.remove("live/web/terraform.tfstate");
     let resource = json!({
@@ -103,8 +106,9 @@ fn a_state_without_lineage_and_its_instances_are_not_their_own_duplicates() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn objects_of_emulators_are_published_only_with_a_realm() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let repository = Repository::new("app", Example::empty());
     let realm = json!({ "gantrycd:resource-identity-realm": "shared" });
     let arn = |name| format!("arn:aws:sns:eu-west-1:000000000000:{name}");

@@ -18,13 +18,13 @@ fn secret_topic(keyword: &str) -> String {
 }
 
 /// Writes a stack whose state marks one attribute of the topic.
-fn write_stack(repository: &Repository, stack: &str, keyword: &str, marked: &str) {
+fn write_marked_topic(repository: &Repository, stack: &str, keyword: &str, marked: &str) {
     let prefix = if keyword == "data" { "data." } else { "" };
     let row = (
         &*format!("{prefix}aws_sns_topic.t"),
         topic_attributes(SECRET),
     );
-    repository.write_stack(stack, &secret_topic(keyword), &[row]);
+    repository.write_applied_stack(stack, &secret_topic(keyword), &[row]);
     let path = format!("{stack}/terraform.tfstate");
     let mut state: Value = serde_json::from_str(&repository.read(&path)).unwrap();
     state["resources"][0]["instances"][0]["sensitive_attributes"] =
@@ -34,17 +34,18 @@ fn write_stack(repository: &Repository, stack: &str, keyword: &str, marked: &str
 
 fn repository(name: &str, keyword: &str) -> Repository {
     let repository = Repository::new(name, Example::empty());
-    write_stack(&repository, &format!("live/{name}"), keyword, "name");
+    write_marked_topic(&repository, &format!("live/{name}"), keyword, "name");
     repository.commit(FIRST_COMMIT);
     repository
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn no_output_has_the_name_although_only_one_state_marks_it() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let web = repository("web", "resource");
-    write_stack(&web, "live/twin", "resource", "policy");
-    write_stack(&web, "live/reader", "data", "policy");
+    write_marked_topic(&web, "live/twin", "resource", "policy");
+    write_marked_topic(&web, "live/reader", "data", "policy");
     let formats = |command, formats: &str| {
         Vec::from_iter(
             formats
@@ -80,10 +81,10 @@ fn no_output_has_the_name_although_only_one_state_marks_it() {
         );
     }
     let mut editor = IndexEditor::start(&web, &index.url("reader"), "live/twin/main.tf");
-    let diagnostics = json!(editor.wait_for_diagnostics(|it| !it.is_empty()));
+    let diagnostics = json!(editor.expect_diagnostics());
     for text in [
         diagnostics.to_string(),
-        editor.hover(6),
+        editor.hover_line(6),
         json!(editor.lenses()).to_string(),
     ] {
         assert!(!text.contains(SECRET), "{text}");
@@ -91,19 +92,20 @@ fn no_output_has_the_name_although_only_one_state_marks_it() {
 
     // Another sensitive attribute hides no id.
     web.remove(".gantrycd/state/live/web.json");
-    write_stack(&web, "live/web", "resource", "policy");
+    write_marked_topic(&web, "live/web", "resource", "policy");
     assert!(web.run("", &["check"]).stdout.contains(SECRET));
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn the_index_gets_only_a_hash_and_still_finds_the_harm() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let (web, orders) = (repository("web", "resource"), repository("orders", "data"));
     let published = || index.sql("table visible_resource");
-    write_stack(&web, "live/web", "resource", "policy");
+    write_marked_topic(&web, "live/web", "resource", "policy");
     index.publish(&web, &[]);
     assert!(published().contains(SECRET));
-    write_stack(&web, "live/web", "resource", "name");
+    write_marked_topic(&web, "live/web", "resource", "name");
     index.publish(&web, &[]);
     // A hidden name in the state does not contradict the name in the block.
     let reader = secret_topic("data").replace("var.name", &format!("{SECRET:?}"));
@@ -120,7 +122,7 @@ fn the_index_gets_only_a_hash_and_still_finds_the_harm() {
     }
 
     let twin = repository("twin", "resource");
-    write_stack(&twin, "live/twin", "resource", "policy");
+    write_marked_topic(&twin, "live/twin", "resource", "policy");
     index.publish(&twin, &[]);
     let listed = web
         .run(&index.url("auditor"), &["index", "duplicates"])
@@ -132,22 +134,24 @@ fn the_index_gets_only_a_hash_and_still_finds_the_harm() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn published_rows_with_a_hash_meet_the_states_of_the_checkout() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let web = repository("web", "resource");
     index.publish(&web, &[]);
     let clone = web.fresh_clone();
-    write_stack(&clone, "live/twin", "resource", "policy");
+    write_marked_topic(&clone, "live/twin", "resource", "policy");
     let report = index.check(&clone, &["--only", "duplicate-identity"]);
     assert_eq!(titles(&report).len(), 2, "{report:#}");
     assert!(!report.to_string().contains(SECRET));
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_fresh_clone_finds_its_own_reader_of_a_hidden_id() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let web = repository("web", "resource");
-    write_stack(&web, "live/reader", "data", "policy");
+    write_marked_topic(&web, "live/reader", "data", "policy");
     let reader = secret_topic("data").replace("var.name", &format!("{SECRET:?}"));
     web.write_blocks("live/reader", &reader);
     web.commit(FIRST_COMMIT);

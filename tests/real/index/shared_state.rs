@@ -25,8 +25,9 @@ fn write_state(repository: &Repository, lineage: &str, serial: u64, name: &str) 
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_copy_destroys_the_resources_of_the_original() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let (web, copy) = original_and_copy(&index);
     assert_eq!(titles(&index.check(&copy, &[])), [DESTROYS]);
     write_state(&copy, "live/web", 1, "sales");
@@ -62,8 +63,9 @@ fn a_copy_destroys_the_resources_of_the_original() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_copy_that_only_adds_resources_is_information() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let (_, copy) = original_and_copy(&index);
     let bucket = "resource \"aws_s3_bucket\" \"b\" {\n  bucket = \"b\"\n}\nprovider \"aws\" {\n  region = \"eu-west-1\"\n}\n";
     copy.write_blocks("live/web", &(topic("resource", "sales") + bucket));
@@ -76,8 +78,9 @@ fn a_copy_that_only_adds_resources_is_information() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_clone_a_fork_and_another_lineage_are_no_copies() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let (_, copy) = original_and_copy(&index);
     let check = || titles(&index.check(&copy, &["--only", "shared-state"]));
     write_state(&copy, "another", 1, "sales");
@@ -97,6 +100,7 @@ fn a_clone_a_fork_and_another_lineage_are_no_copies() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_stack_that_has_moved_is_no_copy_once_its_old_name_is_gone() {
     let removals: [fn(&Index, &Repository, &Repository); _] = [
         |index, old, _| {
@@ -115,7 +119,7 @@ fn a_stack_that_has_moved_is_no_copy_once_its_old_name_is_gone() {
         },
     ];
     for remove in removals {
-        let Some(index) = Index::new() else { return };
+        let index = Index::new();
         let (old, new) = original_and_copy(&index);
         remove(&index, &old, &new);
         assert_eq!(titles(&index.check(&new, &[])), NO_FINDINGS);
@@ -123,8 +127,9 @@ fn a_stack_that_has_moved_is_no_copy_once_its_old_name_is_gone() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn the_settings_can_give_the_address() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let (_, copy) = original_and_copy(&index);
     let backend = "terraform {\n  backend \"s3\" {}\n}\n".to_owned();
     copy.write("live/web/main.tf", backend + &topic("resource", "search"));

@@ -54,8 +54,9 @@ fn destroys(severity: &str, object: &str, user: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_used_object_is_protected_with_a_state_and_in_a_fresh_clone() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let route = json!({ "nat_gateway_id": "nat-0123456789abcdef0" });
     let (web, network) = (web(SUBNET, ""), deleted_network(&index, SUBNET));
     let rows = [
@@ -98,8 +99,9 @@ fn a_used_object_is_protected_with_a_state_and_in_a_fresh_clone() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_grant_of_another_repository_is_bound_to_the_old_principal() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let address = "api@shop-4821.iam.gserviceaccount.com";
     let account = |label| {
         format!(
@@ -128,11 +130,12 @@ fn a_grant_of_another_repository_is_bound_to_the_old_principal() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_fresh_clone_knows_the_uses_between_its_own_stacks() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let all = Repository::with_stack("network", NETWORK, &network_rows(SUBNET));
     let block = function_block("${data.aws_ssm_parameter.subnet.value}", "");
-    all.write_stack("live/web", &block, &[function_row("111122223333", SUBNET)]);
+    all.write_applied_stack("live/web", &block, &[function_row("111122223333", SUBNET)]);
     all.commit(FIRST_COMMIT);
     index.publish(&all, &[]);
     let clone = all.fresh_clone();
@@ -152,8 +155,9 @@ fn a_fresh_clone_knows_the_uses_between_its_own_stacks() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn an_ignored_argument_and_a_permission_are_only_information() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let network = deleted_network(&index, SUBNET);
     let web = web(SUBNET, "  lifecycle { ignore_changes = [vpc_config] }\n");
     index.publish(&web, &[]);
@@ -173,8 +177,9 @@ fn an_ignored_argument_and_a_permission_are_only_information() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_short_id_meets_only_within_its_account_and_realm() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let short = "subnet-0123abcd";
     let (web, network) = (web(short, ""), deleted_network(&index, short));
     let mut with_realm = function_row("111122223333", short);
@@ -195,8 +200,9 @@ fn a_short_id_meets_only_within_its_account_and_realm() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn only_hashes_of_mentions_are_published() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let (web, mut function) = (web(SUBNET, ""), function_row("111122223333", SUBNET));
     let user = "arn:aws:iam::111122223333:user/name-of-a-person";
     let variables = json!({ "name-of-a-person": user, "PASSWORD": "not-a-real-secret" });
@@ -233,8 +239,9 @@ fn only_hashes_of_mentions_are_published() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn an_inventory_without_mentions_is_published_with_a_warning() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let web = web(SUBNET, "");
     store_state(&web, "live/web", "live/web");
     let path = ".gantrycd/state/live/web.json";
@@ -253,8 +260,9 @@ fn an_inventory_without_mentions_is_published_with_a_warning() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_name_is_protected_within_its_account_also_in_a_fresh_clone() {
-    let Some(index) = Index::new() else { return };
+    let index = Index::new();
     let alias =
         json!({ "arn": "arn:aws:kms:eu-west-1:111122223333:alias/data", "name": "alias/data" });
     let block = "resource \"aws_kms_alias\" \"a\" { name = \"alias/data\" }\n";
