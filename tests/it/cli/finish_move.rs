@@ -18,7 +18,7 @@ fn paste() -> Repository {
     let table = json!({ "arn": arn, "id": "orders", "name": "orders" });
     let rows = [("aws_dynamodb_table.orders", table)];
     for (stack, blocks, rows) in [("shop", "", &rows[..]), ("orders", TABLE, &[])] {
-        repository.write_stack(stack, "", rows);
+        repository.write_applied_stack(stack, "", rows);
         let (main, state) = (
             format!("{stack}/main.tf"),
             format!("{stack}/terraform.tfstate"),
