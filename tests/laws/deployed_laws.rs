@@ -19,9 +19,9 @@ use gantrycd_support::review::{OlderFiles, review, review_branch};
 use serde_json::Value;
 
 use super::case::{ALL_CASES, Case, append, list_files, list_instances, read_state};
-use super::edits::list_older_texts;
 use super::evidence_laws::write_scope;
 use super::law::assert_law_for;
+use super::older_texts::list_older_texts;
 
 fn find_older_files(case: &Case, fixture: &Fixture, snapshot: &Snapshot) -> OlderFiles {
     let mut files = OlderFiles::new();

@@ -14,8 +14,8 @@ use gantrycd_support::fixture::Fixture;
 use gantrycd_support::review::review;
 
 use super::case::Case;
-use super::edits::list_older_texts;
 use super::law::{Violations, assert_law, join};
+use super::older_texts::list_older_texts;
 use super::verdict::{list_harms, list_missing};
 
 /// `None` if the older text of the file has all harms too.

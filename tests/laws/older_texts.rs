@@ -1,4 +1,4 @@
-//! The edit of a case, and its review.
+//! The texts of a case before its edit.
 //!
 //! Most cases have only the files after their edit. The differences between a configuration and its
 //! state show the older texts.
