@@ -112,7 +112,7 @@ fn the_tests_of_the_security_page_exist() {
         .map(|it| it[1].to_owned())
         .collect();
     assert!(names.len() > 30, "{names:?}");
-    names.retain(|name| !code.contains(&format!("fn {name}()")));
+    names.retain(|name| !code.contains(&format!("fn {name}(")));
     assert!(names.is_empty(), "{names:#?}");
 }
 
