@@ -12,7 +12,8 @@ use gantrycd_views::setup::{Advisor, CoverageReport};
 use regex::Regex;
 
 use super::case::{Case, append, list_plain_stacks};
-use super::law::{assert_law, join};
+use super::case_run::CaseRun;
+use super::law::{Violations, join};
 use super::verdict::count_coverage;
 
 static SCOPE_EXAMPLE: LazyLock<Regex> =
@@ -79,22 +80,19 @@ fn follow_advice(case: &Case, fixture: &Fixture, has_states: bool) -> Vec<Vec<St
     trials
 }
 
-#[test]
-fn following_the_advice_of_a_gap_makes_it_smaller() {
-    assert_law("advice", 350, |case| {
-        let (fixture, mut trials) = (case.write_without_plans(), Vec::new());
-        if !case.predict().gaps.is_empty() {
-            trials = follow_advice(case, &fixture, true);
-        }
-        let snapshot = fixture.snapshot();
-        let states = list_plain_stacks(&snapshot).filter_map(|stack| stack.local_state());
-        if states
-            .filter(|state| fs::remove_file(&state.path).is_ok())
-            .count()
-            > 0
-        {
-            trials.extend(follow_advice(case, &fixture, false));
-        }
-        join(trials)
-    });
+pub fn following_the_advice_of_a_gap_makes_it_smaller(case: &CaseRun) -> Violations {
+    let (fixture, mut trials) = (case.write_without_plans(), Vec::new());
+    if !case.predict().gaps.is_empty() {
+        trials = follow_advice(case, &fixture, true);
+    }
+    let snapshot = fixture.snapshot();
+    let states = list_plain_stacks(&snapshot).filter_map(|stack| stack.local_state());
+    if states
+        .filter(|state| fs::remove_file(&state.path).is_ok())
+        .count()
+        > 0
+    {
+        trials.extend(follow_advice(case, &fixture, false));
+    }
+    join(trials)
 }

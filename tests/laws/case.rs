@@ -1,9 +1,9 @@
 //! The workspaces on which the laws run: all case files, and the recorded plans.
 
 use std::collections::BTreeMap;
+use std::fs;
 use std::path::{Path, PathBuf};
-use std::sync::{LazyLock, OnceLock};
-use std::{env, fs};
+use std::sync::LazyLock;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::Source;
@@ -16,28 +16,10 @@ use gantrycd_support::tools::is_sampled;
 use serde_json::Value;
 
 use super::recordings::list_recorded_cases;
-use super::verdict::Verdict;
 
-/// Selects the cases whose names contain one of its texts, which commas separate.
-pub const FILTER_VARIABLE: &str = "GANTRYCD_CASE";
+pub static CASES: LazyLock<Vec<Case>> = LazyLock::new(read_cases);
 
-/// Leaves out the judge's changes without a real plan. They serve only the laws that need a base.
-pub static CASES: LazyLock<Vec<&Case>> = LazyLock::new(|| {
-    let all = ALL_CASES.iter();
-    all.filter(|case| !case.name.starts_with("judge/") || !case.plans.is_empty())
-        .collect()
-});
-
-/// The cases for the laws. They are a sample, unless the slow tests are on or a filter selects them.
-pub static ALL_CASES: LazyLock<Vec<Case>> = LazyLock::new(|| {
-    let mut cases = read_cases();
-    if env::var_os(FILTER_VARIABLE).is_none() {
-        cases.retain(|case| is_sampled(&case.name, 25));
-    }
-    cases
-});
-
-pub fn read_cases() -> Vec<Case> {
+fn read_cases() -> Vec<Case> {
     let mut cases = list_recorded_cases();
     for (folder, settings) in [("findings", ""), ("incidents", "#- gantrycd.hcl\n")] {
         for path in list_files(&in_repository("tests/data/cases").join(folder)) {
@@ -48,9 +30,6 @@ pub fn read_cases() -> Vec<Case> {
             cases.push(case);
         }
     }
-    let filter = env::var(FILTER_VARIABLE).unwrap_or_default();
-    cases.retain(|case| filter.split(',').any(|part| case.name.contains(part)));
-    assert!(!cases.is_empty(), "{FILTER_VARIABLE} selects no case");
     cases
 }
 
@@ -66,7 +45,6 @@ pub struct Case {
     pub gaps: Option<String>,
     /// The real plans, by stack.
     pub plans: BTreeMap<String, Value>,
-    pub prediction: OnceLock<Verdict>,
 }
 
 impl Case {
@@ -99,10 +77,22 @@ impl Case {
         Fixture::new(&self.files)
     }
 
-    /// The verdict without plans.
-    pub fn predict(&self) -> &Verdict {
-        self.prediction
-            .get_or_init(|| Verdict::new(&self.write_without_plans().snapshot()))
+    /// The judge's changes without a real plan serve only the laws that need a base.
+    pub fn is_unplanned_change(&self) -> bool {
+        self.name.starts_with("judge/") && self.plans.is_empty()
+    }
+
+    pub fn has_marks(&self) -> bool {
+        self.name.starts_with("findings/")
+    }
+
+    /// Whether a plain `cargo test` runs the laws on this case.
+    pub fn is_sampled(&self) -> bool {
+        is_sampled(&self.name, 25)
+    }
+
+    pub fn test_name(&self, group: &str) -> String {
+        format!("{group}::{}", self.name.trim_end_matches(".txt"))
     }
 }
 

@@ -1,25 +1,27 @@
 //! Runs the fixtures in `tests/data/cases/findings`. `tests/data/cases/README.md` describes their format.
 
-use std::panic::AssertUnwindSafe;
-use std::path::Path;
-use std::{fs, panic};
-
-use gantrycd_analysis::{Analyzer, Snapshot};
-use gantrycd_base::text::Source;
-use gantrycd_checks as checks;
+use gantrycd_analysis::Snapshot;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::{Fixture, assert_findings};
+use libtest_mimic::Trial;
 
-use super::case::{ALL_CASES, Case, read_cases};
+use super::case::{CASES, Case};
+use super::failures::{catch_panic, fail_if_any};
 use super::verdict::list_gaps;
 
 /// A line of the description, for a case that destroys data but is about something else.
 const WITHOUT_DATA_LOSS: &str = "\nWITHOUT data-loss\n";
 
-fn list_marked_cases(cases: &[Case]) -> impl Iterator<Item = &Case> {
-    cases
+pub fn list_trials() -> Vec<Trial> {
+    CASES
         .iter()
-        .filter(|case| case.name.starts_with("findings/"))
+        .filter(|case| case.has_marks())
+        .map(|case| {
+            Trial::test(case.test_name("marks"), || {
+                fail_if_any(&find_failures(case))
+            })
+        })
+        .collect()
 }
 
 fn assert_marks(case: &Case, fixture: &Fixture) {
@@ -48,80 +50,22 @@ fn assert_gaps(snapshot: &Snapshot, expected: &str) {
     assert!(unmatched.is_empty(), "gaps not expected: {unmatched:#?}");
 }
 
-/// The runs of a case that fail. The message of each failure is printed above its name.
+/// The message of each run that fails.
 fn find_failures(case: &Case) -> Vec<String> {
-    let name = &case.name;
     let runs = [
         ("plain", Fixture::new as fn(&str) -> Fixture),
         ("noisy", Fixture::noisy),
     ];
     let mut failures = Vec::new();
     for (run, write) in runs {
-        let check = || assert_marks(case, &write(&case.files));
-        if panic::catch_unwind(AssertUnwindSafe(check)).is_err() {
-            println!("FAILED: {name} ({run})\n");
-            failures.push(format!("{name} ({run})"));
+        if let Err(panic) = catch_panic(|| assert_marks(case, &write(&case.files))) {
+            failures.push(format!("the {run} run {panic}"));
         }
     }
     failures
 }
 
-#[test]
-fn each_case_has_its_marked_findings_and_gaps() {
-    let failures = Vec::from_iter(list_marked_cases(&read_cases()).flat_map(find_failures));
-    assert!(failures.is_empty(), "these cases fail: {failures:#?}");
-}
-
-/// The findings and the gaps of a workspace.
-fn describe_verdict(snapshot: &Snapshot) -> Vec<String> {
-    let mut lines = Vec::new();
-    for finding in checks::run(snapshot, &Settings::default()) {
-        let (location, severity) = (&finding.location, finding.severity.as_str());
-        let (path, start) = (snapshot.relative(&location.path), location.span.start);
-        lines.push(format!("{path}@{start} {severity} {}", finding.message()));
-    }
-    let gaps = list_gaps(snapshot).into_iter();
-    lines.extend(gaps.map(|(gap, causes)| format!("{gap}: {causes}")));
-    lines
-}
-
-/// The verdict of an editor in which a file first has another text, and then that on disk.
-fn describe_verdict_after_edit(fixture: &Fixture, path: &Path, before: &str) -> Vec<String> {
-    let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
-    workspace.open_document(path, Source::new(before));
-    // This fills the answers that the edit must outdate.
-    describe_verdict(&analyzer.update(&mut workspace).0);
-    workspace.close_document(path);
-    describe_verdict(&analyzer.update(&mut workspace).0)
-}
-
-#[test]
-fn a_case_has_the_same_verdict_if_any_block_is_typed_last() {
-    let mut differences = Vec::new();
-    for Case {
-        name, files: text, ..
-    } in list_marked_cases(&ALL_CASES)
-    {
-        let fixture = Fixture::new(text);
-        let fresh = describe_verdict(&Analyzer::default().update(&mut fixture.workspace()).0);
-        let files = text.lines().filter_map(|line| line.strip_prefix("#- "));
-        for file in files.filter(|file| file.ends_with(".tf")) {
-            let path = fixture.path(file);
-            let text = fs::read_to_string(&path).unwrap();
-            for block in text.split_inclusive("\n}\n") {
-                let before = text.replacen(block, "", 1);
-                let edited = describe_verdict_after_edit(&fixture, &path, &before);
-                if edited != fresh {
-                    differences.push((name.clone(), block.to_owned(), fresh.clone(), edited));
-                }
-            }
-        }
-    }
-    assert!(differences.is_empty(), "{differences:#?}");
-}
-
-#[test]
-fn a_case_fails_unless_it_lists_exactly_its_gaps() {
+pub fn a_case_fails_unless_it_lists_exactly_its_gaps() {
     let stack = "A stack without its module.\n#- a/main.tf\n\
                  module \"m\" {\n  source = \"acme/queue/aws\"\n}\n\
                  #- a/terraform.tfstate\noutput.name\n";

@@ -1,12 +1,11 @@
 //! The verdict on an edit must not depend on the states, on the moment of the owner's apply, or on the
 //! commit at which its branch has started.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fs;
-use std::path::Path;
+use std::iter::zip;
 
-use gantrycd_analysis::{Analyzer, Snapshot, configured_uses};
-use gantrycd_base::files::FileVersion;
+use gantrycd_analysis::{Snapshot, configured_uses};
 use gantrycd_checks::{Finding, Severity};
 use gantrycd_claims::Harm;
 use gantrycd_identity::replacement::{Trait, ValueDigest};
@@ -14,169 +13,43 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::state::OutputShape;
 use gantrycd_plan::assumed::applied_configuration;
 use gantrycd_plan::{Action, Stack};
-use gantrycd_support::fixture::Fixture;
-use gantrycd_support::review::{OlderFiles, review, review_branch};
+use gantrycd_support::review::review_branch;
 use serde_json::Value;
 
-use super::case::{ALL_CASES, Case, append, list_files, list_instances, read_state};
-use super::evidence_laws::write_scope;
-use super::law::assert_law_for;
-use super::older_texts::list_older_texts;
-
-fn find_older_files(case: &Case, fixture: &Fixture, snapshot: &Snapshot) -> OlderFiles {
-    let mut files = OlderFiles::new();
-    let Some(base) = case.base.as_deref().map(Fixture::new) else {
-        for (file, text) in list_older_texts(snapshot) {
-            files.insert(
-                file.path.to_path_buf(),
-                FileVersion::Content(text.as_bytes().into()),
-            );
-        }
-        return files;
-    };
-    for path in list_files(&snapshot.root) {
-        files.insert(path, FileVersion::Missing);
-    }
-    for old in list_files(&base.path("")) {
-        let path = fixture
-            .path("")
-            .join(old.strip_prefix(base.path("")).unwrap());
-        let content = fs::read(old).unwrap();
-        if fs::read(&path).is_ok_and(|new| new == content) {
-            files.remove(&path);
-        } else {
-            files.insert(path, FileVersion::Content(content.into()));
-        }
-    }
-    files.retain(|path, _| !is_state(path));
-    files
-}
-
-fn is_state(path: &Path) -> bool {
-    path.extension() == Some("tfstate".as_ref()) || path.iter().any(|step| step == ".gantrycd")
-}
-
-/// Without its local state, a stack counts as applied only if it has a scope of its own.
-fn declare_stacks(case: &Case, fixture: &Fixture, snapshot: &Snapshot) {
-    for id in snapshot.stacks.ids() {
-        let stack = &snapshot.stacks[id];
-        let block = match write_scope(stack) {
-            Some(block) if !case.files.contains("scopes") => block,
-            _ => format!(
-                "\nstack {:?} {{ scopes = {{ \"aws.unused\" = \"unused\" }} }}\n",
-                id.name()
-            ),
-        };
-        append(&fixture.path("gantrycd.hcl"), &block);
-    }
-}
-
-/// A case with states and an edit.
-pub(super) struct Edit {
-    pub fixture: Fixture,
-    pub older: OlderFiles,
-}
+use super::case::{list_instances, read_state};
+use super::case_run::CaseRun;
+use super::edit::Edit;
+use super::law::Violations;
 
 /// An owner, and a stack that its apply harms.
 type Pair = (StackId, StackId);
 
-impl Edit {
-    pub fn new(case: &Case) -> Option<Self> {
-        let fixture = case.write_without_plans();
-        let snapshot = fixture.snapshot();
-        let older = find_older_files(case, &fixture, &snapshot);
-        if older.is_empty() || !list_files(&snapshot.root).iter().any(|it| is_state(it)) {
-            return None;
+fn list_failures(findings: &[Finding]) -> impl Iterator<Item = &Finding> {
+    findings
+        .iter()
+        .filter(|finding| finding.severity >= Severity::Warning)
+}
+
+fn list_victims(findings: &[Finding], is_wanted: impl Fn(Harm) -> bool) -> BTreeSet<Pair> {
+    let mut pairs = BTreeSet::new();
+    for finding in list_failures(findings) {
+        if finding.caused_harm().is_some_and(&is_wanted) {
+            let victims = finding.conflict.as_ref().unwrap().victims.iter();
+            let harmed = victims.filter(|victim| victim.is_harmed());
+            pairs.extend(harmed.map(|it| (finding.parties[0].stack, it.party.stack)));
         }
-        declare_stacks(case, &fixture, &snapshot);
-        Some(Self { fixture, older })
     }
+    pairs
+}
 
-    pub fn without_states(self) -> Self {
-        for path in list_files(&self.fixture.path("")) {
-            if is_state(&path) {
-                fs::remove_file(path).unwrap();
-            }
-        }
-        self
+/// The pairs that no finding names, not even a note.
+fn list_unnamed(findings: &[Finding], pairs: &BTreeSet<Pair>) -> BTreeSet<Pair> {
+    let mut unnamed = pairs.clone();
+    for finding in findings {
+        let named = BTreeSet::from_iter(finding.involved_stacks());
+        unnamed.retain(|(owner, victim)| !named.contains(owner) || !named.contains(victim));
     }
-
-    fn list_failures(&self) -> Vec<Finding> {
-        let mut findings = review(&self.fixture, &self.older);
-        findings.retain(|finding| finding.severity >= Severity::Warning);
-        findings
-    }
-
-    fn list_victims(&self, is_wanted: impl Fn(Harm) -> bool) -> BTreeSet<Pair> {
-        let mut pairs = BTreeSet::new();
-        for finding in self.list_failures() {
-            if finding.caused_harm().is_some_and(&is_wanted) {
-                let victims = finding.conflict.as_ref().unwrap().victims.iter();
-                let harmed = victims.filter(|victim| victim.is_harmed());
-                pairs.extend(harmed.map(|it| (finding.parties[0].stack, it.party.stack)));
-            }
-        }
-        pairs
-    }
-
-    /// The pairs that no finding names, not even a note.
-    fn list_unnamed(&self, pairs: &BTreeSet<Pair>) -> BTreeSet<Pair> {
-        let mut unnamed = pairs.clone();
-        for finding in review(&self.fixture, &self.older) {
-            let named = BTreeSet::from_iter(finding.involved_stacks());
-            unnamed.retain(|(owner, victim)| !named.contains(owner) || !named.contains(victim));
-        }
-        unnamed
-    }
-
-    /// Takes two of three unedited blocks out of the checkout and its base. Returns the files of the tip,
-    /// which adds these blocks.
-    fn fall_behind(&mut self) -> OlderFiles {
-        let (snapshot, mut newer, mut count) = (self.fixture.snapshot(), OlderFiles::new(), 0);
-        let files = BTreeMap::from_iter(
-            snapshot
-                .editable_files()
-                .map(|it| (it.path.to_path_buf(), it)),
-        );
-        let to_version = |text: &str| FileVersion::Content(text.as_bytes().into());
-        for (path, file) in files {
-            if path.is_symlink() || !path.exists() || path.extension() != Some("tf".as_ref()) {
-                continue;
-            }
-            let mut own = file.source().text().to_owned();
-            let tip = match self.older.get(&path) {
-                Some(FileVersion::Content(bytes)) => String::from_utf8_lossy(bytes).into_owned(),
-                Some(_) => continue,
-                None => own.clone(),
-            };
-            let mut base = tip.clone();
-            for block in file
-                .blocks()
-                .filter(|it| it.resource().is_some() || it.keyword == "output")
-            {
-                let text = format!("{}\n", file.source().slice(block.span));
-                count += 1;
-                if count % 3 != 0 && base.contains(&text) {
-                    [base, own] = [base, own].map(|it| it.replacen(&text, "", 1));
-                }
-            }
-            if base != tip {
-                fs::write(&path, own).unwrap();
-                self.older
-                    .entry(path.clone())
-                    .and_modify(|it| *it = to_version(&base));
-                newer.insert(path, to_version(&tip));
-            }
-        }
-        newer
-    }
-
-    fn analyse_base(&self) -> Snapshot {
-        let mut workspace = self.fixture.workspace();
-        let overlay = workspace.build_overlay(self.older.clone());
-        let older = Analyzer::default().analyse_revision(&mut workspace, "HEAD", overlay);
-        older.snapshot
-    }
+    unnamed
 }
 
 fn describe(pairs: BTreeSet<Pair>) -> Vec<String> {
@@ -186,36 +59,29 @@ fn describe(pairs: BTreeSet<Pair>) -> Vec<String> {
     )
 }
 
-#[test]
-fn an_edit_that_passes_with_states_also_passes_without_them() {
-    assert_law_for(&*ALL_CASES, "stateless", 100, |case| {
-        let edit = Edit::new(case)?;
-        if !edit.list_failures().is_empty() {
-            return None;
-        }
-        let failures = edit.without_states().list_failures();
-        Some(failures.iter().map(Finding::message).collect())
-    });
+pub fn an_edit_that_passes_with_states_also_passes_without_them(case: &CaseRun) -> Violations {
+    let [with_states, without_states] = case.edits()?;
+    if list_failures(&with_states.findings).next().is_some() {
+        return None;
+    }
+    let failures = list_failures(&without_states.findings);
+    Some(failures.map(Finding::message).collect())
 }
 
-#[test]
-fn an_edit_that_warns_with_states_names_its_victim_without_them() {
-    assert_law_for(&*ALL_CASES, "victim", 50, |case| {
-        let edit = Edit::new(case)?;
-        let mut pairs = edit.list_victims(|_| true);
-        let edit = edit.without_states();
-        if case.base.is_none() && !pairs.is_empty() {
-            // In many made-up cases, only the states have the link.
-            let base = edit.analyse_base();
-            let links = base.claims.all_links(configured_uses(&base));
-            pairs.retain(|pair| {
-                links
-                    .iter()
-                    .any(|it| (it.owner.stack(), it.user.stack()) == *pair)
-            });
-        }
-        (!pairs.is_empty()).then(|| describe(edit.list_unnamed(&pairs)))
-    });
+pub fn an_edit_that_warns_with_states_names_its_victim_without_them(case: &CaseRun) -> Violations {
+    let [with_states, without_states] = case.edits()?;
+    let mut pairs = list_victims(&with_states.findings, |_| true);
+    if case.base.is_none() && !pairs.is_empty() {
+        // In many made-up cases, only the states have the link.
+        let base = without_states.edit.analyse_base();
+        let links = base.claims.all_links(configured_uses(&base));
+        pairs.retain(|pair| {
+            links
+                .iter()
+                .any(|it| (it.owner.stack(), it.user.stack()) == *pair)
+        });
+    }
+    (!pairs.is_empty()).then(|| describe(list_unnamed(&without_states.findings, &pairs)))
 }
 
 fn to_verdict(findings: &[Finding]) -> BTreeSet<String> {
@@ -226,23 +92,20 @@ fn to_verdict(findings: &[Finding]) -> BTreeSet<String> {
     }))
 }
 
-#[test]
-fn a_branch_that_is_behind_has_the_verdict_of_its_merge() {
-    assert_law_for(&*ALL_CASES, "behind", 100, |case| {
-        let mut differences = Vec::new();
-        for mut edit in [Edit::new(case)?, Edit::new(case)?.without_states()] {
-            let merged = to_verdict(&review(&edit.fixture, &edit.older));
-            let newer = Some(edit.fall_behind()).filter(|it| !it.is_empty())?;
-            let behind = to_verdict(&review_branch(&edit.fixture, &edit.older, &newer));
-            differences.extend(
-                merged
-                    .difference(&behind)
-                    .map(|it| format!("it lacks {it}")),
-            );
-            differences.extend(behind.difference(&merged).map(|it| format!("it adds {it}")));
-        }
-        Some(differences)
-    });
+pub fn a_branch_that_is_behind_has_the_verdict_of_its_merge(case: &CaseRun) -> Violations {
+    let mut differences = Vec::new();
+    for (reviewed, mut edit) in zip(case.edits()?, Edit::with_and_without_states(case)?) {
+        let merged = to_verdict(&reviewed.findings);
+        let newer = Some(edit.fall_behind()).filter(|it| !it.is_empty())?;
+        let behind = to_verdict(&review_branch(&edit.fixture, &edit.older, &newer));
+        differences.extend(
+            merged
+                .difference(&behind)
+                .map(|it| format!("it lacks {it}")),
+        );
+        differences.extend(behind.difference(&merged).map(|it| format!("it adds {it}")));
+    }
+    Some(differences)
 }
 
 /// Takes the objects out of a state that its apply destroys for good. Returns whether there are any.
@@ -277,20 +140,18 @@ fn apply_destructions(stack: &Stack) -> bool {
     !destroyed.is_empty()
 }
 
-#[test]
-fn the_apply_of_the_owner_ends_no_finding() {
-    assert_law_for(&*ALL_CASES, "applied", 20, |case| {
-        let edit = Edit::new(case)?;
-        let mut pairs = edit.list_victims(|harm| harm == Harm::Breaks);
-        if pairs.is_empty() {
-            return None;
-        }
-        // After the apply, only the base shows the object.
-        pairs = &pairs - &Edit::new(case)?.without_states().list_unnamed(&pairs);
-        let snapshot = edit.fixture.snapshot();
-        pairs.retain(|(owner, _)| apply_destructions(&snapshot.stacks[*owner]));
-        (!pairs.is_empty()).then(|| describe(edit.list_unnamed(&pairs)))
-    });
+pub fn the_apply_of_the_owner_ends_no_finding(case: &CaseRun) -> Violations {
+    let [with_states, without_states] = case.edits()?;
+    let mut pairs = list_victims(&with_states.findings, |harm| harm == Harm::Breaks);
+    if pairs.is_empty() {
+        return None;
+    }
+    // After the apply, only the base shows the object.
+    pairs = &pairs - &list_unnamed(&without_states.findings, &pairs);
+    let edit = Edit::new(case)?;
+    let snapshot = edit.fixture.snapshot();
+    pairs.retain(|(owner, _)| apply_destructions(&snapshot.stacks[*owner]));
+    (!pairs.is_empty()).then(|| describe(list_unnamed(&edit.review(), &pairs)))
 }
 
 /// Whether the real shape has each part that the assumed one knows.
@@ -367,19 +228,16 @@ fn list_wrong_assumptions(base: &Snapshot, real: &Stack) -> Vec<String> {
     wrong
 }
 
-#[test]
-fn an_assumed_state_agrees_with_the_recorded_one() {
-    assert_law_for(&*ALL_CASES, "assumed", 100, |case| {
-        case.base.as_ref()?;
-        let edit = Edit::new(case)?;
-        let real = edit.fixture.snapshot();
-        let edit = edit.without_states();
-        let base = edit.analyse_base();
-        let stacks = real.stacks.ids().map(|id| &real.stacks[id]);
-        Some(
-            stacks
-                .flat_map(|stack| list_wrong_assumptions(&base, stack))
-                .collect(),
-        )
-    });
+pub fn an_assumed_state_agrees_with_the_recorded_one(case: &CaseRun) -> Violations {
+    case.base.as_ref()?;
+    let edit = Edit::new(case)?;
+    let real = edit.fixture.snapshot();
+    let edit = edit.without_states();
+    let base = edit.analyse_base();
+    let stacks = real.stacks.ids().map(|id| &real.stacks[id]);
+    Some(
+        stacks
+            .flat_map(|stack| list_wrong_assumptions(&base, stack))
+            .collect(),
+    )
 }

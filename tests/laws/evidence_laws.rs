@@ -9,37 +9,35 @@ use gantrycd_plan::{Action, Stack};
 use gantrycd_support::fixture::Fixture;
 
 use super::case::{append, list_plain_stacks};
-use super::law::{assert_law, join};
+use super::case_run::CaseRun;
+use super::law::{Violations, join};
 use super::predicted_plan::write_plan;
 use super::verdict::{Verdict, compare, list_missing};
 
-#[test]
-fn a_plan_that_repeats_the_prediction_changes_no_harm() {
-    assert_law("plan", 250, |case| {
-        // The next law has the real ones.
-        if !case.plans.is_empty() {
-            return None;
+pub fn a_plan_that_repeats_the_prediction_changes_no_harm(case: &CaseRun) -> Violations {
+    // The next law has the real ones.
+    if !case.plans.is_empty() {
+        return None;
+    }
+    let (fixture, mut trials) = (case.write(), Vec::new());
+    let snapshot = fixture.snapshot();
+    for stack in list_plain_stacks(&snapshot) {
+        if let Some(plan) = write_plan(&snapshot, stack) {
+            let planned = fixture.snapshot_with_plan(&stack.name, &plan);
+            assert!(
+                planned.stacks[stack.id].plan.is_some(),
+                "{}: the plan does not fit",
+                case.name
+            );
+            let differences = compare(&case.predict().harms, &Verdict::new(&planned).harms);
+            trials.push(Vec::from_iter(
+                differences
+                    .iter()
+                    .map(|it| format!("the plan of {} {it}", stack.id)),
+            ));
         }
-        let (fixture, mut trials) = (case.write(), Vec::new());
-        let snapshot = fixture.snapshot();
-        for stack in list_plain_stacks(&snapshot) {
-            if let Some(plan) = write_plan(&snapshot, stack) {
-                let planned = fixture.snapshot_with_plan(&stack.name, &plan);
-                assert!(
-                    planned.stacks[stack.id].plan.is_some(),
-                    "{}: the plan does not fit",
-                    case.name
-                );
-                let differences = compare(&case.predict().harms, &Verdict::new(&planned).harms);
-                trials.push(Vec::from_iter(
-                    differences
-                        .iter()
-                        .map(|it| format!("the plan of {} {it}", stack.id)),
-                ));
-            }
-        }
-        join(trials)
-    });
+    }
+    join(trials)
 }
 
 fn list_removals(snapshot: &Snapshot) -> BTreeSet<String> {
@@ -59,20 +57,17 @@ fn list_removals(snapshot: &Snapshot) -> BTreeSet<String> {
     removals
 }
 
-#[test]
-fn a_real_plan_hides_no_harm_and_adds_none_to_a_right_prediction() {
-    assert_law("real-plan", 100, |case| {
-        if case.plans.is_empty() {
-            return None;
-        }
-        let fixtures = [case.write_without_plans(), case.write()];
-        let [without, with] = fixtures.each_ref().map(Fixture::snapshot);
-        let (predicted, planned) = (case.predict(), Verdict::new(&with));
-        if predicted.gaps.is_empty() && list_removals(&without) == list_removals(&with) {
-            return Some(compare(&predicted.harms, &planned.harms));
-        }
-        Some(list_missing("loses", &predicted.harms, &planned.harms))
-    });
+pub fn a_real_plan_hides_no_harm_and_adds_none_to_a_right_prediction(case: &CaseRun) -> Violations {
+    if case.plans.is_empty() {
+        return None;
+    }
+    let fixtures = [case.write_without_plans(), case.write()];
+    let [without, with] = fixtures.each_ref().map(Fixture::snapshot);
+    let (predicted, planned) = (case.predict(), Verdict::new(&with));
+    if predicted.gaps.is_empty() && list_removals(&without) == list_removals(&with) {
+        return Some(compare(&predicted.harms, &planned.harms));
+    }
+    Some(list_missing("loses", &predicted.harms, &planned.harms))
 }
 
 /// The settings with the only account, project or subscription in the state of a stack.
@@ -88,40 +83,37 @@ pub fn write_scope(stack: &Stack) -> Option<String> {
     ))
 }
 
-#[test]
-fn a_state_a_module_or_a_scope_hides_no_harm() {
-    assert_law("evidence", 120, |case| {
-        let (fixture, harms) = (case.write_without_plans(), &case.predict().harms);
-        let find_harms = |fixture: &Fixture| Verdict::new(&fixture.snapshot()).harms;
-        let (snapshot, mut trials) = (fixture.snapshot(), Vec::new());
-        let mut require = |label: &str, without: &BTreeSet<String>, with: &BTreeSet<String>| {
-            if !without.is_empty() {
-                trials.push(list_missing(&format!("{label} hides"), without, with));
-            }
-        };
-        for stack in list_plain_stacks(&snapshot) {
-            if let Some(state) = stack.local_state() {
-                let content = fs::read(&state.path).unwrap();
-                fs::remove_file(&state.path).unwrap();
-                require(
-                    &format!("the state of {}", stack.id),
-                    &find_harms(&fixture),
-                    harms,
-                );
-                fs::write(&state.path, content).unwrap();
-            }
+pub fn a_state_a_module_or_a_scope_hides_no_harm(case: &CaseRun) -> Violations {
+    let (fixture, harms) = (case.write_without_plans(), &case.predict().harms);
+    let find_harms = |fixture: &Fixture| Verdict::new(&fixture.snapshot()).harms;
+    let (snapshot, mut trials) = (fixture.snapshot(), Vec::new());
+    let mut require = |label: &str, without: &BTreeSet<String>, with: &BTreeSet<String>| {
+        if !without.is_empty() {
+            trials.push(list_missing(&format!("{label} hides"), without, with));
         }
-        let remote = case
-            .files
-            .replace("source = \"../", "source = \"git::https://shop.example/");
-        if remote != case.files {
-            require("a module", &find_harms(&Fixture::new(&remote)), harms);
+    };
+    for stack in list_plain_stacks(&snapshot) {
+        if let Some(state) = stack.local_state() {
+            let content = fs::read(&state.path).unwrap();
+            fs::remove_file(&state.path).unwrap();
+            require(
+                &format!("the state of {}", stack.id),
+                &find_harms(&fixture),
+                harms,
+            );
+            fs::write(&state.path, content).unwrap();
         }
-        let scopes = String::from_iter(list_plain_stacks(&snapshot).filter_map(write_scope));
-        if !scopes.is_empty() && !harms.is_empty() && !case.files.contains("scopes") {
-            append(&fixture.path("gantrycd.hcl"), &scopes);
-            require("a scope", harms, &find_harms(&fixture));
-        }
-        join(trials)
-    });
+    }
+    let remote = case
+        .files
+        .replace("source = \"../", "source = \"git::https://shop.example/");
+    if remote != case.files {
+        require("a module", &find_harms(&Fixture::new(&remote)), harms);
+    }
+    let scopes = String::from_iter(list_plain_stacks(&snapshot).filter_map(write_scope));
+    if !scopes.is_empty() && !harms.is_empty() && !case.files.contains("scopes") {
+        append(&fixture.path("gantrycd.hcl"), &scopes);
+        require("a scope", harms, &find_harms(&fixture));
+    }
+    join(trials)
 }

@@ -13,13 +13,13 @@ use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::Fixture;
 use gantrycd_support::review::review;
 
-use super::case::Case;
-use super::law::{Violations, assert_law, join};
+use super::case_run::CaseRun;
+use super::law::{Violations, join};
 use super::older_texts::list_older_texts;
 use super::verdict::{list_harms, list_missing};
 
 /// `None` if the older text of the file has all harms too.
-fn check_filters(case: &Case, fixture: &Fixture, file: &ConfigFile, older: &str) -> Violations {
+fn check_filters(case: &CaseRun, fixture: &Fixture, file: &ConfigFile, older: &str) -> Violations {
     let (settings, paths) = (Settings::default(), [PathBuf::from(&*file.path)]);
     fs::write(&file.path, older).unwrap();
     let before = fixture.snapshot();
@@ -51,17 +51,16 @@ fn check_filters(case: &Case, fixture: &Fixture, file: &ConfigFile, older: &str)
     Some(missing.concat())
 }
 
-#[test]
-fn the_harm_of_an_edit_fails_since_a_baseline_and_the_edited_path() {
-    assert_law("filter", 120, |case| {
-        if case.predict().harms.is_empty() {
-            return None;
-        }
-        let (fixture, mut trials) = (case.write_without_plans(), Vec::new());
-        let snapshot = fixture.snapshot();
-        for (file, older) in list_older_texts(&snapshot) {
-            trials.extend(check_filters(case, &fixture, file, &older));
-        }
-        join(trials)
-    });
+pub fn the_harm_of_an_edit_fails_since_a_baseline_and_the_edited_path(
+    case: &CaseRun,
+) -> Violations {
+    if case.predict().harms.is_empty() {
+        return None;
+    }
+    let (fixture, mut trials) = (case.write_without_plans(), Vec::new());
+    let snapshot = fixture.snapshot();
+    for (file, older) in list_older_texts(&snapshot) {
+        trials.extend(check_filters(case, &fixture, file, &older));
+    }
+    join(trials)
 }

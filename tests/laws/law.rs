@@ -1,37 +1,63 @@
-//! Runs one law on all cases, and keeps its exceptions honest. `tests/data/cases/README.md` lists the laws.
+//! Defines a law, and keeps its exceptions honest.
 
-use std::{env, fs};
+use std::fs;
 
-use gantrycd_support::tools::full_or;
-
-use super::case::{ALL_CASES, CASES, Case, FILTER_VARIABLE, in_repository};
+use super::case::{CASES, Case, in_repository};
+use super::case_run::CaseRun;
+use super::table::LAWS;
 
 /// The violations of a law in one case. `None` if the law does not apply to the case.
 pub type Violations = Option<Vec<String>>;
 
-/// The law must apply to at least `minimum` cases.
-#[track_caller]
-pub fn assert_law(law: &str, minimum: usize, check: impl FnMut(&Case) -> Violations) {
-    assert_law_for(CASES.iter().copied(), law, minimum, check);
+type Check = fn(&CaseRun) -> Violations;
+
+/// The laws that run together in one test of a case.
+#[derive(Clone, Copy, PartialEq)]
+pub enum Group {
+    /// The laws about the verdict on an edit.
+    Edit,
+    Other,
 }
 
-#[track_caller]
-pub fn assert_law_for<'a>(
-    cases: impl IntoIterator<Item = &'a Case>,
-    law: &str,
-    minimum: usize,
-    mut check: impl FnMut(&Case) -> Violations,
-) {
-    assert!(is_documented(law), "the README lacks the law {law}");
-    let (mut count, mut mistakes) = (0, Vec::new());
-    for case in cases {
-        let violations = check(case);
-        count += usize::from(violations.is_some());
-        mistakes.extend(find_mistake(law, case, &violations.unwrap_or_default()));
+impl Group {
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Edit => "edit_laws",
+            Self::Other => "other_laws",
+        }
     }
-    println!("The law {law} applies to {count} cases.");
-    assert!(mistakes.is_empty(), "{}", mistakes.join("\n"));
-    assert!(count >= full_or(minimum, 1) || env::var_os(FILTER_VARIABLE).is_some());
+}
+
+pub struct Law {
+    pub name: &'static str,
+    pub group: Group,
+    /// The law must apply to at least this many of all cases.
+    pub minimum: usize,
+    pub check: Check,
+    needs_base: bool,
+}
+
+impl Law {
+    pub const fn new(group: Group, name: &'static str, minimum: usize, check: Check) -> Self {
+        let needs_base = matches!(group, Group::Edit);
+        Self {
+            name,
+            group,
+            minimum,
+            check,
+            needs_base,
+        }
+    }
+
+    /// Marks a further law that needs the files before the edit.
+    pub const fn with_base(mut self) -> Self {
+        self.needs_base = true;
+        self
+    }
+
+    pub fn runs_on(&self, case: &Case) -> bool {
+        self.needs_base || !case.is_unplanned_change()
+    }
 }
 
 /// Joins the violations of several trials. Without a trial, the law does not apply.
@@ -39,7 +65,7 @@ pub fn join(trials: Vec<Vec<String>>) -> Violations {
     (!trials.is_empty()).then(|| trials.concat())
 }
 
-fn find_mistake(law: &str, case: &Case, violations: &[String]) -> Option<String> {
+pub fn find_mistake(law: &str, case: &Case, violations: &[String]) -> Option<String> {
     let is_excepted = list_exceptions(case).any(|name| name == law);
     match (violations.is_empty(), is_excepted) {
         (true, true) => Some(format!("{} needs no exception from {law}", case.name)),
@@ -65,22 +91,24 @@ fn list_exceptions(case: &Case) -> impl Iterator<Item = &str> {
     })
 }
 
-fn is_documented(law: &str) -> bool {
+pub fn each_law_is_documented() {
     let page = fs::read_to_string(in_repository("tests/data/cases/README.md")).unwrap();
-    page.contains(&format!("\n| `{law}` |"))
+    for Law { name, .. } in LAWS {
+        let row = format!("\n| `{name}` |");
+        assert!(page.contains(&row), "the README lacks the law {name}");
+    }
 }
 
-#[test]
-fn each_exception_names_a_law() {
-    for case in &*ALL_CASES {
-        for law in list_exceptions(case) {
-            assert!(is_documented(law), "{}: {law}", case.name);
+pub fn each_exception_names_a_law() {
+    for case in &*CASES {
+        for name in list_exceptions(case) {
+            let is_law = LAWS.iter().any(|law| law.name == name);
+            assert!(is_law, "{}: {name}", case.name);
         }
     }
 }
 
-#[test]
-fn a_case_needs_an_exception_exactly_if_it_breaks_the_law() {
+pub fn a_case_needs_an_exception_exactly_if_it_breaks_the_law() {
     let case = Case::parse("case", "EXCEPT local, plan: a reason\n#- main.tf\n");
     let broken = ["a violation".to_owned()];
     assert!(find_mistake("plan", &case, &broken).is_none());

@@ -1,27 +1,28 @@
 //! A limit never turns a warning into a clean pass: with any limit set very low, each case has its
 //! warnings and errors, or names that limit.
 //!
-//! Limits hold for a whole process. So the test writes the cases once, and starts itself again for
-//! each limit.
+//! Limits hold for a whole process. So this program starts itself again for each limit.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::env;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::{env, fs};
 
 use gantrycd_analysis::{Snapshot, analyze};
 use gantrycd_base::limits::{LOWERING_VARIABLE, Limit};
 use gantrycd_checks::{self as checks, Finding, Severity};
 use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::project::Workspace;
+use gantrycd_support::tools;
 use gantrycd_views::setup::{Advisor, CoverageReport};
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 
-use super::case::CASES;
-use super::law::assert_law;
+use super::case_run::CaseRun;
+use super::law::Violations;
 
-/// Has the path of a file with the lowered limits and the cases.
-const TASK_VARIABLE: &str = "GANTRYCD_LIMIT_TASK";
+/// Makes this program call [`print_answer`] for a workspace, and run no test.
+pub const ROOT_VARIABLE: &str = "GANTRYCD_LIMIT_ROOT";
 
 /// The limits that get a run of their own. Their maximums let most plans end, so that the searches
 /// after them meet the limit. Few cases reach any other limit, so those share one run with 0.
@@ -42,11 +43,10 @@ const RUNS: &[(Limit, usize)] = &[
 ];
 
 #[derive(Serialize, Deserialize)]
-struct Case {
-    name: String,
-    root: PathBuf,
-    /// With the usual limits.
+struct Answer {
     failures: BTreeSet<String>,
+    /// The limits that a finding or a gap names.
+    named_limits: Vec<Limit>,
 }
 
 fn check(root: &Path) -> (Snapshot, Vec<Finding>) {
@@ -68,76 +68,53 @@ fn list_failures(findings: &[Finding]) -> BTreeSet<String> {
         .collect()
 }
 
-/// Prints a line for each case that loses a finding.
-fn run_task(task: &Path) {
-    let (limits, cases): (Vec<Limit>, Vec<Case>) =
-        serde_json::from_slice(&fs::read(task).unwrap()).unwrap();
-    for case in cases {
-        let (snapshot, findings) = check(&case.root);
-        let lost = &case.failures - &list_failures(&findings);
+/// The job of a process with lowered limits.
+pub fn print_answer(root: &Path) {
+    let (snapshot, findings) = check(root);
+    let failures = list_failures(&findings);
+    let mut report: String = findings.iter().map(Finding::message).collect();
+    report.extend(CoverageReport::new(&Advisor::new(&snapshot)).messages());
+    let mut named_limits = Limit::ALL.to_vec();
+    named_limits.retain(|limit| report.contains(&limit.to_string()));
+    let answer = Answer {
+        failures,
+        named_limits,
+    };
+    println!("{}", json!(answer));
+}
+
+fn check_with_limits(root: &Path, lowered: &BTreeMap<Limit, usize>) -> Answer {
+    let mut command = Command::new(env::current_exe().unwrap());
+    command.env(ROOT_VARIABLE, root);
+    command.env(LOWERING_VARIABLE, json!(lowered).to_string());
+    serde_json::from_str(&tools::run(&mut command)).unwrap()
+}
+
+fn list_runs() -> impl Iterator<Item = BTreeMap<Limit, usize>> {
+    let mut rare = BTreeMap::from(Limit::ALL.map(|limit| (limit, 0)));
+    rare.retain(|limit, _| RUNS.iter().all(|(other, _)| other != limit));
+    RUNS.iter().map(|run| BTreeMap::from([*run])).chain([rare])
+}
+
+pub fn a_case_has_its_findings_or_names_the_limit(case: &CaseRun) -> Violations {
+    let fixture = case.write_without_plans();
+    let root: PathBuf = fixture.path("").components().collect();
+    let failures = list_failures(&check(&root).1);
+    if failures.is_empty() {
+        return None;
+    }
+    let mut has_loss = false;
+    let mut violations = Vec::new();
+    for lowered in list_runs() {
+        let answer = check_with_limits(&root, &lowered);
+        let lost = &failures - &answer.failures;
         if lost.is_empty() {
             continue;
         }
-        let mut report = String::from_iter(findings.iter().map(Finding::message));
-        report.extend(CoverageReport::new(&Advisor::new(&snapshot)).messages());
-        let is_named = limits.iter().any(|it| report.contains(&it.to_string()));
-        let verdict = if is_named { "NAMED" } else { "SILENT" };
-        println!("\n{} {verdict} {limits:?}: loses {lost:?}", case.name);
-    }
-}
-
-#[test]
-fn a_case_has_its_findings_or_names_the_limit() {
-    if let Some(task) = env::var_os(TASK_VARIABLE) {
-        return run_task(task.as_ref());
-    }
-    let workspaces = Vec::from_iter(
-        CASES
-            .iter()
-            .map(|case| (case.name.clone(), case.write_without_plans())),
-    );
-    let mut cases = Vec::new();
-    for (name, fixture) in &workspaces {
-        let (name, root) = (
-            name.clone(),
-            fixture.path("").components().collect::<PathBuf>(),
-        );
-        let failures = list_failures(&check(&root).1);
-        if !failures.is_empty() {
-            cases.push(Case {
-                name,
-                root,
-                failures,
-            });
+        has_loss = true;
+        if !lowered.keys().any(|it| answer.named_limits.contains(it)) {
+            violations.push(format!("{lowered:?} silently loses {lost:?}"));
         }
     }
-    let mut rare = BTreeMap::from(Limit::ALL.map(|limit| (limit, 0)));
-    rare.retain(|limit, _| RUNS.iter().all(|(other, _)| other != limit));
-    let (task, mut lines) = (tempfile::NamedTempFile::new().unwrap(), String::new());
-    for lowered in RUNS.iter().map(|run| BTreeMap::from([*run])).chain([rare]) {
-        let limits = Vec::from_iter(lowered.keys());
-        fs::write(&task, serde_json::to_vec(&(limits, &cases)).unwrap()).unwrap();
-        let output = Command::new(env::current_exe().unwrap())
-            .args(["--nocapture", "a_case_has_its_findings_or_names_the_limit"])
-            .env(TASK_VARIABLE, task.path())
-            .env(LOWERING_VARIABLE, serde_json::to_string(&lowered).unwrap())
-            .output()
-            .unwrap();
-        assert!(output.status.success(), "{lowered:?}: {output:?}");
-        lines += &String::from_utf8_lossy(&output.stdout);
-    }
-    assert_law("limit", 50, |case| {
-        let prefix = format!("{} ", case.name);
-        let mut losses = lines
-            .lines()
-            .filter_map(|line| line.strip_prefix(&prefix))
-            .peekable();
-        losses.peek()?;
-        Some(
-            losses
-                .filter(|line| line.starts_with("SILENT"))
-                .map(str::to_owned)
-                .collect(),
-        )
-    });
+    has_loss.then_some(violations)
 }

@@ -13,7 +13,8 @@ use gantrycd_views::graph::{Graph, Selection};
 use serde_json::Value;
 
 use super::case::{list_instances, read_state};
-use super::law::assert_law;
+use super::case_run::CaseRun;
+use super::law::Violations;
 
 /// The attributes that only describe a resource.
 const DESCRIPTIONS: [&str; 4] = ["description", "labels", "tags", "tags_all"];
@@ -44,23 +45,20 @@ fn list_pairs(findings: &[Finding]) -> BTreeSet<(StackId, StackId)> {
     pairs.map(|(owner, user)| (user, owner)).collect()
 }
 
-#[test]
-fn each_reader_and_user_in_a_finding_is_a_line_of_the_graph() {
-    assert_law("graph", 90, |case| {
-        let fixture = case.write();
-        let snapshot = fixture.snapshot();
-        let Ok(graph) = Graph::new(&snapshot, &Selection::default()) else {
-            panic!("{} has no graph", case.name);
-        };
-        let ends = |at: usize| graph.stacks[at].stack;
-        let lines = graph
-            .dependencies
-            .iter()
-            .map(|it| (ends(it.reader), ends(it.owner)));
-        let (lines, pairs) = (BTreeSet::from_iter(lines), list_pairs(&find(&snapshot)));
-        let missing = pairs.difference(&lines).map(|pair| format!("{pair:?}"));
-        (!pairs.is_empty()).then(|| missing.collect())
-    });
+pub fn each_reader_and_user_in_a_finding_is_a_line_of_the_graph(case: &CaseRun) -> Violations {
+    let fixture = case.write();
+    let snapshot = fixture.snapshot();
+    let Ok(graph) = Graph::new(&snapshot, &Selection::default()) else {
+        panic!("{} has no graph", case.name);
+    };
+    let ends = |at: usize| graph.stacks[at].stack;
+    let lines = graph
+        .dependencies
+        .iter()
+        .map(|it| (ends(it.reader), ends(it.owner)));
+    let (lines, pairs) = (BTreeSet::from_iter(lines), list_pairs(&find(&snapshot)));
+    let missing = pairs.difference(&lines).map(|pair| format!("{pair:?}"));
+    (!pairs.is_empty()).then(|| missing.collect())
 }
 
 /// The attributes of each resource in the file of a state. It knows no type.
@@ -104,37 +102,35 @@ fn list_destroyed_texts(stack: &Stack) -> Vec<String> {
     destroyed.into_iter().map(str::to_owned).collect()
 }
 
-#[test]
-fn a_finding_names_each_stack_whose_state_has_a_destroyed_id_or_name() {
-    assert_law("destroyed-text", 50, |case| {
-        if is_harmless_twin(&case.name) {
-            return None;
-        }
-        let (mut count, mut missing) = (0, Vec::new());
-        let fixture = case.write_without_plans();
-        let snapshot = fixture.snapshot();
-        let findings = find(&snapshot);
-        let conflicts = findings.iter().filter_map(|it| it.conflict.as_deref());
-        let named = Vec::from_iter(
-            conflicts.map(|it| BTreeSet::from_iter(it.parties().map(|it| it.stack))),
-        );
-        let stacks = Vec::from_iter(snapshot.stacks.ids().map(|id| &snapshot.stacks[id]));
-        for owner in &stacks {
-            for text in list_destroyed_texts(owner) {
-                for user in stacks.iter().filter(|user| user.id != owner.id) {
-                    if !read_resources(user).iter().any(|it| has_text(it, &text)) {
-                        continue;
-                    }
-                    count += 1;
-                    if !named
-                        .iter()
-                        .any(|it| it.contains(&owner.id) && it.contains(&user.id))
-                    {
-                        missing.push(format!("{} has {text} of {}", user.id, owner.id));
-                    }
+pub fn a_finding_names_each_stack_whose_state_has_a_destroyed_id_or_name(
+    case: &CaseRun,
+) -> Violations {
+    if is_harmless_twin(&case.name) {
+        return None;
+    }
+    let (mut count, mut missing) = (0, Vec::new());
+    let fixture = case.write_without_plans();
+    let snapshot = fixture.snapshot();
+    let findings = find(&snapshot);
+    let conflicts = findings.iter().filter_map(|it| it.conflict.as_deref());
+    let named =
+        Vec::from_iter(conflicts.map(|it| BTreeSet::from_iter(it.parties().map(|it| it.stack))));
+    let stacks = Vec::from_iter(snapshot.stacks.ids().map(|id| &snapshot.stacks[id]));
+    for owner in &stacks {
+        for text in list_destroyed_texts(owner) {
+            for user in stacks.iter().filter(|user| user.id != owner.id) {
+                if !read_resources(user).iter().any(|it| has_text(it, &text)) {
+                    continue;
+                }
+                count += 1;
+                if !named
+                    .iter()
+                    .any(|it| it.contains(&owner.id) && it.contains(&user.id))
+                {
+                    missing.push(format!("{} has {text} of {}", user.id, owner.id));
                 }
             }
         }
-        (count > 0).then_some(missing)
-    });
+    }
+    (count > 0).then_some(missing)
 }

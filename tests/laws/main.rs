@@ -1,13 +1,19 @@
-//! Runs the files in `tests/data/cases`, and the laws on each of them.
+//! Runs each case of `tests/data/cases` as named tests. The README of that folder explains them.
 
 mod advice_law;
 mod case;
 mod case_files;
+mod case_run;
 mod deployed_laws;
+mod edit;
 mod editor_laws;
+mod editor_view;
 mod evidence_laws;
+mod failures;
 mod filter_law;
+mod incidents;
 mod law;
+mod law_trials;
 mod limit_law;
 mod link_laws;
 mod namesake_laws;
@@ -16,5 +22,75 @@ mod predicted_plan;
 mod recordings;
 mod secret_laws;
 mod spelling_laws;
+mod table;
+mod typing_law;
 mod verdict;
 mod verdict_laws;
+
+use std::process::ExitCode;
+use std::{env, fs};
+
+use libtest_mimic::{Arguments, FormatSetting, Trial};
+
+use case::{in_repository, list_files};
+use failures::{catch_panic, install_panic_hook};
+use law::Group;
+
+/// Makes a test of each function, with its path as the name.
+macro_rules! trials {
+    ($($test:path,)*) => {
+        vec![$(Trial::test(stringify!($test), || Ok(catch_panic($test)?))),*]
+    };
+}
+
+fn main() -> ExitCode {
+    if let Some(root) = env::var_os(limit_law::ROOT_VARIABLE) {
+        limit_law::print_answer(root.as_ref());
+        return ExitCode::SUCCESS;
+    }
+    install_panic_hook();
+    let mut arguments = Arguments::from_args();
+    if arguments.filter.is_none() {
+        arguments.format.get_or_insert(FormatSetting::Terse);
+    }
+    let conclusion = libtest_mimic::run(&arguments, list_trials(&arguments));
+    if conclusion.num_ignored > 0 {
+        eprintln!(
+            "A case is ignored if no law applies to it, or if it is outside of the sample. \
+             `--include-ignored` takes all cases."
+        );
+    }
+    conclusion.exit_code()
+}
+
+fn list_trials(arguments: &Arguments) -> Vec<Trial> {
+    let mut trials = trials![
+        no_function_has_a_test_attribute,
+        case_files::a_case_fails_unless_it_lists_exactly_its_gaps,
+        law::a_case_needs_an_exception_exactly_if_it_breaks_the_law,
+        law::each_exception_names_a_law,
+        law::each_law_is_documented,
+        law_trials::a_law_with_too_few_cases_fails,
+        secret_laws::no_recorded_state_depends_on_a_secret,
+        secret_laws::no_type_depends_on_a_sensitive_text_map_or_document,
+        secret_laws::only_the_host_of_a_url_leaves_a_name,
+    ];
+    trials.extend(case_files::list_trials());
+    trials.extend(incidents::list_trials());
+    trials.extend(law_trials::list_trials(Group::Edit, arguments));
+    trials.extend(law_trials::list_trials(Group::Other, arguments));
+    trials
+}
+
+/// Without the usual harness, the compiler drops such a function silently.
+fn no_function_has_a_test_attribute() {
+    let files = list_files(&in_repository("tests/laws"));
+    for path in files
+        .iter()
+        .filter(|it| it.extension() == Some("rs".as_ref()))
+    {
+        let code = fs::read_to_string(path).unwrap();
+        let has_test = code.lines().any(|line| line.trim() == "#[test]");
+        assert!(!has_test, "list the tests of {path:?} in main.rs");
+    }
+}

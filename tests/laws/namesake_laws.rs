@@ -9,7 +9,8 @@ use gantrycd_plan::{Action, Stack};
 use serde_json::{Value, json};
 
 use super::case::{append, list_instances, list_plain_stacks, read_state};
-use super::law::{assert_law, join};
+use super::case_run::CaseRun;
+use super::law::{Violations, join};
 use super::predicted_plan::write_plan;
 use super::verdict::{Verdict, compare};
 
@@ -134,83 +135,77 @@ fn list_objects(stack: &Stack) -> Vec<(&StateRow, Action, Value, Value)> {
     objects
 }
 
-#[test]
-fn a_new_namesake_is_no_successor() {
-    assert_law("new-namesake", 140, |case| {
-        let (fixture, mut trials) = (case.write_without_plans(), Vec::new());
-        let snapshot = fixture.snapshot();
-        for stack in list_plain_stacks(&snapshot).filter(|stack| !stack.has_siblings()) {
-            let mut blocks = String::new();
-            for (row, action, _, attributes) in list_objects(stack) {
-                for difference in [Difference::Account, Difference::Region, Difference::Parent] {
-                    let label = format!("namesake{}", blocks.len());
-                    blocks.extend(
-                        write_block(row, &attributes, difference, &label)
-                            .filter(|_| action.removes_object()),
-                    );
-                }
+pub fn a_new_namesake_is_no_successor(case: &CaseRun) -> Violations {
+    let (fixture, mut trials) = (case.write_without_plans(), Vec::new());
+    let snapshot = fixture.snapshot();
+    for stack in list_plain_stacks(&snapshot).filter(|stack| !stack.has_siblings()) {
+        let mut blocks = String::new();
+        for (row, action, _, attributes) in list_objects(stack) {
+            for difference in [Difference::Account, Difference::Region, Difference::Parent] {
+                let label = format!("namesake{}", blocks.len());
+                blocks.extend(
+                    write_block(row, &attributes, difference, &label)
+                        .filter(|_| action.removes_object()),
+                );
             }
-            if blocks.is_empty() {
-                continue;
-            }
-            let path = stack.directory.join("zz_namesakes.tf");
-            append(&path, &blocks);
-            let edited = fixture.snapshot();
-            trials.push(compare(&case.predict().harms, &Verdict::new(&edited).harms));
-            if let Some(plan) = write_plan(&edited, &edited.stacks[stack.id]) {
-                let planned = Verdict::new(&fixture.snapshot_with_plan(&stack.name, &plan));
-                let differences = compare(&case.predict().harms, &planned.harms);
-                trials.push(Vec::from_iter(
-                    differences.iter().map(|it| format!("a plan {it}")),
-                ));
-            }
-            fs::remove_file(path).unwrap();
         }
-        join(trials)
-    });
+        if blocks.is_empty() {
+            continue;
+        }
+        let path = stack.directory.join("zz_namesakes.tf");
+        append(&path, &blocks);
+        let edited = fixture.snapshot();
+        trials.push(compare(&case.predict().harms, &Verdict::new(&edited).harms));
+        if let Some(plan) = write_plan(&edited, &edited.stacks[stack.id]) {
+            let planned = Verdict::new(&fixture.snapshot_with_plan(&stack.name, &plan));
+            let differences = compare(&case.predict().harms, &planned.harms);
+            trials.push(Vec::from_iter(
+                differences.iter().map(|it| format!("a plan {it}")),
+            ));
+        }
+        fs::remove_file(path).unwrap();
+    }
+    join(trials)
 }
 
-#[test]
-fn a_recorded_namesake_changes_no_harm() {
-    assert_law("old-namesake", 250, |case| {
-        let (fixture, mut resources) = (case.write_without_plans(), Vec::new());
-        let snapshot = fixture.snapshot();
-        for (row, _, resource, attributes) in list_plain_stacks(&snapshot).flat_map(list_objects) {
-            // No second object has a generated id.
-            if !ResourceType::find(&row.address.resource_type).has_predictable_id() {
-                continue;
-            }
-            let mut names = Value::from_iter(
-                list_naming_arguments(row, &attributes)
-                    .into_iter()
-                    .map(|(name, value)| (name, value.clone())),
-            );
-            names["tags"].take();
-            for key in ["id", "arn"] {
-                names[key] = attributes[key].clone();
-            }
-            for difference in [Difference::Account, Difference::Region] {
-                if let Some([old, new]) = find_other_place(row, &attributes, difference) {
-                    let namesake: Value = names.to_string().replace(old, new).parse().unwrap();
-                    resources.push(json!({
-                        "mode": "managed", "type": resource["type"], "name": format!("namesake{}", resources.len()),
-                        "provider": resource["provider"], "instances": [{ "attributes": namesake }],
-                    }));
-                }
-            }
+pub fn a_recorded_namesake_changes_no_harm(case: &CaseRun) -> Violations {
+    let (fixture, mut resources) = (case.write_without_plans(), Vec::new());
+    let snapshot = fixture.snapshot();
+    for (row, _, resource, attributes) in list_plain_stacks(&snapshot).flat_map(list_objects) {
+        // No second object has a generated id.
+        if !ResourceType::find(&row.address.resource_type).has_predictable_id() {
+            continue;
         }
-        if resources.is_empty() {
-            return None;
-        }
-        let state =
-            json!({ "version": 4, "serial": 1, "lineage": "namesakes", "resources": resources });
-        append(
-            &fixture.path("namesakes/terraform.tfstate"),
-            &state.to_string(),
+        let mut names = Value::from_iter(
+            list_naming_arguments(row, &attributes)
+                .into_iter()
+                .map(|(name, value)| (name, value.clone())),
         );
-        Some(compare(
-            &case.predict().harms,
-            &Verdict::new(&fixture.snapshot()).harms,
-        ))
-    });
+        names["tags"].take();
+        for key in ["id", "arn"] {
+            names[key] = attributes[key].clone();
+        }
+        for difference in [Difference::Account, Difference::Region] {
+            if let Some([old, new]) = find_other_place(row, &attributes, difference) {
+                let namesake: Value = names.to_string().replace(old, new).parse().unwrap();
+                resources.push(json!({
+                    "mode": "managed", "type": resource["type"], "name": format!("namesake{}", resources.len()),
+                    "provider": resource["provider"], "instances": [{ "attributes": namesake }],
+                }));
+            }
+        }
+    }
+    if resources.is_empty() {
+        return None;
+    }
+    let state =
+        json!({ "version": 4, "serial": 1, "lineage": "namesakes", "resources": resources });
+    append(
+        &fixture.path("namesakes/terraform.tfstate"),
+        &state.to_string(),
+    );
+    Some(compare(
+        &case.predict().harms,
+        &Verdict::new(&fixture.snapshot()).harms,
+    ))
 }

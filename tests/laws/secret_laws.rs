@@ -15,7 +15,8 @@ use gantrycd_support::tools::{full_or, is_sampled};
 use serde_json::{Value, json};
 
 use super::case::{in_repository, list_files, read_json};
-use super::law::assert_law;
+use super::case_run::CaseRun;
+use super::law::Violations;
 use super::recordings::{children, unpack};
 
 /// One looks like a generated id, and the other like a name.
@@ -135,17 +136,13 @@ fn collect_resources(value: &mut Value, resources: &mut Vec<Value>) {
     }
 }
 
-#[test]
-fn no_case_depends_on_a_secret() {
+pub fn no_case_depends_on_a_secret(case: &CaseRun) -> Violations {
     // This law allows no exception. The next test has the recordings.
-    assert_law("secret", 250, |case| {
-        let count = || assert_no_secret(&case.name, &case.write(), |it| json!(it));
-        (case.plans.is_empty() && count() > 0).then(Vec::new)
-    });
+    let count = || assert_no_secret(&case.name, &case.write(), |it| json!(it));
+    (case.plans.is_empty() && count() > 0).then(Vec::new)
 }
 
-#[test]
-fn no_recorded_state_depends_on_a_secret() {
+pub fn no_recorded_state_depends_on_a_secret() {
     let mut count = 0;
     for folder in ["tests/data/cases", "tests/data/recordings"] {
         for (path, recording) in list_json_files(&in_repository(folder)) {
@@ -167,8 +164,7 @@ fn no_recorded_state_depends_on_a_secret() {
     assert!(count > full_or(4000, 0), "{count}");
 }
 
-#[test]
-fn no_type_depends_on_a_sensitive_text_map_or_document() {
+pub fn no_type_depends_on_a_sensitive_text_map_or_document() {
     let mut resources = Vec::new();
     for resource_type in SENSITIVE
         .as_object()
@@ -200,8 +196,7 @@ fn no_type_depends_on_a_sensitive_text_map_or_document() {
     }
 }
 
-#[test]
-fn only_the_host_of_a_url_leaves_a_name() {
+pub fn only_the_host_of_a_url_leaves_a_name() {
     let store = |url: &str| {
         let row = format!("aws_sns_topic_subscription.pager .endpoint=https://{url}");
         list_stored_resources(&state_json("a", &row))

@@ -11,8 +11,9 @@ use gantrycd_support::fixture::Fixture;
 use regex::Regex;
 use serde_json::json;
 
-use super::case::{Case, append, list_plain_stacks, parse_files, read_state};
-use super::law::{Violations, assert_law};
+use super::case::{append, list_plain_stacks, parse_files, read_state};
+use super::case_run::CaseRun;
+use super::law::Violations;
 use super::recordings::children;
 use super::verdict::Verdict;
 
@@ -71,7 +72,7 @@ struct MovedValue<'a> {
 }
 
 /// `define` returns the new block with a value, and the reference to it.
-fn move_values(case: &Case, define: fn(MovedValue) -> [String; 2]) -> Violations {
+fn move_values(case: &CaseRun, define: fn(MovedValue) -> [String; 2]) -> Violations {
     let (fixture, mut count) = (case.write_without_plans(), 0);
     for file in parse_files(&fixture) {
         let (mut edits, mut definitions) = (Vec::new(), String::new());
@@ -98,92 +99,80 @@ fn move_values(case: &Case, define: fn(MovedValue) -> [String; 2]) -> Violations
     (count > 0).then(|| compare(case, &fixture))
 }
 
-fn compare(case: &Case, edited: &Fixture) -> Vec<String> {
+fn compare(case: &CaseRun, edited: &Fixture) -> Vec<String> {
     case.predict().compare(&Verdict::new(&edited.snapshot()))
 }
 
-#[test]
-fn unrelated_code_resources_and_variable_files_change_no_verdict() {
-    assert_law("unrelated", 400, |case| {
-        let fixture = Fixture::noisy(&case.files);
-        let snapshot = fixture.snapshot();
-        for stack in list_plain_stacks(&snapshot) {
-            let blocks = "variable \"unrelated\" {}\nresource \"terraform_data\" \"added\" {\n  input = var.unrelated\n}\n";
-            fs::write(stack.directory.join("zz_added.tf"), blocks).unwrap();
-            fs::write(
-                stack.directory.join("unrelated.auto.tfvars"),
-                "unrelated = 1\n",
-            )
-            .unwrap();
-        }
-        append(&fixture.path("unrelated/other.tfvars"), "undeclared = 1\n");
-        Some(compare(case, &fixture))
-    });
+pub fn unrelated_code_resources_and_variable_files_change_no_verdict(case: &CaseRun) -> Violations {
+    let fixture = Fixture::noisy(&case.files);
+    let snapshot = fixture.snapshot();
+    for stack in list_plain_stacks(&snapshot) {
+        let blocks = "variable \"unrelated\" {}\nresource \"terraform_data\" \"added\" {\n  input = var.unrelated\n}\n";
+        fs::write(stack.directory.join("zz_added.tf"), blocks).unwrap();
+        fs::write(
+            stack.directory.join("unrelated.auto.tfvars"),
+            "unrelated = 1\n",
+        )
+        .unwrap();
+    }
+    append(&fixture.path("unrelated/other.tfvars"), "undeclared = 1\n");
+    Some(compare(case, &fixture))
 }
 
-#[test]
-fn a_value_in_a_local_changes_no_verdict() {
-    assert_law("local", 400, |case| {
-        move_values(case, |MovedValue { name, text, .. }| {
+pub fn a_value_in_a_local_changes_no_verdict(case: &CaseRun) -> Violations {
+    move_values(case, |MovedValue { name, text, .. }| {
+        [
+            format!("locals {{\n{name} = {text}\n}}"),
+            format!("local.{name}"),
+        ]
+    })
+}
+
+pub fn a_value_that_a_module_passes_on_changes_no_verdict(case: &CaseRun) -> Violations {
+    move_values(
+        case,
+        |MovedValue {
+             directory,
+             name,
+             text,
+             ..
+         }| {
+            let module = directory.join("passing/main.tf");
+            if !module.exists() {
+                append(
+                    &module,
+                    "variable \"given\" {}\noutput \"passed\" { value = var.given }\n",
+                );
+            }
             [
-                format!("locals {{\n{name} = {text}\n}}"),
-                format!("local.{name}"),
+                format!("module \"{name}\" {{\nsource = \"./passing\"\ngiven = {text}\n}}"),
+                format!("module.{name}.passed"),
             ]
-        })
-    });
+        },
+    )
 }
 
-#[test]
-fn a_value_that_a_module_passes_on_changes_no_verdict() {
-    assert_law("module", 400, |case| {
-        move_values(
-            case,
-            |MovedValue {
-                 directory,
-                 name,
-                 text,
-                 ..
-             }| {
-                let module = directory.join("passing/main.tf");
-                if !module.exists() {
-                    append(
-                        &module,
-                        "variable \"given\" {}\noutput \"passed\" { value = var.given }\n",
-                    );
+pub fn an_unknown_value_beside_a_value_changes_no_verdict(case: &CaseRun) -> Violations {
+    move_values(
+        case,
+        |MovedValue {
+             argument,
+             name,
+             text,
+             ..
+         }| {
+            let text = match (argument, text.strip_prefix('{')) {
+                ("variables" | "app_settings", Some(rest)) => {
+                    format!("{{\nBUILT = timestamp()\n{rest}")
                 }
-                [
-                    format!("module \"{name}\" {{\nsource = \"./passing\"\ngiven = {text}\n}}"),
-                    format!("module.{name}.passed"),
-                ]
-            },
-        )
-    });
-}
-
-#[test]
-fn an_unknown_value_beside_a_value_changes_no_verdict() {
-    assert_law("unknown", 400, |case| {
-        move_values(
-            case,
-            |MovedValue {
-                 argument,
-                 name,
-                 text,
-                 ..
-             }| {
-                let text = match (argument, text.strip_prefix('{')) {
-                    ("variables" | "app_settings", Some(rest)) => {
-                        format!("{{\nBUILT = timestamp()\n{rest}")
-                    }
-                    _ => text.to_owned(),
-                };
-                [
-                    format!("locals {{\n{name} = {{\nbuilt = timestamp()\nknown = {text}\n}}\n}}"),
-                    format!("local.{name}.known"),
-                ]
-            },
-        )
-    });
+                _ => text.to_owned(),
+            };
+            [
+                format!("locals {{\n{name} = {{\nbuilt = timestamp()\nknown = {text}\n}}\n}}"),
+                format!("local.{name}.known"),
+            ]
+        },
+    )
 }
 
 /// Moves each single resource of a file into its own module. Returns their types and names.
@@ -238,31 +227,28 @@ fn wrap_resources(file: &ConfigFile, code: &str) -> Vec<[String; 2]> {
     wrapped
 }
 
-#[test]
-fn a_resource_that_gets_its_values_as_inputs_changes_no_verdict() {
-    assert_law("input", 350, |case| {
-        let (fixture, mut count) = (case.write_without_plans(), 0);
-        let (snapshot, files) = (fixture.snapshot(), parse_files(&fixture));
-        for stack in list_plain_stacks(&snapshot).filter(|stack| !stack.has_siblings()) {
-            let Some(mut state) = read_state(stack) else {
-                continue;
-            };
-            let own = files
-                .iter()
-                .filter(|file| file.path.parent() == Some(&stack.directory));
-            let code = String::from_iter(own.clone().map(|file| file.source().text()));
-            for [resource_type, name] in own.flat_map(|file| wrap_resources(file, &code)) {
-                count += 1;
-                for resource in children(&mut state["resources"]) {
-                    let address = ["module", "mode", "type", "name"]
-                        .map(|key| resource[key].as_str().unwrap_or_default());
-                    if address == ["", "managed", &resource_type, &name] {
-                        resource["module"] = json!(format!("module.{resource_type}_{name}"));
-                    }
+pub fn a_resource_that_gets_its_values_as_inputs_changes_no_verdict(case: &CaseRun) -> Violations {
+    let (fixture, mut count) = (case.write_without_plans(), 0);
+    let (snapshot, files) = (fixture.snapshot(), parse_files(&fixture));
+    for stack in list_plain_stacks(&snapshot).filter(|stack| !stack.has_siblings()) {
+        let Some(mut state) = read_state(stack) else {
+            continue;
+        };
+        let own = files
+            .iter()
+            .filter(|file| file.path.parent() == Some(&stack.directory));
+        let code = String::from_iter(own.clone().map(|file| file.source().text()));
+        for [resource_type, name] in own.flat_map(|file| wrap_resources(file, &code)) {
+            count += 1;
+            for resource in children(&mut state["resources"]) {
+                let address = ["module", "mode", "type", "name"]
+                    .map(|key| resource[key].as_str().unwrap_or_default());
+                if address == ["", "managed", &resource_type, &name] {
+                    resource["module"] = json!(format!("module.{resource_type}_{name}"));
                 }
             }
-            fs::write(&stack.local_state().unwrap().path, state.to_string()).unwrap();
         }
-        (count > 0).then(|| compare(case, &fixture))
-    });
+        fs::write(&stack.local_state().unwrap().path, state.to_string()).unwrap();
+    }
+    (count > 0).then(|| compare(case, &fixture))
 }

@@ -1,7 +1,6 @@
 //! Each case file has one verdict, wherever its states come from and wherever it is shown.
 
-use std::time::Duration;
-use std::{fs, thread};
+use std::fs;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_checks::{Check, Finding, Findings};
@@ -9,8 +8,8 @@ use gantrycd_inputs::settings::Settings;
 use gantrycd_network::fetch::import_state;
 use gantrycd_support::fixture::join_findings;
 
-use super::case::{CASES, Case};
-use super::law::assert_law;
+use super::case_run::CaseRun;
+use super::law::Violations;
 use super::verdict::list_gaps;
 
 /// Whether the editor shows a finding or a copy of it, alone or in the story of its line.
@@ -33,51 +32,45 @@ fn is_shown(snapshot: &Snapshot, findings: &Findings, finding: &Finding) -> bool
     })
 }
 
-#[test]
-fn the_editor_shows_each_finding_of_check_in_a_source_file() {
-    assert_law("editor", 200, |case| {
-        let (mut count, mut missing) = (0, Vec::new());
-        let fixture = case.write_without_plans();
-        let snapshot = fixture.snapshot();
-        let in_editor = Findings::new(&snapshot, &Settings::default());
-        for finding in Findings::new(&snapshot, &Settings::default()).into_vec() {
-            // A stack without code and an unreadable file have no text to underline.
-            let mut stacks = finding.responsible_stacks();
-            let has_text = snapshot.source(&finding.location.path).is_some()
-                || stacks.any(|id| snapshot.stacks.lazy(id).backend_location().is_some());
-            count += usize::from(has_text);
-            if has_text && !is_shown(&snapshot, &in_editor, &finding) {
-                missing.push(finding.message());
-            }
+pub fn the_editor_shows_each_finding_of_check_in_a_source_file(case: &CaseRun) -> Violations {
+    let (mut count, mut missing) = (0, Vec::new());
+    let fixture = case.write_without_plans();
+    let snapshot = fixture.snapshot();
+    let in_editor = Findings::new(&snapshot, &Settings::default());
+    for finding in Findings::new(&snapshot, &Settings::default()).into_vec() {
+        // A stack without code and an unreadable file have no text to underline.
+        let mut stacks = finding.responsible_stacks();
+        let has_text = snapshot.source(&finding.location.path).is_some()
+            || stacks.any(|id| snapshot.stacks.lazy(id).backend_location().is_some());
+        count += usize::from(has_text);
+        if has_text && !is_shown(&snapshot, &in_editor, &finding) {
+            missing.push(finding.message());
         }
-        (count > 0).then_some(missing)
-    });
+    }
+    (count > 0).then_some(missing)
 }
 
-#[test]
-fn a_diagnostic_has_three_lines_and_keeps_its_caveat() {
+pub fn a_diagnostic_has_three_lines_and_keeps_its_caveat(case: &CaseRun) -> Violations {
     /// The hover of VS Code on a laptop shows 13 rows of 85 characters.
     const MAX_CHARACTERS: usize = 600;
     const CAVEAT: &str = "this assumes that main is deployed";
-    assert_law("three-lines", 200, |case| {
-        let fixture = case.write_without_plans();
-        let snapshot = fixture.snapshot();
-        let findings = Findings::new(&snapshot, &Settings::default());
-        let (mut count, mut wrong) = (0, Vec::new());
-        for (path, _) in findings.by_file().files() {
-            for mut finding in join_findings(&snapshot, findings.by_file().with_relocated(path)) {
-                finding.to_mut().add_note(CAVEAT);
-                let text = finding.diagnostic_text();
-                let message = text.lines.join("\n");
-                let is_right = message.lines().count() == 2 + usize::from(finding.help.is_some())
-                    && message.len() <= MAX_CHARACTERS
-                    && text.lines[1].ends_with(CAVEAT) != text.details.concat().contains(CAVEAT);
-                count += 1;
-                wrong.extend((!is_right).then_some(message));
-            }
+    let fixture = case.write_without_plans();
+    let snapshot = fixture.snapshot();
+    let findings = Findings::new(&snapshot, &Settings::default());
+    let (mut count, mut wrong) = (0, Vec::new());
+    for (path, _) in findings.by_file().files() {
+        for mut finding in join_findings(&snapshot, findings.by_file().with_relocated(path)) {
+            finding.to_mut().add_note(CAVEAT);
+            let text = finding.diagnostic_text();
+            let message = text.lines.join("\n");
+            let is_right = message.lines().count() == 2 + usize::from(finding.help.is_some())
+                && message.len() <= MAX_CHARACTERS
+                && text.lines[1].ends_with(CAVEAT) != text.details.concat().contains(CAVEAT);
+            count += 1;
+            wrong.extend((!is_right).then_some(message));
         }
-        (count > 0).then_some(wrong)
-    });
+    }
+    (count > 0).then_some(wrong)
 }
 
 /// The findings with their copies, and the gaps.
@@ -125,25 +118,18 @@ fn store_states(snapshot: &Snapshot) -> usize {
     stored.len()
 }
 
-#[test]
-fn local_stored_and_cached_states_give_one_verdict() {
-    let mut fixtures = Vec::from_iter(CASES.iter().copied().map(Case::write)).into_iter();
-    // The cache takes no file that is younger than two seconds.
-    thread::sleep(Duration::from_secs(3));
-    assert_law("stored", 250, |_| {
-        let (fixture, mut differences) = (fixtures.next().unwrap(), Vec::new());
-        let snapshot = fixture.snapshot();
-        let (local, cached) = (
-            describe_verdict(&snapshot),
-            fixture.run_twice(describe_verdict),
-        );
-        let count = store_states(&snapshot);
-        let stored = describe_verdict(&fixture.snapshot());
-        for (kind, verdict) in [("cached", cached), ("stored", stored)] {
-            if verdict != local {
-                differences.push(format!("local {local:?}, {kind} {verdict:?}"));
-            }
+pub fn local_stored_and_cached_states_give_one_verdict(case: &CaseRun) -> Violations {
+    let fixture = case.cacheable_fixture();
+    let snapshot = fixture.snapshot();
+    let local = describe_verdict(&snapshot);
+    let cached = fixture.run_twice(describe_verdict);
+    let count = store_states(&snapshot);
+    let stored = describe_verdict(&fixture.snapshot());
+    let mut differences = Vec::new();
+    for (kind, verdict) in [("cached", cached), ("stored", stored)] {
+        if verdict != local {
+            differences.push(format!("local {local:?}, {kind} {verdict:?}"));
         }
-        (count > 0 || !differences.is_empty()).then_some(differences)
-    });
+    }
+    (count > 0 || !differences.is_empty()).then_some(differences)
 }

@@ -6,6 +6,7 @@ pub mod example;
 pub mod fixture;
 pub mod git;
 pub mod growth;
+pub mod incidents;
 pub mod index_client;
 pub mod large_inputs;
 pub mod law_cases;

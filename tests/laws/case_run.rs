@@ -1,0 +1,58 @@
+//! The results that several laws need for one case. They last as long as its test.
+
+use std::cell::OnceCell;
+use std::ops::Deref;
+use std::sync::Once;
+
+use gantrycd_support::fixture::Fixture;
+use gantrycd_support::tools::wait_until_cacheable;
+
+use super::case::Case;
+use super::edit::{Edit, ReviewedEdit};
+use super::verdict::Verdict;
+
+pub struct CaseRun {
+    case: &'static Case,
+    /// The files of the case, written before the first test has started.
+    early_fixture: Option<Fixture>,
+    prediction: OnceCell<Verdict>,
+    edits: OnceCell<Option<[ReviewedEdit; 2]>>,
+}
+
+impl CaseRun {
+    pub fn new(case: &'static Case, early_fixture: Option<Fixture>) -> Self {
+        Self {
+            case,
+            early_fixture,
+            prediction: OnceCell::new(),
+            edits: OnceCell::new(),
+        }
+    }
+
+    /// The verdict without plans.
+    pub fn predict(&self) -> &Verdict {
+        self.prediction
+            .get_or_init(|| Verdict::new(&self.write_without_plans().snapshot()))
+    }
+
+    /// The edit with its states, and without them. `None` if the case has no edit or no state.
+    pub fn edits(&self) -> Option<&[ReviewedEdit; 2]> {
+        let review = || Some(Edit::with_and_without_states(self)?.map(ReviewedEdit::new));
+        self.edits.get_or_init(review).as_ref()
+    }
+
+    /// A workspace that is old enough for the cache. One wait serves all cases.
+    pub fn cacheable_fixture(&self) -> &Fixture {
+        static WAIT: Once = Once::new();
+        WAIT.call_once(wait_until_cacheable);
+        self.early_fixture.as_ref().expect("the case is written")
+    }
+}
+
+impl Deref for CaseRun {
+    type Target = Case;
+
+    fn deref(&self) -> &Case {
+        self.case
+    }
+}

@@ -1,0 +1,169 @@
+//! The edit of a case, and its review.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
+
+use gantrycd_analysis::{Analyzer, Snapshot};
+use gantrycd_base::files::FileVersion;
+use gantrycd_checks::Finding;
+use gantrycd_support::fixture::Fixture;
+use gantrycd_support::review::{OlderFiles, review};
+
+use super::case::{Case, append, list_files};
+use super::editor_view::{EditorView, show};
+use super::evidence_laws::write_scope;
+use super::older_texts::list_older_texts;
+
+fn find_older_files(case: &Case, fixture: &Fixture, snapshot: &Snapshot) -> OlderFiles {
+    let mut files = OlderFiles::new();
+    let Some(base) = case.base.as_deref().map(Fixture::new) else {
+        for (file, text) in list_older_texts(snapshot) {
+            files.insert(
+                file.path.to_path_buf(),
+                FileVersion::Content(text.as_bytes().into()),
+            );
+        }
+        return files;
+    };
+    for path in list_files(&snapshot.root) {
+        files.insert(path, FileVersion::Missing);
+    }
+    for old in list_files(&base.path("")) {
+        let path = fixture
+            .path("")
+            .join(old.strip_prefix(base.path("")).unwrap());
+        let content = fs::read(old).unwrap();
+        if fs::read(&path).is_ok_and(|new| new == content) {
+            files.remove(&path);
+        } else {
+            files.insert(path, FileVersion::Content(content.into()));
+        }
+    }
+    files.retain(|path, _| !is_state(path));
+    files
+}
+
+fn is_state(path: &Path) -> bool {
+    path.extension() == Some("tfstate".as_ref()) || path.iter().any(|step| step == ".gantrycd")
+}
+
+/// Without its local state, a stack counts as applied only if it has a scope of its own.
+fn declare_stacks(case: &Case, fixture: &Fixture, snapshot: &Snapshot) {
+    for id in snapshot.stacks.ids() {
+        let stack = &snapshot.stacks[id];
+        let block = match write_scope(stack) {
+            Some(block) if !case.files.contains("scopes") => block,
+            _ => format!(
+                "\nstack {:?} {{ scopes = {{ \"aws.unused\" = \"unused\" }} }}\n",
+                id.name()
+            ),
+        };
+        append(&fixture.path("gantrycd.hcl"), &block);
+    }
+}
+
+/// A case with states and an edit.
+pub struct Edit {
+    pub fixture: Fixture,
+    pub older: OlderFiles,
+}
+
+impl Edit {
+    pub fn new(case: &Case) -> Option<Self> {
+        let fixture = case.write_without_plans();
+        let snapshot = fixture.snapshot();
+        let older = find_older_files(case, &fixture, &snapshot);
+        if older.is_empty() || !list_files(&snapshot.root).iter().any(|it| is_state(it)) {
+            return None;
+        }
+        declare_stacks(case, &fixture, &snapshot);
+        Some(Self { fixture, older })
+    }
+
+    pub fn without_states(self) -> Self {
+        for path in list_files(&self.fixture.path("")) {
+            if is_state(&path) {
+                fs::remove_file(path).unwrap();
+            }
+        }
+        self
+    }
+
+    pub fn with_and_without_states(case: &Case) -> Option<[Self; 2]> {
+        Some([Self::new(case)?, Self::new(case)?.without_states()])
+    }
+
+    /// The findings of `check --since`.
+    pub fn review(&self) -> Vec<Finding> {
+        review(&self.fixture, &self.older)
+    }
+
+    /// Takes two of three unedited blocks out of the checkout and its base. Returns the files of the tip,
+    /// which adds these blocks.
+    pub fn fall_behind(&mut self) -> OlderFiles {
+        let (snapshot, mut newer, mut count) = (self.fixture.snapshot(), OlderFiles::new(), 0);
+        let files = BTreeMap::from_iter(
+            snapshot
+                .editable_files()
+                .map(|it| (it.path.to_path_buf(), it)),
+        );
+        let to_version = |text: &str| FileVersion::Content(text.as_bytes().into());
+        for (path, file) in files {
+            if path.is_symlink() || !path.exists() || path.extension() != Some("tf".as_ref()) {
+                continue;
+            }
+            let mut own = file.source().text().to_owned();
+            let tip = match self.older.get(&path) {
+                Some(FileVersion::Content(bytes)) => String::from_utf8_lossy(bytes).into_owned(),
+                Some(_) => continue,
+                None => own.clone(),
+            };
+            let mut base = tip.clone();
+            for block in file
+                .blocks()
+                .filter(|it| it.resource().is_some() || it.keyword == "output")
+            {
+                let text = format!("{}\n", file.source().slice(block.span));
+                count += 1;
+                if count % 3 != 0 && base.contains(&text) {
+                    [base, own] = [base, own].map(|it| it.replacen(&text, "", 1));
+                }
+            }
+            if base != tip {
+                fs::write(&path, own).unwrap();
+                self.older
+                    .entry(path.clone())
+                    .and_modify(|it| *it = to_version(&base));
+                newer.insert(path, to_version(&tip));
+            }
+        }
+        newer
+    }
+
+    pub fn analyse_base(&self) -> Snapshot {
+        let mut workspace = self.fixture.workspace();
+        let overlay = workspace.build_overlay(self.older.clone());
+        let older = Analyzer::default().analyse_revision(&mut workspace, "HEAD", overlay);
+        older.snapshot
+    }
+}
+
+/// The laws of a case share it. A law that changes files needs an [`Edit`] of its own.
+pub struct ReviewedEdit {
+    pub edit: Edit,
+    pub snapshot: Snapshot,
+    pub findings: Vec<Finding>,
+    pub shown: EditorView,
+}
+
+impl ReviewedEdit {
+    pub fn new(edit: Edit) -> Self {
+        Self {
+            snapshot: edit.fixture.snapshot(),
+            findings: edit.review(),
+            shown: show(edit.fixture.workspace(), &edit.older),
+            edit,
+        }
+    }
+}

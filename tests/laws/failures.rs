@@ -1,0 +1,47 @@
+//! Turns panics and messages into the failure of a test.
+//!
+//! `libtest-mimic` captures no output. A printed panic would appear far from the name of its test, and
+//! also if the test expects it.
+
+use std::backtrace::{Backtrace, BacktraceStatus};
+use std::cell::Cell;
+use std::panic::{self, AssertUnwindSafe};
+
+use libtest_mimic::Failed;
+
+thread_local! {
+    static IS_CATCHING: Cell<bool> = const { Cell::new(false) };
+    static LAST_PANIC: Cell<Option<String>> = const { Cell::new(None) };
+}
+
+/// Passes the panics inside of [`catch_panic`] to that function, and prints all others.
+pub fn install_panic_hook() {
+    let print = panic::take_hook();
+    panic::set_hook(Box::new(move |panic| {
+        if !IS_CATCHING.get() {
+            return print(panic);
+        }
+        let backtrace = Backtrace::capture();
+        LAST_PANIC.set(Some(match backtrace.status() {
+            BacktraceStatus::Captured => format!("{panic}\n{backtrace}"),
+            _ => panic.to_string(),
+        }));
+    }));
+}
+
+/// The error is `panicked at LOCATION: MESSAGE`.
+pub fn catch_panic<T>(run: impl FnOnce() -> T) -> Result<T, String> {
+    let was_catching = IS_CATCHING.replace(true);
+    let result = panic::catch_unwind(AssertUnwindSafe(run));
+    IS_CATCHING.set(was_catching);
+    let message = LAST_PANIC.take();
+    result.map_err(|_| message.unwrap_or_else(|| "panicked in another thread, see above".into()))
+}
+
+pub fn fail_if_any(messages: &[String]) -> Result<(), Failed> {
+    if messages.is_empty() {
+        Ok(())
+    } else {
+        Err(messages.join("\n").into())
+    }
+}

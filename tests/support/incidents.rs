@@ -1,0 +1,39 @@
+//! The workspaces in `tests/data/cases/incidents`, in which one stack is about to hurt another.
+
+use std::fs;
+use std::path::PathBuf;
+
+use crate::example::Example;
+use crate::{paths, tools};
+
+fn directory() -> PathBuf {
+    paths::repository().join("tests/data/cases/incidents")
+}
+
+/// The names of all files, sorted.
+pub fn list_incidents() -> Vec<String> {
+    let mut files: Vec<_> = fs::read_dir(directory())
+        .unwrap()
+        .map(|entry| entry.unwrap().file_name().into_string().unwrap())
+        .collect();
+    assert!(files.iter().any(|file| is_sampled(file)));
+    files.sort();
+    files
+}
+
+pub fn is_sampled(file: &str) -> bool {
+    tools::is_sampled(file, 4)
+}
+
+/// The workspace and the expected findings of one case.
+pub fn read_incident(file: &str) -> (Example, String) {
+    let text = fs::read_to_string(directory().join(file)).unwrap();
+    let (files, expectations) = text.split_once("#- EXPECT\n").unwrap();
+    let workspace = Example::empty();
+    workspace.write("gantrycd.hcl", "");
+    for file in files.split("\n#- ").skip(1) {
+        let (name, content) = file.split_once('\n').unwrap_or((file, ""));
+        workspace.write(name, format!("{content}\n"));
+    }
+    (workspace, expectations.to_owned())
+}
