@@ -5,7 +5,6 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use gantrycd_support::tools::can_run_slow;
 use serde_json::{Value, json};
 
 fn workspaces() -> Vec<PathBuf> {
@@ -159,10 +158,8 @@ fn single_rows_of_all_providers_have_their_expected_identities() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn export_is_reproducible() {
-    if !can_run_slow("export_is_reproducible") {
-        return;
-    }
     for root in workspaces() {
         assert!(export(&root) == export(&root), "{}", root.display());
     }

@@ -42,18 +42,18 @@ fn topic(address: &str, name: &str) -> Value {
     resource(address, attributes)
 }
 
-fn write_stack(workspace: &Example, stack: &str, code: &str, resources: &[Value]) {
-    workspace.write(&format!("{stack}/main.tf"), format!("{PROVIDER}{code}"));
-    let state = json!({
-        "version": 4, "terraform_version": "1.11.5", "serial": 1, "lineage": stack,
-        "outputs": {}, "resources": resources,
-    });
-    workspace.write(&format!("{stack}/terraform.tfstate"), state.to_string());
+fn write_with_state(workspace: &Example, stack: &str, code: &str, resources: &[Value]) {
+    workspace
+        .stack(stack)
+        .blocks(PROVIDER)
+        .blocks(code)
+        .state(resources.to_vec())
+        .write();
 }
 
 fn write_reader(workspace: &Example, stack: &str) {
     let read = topic("data.aws_sns_topic.t", "pages");
-    write_stack(workspace, stack, READER, &[read]);
+    write_with_state(workspace, stack, READER, &[read]);
 }
 
 fn check(workspace: &Example, options: &[&str]) -> Value {

@@ -9,7 +9,6 @@ use gantrycd_identity::{Address, IdentityRegistry, InstanceKey, Mode};
 use gantrycd_inputs::project::Workspace;
 use gantrycd_plan::IdentityAfter;
 use gantrycd_support::example::Example;
-use gantrycd_support::tools::can_run_slow;
 use serde_json::{Value, json};
 
 use super::Run;
@@ -211,7 +210,7 @@ fn explanations_in_these_tests_equal_the_analysis() {
 // ------------------------------------------------------------------------------------------------
 // The example
 
-/// After an intended change, `GANTRYCD_REGENERATE=1 cargo test --test quick cli::` updates the file.
+/// After an intended change, `GANTRYCD_REGENERATE=1 cargo test --test it cli::` updates the file.
 #[test]
 fn the_text_explains_resources_of_the_example() {
     let mut output = String::new();
@@ -870,10 +869,8 @@ fn an_id_explains_owners_readers_and_duplicates() {
 // Nothing to explain
 
 #[test]
+#[ignore = "slow"]
 fn an_unknown_address_is_an_error_with_a_suggestion() {
-    if !can_run_slow("an_unknown_address_is_an_error_with_a_suggestion") {
-        return;
-    }
     let example = shared();
     for (subject, expected) in [
         (

@@ -95,10 +95,9 @@ fn find_schema_violations(logs: &[Value]) -> Vec<BTreeSet<String>> {
 }
 
 #[test]
+#[ignore = "needs check-jsonschema and jest-sarif"]
 fn sarif_follows_its_schema() {
-    if !programs::can_test("the schema of SARIF", &["check-jsonschema", "jest-sarif"]) {
-        return;
-    }
+    programs::require(&["check-jsonschema", "jest-sarif"]);
     let arguments = ["check", "tests/example", "--format", "sarif"];
     let home = document(&run_in_repository(&arguments));
     let mut invalid = home.clone();

@@ -1,8 +1,7 @@
 //! Every output says what was compared, why the rest was not, and what to run.
 
-use std::process::Command;
-
 use gantrycd_support::example::Example;
+use gantrycd_support::git;
 use serde_json::Value;
 
 use crate::cli::{json, run};
@@ -11,12 +10,13 @@ const MODULE: &str =
     "module \"x\" {\n  source = \"acme/bucket/aws\"\n  bucket = \"shop-uploads\"\n}\n";
 const BUCKET: &str = "resource \"aws_s3_bucket\" \"y\" {\n  bucket = \"shop-logs\"\n}\n";
 
-fn write_stack(workspace: &Example, name: &str, blocks: &str) {
-    let backend = format!(
-        "terraform {{\n  backend \"s3\" {{\n    bucket = \"st\"\n    key = \"{name}\"\n    \
-         region = \"eu-west-1\"\n  }}\n}}\n"
-    );
-    workspace.write(&format!("{name}/main.tf"), backend + blocks);
+fn write_s3_stack(workspace: &Example, name: &str, blocks: &str) {
+    let key = format!("key = {name:?}");
+    workspace
+        .stack(name)
+        .backend("s3", &["bucket = \"st\"", &key, "region = \"eu-west-1\""])
+        .blocks(blocks)
+        .write();
 }
 
 /// Stores a state in which a module of the stack has these buckets.
@@ -38,8 +38,8 @@ fn import_state(workspace: &Example, stack: &str, module: Option<&str>, buckets:
 
 fn fresh_clone() -> Example {
     let workspace = Example::empty();
-    write_stack(&workspace, "a", &format!("{MODULE}{BUCKET}"));
-    write_stack(&workspace, "b", MODULE);
+    write_s3_stack(&workspace, "a", &format!("{MODULE}{BUCKET}"));
+    write_s3_stack(&workspace, "b", MODULE);
     workspace
 }
 
@@ -136,8 +136,8 @@ fn no_problems_needs_everything_compared() {
         "{explained}"
     );
 
-    write_stack(&workspace, "a", BUCKET);
-    write_stack(&workspace, "b", "");
+    write_s3_stack(&workspace, "a", BUCKET);
+    write_s3_stack(&workspace, "b", "");
     assert_eq!(
         coverage(&workspace),
         json!({ "compared": 2, "total": 2, "gaps": [] })
@@ -151,7 +151,7 @@ fn the_summary_has_three_reasons_and_always_the_missing_states() {
     let workspace = fresh_clone();
     let blocks = "resource \"okta_group\" \"h\" {\n  count = 5\n}\n\
         resource \"aws_sqs_queue\" \"q\" {\n  count = 4\n  name = \"q${count.index}\"\n}\n";
-    write_stack(&workspace, "c", blocks);
+    write_s3_stack(&workspace, "c", blocks);
     let text = run(workspace.root(), &["check"]).out;
     let starts = [
         "0 errors",
@@ -181,7 +181,7 @@ fn the_graph_counts_readers_without_an_owner() {
     let workspace = Example::empty();
     let reader = "data \"terraform_remote_state\" \"r\" {\n  backend = \"s3\"\n  \
         config = { bucket = \"st\", key = \"other\" }\n}\n";
-    write_stack(&workspace, "a", reader);
+    write_s3_stack(&workspace, "a", reader);
     let page = run(workspace.root(), &["graph", "--format", "html"]).out;
     assert!(
         page.contains("1 stack (1 without a state), 0 dependencies (1 reader without an owner)")
@@ -191,33 +191,23 @@ fn the_graph_counts_readers_without_an_owner() {
 #[test]
 fn a_checkout_that_lacks_directories_is_a_gap() {
     let workspace = Example::empty();
-    let git = |arguments: &str| {
-        let mut command = Command::new("git");
-        command.args(["-c", "user.name=test", "-c", "user.email=test@example.com"]);
-        let output = command
-            .args(arguments.split(' '))
-            .current_dir(workspace.root())
-            .output()
-            .unwrap();
-        assert!(output.status.success(), "{output:?}");
-    };
     workspace.write("live/gantrycd.hcl", "");
-    write_stack(&workspace, "live/a", "");
-    write_stack(&workspace, "live/b", "");
-    git("init");
-    git("add .");
-    git("commit --no-gpg-sign -m stacks");
+    write_s3_stack(&workspace, "live/a", "");
+    write_s3_stack(&workspace, "live/b", "");
+    git::run(workspace.root(), "init");
+    git::run(workspace.root(), "add .");
+    git::run(workspace.root(), "commit --no-gpg-sign -m stacks");
     let is_sparse = || {
         let report = run(&workspace.path("live"), &["status"]);
         report.err.contains("sparse checkout")
     };
     assert!(!is_sparse());
-    git("sparse-checkout set live/a");
+    git::run(workspace.root(), "sparse-checkout set live/a");
     assert!(is_sparse());
-    git("sparse-checkout set live");
+    git::run(workspace.root(), "sparse-checkout set live");
     assert!(!is_sparse(), "the whole workspace is checked out");
-    git("sparse-checkout set live/a");
-    git("sparse-checkout disable");
+    git::run(workspace.root(), "sparse-checkout set live/a");
+    git::run(workspace.root(), "sparse-checkout disable");
     assert!(!is_sparse());
 
     workspace.remove("live/gantrycd.hcl");
@@ -232,7 +222,7 @@ fn a_checkout_that_lacks_directories_is_a_gap() {
 fn directories_without_a_backend_are_a_gap_until_init_names_them() {
     let workspace = Example::empty();
     workspace.write("gantrycd.hcl", "");
-    write_stack(&workspace, "bootstrap", BUCKET);
+    write_s3_stack(&workspace, "bootstrap", BUCKET);
     import_state(&workspace, "bootstrap", None, &["shop-logs"]);
     let bucket = "variable \"name\" {}\nresource \"aws_s3_bucket\" \"b\" { bucket = var.name }\n";
     for directory in ["stacks/a", "stacks/b", "modules/unused"] {
@@ -286,7 +276,7 @@ fn an_unreadable_variable_file_is_no_unset_value() {
         "gantrycd.hcl",
         "stack \"a\" { var_files = [\"prod.tfvars\"] }\n",
     );
-    write_stack(
+    write_s3_stack(
         &workspace,
         "a",
         "variable \"name\" {}\nresource \"aws_s3_bucket\" \"b\" { bucket = var.name }\n",
@@ -308,7 +298,7 @@ fn an_unreadable_variable_file_is_no_unset_value() {
 fn a_module_at_an_absolute_path_needs_no_download() {
     let (workspace, outside) = (Example::empty(), Example::empty());
     let source = outside.path("m").display().to_string().replace('\\', "/");
-    write_stack(&workspace, "a", &MODULE.replace("acme/bucket/aws", &source));
+    write_s3_stack(&workspace, "a", &MODULE.replace("acme/bucket/aws", &source));
     assert_eq!(reasons(&workspace), ["module-not-found", "no-state"]);
 }
 

@@ -2,7 +2,7 @@
 
 use gantrycd_support::example::Example;
 use gantrycd_support::growth::{GrowingShape, MAPS, Usage, WITH_SHARED_FILE, list_shapes};
-use gantrycd_support::tools::{can_run_slow, full_or};
+use gantrycd_support::tools::full_or;
 use serde_json::Value;
 
 use super::{json, run};
@@ -35,10 +35,8 @@ fn read_count(stats: &str, name: &str) -> u64 {
 /// A square would give 9 times the work. Two threads can do one piece of work twice. Up to 64 stacks,
 /// the analysis takes other ways, so both sizes are larger.
 #[test]
+#[ignore = "slow"]
 fn three_times_the_input_is_at_most_seven_times_the_work() {
-    if !can_run_slow("three_times_the_input_is_at_most_seven_times_the_work") {
-        return;
-    }
     let mut squares = Vec::new();
     for shape in list_shapes()
         .filter(|it| ![SPLIT, RENAMES].contains(&it.name) && !WITH_SHARED_FILE.contains(&it.name))
@@ -58,10 +56,8 @@ fn three_times_the_input_is_at_most_seven_times_the_work() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn ten_times_the_entries_of_a_map_take_at_most_twelve_times_the_steps() {
-    if !can_run_slow("large inputs") {
-        return;
-    }
     for shape in MAPS {
         let [small, large] = [50, 500].map(|size| {
             let example = Example::empty();
@@ -153,10 +149,8 @@ fn copied_stack(count: usize, more: impl Fn(&str) -> String) -> Example {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_fixes_of_one_block_do_not_grow_with_each_finding() {
-    if !can_run_slow("the_fixes_of_one_block_do_not_grow_with_each_finding") {
-        return;
-    }
     let import =
         |key: &str| format!("import {{\n  to = aws_s3_bucket.b[{key:?}]\n  id = {key:?}\n}}\n");
     for more in [&import as &dyn Fn(&str) -> String, &|_: &str| String::new()] {

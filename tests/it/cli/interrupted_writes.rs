@@ -42,9 +42,7 @@ fn read_files(workspace: &Example) -> BTreeMap<PathBuf, String> {
 
 /// Asserts that each file is the old one or the new one, wherever the command is interrupted.
 fn assert_loses_nothing(original: &Example, arguments: &[&str]) {
-    if !tools::can_test("interrupted writes", &["strace"]) {
-        return;
-    }
+    tools::require(&["strace"]);
     let finished = Example::copy_of(original.root());
     let code = run(finished.root(), arguments).code;
     let (old, new) = (read_files(original), read_files(&finished));
@@ -98,10 +96,8 @@ fn assert_loses_nothing(original: &Example, arguments: &[&str]) {
 }
 
 #[test]
+#[ignore = "needs strace"]
 fn a_stored_state_is_replaced_completely_or_not_at_all() {
-    if !tools::can_run_slow("interrupted writes of a state") {
-        return;
-    }
     let workspace = two_stacks();
     workspace.write("saved", state("b"));
     assert_loses_nothing(&workspace, &["import-state", "b", "saved"]);
@@ -114,6 +110,7 @@ fn a_stored_state_is_replaced_completely_or_not_at_all() {
 }
 
 #[test]
+#[ignore = "needs strace"]
 fn source_files_are_fixed_completely_or_not_at_all() {
     let workspace = two_stacks();
     let text =
@@ -124,10 +121,8 @@ fn source_files_are_fixed_completely_or_not_at_all() {
 }
 
 #[test]
+#[ignore = "needs strace"]
 fn a_baseline_and_a_graph_are_written_completely_or_not_at_all() {
-    if !tools::can_run_slow("a_baseline_and_a_graph_are_written_completely_or_not_at_all") {
-        return;
-    }
     let workspace = two_stacks();
     for _ in ["new", "existing"] {
         assert_loses_nothing(&workspace, &["check", "--write-baseline", "output"]);

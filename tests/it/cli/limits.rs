@@ -2,7 +2,6 @@
 
 use gantrycd_support::example::Example;
 use gantrycd_support::large_inputs::{LARGE_INPUTS, LargeInput, repeat};
-use gantrycd_support::tools::can_run_slow;
 use serde_json::Value;
 
 use super::{json, run};
@@ -46,10 +45,8 @@ fn large_inputs_of_real_repositories_are_evaluated() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_note_names_the_limit_and_other_stacks_are_checked() {
-    if !can_run_slow("inputs beyond the limits") {
-        return;
-    }
     for input in LARGE_INPUTS {
         let Some(limit) = input.limit else { continue };
         let findings = findings(&workspace(input));
@@ -128,10 +125,8 @@ fn a_cycle_is_no_limit() {
 
 /// Each instance would take steps for all others, if the evaluator copied them.
 #[test]
+#[ignore = "slow"]
 fn instances_that_select_their_part_of_a_large_value_stay_within_the_limits() {
-    if !can_run_slow("large inputs") {
-        return;
-    }
     let example = named("chain of 70 locals");
     let entries = repeat(4000, |it| format!("k{it} = \"r\"\n"));
     let blocks = format!(

@@ -6,36 +6,33 @@ use serde_json::Value;
 use crate::cli::{json, run};
 
 /// A stack with a remote state that was not fetched.
-fn write_stack(workspace: &Example, name: &str, account: &str, blocks: &str) {
-    let backend = format!(
-        "terraform {{\n  backend \"s3\" {{\n    bucket = \"states\"\n    key = \"{name}\"\n  }}\n}}"
-    );
-    let provider = format!(
-        "provider \"aws\" {{\n  region = \"eu-west-1\"\n  allowed_account_ids = [{account}]\n}}"
-    );
-    workspace.write(
-        &format!("{name}/main.tf"),
-        format!("{backend}\n{provider}\n{blocks}\n"),
-    );
+fn write_unfetched(workspace: &Example, name: &str, account: &str, blocks: &str) {
+    let accounts = format!("allowed_account_ids = [{account}]");
+    workspace
+        .stack(name)
+        .s3_backend(name)
+        .aws_provider(&["region = \"eu-west-1\"", &accounts])
+        .blocks(&format!("{blocks}\n"))
+        .write();
 }
 
 /// `z` owns a parameter, `b` reads it, and `c` is unrelated.
 fn with_parameter(reader_account: &str, name: &str) -> Example {
     let workspace = Example::empty();
     let block = format!("\"aws_ssm_parameter\" \"db\" {{\n  name = \"{name}\"\n}}");
-    write_stack(
+    write_unfetched(
         &workspace,
         "z",
         "\"111122223333\"",
         &format!("variable \"env\" {{}}\nresource {block}"),
     );
-    write_stack(
+    write_unfetched(
         &workspace,
         "b",
         reader_account,
         &format!("variable \"env\" {{}}\ndata {block}"),
     );
-    write_stack(
+    write_unfetched(
         &workspace,
         "c",
         "",

@@ -58,6 +58,7 @@ use std::path::Path;
 use std::process::{Command, Output, Stdio};
 
 use gantrycd_support::example::Example;
+use gantrycd_support::test_editor::TestEditor;
 use serde_json::{Value, json};
 
 /// The result of a run.
@@ -102,6 +103,15 @@ pub(crate) fn json(run: &Run) -> Value {
     serde_json::from_str(&run.out).unwrap_or_else(|why| panic!("{why}: {run:?}"))
 }
 
+/// The text of the only new notice, which must be a warning.
+#[track_caller]
+fn take_warning(editor: &mut TestEditor) -> String {
+    let notices = editor.take_notices();
+    assert_eq!(notices.len(), 1, "{notices:#?}");
+    let notice = &notices[0];
+    notice.strip_prefix("warning: ").expect(notice).to_owned()
+}
+
 fn run_in_repository(arguments: &[&str]) -> Run {
     run(Path::new(env!("CARGO_MANIFEST_DIR")), arguments)
 }
@@ -109,7 +119,7 @@ fn run_in_repository(arguments: &[&str]) -> Run {
 // ------------------------------------------------------------------------------------------------
 // The example
 
-/// After an intended change, `GANTRYCD_REGENERATE=1 cargo test --test quick cli::` updates the file.
+/// After an intended change, `GANTRYCD_REGENERATE=1 cargo test --test it cli::` updates the file.
 #[test]
 fn check_prints_findings_with_their_source() {
     let checked = run_in_repository(&["check", "tests/example"]);

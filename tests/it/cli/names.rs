@@ -6,15 +6,15 @@ use std::path::Path;
 
 use gantrycd_base::text::escape_control_characters;
 use gantrycd_language::syntax::string_literal;
-use gantrycd_support::client::{Client, range};
 use gantrycd_support::example::Example;
 use gantrycd_support::names::{AWKWARD_NAMES, assert_names_stay_text, assert_no_commands};
-use gantrycd_support::tools::{can_run_slow, full_or};
+use gantrycd_support::test_editor::{FileEvents, TestEditor, range};
+use gantrycd_support::tools::full_or;
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use pulldown_cmark::{Event, Options, Parser, Tag};
 use serde_json::{Value, json};
 
-use crate::cli::{binary, run};
+use crate::cli::{binary, run, take_warning};
 
 /// `NAME` stands for a string with the name, `STATE` for the path of the owner's state.
 const OWNER: &str = r#"
@@ -142,10 +142,8 @@ fn output(example: &Example, arguments: &[&str]) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn names_stay_text_in_the_output_of_every_command() {
-    if !can_run_slow("names_stay_text_in_the_output_of_every_command") {
-        return;
-    }
     let (example, files) = workspace();
     let mut commands: Vec<Vec<&str>> = [
         "check",
@@ -331,21 +329,24 @@ fn word_positions(text: &str) -> Vec<Value> {
 fn names_stay_text_in_the_editor() {
     let (example, files) = workspace();
     let hints = json!({ "inlayHints": { "enable": true } });
-    let mut client = Client::start_with(example.root(), json!({}), hints);
-    // Unlike a hover, the graph waits until all states are read.
-    let graph = json!({ "command": "gantrycd.showGraph", "arguments": [{ "open": false }] });
-    client.request("workspace/executeCommand", graph);
+    let mut editor = TestEditor::builder(example.root())
+        .settings(hints)
+        .file_events(FileEvents::Manual)
+        .start();
+    let graph = editor.execute("gantrycd.showGraph", json!([{ "open": false }]));
+    assert!(graph.is_ok(), "{graph:?}");
     let (mut hovers, mut descriptions, mut labels) = (Vec::new(), 0, Vec::new());
     for file in files {
         let (text, path) = (example.read(&file), example.path(&file));
         let path = utf8_percent_encode(path.to_str().unwrap(), NON_ALPHANUMERIC).to_string();
         let document = json!({ "uri": format!("file://{}", path.replace("%2F", "/")) });
-        client.open_uri(document["uri"].as_str().unwrap(), &text);
+        let item = json!({ "uri": document["uri"], "languageId": "terraform", "version": 1, "text": text });
+        editor.notify("textDocument/didOpen", json!({ "textDocument": item }));
         for position in word_positions(&text) {
             let at = json!({ "textDocument": document, "position": position });
-            let hover = client.request("textDocument/hover", at.clone());
+            let hover = editor.request("textDocument/hover", at.clone());
             hovers.extend(hover["contents"]["value"].as_str().map(str::to_owned));
-            let completions = client.request("textDocument/completion", at);
+            let completions = editor.request("textDocument/completion", at);
             for item in completions["items"].as_array().into_iter().flatten() {
                 if item["label"] == "described" {
                     let lines = item["documentation"]["value"].as_str().unwrap();
@@ -355,15 +356,15 @@ fn names_stay_text_in_the_editor() {
             }
         }
         let whole = json!({ "textDocument": document, "range": range([0, 0, 99, 0]) });
-        let hints = client.request("textDocument/inlayHint", whole.clone());
+        let hints = editor.request("textDocument/inlayHint", whole.clone());
         labels.extend(members(&hints, "/label"));
-        let lenses = client.request("textDocument/codeLens", whole);
+        let lenses = editor.request("textDocument/codeLens", whole);
         for lens in lenses.as_array().into_iter().flatten() {
-            let lens = client.request("codeLens/resolve", lens.clone());
+            let lens = editor.request("codeLens/resolve", lens.clone());
             labels.extend(members(&json!([lens]), "/command/title"));
         }
     }
-    let symbols = client.request("workspace/symbol", json!({ "query": "BREAK" }));
+    let symbols = editor.request("workspace/symbol", json!({ "query": "BREAK" }));
     labels.extend(members(&symbols, "/name"));
 
     for kind in [
@@ -403,23 +404,22 @@ fn names_are_no_links_in_notifications() {
         &format!("{LINK}/main.tf"),
         READER.split("data").next().unwrap(),
     );
-    let mut server = gantrycd_support::client::server();
-    let mut client = Client::run(server.env("PATH", example.path("none")), example.root());
-    client.initialize_with(&[""], json!({}), json!({ "checks": { LINK: "off" } }));
-    client.notify("initialized", json!({}));
-    let mistake = client.receive_warning();
-    let mut execute = |command: &str, argument: Value| {
-        let params = json!({ "command": command, "arguments": [argument] });
-        let id = client.send_request("workspace/executeCommand", params);
-        client.receive("the answer", |it| it["id"] == id && it["method"].is_null())
-    };
-    let unknown = execute("gantrycd.explain", json!({ "subject": LINK }));
-    let refused = execute(
-        "gantrycd.refresh",
-        json!({ "stacks": [format!("no{LINK}")] }),
-    );
-    execute("gantrycd.refresh", json!({}));
-    let failure = client.receive_warning();
+    let mut editor = TestEditor::builder(example.root())
+        .env("PATH", example.path("none"))
+        .settings(json!({ "checks": { LINK: "off" } }))
+        .start();
+    let mistake = take_warning(&mut editor);
+    let unknown = editor
+        .execute("gantrycd.explain", json!([{ "subject": LINK }]))
+        .unwrap();
+    let refused = editor
+        .execute(
+            "gantrycd.refresh",
+            json!([{ "stacks": [format!("no{LINK}")] }]),
+        )
+        .unwrap_err();
+    editor.execute("gantrycd.refresh", json!([{}])).unwrap();
+    let failure = take_warning(&mut editor);
     for message in [mistake, unknown.to_string(), refused.to_string(), failure] {
         assert!(message.contains("[Z] (command:z)"), "{message}");
         assert!(!message.contains(LINK), "{message}");

@@ -1,10 +1,9 @@
 //! The formats `markdown`, `gitlab` and `concise`, and `--report`.
 
 use std::collections::BTreeSet;
-use std::process::Command;
 
 use gantrycd_support::example::Example;
-use gantrycd_support::tools::can_run_slow;
+use gantrycd_support::git;
 use serde_json::Value;
 
 use crate::cli::incidents::incidents;
@@ -46,10 +45,8 @@ fn markdown_starts_with_the_harm_and_ends_with_what_was_not_compared() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn markdown_announces_the_harm_of_each_incident() {
-    if !can_run_slow("the Markdown of each incident") {
-        return;
-    }
     let mut codes = BTreeSet::new();
     for (name, workspace, checked) in incidents() {
         let report = crate::cli::json(checked);
@@ -201,29 +198,26 @@ fn a_report_that_cannot_be_written_is_an_error() {
 #[test]
 fn markdown_links_to_the_commit_on_a_known_host() {
     let workspace = workspace();
-    let git = |arguments: &str| {
-        let mut git = Command::new("git");
-        git.args(["-c", "user.name=test", "-c", "user.email=test@example.com"]);
-        let done = git
-            .args(arguments.split(' '))
-            .current_dir(workspace.root())
-            .output()
-            .unwrap();
-        assert!(done.status.success(), "{done:?}");
-        String::from_utf8(done.stdout).unwrap().trim().to_owned()
-    };
-    git("init");
-    git("add legacy");
-    git("commit --no-gpg-sign --message first");
-    git("remote add origin git@forge.example:acme/shop.git");
+    git::run(workspace.root(), "init");
+    git::run(workspace.root(), "add legacy");
+    git::run(workspace.root(), "commit --no-gpg-sign --message first");
+    git::run(
+        workspace.root(),
+        "remote add origin git@forge.example:acme/shop.git",
+    );
     assert!(!check(&workspace, "markdown").contains("]("));
 
-    git("remote set-url origin git@github.com:acme/shop.git");
-    let (markdown, commit) = (check(&workspace, "markdown"), git("rev-parse HEAD"));
+    git::run(
+        workspace.root(),
+        "remote set-url origin git@github.com:acme/shop.git",
+    );
+    let markdown = check(&workspace, "markdown");
+    let head = git::run(workspace.root(), "rev-parse HEAD");
+    let commit = head.trim();
     let link = format!("`](https://github.com/acme/shop/blob/{commit}/legacy/main.tf#L");
     assert!(markdown.contains(&link), "{markdown}");
     for change in ["pack-refs --all", "checkout --detach"] {
-        git(change);
+        git::run(workspace.root(), change);
         assert_eq!(check(&workspace, "markdown"), markdown);
     }
 }

@@ -6,21 +6,21 @@ use crate::cli::{json, run};
 
 const EMPTY_STATE: &str = r#"{"version": 4, "serial": 1, "lineage": "first", "resources": []}"#;
 
-fn write_stack(workspace: &Example, name: &str, queue: &str) {
-    workspace.write(
-        &format!("{name}/main.tf"),
-        format!(
-            "terraform {{\n  backend \"s3\" {{\n    bucket = \"st\"\n    key = \"{name}\"\n    \
-             region = \"eu-west-1\"\n  }}\n}}\nprovider \"aws\" {{ region = \"eu-west-1\" }}\n\
-             resource \"aws_sqs_queue\" \"q\" {{ name = \"{queue}\" }}\n"
-        ),
-    );
+fn write_queue(workspace: &Example, name: &str, queue: &str) {
+    let queue = format!("resource \"aws_sqs_queue\" \"q\" {{ name = \"{queue}\" }}\n");
+    let key = format!("key = {name:?}");
+    workspace
+        .stack(name)
+        .backend("s3", &["bucket = \"st\"", &key, "region = \"eu-west-1\""])
+        .blocks("provider \"aws\" { region = \"eu-west-1\" }\n")
+        .blocks(&queue)
+        .write();
 }
 
 fn two_environments() -> Example {
     let workspace = Example::empty();
     for name in ["dev/api", "dev/web", "prod/api", "prod/web"] {
-        write_stack(&workspace, name, &name[name.len() - 3..]);
+        write_queue(&workspace, name, &name[name.len() - 3..]);
     }
     workspace
 }
@@ -73,7 +73,7 @@ fn the_states_come_first_and_a_step_without_credentials_follows() {
 #[test]
 fn one_answer_decides_about_equal_names_in_a_group() {
     let workspace = two_environments();
-    write_stack(&workspace, "prod/web-us", "web");
+    write_queue(&workspace, "prod/web-us", "web");
     let step = find_step(&workspace);
     assert_eq!(step.matches("ID_OF_").count(), 2, "{step}");
     assert_eq!(paste(&workspace, &step), [5, 1]);
@@ -104,7 +104,7 @@ fn a_block_that_only_reveals_the_next_gap_promises_no_resources() {
 fn a_gap_names_its_largest_cause_first() {
     let workspace = Example::empty();
     for (name, count) in [("a", 1), ("z", 3)] {
-        write_stack(&workspace, name, &format!("${{var.{name}}}"));
+        write_queue(&workspace, name, &format!("${{var.{name}}}"));
         let more = format!(
             "variable \"{name}\" {{}}\nresource \"aws_s3_bucket\" \"b\" {{\n  count = {count}\n  \
              bucket = \"${{var.{name}}}-${{count.index}}\"\n}}\n"

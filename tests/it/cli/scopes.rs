@@ -6,10 +6,13 @@ use super::{Run, json, run};
 
 const POLICY: &str = "resource \"aws_iam_policy\" \"p\" { name = \"uploads\" }\n";
 
-fn write_stack(workspace: &Example, name: &str, provider: &str) {
-    let backend = format!("backend \"s3\" {{\nbucket = \"states\"\nkey = \"{name}\"\n}}");
-    let text = format!("terraform {{\n{backend}\n}}\nprovider \"aws\" {{ {provider} }}\n{POLICY}");
-    workspace.write(&format!("{name}/main.tf"), text);
+fn write_policy(workspace: &Example, name: &str, provider: &str) {
+    workspace
+        .stack(name)
+        .s3_backend(name)
+        .aws_provider(&[provider])
+        .blocks(POLICY)
+        .write();
 }
 
 fn write_state(workspace: &Example, name: &str, account: &str) {
@@ -26,9 +29,9 @@ fn write_state(workspace: &Example, name: &str, account: &str) {
 /// `a` has the policy, and its copy `b` has no state.
 fn copied_stack() -> Example {
     let workspace = Example::empty();
-    write_stack(&workspace, "a", "");
+    write_policy(&workspace, "a", "");
     write_state(&workspace, "a", "111122223333");
-    write_stack(&workspace, "b", "");
+    write_policy(&workspace, "b", "");
     workspace
 }
 
@@ -76,12 +79,12 @@ fn a_copy_is_a_note_until_init_has_named_its_account() {
 fn init_takes_profiles_and_roles_and_asks_for_the_rest() {
     let workspace = copied_stack();
     for name in ["team/one", "team/two"] {
-        write_stack(&workspace, name, "profile = \"team\"");
+        write_policy(&workspace, name, "profile = \"team\"");
     }
     for name in ["deployed", "matrix", "prod"] {
-        write_stack(&workspace, name, "");
+        write_policy(&workspace, name, "");
     }
-    write_stack(&workspace, "c", "profile = \"c\"");
+    write_policy(&workspace, "c", "profile = \"c\"");
     write_state(&workspace, "c", "999999999999");
     write_state(&workspace, "b", "888888888888");
     for (name, account) in [("deployed", "444455556666"), ("matrix", "${{ matrix.id }}")] {
@@ -106,8 +109,8 @@ fn init_takes_profiles_and_roles_and_asks_for_the_rest() {
 #[test]
 fn init_takes_no_profile_that_a_script_may_switch() {
     let workspace = Example::empty();
-    write_stack(&workspace, "usual", "profile = \"default\"");
-    write_stack(&workspace, "shared", "profile = \"deploy\"");
+    write_policy(&workspace, "usual", "profile = \"default\"");
+    write_policy(&workspace, "shared", "profile = \"deploy\"");
     for name in ["dev", "prod"] {
         workspace.write(&format!("shared/{name}.hcl"), format!("key = \"{name}\"\n"));
     }
@@ -146,7 +149,7 @@ fn the_job_that_plans_can_name_its_account() {
     assert_eq!(codes(&with_scope("aws=111122223333")), "duplicate-identity");
     assert_eq!(codes(&with_scope("aws=444455556666")), "");
 
-    write_stack(&workspace, "b", "allowed_account_ids = [\"111122223333\"]");
+    write_policy(&workspace, "b", "allowed_account_ids = [\"111122223333\"]");
     let contradicted = with_scope("aws=444455556666");
     assert_eq!(codes(&contradicted), "duplicate-identity");
     assert!(
@@ -162,7 +165,7 @@ fn the_job_that_plans_can_name_its_account() {
 #[test]
 fn export_has_no_label() {
     let workspace = copied_stack();
-    write_stack(&workspace, "c", "");
+    write_policy(&workspace, "c", "");
     let export = || run(workspace.root(), &["export", "--format", "json"]).out;
     let before = export();
     workspace.write(
@@ -240,7 +243,7 @@ fn no_message_shows_the_stand_in_of_a_label() {
                  resource \"aws_sns_topic_policy\" \"t\" { arn = aws_sns_topic.t.arn }\n";
     let workspace = Example::empty();
     for name in ["a", "b"] {
-        write_stack(&workspace, name, "");
+        write_policy(&workspace, name, "");
         workspace.write(&format!("{name}/topic.tf"), topic);
     }
     workspace.write("gantrycd.hcl", "scopes = { aws = \"live/a\" }\n");

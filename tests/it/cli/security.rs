@@ -44,10 +44,9 @@ fn only_the_calls_of_a_trace_count() {
 }
 
 #[test]
+#[ignore = "needs strace"]
 fn reading_commands_start_no_program_open_no_connection_and_change_no_file() {
-    if !tools::can_test("system calls", &["strace"]) {
-        return;
-    }
+    tools::require(&["strace"]);
     let (workspace, scratch) = (two_stacks(), Example::empty());
     workspace.write(
         "b/remote.tf",

@@ -31,13 +31,13 @@ mod workspaces;
 
 use std::fs;
 use std::ops::Deref;
-use std::process::Command;
 
 use gantrycd_support::example::Example;
+use gantrycd_support::test_editor::TestEditor;
 use gantrycd_support::tools::{self, is_sampled};
 use serde_json::Value;
 
-use super::{Run, json, run};
+use super::{Run, json, run, take_warning};
 
 const TOPIC: &str = "resource \"aws_sns_topic\" \"sales\" {\n  name = \"sales\"\n}\n";
 const READER: &str = "data \"aws_sns_topic\" \"sales\" {\n  name = \"sales\"\n}\n";
@@ -69,14 +69,11 @@ impl Repository {
     }
 
     fn git(&self, arguments: &str) -> String {
-        let mut command = Command::new("git");
-        command.args(["-c", "user.name=test", "-c", "user.email=test@example.com"]);
-        tools::run(command.args(arguments.split(' ')).current_dir(self.root()))
+        gantrycd_support::git::run(self.root(), arguments)
     }
 
     fn commit(&self) {
-        self.git("add --all");
-        self.git("commit --allow-empty --message=change");
+        gantrycd_support::git::commit_all(self.root());
     }
 
     fn add_stack(&self, name: &str, content: &str) {
@@ -140,7 +137,7 @@ provider "aws" {{
         });
         let resources = Vec::from_iter(resources);
         let state = json!({ "version": 4, "serial": 1, "lineage": stack, "outputs": outputs, "resources": resources });
-        // In the workspace, a running server could find this file, and no client reports its deletion.
+        // In the workspace, a running server could find this file.
         let outside = Example::empty();
         outside.write("imported.tfstate", state.to_string());
         let file = outside.path("imported.tfstate");

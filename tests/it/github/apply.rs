@@ -297,9 +297,13 @@ fn apply_needs_a_yes() {
     let run = sandbox.run("apply");
     run.assert_fails(2, "there is no terminal to confirm the plan");
     assert!(run.out.contains("Plan: 1 to create") && run.writes().is_empty());
-    if !tools::can_test("the question of github apply", &["tmux"]) {
-        return;
-    }
+}
+
+#[test]
+#[ignore = "needs tmux"]
+fn apply_needs_a_yes_in_a_terminal() {
+    tools::require(&["tmux"]);
+    let sandbox = Sandbox::new(YAML, &numbered_variables(1));
     for (answer, result, created) in [("y", "exit code 1", 0), ("yes", "exit code 0", 1)] {
         let environment = sandbox
             .environment()

@@ -3,7 +3,6 @@
 use std::thread;
 use std::time::Duration;
 
-use gantrycd_support::tools::can_run_slow;
 use serde_json::Value;
 
 use crate::github::server::Response;
@@ -112,10 +111,8 @@ fn a_missing_permission_is_not_a_missing_environment() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_write_without_a_response_is_checked_after_30_seconds() {
-    if !can_run_slow("a silent GitHub") {
-        return;
-    }
     let sandbox = Sandbox::new(YAML, &numbered_variables(1));
     let run = sandbox
         .inject(|at, _| (at == 1).then_some(Fault::Silence))

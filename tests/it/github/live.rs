@@ -16,7 +16,7 @@ variables:
 "#;
 
 #[test]
-#[ignore = "changes the repository in GANTRYCD_LIVE_REPOSITORY"]
+#[ignore = "manual: changes the repository in GANTRYCD_LIVE_REPOSITORY"]
 fn settings_are_created_changed_and_deleted_on_github() {
     let repository = std::env::var("GANTRYCD_LIVE_REPOSITORY").expect("OWNER/NAME of a sandbox");
     create_change_and_delete(

@@ -50,9 +50,6 @@ fn only_git_ssh_and_gh_run_and_an_alias_is_resolved() {
 
 #[test]
 fn a_hook_of_another_repository_does_not_choose_the_host() {
-    if !tools::can_test("the remote of a repository", &["git"]) {
-        return;
-    }
     let (sandbox, other) = (Sandbox::new(YAML, "variables: []"), Example::empty());
     sandbox.checkout.remove(".git/HEAD");
     for (directory, host) in [(&sandbox.checkout, "own.test"), (&other, "other.test")] {

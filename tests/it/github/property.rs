@@ -1,7 +1,7 @@
 //! Random repositories and random files.
 
 use gantrycd_support::random::Random;
-use gantrycd_support::tools::{can_run_slow, full_or};
+use gantrycd_support::tools::full_or;
 use serde_json::{Value, json};
 
 use crate::github::fake::{Environment, REVIEWERS, fold};
@@ -158,10 +158,8 @@ fn apply_changes_exactly_the_managed_settings_and_leaves_an_empty_plan() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn any_file_recreates_the_repository_after_export_writes_it() {
-    if !can_run_slow("any_file_recreates_the_repository_after_export_writes_it") {
-        return;
-    }
     for seed in 0..80 {
         let random = &mut Random(seed);
         let (sandbox, _) = random_sandbox(random, "");

@@ -1,7 +1,7 @@
 //! `docs/reference/settings.md` and the settings of the VS Code extension are generated from the
 //! table of settings.
 //!
-//! After a change of the table, run `GANTRYCD_REGENERATE=1 cargo test --test quick settings_reference`.
+//! After a change of the table, run `GANTRYCD_REGENERATE=1 cargo test --test it settings_reference`.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -251,7 +251,7 @@ fn page() -> String {
     let editor = Vec::from_iter(members).join(",\n");
     format!(
         "# Settings\n\n\
-         <!-- Made by `GANTRYCD_REGENERATE=1 cargo test --test quick settings_reference`. -->\n\n\
+         <!-- Made by `GANTRYCD_REGENERATE=1 cargo test --test it settings_reference`. -->\n\n\
          The optional file `gantrycd.hcl` at [the root](../guide/repository.md#the-root) configures the editor \
          and the command line. Below the root, only that of a nested repository is read.\n\n\
          ```hcl\n{FILE_EXAMPLE}```\n\n\

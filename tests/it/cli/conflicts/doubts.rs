@@ -17,7 +17,7 @@ const RUNS: [&[&str]; 4] = [
 /// `a` has deleted the block of a resource and its output `old`. Its plan is in `plan.txt`.
 fn deleted(resource: Value) -> Example {
     let workspace = workspace();
-    write_stack(&workspace, "a", "", std::slice::from_ref(&resource));
+    write_with_state(&workspace, "a", "", std::slice::from_ref(&resource));
     let outputs = json!({ "old": { "value": "x", "type": "string" } });
     let state = workspace.read("a/terraform.tfstate");
     let state = state.replace("\"outputs\":{}", &format!("\"outputs\":{outputs}"));
@@ -76,7 +76,7 @@ fn a_reader_that_cannot_be_evaluated_gives_a_warning() {
     ] {
         let workspace = deleted_topic();
         let read = topic(&format!("{module}data.aws_sns_topic.t"), "pages");
-        write_stack(&workspace, "b", code, &[read]);
+        write_with_state(&workspace, "b", code, &[read]);
         assert_reported(&workspace, "warning", reason);
     }
 }
@@ -96,7 +96,7 @@ fn a_read_of_an_output_in_broken_text_gives_a_warning() {
     let workspace = deleted_topic();
     let broken = "locals {\n  a = data.terraform_remote_state.a.outputs.old +\n}\n";
     let own = topic("aws_sns_topic.own", "own");
-    write_stack(&workspace, "b", &[STATE_READER, broken].concat(), &[own]);
+    write_with_state(&workspace, "b", &[STATE_READER, broken].concat(), &[own]);
     assert_reported(&workspace, "warning", "b/main.tf has a syntax error");
 }
 
@@ -111,7 +111,7 @@ fn an_attachment_in_a_module_that_is_not_installed_gives_a_warning() {
         "module.m.aws_iam_role_policy_attachment.p",
         json!({ "id": "r-1", "role": "r", "policy_arn": arn }),
     );
-    write_stack(&workspace, "b", REMOTE_CALL, &[attachment]);
+    write_with_state(&workspace, "b", REMOTE_CALL, &[attachment]);
     assert_reported(&workspace, "warning", "module.m is not installed");
 }
 
@@ -124,13 +124,13 @@ fn a_teardown_in_the_right_order_passes() {
     ];
     for code in [by_id, by_output.concat()] {
         let workspace = deleted_topic();
-        write_stack(&workspace, "b", &code, &[]);
+        write_with_state(&workspace, "b", &code, &[]);
         assert_reported(&workspace, "information", "the state of b is empty");
         let markdown = run(workspace.root(), &["check", "--format", "markdown"]);
         assert_eq!(markdown.code, Some(0));
         assert!(!markdown.out.contains("harms"), "{}", markdown.out);
 
-        write_stack(&workspace, "b", &code, &[topic("aws_sns_topic.own", "own")]);
+        write_with_state(&workspace, "b", &code, &[topic("aws_sns_topic.own", "own")]);
         assert_reported(&workspace, "error", "The next apply");
     }
 }
@@ -146,7 +146,7 @@ fn the_text_has_one_report_for_each_missing_output() {
         .map(read)
         .concat();
     let code = format!("{STATE_READER}locals {{\n{reads}}}\n");
-    write_stack(&workspace, "b", &code, &[topic("aws_sns_topic.own", "own")]);
+    write_with_state(&workspace, "b", &code, &[topic("aws_sns_topic.own", "own")]);
     for (format, code) in [
         ("text", "[missing-output]"),
         ("markdown", "`missing-output`"),
@@ -170,7 +170,7 @@ fn a_comment_in_broken_text_decides_no_finding() {
     for comment in ["", "# provider required_providers"] {
         let workspace = workspace();
         let code = "resource \"aws_sns_topic\" \"t\" {\n  name = \"other\"\n}\n";
-        write_stack(&workspace, "a", code, &[topic("aws_sns_topic.t", "pages")]);
+        write_with_state(&workspace, "a", code, &[topic("aws_sns_topic.t", "pages")]);
         workspace.write("a/broken.tf", format!("?? [\n  {comment}\n]\n"));
         write_reader(&workspace, "b");
         let found = reported(&workspace, &["--only", "breaks-reader"]);

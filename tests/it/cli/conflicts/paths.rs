@@ -11,7 +11,7 @@ fn call_module(workspace: &Example, stack: &str, recorded: &str, planned: &str) 
         format!("module \"m\" {{\n  source = \"../../modules/m\"\n  name = \"{planned}\"\n}}\n");
     let row = topic("module.m.aws_sns_topic.t", recorded);
     workspace.write("modules/m/main.tf", MODULE);
-    write_stack(workspace, stack, &call, &[row]);
+    write_with_state(workspace, stack, &call, &[row]);
 }
 
 /// `live/a` renames the topic of `live/b` through a module that `live/c` also calls.
@@ -43,7 +43,7 @@ fn a_stack_answers_for_its_harm_in_a_shared_module() {
 fn a_unit_answers_for_its_harm_in_its_source() {
     let workspace = workspace();
     workspace.write("modules/m/main.tf", format!("{PROVIDER}{MODULE}"));
-    write_stack(
+    write_with_state(
         &workspace,
         "live/a",
         "",
@@ -93,7 +93,7 @@ fn each_stack_of_a_shared_block_answers_for_its_duplicate() {
     call_module(&workspace, "live/c", "own", "own");
     // Its block is in a module that is not installed.
     let call = "module \"m\" {\n  source = \"acme/topic/aws\"\n}\n";
-    write_stack(
+    write_with_state(
         &workspace,
         "live/d",
         call,
@@ -118,7 +118,7 @@ fn a_new_entry_answers_for_the_list_that_removes_it() {
     );
     let attributes = json!({ "id": "all", "name": "all", "policy_arn": arn, "roles": ["a"] });
     let row = resource("aws_iam_policy_attachment.all", attributes);
-    write_stack(
+    write_with_state(
         &workspace,
         "a",
         &list,
@@ -128,12 +128,12 @@ fn a_new_entry_answers_for_the_list_that_removes_it() {
         "resource \"aws_iam_role_policy_attachment\" \"b\" {{\n  role = \"b\"\n  policy_arn = \"{arn}\"\n}}\n"
     );
     let mut rows = vec![topic("aws_sns_topic.t", "b")];
-    write_stack(&workspace, "b", &entry, &rows);
+    write_with_state(&workspace, "b", &entry, &rows);
     assert_eq!(reported(&workspace, &["b"]), ["a exclusive-list"]);
 
     let attributes = json!({ "id": "b-1", "role": "b", "policy_arn": arn });
     rows.push(resource("aws_iam_role_policy_attachment.b", attributes));
-    write_stack(&workspace, "b", &entry, &rows);
+    write_with_state(&workspace, "b", &entry, &rows);
     assert_eq!(reported(&workspace, &["a"]), ["a exclusive-list"]);
     assert_eq!(reported(&workspace, &["b"]), NONE);
 }
@@ -146,9 +146,9 @@ fn other_findings_of_a_module_count_only_for_their_stacks() {
     for (stack, realm) in [("a", "b"), ("b", " b")] {
         let call =
             format!("module \"m\" {{\n  source = \"../modules/m\"\n  realm = \"{realm}\"\n}}\n");
-        write_stack(&workspace, stack, &call, &[]);
+        write_with_state(&workspace, stack, &call, &[]);
     }
-    write_stack(&workspace, "c", "", &[]);
+    write_with_state(&workspace, "c", "", &[]);
     let count = |path, code| reported(&workspace, &[path, "--only", code]).len();
     assert_eq!(
         ["a", "b", "c"].map(|path| count(path, "bare-null")),
@@ -186,7 +186,7 @@ fn each_stack_answers_for_a_linked_file() {
     let block = "resource \"aws_sns_topic\" \"t\" {\n  name = \"pages\"\n}\n";
     workspace.write("shared/topic.tf", block);
     for stack in ["a", "b"] {
-        write_stack(&workspace, stack, "", &[topic("aws_sns_topic.t", "pages")]);
+        write_with_state(&workspace, stack, "", &[topic("aws_sns_topic.t", "pages")]);
         let link = workspace.path(&format!("{stack}/topic.tf"));
         std::os::unix::fs::symlink("../shared/topic.tf", link).unwrap();
     }

@@ -1,7 +1,5 @@
 //! The graph and the Markdown summary name the harm that the findings name.
 
-use gantrycd_support::tools::can_run_slow;
-
 use super::*;
 use crate::cli::incidents::incidents;
 
@@ -21,7 +19,7 @@ fn graph_json(workspace: &Example) -> Value {
 fn duplicate(code: &str) -> Example {
     let workspace = workspace();
     for (stack, code) in [("a", code), ("b", TOPIC)] {
-        write_stack(
+        write_with_state(
             &workspace,
             stack,
             code,
@@ -62,17 +60,15 @@ fn a_broken_reader_is_not_resolved() {
     let workspace = workspace();
     write_reader(&workspace, "b");
     for (code, when) in [("", "now"), (FORGET, "until-applied")] {
-        write_stack(&workspace, "a", code, &[topic("aws_sns_topic.t", "pages")]);
+        write_with_state(&workspace, "a", code, &[topic("aws_sns_topic.t", "pages")]);
         let drawn = graph_json(&workspace);
         assert_eq!(drawn["dependencies"][0]["objects"][0]["when"], when);
     }
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_graph_has_the_worst_harm_of_each_incident() {
-    if !can_run_slow("the graph of each incident") {
-        return;
-    }
     for (name, workspace, checked) in incidents() {
         let harms = |list: &Value| {
             let all = list.as_array().unwrap().iter();

@@ -30,7 +30,7 @@ fn new_findings(workspace: &Example) -> Vec<String> {
 /// `a` deletes a topic that `count` stacks read.
 fn with_readers(count: usize) -> Example {
     let workspace = workspace();
-    write_stack(&workspace, "a", "", &[topic("aws_sns_topic.t", "pages")]);
+    write_with_state(&workspace, "a", "", &[topic("aws_sns_topic.t", "pages")]);
     (0..count).for_each(|number| write_reader(&workspace, &format!("r{number:02}")));
     workspace
 }
@@ -39,7 +39,7 @@ fn with_readers(count: usize) -> Example {
 fn a_baseline_accepts_fewer_readers_but_no_further_one() {
     let workspace = with_readers(22);
     write_baseline(&workspace);
-    write_stack(&workspace, "r00", "", &[]);
+    write_with_state(&workspace, "r00", "", &[]);
     assert_eq!(new_findings(&workspace), NONE);
     write_reader(&workspace, "r99");
     assert_eq!(new_findings(&workspace), ["a breaks-reader"]);
@@ -73,7 +73,7 @@ fn topics(names: &[&str]) -> String {
 fn write_copy(workspace: &Example, kept: &[&str]) {
     let names = ["x", "y", "z"];
     let rows = names.map(|name| topic(&format!("aws_sns_topic.{name}"), name));
-    write_stack(workspace, "a", &topics(&names), &rows);
+    write_with_state(workspace, "a", &topics(&names), &rows);
     workspace.write("copy/main.tf", format!("{PROVIDER}{}", topics(kept)));
 }
 
@@ -117,7 +117,7 @@ fn write_notifications(workspace: &Example, stacks: &[(&str, bool)]) {
             row["instances"][0]["identity"] =
                 json!({ "account_id": "111122223333", "bucket": "logs", "region": "eu-west-1" });
         }
-        write_stack(workspace, stack, code, &[row]);
+        write_with_state(workspace, stack, code, &[row]);
     }
 }
 

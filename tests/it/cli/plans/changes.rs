@@ -1,7 +1,6 @@
 //! Each kind of change, in small plans that the tests write in the format of the real ones.
 
 use gantrycd_support::example::Example;
-use gantrycd_support::tools::can_run_slow;
 use serde_json::{Value, json};
 
 use super::{assert_hidden, case, edit_plan, findings, harms, run_with_plan};
@@ -253,10 +252,8 @@ fn the_creation_of_a_vanished_object_does_not_fail() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_deleted_object_with_a_sensitive_name_is_reported_without_it() {
-    if !can_run_slow("a_deleted_object_with_a_sensitive_name_is_reported_without_it") {
-        return;
-    }
     let mut policy = resource(
         "aws_iam_role_policy",
         &json!({ "name": "heron", "role": "r" }),

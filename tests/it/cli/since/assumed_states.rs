@@ -1,7 +1,5 @@
 //! The configuration at the older revision stands in for a missing state.
 
-use gantrycd_support::tools::can_run_slow;
-
 use super::*;
 
 const BREAKS: [&str; 1] = ["warning breaks-reader events"];
@@ -149,10 +147,8 @@ fn list_users() -> [String; 6] {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_kind_of_user_counts_for_a_deleted_block_and_a_deleted_stack() {
-    if !can_run_slow("many variants of a change") {
-        return;
-    }
     for user in list_users() {
         for (name, count) in [("sales", 1), ("other", 0)] {
             let user = user.replace("sales", name);

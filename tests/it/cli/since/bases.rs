@@ -1,6 +1,8 @@
 //! The editor finds its base, or says why it has none.
 
-use gantrycd_support::client::{self, Client};
+use std::process::Command;
+
+use gantrycd_support::test_editor::{EditorBuilder, TestEditor};
 
 use super::*;
 
@@ -11,25 +13,23 @@ fn add_pair(repository: &Repository) {
     repository.commit();
 }
 
-fn start(repository: &Repository, server: &mut Command) -> Client {
-    let mut client = Client::run(server, repository.root());
-    client.initialize(json!({ "experimental": { "gantrycd": { "status": true } } }));
-    client.notify("initialized", json!({}));
-    client
+fn with_status(repository: &Repository) -> EditorBuilder {
+    TestEditor::builder(repository.root())
+        .capabilities(json!({ "experimental": { "gantrycd": { "status": true } } }))
 }
 
 /// The deletion of the topic must warn.
 #[track_caller]
 fn assert_base(repository: &Repository, revision: &str, commits_behind: usize) {
-    let mut client = start(repository, &mut client::server());
-    let status = client.receive("a base", |it| it["params"]["bases"][0].is_object());
-    let base = &status["params"]["bases"][0];
+    let mut editor = with_status(repository).start();
+    let status = editor.status();
+    let base = &status["bases"][0];
     assert_eq!(
         [&base["revision"], &base["commitsBehind"]],
         [&json!(revision), &json!(commits_behind)]
     );
-    client.open_with("a/main.tf", "\n");
-    let problems = editor::list_problems(&mut client);
+    editor.open_with("a/main.tf", "\n");
+    let problems = editor::list_problems(&mut editor);
     assert!(
         problems.len() == 1 && problems[0].contains("a topic that b reads"),
         "{problems:?}"
@@ -112,11 +112,9 @@ fn an_unfinished_merge_counts_also_without_a_remote() {
 }
 
 /// The message that the user gets. The status must have it too.
-fn receive_gap(client: &mut Client) -> String {
-    let message = client.receive_warning();
-    client.receive("the gap", |it| {
-        it["params"]["coverage"]["gaps"][0] == *message
-    });
+fn take_gap(editor: &mut TestEditor) -> String {
+    let message = take_warning(editor);
+    assert_eq!(editor.status()["coverage"]["gaps"][0], message);
     message
 }
 
@@ -135,7 +133,7 @@ fn the_remedy_for_an_incomplete_clone_brings_the_warning() {
     ] {
         let repository = git::clone(&origin, &format!("{option} --branch=change"));
         for _ in 0..steps {
-            let gap = receive_gap(&mut start(&repository, &mut client::server()));
+            let gap = take_gap(&mut with_status(&repository).start());
             follow_advice(&repository, &gap);
         }
         assert_base(&repository, "origin/main", 0);
@@ -145,15 +143,15 @@ fn the_remedy_for_an_incomplete_clone_brings_the_warning() {
 #[test]
 fn a_failure_of_git_is_shown_with_its_reason() {
     let repository = Repository::new(&[("a", TOPIC)]);
-    let mut client = start(&repository, client::server().env("PATH", ""));
-    assert!(receive_gap(&mut client).contains("not on the path"));
+    let mut editor = with_status(&repository).env("PATH", "").start();
+    assert!(take_gap(&mut editor).contains("not on the path"));
     assert!(
-        client
+        editor
             .hover("a/main.tf", 0, 0)
             .unwrap()
             .0
             .contains("not on the path")
     );
     repository.write(".git/index", "damaged");
-    assert!(receive_gap(&mut start(&repository, &mut client::server())).contains("index file"));
+    assert!(take_gap(&mut with_status(&repository).start()).contains("index file"));
 }

@@ -1,6 +1,6 @@
 //! A colleague has merged and applied work that the user's branch lacks.
 
-use gantrycd_support::client::{self, Client};
+use gantrycd_support::test_editor::{TestEditor, range};
 
 use super::*;
 
@@ -28,16 +28,12 @@ fn apply_topic_and_reader(repository: &Repository) {
 }
 
 /// The location, severity and code of each diagnostic.
-fn list_shown(client: &mut Client) -> Vec<String> {
-    let all = client.all_diagnostics();
+fn list_shown(editor: &mut TestEditor) -> Vec<String> {
+    let all = editor.all_problems();
     Vec::from_iter(
         all.iter()
             .map(|it| it.split_once(": ").unwrap().0.to_owned()),
     )
-}
-
-fn start(repository: &Repository) -> Client {
-    editor::start(repository, json!(null))
 }
 
 /// Unlike `Repository::run`, it does not expect each line of the report in the editor.
@@ -55,7 +51,7 @@ fn a_reader_that_only_the_tip_has_still_reads() {
     apply_topic_and_reader(&repository);
     assert_eq!(repository.findings(SINCE), ["error breaks-reader a"]);
     assert_eq!(repository.findings(""), NOTHING);
-    let shown = start(&repository).all_diagnostics().concat();
+    let shown = TestEditor::start(repository.root()).all_problems().concat();
     assert!(
         shown.contains("only origin/main has this code in b/main.tf"),
         "{shown}"
@@ -86,16 +82,16 @@ fn a_finished_move_is_never_moved_back() {
     );
     assert_eq!(repository.run("finish-move --since=origin/main").out, "");
 
-    let mut client = start(&repository);
-    client.open_with("a/main.tf", &format!("{BUCKET}{TOPIC}"));
+    let mut editor = TestEditor::start(repository.root());
+    editor.open_with("a/main.tf", &format!("{BUCKET}{TOPIC}"));
     assert_eq!(
-        list_shown(&mut client),
+        list_shown(&mut editor),
         [
             "a/main.tf:4 warning branch-behind",
             "z/setup.tf:2 information branch-behind"
         ]
     );
-    let fixes = client.code_actions("a/main.tf", [0, 0, 5, 0], Some(&["quickfix"]));
+    let fixes = editor.code_actions("a/main.tf", [0, 0, 5, 0], Some(&["quickfix"]));
     assert!(fixes.iter().all(|it| it["edit"].is_null()), "{fixes:?}");
 
     repository.write("a/main.tf", format!("{BUCKET}{TOPIC}"));
@@ -122,9 +118,8 @@ fn the_own_move_leaves_the_one_of_the_tip_alone() {
             .out
             .contains("merge origin/main, and run")
     );
-    let mut client = start(&repository);
-    client.all_diagnostics();
-    let fixes = client.code_actions("a/reports.tf", [0; 4], None);
+    let mut editor = TestEditor::start(repository.root());
+    let fixes = editor.code_actions("a/reports.tf", [0; 4], None);
     let diff = repository.run("finish-move --since=origin/main").out;
     for edits in [fixes[0]["edit"].to_string(), diff] {
         assert!(
@@ -141,7 +136,7 @@ fn a_name_that_the_tip_has_taken_is_a_duplicate() {
     repository.write("a/main.tf", BUCKET);
     assert_eq!(check(&repository, "--require-states").code, Some(1));
     assert_eq!(
-        list_shown(&mut start(&repository)),
+        list_shown(&mut TestEditor::start(repository.root())),
         ["a/main.tf:1 error duplicate-identity"]
     );
     repository.write("a/main.tf", REPORTS);
@@ -162,14 +157,14 @@ fn findings_and_fixes_have_the_lines_of_the_checkout() {
                 .out
                 .contains("file=a/main.tf,line=2,")
         );
-        let mut client = start(&repository);
-        assert_eq!(list_shown(&mut client), ["a/main.tf:2 error breaks-reader"]);
-        let actions = client.code_actions("a/main.tf", [1, 4, 1, 4], Some(&["quickfix"]));
-        let uri = client::uri(&repository.path("a/main.tf"));
+        let mut editor = TestEditor::start(repository.root());
+        assert_eq!(list_shown(&mut editor), ["a/main.tf:2 error breaks-reader"]);
+        let actions = editor.code_actions("a/main.tf", [1, 4, 1, 4], Some(&["quickfix"]));
+        let uri = editor.uri("a/main.tf");
         let edit = &actions[0]["edit"]["changes"][&uri][0];
         assert_eq!(
             *edit,
-            json!({ "range": client::range([1, 10, 1, 16]), "newText": "sales" })
+            json!({ "range": range([1, 10, 1, 16]), "newText": "sales" })
         );
     }
 }
@@ -197,7 +192,7 @@ fn the_harm_stays_in_a_directory_that_the_tip_moves() {
     let repository = behind(&[("a", TOPIC), ("b", READER)], |it| it.rename("a", "core"));
     repository.edit("a/main.tf", "= \"sales", "= \"orders");
     assert_eq!(
-        list_shown(&mut start(&repository)),
+        list_shown(&mut TestEditor::start(repository.root())),
         ["a/main.tf:1 warning breaks-reader"]
     );
 }
@@ -231,7 +226,7 @@ fn a_conflict_is_a_gap_and_no_harm() {
         "{report}"
     );
     assert_eq!(
-        list_shown(&mut start(&repository)),
+        list_shown(&mut TestEditor::start(repository.root())),
         ["a/main.tf:1 warning branch-behind"]
     );
 }
@@ -285,13 +280,13 @@ fn a_state_can_be_ahead_of_the_tip() {
         ("aws_s3_bucket.reports", bucket("reports")),
     ];
     repository.import_state("c", &rows);
-    let shown = start(&repository).all_diagnostics();
+    let shown = TestEditor::start(repository.root()).all_problems();
     assert!(
         shown.len() == 1 && shown[0].contains("help: pull first"),
         "{shown:?}"
     );
 
-    let fixes = start(&repository).code_actions("c/setup.tf", [0, 0, 9, 0], None);
+    let fixes = TestEditor::start(repository.root()).code_actions("c/setup.tf", [0, 0, 9, 0], None);
     assert!(
         fixes[0]["title"]
             .as_str()
@@ -307,7 +302,7 @@ fn a_state_can_be_ahead_of_the_tip() {
         repository.findings(SINCE),
         ["information breaks-reader a", "information data-loss c"]
     );
-    let shown = start(&repository).all_diagnostics().concat();
+    let shown = TestEditor::start(repository.root()).all_problems().concat();
     assert!(
         shown.contains("only the state of b has") && !shown.contains("pull first"),
         "{shown}"
@@ -324,10 +319,12 @@ fn the_tip_of_another_repository_of_the_window_counts() {
         window.git(&format!("clone {} {name}", origin.root().display()));
     }
     window.git("-C two checkout -b change HEAD^");
-    let mut client = Client::start_in(window.root(), &["one", "two"], json!({}));
-    client.open_with("one/a/main.tf", "\n");
+    let mut editor = TestEditor::builder(window.root())
+        .folders(&["one", "two"])
+        .start();
+    editor.open_with("one/a/main.tf", "\n");
     assert_eq!(
-        list_shown(&mut client),
+        list_shown(&mut editor),
         ["one/a/main.tf:1 warning breaks-reader"]
     );
 }
@@ -339,10 +336,10 @@ fn a_key_press_plans_no_stack_of_the_tip() {
             it.add_stack(name, &TOPIC.replace("sales", name));
         }
     });
-    let mut client = deployed::start_with_log(&repository);
+    let mut editor = deployed::start_with_log(&repository);
     let counts = ["# a\n", "# ab\n", "# abc\n"].map(|text| {
-        client.open_with("own/main.tf", text);
-        deployed::count_plans(&repository, &mut client)
+        editor.open_with("own/main.tf", text);
+        deployed::count_plans(&repository, &mut editor)
     });
     // Once as it is, and once with its assumed state.
     assert_eq!(counts[2] - counts[1], 2);

@@ -1,6 +1,6 @@
 //! Reports and editors say each thing once.
 
-use gantrycd_support::client::uri;
+use gantrycd_support::test_editor::TestEditor;
 
 use super::{READER, Repository, TOPIC, editor, json};
 
@@ -35,13 +35,12 @@ fn a_story_has_each_assumption_and_each_address_once() {
 fn a_line_with_two_harms_has_one_problem_and_one_lens() {
     let repository = shared_module();
     repository.edit("modules/m/main.tf", "${var.name}", "one");
-    let mut client = editor::start(&repository, json!({}));
-    let problems = editor::list_problems(&mut client);
+    let mut editor = TestEditor::start(repository.root());
+    let problems = editor::list_problems(&mut editor);
     let in_module = problems.iter().filter(|it| it.starts_with("modules/m/"));
     assert_eq!(in_module.count(), 1, "{problems:#?}");
-    let file = uri(&repository.path("modules/m/main.tf"));
-    let document = json!({ "textDocument": { "uri": file } });
-    let lenses = client.request("textDocument/codeLens", document);
+    let document = editor.document_params("modules/m/main.tf");
+    let lenses = editor.request("textDocument/codeLens", document);
     assert_eq!(lenses.as_array().unwrap().len(), 1, "{lenses}");
     assert!(lenses.to_string().contains("replace 2 buckets"), "{lenses}");
 }
@@ -52,9 +51,9 @@ fn the_first_action_at_a_deleted_block_is_for_that_block() {
     let both = format!("{TOPIC}{neighbour}");
     let repository = Repository::new(&[("a", &both), ("b", READER)]);
     repository.write("a/main.tf", neighbour);
-    let mut client = editor::start(&repository, json!({}));
-    assert_eq!(editor::list_problems(&mut client).len(), 1);
-    let actions = client.code_actions("a/main.tf", [0; 4], None);
+    let mut editor = TestEditor::start(repository.root());
+    assert_eq!(editor::list_problems(&mut editor).len(), 1);
+    let actions = editor.code_actions("a/main.tf", [0; 4], None);
     let titles = Vec::from_iter(actions.iter().map(|it| it["title"].as_str().unwrap()));
     assert!(titles[0].starts_with("Keep the object"), "{titles:?}");
     assert!(titles[1].contains("aws_sns_topic.news"), "{titles:?}");

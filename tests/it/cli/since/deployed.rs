@@ -1,6 +1,6 @@
 //! Without states, the older revision stands in for them. `a` is the owner, and `b` needs it.
 
-use gantrycd_support::client::{self, Client};
+use gantrycd_support::test_editor::{TestEditor, server};
 
 use super::*;
 
@@ -104,10 +104,9 @@ fn an_unknown_older_value_proves_no_replacement() {
 fn an_object_behind_an_output_has_a_lens() {
     let user = user("aws_instance", "subnet_id = OUTPUTS.id");
     let repository = Repository::new(&[("a", NETWORK), ("b", &user)]);
-    let mut client = editor::start(&repository, json!(null));
-    client.all_diagnostics();
-    let document = json!({ "textDocument": { "uri": client::uri(&repository.path("a/main.tf")) } });
-    let lenses = client.request("textDocument/codeLens", document);
+    let mut editor = TestEditor::start(repository.root());
+    let document = editor.document_params("a/main.tf");
+    let lenses = editor.request("textDocument/codeLens", document);
     let used = lenses
         .as_array()
         .unwrap()
@@ -246,19 +245,17 @@ fn two_prefixes_give_one_key_two_states() {
     assert_eq!(repository.new_findings(), WARNING);
 }
 
-pub(super) fn start_with_log(repository: &Repository) -> Client {
-    let mut server = client::server();
+pub(super) fn start_with_log(repository: &Repository) -> TestEditor {
+    let mut server = server();
     server.arg("--log").arg(repository.path(".git/log"));
-    let mut client = Client::run(&mut server, repository.root());
-    client.initialize(json!({}));
-    client.notify("initialized", json!({}));
-    client
+    TestEditor::builder(repository.root())
+        .command(server)
+        .start()
 }
 
-pub(super) fn count_plans(repository: &Repository, client: &mut Client) -> usize {
-    client.all_diagnostics();
-    // The log has the count after the answer to a request.
-    client.all_diagnostics();
+pub(super) fn count_plans(repository: &Repository, editor: &mut TestEditor) -> usize {
+    // The server logs the count when it has handled a message.
+    editor.request("workspace/diagnostic", json!({ "previousResultIds": [] }));
     let log = repository.read(".git/log");
     let mut counts = log
         .lines()
@@ -282,11 +279,11 @@ fn a_key_press_plans_only_its_own_stack_on_any_branch() {
     }
     repository.commit();
     repository.edit("m/main.tf", "var.name", "\"new-${var.name}\"");
-    let mut client = start_with_log(&repository);
+    let mut editor = start_with_log(&repository);
     let mut type_text = |file, text: &str, problems| {
-        client.open_with(file, text);
-        assert_eq!(editor::list_problems(&mut client).len(), problems);
-        count_plans(&repository, &mut client)
+        editor.open_with(file, text);
+        assert_eq!(editor::list_problems(&mut editor).len(), problems);
+        count_plans(&repository, &mut editor)
     };
     let first = type_text("own/main.tf", "# a\n", 1);
     let second = type_text("own/main.tf", "# ab\n", 1);
@@ -308,10 +305,10 @@ fn a_return_to_the_base_plans_no_unit() {
     repository.write("root.hcl", root);
     repository.commit();
     repository.edit("root.hcl", "sales", "orders");
-    let mut client = start_with_log(&repository);
-    assert_eq!(editor::list_problems(&mut client).len(), 1);
-    let before = count_plans(&repository, &mut client);
-    client.open_with("root.hcl", root);
-    assert_eq!(editor::list_problems(&mut client), NOTHING);
-    assert_eq!(count_plans(&repository, &mut client), before);
+    let mut editor = start_with_log(&repository);
+    assert_eq!(editor::list_problems(&mut editor).len(), 1);
+    let before = count_plans(&repository, &mut editor);
+    editor.open_with("root.hcl", root);
+    assert_eq!(editor::list_problems(&mut editor), NOTHING);
+    assert_eq!(count_plans(&repository, &mut editor), before);
 }

@@ -24,7 +24,7 @@ fn a_reader_keeps_its_warning_until_it_has_the_new_name() {
     repository.import_state("a", &[("aws_sns_topic.sales", topic("orders"))]);
     assert_eq!(repository.new_findings(), WARNING);
     assert_eq!(
-        editor::list_problems(&mut editor::start(&repository, json!(null))),
+        editor::list_problems(&mut TestEditor::start(repository.root())),
         ["a/main.tf:2 warning breaks-reader: a no longer has a topic that b needs"]
     );
     repository.edit("b/main.tf", "= \"sales\"", "= \"orders\"");

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt as _;
 use std::time::{Duration, SystemTime};
 
-use gantrycd_support::client::{self, Client};
+use gantrycd_support::test_editor::{FileEvents, TestEditor};
 use regex::Regex;
 
 use super::*;
@@ -12,16 +12,19 @@ use super::*;
 const HARM: &str = "warning breaks-reader: The next apply destroys a topic that orders reads \
                     (aws_sns_topic.sales is deleted)";
 
-pub(super) fn start(repository: &Repository, settings: Value) -> Client {
-    let watches =
-        json!({ "workspace": { "didChangeWatchedFiles": { "dynamicRegistration": true } } });
-    Client::start_with(repository.root(), watches, settings)
+/// The server checks this often whether a branch has moved.
+pub(super) const BRANCH_POLL: Duration = Duration::from_secs(1);
+
+fn start(repository: &Repository, settings: Value) -> TestEditor {
+    TestEditor::builder(repository.root())
+        .settings(settings)
+        .start()
 }
 
 /// The first line of each error and warning.
-pub(super) fn list_problems(client: &mut Client) -> Vec<String> {
+pub(super) fn list_problems(editor: &mut TestEditor) -> Vec<String> {
     let is_problem = |it: &String| matches!(it.split(' ').nth(1), Some("error" | "warning"));
-    let problems = client.all_diagnostics().into_iter().filter(is_problem);
+    let problems = editor.all_problems().into_iter().filter(is_problem);
     problems
         .map(|it| it.lines().next().unwrap().to_owned())
         .collect()
@@ -38,7 +41,7 @@ pub(super) fn assert_same_problems(repository: &Repository, revision: &str) {
         return;
     }
     let settings = json!({ "since": revision });
-    let shown = start(repository, settings.clone()).all_diagnostics();
+    let shown = start(repository, settings.clone()).all_problems();
 
     let annotation = Regex::new(r"(?m)^::\w+ file=(.*?),line=(\d+),.*?title=(.*?)::").unwrap();
     for (_, [file, line, code]) in annotation.captures_iter(&report.out).map(|it| it.extract()) {
@@ -97,16 +100,19 @@ fn assert_same_before_the_save(repository: &Repository, settings: Value, expecte
     for (file, _) in &edited {
         repository.write(file, repository.git(&format!("show HEAD:{file}")));
     }
-    let mut client = start(repository, settings);
-    client.all_diagnostics();
+    // The server must learn of the saves without file events.
+    let mut editor = TestEditor::builder(repository.root())
+        .settings(settings)
+        .file_events(FileEvents::Manual)
+        .start();
     for (file, text) in &edited {
-        client.open_with(file, text);
+        editor.open_with(file, text);
     }
-    assert_eq!(client.all_diagnostics(), expected, "before the save");
-    for (file, text) in &edited {
-        client.save(file, text);
+    assert_eq!(editor.all_problems(), expected, "before the save");
+    for (file, _) in &edited {
+        editor.save(file);
     }
-    assert_eq!(client.all_diagnostics(), expected, "after the save");
+    assert_eq!(editor.all_problems(), expected, "after the save");
 }
 
 fn with_reader() -> Repository {
@@ -116,34 +122,32 @@ fn with_reader() -> Repository {
     ])
 }
 
-fn wait_for_problems(client: &mut Client, expected: &[String]) {
-    tools::wait_until(&format!("{expected:?}"), || {
-        list_problems(client) == expected
-    });
-}
-
 #[test]
 fn a_warning_outlasts_a_commit_and_ends_with_its_merge() {
     let origin = with_reader();
     let repository = git::clone(&origin, "--quiet");
     repository.git("checkout -b change");
-    let mut client = start(&repository, json!(null));
-    assert_eq!(list_problems(&mut client), NOTHING);
+    let mut editor = TestEditor::start(repository.root());
+    assert_eq!(list_problems(&mut editor), NOTHING);
     let (text, harm) = (
         format!("{BUCKET}\n# gone\n"),
         [format!("events/main.tf:5 {HARM}")],
     );
-    client.open_with("events/main.tf", &text);
-    assert_eq!(list_problems(&mut client), harm);
+    editor.open_with("events/main.tf", &text);
+    assert_eq!(list_problems(&mut editor), harm);
     let reservation = "this assumes that origin/main is deployed: no state of";
-    assert!(client.all_diagnostics()[0].contains(reservation));
-    let actions = client.code_actions("events/main.tf", [4, 0, 4, 0], None);
+    assert!(editor.all_problems()[0].contains(reservation));
+    let actions = editor.code_actions("events/main.tf", [4, 0, 4, 0], None);
     assert_eq!(actions.last().unwrap()["title"], "Fetch the states");
 
-    client.save("events/main.tf", &text);
+    editor.save("events/main.tf");
     repository.commit();
-    assert_eq!(list_problems(&mut client), harm);
-    assert_eq!(list_problems(&mut start(&repository, json!(null))), harm);
+    editor.advance(BRANCH_POLL);
+    assert_eq!(list_problems(&mut editor), harm);
+    assert_eq!(
+        list_problems(&mut TestEditor::start(repository.root())),
+        harm
+    );
     assert_eq!(
         list_problems(&mut start(&repository, json!({ "since": "HEAD" }))),
         NOTHING
@@ -159,7 +163,8 @@ fn a_warning_outlasts_a_commit_and_ends_with_its_merge() {
         repository.root().display()
     ));
     repository.git("fetch");
-    wait_for_problems(&mut client, &[]);
+    editor.advance(BRANCH_POLL);
+    assert_eq!(list_problems(&mut editor), NOTHING);
 }
 
 #[test]
@@ -169,37 +174,33 @@ fn no_advice_about_scopes_leads_away_from_the_fetch() {
         repository.edit(&format!("{stack}/setup.tf"), "allowed_account_ids", "# ");
     }
     repository.commit();
-    let mut client = start(&repository, json!(null));
-    let shown = client.all_diagnostics().concat();
+    let mut editor = TestEditor::start(repository.root());
+    let shown = editor.all_problems().concat();
     assert!(
         shown.contains("help: run \"Fetch the states\"") && !shown.contains("`scopes"),
         "{shown}"
     );
-    let (hover, _) = client.hover("events/main.tf", 0, 0).unwrap();
+    let (hover, _) = editor.hover("events/main.tf", 0, 0).unwrap();
     assert!(
         hover.contains("Not compared with 2 stacks without a state"),
         "{hover}"
     );
     assert!(!hover.contains("gantrycd-ls refresh"), "{hover}");
-    let actions = client.code_actions("events/main.tf", [0, 0, 0, 0], None);
+    let actions = editor.code_actions("events/main.tf", [0, 0, 0, 0], None);
     assert_eq!(actions[0]["command"]["command"], "gantrycd.refresh");
 }
 
 #[test]
 fn an_unknown_revision_is_reported() {
     let repository = with_reader();
-    let mut client = start(&repository, json!({ "since": "trunk" }));
-    assert!(
-        client
-            .receive_warning()
-            .contains("this clone has no commit trunk")
-    );
+    let mut editor = start(&repository, json!({ "since": "trunk" }));
+    assert!(take_warning(&mut editor).contains("this clone has no commit trunk"));
 }
 
 #[test]
 fn a_half_typed_block_is_no_deletion() {
     let repository = with_reader();
-    let mut client = start(&repository, json!(null));
+    let mut editor = TestEditor::start(repository.root());
     let whole = repository.read("events/main.tf");
     for (part, broken) in [
         ("\"sales\" {", "\"sales {"),
@@ -208,8 +209,8 @@ fn a_half_typed_block_is_no_deletion() {
         ("= \"sales\"", "= "),
         ("\"shop-logs\"\n}", "\"shop-logs\""),
     ] {
-        client.open_with("events/main.tf", &whole.replace(part, broken));
-        let problems = client.all_diagnostics();
+        editor.open_with("events/main.tf", &whole.replace(part, broken));
+        let problems = editor.all_problems();
         assert!(!problems.is_empty(), "{broken}");
         assert!(
             problems.iter().all(|it| it.contains(" syntax: ")),
@@ -225,9 +226,12 @@ fn a_block_that_is_newer_than_the_stored_state_may_be_applied() {
     repository.import_state("events", &[("aws_s3_bucket.logs", bucket)]);
     repository.import_state("orders", &[("aws_vpc.main", json!({}))]);
     let delete_topic = || {
-        let mut client = start(&repository, json!(null));
-        client.open_with("events/main.tf", BUCKET);
-        client
+        // A hover must find the new date of a state without an event.
+        let mut editor = TestEditor::builder(repository.root())
+            .file_events(FileEvents::Manual)
+            .start();
+        editor.open_with("events/main.tf", BUCKET);
+        editor
     };
     // A state from after the commit proves that the topic does not exist.
     assert!(
@@ -242,8 +246,8 @@ fn a_block_that_is_newer_than_the_stored_state_may_be_applied() {
         let date = repository.read(&path).parse::<Value>().unwrap()["cached_at"].to_string();
         repository.edit(&path, &date, &earlier.as_secs().to_string());
     }
-    let mut client = delete_topic();
-    let shown = client.all_diagnostics().concat();
+    let mut editor = delete_topic();
+    let shown = editor.all_problems().concat();
     assert!(
         shown.contains(&format!("events/main.tf:3 {HARM}")),
         "{shown}"
@@ -252,7 +256,7 @@ fn a_block_that_is_newer_than_the_stored_state_may_be_applied() {
         shown.contains("this assumes that HEAD is deployed: the stored state of events is older")
     );
     // Only a stack whose code is newer than its state can have a further apply.
-    let (hover, _) = client.hover("events/main.tf", 0, 0).unwrap();
+    let (hover, _) = editor.hover("events/main.tf", 0, 0).unwrap();
     assert!(!hover.contains("older than"), "{hover}");
     let state = std::fs::File::options()
         .write(true)
@@ -261,15 +265,15 @@ fn a_block_that_is_newer_than_the_stored_state_may_be_applied() {
         .unwrap()
         .set_modified(SystemTime::UNIX_EPOCH + earlier)
         .unwrap();
-    let (hover, _) = client.hover("events/main.tf", 0, 0).unwrap();
+    let (hover, _) = editor.hover("events/main.tf", 0, 0).unwrap();
     assert!(
         hover.contains("The stored state of events is 3 days old, and older than HEAD"),
         "{hover}"
     );
 
     // A recorded object needs no assumption.
-    client.open_with("events/main.tf", TOPIC);
-    let shown = client.all_diagnostics().concat();
+    editor.open_with("events/main.tf", TOPIC);
+    let shown = editor.all_problems().concat();
     assert!(
         shown.contains("the stored state of events is older than HEAD"),
         "{shown}"
@@ -290,7 +294,7 @@ fn a_data_source_with_the_name_gives_a_warning_that_stops_no_pipeline() {
         repository.commit();
         repository.write("dns/main.tf", "\n");
         assert_eq!(repository.run("check --since=HEAD").code, Some(0));
-        let shown = start(&repository, json!(null)).all_diagnostics().concat();
+        let shown = TestEditor::start(repository.root()).all_problems().concat();
         assert_eq!(
             shown.contains("dns/main.tf:1 warning breaks-reader"),
             is_warning,
@@ -304,9 +308,9 @@ fn a_data_source_with_the_name_gives_a_warning_that_stops_no_pipeline() {
 fn a_deleted_output_has_one_warning() {
     let output = "output \"id\" {\n  value = 1\n}\n";
     let repository = Repository::new(&[("a", output), ("b", &remote_state("a"))]);
-    let mut client = start(&repository, json!(null));
-    client.open_with("a/main.tf", "\n");
-    let mut problems = list_problems(&mut client);
+    let mut editor = TestEditor::start(repository.root());
+    editor.open_with("a/main.tf", "\n");
+    let mut problems = list_problems(&mut editor);
     problems.retain(|it| it.starts_with("a/"));
     let title = "The next apply breaks b: it removes the output id";
     assert_eq!(
@@ -326,7 +330,7 @@ fn a_deleted_removed_block_has_the_harm_at_its_former_line() {
     let row = json!({ "arn": TOPIC_ARN, "name": "sales" });
     repository.import_state("events", &[("aws_sns_topic.sales", row)]);
     repository.edit("events/main.tf", removed, "");
-    let problems = list_problems(&mut start(&repository, json!(null)));
+    let problems = list_problems(&mut TestEditor::start(repository.root()));
     assert!(
         problems.len() == 1 && problems[0].starts_with("events/main.tf:4 error"),
         "{problems:?}"
@@ -345,21 +349,20 @@ fn the_edited_value_is_the_only_cause() {
     );
     repository.commit();
     let row = json!({ "arn": TOPIC_ARN, "name": "sales" });
-    let mut client = start(&repository, json!(null));
+    let mut editor = TestEditor::start(repository.root());
     for (file, old, new, line) in [
         ("events/main.tf", "\"sa\"", "\"so\"", 3),
         ("events/main.tf", "\"les\"", "\"lt\"", 7),
         ("m/main.tf", "second}", "second}x", 2),
     ] {
         repository.import_state("events", &[("module.m.aws_sns_topic.sales", row.clone())]);
-        client.disk_changed(".gantrycd");
-        client.open_with(file, &repository.read(file).replace(old, new));
-        let shown = client.all_diagnostics();
+        editor.open_with(file, &repository.read(file).replace(old, new));
+        let shown = editor.all_problems();
         assert!(
             shown.len() == 1 && shown[0].starts_with(&format!("{file}:{line} ")),
             "{shown:#?}"
         );
-        client.close(file);
+        editor.close(file);
     }
 }
 
@@ -378,9 +381,9 @@ fn a_variable_file_that_reshapes_an_output_has_the_finding() {
         json!({ "version": 4, "serial": 1, "lineage": "a", "outputs": outputs, "resources": [] });
     repository.write("a.json", state.to_string());
     assert_eq!(repository.run("import-state a a.json").code, Some(0));
-    let mut client = start(&repository, json!(null));
-    client.open_with("a/terraform.tfvars", &values.replace("  west = 2\n", ""));
-    let problems = list_problems(&mut client);
+    let mut editor = TestEditor::start(repository.root());
+    editor.open_with("a/terraform.tfvars", &values.replace("  west = 2\n", ""));
+    let problems = list_problems(&mut editor);
     assert!(
         problems
             .iter()
@@ -412,7 +415,11 @@ fn a_variable_file_of_another_stack_hides_no_replacement() {
 }
 
 /// Starts a server whose `git` writes a line to `calls` at each start.
-fn start_with_logged_git(repository: &Repository, outside: &Example, settings: Value) -> Client {
+fn start_with_logged_git(
+    repository: &Repository,
+    outside: &Example,
+    settings: Value,
+) -> TestEditor {
     let (calls, path) = (outside.path("calls"), std::env::var("PATH").unwrap());
     outside.write("calls", "");
     outside.write(
@@ -423,33 +430,29 @@ fn start_with_logged_git(repository: &Repository, outside: &Example, settings: V
         ),
     );
     fs::set_permissions(outside.path("git"), fs::Permissions::from_mode(0o755)).unwrap();
-    let mut client = Client::run(
-        client::server().env("PATH", outside.root()),
-        repository.root(),
-    );
-    let watches =
-        json!({ "workspace": { "didChangeWatchedFiles": { "dynamicRegistration": true } } });
-    client.initialize_with(&[""], watches, settings);
-    client.notify("initialized", json!({}));
-    client
+    TestEditor::builder(repository.root())
+        .env("PATH", outside.root())
+        .settings(settings)
+        .start()
 }
 
 #[test]
 fn neither_a_key_nor_an_untrusted_workspace_starts_git() {
     let (repository, outside) = (with_reader(), Example::empty());
-    let mut client = start_with_logged_git(&repository, &outside, json!({ "trusted": false }));
-    client.open_with("events/main.tf", BUCKET);
-    assert_eq!(list_problems(&mut client), NOTHING);
+    let mut editor = start_with_logged_git(&repository, &outside, json!({ "trusted": false }));
+    editor.open_with("events/main.tf", BUCKET);
+    assert_eq!(list_problems(&mut editor), NOTHING);
+    editor.advance(BRANCH_POLL);
     assert_eq!(outside.read("calls"), "");
 
-    client.configure(json!({ "gantrycd": { "trusted": true } }));
+    editor.configure(json!({ "gantrycd": { "trusted": true } }));
     assert_eq!(
-        list_problems(&mut client),
+        list_problems(&mut editor),
         [format!("events/main.tf:3 {HARM}")]
     );
     let calls = outside.read("calls");
-    client.edit("events/main.tf", 2, &[([3, 0, 3, 0], TOPIC)]);
-    assert_eq!(list_problems(&mut client), NOTHING);
+    editor.edit("events/main.tf", &[([3, 0, 3, 0], TOPIC)]);
+    assert_eq!(list_problems(&mut editor), NOTHING);
     assert!(!calls.is_empty() && outside.read("calls") == calls);
 }
 
@@ -473,7 +476,7 @@ fn git_starts_no_program_of_the_repository() {
     repository.write(".git/config", repository.read(".git/config") + &settings);
     repository.write("events/main.tf", BUCKET);
     assert_eq!(
-        list_problems(&mut start(&repository, json!(null))),
+        list_problems(&mut TestEditor::start(repository.root())),
         [format!("events/main.tf:3 {HARM}")]
     );
     assert!(!marker.exists());

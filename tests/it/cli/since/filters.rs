@@ -2,6 +2,8 @@
 
 use std::time::{Duration, SystemTime};
 
+use gantrycd_support::test_editor::{FileEvents, TestEditor};
+
 use super::*;
 
 const VARIABLES: &str = "a/terraform.tfvars";
@@ -58,9 +60,11 @@ fn a_changed_file_is_named_and_its_harm_is_new() {
 #[test]
 fn the_editor_says_why_a_save_ends_the_comparison() {
     let repository = with_encoded_name();
-    let mut client = editor::start(&repository, json!(null));
-    client.open_with(VARIABLES, "name = \"other\"\n");
-    assert_eq!(editor::list_problems(&mut client).len(), 1);
-    client.save(VARIABLES, "name = \"other\"\n");
-    assert!(client.receive_warning().contains(WARNING));
+    let mut editor = TestEditor::builder(repository.root())
+        .file_events(FileEvents::Manual)
+        .start();
+    editor.open_with(VARIABLES, "name = \"other\"\n");
+    assert_eq!(editor::list_problems(&mut editor).len(), 1);
+    editor.save(VARIABLES);
+    assert!(take_warning(&mut editor).contains(WARNING));
 }

@@ -1,6 +1,5 @@
 //! A whole stack gets another state address.
 
-use gantrycd_support::tools::can_run_slow;
 use serde_json::json;
 
 use super::{BUCKET, NOTHING, Repository, TOPIC, TOPIC_ARN, remote_state};
@@ -40,10 +39,8 @@ impl Repository {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_new_address_is_reported_until_it_has_the_state() {
-    if !can_run_slow("many variants of a change") {
-        return;
-    }
     for (old, new) in [(KEY, NEW_KEY), ("states", "other"), ("s3", "oss")] {
         for has_copy in [false, true] {
             let repository = Repository::new(&[("a", TOPIC), ("b", BUCKET)]);

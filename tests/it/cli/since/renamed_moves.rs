@@ -1,7 +1,5 @@
 //! Moves that only the older text shows: new labels, new prefixes, and deleted stacks.
 
-use gantrycd_support::tools::can_run_slow;
-
 use super::*;
 
 const KEY: &str = r#"resource "aws_kms_key" "main" {
@@ -76,10 +74,8 @@ fn an_equal_block_with_a_new_label_moves() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_intended_deletion_beside_an_unrelated_object_is_only_listed() {
-    if !can_run_slow("many variants of a change") {
-        return;
-    }
     let other = KEY.replace("main", "logs").replace("orders", "logs");
     let empty = "resource \"aws_kms_key\" \"main\" {}\n";
     for (old, new) in [(KEY, &*other), (empty, &*empty.replace("main", "logs"))] {

@@ -1,6 +1,5 @@
 //! A report is about the change: one problem for each edit, the touched objects, and its own gaps.
 
-use gantrycd_support::tools::can_run_slow;
 use pulldown_cmark::{Event, Parser, Tag};
 use serde_json::Value;
 
@@ -104,10 +103,8 @@ impl Repository {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_new_range_of_a_vpc_is_one_short_problem_in_each_report() {
-    if !can_run_slow("many variants of a change") {
-        return;
-    }
     let repository = network();
     repository.edit("network/main.tf", "10.0.0.0/16", "10.9.0.0/16");
     for format in ["text", "markdown", "github"] {
@@ -173,10 +170,8 @@ fn two_edits_are_two_problems_and_a_deleted_block_has_its_old_line() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_changed_object_is_listed_with_its_users_and_fails_no_gate() {
-    if !can_run_slow("many variants of a change") {
-        return;
-    }
     let table = "data updates aws_dynamodb_table.orders, which reports and shop use (edited: read_capacity)";
     let bucket =
         "data updates aws_s3_bucket.files, which web uses (edited: aws_s3_bucket_policy.files)";
@@ -206,10 +201,8 @@ fn a_changed_object_is_listed_with_its_users_and_fails_no_gate() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_the_gaps_that_can_hide_an_effect_are_printed() {
-    if !can_run_slow("many variants of a change") {
-        return;
-    }
     let repository = tables();
     let gap_lines = || {
         let report = repository.report("");
@@ -264,10 +257,8 @@ fn a_deleted_table_is_reported_without_a_state_and_without_a_user() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_module_of_500_stacks_is_one_problem_and_names_stay_text() {
-    if !can_run_slow("large inputs") {
-        return;
-    }
     let module = "variable \"name\" {}\nresource \"aws_sns_topic\" \"events\" {\n  name = \"${var.name}-events\"\n}\n\
                   resource \"aws_sqs_queue\" \"jobs\" {\n  name          = \"${var.name}-jobs\"\n  delay_seconds = 1\n}\n";
     let repository = Repository::new(&[]);
@@ -390,10 +381,8 @@ fn equal_names_without_an_account_are_one_problem() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn sarif_and_gitlab_have_harm_at_the_edited_line() {
-    if !can_run_slow("many variants of a change") {
-        return;
-    }
     for (edited, line) in [
         (TOPIC.replace("= \"sales\"", "= \"orders\""), 2),
         ("\n".to_owned(), 1),

@@ -80,7 +80,7 @@ fn the_user_goes_first_although_a_part_of_its_argument_is_unknown() {
             "{value}"
         );
         assert_eq!(order(&repository), "b\na\n", "{value}");
-        let problems = editor::list_problems(&mut editor::start(&repository, json!({})));
+        let problems = editor::list_problems(&mut TestEditor::start(repository.root()));
         assert!(problems.is_empty(), "{problems:?}");
         assert_eq!(
             order(&retire(value, None)),
@@ -201,7 +201,7 @@ fn the_editor_has_no_warning_for_a_use_that_the_change_may_end() {
     let function = json!({ "function_name": "f", "environment": [{ "variables": { "sales": TOPIC_ARN, "spare": spare } }] });
     repository.import_state("b", &[("aws_lambda_function.f", function)]);
     repository.edit("a/main.tf", "\"sales\", ", "");
-    let problems = || editor::list_problems(&mut editor::start(&repository, json!({})));
+    let problems = || editor::list_problems(&mut TestEditor::start(repository.root()));
     assert_ne!(problems(), NOTHING);
     repository.write("b/main.tf", user(&entry("spare")));
     assert_eq!(repository.run("check --since=HEAD").code, Some(0));

@@ -1,6 +1,5 @@
 //! The stack at the root has words in sentences, and the name `.` everywhere else.
 
-use gantrycd_support::tools::can_run_slow;
 use regex::Regex;
 
 use super::*;
@@ -78,15 +77,16 @@ fn assert_all_outputs(repository: &Repository) {
         assert_fields("", &json(&done));
     }
 
-    let (mut client, mut answers) = (editor::start(repository, json!({})), Vec::new());
-    assert_sentences(&client.all_diagnostics().join("\n"));
+    let mut editor = TestEditor::start(repository.root());
+    let mut answers = Vec::new();
+    assert_sentences(&editor.all_problems().join("\n"));
     for file in ["main.tf", "setup.tf", "b/main.tf"] {
-        let document = json!({ "uri": gantrycd_support::client::uri(&repository.path(file)) });
-        answers.push(client.request("textDocument/codeLens", json!({ "textDocument": document })));
+        let document = json!({ "uri": editor.uri(file) });
+        answers.push(editor.request("textDocument/codeLens", json!({ "textDocument": document })));
         for line in 0..repository.read(file).lines().count() {
             let at =
                 json!({ "textDocument": document, "position": { "line": line, "character": 9 } });
-            answers.push(client.request("textDocument/hover", at));
+            answers.push(editor.request("textDocument/hover", at));
         }
     }
     let answers = Value::from(answers);
@@ -95,10 +95,8 @@ fn assert_all_outputs(repository: &Repository) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_sentences_have_the_words() {
-    if !can_run_slow("many variants of a change") {
-        return;
-    }
     let repository = with_harm();
     assert_all_outputs(&repository);
     let rows = [

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use gantrycd_support::client::Client;
 use gantrycd_support::random::Random;
+use gantrycd_support::test_editor::{FileEvents, TestEditor};
 use regex::Regex;
 
 use super::*;
@@ -34,7 +34,7 @@ fn file(stack: usize) -> String {
 
 struct Person {
     clone: Repository,
-    client: Client,
+    editor: TestEditor,
     /// The blocks of each stack in the editor.
     documents: [Vec<Block>; 3],
 }
@@ -44,7 +44,9 @@ impl Person {
         let clone = git::clone(origin, "--quiet");
         clone.git("checkout -b change");
         let mut person = Self {
-            client: editor::start(&clone, json!(null)),
+            editor: TestEditor::builder(clone.root())
+                .file_events(FileEvents::Manual)
+                .start(),
             clone,
             documents: Default::default(),
         };
@@ -78,13 +80,13 @@ impl Person {
         if let Some(block) = added.filter(|it| !target.contains(it)) {
             target.insert(random.below(target.len() + 1), block);
         }
-        open_all(&mut self.client, &self.documents);
+        open_all(&mut self.editor, &self.documents);
     }
 
     fn commit(&mut self) {
-        open_all(&mut self.client, &self.documents);
-        for (stack, blocks) in self.documents.iter().enumerate() {
-            self.client.save(&file(stack), &render(blocks));
+        open_all(&mut self.editor, &self.documents);
+        for stack in 0..STACKS.len() {
+            self.editor.save(&file(stack));
         }
         self.clone.commit();
     }
@@ -119,25 +121,17 @@ impl Person {
         });
         self.clone
             .import_state(STACKS[stack], &Vec::from_iter(rows));
-        self.client
-            .disk_changed(&format!(".gantrycd/state/{}.json", STACKS[stack]));
+        self.editor
+            .report_files(&[&format!(".gantrycd/state/{}.json", STACKS[stack])]);
     }
 
     /// Returns the diagnostics.
     fn assert_equals_new_server(&mut self) -> Vec<String> {
-        let mut fresh = editor::start(&self.clone, json!(null));
+        let mut fresh = TestEditor::start(self.clone.root());
         open_all(&mut fresh, &self.documents);
-        let (mut last, mut expected) = (Vec::new(), Vec::new());
-        // The running server notices a moved branch only after a moment.
-        tools::wait_until("both servers agree", || {
-            let shown = self.client.all_diagnostics();
-            expected = fresh.all_diagnostics();
-            if shown != last {
-                println!("running: {shown:#?}\nnew: {expected:#?}");
-                last = shown;
-            }
-            last == expected
-        });
+        let expected = fresh.all_problems();
+        self.editor.advance(editor::BRANCH_POLL);
+        assert_eq!(self.editor.all_problems(), expected);
         expected
     }
 
@@ -149,7 +143,7 @@ impl Person {
         let refactoring = Regex::new(r"(?:from|to) += aws_s3_bucket\.(shop-\d)").unwrap();
         for stack in STACKS.into_iter().filter(|_| !settled.is_empty()) {
             for name in ["main", "setup"] {
-                let fixes = self.client.code_actions(
+                let fixes = self.editor.code_actions(
                     &format!("{stack}/{name}.tf"),
                     [0, 0, 99, 0],
                     Some(&["quickfix"]),
@@ -169,9 +163,9 @@ impl Person {
     }
 }
 
-fn open_all(client: &mut Client, documents: &[Vec<Block>; 3]) {
+fn open_all(editor: &mut TestEditor, documents: &[Vec<Block>; 3]) {
     for (stack, blocks) in documents.iter().enumerate() {
-        client.open_with(&file(stack), &render(blocks));
+        editor.open_with(&file(stack), &render(blocks));
     }
 }
 
