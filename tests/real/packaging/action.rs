@@ -8,7 +8,7 @@ use gantrycd_support::tools;
 use serde_json::{Value, json};
 
 use crate::packaging::release::{archive_name, release, serve};
-use crate::packaging::runner::{Job, can_test};
+use crate::packaging::runner::Job;
 use crate::packaging::yaml::{self, members};
 use crate::packaging::{in_repository, read};
 
@@ -31,10 +31,8 @@ fn run<'a>(workspace: &'a Example, inputs: Value, code: i32) -> Job<'a> {
 }
 
 #[test]
+#[ignore = "needs binutils, curl and jq"]
 fn a_known_duplicate_passes_and_its_replacement_fails_the_job() {
-    if !can_test() {
-        return;
-    }
     let workspace = planned_replacement();
     let job = run(
         &workspace,
@@ -58,10 +56,8 @@ fn a_known_duplicate_passes_and_its_replacement_fails_the_job() {
 }
 
 #[test]
+#[ignore = "needs binutils, curl and jq"]
 fn inputs_stay_text() {
-    if !can_test() {
-        return;
-    }
     let name = "-a \"'$(touch ran)`touch ran`; * \\n";
     let workspace = Example::empty();
     planned_replacement().copy_to(&workspace.path(name));
@@ -95,10 +91,8 @@ fn inputs_stay_text() {
 }
 
 #[test]
+#[ignore = "needs binutils, curl and jq"]
 fn an_incomplete_check_fails_the_job_whatever_the_severity() {
-    if !can_test() {
-        return;
-    }
     // the backend lacks its address
     let workspace = Example::empty();
     workspace.write("a/main.tf", "terraform {\n  backend \"http\" {}\n}\n");
@@ -116,10 +110,8 @@ fn an_incomplete_check_fails_the_job_whatever_the_severity() {
 }
 
 #[test]
+#[ignore = "needs binutils, curl and jq"]
 fn only_an_archive_with_the_right_checksum_is_installed() {
-    if !can_test() {
-        return;
-    }
     let (workspace, mirror) = (Example::empty(), Example::empty());
     let url = serve(mirror.root());
     let assert_refused = |inputs: Value, message: &str| {

@@ -11,7 +11,7 @@ use gantrycd_support::tools;
 use serde_json::{Value, json};
 
 use crate::packaging::release::{VERSION, archive_name, serve};
-use crate::packaging::runner::{Job, can_test};
+use crate::packaging::runner::Job;
 use crate::packaging::{in_repository, read};
 
 /// Records its call, and installs a script that starts the binary of the tests.
@@ -34,11 +34,7 @@ struct Project {
 }
 
 impl Project {
-    /// `None` if the test is skipped.
-    fn new() -> Option<Self> {
-        if !can_test() {
-            return None;
-        }
+    fn new() -> Self {
         let outside = Example::empty();
         outside.write("calls", "");
         outside.write("bin/cargo", CARGO);
@@ -53,7 +49,7 @@ impl Project {
             .arg(outside.path("action"));
         tools::run(copy.current_dir(in_repository("")));
         let workspace = Example::copy();
-        Some(Self { workspace, outside })
+        Self { workspace, outside }
     }
 
     /// A job whose action is in a repository without releases.
@@ -100,10 +96,9 @@ fn install_only() -> Value {
 }
 
 #[test]
+#[ignore = "needs binutils, curl and jq"]
 fn a_local_copy_is_built_once_although_its_check_fails() {
-    let Some(project) = Project::new() else {
-        return;
-    };
+    let project = Project::new();
     for should_build in [true, false] {
         let mut job = project.local_job();
         assert_eq!(project.builds(&mut job, json!({}), 1), should_build);
@@ -116,10 +111,9 @@ fn a_local_copy_is_built_once_although_its_check_fails() {
 }
 
 #[test]
+#[ignore = "needs binutils, curl and jq"]
 fn a_pull_request_reuses_the_build_of_a_push() {
-    let Some(project) = Project::new() else {
-        return;
-    };
+    let project = Project::new();
     let mut job = project.job();
     let code = job.run_action(&install_only());
     assert_eq!((code, project.cache_keys().len()), (0, 1), "{}", job.log);
@@ -127,10 +121,9 @@ fn a_pull_request_reuses_the_build_of_a_push() {
 }
 
 #[test]
+#[ignore = "needs binutils, curl and jq"]
 fn a_cached_binary_counts_only_for_its_own_sources() {
-    let Some(project) = Project::new() else {
-        return;
-    };
+    let project = Project::new();
     let (outside, builds) = (&project.outside, || {
         project.builds(&mut project.local_job(), install_only(), 0)
     });
@@ -156,10 +149,9 @@ fn a_cached_binary_counts_only_for_its_own_sources() {
 }
 
 #[test]
+#[ignore = "needs binutils, curl and jq"]
 fn a_damaged_binary_never_runs() {
-    let Some(project) = Project::new() else {
-        return;
-    };
+    let project = Project::new();
     assert!(project.builds(&mut project.local_job(), install_only(), 0));
     let binary = format!("cache/{}/bin/gantrycd-ls", project.cache_keys()[0]);
     project.outside.write(&binary, "#!/bin/sh\necho it ran\n");
@@ -169,10 +161,9 @@ fn a_damaged_binary_never_runs() {
 }
 
 #[test]
+#[ignore = "needs binutils, curl and jq"]
 fn a_build_is_not_saved_without_permission() {
-    let Some(project) = Project::new() else {
-        return;
-    };
+    let project = Project::new();
     for (event, cache) in [("push", "false"), ("pull_request_target", "auto")] {
         let mut job = project.local_job();
         job.environment
@@ -188,10 +179,9 @@ fn a_build_is_not_saved_without_permission() {
 }
 
 #[test]
+#[ignore = "needs binutils, curl and jq"]
 fn a_failed_build_fails_the_job_and_saves_nothing() {
-    let Some(project) = Project::new() else {
-        return;
-    };
+    let project = Project::new();
     let mut job = project.local_job();
     job.environment.insert("BUILD_FAILS".into(), "1".into());
     assert!(project.builds(&mut job, json!({}), 2));
@@ -205,10 +195,9 @@ fn a_failed_build_fails_the_job_and_saves_nothing() {
 }
 
 #[test]
+#[ignore = "needs binutils, curl and jq"]
 fn a_failed_download_never_leads_to_a_build() {
-    let Some(project) = Project::new() else {
-        return;
-    };
+    let project = Project::new();
     let outside = &project.outside;
     let assert_refused = |inputs: Value, message: &str| {
         let mut job = project.job();

@@ -7,14 +7,12 @@ use gantrycd_support::mock::{StateBucket, state};
 use serde_json::{Value, json};
 
 use crate::packaging::recipes::{FIRST_WORKFLOW, Repository, recipe};
-use crate::packaging::runner::{Job, can_test, newest_entry};
+use crate::packaging::runner::{Job, newest_entry};
 use crate::packaging::yaml::{items, text};
 
 #[test]
+#[ignore = "needs binutils, curl and jq"]
 fn a_restored_copy_counts_only_if_its_backend_confirms_it() {
-    if !can_test() {
-        return;
-    }
     let bucket = StateBucket::start(["a", "b", "c"].map(|key| (key, state(key, 1))).into());
     let (workspace, cache) = (Example::empty(), Example::empty());
     workspace.write("gantrycd.hcl", "");
@@ -64,9 +62,9 @@ fn a_restored_copy_counts_only_if_its_backend_confirms_it() {
 /// The number of stacks that no pull request of these tests affects.
 const OTHER_STACKS: usize = 10;
 
-/// Each of the other stacks has an old warning. `None` if the test is skipped.
-fn repository_with_old_findings() -> Option<Repository> {
-    let repository = Repository::new()?;
+/// Each of the other stacks has an old warning.
+fn repository_with_old_findings() -> Repository {
+    let repository = Repository::new();
     let names = Vec::from_iter((0..OTHER_STACKS).map(|number| format!("other{number}")));
     let states = names.iter().map(|name| (name.as_str(), state(name, 1)));
     let bucket = StateBucket::start(states.collect());
@@ -76,7 +74,7 @@ fn repository_with_old_findings() -> Option<Repository> {
         repository.files.write(&path, bucket.backend(name) + block);
     }
     commit_edit(&repository);
-    Some(repository)
+    repository
 }
 
 fn run_in(repository: &Repository, script: &str) {
@@ -110,10 +108,9 @@ fn assert_start(job: &Job, is_warm: bool) {
 }
 
 #[test]
+#[ignore = "needs OpenTofu, binutils, curl and jq"]
 fn each_workflow_starts_a_pull_request_with_the_cache_of_a_push() {
-    let Some(repository) = repository_with_old_findings() else {
-        return;
-    };
+    let repository = repository_with_old_findings();
     // Each job downloads the file `name` just before the check.
     let module = Example::empty();
     module.write("name", "jobs");
@@ -159,10 +156,9 @@ fn each_workflow_starts_a_pull_request_with_the_cache_of_a_push() {
 }
 
 #[test]
+#[ignore = "needs OpenTofu, binutils, curl and jq"]
 fn a_merge_request_starts_with_the_cache_of_the_default_branch() {
-    let Some(repository) = repository_with_old_findings() else {
-        return;
-    };
+    let repository = repository_with_old_findings();
     let recipe = &recipe("GitLab")["gantrycd"];
     // Without this rule, GitLab sets no variable of the merge request.
     assert!(text(&recipe["rules"][0]["if"]).contains("merge_request_event"));

@@ -4,14 +4,13 @@ use std::fs;
 use std::process::Command;
 
 use gantrycd_support::example::Example;
-use gantrycd_support::manual;
 use gantrycd_support::mock::{StateBucket, state};
 use gantrycd_support::programs::{self, Tool};
-use gantrycd_support::tools;
+use gantrycd_support::{manual, tools};
 use serde_json::{Value, json};
 
 use crate::packaging::release::serve;
-use crate::packaging::runner::{self, ACTION, Job};
+use crate::packaging::runner::{ACTION, Job};
 use crate::packaging::yaml::{self, items, text};
 use crate::packaging::{in_repository, read};
 
@@ -32,10 +31,9 @@ pub fn recipe(heading: &str) -> Value {
 }
 
 #[test]
+#[ignore = "needs actionlint"]
 fn actionlint_accepts_all_workflows() {
-    if !programs::can_test("workflows", &["actionlint"]) {
-        return;
-    }
+    programs::require(&["actionlint"]);
     let project = Example::empty();
     project.write(".git/HEAD", "");
     project.write("action.yml", read("action.yml"));
@@ -69,11 +67,8 @@ pub struct Repository {
 }
 
 impl Repository {
-    /// `None` if the test is skipped.
-    pub fn new() -> Option<Self> {
-        if !(runner::can_test() && Tool::OpenTofu.can_test("recipes for pipelines")) {
-            return None;
-        }
+    pub fn new() -> Self {
+        Tool::OpenTofu.require();
         let (files, states) = (Example::empty(), Example::empty());
         let url = serve(states.root());
         let outputs = json!({ "queue": { "value": "orders", "type": "string" } });
@@ -105,10 +100,10 @@ impl Repository {
             "git init -q && git add -A && {commit} && git update-ref refs/remotes/origin/main HEAD && {commit}"
         );
         assert_eq!(Job::new(&files).run_script(&json!({ "run": script })), 0);
-        Some(Self {
+        Self {
             files,
             _states: states,
-        })
+        }
     }
 
     /// Adds `live/new`, which was never applied, and `live/named`, which has only the workspace `prod`.
@@ -145,13 +140,12 @@ fn assert_gate(job: &Job, code: i32, is_harmless: bool) {
 }
 
 #[test]
+#[ignore = "needs OpenTofu, binutils, curl and jq"]
 fn the_first_steps_lead_to_a_protected_pull_request() {
-    let Some(repository) = Repository::new() else {
-        return;
-    };
+    let repository = Repository::new();
     let files = &repository.files;
     let pages = read("docs/guide/start.md") + &read(FIRST_WORKFLOW_PAGE);
-    // `real_provider::guide` runs the rest, which needs a cloud.
+    // `tools::provider::guide` runs the rest, which needs a cloud.
     let (page, _) = pages.split_once("## When the check fails").unwrap();
     let blocks = manual::code_blocks(page).filter(|block| block.language == "sh");
     let blocks = blocks.map(|block| json!({ "run": block.code }));
@@ -201,10 +195,9 @@ fn the_first_steps_lead_to_a_protected_pull_request() {
 }
 
 #[test]
+#[ignore = "needs OpenTofu, binutils, curl and jq"]
 fn the_workflows_without_plans_fail_for_a_deleted_block() {
-    let Some(repository) = Repository::new() else {
-        return;
-    };
+    let repository = Repository::new();
     repository.files.write("live/web/main.tf", "");
     for heading in [FIRST_WORKFLOW, "Code scanning"] {
         let mut job = Job::new(&repository.files);
@@ -215,10 +208,9 @@ fn the_workflows_without_plans_fail_for_a_deleted_block() {
 }
 
 #[test]
+#[ignore = "needs OpenTofu, binutils, curl and jq"]
 fn the_action_needs_no_state_with_since() {
-    let Some(Repository { files, .. }) = Repository::new() else {
-        return;
-    };
+    let Repository { files, .. } = Repository::new();
     files.write("live/web/main.tf", "");
     let mut job = Job::new(&files);
     let code = job.run_action(&json!({ "since": "HEAD^" }));
@@ -227,10 +219,9 @@ fn the_action_needs_no_state_with_since() {
 }
 
 #[test]
+#[ignore = "needs OpenTofu, binutils, curl and jq"]
 fn the_action_downloads_modules_and_fails_only_if_they_are_required() {
-    let Some(Repository { files, _states }) = Repository::new() else {
-        return;
-    };
+    let Repository { files, _states } = Repository::new();
     let module = Example::empty();
     module.write("here/main.tf", "output \"o\" { value = 1 }\n");
     let call = |name: &str| {
@@ -276,10 +267,9 @@ fn the_action_downloads_modules_and_fails_only_if_they_are_required() {
 }
 
 #[test]
+#[ignore = "needs OpenTofu, binutils, curl and jq"]
 fn the_workflow_with_plans_plans_and_checks_the_affected_environment() {
-    let Some(Repository { files, _states }) = Repository::new() else {
-        return;
-    };
+    let Repository { files, _states } = Repository::new();
     let backend = files.read("live/web/backend.tf");
     let address = backend.lines().nth(2).unwrap();
     files.write("live/web/backend.tf", backend.replace(address, ""));
@@ -312,10 +302,9 @@ fn the_workflow_with_plans_plans_and_checks_the_affected_environment() {
 }
 
 #[test]
+#[ignore = "needs OpenTofu, binutils, curl and jq"]
 fn the_job_for_gitlab_fails_only_for_a_harmful_plan() {
-    let Some(repository) = Repository::new() else {
-        return;
-    };
+    let repository = Repository::new();
     let recipe = &recipe("GitLab")["gantrycd"];
     let script = Vec::from_iter(items(&recipe["script"]).iter().map(text)).join("\n");
     for keep in [true, false] {
@@ -350,10 +339,9 @@ fn atlantis_steps(stage: &Value, directory: &str, workspace: &str) -> Value {
 }
 
 #[test]
+#[ignore = "needs OpenTofu, binutils, curl and jq"]
 fn the_workflow_for_atlantis_applies_only_a_harmless_plan() {
-    let Some(repository) = Repository::new() else {
-        return;
-    };
+    let repository = Repository::new();
     let workflow = &recipe("Atlantis")["workflows"]["gantrycd"];
     for keep in [true, false] {
         for stage in ["plan", "apply"] {
@@ -369,8 +357,8 @@ fn the_workflow_for_atlantis_applies_only_a_harmless_plan() {
 }
 
 /// `reader` has a local state, and starts to read a new output of `web`.
-fn unapplied_output() -> Option<Example> {
-    let Repository { files, .. } = Repository::new()?;
+fn unapplied_output() -> Example {
+    let Repository { files, .. } = Repository::new();
     let state =
         json!({ "version": 4, "serial": 1, "lineage": "a", "outputs": {}, "resources": [] });
     for name in ["web", "reader"] {
@@ -388,14 +376,13 @@ fn unapplied_output() -> Option<Example> {
          config = { path = \"../web/terraform.tfstate\" }\n}\n\
          output \"queue\" { value = data.terraform_remote_state.web.outputs.queue }\n",
     );
-    Some(files)
+    files
 }
 
 #[test]
+#[ignore = "needs OpenTofu, binutils, curl and jq"]
 fn the_workflow_for_applies_follows_the_waves() {
-    let Some(files) = unapplied_output() else {
-        return;
-    };
+    let files = unapplied_output();
     let mut job = Job::new(&files);
     let commit = "git -c user.name=a -c user.email=a commit -qm a --allow-empty";
     job.run_script(&json!({ "run": format!("git init -q && {commit} && git add -A && {commit}") }));
@@ -411,10 +398,9 @@ fn the_workflow_for_applies_follows_the_waves() {
 }
 
 #[test]
+#[ignore = "needs OpenTofu, binutils, curl and jq"]
 fn the_action_stops_an_apply_that_must_wait() {
-    let Some(files) = unapplied_output() else {
-        return;
-    };
+    let files = unapplied_output();
     let plan = json!({ "format_version": "1.2", "planned_values": {}, "resource_changes": [] });
     files.write("reader.plan", plan.to_string());
     for (before_apply, code) in [("false", 0), ("true", 1)] {
@@ -427,9 +413,7 @@ fn the_action_stops_an_apply_that_must_wait() {
 
 /// Runs a recipe in a repository with a new stack, and one that has only a named workspace.
 fn assert_passes_without_defaults(run: impl Fn(&mut Job) -> i32) {
-    let Some(repository) = Repository::new().map(Repository::with_unapplied_defaults) else {
-        return;
-    };
+    let repository = Repository::new().with_unapplied_defaults();
     let mut job = repository.job_with_binary(true);
     assert_eq!(run(&mut job), 0, "{}", job.log);
     for result in ["live/new: no state yet", "live/named@prod: 1 resource"] {
@@ -438,6 +422,7 @@ fn assert_passes_without_defaults(run: impl Fn(&mut Job) -> i32) {
 }
 
 #[test]
+#[ignore = "needs OpenTofu, binutils, curl and jq"]
 fn the_workflows_without_plans_pass_for_new_stacks_and_named_workspaces() {
     for heading in [FIRST_WORKFLOW, "Code scanning"] {
         let steps = &recipe(heading)["jobs"]["check"]["steps"];
@@ -446,6 +431,7 @@ fn the_workflows_without_plans_pass_for_new_stacks_and_named_workspaces() {
 }
 
 #[test]
+#[ignore = "needs OpenTofu, binutils, curl and jq"]
 fn the_workflow_with_plans_passes_for_new_stacks_and_named_workspaces() {
     for (name, is_planned) in [("live/new", true), ("live/named", false)] {
         assert_passes_without_defaults(|job| {
@@ -459,6 +445,7 @@ fn the_workflow_with_plans_passes_for_new_stacks_and_named_workspaces() {
 }
 
 #[test]
+#[ignore = "needs OpenTofu, binutils, curl and jq"]
 fn the_job_for_gitlab_passes_for_new_stacks_and_named_workspaces() {
     let recipe = &recipe("GitLab")["gantrycd"];
     let script = Vec::from_iter(items(&recipe["script"]).iter().map(text)).join("\n");
@@ -468,6 +455,7 @@ fn the_job_for_gitlab_passes_for_new_stacks_and_named_workspaces() {
 }
 
 #[test]
+#[ignore = "needs OpenTofu, binutils, curl and jq"]
 fn the_workflow_for_atlantis_passes_for_new_stacks_and_named_workspaces() {
     let stage = &recipe("Atlantis")["workflows"]["gantrycd"]["plan"];
     for (directory, workspace) in [("live/new", "default"), ("live/named", "prod")] {

@@ -19,12 +19,6 @@ use crate::packaging::{in_repository, read};
 /// The name of our action in the docs.
 pub const ACTION: &str = "OWNER/gantrycd-ls@COMMIT";
 
-/// Whether the programs of a runner are installed. If not, the test must return: it is skipped.
-pub fn can_test() -> bool {
-    let feature = "the GitHub Action";
-    tools::can_run_slow(feature) && tools::can_test(feature, &["binutils", "curl", "git", "jq"])
-}
-
 /// The last entry of [`Job::cache`] whose key starts with `prefix`.
 pub fn newest_entry(cache: &Path, prefix: &str) -> Option<PathBuf> {
     let entries = fs::read_dir(cache).unwrap();
@@ -50,6 +44,7 @@ pub struct Job<'a> {
 
 impl<'a> Job<'a> {
     pub fn new(workspace: &'a Example) -> Self {
+        tools::require(&["binutils", "curl", "git", "jq"]);
         let scratch = Example::empty();
         let releases = scratch.path("server/OWNER/gantrycd-ls/releases/download");
         fs::create_dir_all(&releases).unwrap();

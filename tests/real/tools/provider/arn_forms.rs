@@ -4,15 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_support::example::Example;
 use gantrycd_support::programs::Tool;
+use gantrycd_support::stack::aws_resource;
 use gantrycd_support::terraform;
-use gantrycd_support::tools::can_run_slow;
 use regex::Regex;
 use serde_json::{Value as Json, json};
 
 use crate::tools::provider::cloud::{self, Cloud};
 use crate::tools::provider::{aws_types, managed_objects, read_state, run_binary};
 
-const FEATURE: &str = "confirmation of recorded ARNs";
 const RESOURCES: &str = include_str!("arn_forms.tf");
 const RECORDING: &str = "arns";
 
@@ -54,7 +53,6 @@ type Arns = BTreeMap<String, String>;
 #[test]
 #[ignore = "takes two minutes"]
 fn record_the_arns() {
-    assert!(cloud::can_test(FEATURE) && Tool::Terraform.can_test(FEATURE));
     let workspace = Example::empty();
     workspace.write("main.tf", RESOURCES);
     // moto lacks some later requests, mostly for tags. The state then has the ARN of a tainted object.
@@ -72,27 +70,21 @@ fn record_the_arns() {
 }
 
 /// A stack with this configuration, and with these ARNs in its state.
-fn write_stack(configuration: &str, arns: &Arns) -> Example {
+fn stack_with_arns(configuration: &str, arns: &Arns) -> Example {
     let resources = arns.iter().map(|(address, arn)| {
-        let (resource_type, name) = address.split_once('.').unwrap();
-        let attribute = if resource_type == "aws_cloudwatch_dashboard" {
+        let attribute = if address.starts_with("aws_cloudwatch_dashboard.") {
             "dashboard_arn"
         } else {
             "arn"
         };
-        json!({
-            "mode": "managed",
-            "type": resource_type,
-            "name": name,
-            "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
-            "instances": [{ "attributes": { attribute: arn } }],
-        })
+        aws_resource(address, json!({ attribute: arn }))
     });
-    let resources: Vec<_> = resources.collect();
-    let state = json!({ "version": 4, "serial": 1, "lineage": "l", "resources": resources });
     let workspace = Example::empty();
-    workspace.write("main.tf", configuration);
-    workspace.write("terraform.tfstate", state.to_string());
+    workspace
+        .stack(".")
+        .blocks(configuration)
+        .state(resources)
+        .write();
     workspace
 }
 
@@ -101,13 +93,11 @@ fn predict(workspace: &Example, address: &str) -> Json {
 }
 
 #[test]
+#[ignore = "slow"]
 fn new_resources_get_the_recorded_arns() {
-    if !can_run_slow("new_resources_get_the_recorded_arns") {
-        return;
-    }
     let mut arns: Arns = terraform::read_recorded(RECORDING);
     arns.retain(|address, _| !address.ends_with(".partial"));
-    let workspace = write_stack(RESOURCES, &Arns::new());
+    let workspace = stack_with_arns(RESOURCES, &Arns::new());
     for (address, arn) in arns {
         // The provider removes slashes from this key, so its ARN is not predicted.
         let expected = (address != "aws_s3_object.with_slashes").then_some(arn);
@@ -120,15 +110,13 @@ fn new_resources_get_the_recorded_arns() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_a_new_name_differs_from_a_recorded_arn() {
-    if !can_run_slow("only_a_new_name_differs_from_a_recorded_arn") {
-        return;
-    }
     let arns: Arns = terraform::read_recorded(RECORDING);
     // The state lacks these subnets, and their new ids would replace a node group.
     let resources = RESOURCES.replace("aws_subnet.base[*].id", r#"["subnet-1"]"#);
-    let unedited = write_stack(&resources, &arns);
-    let edited = write_stack(&resources.replace("Named", "Other"), &arns);
+    let unedited = stack_with_arns(&resources, &arns);
+    let edited = stack_with_arns(&resources.replace("Named", "Other"), &arns);
     let mut wrong = Vec::new();
     for (address, arn) in &arns {
         if predict(&unedited, address)["outcome"] == "changed" {

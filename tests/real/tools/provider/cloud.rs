@@ -18,9 +18,10 @@ pub const PUBLIC_MODULES: &str = "https://github.com/terraform-aws-modules/";
 /// The provider sleeps after many requests, so all resources must sleep at the same time.
 const PARALLELISM: &str = "-parallelism=128";
 
-/// Whether the provider and moto are installed. If not, the test must return: it is skipped.
-pub fn can_test(feature: &str) -> bool {
-    programs::can_test(feature, &[PROVIDER, "moto"])
+/// Fails unless the provider and moto are installed.
+#[track_caller]
+pub fn require() {
+    programs::require(&[PROVIDER, "moto"]);
 }
 
 /// Runs one command at a time: all commands share a provider process, whose start takes seconds.
@@ -42,6 +43,8 @@ impl Cloud {
     }
 
     fn start_with_moto(tool: Tool, program: &str, arguments: &[&str]) -> Self {
+        require();
+        tool.require();
         let moto = start_moto(program, arguments);
         Self {
             tool,

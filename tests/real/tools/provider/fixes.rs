@@ -10,10 +10,9 @@ use gantrycd_support::programs::{Tool, with_each_tool};
 use gantrycd_support::terraform;
 use serde_json::Value as Json;
 
-use crate::tools::provider::cloud::{self, Cloud};
+use crate::tools::provider::cloud::Cloud;
 use crate::tools::provider::{arn_or_id, aws_types, check, items, read_state, text};
 
-const FEATURE: &str = "quick fixes in real plans";
 const SHARED_OBJECTS: &str = include_str!("shared_objects.tf");
 
 /// The stacks `a` and `b`, which are applied and manage the same objects.
@@ -89,12 +88,11 @@ fn actions(plan: &Json) -> BTreeMap<String, BTreeSet<&str>> {
 }
 
 #[test]
+#[ignore = "needs Terraform, the AWS provider and moto"]
 fn each_type_is_forgotten_and_read_as_data() {
     // The types belong to the provider, so one tool is enough. The other tests of fixes use both.
     let tool = Tool::Terraform;
-    if cloud::can_test(FEATURE) && tool.can_test(FEATURE) {
-        read_each_type_as_data(tool);
-    }
+    read_each_type_as_data(tool);
 }
 
 fn read_each_type_as_data(tool: Tool) {
@@ -155,10 +153,9 @@ fn read_each_type_as_data(tool: Tool) {
 }
 
 #[test]
+#[ignore = "needs OpenTofu, Terraform, the AWS provider and moto"]
 fn destroyed_objects_are_forgotten_or_moved_instead() {
-    if cloud::can_test(FEATURE) {
-        with_each_tool(keep_destroyed_objects);
-    }
+    with_each_tool(keep_destroyed_objects);
 }
 
 fn keep_destroyed_objects(tool: Tool) {

@@ -25,35 +25,39 @@ use crate::tools::provider::cloud::{self, Cloud};
 use crate::tools::provider::fixes::apply_edits;
 use crate::tools::provider::{check, items, text};
 
-const FEATURE: &str = "the jobs of the guide";
-
 #[test]
+#[ignore = "needs OpenTofu, the AWS provider and moto"]
 fn end_a_duplicate() {
     follow(&read_page("end-a-duplicate"), 1);
 }
 
 #[test]
+#[ignore = "needs OpenTofu, the AWS provider and moto"]
 fn keep_emulators_apart() {
     follow(&read_page("keep-emulators-apart"), 2);
 }
 
 #[test]
+#[ignore = "needs OpenTofu, the AWS provider and moto"]
 fn move_a_resource() {
     follow(&read_page("move-a-resource"), 1);
 }
 
 #[test]
+#[ignore = "needs OpenTofu, the AWS provider and moto"]
 fn replace_a_shared_object() {
     follow(&read_page("replace-a-shared-object"), 1);
 }
 
 #[test]
+#[ignore = "needs OpenTofu, the AWS provider and moto"]
 fn retire_an_output() {
     follow(&read_page("retire-an-output"), 1);
 }
 
 /// `packaging::recipes` runs the workflow of this page.
 #[test]
+#[ignore = "needs OpenTofu, the AWS provider and moto"]
 fn mend_a_pull_request() {
     let page = read_page("protect-pull-requests");
     follow(page.split_once("## When the check fails").unwrap().1, 1);
@@ -65,9 +69,6 @@ fn read_page(name: &str) -> String {
 }
 
 fn follow(page: &str, cloud_count: usize) {
-    if !(cloud::can_test(FEATURE) && Tool::OpenTofu.can_test(FEATURE)) {
-        return;
-    }
     let mut blocks = manual::code_blocks(page).peekable();
     let mut repository = GuideRepository {
         files: Example::empty(),

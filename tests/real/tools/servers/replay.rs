@@ -6,8 +6,8 @@ use std::path::Path;
 use std::process::Command;
 
 use gantrycd_support::example::Example;
-use gantrycd_support::tools::wait_until_cacheable;
-use gantrycd_support::{client, law_cases, tools};
+use gantrycd_support::tools::{self, wait_until_cacheable};
+use gantrycd_support::{law_cases, test_editor};
 use serde_json::{Value as Json, json};
 
 use super::scenario::{RECORDED, Recording, Scenario, elements, with_port};
@@ -22,10 +22,8 @@ struct ReplayWorkspace {
 }
 
 #[test]
+#[ignore = "slow"]
 fn predictions_report_exactly_the_harmed_resources() {
-    if !tools::can_run_slow("predictions_report_exactly_the_harmed_resources") {
-        return;
-    }
     let workspace = ReplayWorkspace::edited();
     assert_harm(&workspace.check(&[]), &recorded_harm());
 }
@@ -59,10 +57,8 @@ fn stacks_with_different_declared_endpoints_have_no_finding() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_planted_text_is_stored() {
-    if !tools::can_run_slow("no_planted_text_is_stored") {
-        return;
-    }
     let workspace = ReplayWorkspace::edited();
     let names = ["same-name", "same-field-manager", "renamed", "no-list"];
     for (scenario, _) in RECORDED.iter().filter(|(it, _)| names.contains(&it.name)) {
@@ -192,7 +188,7 @@ impl ReplayWorkspace {
     }
 
     fn command(&self) -> Command {
-        let mut command = client::server();
+        let mut command = test_editor::server();
         command.current_dir(self.files.root());
         command.env_remove("GANTRYCD_LS_NO_CACHE");
         command.env("XDG_CACHE_HOME", self.home.path("cache"));

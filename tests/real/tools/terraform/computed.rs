@@ -99,10 +99,9 @@ fn computed_sources_name_the_modules_that_init_installs() {
 }
 
 #[test]
+#[ignore = "needs OpenTofu"]
 fn a_local_can_name_the_file_of_a_state() {
-    if !Tool::OpenTofu.can_test("backends with locals") {
-        return;
-    }
+    Tool::OpenTofu.require();
     let root = tempfile::tempdir().unwrap();
     let files = r#"
 #- net/backend.tf

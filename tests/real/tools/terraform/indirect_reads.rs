@@ -9,7 +9,6 @@ use gantrycd_support::example::Example;
 use gantrycd_support::programs;
 use gantrycd_support::terraform::{confirm_recording, read_recorded, write_files};
 use gantrycd_support::terragrunt::search_path;
-use gantrycd_support::tools::can_run_slow;
 use serde_json::{Value as Json, json};
 
 const RECORDING: &str = "indirect_reads";
@@ -129,10 +128,7 @@ fn write_owner(workspace: &Example, outputs: &str) {
 #[test]
 #[ignore = "takes a minute"]
 fn record_the_indirect_reads() {
-    assert!(programs::can_test(
-        "Terragrunt",
-        &["terragrunt", "opentofu"]
-    ));
+    programs::require(&["terragrunt", "opentofu"]);
     let workspace = Example::empty();
     let apply = |outputs| {
         write_owner(&workspace, outputs);
@@ -191,10 +187,8 @@ fn find_answer(workspace: &Example) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_reader_that_starts_to_fail_gets_a_finding_or_a_gap() {
-    if !can_run_slow("a_reader_that_starts_to_fail_gets_a_finding_or_a_gap") {
-        return;
-    }
     let (recorded, mut wrong): (Json, _) = (read_recorded(RECORDING), Vec::new());
     let state = json!({ "version": 4, "serial": 1, "lineage": "a", "resources": [], "outputs": recorded["outputs"] });
     for reader in Reader::all() {

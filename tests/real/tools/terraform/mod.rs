@@ -1,6 +1,6 @@
 //! The analysis gives the same answers as Terraform.
 //!
-//! Without Terraform, the answers are those that `recorded/` contains.
+//! The default tests take its answers from `tests/data/recordings`.
 
 mod computed;
 mod expressions;

@@ -180,6 +180,7 @@ fn reported_cases(root: &Path, arguments: &[&str]) -> BTreeSet<String> {
 }
 
 #[test]
+#[ignore = "needs OpenTofu and Terraform"]
 fn the_reported_changes_of_shapes_fail_a_real_plan() {
     with_each_tool(|tool| {
         let directory = tempfile::tempdir().unwrap();

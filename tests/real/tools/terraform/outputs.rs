@@ -56,6 +56,7 @@ fn plan_errors(tool: Tool) -> BTreeSet<String> {
 }
 
 #[test]
+#[ignore = "needs OpenTofu and Terraform"]
 fn the_names_tell_which_references_fail_a_real_plan() {
     with_each_tool(|tool| {
         assert_eq!(plan_errors(tool), names(STACKS, &["fails_", "unproven_"]));

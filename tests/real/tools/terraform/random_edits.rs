@@ -15,7 +15,6 @@ use gantrycd_plan::Action;
 use gantrycd_support::programs::Tool;
 use gantrycd_support::simulated_aws::SimulatedAws;
 use gantrycd_support::terraform;
-use gantrycd_support::tools::can_run_slow;
 use rayon::prelude::*;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
@@ -256,29 +255,23 @@ fn compare(tool: Tool, runs: &[Run], has_destroy: bool) -> (usize, usize) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn planned_identities_equal_those_of_terraform() {
-    if !can_run_slow("planned_identities_equal_those_of_terraform") {
-        return;
-    }
     let runs = real_runs(Tool::Terraform, 500);
     assert_eq!(compare(Tool::Terraform, &runs, false), (1981, 145));
 }
 
 #[test]
+#[ignore = "slow"]
 fn planned_identities_equal_those_of_opentofu() {
-    if !can_run_slow("planned_identities_equal_those_of_opentofu") {
-        return;
-    }
     let runs = real_runs(Tool::OpenTofu, 100);
     assert_eq!(compare(Tool::OpenTofu, &runs, false), (404, 29));
 }
 
 /// `destroy = false` in a resource needs OpenTofu 1.12, so the pinned version cannot repeat these runs.
 #[test]
+#[ignore = "slow"]
 fn planned_identities_equal_a_recording_of_opentofu_1_12() {
-    if !can_run_slow("planned_identities_equal_a_recording_of_opentofu_1_12") {
-        return;
-    }
     let runs: Vec<Run> = terraform::read_recorded("random_edits_tofu_1_12");
     assert_eq!(compare(Tool::OpenTofu, &runs, true), (404, 29));
 }

@@ -18,6 +18,7 @@ use serde_json::Value as Json;
 const NAMES: [&str; 5] = ["aa", "bb", "cc", "dd", "ee"];
 
 #[test]
+#[ignore = "needs OpenTofu and Terraform"]
 fn no_rename_changes_a_resource() {
     let seeds = std::env::var("GANTRYCD_SEEDS").unwrap_or("0..6".to_owned());
     let (first, end) = seeds.split_once("..").expect("a range such as 0..300");
@@ -114,13 +115,12 @@ fn assert_no_change(tool: Tool, stack: &Path, context: &str) {
 
 #[cfg(unix)]
 #[test]
+#[ignore = "needs Terragrunt and OpenTofu"]
 fn terragrunt_plans_no_change_after_the_owner_is_applied() {
     use gantrycd_support::terragrunt::AppliedUnits;
     use gantrycd_support::tools;
 
-    let Some(units) = AppliedUnits::refreshed() else {
-        return;
-    };
+    let units = AppliedUnits::refreshed();
     for (file, new) in [
         ("modules/network/main.tf", "network_id"),
         ("modules/app/main.tf", "network"),

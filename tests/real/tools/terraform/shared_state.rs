@@ -44,6 +44,7 @@ fn count_destroyed(tool: Tool, root: &Path) -> [usize; 2] {
 }
 
 #[test]
+#[ignore = "needs OpenTofu and Terraform"]
 fn a_copy_with_the_same_blocks_can_destroy_the_original() {
     with_each_tool(|tool| {
         for names in [
@@ -67,6 +68,7 @@ fn a_copy_with_the_same_blocks_can_destroy_the_original() {
 }
 
 #[test]
+#[ignore = "needs OpenTofu and Terraform"]
 fn a_copy_destroys_the_original_until_it_gets_its_own_state() {
     with_each_tool(|tool| {
         let directory = tempfile::tempdir().unwrap();

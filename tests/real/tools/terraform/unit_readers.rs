@@ -93,10 +93,7 @@ fn describe_findings(workspace: &Example) -> Vec<String> {
 #[test]
 #[ignore = "takes 3 minutes"]
 fn record_the_readers_of_units() {
-    assert!(programs::can_test(
-        "Terragrunt",
-        &["terragrunt", "opentofu"]
-    ));
+    programs::require(&["terragrunt", "opentofu"]);
     let results = Case::all().map(|case| {
         let values = case.lines("#> E=").map(|it| it.split_once(':').unwrap().0);
         let results = values.map(|value| format!("{value}: {}", case.apply(value)));
@@ -135,10 +132,9 @@ fn a_warning_means_that_a_real_apply_fails() {
 
 /// Whether the real Terragrunt applies a unit, and whether its new resource is compared.
 #[test]
+#[ignore = "needs Terragrunt and OpenTofu"]
 fn a_unit_that_terragrunt_applies_is_checked() {
-    if !programs::can_test("Terragrunt", &["terragrunt", "opentofu"]) {
-        return;
-    }
+    programs::require(&["terragrunt", "opentofu"]);
     let exclude = |action| format!("exclude {{\nif = true\nactions = [\"{action}\"]\n}}");
     let units = [
         (exclude("destroy"), true),

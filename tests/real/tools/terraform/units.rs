@@ -25,10 +25,8 @@ const LOCAL_SOURCE: &str = "source = \"../module\"";
 struct AppliedUnit(Example);
 
 impl AppliedUnit {
-    fn create() -> Option<Self> {
-        if !programs::can_test("Terragrunt", &["terragrunt", "opentofu"]) {
-            return None;
-        }
+    fn create() -> Self {
+        programs::require(&["terragrunt", "opentofu"]);
         let unit = Self(Example::empty());
         unit.0.write("module/main.tf", MODULE);
         unit.0
@@ -39,7 +37,7 @@ impl AppliedUnit {
             unit.command("terragrunt", "a")
                 .args(["apply", "-auto-approve"]),
         );
-        Some(unit)
+        unit
     }
 
     /// `settings` are the content of the `terraform` block.
@@ -96,10 +94,9 @@ impl AppliedUnit {
 }
 
 #[test]
+#[ignore = "needs Terragrunt and OpenTofu"]
 fn no_destruction_is_predicted_if_something_overrides_the_input() {
-    let Some(unit) = AppliedUnit::create() else {
-        return;
-    };
+    let unit = AppliedUnit::create();
     unit.write(LOCAL_SOURCE, OFF);
     assert!(unit.plans_a_destruction(&[]));
     assert_eq!(unit.predicted_action(), Action::Destroy);
@@ -141,10 +138,9 @@ fn no_destruction_is_predicted_if_something_overrides_the_input() {
 }
 
 #[test]
+#[ignore = "needs Terragrunt and OpenTofu"]
 fn a_remote_module_is_read_from_the_download_directory() {
-    let Some(unit) = AppliedUnit::create() else {
-        return;
-    };
+    let unit = AppliedUnit::create();
     fs::remove_dir_all(unit.0.path("downloads")).unwrap();
     for arguments in [
         "init -q -b main",

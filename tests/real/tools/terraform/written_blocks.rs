@@ -6,10 +6,8 @@ use gantrycd_support::example::Example;
 use gantrycd_support::organization::Outcome;
 use gantrycd_support::programs::{self, Tool, with_each_tool};
 use gantrycd_support::terraform::write_files;
-use gantrycd_support::{client, tools};
+use gantrycd_support::{test_editor, tools};
 use serde_json::Value;
-
-const FEATURE: &str = "written blocks";
 
 /// Stacks with local states, which need no provider.
 struct Stacks {
@@ -68,7 +66,7 @@ impl Stacks {
 
 fn run(workspace: &Example, arguments: &[&str]) -> Outcome {
     Outcome::new(
-        client::server()
+        test_editor::server()
             .current_dir(workspace.root())
             .args(arguments),
     )
@@ -79,6 +77,7 @@ fn for_keys(keys: &[&str]) -> String {
 }
 
 #[test]
+#[ignore = "needs OpenTofu and Terraform"]
 fn keys_with_one_spelling_get_different_labels() {
     with_each_tool(|tool| {
         let keys = ["a.b", "日本", "a-b", "東京", "stays"];
@@ -95,6 +94,7 @@ fn keys_with_one_spelling_get_different_labels() {
 }
 
 #[test]
+#[ignore = "needs OpenTofu and Terraform"]
 fn a_short_removed_block_is_completed() {
     let block = "resource \"terraform_data\" \"x\" {}\n";
     with_each_tool(|tool| {
@@ -114,6 +114,7 @@ fn a_short_removed_block_is_completed() {
 }
 
 #[test]
+#[ignore = "needs OpenTofu and Terraform"]
 fn the_old_stack_must_keep_its_provider_alias() {
     let provider = "provider \"terraform\" {\n  alias = \"us\"\n}\n";
     let both =
@@ -147,6 +148,7 @@ fn the_old_stack_must_keep_its_provider_alias() {
 }
 
 #[test]
+#[ignore = "needs OpenTofu and Terraform"]
 fn a_call_with_its_own_provider_leaves_by_a_command() {
     let call = "module \"m\" {\n  source = \"../m\"\n}\n";
     let module = "provider \"terraform\" {}\nresource \"terraform_data\" \"x\" {}\n";
@@ -167,6 +169,7 @@ fn a_call_with_its_own_provider_leaves_by_a_command() {
 }
 
 #[test]
+#[ignore = "needs OpenTofu and Terraform"]
 fn formatted_files_stay_formatted_after_safe_fixes() {
     const MAIN: &str = r#"resource "aws_s3_bucket" "one" {
   tags = {
@@ -205,10 +208,9 @@ resource "aws_s3_bucket" "three" {
 }
 
 #[test]
+#[ignore = "needs Terragrunt"]
 fn formatted_settings_stay_formatted_after_init() {
-    if !programs::can_test(FEATURE, &["terragrunt"]) {
-        return;
-    }
+    programs::require(&["terragrunt"]);
     let workspace = Example::empty();
     write_files(
         workspace.root(),

@@ -13,17 +13,13 @@ use std::collections::BTreeSet;
 use std::slice;
 
 use gantrycd_support::example::Example;
-use gantrycd_support::law_cases;
-use gantrycd_support::packed;
 use gantrycd_support::programs::{Tool, with_each_tool};
-use gantrycd_support::tools::can_run_slow;
+use gantrycd_support::{law_cases, packed};
 use serde_json::json;
 
 use self::edit::{Edit, Effects};
 use self::runs::Cases;
-use crate::tools::provider::{check, cloud, text};
-
-const FEATURE: &str = "edits with the real provider";
+use crate::tools::provider::{check, text};
 
 /// The stacks share objects of at least this many types.
 const SHARED_TYPES: usize = 40;
@@ -38,25 +34,20 @@ const SILENT: &[&str] = &[
 ];
 
 #[test]
+#[ignore = "slow"]
 fn findings_equal_the_effects_of_terraform() {
-    if !can_run_slow("the edits of shared objects") {
-        return;
-    }
     compare_cases(Tool::Terraform);
 }
 
 #[test]
+#[ignore = "slow"]
 fn findings_equal_the_effects_of_opentofu() {
-    if !can_run_slow("the edits of shared objects") {
-        return;
-    }
     compare_cases(Tool::OpenTofu);
 }
 
 #[test]
 #[ignore = "takes ten minutes"]
 fn record_the_plans_and_effects() {
-    assert!(cloud::can_test(FEATURE));
     with_each_tool(|tool| {
         let mut cases = runs::run_everyday_rounds(tool);
         cases.extend(runs::run_destroy_round(tool));

@@ -9,12 +9,11 @@ use gantrycd_support::example::Example;
 use gantrycd_support::packed;
 use gantrycd_support::programs::{Tool, with_each_tool};
 use gantrycd_support::terraform::write_files;
-use gantrycd_support::tools::can_run_slow;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
-use super::{FEATURE, actions, apply_edits};
-use crate::tools::provider::cloud::{self, Cloud};
+use super::{actions, apply_edits};
+use crate::tools::provider::cloud::Cloud;
 use crate::tools::provider::{check, items, read_state, text};
 
 const APPLIED: &str = include_str!("applied.txt");
@@ -39,27 +38,22 @@ struct Recording {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_fix_of_terraform_leaves_harm() {
-    if !can_run_slow("no_fix_of_terraform_leaves_harm") {
-        return;
-    }
     compare_with_recording(Tool::Terraform);
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_fix_of_opentofu_leaves_harm() {
-    if !can_run_slow("no_fix_of_opentofu_leaves_harm") {
-        return;
-    }
     compare_with_recording(Tool::OpenTofu);
 }
 
 #[test]
 #[ignore = "takes four minutes"]
 fn record_the_plans_after_fixes() {
-    assert!(cloud::can_test(FEATURE));
     with_each_tool(|tool| {
-        let (aws, workspace) = (Cloud::start(tool), write_stacks(tool));
+        let (aws, workspace) = (Cloud::start(tool), unedited_workspace(tool));
         let [a, b] = ["a", "b"].map(|stack| workspace.path(stack));
         aws.apply(&a);
         aws.apply(&b);
@@ -85,7 +79,7 @@ fn recording_name(tool: Tool) -> String {
     format!("fixes_{}", tool.name())
 }
 
-fn write_stacks(tool: Tool) -> Example {
+fn unedited_workspace(tool: Tool) -> Example {
     let workspace = Example::empty();
     let (file, version) = tool.version_file();
     workspace.write(&file, version);
@@ -149,7 +143,7 @@ fn sorted_blocks(files: &BTreeMap<String, String>) -> Vec<(&str, &str)> {
 
 fn compare_with_recording(tool: Tool) {
     let mut recording: Recording = packed::read_recording(&recording_name(tool));
-    let workspace = write_stacks(tool);
+    let workspace = unedited_workspace(tool);
     write_files(workspace.root(), EDITED);
     for (stack, state) in ["a", "b"].iter().zip(&recording.states) {
         workspace.write(&format!("{stack}/terraform.tfstate"), state.to_string());

@@ -2,8 +2,8 @@
 
 use gantrycd_support::programs::Tool;
 
-use super::{FEATURE, actions, apply_fixes, apply_twice};
-use crate::tools::provider::cloud::{self, Cloud};
+use super::{actions, apply_fixes, apply_twice};
+use crate::tools::provider::cloud::Cloud;
 
 const MAIN: &str = r#"
 locals { team = "shop/web" }
@@ -36,10 +36,8 @@ resource "aws_kms_alias" "app" {
 "#;
 
 #[test]
+#[ignore = "needs OpenTofu, the AWS provider and moto"]
 fn the_plan_succeeds_and_replaces_nothing() {
-    if !cloud::can_test(FEATURE) || !gantrycd_support::programs::can_test(FEATURE, &["opentofu"]) {
-        return;
-    }
     let aws = Cloud::start(Tool::OpenTofu);
     let workspace = apply_twice(
         &aws,

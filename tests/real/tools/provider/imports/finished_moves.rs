@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_support::organization::{FIRST_COMMIT, Outcome};
-use gantrycd_support::{client, terraform};
+use gantrycd_support::{terraform, test_editor};
 use regex::Regex;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
@@ -12,7 +12,7 @@ use serde_json::Value as Json;
 use super::batch::{self, AppliedBatch};
 use super::comparison::{Effect, find_harm, list_replacing_paths};
 use super::{should_regenerate, types_with_evidence};
-use crate::tools::provider::{cloud, items, read_state, text};
+use crate::tools::provider::{items, read_state, text};
 
 const RECORDING: &str = "finished_moves";
 
@@ -35,7 +35,6 @@ type MoveResults = BTreeMap<String, BTreeMap<String, MoveResult>>;
 #[test]
 #[ignore = "takes several minutes"]
 fn record_the_moves_with_the_fix() {
-    assert!(cloud::can_test("moves of each type"));
     let mut results = MoveResults::new();
     for (name, moves) in batch::apply_each(|batch| (batch.name, move_batch(batch))) {
         for (address, result) in moves {
@@ -96,7 +95,7 @@ fn finish_move(batch: &AppliedBatch) -> BTreeMap<String, MoveResult> {
     let refusal = Regex::new(r"(?m)^  (\w+\.\w+(?:\[.*?\])?): (.*)$").unwrap();
     let mut refusals = BTreeMap::new();
     loop {
-        let mut command = client::server();
+        let mut command = test_editor::server();
         command.current_dir(batch.workspace.root());
         let outcome = Outcome::new(command.args(["finish-move", "--write"]));
         if outcome.code == 0 {

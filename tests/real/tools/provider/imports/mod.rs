@@ -17,12 +17,11 @@ use effects::Effects;
 use gantrycd_support::terraform;
 use ids::Imports;
 
-use crate::tools::provider::{aws_types, cloud, items, text};
+use crate::tools::provider::{aws_types, items, text};
 
 #[test]
 #[ignore = "takes several minutes"]
 fn record_the_imports() {
-    assert!(cloud::can_test("confirmation of imports"));
     let (mut imports, mut effects) = (Imports::new(), Effects::default());
     for (batch_imports, batch_effects) in batch::apply_each(import_batch) {
         imports.extend(batch_imports);

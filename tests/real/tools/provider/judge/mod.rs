@@ -15,18 +15,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use gantrycd_support::packed;
-use gantrycd_support::programs;
-use gantrycd_support::tools::can_run_slow;
+use gantrycd_support::{packed, programs};
 
 use self::answer::Verdict;
 use self::case::Case;
 use self::laws::{Judgement, Laws, judge};
 use self::recipe::Recipe;
 use self::recording::{Recording, record};
-pub use self::workspace::judged_binary;
 use self::workspace::{Backend, Workspace};
 use super::cloud;
+
+pub use self::workspace::judged_binary;
 
 const RECORDING: &str = "generated_changes";
 
@@ -39,12 +38,12 @@ const REPLAYED_SEEDS: &str = "outputs-0..110 units-0..40 objects-0..60 \
     arguments-81 arguments-96 arguments-110 arguments-153 arguments-158 arguments-171 \
     arguments-176 arguments-183";
 
-/// Both tools, Terragrunt and the provider record these again in each test run.
+/// Both tools, Terragrunt and the provider record these again in the full test run.
 const LIVE_SEEDS: &str = "objects-0 outputs-0..12 units-0";
 
-fn can_record() -> bool {
-    programs::can_test("the judge", &["opentofu", "terraform", "terragrunt"])
-        && cloud::can_test("the judge with AWS")
+fn require_programs() {
+    programs::require(&["opentofu", "terraform", "terragrunt"]);
+    cloud::require();
 }
 
 fn variable(name: &str) -> String {
@@ -98,7 +97,7 @@ fn load_or_record(cases: &[Case]) -> Vec<Recording> {
     let mut missing = cases.to_vec();
     missing.retain(|case| load(case).is_none());
     for batch in missing.chunks(400) {
-        assert!(can_record());
+        require_programs();
         for recording in record(batch) {
             let text = serde_json::to_string(&recording).unwrap();
             fs::write(path(&recording.case), text).unwrap();
@@ -142,10 +141,8 @@ fn report(recordings: &[Recording], judgements: &[Judgement]) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn recorded_changes_get_right_answers() {
-    if !can_run_slow("the replay of generated changes") {
-        return;
-    }
     let recordings: Vec<Recording> = packed::read_recording(RECORDING);
     let cases = recordings.iter().map(|recording| &recording.case);
     assert!(
@@ -156,11 +153,9 @@ fn recorded_changes_get_right_answers() {
 }
 
 #[test]
-#[ignore = "takes a minute, and changes only with the versions of the tools"]
+#[ignore = "needs OpenTofu, Terraform, Terragrunt, the AWS provider and moto"]
 fn the_real_tools_confirm_recorded_harms() {
-    if !can_record() {
-        return;
-    }
+    require_programs();
     let recordings: Vec<Recording> = packed::read_recording(RECORDING);
     for live in record(&generate(LIVE_SEEDS)) {
         let recorded = recordings.iter().find(|other| other.case == live.case);
@@ -204,7 +199,7 @@ fn judge_the_seeds() {
 #[test]
 #[ignore = "needs GANTRYCD_SEEDS"]
 fn shrink_the_seeds() {
-    assert!(can_record());
+    require_programs();
     for name in parse_seeds(&variable("GANTRYCD_SEEDS")) {
         let case = shrink::shrink(Recipe::generate(&name));
         let file = format!("{}.txt", name.replace('-', "_"));

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::process::Command;
 
-use gantrycd_support::client::{Client, PATIENCE, uri};
 use gantrycd_support::example::Example;
 use gantrycd_support::mock::StateBucket;
-use gantrycd_support::tools;
+use gantrycd_support::test_editor::{FileEvents, TestEditor, uri};
+use gantrycd_support::{git, tools};
 use regex::{Captures, Regex};
 use serde_json::{Value as Json, json};
 
@@ -49,13 +49,8 @@ impl<'a> Workspace<'a> {
         let settings = (0..recordings.len()).map(|number| isolate(SETTINGS, number));
         (workspace.files).write("gantrycd.hcl", settings.collect::<String>());
         workspace.write(|case| case.before.clone());
-        for arguments in [
-            "init",
-            "add --all",
-            "-c user.name=test -c user.email=test@example.com commit --message=before",
-        ] {
-            tools::run(workspace.command("git").args(arguments.split(' ')));
-        }
+        git::run(workspace.files.root(), "init");
+        git::commit_all(workspace.files.root());
         workspace
     }
 
@@ -101,22 +96,15 @@ impl<'a> Workspace<'a> {
         tools::run(&mut refresh);
     }
 
-    fn command(&self, program: &str) -> Command {
-        let mut command = Command::new(program);
+    fn binary(&self, arguments: &[&str]) -> Command {
+        let mut command = Command::new(judged_binary());
         command
             .current_dir(self.files.root())
             .env_clear()
             .env("PATH", std::env::var_os("PATH").unwrap())
-            .env("HOME", self.home.root());
-        command
-    }
-
-    fn binary(&self, arguments: &[&str]) -> Command {
-        let mut command = self.command(&judged_binary());
-        command
+            .env("HOME", self.home.root())
             .args(arguments)
-            .env("GANTRYCD_LS_NO_CACHE", "1")
-            .envs(PATIENCE);
+            .env("GANTRYCD_LS_NO_CACHE", "1");
         command
     }
 
@@ -216,14 +204,17 @@ impl<'a> Workspace<'a> {
 
     /// The answer of the language server for each case. It has no gaps.
     pub fn ask_server(&self, since: &str) -> Vec<Answer> {
-        let mut client = Client::run(&mut self.binary(&[]), self.files.root());
         let capabilities = json!({
             "textDocument": { "diagnostic": {} },
             "workspace": { "diagnostics": { "refreshSupport": true } },
         });
-        client.initialize_with(&[""], capabilities, json!({ "since": since }));
-        client.notify("initialized", json!({}));
-        let report = client.request("workspace/diagnostic", json!({ "previousResultIds": [] }));
+        let mut editor = TestEditor::builder(self.files.root())
+            .command(self.binary(&[]))
+            .capabilities(capabilities)
+            .settings(json!({ "since": since }))
+            .file_events(FileEvents::Manual)
+            .start();
+        let report = editor.request("workspace/diagnostic", json!({ "previousResultIds": [] }));
         let mut answers = vec![Answer::default(); self.recordings.len()];
         for file in items(&report["items"]) {
             let path = text(&file["uri"]).strip_prefix(&uri(self.files.root()));

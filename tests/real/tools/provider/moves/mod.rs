@@ -10,13 +10,12 @@ use std::path::PathBuf;
 use gantrycd_support::example::Example;
 use gantrycd_support::organization::{FIRST_COMMIT, Outcome, Repository};
 use gantrycd_support::programs::{Tool, with_each_tool};
-use gantrycd_support::{client, terraform};
+use gantrycd_support::{terraform, test_editor};
 
-use crate::tools::provider::cloud::{self, Cloud, PUBLIC_MODULES};
+use crate::tools::provider::cloud::{Cloud, PUBLIC_MODULES};
 use crate::tools::provider::step::Step;
 use crate::tools::provider::{check, items, managed_objects, read_state, text};
 
-const FEATURE: &str = "moves between stacks";
 const STACKS: [&str; 3] = ["legacy", "platform", "app"];
 const FEW_TYPES: &str = include_str!("few_types.tf");
 const MANY_TYPES: &str = include_str!("many_types.tf");
@@ -38,17 +37,15 @@ resource "aws_s3_object" "invoice" {
 "#;
 
 #[test]
+#[ignore = "needs OpenTofu, the AWS provider and moto"]
 fn a_small_stack_is_split_without_a_loss() {
     let tool = Tool::OpenTofu;
-    if cloud::can_test(FEATURE) && tool.can_test(FEATURE) {
-        assert_eq!(split_stack(&Cloud::start(tool), tool, FEW_TYPES).len(), 3);
-    }
+    assert_eq!(split_stack(&Cloud::start(tool), tool, FEW_TYPES).len(), 3);
 }
 
 #[test]
 #[ignore = "takes minutes, and needs clones of public modules"]
 fn a_large_stack_is_split_without_a_loss() {
-    assert!(cloud::can_test(FEATURE));
     let clones = std::env::var_os("GANTRYCD_MODULE_CLONES").expect("GANTRYCD_MODULE_CLONES");
     let clones = PathBuf::from(clones);
     with_each_tool(|tool| {
@@ -162,7 +159,7 @@ fn list_objects(workspace: &Example) -> BTreeMap<String, String> {
 /// Runs the binary, and returns its output.
 #[track_caller]
 fn run(workspace: &Example, arguments: &str, exit_code: i32) -> String {
-    let mut command = client::server();
+    let mut command = test_editor::server();
     let outcome = Outcome::new(
         command
             .current_dir(workspace.root())

@@ -17,17 +17,13 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::LazyLock;
 
-use gantrycd_support::law_cases;
-use gantrycd_support::packed;
-use gantrycd_support::tools::can_run_slow;
+use gantrycd_support::{law_cases, packed};
 use rayon::prelude::*;
 
 use self::checker::{Checker, is_error_or_warning};
 use self::edit::Edit;
 use self::runs::{Case, Recording};
-use crate::tools::provider::cloud;
 
-const FEATURE: &str = "an organization of public modules";
 const RECORDING_NAME: &str = "organization";
 
 // The files in `edits`.
@@ -41,7 +37,6 @@ static RECORDING: LazyLock<Recording> = LazyLock::new(|| packed::read_recording(
 #[test]
 #[ignore = "takes twenty minutes, and needs clones of the modules"]
 fn record_the_organization() {
-    assert!(cloud::can_test(FEATURE));
     let clones = std::env::var_os("GANTRYCD_MODULE_CLONES");
     let clones = PathBuf::from(clones.expect("set GANTRYCD_MODULE_CLONES: see CONTRIBUTING.md"));
     packed::write_recording(RECORDING_NAME, &runs::record(&clones));
@@ -74,10 +69,8 @@ fn predict_the_organization() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn harmful_edits_are_found_and_legitimate_ones_pass() {
-    if !can_run_slow("the replay of an organization") {
-        return;
-    }
     let unedited = restore_unedited();
     assert_eq!(unedited.check("", [], &[]), BTreeSet::new());
     let files = [HARMFUL_INPUTS, HARMFUL_OTHERS, LEGITIMATE];
@@ -89,10 +82,8 @@ fn harmful_edits_are_found_and_legitimate_ones_pass() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn real_applies_succeed_in_the_printed_order() {
-    if !can_run_slow("real_applies_succeed_in_the_printed_order") {
-        return;
-    }
     let mut checker = restore_unedited();
     let edits = edit::read(HISTORY, &RECORDING.states);
     let judge = |edit| judge_applied_edit(edit, &mut checker);

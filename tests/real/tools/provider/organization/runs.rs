@@ -96,7 +96,7 @@ impl Run {
         bucket.write("main.tf", STATE_BUCKET);
         run.cloud.apply(bucket.root());
         for stack in STACKS {
-            workspace::write_stack(&run.live.workspace, stack, &run.states);
+            workspace::copy_root_module(&run.live.workspace, stack, &run.states);
             run.cloud.run(&run.path(stack), &["init"]);
             run.apply(stack, &[]);
         }

@@ -34,13 +34,13 @@ pub fn write(states: &States) -> Example {
     let workspace = Example::empty();
     workspace.write("gantrycd.hcl", "");
     for stack in STACKS {
-        write_stack(&workspace, stack, states);
+        copy_root_module(&workspace, stack, states);
     }
     workspace
 }
 
 /// Writes one root module. It needs only the states of the stacks before it.
-pub fn write_stack(workspace: &Example, stack: &str, states: &States) {
+pub fn copy_root_module(workspace: &Example, stack: &str, states: &States) {
     let directory = directory(stack);
     for file in fs::read_dir(source(&directory)).unwrap() {
         let file = file.unwrap();

@@ -79,10 +79,9 @@ fn each_reason_is_about_a_rule() {
 
 /// After an update of moto, this names the rules that can be run now.
 #[test]
+#[ignore = "needs moto"]
 fn moto_lacks_the_listed_calls() {
-    if !programs::can_test("the calls that moto lacks", &["moto"]) {
-        return;
-    }
+    programs::require(&["moto"]);
     let python = list_directory(&programs::directory("moto").join("lib")).remove(0);
     let moto = python.join("site-packages/moto");
     assert!(has_method(&moto.join("ec2"), "create_vpc"));

@@ -7,14 +7,13 @@ use std::collections::BTreeMap;
 use std::fs;
 
 use gantrycd_support::example::Example;
-use gantrycd_support::packed;
 use gantrycd_support::programs::Tool;
-use gantrycd_support::terraform;
+use gantrycd_support::{packed, terraform};
 use serde_json::Value as Json;
 
 use super::offline_plan::plan_offline;
 use super::read_configuration;
-use crate::tools::provider::cloud::{self, Cloud};
+use crate::tools::provider::cloud::Cloud;
 use crate::tools::provider::{check, read_state, text};
 
 const PROVIDERS: [&str; 3] = ["aws", "azurerm", "google"];
@@ -61,7 +60,6 @@ fn a_real_plan_needs_no_installed_modules() {
 #[test]
 #[ignore = "takes two minutes"]
 fn record_the_plan_for_aws() {
-    assert!(cloud::can_test("a plan with overlaps"));
     let (cloud, workspace) = (Cloud::start(Tool::Terraform), write_workspace("aws"));
     let edit = workspace.read("b/after.tf");
     workspace.remove("b/after.tf");

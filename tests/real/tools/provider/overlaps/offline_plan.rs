@@ -11,7 +11,7 @@ use serde_json::Value as Json;
 /// The plan of a stack against its state file.
 pub fn plan_offline(stack: &Path, provider: &str) -> Json {
     let package = format!("terraform-provider-{provider}");
-    assert!(programs::can_test("a plan without a cloud", &[&package]));
+    programs::require(&[&package]);
     let server = refusing_server::start();
     let environment = refusing_server::environment(&server);
     let run = |arguments: &[&str]| Tool::Terraform.run(stack, arguments, &environment);

@@ -45,7 +45,6 @@ fn record_the_effects_on_readers() {
 }
 
 fn record_effects(batch: &'static str) {
-    assert!(cloud::can_test("the effects of overlaps"));
     let mut run = Run::start(batch);
     let in_a = run.apply_first_stack();
     let before = run.plan("a");

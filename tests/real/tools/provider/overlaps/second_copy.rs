@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
 use super::{address, apply, read_configuration, recorded_attributes};
-use crate::tools::provider::cloud::{self, Cloud};
+use crate::tools::provider::cloud::Cloud;
 use crate::tools::provider::{check, items, read_state, text};
 
 const MIN_REPORTED_PERCENT: usize = 95;
@@ -26,7 +26,7 @@ struct Recording {
 fn nearly_all_collisions_are_reported_before_the_apply() {
     for tool in Tool::ALL {
         let recording: Recording = terraform::read_recorded(&recording_name(tool));
-        let workspace = write_stacks();
+        let workspace = original_and_copy();
         write_state(&workspace, "original", &recording.resources);
         let findings = check(workspace.root(), &[]);
         let errors = findings
@@ -56,9 +56,8 @@ fn nearly_all_collisions_are_reported_before_the_apply() {
 #[test]
 #[ignore = "takes ten minutes"]
 fn record_the_collisions_of_a_second_copy() {
-    assert!(cloud::can_test("a second copy"));
     programs::with_each_tool(|tool| {
-        let (cloud, workspace) = (Cloud::start(tool), write_stacks());
+        let (cloud, workspace) = (Cloud::start(tool), original_and_copy());
         assert_eq!(apply(&cloud, &workspace, "original", &[]), BTreeSet::new());
         let original = items(&read_state(&workspace, "original")["resources"]).to_vec();
         let mut collisions = BTreeSet::new();
@@ -103,7 +102,7 @@ fn recording_name(tool: Tool) -> String {
     format!("second_copy_{}", tool.name())
 }
 
-fn write_stacks() -> Example {
+fn original_and_copy() -> Example {
     let workspace = Example::empty();
     for stack in ["original", "copy"] {
         workspace.write(

@@ -6,7 +6,6 @@ mod stacks;
 
 use std::collections::BTreeMap;
 
-use gantrycd_support::tools::can_run_slow;
 use rayon::prelude::*;
 
 use self::prediction::{Prediction, predict};
@@ -48,10 +47,8 @@ impl Verdict {
 }
 
 #[test]
+#[ignore = "slow"]
 fn replacements_of_azure_are_predicted() {
-    if !can_run_slow("replacements_of_azure_are_predicted") {
-        return;
-    }
     assert_predictions("azurerm");
 }
 
