@@ -1,5 +1,5 @@
 //! OpenTofu, Terraform, Terragrunt and the providers judge our predictions.
 
 pub mod provider;
-mod servers;
-mod terraform;
+pub mod servers;
+pub mod terraform;

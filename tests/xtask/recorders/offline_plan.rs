@@ -1,6 +1,6 @@
 //! Plans with the real providers for Azure and Google, which have no emulator here.
 
-#[path = "../../../../xtask/generators/provider_probe/src/refusing_server.rs"]
+#[path = "../generators/provider_probe/src/refusing_server.rs"]
 mod refusing_server;
 
 use std::path::Path;

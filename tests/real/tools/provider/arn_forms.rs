@@ -3,17 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_support::example::Example;
-use gantrycd_support::programs::Tool;
 use gantrycd_support::stack::aws_resource;
 use gantrycd_support::terraform;
-use regex::Regex;
 use serde_json::{Value as Json, json};
 
-use crate::tools::provider::cloud::{self, Cloud};
-use crate::tools::provider::{aws_types, managed_objects, read_state, run_binary};
+use crate::tools::provider::{aws_types, run_binary};
 
-const RESOURCES: &str = include_str!("arn_forms.tf");
-const RECORDING: &str = "arns";
+pub const RESOURCES: &str = include_str!("arn_forms.tf");
+pub const RECORDING: &str = "arns";
 
 /// moto cannot create these types, or gives them ARNs without their name. For an OpenSearch domain,
 /// the provider sleeps too long.
@@ -49,25 +46,6 @@ const UNCONFIRMED: &[&str] = &[
 
 /// ARNs by address.
 type Arns = BTreeMap<String, String>;
-
-#[test]
-#[ignore = "takes two minutes"]
-fn record_the_arns() {
-    let workspace = Example::empty();
-    workspace.write("main.tf", RESOURCES);
-    // moto lacks some later requests, mostly for tags. The state then has the ARN of a tainted object.
-    let log = Cloud::start(Tool::Terraform).attempt(workspace.root(), "apply", &["-auto-approve"]);
-    for error in cloud::errors(&log) {
-        println!("{}: {}", error["address"], error["summary"]);
-    }
-    let mut arns = managed_objects(&read_state(&workspace, "."));
-    arns.retain(|address, _| !address.contains(".base"));
-    let random_id = Regex::new("[0-9a-f-]{16,}|(-secret-).{6}$").unwrap();
-    for arn in arns.values_mut() {
-        *arn = random_id.replace_all(arn, "${1}random").into_owned();
-    }
-    terraform::confirm_recording(RECORDING, arns);
-}
 
 /// A stack with this configuration, and with these ARNs in its state.
 fn stack_with_arns(configuration: &str, arns: &Arns) -> Example {

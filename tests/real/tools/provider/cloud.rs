@@ -12,9 +12,6 @@ use serde_json::Value as Json;
 const PROVIDER: &str = "terraform-provider-aws";
 const PROVIDER_SOURCE: &str = "registry.terraform.io/hashicorp/aws";
 
-/// The start of the addresses of the modules in `GANTRYCD_MODULE_CLONES`.
-pub const PUBLIC_MODULES: &str = "https://github.com/terraform-aws-modules/";
-
 /// The provider sleeps after many requests, so all resources must sleep at the same time.
 const PARALLELISM: &str = "-parallelism=128";
 
@@ -29,7 +26,8 @@ pub struct Cloud {
     tool: Tool,
     provider: Server,
     moto: Server,
-    git_environment: Vec<(&'static str, String)>,
+    /// Further variables for each command of the tool.
+    pub environment: Vec<(&'static str, String)>,
 }
 
 impl Cloud {
@@ -37,12 +35,8 @@ impl Cloud {
         Self::start_with_moto(tool, "moto_server", &[])
     }
 
-    /// Starts moto through a Python script, which takes the options of `moto_server`.
-    pub fn start_with_moto_script(tool: Tool, script: &str) -> Self {
-        Self::start_with_moto(tool, "python", &["-c", script])
-    }
-
-    fn start_with_moto(tool: Tool, program: &str, arguments: &[&str]) -> Self {
+    /// Starts moto with a program of its Python environment, which takes the options of `moto_server`.
+    pub fn start_with_moto(tool: Tool, program: &str, arguments: &[&str]) -> Self {
         require();
         tool.require();
         let moto = start_moto(program, arguments);
@@ -50,14 +44,8 @@ impl Cloud {
             tool,
             provider: start_provider(&moto.address),
             moto,
-            git_environment: Vec::new(),
+            environment: Vec::new(),
         }
-    }
-
-    /// Takes the modules whose addresses start with `prefix` from the clones in a directory.
-    pub fn with_clones(mut self, prefix: &str, directory: &Path) -> Self {
-        self.git_environment = git_environment(prefix, directory);
-        self
     }
 
     /// The URL of moto.
@@ -86,7 +74,7 @@ impl Cloud {
             ("AWS_SECRET_ACCESS_KEY", "test"),
             ("AWS_EC2_METADATA_DISABLED", "true"),
         ]);
-        command.envs(self.git_environment.iter().cloned());
+        command.envs(self.environment.iter().cloned());
         command
     }
 
@@ -174,16 +162,4 @@ fn provider_binary() -> PathBuf {
         programs::directory(PROVIDER).join(format!("plugins/{PROVIDER_SOURCE}/{version}"));
     let platform = fs::read_dir(platforms).unwrap().next().unwrap().unwrap();
     platform.path().join(format!("{PROVIDER}_v{version}"))
-}
-
-/// Makes git take the addresses that start with `prefix` from a directory, and refuse all others.
-pub fn git_environment(prefix: &str, directory: &Path) -> Vec<(&'static str, String)> {
-    let setting = format!("url.file://{}/.insteadOf", directory.display());
-    vec![
-        ("PATH", std::env::var("PATH").unwrap()),
-        ("GIT_ALLOW_PROTOCOL", "file".to_owned()),
-        ("GIT_CONFIG_COUNT", "1".to_owned()),
-        ("GIT_CONFIG_KEY_0", setting),
-        ("GIT_CONFIG_VALUE_0", prefix.to_owned()),
-    ]
 }

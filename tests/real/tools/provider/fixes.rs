@@ -1,6 +1,6 @@
 //! The real plan after a quick fix destroys nothing that another stack manages.
 
-mod needed_objects;
+pub mod needed_objects;
 mod surrounding_code;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -75,7 +75,7 @@ fn edited_range(edit: &Json) -> [[usize; 2]; 2] {
 }
 
 /// The addresses in a plan, by their actions.
-fn actions(plan: &Json) -> BTreeMap<String, BTreeSet<&str>> {
+pub fn actions(plan: &Json) -> BTreeMap<String, BTreeSet<&str>> {
     assert_eq!(plan["errored"], false);
     let mut actions: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
     for change in plan["resource_changes"].as_array().unwrap() {
@@ -92,10 +92,6 @@ fn actions(plan: &Json) -> BTreeMap<String, BTreeSet<&str>> {
 fn each_type_is_forgotten_and_read_as_data() {
     // The types belong to the provider, so one tool is enough. The other tests of fixes use both.
     let tool = Tool::Terraform;
-    read_each_type_as_data(tool);
-}
-
-fn read_each_type_as_data(tool: Tool) {
     let mut table = aws_types();
     table.retain(|_, row| row["data_source"].is_object());
     // Terraform validates that the data source has each attribute of the table.

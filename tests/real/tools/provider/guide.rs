@@ -21,7 +21,7 @@ use gantrycd_support::manual::{self, CodeBlock};
 use gantrycd_support::programs::Tool;
 use regex::Regex;
 
-use crate::tools::provider::cloud::{self, Cloud};
+use crate::tools::provider::cloud::Cloud;
 use crate::tools::provider::fixes::apply_edits;
 use crate::tools::provider::{check, items, text};
 

@@ -2,17 +2,17 @@
 
 #![cfg(unix)]
 
-mod arn_forms;
-pub(crate) mod cloud;
-mod edits;
-mod fixes;
+pub mod arn_forms;
+pub mod cloud;
+pub mod edits;
+pub mod fixes;
 mod guide;
-mod imports;
-mod judge;
-mod moves;
-mod organization;
-mod overlaps;
-mod replacements;
+pub mod imports;
+pub mod judge;
+pub mod moves;
+pub mod organization;
+pub mod overlaps;
+pub mod replacements;
 mod step;
 
 use std::collections::BTreeMap;
@@ -39,7 +39,7 @@ fn binary(workspace: &Path, arguments: &[&str]) -> Command {
 }
 
 /// The findings of `check` with these options.
-fn check(workspace: &Path, options: &[&str]) -> Vec<Json> {
+pub fn check(workspace: &Path, options: &[&str]) -> Vec<Json> {
     let report = run_binary(
         workspace,
         &[&["check", "--fail-on=never"], options].concat(),
@@ -48,12 +48,12 @@ fn check(workspace: &Path, options: &[&str]) -> Vec<Json> {
 }
 
 #[track_caller]
-fn items(array: &Json) -> &[Json] {
+pub fn items(array: &Json) -> &[Json] {
     array.as_array().unwrap()
 }
 
 #[track_caller]
-fn text(string: &Json) -> &str {
+pub fn text(string: &Json) -> &str {
     string.as_str().unwrap()
 }
 
@@ -64,12 +64,12 @@ fn aws_types() -> BTreeMap<String, Json> {
     serde_json::from_value(table["types"].take()).unwrap()
 }
 
-fn read_state(workspace: &Example, stack: &str) -> Json {
+pub fn read_state(workspace: &Example, stack: &str) -> Json {
     serde_json::from_str(&workspace.read(&format!("{stack}/terraform.tfstate"))).unwrap()
 }
 
 /// The ARN of each managed AWS resource in a state, or else its id, by address.
-fn managed_objects(state: &Json) -> BTreeMap<String, String> {
+pub fn managed_objects(state: &Json) -> BTreeMap<String, String> {
     let mut objects = BTreeMap::new();
     for resource in items(&state["resources"]) {
         if resource["mode"] != "managed" || !text(&resource["type"]).starts_with("aws_") {

@@ -1,7 +1,5 @@
 //! Kubernetes, Vault and PostgreSQL judge the rules of their providers. See `README.md`.
 
 mod evidence;
-mod processes;
-mod record;
 mod replay;
-mod scenario;
+pub mod scenario;

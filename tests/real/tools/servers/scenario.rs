@@ -80,11 +80,11 @@ impl Scenario {
 
 /// The recordings of one kind of endpoint, by the name of the scenario.
 pub fn read_recordings(kind: &str) -> BTreeMap<String, Recording> {
-    packed::read_recording(&format!("servers_{kind}"))
+    packed::read_recording(&recording_name(kind))
 }
 
-pub fn write_recordings(kind: &str, recordings: &BTreeMap<String, Recording>) {
-    packed::write_recording(&format!("servers_{kind}"), recordings);
+pub fn recording_name(kind: &str) -> String {
+    format!("servers_{kind}")
 }
 
 fn read_all() -> Vec<(Scenario, Recording)> {
@@ -96,7 +96,11 @@ fn read_all() -> Vec<(Scenario, Recording)> {
             .remove(scenario.name);
         match recording.filter(|recording| recording.input_hash == scenario.input_hash()) {
             Some(recording) => (scenario, recording),
-            None => panic!("record {} again: see README.md", scenario.id()),
+            None => panic!(
+                "the recording of {} is outdated: run `cargo xtask record_{}`",
+                scenario.id(),
+                scenario.kind
+            ),
         }
     };
     Scenario::all().map(with_recording).collect()

@@ -1,17 +1,15 @@
 //! An owner removes or changes an output that its readers use without a direct reference.
 //!
-//! Each line of `indirect_reads.txt` is one reader. An ignored test records their real plans.
+//! Each line of `indirect_reads.txt` is one reader.
+//! `cargo xtask record_the_indirect_reads` records their real plans.
 
-use std::collections::BTreeMap;
 use std::process::Command;
 
 use gantrycd_support::example::Example;
-use gantrycd_support::programs;
-use gantrycd_support::terraform::{confirm_recording, read_recorded, write_files};
-use gantrycd_support::terragrunt::search_path;
+use gantrycd_support::terraform::{read_recorded, write_files};
 use serde_json::{Value as Json, json};
 
-const RECORDING: &str = "indirect_reads";
+pub const RECORDING: &str = "indirect_reads";
 const BACKEND: &str = "terraform {\n  backend \"local\" {}\n}";
 
 const UNIT: &str = r#"remote_state {
@@ -30,28 +28,28 @@ output "secret" {
 }
 "#;
 
-const BEFORE: &str = r#"
+pub const BEFORE: &str = r#"
 output "vpc" { value = "v" }
 output "zone" { value = "z" }
 output "nulled" { value = "n" }
 locals { db = { vpc = "v", host = "h" } }
 "#;
 
-const AFTER: &str = r#"
+pub const AFTER: &str = r#"
 output "new" { value = "v" }
 output "nulled" { value = null }
 locals { db = { host = "h" } }
 "#;
 
-struct Reader {
-    name: String,
+pub struct Reader {
+    pub name: String,
     fails: bool,
     answer: &'static str,
-    code: &'static str,
+    pub code: &'static str,
 }
 
 impl Reader {
-    fn all() -> impl Iterator<Item = Self> {
+    pub fn all() -> impl Iterator<Item = Self> {
         let lines = include_str!("indirect_reads.txt").lines();
         let cases = lines.filter(|line| !line.is_empty() && !line.starts_with('#'));
         cases.enumerate().map(|(number, line)| {
@@ -66,11 +64,11 @@ impl Reader {
         })
     }
 
-    fn is_unit(&self) -> bool {
+    pub fn is_unit(&self) -> bool {
         self.code.contains("inputs =")
     }
 
-    fn write(&self, workspace: &Example) {
+    pub fn write(&self, workspace: &Example) {
         let (arguments, code) = self.code.split_once(" | ").unwrap_or(("", self.code));
         let text = if self.is_unit() {
             format!(
@@ -95,63 +93,11 @@ data "terraform_remote_state" "a" {{; backend = "local"; config = {{ path = "../
         };
         write_files(&workspace.path(&self.name), &text.replace("; ", "\n"));
     }
-
-    /// Whether the plan works.
-    fn plan(&self, workspace: &Example) -> bool {
-        let program = if self.is_unit() { "terragrunt" } else { "tofu" };
-        run(workspace, &self.name, program, &["plan", "-input=false"])
-    }
 }
 
-fn run(workspace: &Example, directory: &str, program: &str, arguments: &[&str]) -> bool {
-    let mut command = Command::new(program);
-    command
-        .args(arguments)
-        .current_dir(workspace.path(directory))
-        .env_clear();
-    command
-        .env("PATH", search_path())
-        .env("HOME", workspace.path(".git/home"));
-    command.envs([
-        ("CHECKPOINT_DISABLE", "1"),
-        ("TG_NON_INTERACTIVE", "true"),
-        ("TF_VAR_key", "vpc"),
-    ]);
-    command.output().unwrap().status.success()
-}
-
-fn write_owner(workspace: &Example, outputs: &str) {
+pub fn write_owner(workspace: &Example, outputs: &str) {
     workspace.write("a/terragrunt.hcl", UNIT);
     workspace.write("a/main.tf", format!("{BACKEND}{OWNER}{outputs}"));
-}
-
-#[test]
-#[ignore = "takes a minute"]
-fn record_the_indirect_reads() {
-    programs::require(&["terragrunt", "opentofu"]);
-    let workspace = Example::empty();
-    let apply = |outputs| {
-        write_owner(&workspace, outputs);
-        assert!(run(
-            &workspace,
-            "a",
-            "terragrunt",
-            &["apply", "-auto-approve"]
-        ));
-    };
-    apply(BEFORE);
-    let state: Json = workspace.read("a/terraform.tfstate").parse().unwrap();
-    for reader in Reader::all() {
-        reader.write(&workspace);
-        assert!(reader.is_unit() || run(&workspace, &reader.name, "tofu", &["init"]));
-        assert!(reader.plan(&workspace), "{}", reader.code);
-    }
-    apply(AFTER);
-    let fails = BTreeMap::from_iter(Reader::all().map(|it| (it.code, !it.plan(&workspace))));
-    confirm_recording(
-        RECORDING,
-        json!({ "outputs": state["outputs"], "fails": fails }),
-    );
 }
 
 /// The outputs with a finding, or else `gap` or `quiet`.

@@ -6,7 +6,7 @@ mod computed;
 mod expressions;
 mod ignore_changes;
 mod imports;
-mod indirect_reads;
+pub mod indirect_reads;
 mod installed_modules;
 mod modules;
 mod moved;
@@ -18,7 +18,7 @@ mod random_edits;
 mod renames;
 mod shared_state;
 #[cfg(unix)]
-mod unit_readers;
+pub mod unit_readers;
 #[cfg(unix)]
 mod units;
 mod written_blocks;

@@ -1,6 +1,6 @@
 //! The findings about the outputs that a unit reads, and the applies of the real Terragrunt.
 //!
-//! `unit_readers.txt` has the cases. An ignored test records their applies.
+//! `unit_readers.txt` has the cases. `cargo xtask record_the_readers_of_units` records their applies.
 
 use std::collections::BTreeMap;
 use std::process::Output;
@@ -12,66 +12,39 @@ use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::project::Workspace;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::example::Example;
-use gantrycd_support::programs;
-use gantrycd_support::terraform::{confirm_recording, read_recorded, write_files};
-use gantrycd_support::terragrunt;
+use gantrycd_support::terraform::{read_recorded, write_files};
+use gantrycd_support::{programs, terragrunt};
 
 const CASES: &str = include_str!("unit_readers.txt");
-const RECORDING: &str = "unit_readers";
-
-/// The parts of Terragrunt's messages for a missing output or unit.
-const ERRORS: [&str; 3] = [
-    "does not have an attribute named \"subnet",
-    "has no attribute \"subnet",
-    "does not exist",
-];
+pub const RECORDING: &str = "unit_readers";
 
 /// By the name of the case.
-type Results = BTreeMap<String, Vec<String>>;
+pub type Results = BTreeMap<String, Vec<String>>;
 
-struct Case(&'static str);
+pub struct Case(&'static str);
 
 impl Case {
-    fn all() -> impl Iterator<Item = Self> {
+    pub fn all() -> impl Iterator<Item = Self> {
         CASES.split("\n#= ").skip(1).map(Self)
     }
 
-    fn name(&self) -> &'static str {
+    pub fn name(&self) -> &'static str {
         self.0.lines().next().unwrap()
     }
 
-    fn lines(&self, mark: &'static str) -> impl Iterator<Item = &'static str> {
+    pub fn lines(&self, mark: &'static str) -> impl Iterator<Item = &'static str> {
         self.0.lines().filter_map(move |it| it.strip_prefix(mark))
     }
 
-    fn workspace(&self) -> Example {
+    pub fn workspace(&self) -> Example {
         let workspace = Example::empty();
         write_files(workspace.root(), CASES.split("\n#= ").next().unwrap());
         write_files(workspace.root(), self.0);
         workspace
     }
-
-    /// Applies the owner, and then the reader.
-    fn apply(&self, value: &str) -> &'static str {
-        let workspace = self.workspace();
-        let run = |directory, command| terragrunt(&workspace, directory, command, value);
-        let owner = if workspace.path("base").exists() {
-            run("base", "stack run apply")
-        } else {
-            run("net", "apply -auto-approve")
-        };
-        assert!(owner.status.success(), "{}: {owner:?}", self.name());
-        let reader = run("app", "apply -auto-approve");
-        if reader.status.success() {
-            return "works";
-        }
-        let log = String::from_utf8_lossy(&reader.stderr);
-        assert!(ERRORS.iter().any(|it| log.contains(it)), "{log}");
-        "fails"
-    }
 }
 
-fn terragrunt(workspace: &Example, directory: &str, command: &str, value: &str) -> Output {
+pub fn terragrunt(workspace: &Example, directory: &str, command: &str, value: &str) -> Output {
     terragrunt::command(&workspace.path(directory), &workspace.path(".git/home"))
         .args(command.split(' '))
         // Terragrunt 1.0 reads the outputs of a stack file only as an experiment.
@@ -88,18 +61,6 @@ fn describe_findings(workspace: &Example) -> Vec<String> {
     let lines =
         findings.map(|it| format!("{} {}: {}", it.severity.as_str(), it.code, it.message()));
     lines.collect()
-}
-
-#[test]
-#[ignore = "takes 3 minutes"]
-fn record_the_readers_of_units() {
-    programs::require(&["terragrunt", "opentofu"]);
-    let results = Case::all().map(|case| {
-        let values = case.lines("#> E=").map(|it| it.split_once(':').unwrap().0);
-        let results = values.map(|value| format!("{value}: {}", case.apply(value)));
-        (case.name().to_owned(), results.collect())
-    });
-    confirm_recording(RECORDING, results.collect::<Results>());
 }
 
 #[test]

@@ -1,32 +1,17 @@
 //! Runs the real programs, and records the plan and the effects of each edit.
 
-use std::collections::BTreeMap;
+mod applies;
 
 use gantrycd_support::example::Example;
-use gantrycd_support::programs::Tool;
-use serde::{Deserialize, Serialize};
-use serde_json::Value as Json;
+use gantrycd_support::packed;
+use gantrycd_support::programs::{Tool, with_each_tool};
 
-use super::edit::{Edit, Effects};
-use super::rounds::{self, Round};
-use super::stacks;
 use crate::tools::provider::cloud::Cloud;
+use crate::tools::provider::edits::edit::Edit;
+use crate::tools::provider::edits::recording::{Case, Cases, recording_name};
+use crate::tools::provider::edits::rounds::{self, Round};
+use crate::tools::provider::edits::stacks;
 use crate::tools::provider::read_state;
-
-/// Cases by the name of their edit or round.
-pub type Cases = BTreeMap<String, Case>;
-
-/// The results of the real programs for some edits.
-#[derive(Serialize, Deserialize)]
-pub struct Case {
-    /// The hash of the edited configuration, which shows that a recording is outdated.
-    pub input: String,
-    /// The states of `a` and `b` before the apply.
-    pub states: [Json; 2],
-    pub plan: Json,
-    /// `None` if only the round of this edit was applied.
-    pub effects: Option<Effects>,
-}
 
 /// An account in which both stacks are applied.
 struct Run {
@@ -35,7 +20,15 @@ struct Run {
     cases: Cases,
 }
 
-pub fn run_everyday_rounds(tool: Tool) -> Cases {
+pub fn record_the_plans_and_effects() {
+    with_each_tool(|tool| {
+        let mut cases = run_everyday_rounds(tool);
+        cases.extend(run_destroy_round(tool));
+        packed::write_recording(&recording_name(tool), &cases);
+    });
+}
+
+fn run_everyday_rounds(tool: Tool) -> Cases {
     let mut run = Run::start(tool);
     for round in rounds::everyday_rounds() {
         // Nothing has changed since the last refresh.
@@ -47,7 +40,7 @@ pub fn run_everyday_rounds(tool: Tool) -> Cases {
     run.cases
 }
 
-pub fn run_destroy_round(tool: Tool) -> Cases {
+fn run_destroy_round(tool: Tool) -> Cases {
     let mut run = Run::start(tool);
     run.apply(&rounds::destroy_round());
     run.cases
@@ -56,7 +49,7 @@ pub fn run_destroy_round(tool: Tool) -> Cases {
 impl Run {
     fn start(tool: Tool) -> Self {
         let cloud = Cloud::start(tool);
-        let applied = stacks::create(&cloud, tool);
+        let applied = applies::create(&cloud, tool);
         Self {
             cloud,
             applied,
@@ -66,7 +59,7 @@ impl Run {
 
     fn apply(&mut self, round: &Round) {
         let workspace = self.plan(round.name, &round.edits, "-refresh=true");
-        let effects = stacks::observe_apply(&self.cloud, &workspace);
+        let effects = applies::observe_apply(&self.cloud, &workspace);
         self.cases.get_mut(round.name).unwrap().effects = Some(effects);
     }
 

@@ -14,12 +14,12 @@ use regex::Regex;
 use serde_json::Value as Json;
 
 use super::schema::Schemas;
-use super::types_with_evidence;
 use crate::tools::provider::cloud::{self, Cloud};
-use crate::tools::provider::items;
+use crate::tools::provider::imports::types_with_evidence;
+use crate::tools::provider::{arn_forms, items};
 
 const PROVIDER: &str = concat!(
-    include_str!("../overlaps/provider.tf"),
+    include_str!("../../../real/tools/provider/overlaps/provider.tf"),
     "locals {\n  n = 1\n}\n"
 );
 const COMMON_BASE: &str = include_str!("../overlaps/common/base.tf");
@@ -53,7 +53,7 @@ const SHARED_BATCHES: [(&str, &[&str]); 3] = [
             include_str!("../overlaps/common/slots.tf"),
         ],
     ),
-    ("arns", &[include_str!("../arn_forms.tf")]),
+    ("arns", &[arn_forms::RESOURCES]),
     (
         "rare",
         &[
@@ -153,7 +153,7 @@ impl Batch {
 
     /// Applies `a` in a new account. Prints the errors if that fails.
     fn create_objects(&self, targets: &[&str]) -> Option<(Cloud, Repository)> {
-        let cloud = Cloud::start_with_moto_script(Tool::Terraform, CORRECTED_MOTO);
+        let cloud = Cloud::start_with_moto(Tool::Terraform, "python", &["-c", CORRECTED_MOTO]);
         let workspace = Repository::new("shop", Example::empty());
         create_certificate(&workspace);
         workspace.write("a/main.tf", &self.configuration);

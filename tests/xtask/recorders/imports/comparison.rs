@@ -2,24 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use super::batch::AppliedBatch;
+use crate::tools::provider::imports::effects::{Effect, is_within};
 use crate::tools::provider::text;
-
-/// The effect of an import on an argument.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Effect {
-    /// The next apply keeps the object and its secrets.
-    Read,
-    Replaces,
-    /// The next apply writes a secret again.
-    Overwrites,
-    /// The old stack plans the same change, because moto returns another value than it was given.
-    Emulator,
-}
 
 /// The harmful changes of an imported resource, by the path that `ignore_changes` would need.
 pub fn find_harm(batch: &AppliedBatch, resource: &Json) -> BTreeMap<String, Effect> {
@@ -70,12 +57,6 @@ pub fn list_replacing_paths(change: &Json) -> BTreeSet<String> {
         Vec::from_iter(steps.filter_map(Json::as_str)).join(".")
     };
     BTreeSet::from_iter(paths.map(join_names))
-}
-
-/// Whether a path is `outer`, or a part of it.
-pub fn is_within(path: &str, outer: &str) -> bool {
-    let rest = path.strip_prefix(outer);
-    rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
 }
 
 pub fn is_changed(change: &Json, path: &str) -> bool {

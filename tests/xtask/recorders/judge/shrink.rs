@@ -1,9 +1,10 @@
 //! Makes a failing case smaller. The real tools record each candidate again.
 
-use super::case::Case;
-use super::laws::{Judgement, Laws, judge};
-use super::recipe::{Recipe, Simplification};
-use super::recording::record;
+use super::laws::{Laws, judge};
+use crate::tools::provider::judge::case::Case;
+use crate::tools::provider::judge::laws::Judgement;
+use crate::tools::provider::judge::recipe::Recipe;
+use crate::tools::provider::judge::recording::record;
 
 /// Simplifies a recipe for as long as it keeps its verdict and breaks the same law.
 pub fn shrink(mut recipe: Recipe) -> Case {
@@ -39,4 +40,35 @@ fn keep_failing<'a>(
         .filter(|(_, new)| new.verdict() == original.verdict() && new.violations.contains_key(law))
         .map(|(steps, _)| steps)
         .collect()
+}
+
+/// One step towards a smaller case.
+#[derive(Clone)]
+enum Simplification {
+    UndoEdit(String),
+    UndoSpelling(String),
+    TakeFirstPart(String),
+}
+
+impl Recipe {
+    fn simplifications(&self) -> Vec<Simplification> {
+        let edits = self.edits.keys().cloned().map(Simplification::UndoEdit);
+        let spellings = (self.spellings.keys().cloned()).map(Simplification::UndoSpelling);
+        let parts = self.choices.iter().filter(|(_, index)| **index > 0);
+        let parts = parts.map(|(choice, _)| Simplification::TakeFirstPart(choice.clone()));
+        edits.chain(spellings).chain(parts).collect()
+    }
+
+    fn simplify(&self, steps: &[Simplification]) -> Self {
+        let mut recipe = self.clone();
+        for step in steps {
+            match step {
+                Simplification::UndoEdit(choice) => recipe.edits.remove(choice),
+                Simplification::UndoSpelling(choice) => recipe.spellings.remove(choice),
+                Simplification::TakeFirstPart(choice) => recipe.choices.insert(choice.clone(), 0),
+            };
+        }
+        (recipe.edits).retain(|choice, index| recipe.choices[choice] != *index);
+        recipe
+    }
 }

@@ -3,53 +3,30 @@
 //! Changes of several stacks are applied as in a pipeline: in the order that the binary prints, and
 //! after its check.
 
+mod trim;
+
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use gantrycd_support::example::Example;
+use gantrycd_support::packed;
 use gantrycd_support::programs::Tool;
-use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
-use super::checker::{Checker, is_error_or_warning};
-use super::edit::{self, Edit, Proof, StackEdit};
-use super::workspace::{self, STACKS, States};
-use super::{HARMFUL_INPUTS, HARMFUL_OTHERS, HISTORY, LEGITIMATE, trim};
-use crate::tools::provider::cloud::{Cloud, PUBLIC_MODULES, errors};
+use crate::clones;
+use crate::tools::provider::cloud::{Cloud, errors};
+use crate::tools::provider::organization::checker::{Checker, is_error_or_warning};
+use crate::tools::provider::organization::edit::{self, Edit, Proof, StackEdit};
+use crate::tools::provider::organization::recording::{Apply, Case, Recording};
+use crate::tools::provider::organization::workspace::{self, STACKS, States};
+use crate::tools::provider::organization::{
+    HARMFUL_INPUTS, HARMFUL_OTHERS, HISTORY, LEGITIMATE, RECORDING_NAME,
+};
 
 const STATE_BUCKET: &str = r#"resource "aws_s3_bucket" "states" { bucket = "acme-states" }"#;
 
 /// Only these runs change the account, so a refresh would find nothing new.
 const NO_REFRESH: &str = "-refresh=false";
-
-#[derive(Serialize, Deserialize)]
-pub struct Recording {
-    /// The states of the unedited organization.
-    pub states: States,
-    /// The cases by the name of their edit.
-    pub cases: BTreeMap<String, Case>,
-}
-
-#[derive(Default, Serialize, Deserialize)]
-pub struct Case {
-    /// The hash of the edited configuration, which shows that a recording is outdated.
-    pub input: String,
-    /// The plans of the edited stacks before the first apply, without those that fail.
-    pub plans: BTreeMap<String, Json>,
-    /// The victim's plan after the apply, or its errors.
-    pub victim_plan: Option<Result<Json, String>>,
-    /// The errors of an apply in the wrong order.
-    pub reversed_errors: String,
-    pub applies: Vec<Apply>,
-}
-
-/// A successful apply.
-#[derive(Serialize, Deserialize)]
-pub struct Apply {
-    pub stack: String,
-    pub states_before: States,
-    pub plan: Json,
-}
 
 /// An account in which the organization is applied.
 struct Run {
@@ -59,8 +36,8 @@ struct Run {
     states: States,
 }
 
-pub fn record(clones: &Path) -> Recording {
-    let mut run = Run::start(clones);
+pub fn record_the_organization() {
+    let mut run = Run::start();
     let states = run.states.clone();
     let files = [HARMFUL_INPUTS, HARMFUL_OTHERS, LEGITIMATE];
     let edits = files.map(|file| edit::read(file, &states));
@@ -82,13 +59,13 @@ pub fn record(clones: &Path) -> Recording {
         run.apply_in_order(&edit, &mut case);
         cases.insert(edit.name, case);
     }
-    Recording { states, cases }
+    packed::write_recording(RECORDING_NAME, &Recording { states, cases });
 }
 
 impl Run {
-    fn start(clones: &Path) -> Self {
+    fn start() -> Self {
         let mut run = Self {
-            cloud: Cloud::start(Tool::Terraform).with_clones(PUBLIC_MODULES, clones),
+            cloud: clones::start_cloud(Tool::Terraform),
             live: Checker::new(Example::empty()),
             states: States::new(),
         };
@@ -112,7 +89,10 @@ impl Run {
         println!("{}", edit.name);
         let input = edit.write(files);
         files.copy_to(self.live.workspace.root());
-        let stacks = edit.stacks.iter().filter(|edited| edited.is_planned());
+        let stacks = edit
+            .stacks
+            .iter()
+            .filter(|edited| edited.option.as_deref() != Some("unplanned"));
         let plans = stacks.filter_map(|edited| {
             let plan = self.plan(&edited.stack, &edited.plan_options()).ok()?;
             Some((edited.stack.clone(), plan))

@@ -7,40 +7,34 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::path::Path;
 
 use gantrycd_support::example::Example;
 use gantrycd_support::programs::Tool;
-use gantrycd_support::terraform;
+use gantrycd_support::{paths, terraform};
 use regex::{Captures, Regex};
 use serde_json::Value as Json;
 
-use super::evidence::{Effects, UNCONFIRMED, recording_name, rule_name, table_rules};
-use super::{DIRECTORY, apply, read_configuration, recorded_attributes};
+use super::{apply, recorded_attributes};
 use crate::tools::provider::cloud::{self, Cloud};
+use crate::tools::provider::overlaps::evidence::{
+    Effects, UNCONFIRMED, recording_name, rule_name, table_rules,
+};
+use crate::tools::provider::overlaps::read_configuration;
 use crate::tools::provider::{check, text};
 
-#[test]
-#[ignore = "takes half an hour"]
-fn record_the_effects_of_common_types() {
+pub fn record_the_effects_of_common_types() {
     record_effects("common");
 }
 
-#[test]
-#[ignore = "takes a quarter of an hour"]
-fn record_the_effects_of_rare_types() {
+pub fn record_the_effects_of_rare_types() {
     record_effects("rare");
 }
 
-#[test]
-#[ignore = "takes a few minutes"]
-fn record_the_effects_of_unnamed_slots() {
+pub fn record_the_effects_of_unnamed_slots() {
     record_effects("unnamed");
 }
 
-#[test]
-#[ignore = "takes a few minutes"]
-fn record_the_effects_on_readers() {
+pub fn record_the_effects_on_readers() {
     record_effects("readers");
 }
 
@@ -96,7 +90,7 @@ fn record_effects(batch: &'static str) {
         let is_confirmed = has_failed && in_b.contains_key(&reader);
         run.record(&reader, "reader", is_confirmed.then_some("fails"), &slot);
     }
-    terraform::confirm_recording(&recording_name(batch), run.effects);
+    terraform::write_recorded(&recording_name(batch), &run.effects);
     assert_eq!(run.mistakes, BTreeSet::new());
 }
 
@@ -271,7 +265,8 @@ impl Run {
 
 /// A batch needs no file for a role that it lacks.
 fn read_batch_file(batch: &str, file: &str) -> String {
-    fs::read_to_string(Path::new(DIRECTORY).join(batch).join(file)).unwrap_or_default()
+    let directory = paths::repository().join("tests/xtask/recorders/overlaps");
+    fs::read_to_string(directory.join(batch).join(file)).unwrap_or_default()
 }
 
 /// The types and labels of the blocks in a file.

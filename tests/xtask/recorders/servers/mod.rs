@@ -1,16 +1,18 @@
 //! Runs the scenarios with Terraform, the real providers and the real servers.
 
+mod processes;
+
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::{fs, panic};
 
 use gantrycd_support::example::Example;
 use gantrycd_support::programs::Tool;
-use gantrycd_support::terraform;
+use gantrycd_support::{packed, terraform};
 use serde_json::Value as Json;
 
-use super::processes::{RunningServer, package_directory};
-use super::scenario::{self, Recording, Scenario, Verdict, elements, with_port};
+use self::processes::{RunningServer, package_directory};
+use crate::tools::servers::scenario::{self, Recording, Scenario, Verdict, elements, with_port};
 
 const CHART: &str = "#- chart/Chart.yaml
 {apiVersion: v2, name: demo, version: 0.1.0}
@@ -31,21 +33,15 @@ struct LiveStack {
     port: u16,
 }
 
-#[test]
-#[ignore = "starts the real servers: see README.md"]
-fn record_kubernetes() {
+pub fn record_kubernetes() {
     record_changed_scenarios("kubernetes");
 }
 
-#[test]
-#[ignore = "starts the real server: see README.md"]
-fn record_postgresql() {
+pub fn record_postgresql() {
     record_changed_scenarios("postgresql");
 }
 
-#[test]
-#[ignore = "starts the real server: see README.md"]
-fn record_vault() {
+pub fn record_vault() {
     record_changed_scenarios("vault");
 }
 
@@ -63,7 +59,7 @@ fn record_changed_scenarios(kind: &str) {
         {
             recordings.insert(scenario.name.to_owned(), recording);
         }
-        scenario::write_recordings(kind, &recordings);
+        packed::write_recording(&scenario::recording_name(kind), &recordings);
     }
     assert_eq!(recordings.len(), scenarios.len(), "some scenarios failed");
 }

@@ -1,24 +1,24 @@
 //! Two stacks share objects, and `b` is edited. `check --plan` reports exactly the effects of the
 //! real apply on `a`. Without a plan, `check` may be silent, but it is never wrong.
 //!
-//! The real runs take minutes, so an ignored test records them.
+//! The real runs take minutes, so `cargo xtask record_the_plans_and_effects` records them.
 
-mod edit;
-mod rounds;
-mod runs;
-mod stacks;
+pub mod edit;
+pub mod recording;
+pub mod rounds;
+pub mod stacks;
 mod verdict;
 
 use std::collections::BTreeSet;
 use std::slice;
 
 use gantrycd_support::example::Example;
-use gantrycd_support::programs::{Tool, with_each_tool};
+use gantrycd_support::programs::Tool;
 use gantrycd_support::{law_cases, packed};
 use serde_json::json;
 
 use self::edit::{Edit, Effects};
-use self::runs::Cases;
+use self::recording::{Cases, recording_name};
 use crate::tools::provider::{check, text};
 
 /// The stacks share objects of at least this many types.
@@ -43,20 +43,6 @@ fn findings_equal_the_effects_of_terraform() {
 #[ignore = "slow"]
 fn findings_equal_the_effects_of_opentofu() {
     compare_cases(Tool::OpenTofu);
-}
-
-#[test]
-#[ignore = "takes ten minutes"]
-fn record_the_plans_and_effects() {
-    with_each_tool(|tool| {
-        let mut cases = runs::run_everyday_rounds(tool);
-        cases.extend(runs::run_destroy_round(tool));
-        packed::write_recording(&recording_name(tool), &cases);
-    });
-}
-
-fn recording_name(tool: Tool) -> String {
-    format!("edits_{}", tool.name())
 }
 
 fn compare_cases(tool: Tool) {
@@ -99,7 +85,9 @@ fn restore_workspace(tool: Tool, cases: &Cases, name: &str, edits: &[Edit]) -> E
     let base = law_cases::read_files(&workspace);
     let input = stacks::edit(&workspace, edits);
     let Some(case) = cases.get(name).filter(|case| case.input == input) else {
-        panic!("the recording of {name} is outdated: run the ignored test of this module");
+        panic!(
+            "the recording of {name} is outdated: run `cargo xtask record_the_plans_and_effects`"
+        );
     };
     for (stack, state) in ["a", "b"].iter().zip(&case.states) {
         workspace.write(&format!("{stack}/terraform.tfstate"), state.to_string());

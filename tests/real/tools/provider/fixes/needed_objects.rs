@@ -1,40 +1,39 @@
 //! One edit of `a` deletes and renames many things that `b` needs. After the quick fixes, the real
 //! apply destroys none of them, and the plan of `b` has no change.
 //!
-//! The real runs take minutes, so an ignored test records them.
+//! The real runs take minutes, so `cargo xtask record_the_plans_after_fixes` records them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_support::example::Example;
 use gantrycd_support::packed;
-use gantrycd_support::programs::{Tool, with_each_tool};
+use gantrycd_support::programs::Tool;
 use gantrycd_support::terraform::write_files;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
-use super::{actions, apply_edits};
-use crate::tools::provider::cloud::Cloud;
-use crate::tools::provider::{check, items, read_state, text};
+use super::apply_edits;
+use crate::tools::provider::{check, items, text};
 
 const APPLIED: &str = include_str!("applied.txt");
-const EDITED: &str = include_str!("edited.txt");
+pub const EDITED: &str = include_str!("edited.txt");
 
 /// No other stack needs this resource, so no fix may keep it.
 const UNUSED: &str = "aws_sns_topic.unused";
 
 /// The addresses that a plan changes, by their actions.
-type Changes = BTreeMap<String, BTreeSet<String>>;
+pub type Changes = BTreeMap<String, BTreeSet<String>>;
 
 #[derive(Serialize, Deserialize)]
-struct Recording {
-    states: [Json; 2],
+pub struct Recording {
+    pub states: [Json; 2],
     /// The plan of `a` before the fixes.
-    edited: Changes,
+    pub edited: Changes,
     /// The files for which the other two plans were made.
-    fixed_files: BTreeMap<String, String>,
-    fixed: Changes,
+    pub fixed_files: BTreeMap<String, String>,
+    pub fixed: Changes,
     /// The plan of `b` after the apply of `a`.
-    other_stack: Changes,
+    pub other_stack: Changes,
 }
 
 #[test]
@@ -49,37 +48,11 @@ fn no_fix_of_opentofu_leaves_harm() {
     compare_with_recording(Tool::OpenTofu);
 }
 
-#[test]
-#[ignore = "takes four minutes"]
-fn record_the_plans_after_fixes() {
-    with_each_tool(|tool| {
-        let (aws, workspace) = (Cloud::start(tool), unedited_workspace(tool));
-        let [a, b] = ["a", "b"].map(|stack| workspace.path(stack));
-        aws.apply(&a);
-        aws.apply(&b);
-        let states = ["a", "b"].map(|stack| read_state(&workspace, stack));
-        write_files(workspace.root(), EDITED);
-        aws.run(&a, &["get"]);
-        let edited = changes(&aws.plan(&a, &[]));
-        let fixed_files = fix_all_harm(&workspace);
-        let fixed = changes(&aws.plan(&a, &[]));
-        aws.run(&a, &["apply", "plan.bin"]);
-        let recording = Recording {
-            states,
-            edited,
-            fixed_files,
-            fixed,
-            other_stack: changes(&aws.plan(&b, &[])),
-        };
-        packed::write_recording(&recording_name(tool), &recording);
-    });
-}
-
-fn recording_name(tool: Tool) -> String {
+pub fn recording_name(tool: Tool) -> String {
     format!("fixes_{}", tool.name())
 }
 
-fn unedited_workspace(tool: Tool) -> Example {
+pub fn unedited_workspace(tool: Tool) -> Example {
     let workspace = Example::empty();
     let (file, version) = tool.version_file();
     workspace.write(&file, version);
@@ -87,18 +60,8 @@ fn unedited_workspace(tool: Tool) -> Example {
     workspace
 }
 
-fn changes(plan: &Json) -> Changes {
-    let mut actions = actions(plan);
-    actions.remove(r#"["no-op"]"#);
-    let owned = |addresses: BTreeSet<&str>| addresses.into_iter().map(String::from).collect();
-    let actions = actions.into_iter();
-    actions
-        .map(|(action, addresses)| (action, owned(addresses)))
-        .collect()
-}
-
 /// Applies the first fix of the first harm, until only the shared objects remain. Returns all files.
-fn fix_all_harm(workspace: &Example) -> BTreeMap<String, String> {
+pub fn fix_all_harm(workspace: &Example) -> BTreeMap<String, String> {
     // No text of an output is kept, and the names are unrelated. So only the user knows of this rename.
     let reader = workspace.read("b/main.tf");
     workspace.write("b/main.tf", reader.replace("old_name", "new_name"));
@@ -151,7 +114,7 @@ fn compare_with_recording(tool: Tool) {
     assert_eq!(
         sorted_blocks(&fix_all_harm(&workspace)),
         sorted_blocks(&recording.fixed_files),
-        "the recording is outdated: run the ignored test of this module"
+        "the recording is outdated: run `cargo xtask record_the_plans_after_fixes`"
     );
 
     let (delete, replace, forget) = (r#"["delete"]"#, r#"["delete","create"]"#, r#"["forget"]"#);

@@ -1,143 +1,52 @@
-//! Records whether an import reads each optional replacing argument and each secret.
+//! The recorded effect of an import on each optional replacing argument and each secret.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
 use gantrycd_support::terraform;
-use regex::Regex;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
-use super::batch::AppliedBatch;
-use super::comparison::{Effect, find_harm, find_values, follow_path, is_changed, is_within};
 use super::{parse_list, types_with_evidence};
-use crate::tools::provider::{items, text};
+use crate::tools::provider::items;
 
 pub const RECORDING: &str = "import_effects";
 
-/// Stands for a value that is long, or that differs between two runs.
-const PLACEHOLDER: &str = "...";
-const MAX_VALUE_BYTES: usize = 42;
-
 /// The facts about each replacing argument, by type and path.
-static REPLACING_ARGUMENTS: LazyLock<Json> = LazyLock::new(|| {
+pub static REPLACING_ARGUMENTS: LazyLock<Json> = LazyLock::new(|| {
     let table = include_str!("../../../../../src/identity/aws/replaces.json");
     serde_json::from_str::<Json>(table).unwrap()["types"].take()
 });
 
 /// The distinct trials, by type and path.
 #[derive(Default, Serialize, Deserialize)]
-pub struct Effects(BTreeMap<String, BTreeMap<String, Vec<Trial>>>);
+pub struct Effects(pub BTreeMap<String, BTreeMap<String, Vec<Trial>>>);
 
 #[derive(PartialEq, Serialize, Deserialize)]
-struct Trial {
-    result: Effect,
+pub struct Trial {
+    pub result: Effect,
     /// Null if the block omits the argument.
-    written: Json,
-    imported: Json,
+    pub written: Json,
+    pub imported: Json,
 }
 
-impl Effects {
-    /// Takes the trials from the plan that imports a batch.
-    pub fn from_plan(batch: &AppliedBatch, plan: &Json) -> Self {
-        let mut effects = Self::default();
-        let blocks = items(&plan["configuration"]["root_module"]["resources"]);
-        for resource in items(&plan["resource_changes"]) {
-            if !resource["change"]["importing"].is_object() {
-                continue;
-            }
-            let is_own_block = |block: &&Json| {
-                block["type"] == resource["type"] && block["name"] == resource["name"]
-            };
-            let expressions = &blocks.iter().find(is_own_block).unwrap()["expressions"];
-            for (path, result) in find_effects(batch, resource, expressions) {
-                let written = follow_path(expressions, &path);
-                let imported = find_values(&resource["change"]["before"], &path);
-                let trial = Trial::new(result, &written, &imported);
-                effects.add(text(&resource["type"]), path, trial);
-            }
-        }
-        effects
-    }
-
-    pub fn merge(&mut self, other: Self) {
-        for (resource_type, paths) in other.0 {
-            for (path, trials) in paths {
-                for trial in trials {
-                    self.add(&resource_type, path.clone(), trial);
-                }
-            }
-        }
-    }
-
-    fn add(&mut self, resource_type: &str, path: String, trial: Trial) {
-        let paths = self.0.entry(resource_type.to_owned()).or_default();
-        let trials = paths.entry(path).or_default();
-        if !trials.contains(&trial) {
-            trials.push(trial);
-        }
-    }
+/// The effect of an import on an argument.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Effect {
+    /// The next apply keeps the object and its secrets.
+    Read,
+    Replaces,
+    /// The next apply writes a secret again.
+    Overwrites,
+    /// The old stack plans the same change, because moto returns another value than it was given.
+    Emulator,
 }
 
-/// The harmful arguments of a resource, and the other written ones that could have done harm.
-fn find_effects(
-    batch: &AppliedBatch,
-    resource: &Json,
-    expressions: &Json,
-) -> BTreeMap<String, Effect> {
-    let resource_type = text(&resource["type"]);
-    let old_change = batch.second_change(text(&resource["address"]));
-    let mut effects = find_harm(batch, resource);
-    for argument in batch.schemas.list_arguments(resource_type) {
-        let path = argument.path;
-        let is_replacing = !REPLACING_ARGUMENTS[resource_type][&path].is_null();
-        // The table of replacing arguments has no maps.
-        let is_read_map = argument.is_map && !is_changed(&resource["change"], &path);
-        let could_harm =
-            argument.is_secret || !argument.is_required && (is_replacing || is_read_map);
-        let is_written = !follow_path(expressions, &path).is_empty();
-        let has_effect = effects.keys().any(|known| is_within(&path, known));
-        if could_harm && is_written && !has_effect && !matches!(&*path, "region" | "tags") {
-            let effect = if is_changed(old_change, &path) {
-                Effect::Emulator
-            } else {
-                Effect::Read
-            };
-            effects.insert(path, effect);
-        }
-    }
-    effects
-}
-
-impl Trial {
-    fn new(result: Effect, expressions: &[&Json], imported: &[&Json]) -> Self {
-        let placeholder = Json::from(PLACEHOLDER);
-        let constants = expressions
-            .iter()
-            .map(|expression| expression.get("constant_value").unwrap_or(&placeholder));
-        let written = shorten_values(&Vec::from_iter(constants));
-        // The value of a reference can be random without looking so.
-        let imported = if written == placeholder && !imported.is_empty() {
-            placeholder
-        } else {
-            shorten_values(imported)
-        };
-        Self {
-            result,
-            written,
-            imported,
-        }
-    }
-}
-
-fn shorten_values(values: &[&Json]) -> Json {
-    static RANDOM: LazyLock<Regex> = LazyLock::new(|| Regex::new("[0-9a-f]{8}").unwrap());
-    let is_stable = |json: &str| json.len() <= MAX_VALUE_BYTES && !RANDOM.is_match(json);
-    match values {
-        [] => Json::Null,
-        [value] if is_stable(&value.to_string()) => (*value).clone(),
-        _ => PLACEHOLDER.into(),
-    }
+/// Whether a path is `outer`, or a part of it.
+pub fn is_within(path: &str, outer: &str) -> bool {
+    let rest = path.strip_prefix(outer);
+    rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
 }
 
 /// Whether the facts of a replacing argument show that a resource can omit it.

@@ -3,22 +3,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use gantrycd_support::organization::{FIRST_COMMIT, Outcome};
-use gantrycd_support::{terraform, test_editor};
-use regex::Regex;
+use gantrycd_support::terraform;
 use serde::{Deserialize, Serialize};
-use serde_json::Value as Json;
 
-use super::batch::{self, AppliedBatch};
-use super::comparison::{Effect, find_harm, list_replacing_paths};
-use super::{should_regenerate, types_with_evidence};
-use crate::tools::provider::{items, read_state, text};
+use super::types_with_evidence;
 
-const RECORDING: &str = "finished_moves";
+pub const RECORDING: &str = "finished_moves";
 
 #[derive(PartialEq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-enum MoveResult {
+pub enum MoveResult {
     /// The plans keep the object and its secrets.
     Kept,
     /// The fix has refused, for this reason.
@@ -30,137 +24,9 @@ enum MoveResult {
 }
 
 /// By type, and then by batch and label.
-type MoveResults = BTreeMap<String, BTreeMap<String, MoveResult>>;
+pub type MoveResults = BTreeMap<String, BTreeMap<String, MoveResult>>;
 
-#[test]
-#[ignore = "takes several minutes"]
-fn record_the_moves_with_the_fix() {
-    let mut results = MoveResults::new();
-    for (name, moves) in batch::apply_each(|batch| (batch.name, move_batch(batch))) {
-        for (address, result) in moves {
-            let (resource_type, label) = address.split_once('.').unwrap();
-            let labels = results.entry(resource_type.to_owned()).or_default();
-            labels.insert(format!("{name} {label}"), result);
-        }
-    }
-    if should_regenerate() {
-        terraform::write_recorded(RECORDING, &results);
-    }
-    assert_no_harm(&results);
-}
-
-/// Returns the result for each address.
-fn move_batch(batch: &AppliedBatch) -> BTreeMap<String, MoveResult> {
-    cut_and_paste(batch);
-    let mut results = finish_move(batch);
-    let refused = BTreeSet::from_iter(results.keys().map(|address| strip_key(address).to_owned()));
-    for resource in items(&batch.plan("b")["resource_changes"]) {
-        let address = text(&resource["address"]);
-        if !refused.contains(strip_key(address)) {
-            results.insert(address.to_owned(), judge_import(batch, resource));
-        }
-    }
-    for resource in items(&batch.plan_with("a", &[])["resource_changes"]) {
-        if resource["change"]["actions"][0] != "forget" {
-            let address = text(&resource["address"]).to_owned();
-            results.insert(address, judge_loss(batch, resource));
-        }
-    }
-    results
-}
-
-fn cut_and_paste(batch: &AppliedBatch) {
-    let workspace = &batch.workspace;
-    let provider = Regex::new(r"(?ms)^provider .*?^\}\n").unwrap();
-    let provider = provider.find(&batch.configuration).unwrap().as_str();
-    let mut state = read_state(workspace, "a");
-    let applied = BTreeSet::from_iter(items(&state["resources"]).iter().map(block_address));
-    state["resources"] = Json::Array(Vec::new());
-    state["lineage"] = "b".into();
-    workspace.write("b/terraform.tfstate", state.to_string());
-    workspace.write("b/main.tf", provider);
-    workspace.commit(FIRST_COMMIT);
-
-    let resource = Regex::new(r#"(?ms)^resource "(\w+)" "(\w+)" \{(\}|.*?^\})\n"#).unwrap();
-    let pasted = resource.replace_all(&batch.configuration, |block: &regex::Captures| {
-        let is_applied = applied.contains(&format!("{}.{}", &block[1], &block[2]));
-        if is_applied { &block[0] } else { "" }.to_owned()
-    });
-    workspace.write("a/main.tf", provider);
-    workspace.write("b/main.tf", &*pasted);
-}
-
-/// Runs the fix until it accepts, and returns its refusals by address.
-fn finish_move(batch: &AppliedBatch) -> BTreeMap<String, MoveResult> {
-    let refusal = Regex::new(r"(?m)^  (\w+\.\w+(?:\[.*?\])?): (.*)$").unwrap();
-    let mut refusals = BTreeMap::new();
-    loop {
-        let mut command = test_editor::server();
-        command.current_dir(batch.workspace.root());
-        let outcome = Outcome::new(command.args(["finish-move", "--write"]));
-        if outcome.code == 0 {
-            return refusals;
-        }
-        let known_refusals = refusals.len();
-        for line in refusal.captures_iter(&outcome.stderr) {
-            move_in_states(batch, strip_key(&line[1]));
-            refusals.insert(line[1].to_owned(), MoveResult::Refused(line[2].to_owned()));
-        }
-        assert!(refusals.len() > known_refusals, "{}", outcome.stderr);
-    }
-}
-
-/// Does the work of `state mv` for a refused block. It must stay in `b`, because other blocks refer to it.
-fn move_in_states(batch: &AppliedBatch, block: &str) {
-    let workspace = &batch.workspace;
-    let [mut old, mut new] = ["a", "b"].map(|stack| read_state(workspace, stack));
-    let resources = old["resources"].as_array_mut().unwrap();
-    let moved = resources.extract_if(.., |resource| block_address(resource) == block);
-    new["resources"].as_array_mut().unwrap().extend(moved);
-    workspace.write("a/terraform.tfstate", old.to_string());
-    workspace.write("b/terraform.tfstate", new.to_string());
-}
-
-fn judge_import(batch: &AppliedBatch, resource: &Json) -> MoveResult {
-    let actions = &resource["change"]["actions"];
-    if !resource["change"]["importing"].is_object() {
-        return judge_loss(batch, resource);
-    }
-    let harm = find_harm(batch, resource);
-    // A replacement shows each secret as changed, also one in `ignore_changes`.
-    let is_replaced = items(actions).iter().any(|action| action == "delete");
-    let has_effect = |effect: Effect| harm.values().any(|found| *found == effect);
-    if has_effect(Effect::Replaces) || has_effect(Effect::Overwrites) && !is_replaced {
-        MoveResult::Harmed(format!("{harm:?}"))
-    } else if !harm.is_empty() {
-        MoveResult::Emulator(harm.into_keys().collect())
-    } else if actions[0] == "no-op" || actions[0] == "update" {
-        MoveResult::Kept
-    } else {
-        MoveResult::Harmed(format!("the new stack plans {actions}"))
-    }
-}
-
-/// Judges a resource that got no `import` or no `removed` block. The fix does not pair a block with
-/// a state that has other replacing arguments, and moto can cause such a state.
-fn judge_loss(batch: &AppliedBatch, resource: &Json) -> MoveResult {
-    let paths = list_replacing_paths(batch.second_change(text(&resource["address"])));
-    if paths.is_empty() {
-        let actions = &resource["change"]["actions"];
-        return MoveResult::Harmed(format!("the fix has left the plan {actions}"));
-    }
-    MoveResult::Emulator(paths)
-}
-
-fn block_address(resource: &Json) -> String {
-    format!("{}.{}", text(&resource["type"]), text(&resource["name"]))
-}
-
-fn strip_key(address: &str) -> &str {
-    address.split_once('[').map_or(address, |(block, _)| block)
-}
-
-fn assert_no_harm(results: &MoveResults) {
+pub fn assert_no_harm(results: &MoveResults) {
     let mut harmed = Vec::new();
     for (resource_type, labels) in results {
         for (label, result) in labels {

@@ -9,6 +9,9 @@ use super::case::{Case, Files, mark, stacks};
 use super::recording::{Harms, Recording};
 use super::workspace::{Backend, Workspace};
 
+/// The number of cases in one workspace.
+pub const BATCH_SIZE: usize = 80;
+
 pub struct Judgement {
     /// For the advised order.
     pub harms: Harms,
@@ -19,30 +22,21 @@ pub struct Judgement {
     answer: Answer,
 }
 
-#[derive(Clone, Copy, PartialEq)]
-pub enum Laws {
-    /// About ten times faster.
-    OnlyTruth,
-    All,
-}
-
 /// The judgements are in the order of the recordings.
-pub fn judge(recordings: &[Recording], laws: Laws) -> Vec<Judgement> {
-    let batches = recordings.par_chunks(80).flat_map(|batch| {
+pub fn judge(recordings: &[Recording]) -> Vec<Judgement> {
+    let batches = recordings.par_chunks(BATCH_SIZE).flat_map(|batch| {
         let local = Workspace::create(batch, Backend::Local);
         let mut judgements = compare_with_truth(batch, &local, &[]);
-        if laws == Laws::All {
-            check_interfaces(&mut judgements, &local);
-            check_plans(&mut judgements, batch, &local);
-            check_variants(&mut judgements, &local);
-            check_stored_states(&mut judgements, &Workspace::create(batch, Backend::S3));
-        }
+        check_interfaces(&mut judgements, &local);
+        check_plans(&mut judgements, batch, &local);
+        check_variants(&mut judgements, &local);
+        check_stored_states(&mut judgements, &Workspace::create(batch, Backend::S3));
         judgements
     });
     batches.collect()
 }
 
-fn compare_with_truth(
+pub fn compare_with_truth(
     recordings: &[Recording],
     workspace: &Workspace,
     plans: &[String],

@@ -1,15 +1,14 @@
 //! The real tools judge generated changes between stacks. `README.md` has the method and commands.
 
 mod answer;
-mod case;
+pub mod case;
 mod expansion;
 mod grammar;
-mod laws;
-mod recipe;
-mod recording;
+pub mod laws;
+pub mod recipe;
+pub mod recording;
 mod runner;
-mod shrink;
-mod workspace;
+pub mod workspace;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -19,15 +18,12 @@ use gantrycd_support::{packed, programs};
 
 use self::answer::Verdict;
 use self::case::Case;
-use self::laws::{Judgement, Laws, judge};
+use self::laws::{Judgement, judge};
 use self::recipe::Recipe;
 use self::recording::{Recording, record};
-use self::workspace::{Backend, Workspace};
 use super::cloud;
 
-pub use self::workspace::judged_binary;
-
-const RECORDING: &str = "generated_changes";
+pub const RECORDING: &str = "generated_changes";
 
 /// The single seeds have rare kinds of changes, or have had a wrong answer.
 const REPLAYED_SEEDS: &str = "outputs-0..110 units-0..40 objects-0..60 \
@@ -41,17 +37,13 @@ const REPLAYED_SEEDS: &str = "outputs-0..110 units-0..40 objects-0..60 \
 /// Both tools, Terragrunt and the provider record these again in the full test run.
 const LIVE_SEEDS: &str = "objects-0 outputs-0..12 units-0";
 
-fn require_programs() {
+pub fn require_programs() {
     programs::require(&["opentofu", "terraform", "terragrunt"]);
     cloud::require();
 }
 
-fn variable(name: &str) -> String {
-    std::env::var(name).unwrap_or_else(|_| panic!("set {name}"))
-}
-
 /// The names in a text such as `outputs-0..100 units-7`.
-fn parse_seeds(seeds: &str) -> Vec<String> {
+pub fn parse_seeds(seeds: &str) -> Vec<String> {
     let mut names = Vec::new();
     for word in seeds.split_whitespace() {
         let (family, seeds) = word.split_once('-').unwrap();
@@ -65,16 +57,16 @@ fn parse_seeds(seeds: &str) -> Vec<String> {
     names
 }
 
-fn generate(seeds: &str) -> Vec<Case> {
+pub fn generate(seeds: &str) -> Vec<Case> {
     let names = parse_seeds(seeds).into_iter();
     (names.map(|name| Recipe::generate(&name).to_case().unwrap())).collect()
 }
 
-fn case_directory() -> PathBuf {
+pub fn case_directory() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/real/tools/provider/judge/cases")
 }
 
-fn replayed_cases() -> Vec<Case> {
+pub fn replayed_cases() -> Vec<Case> {
     let entries = fs::read_dir(case_directory()).unwrap();
     let paths: BTreeSet<PathBuf> = entries.map(|entry| entry.unwrap().path()).collect();
     let files = paths.iter().map(|path| {
@@ -84,30 +76,8 @@ fn replayed_cases() -> Vec<Case> {
     generate(REPLAYED_SEEDS).into_iter().chain(files).collect()
 }
 
-/// Takes the recordings from a directory. Records those that are missing or outdated.
-fn load_or_record(cases: &[Case]) -> Vec<Recording> {
-    let default = Path::new(env!("CARGO_TARGET_TMPDIR")).join("judge");
-    let directory = std::env::var_os("GANTRYCD_RECORDINGS").map_or(default, PathBuf::from);
-    fs::create_dir_all(&directory).unwrap();
-    let path = |case: &Case| directory.join(format!("{}.json", case.name));
-    let load = |case: &Case| -> Option<Recording> {
-        let recording = serde_json::from_slice(&fs::read(path(case)).ok()?).ok();
-        recording.filter(|recording: &Recording| recording.case == *case)
-    };
-    let mut missing = cases.to_vec();
-    missing.retain(|case| load(case).is_none());
-    for batch in missing.chunks(400) {
-        require_programs();
-        for recording in record(batch) {
-            let text = serde_json::to_string(&recording).unwrap();
-            fs::write(path(&recording.case), text).unwrap();
-        }
-    }
-    cases.iter().map(|case| load(case).unwrap()).collect()
-}
-
 /// Prints the figures and the wrong answers. Returns a line `CASE: LAW…` for each wrong case.
-fn report(recordings: &[Recording], judgements: &[Judgement]) -> String {
+pub fn report(recordings: &[Recording], judgements: &[Judgement]) -> String {
     let mut figures: BTreeMap<&str, BTreeMap<Verdict, usize>> = BTreeMap::new();
     let mut wrong = String::new();
     for (Recording { case, .. }, judgement) in recordings.iter().zip(judgements) {
@@ -147,9 +117,9 @@ fn recorded_changes_get_right_answers() {
     let cases = recordings.iter().map(|recording| &recording.case);
     assert!(
         cases.eq(&replayed_cases()),
-        "run record_the_replayed_changes"
+        "run `cargo xtask record_the_replayed_changes`"
     );
-    assert_eq!(report(&recordings, &judge(&recordings, Laws::All)), "");
+    assert_eq!(report(&recordings, &judge(&recordings)), "");
 }
 
 #[test]
@@ -170,51 +140,5 @@ fn the_real_tools_confirm_recorded_harms() {
 fn a_case_file_keeps_the_whole_case() {
     for case in generate(LIVE_SEEDS) {
         assert!(Case::parse(&case.name, &case.to_string()) == case, "{case}");
-    }
-}
-
-#[test]
-#[ignore = "takes 10 minutes"]
-fn record_the_replayed_changes() {
-    packed::write_recording(RECORDING, &load_or_record(&replayed_cases()));
-}
-
-#[test]
-#[ignore = "needs GANTRYCD_SEEDS"]
-fn record_the_seeds() {
-    load_or_record(&generate(&variable("GANTRYCD_SEEDS")));
-}
-
-#[test]
-#[ignore = "needs GANTRYCD_SEEDS"]
-fn judge_the_seeds() {
-    let recordings = load_or_record(&generate(&variable("GANTRYCD_SEEDS")));
-    let laws = match std::env::var_os("GANTRYCD_ONLY_TRUTH") {
-        Some(_) => Laws::OnlyTruth,
-        None => Laws::All,
-    };
-    assert!(report(&recordings, &judge(&recordings, laws)).is_empty());
-}
-
-#[test]
-#[ignore = "needs GANTRYCD_SEEDS"]
-fn shrink_the_seeds() {
-    require_programs();
-    for name in parse_seeds(&variable("GANTRYCD_SEEDS")) {
-        let case = shrink::shrink(Recipe::generate(&name));
-        let file = format!("{}.txt", name.replace('-', "_"));
-        fs::write(case_directory().join(file), case.to_string()).unwrap();
-    }
-}
-
-/// Writes a repository for each seed, with its states and the uncommitted change.
-#[test]
-#[ignore = "needs GANTRYCD_SEEDS and GANTRYCD_WORKSPACES"]
-fn write_the_seeds() {
-    let directory = PathBuf::from(variable("GANTRYCD_WORKSPACES"));
-    for recording in load_or_record(&generate(&variable("GANTRYCD_SEEDS"))) {
-        let workspace = Workspace::create(std::slice::from_ref(&recording), Backend::Local);
-        workspace.write(|case| case.after.clone());
-        (workspace.files).copy_to(&directory.join(&recording.case.name));
     }
 }

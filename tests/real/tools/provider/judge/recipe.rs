@@ -1,4 +1,4 @@
-//! The choices from which a case is generated, and their simpler variants.
+//! The choices from which a case is generated.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -36,19 +36,11 @@ type Choices = BTreeMap<String, usize>;
 pub struct Recipe {
     name: String,
     grammar: &'static Grammar,
-    choices: Choices,
+    pub choices: Choices,
     /// The choices that the change replaces.
     pub edits: Choices,
     /// Further edits, which must not change the verdict.
-    spellings: Choices,
-}
-
-/// One step towards a smaller case.
-#[derive(Clone)]
-pub enum Simplification {
-    UndoEdit(String),
-    UndoSpelling(String),
-    TakeFirstPart(String),
+    pub spellings: Choices,
 }
 
 impl Recipe {
@@ -143,27 +135,6 @@ impl Recipe {
             after,
             respelled,
         })
-    }
-
-    pub fn simplifications(&self) -> Vec<Simplification> {
-        let edits = self.edits.keys().cloned().map(Simplification::UndoEdit);
-        let spellings = (self.spellings.keys().cloned()).map(Simplification::UndoSpelling);
-        let parts = self.choices.iter().filter(|(_, index)| **index > 0);
-        let parts = parts.map(|(choice, _)| Simplification::TakeFirstPart(choice.clone()));
-        edits.chain(spellings).chain(parts).collect()
-    }
-
-    pub fn simplify(&self, steps: &[Simplification]) -> Self {
-        let mut recipe = self.clone();
-        for step in steps {
-            match step {
-                Simplification::UndoEdit(choice) => recipe.edits.remove(choice),
-                Simplification::UndoSpelling(choice) => recipe.spellings.remove(choice),
-                Simplification::TakeFirstPart(choice) => recipe.choices.insert(choice.clone(), 0),
-            };
-        }
-        (recipe.edits).retain(|choice, index| recipe.choices[choice] != *index);
-        recipe
     }
 }
 

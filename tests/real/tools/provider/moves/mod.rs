@@ -5,20 +5,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::path::PathBuf;
 
 use gantrycd_support::example::Example;
 use gantrycd_support::organization::{FIRST_COMMIT, Outcome, Repository};
-use gantrycd_support::programs::{Tool, with_each_tool};
+use gantrycd_support::programs::Tool;
 use gantrycd_support::{terraform, test_editor};
 
-use crate::tools::provider::cloud::{Cloud, PUBLIC_MODULES};
+use crate::tools::provider::cloud::Cloud;
 use crate::tools::provider::step::Step;
 use crate::tools::provider::{check, items, managed_objects, read_state, text};
 
 const STACKS: [&str; 3] = ["legacy", "platform", "app"];
-const FEW_TYPES: &str = include_str!("few_types.tf");
-const MANY_TYPES: &str = include_str!("many_types.tf");
+pub const FEW_TYPES: &str = include_str!("few_types.tf");
 
 /// Stands for the application, so it is outside of the workspace.
 const CONTENTS: &str = r#"provider "aws" {
@@ -43,21 +41,8 @@ fn a_small_stack_is_split_without_a_loss() {
     assert_eq!(split_stack(&Cloud::start(tool), tool, FEW_TYPES).len(), 3);
 }
 
-#[test]
-#[ignore = "takes minutes, and needs clones of public modules"]
-fn a_large_stack_is_split_without_a_loss() {
-    let clones = std::env::var_os("GANTRYCD_MODULE_CLONES").expect("GANTRYCD_MODULE_CLONES");
-    let clones = PathBuf::from(clones);
-    with_each_tool(|tool| {
-        let aws = Cloud::start(tool).with_clones(PUBLIC_MODULES, &clones);
-        let types = split_stack(&aws, tool, &[FEW_TYPES, MANY_TYPES].concat());
-        println!("{tool:?} has imported {} types", types.len());
-        assert!(types.len() >= 40, "{types:?}");
-    });
-}
-
 /// Returns the imported types.
-fn split_stack(aws: &Cloud, tool: Tool, blocks: &str) -> BTreeSet<String> {
+pub fn split_stack(aws: &Cloud, tool: Tool, blocks: &str) -> BTreeSet<String> {
     let repository = apply_stacks(aws, tool, blocks);
     let contents = Example::empty();
     contents.write("main.tf", CONTENTS);

@@ -1,17 +1,14 @@
 //! Runs the binary in a workspace of the organization.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
 use std::process::Command;
 
 use gantrycd_support::example::Example;
-use gantrycd_support::programs::Tool;
 use gantrycd_support::tools;
 use serde_json::Value as Json;
 
 use super::edit::Edit;
 use super::workspace::{self, STACKS, States};
-use crate::tools::provider::cloud::{self, PUBLIC_MODULES};
 use crate::tools::provider::{check, items, run_binary, text};
 
 pub struct Checker {
@@ -50,18 +47,6 @@ impl Checker {
                 tools::run(&mut command);
             }
         }
-    }
-
-    /// Stores the public modules. They come from the clones in a directory.
-    pub fn download_modules(&self, clones: &Path) {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
-        command
-            .current_dir(self.workspace.root())
-            .args(["refresh", "--modules"]);
-        command.envs(cloud::git_environment(PUBLIC_MODULES, clones));
-        let tool = Tool::Terraform.search_path();
-        let path = format!("{}:{}", tool.display(), std::env::var("PATH").unwrap());
-        tools::run(command.env("PATH", path));
     }
 
     /// The edited stacks in the order of `affected --order`. Each must have its own wave.

@@ -34,7 +34,7 @@ pub struct Edit {
 
 pub struct StackEdit {
     pub stack: String,
-    option: Option<String>,
+    pub option: Option<String>,
     steps: Vec<Step>,
 }
 
@@ -128,10 +128,6 @@ impl Edit {
 }
 
 impl StackEdit {
-    pub fn is_planned(&self) -> bool {
-        self.option.as_deref() != Some("unplanned")
-    }
-
     pub fn plan_options(&self) -> Vec<&str> {
         self.option.as_deref().into_iter().collect()
     }

@@ -4,17 +4,15 @@
 //! The modules are those of <https://github.com/terraform-aws-modules> (Apache-2.0), in the versions
 //! that the files in `live` name. The recording has none of their code. The edits are model-labelled.
 //!
-//! The real runs take minutes, so an ignored test records them.
+//! The real runs take minutes, so `cargo xtask record_the_organization` records them.
 
-mod checker;
-mod edit;
+pub mod checker;
+pub mod edit;
 mod proof;
-mod runs;
-mod trim;
-mod workspace;
+pub mod recording;
+pub mod workspace;
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
 use std::sync::LazyLock;
 
 use gantrycd_support::{law_cases, packed};
@@ -22,51 +20,18 @@ use rayon::prelude::*;
 
 use self::checker::{Checker, is_error_or_warning};
 use self::edit::Edit;
-use self::runs::{Case, Recording};
+use self::recording::{Case, Recording};
 
-const RECORDING_NAME: &str = "organization";
+pub const RECORDING_NAME: &str = "organization";
 
 // The files in `edits`.
-const HARMFUL_INPUTS: &str = "harmful_inputs";
-const HARMFUL_OTHERS: &str = "harmful_others";
-const LEGITIMATE: &str = "legitimate";
-const HISTORY: &str = "history";
+pub const HARMFUL_INPUTS: &str = "harmful_inputs";
+pub const HARMFUL_OTHERS: &str = "harmful_others";
+pub const LEGITIMATE: &str = "legitimate";
+pub const HISTORY: &str = "history";
 
-static RECORDING: LazyLock<Recording> = LazyLock::new(|| packed::read_recording(RECORDING_NAME));
-
-#[test]
-#[ignore = "takes twenty minutes, and needs clones of the modules"]
-fn record_the_organization() {
-    let clones = std::env::var_os("GANTRYCD_MODULE_CLONES");
-    let clones = PathBuf::from(clones.expect("set GANTRYCD_MODULE_CLONES: see CONTRIBUTING.md"));
-    packed::write_recording(RECORDING_NAME, &runs::record(&clones));
-}
-
-#[test]
-#[ignore = "needs clones of the modules"]
-fn predict_the_organization() {
-    let clones =
-        PathBuf::from(std::env::var_os("GANTRYCD_MODULE_CLONES").expect("see CONTRIBUTING.md"));
-    let unedited = restore_unedited();
-    unedited.download_modules(&clones);
-    assert_eq!(unedited.check("", [], &[]), BTreeSet::new());
-    let mut mistakes = Vec::new();
-    for file in [HARMFUL_INPUTS, HARMFUL_OTHERS, LEGITIMATE] {
-        let edits = edit::read(file, &RECORDING.states);
-        let results = Vec::from_par_iter(edits.par_iter().map(|edit| {
-            let checker = unedited.copy();
-            edit.write(&checker.workspace);
-            (edit, checker.check(&edit.stacks[0].stack, [], &[]))
-        }));
-        for (edit, findings) in results {
-            println!("{file} {}: {findings:?}", edit.name);
-            if edit.victims.is_empty() {
-                mistakes.extend(false_findings(&edit.name, findings));
-            }
-        }
-    }
-    assert!(mistakes.is_empty(), "{}", mistakes.join("\n"));
-}
+pub static RECORDING: LazyLock<Recording> =
+    LazyLock::new(|| packed::read_recording(RECORDING_NAME));
 
 #[test]
 #[ignore = "slow"]
@@ -92,7 +57,7 @@ fn real_applies_succeed_in_the_printed_order() {
 }
 
 /// The organization with its recorded states. Its modules are not installed.
-fn restore_unedited() -> Checker {
+pub fn restore_unedited() -> Checker {
     let mut checker = Checker::new(workspace::write(&RECORDING.states));
     checker.import_states(&RECORDING.states);
     checker
@@ -103,7 +68,7 @@ fn restore_case(edit: &Edit, checker: &Checker) -> &'static Case {
     let (name, input) = (&edit.name, edit.write(&checker.workspace));
     let case = RECORDING.cases.get(name).filter(|case| case.input == input);
     case.unwrap_or_else(|| {
-        panic!("the recording of {name} is outdated: run the ignored test of this module")
+        panic!("the recording of {name} is outdated: run `cargo xtask record_the_organization`")
     })
 }
 
@@ -176,7 +141,7 @@ fn judge_applied_edit(edit: &Edit, checker: &mut Checker) -> Vec<String> {
 }
 
 /// The errors and warnings among the findings for a legitimate edit.
-fn false_findings(name: &str, findings: BTreeSet<String>) -> impl Iterator<Item = String> {
+pub fn false_findings(name: &str, findings: BTreeSet<String>) -> impl Iterator<Item = String> {
     let findings = findings.into_iter();
     findings
         .filter(|finding| is_error_or_warning(finding))

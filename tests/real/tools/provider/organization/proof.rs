@@ -3,7 +3,7 @@
 use serde_json::{Value as Json, json};
 
 use super::edit::{Edit, Proof};
-use super::runs::Case;
+use super::recording::Case;
 use super::workspace::States;
 use crate::tools::provider::{items, text};
 

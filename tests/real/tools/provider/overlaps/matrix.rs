@@ -7,21 +7,18 @@ use std::collections::BTreeMap;
 use std::fs;
 
 use gantrycd_support::example::Example;
-use gantrycd_support::programs::Tool;
 use gantrycd_support::{packed, terraform};
 use serde_json::Value as Json;
 
-use super::offline_plan::plan_offline;
 use super::read_configuration;
-use crate::tools::provider::cloud::Cloud;
-use crate::tools::provider::{check, read_state, text};
+use crate::tools::provider::{check, text};
 
 const PROVIDERS: [&str; 3] = ["aws", "azurerm", "google"];
 const CHECKS: &str = "--only=same-slot,exclusive-list,destroys-parent";
 const PLAN: &str = "--plan=b=plan.json";
 
 /// The files that the real programs have written, by path.
-type Recording = BTreeMap<String, Json>;
+pub type Recording = BTreeMap<String, Json>;
 
 #[test]
 fn the_prediction_finds_each_overlap() {
@@ -57,42 +54,7 @@ fn a_real_plan_needs_no_installed_modules() {
     }
 }
 
-#[test]
-#[ignore = "takes two minutes"]
-fn record_the_plan_for_aws() {
-    let (cloud, workspace) = (Cloud::start(Tool::Terraform), write_workspace("aws"));
-    let edit = workspace.read("b/after.tf");
-    workspace.remove("b/after.tf");
-    let mut recording = Recording::new();
-    for stack in ["a", "b", "c"] {
-        cloud.apply(&workspace.path(stack));
-        recording.insert(
-            format!("{stack}/terraform.tfstate"),
-            read_state(&workspace, stack),
-        );
-    }
-    workspace.remove("b/before.tf");
-    workspace.write("b/after.tf", edit);
-    cloud.run(&workspace.path("b"), &["get"]);
-    recording.insert("plan.json".into(), cloud.plan(&workspace.path("b"), &[]));
-    record("aws", recording);
-}
-
-#[test]
-#[ignore = "needs the providers of .ci/provider-versions"]
-fn record_the_plans_for_azure_and_google() {
-    for provider in ["azurerm", "google"] {
-        let plan = plan_offline(&write_workspace(provider).path("b"), provider);
-        record(provider, [("plan.json".into(), plan)].into());
-    }
-}
-
-fn record(provider: &str, recording: Recording) {
-    assert_eq!(recording["plan.json"]["errored"], false);
-    packed::write_recording(&format!("matrix_{provider}"), &recording);
-}
-
-fn write_workspace(provider: &str) -> Example {
+pub fn write_workspace(provider: &str) -> Example {
     let workspace = Example::empty();
     workspace.write("gantrycd.hcl", "");
     let files = read_configuration(&format!("matrix/{provider}.txt"));

@@ -1,19 +1,19 @@
 //! Real plans judge the predicted replacements of Azure and Google. `README.md` has the method.
 
 mod prediction;
-mod recording;
-mod stacks;
+pub mod recording;
+pub mod stacks;
 
 use std::collections::BTreeMap;
 
 use rayon::prelude::*;
 
 use self::prediction::{Prediction, predict};
-use self::recording::{Recording, record};
+use self::recording::Recording;
 use self::stacks::{Catalog, UNEDITED};
 use super::text;
 
-const PROVIDERS: [&str; 2] = ["azurerm", "google"];
+pub const PROVIDERS: [&str; 2] = ["azurerm", "google"];
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 enum Verdict {
@@ -73,14 +73,6 @@ fn only_edits_replace_and_about_half_of_them_do() {
         assert!(edits >= 100, "{edits} edits");
         let share = 100 * replacing / edits;
         assert!((40..=60).contains(&share), "{replacing} of {edits} replace");
-    }
-}
-
-#[test]
-#[ignore = "needs the providers of .ci/provider-versions"]
-fn record_the_replacements() {
-    for provider in PROVIDERS {
-        record(&Catalog::read(provider));
     }
 }
 

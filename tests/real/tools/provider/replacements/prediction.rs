@@ -9,7 +9,7 @@ use serde_json::{Value as Json, json};
 
 use super::recording::{Instances, group_instances, write_state};
 use super::stacks::{Catalog, Edit, Stack};
-use crate::tools::provider::judge::judged_binary;
+use crate::tools::provider::judge::workspace::judged_binary;
 use crate::tools::provider::{items, text};
 
 /// `explain` lists this many resources with one address. So a workspace has as many edits.

@@ -1,27 +1,19 @@
-//! Builds the states with the real provider, and records what its plans replace.
-//!
-//! Each start of a provider takes seconds. So each copy of a stack is a module of one root module.
+//! The states that the real provider has built, and the resources that its plans replace.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use gantrycd_support::example::Example;
 use gantrycd_support::terraform;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
 use super::stacks::{Catalog, Stack};
-use crate::tools::provider::overlaps::offline_plan::plan_offline;
-use crate::tools::provider::{items, text};
-
-/// The longest chain of references in a stack has this many resources.
-const MAX_DEPTH: usize = 3;
 
 /// The instances of a state, by address.
 pub type Instances = BTreeMap<String, Json>;
 
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-enum Entry {
+pub enum Entry {
     Hash(String),
     Instance(Json),
     Replaces(BTreeSet<String>),
@@ -35,7 +27,7 @@ impl Recording {
         let entries: BTreeMap<String, Entry> = terraform::read_recorded(&file_name(catalog));
         assert!(
             matches!(&entries["input"], Entry::Hash(hash) if *hash == catalog.hash),
-            "run record_the_replacements"
+            "run `cargo xtask record_the_replacements`"
         );
         Self(entries)
     }
@@ -57,120 +49,12 @@ impl Recording {
     }
 }
 
-fn file_name(catalog: &Catalog) -> String {
+pub fn file_name(catalog: &Catalog) -> String {
     format!("replacements_{}", catalog.provider)
 }
 
-fn key(stack: &Stack, subject: &str) -> String {
+pub fn key(stack: &Stack, subject: &str) -> String {
     format!("{}: {subject}", stack.name)
-}
-
-pub fn record(catalog: &Catalog) {
-    let states = build_states(catalog);
-    let mut entries = BTreeMap::from([("input".to_owned(), Entry::Hash(catalog.hash.clone()))]);
-    let (mut keys, mut copies) = (Vec::new(), Vec::new());
-    for (stack, instances) in catalog.stacks.iter().zip(&states) {
-        for (address, instance) in instances {
-            entries.insert(key(stack, address), Entry::Instance(instance.clone()));
-        }
-        for edit in &stack.edits {
-            keys.push(key(stack, &edit.title));
-            copies.push((&*edit.configuration, instances));
-        }
-    }
-    for (key, changes) in keys.into_iter().zip(plan_copies(catalog, &copies)) {
-        let replaced = changes.into_iter().filter(|(_, it)| it.is_replacement);
-        let replaced = replaced.map(|(address, _)| address).collect();
-        entries.insert(key, Entry::Replaces(replaced));
-    }
-    terraform::write_recorded(&file_name(catalog), &entries);
-}
-
-/// Plays the applies: the provider plans each resource, and the catalog adds the cloud's answers.
-///
-/// A reference is known only if its target is in the state. So each round completes one more level.
-fn build_states(catalog: &Catalog) -> Vec<Instances> {
-    let mut states = vec![Instances::new(); catalog.stacks.len()];
-    for _ in 0..MAX_DEPTH {
-        let configurations = catalog.stacks.iter().map(|stack| &*stack.configuration);
-        let plans = plan_copies(catalog, &configurations.zip(&states).collect::<Vec<_>>());
-        let pairs = catalog.stacks.iter().zip(plans);
-        states = pairs
-            .map(|(stack, changes)| apply(stack, changes))
-            .collect();
-    }
-    states
-}
-
-fn apply(stack: &Stack, changes: BTreeMap<String, Change>) -> Instances {
-    let instances = changes.into_iter().map(|(address, change)| {
-        let mut instance = change.instance;
-        merge(&mut instance["attributes"], &stack.cloud[&address]);
-        (address, instance)
-    });
-    instances.collect()
-}
-
-/// A list of blocks is merged block by block.
-fn merge(target: &mut Json, source: &Json) {
-    match (target, source) {
-        (Json::Object(target), Json::Object(source)) => {
-            for (name, value) in source {
-                merge(target.entry(name).or_insert(Json::Null), value);
-            }
-        }
-        (Json::Array(target), Json::Array(source)) if target.len() == source.len() => {
-            (target.iter_mut().zip(source)).for_each(|(target, source)| merge(target, source));
-        }
-        (target, source) => *target = source.clone(),
-    }
-}
-
-struct Change {
-    is_replacement: bool,
-    /// The planned instance, without its unknown values.
-    instance: Json,
-}
-
-/// The changes of each pair of a configuration and a state, by address.
-fn plan_copies(catalog: &Catalog, copies: &[(&str, &Instances)]) -> Vec<BTreeMap<String, Change>> {
-    let root = Example::empty();
-    let mut main = catalog.provider_block.clone();
-    let mut resources = Vec::new();
-    for (number, (configuration, instances)) in copies.iter().enumerate() {
-        root.write(&format!("{number}/main.tf"), configuration);
-        main += &format!("module \"copy{number}\" {{ source = \"./{number}\" }}\n");
-        for mut resource in group_instances(catalog, instances) {
-            resource["module"] = json!(format!("module.copy{number}"));
-            resources.push(resource);
-        }
-    }
-    root.write("main.tf", main);
-    root.write("terraform.tfstate", write_state("copies", &resources));
-    let plan = plan_offline(root.root(), catalog.provider);
-    let modules = items(&plan["planned_values"]["root_module"]["child_modules"]).iter();
-    let planned = modules.flat_map(|module| items(&module["resources"]));
-    let planned: BTreeMap<&str, &Json> = planned.map(|it| (text(&it["address"]), it)).collect();
-    let mut changes: Vec<_> = copies.iter().map(|_| BTreeMap::new()).collect();
-    for change in items(&plan["resource_changes"]) {
-        let full_address = text(&change["address"]);
-        let resource = planned[full_address];
-        let rest = full_address.strip_prefix("module.copy").unwrap();
-        let (number, address) = rest.split_once('.').unwrap();
-        let mut instance = json!({
-            "schema_version": resource["schema_version"],
-            "attributes": resource["values"],
-        });
-        if let Some(index) = resource.get("index") {
-            instance["index_key"] = index.clone();
-        }
-        let change = Change {
-            is_replacement: items(&change["change"]["actions"]).len() == 2,
-            instance,
-        };
-        changes[number.parse::<usize>().unwrap()].insert(address.to_owned(), change);
-    }
-    changes
 }
 
 /// The address of an instance without its key.

@@ -20,7 +20,6 @@ pub struct Catalog {
 
 pub struct Stack {
     pub name: String,
-    pub configuration: String,
     /// The attributes that the cloud adds or respells, by address.
     pub cloud: BTreeMap<String, Json>,
     /// The first is [`UNEDITED`].
@@ -64,7 +63,6 @@ impl Stack {
         let edits = (edits.trim().split("\n\n")).map(|edit| Edit::apply(edit, configuration));
         Self {
             name: name.to_owned(),
-            configuration: configuration.to_owned(),
             cloud: serde_json::from_str(cloud).unwrap(),
             edits: [unedited].into_iter().chain(edits).collect(),
         }

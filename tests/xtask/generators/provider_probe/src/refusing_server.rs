@@ -3,7 +3,7 @@
 //! A plan without a refresh needs only a token, and for DynamoDB the description of a table. The
 //! server hands out both. It is also the proxy for all other requests, and refuses them.
 //!
-//! The tests in `tests/real/tools/provider` include this file too.
+//! The tasks in `tests/xtask/recorders` include this file too.
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};

@@ -1,0 +1,32 @@
+//! Local clones stand in for the public modules.
+
+use std::env;
+
+use gantrycd_support::programs::Tool;
+
+use crate::tools::provider::cloud::Cloud;
+
+const PUBLIC_MODULES: &str = "https://github.com/terraform-aws-modules/";
+
+/// Starts a cloud whose tool installs modules from the clones.
+pub fn start_cloud(tool: Tool) -> Cloud {
+    let environment = git_environment();
+    let mut cloud = Cloud::start(tool);
+    cloud.environment = environment;
+    cloud
+}
+
+/// Makes git take the public modules from the clones, and refuse all other addresses.
+pub fn git_environment() -> Vec<(&'static str, String)> {
+    let directory = env::var("GANTRYCD_MODULE_CLONES").expect("set GANTRYCD_MODULE_CLONES");
+    vec![
+        ("PATH", env::var("PATH").unwrap()),
+        ("GIT_ALLOW_PROTOCOL", "file".to_owned()),
+        ("GIT_CONFIG_COUNT", "1".to_owned()),
+        (
+            "GIT_CONFIG_KEY_0",
+            format!("url.file://{directory}/.insteadOf"),
+        ),
+        ("GIT_CONFIG_VALUE_0", PUBLIC_MODULES.to_owned()),
+    ]
+}

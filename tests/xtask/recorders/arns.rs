@@ -1,0 +1,27 @@
+//! Records the ARN that the real provider gives to a resource of each form.
+
+use gantrycd_support::example::Example;
+use gantrycd_support::programs::Tool;
+use gantrycd_support::terraform;
+use regex::Regex;
+
+use crate::tools::provider::arn_forms::{RECORDING, RESOURCES};
+use crate::tools::provider::cloud::{self, Cloud};
+use crate::tools::provider::{managed_objects, read_state};
+
+pub fn record_the_arns() {
+    let workspace = Example::empty();
+    workspace.write("main.tf", RESOURCES);
+    // moto lacks some later requests, mostly for tags. The state then has the ARN of a tainted object.
+    let log = Cloud::start(Tool::Terraform).attempt(workspace.root(), "apply", &["-auto-approve"]);
+    for error in cloud::errors(&log) {
+        println!("{}: {}", error["address"], error["summary"]);
+    }
+    let mut arns = managed_objects(&read_state(&workspace, "."));
+    arns.retain(|address, _| !address.contains(".base"));
+    let random_id = Regex::new("[0-9a-f-]{16,}|(-secret-).{6}$").unwrap();
+    for arn in arns.values_mut() {
+        *arn = random_id.replace_all(arn, "${1}random").into_owned();
+    }
+    terraform::write_recorded(RECORDING, &arns);
+}

@@ -1,0 +1,122 @@
+//! Records whether an import reads each optional replacing argument and each secret.
+
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+use regex::Regex;
+use serde_json::Value as Json;
+
+use super::batch::AppliedBatch;
+use super::comparison::{find_harm, find_values, follow_path, is_changed};
+use crate::tools::provider::imports::effects::{
+    Effect, Effects, REPLACING_ARGUMENTS, Trial, is_within,
+};
+use crate::tools::provider::{items, text};
+
+/// Stands for a value that is long, or that differs between two runs.
+const PLACEHOLDER: &str = "...";
+
+const MAX_VALUE_BYTES: usize = 42;
+
+impl Effects {
+    /// Takes the trials from the plan that imports a batch.
+    pub fn from_plan(batch: &AppliedBatch, plan: &Json) -> Self {
+        let mut effects = Self::default();
+        let blocks = items(&plan["configuration"]["root_module"]["resources"]);
+        for resource in items(&plan["resource_changes"]) {
+            if !resource["change"]["importing"].is_object() {
+                continue;
+            }
+            let is_own_block = |block: &&Json| {
+                block["type"] == resource["type"] && block["name"] == resource["name"]
+            };
+            let expressions = &blocks.iter().find(is_own_block).unwrap()["expressions"];
+            for (path, result) in find_effects(batch, resource, expressions) {
+                let written = follow_path(expressions, &path);
+                let imported = find_values(&resource["change"]["before"], &path);
+                let trial = Trial::new(result, &written, &imported);
+                effects.add(text(&resource["type"]), path, trial);
+            }
+        }
+        effects
+    }
+
+    pub fn merge(&mut self, other: Self) {
+        for (resource_type, paths) in other.0 {
+            for (path, trials) in paths {
+                for trial in trials {
+                    self.add(&resource_type, path.clone(), trial);
+                }
+            }
+        }
+    }
+
+    fn add(&mut self, resource_type: &str, path: String, trial: Trial) {
+        let paths = self.0.entry(resource_type.to_owned()).or_default();
+        let trials = paths.entry(path).or_default();
+        if !trials.contains(&trial) {
+            trials.push(trial);
+        }
+    }
+}
+
+/// The harmful arguments of a resource, and the other written ones that could have done harm.
+fn find_effects(
+    batch: &AppliedBatch,
+    resource: &Json,
+    expressions: &Json,
+) -> BTreeMap<String, Effect> {
+    let resource_type = text(&resource["type"]);
+    let old_change = batch.second_change(text(&resource["address"]));
+    let mut effects = find_harm(batch, resource);
+    for argument in batch.schemas.list_arguments(resource_type) {
+        let path = argument.path;
+        let is_replacing = !REPLACING_ARGUMENTS[resource_type][&path].is_null();
+        // The table of replacing arguments has no maps.
+        let is_read_map = argument.is_map && !is_changed(&resource["change"], &path);
+        let could_harm =
+            argument.is_secret || !argument.is_required && (is_replacing || is_read_map);
+        let is_written = !follow_path(expressions, &path).is_empty();
+        let has_effect = effects.keys().any(|known| is_within(&path, known));
+        if could_harm && is_written && !has_effect && !matches!(&*path, "region" | "tags") {
+            let effect = if is_changed(old_change, &path) {
+                Effect::Emulator
+            } else {
+                Effect::Read
+            };
+            effects.insert(path, effect);
+        }
+    }
+    effects
+}
+
+impl Trial {
+    fn new(result: Effect, expressions: &[&Json], imported: &[&Json]) -> Self {
+        let placeholder = Json::from(PLACEHOLDER);
+        let constants = expressions
+            .iter()
+            .map(|expression| expression.get("constant_value").unwrap_or(&placeholder));
+        let written = shorten_values(&Vec::from_iter(constants));
+        // The value of a reference can be random without looking so.
+        let imported = if written == placeholder && !imported.is_empty() {
+            placeholder
+        } else {
+            shorten_values(imported)
+        };
+        Self {
+            result,
+            written,
+            imported,
+        }
+    }
+}
+
+fn shorten_values(values: &[&Json]) -> Json {
+    static RANDOM: LazyLock<Regex> = LazyLock::new(|| Regex::new("[0-9a-f]{8}").unwrap());
+    let is_stable = |json: &str| json.len() <= MAX_VALUE_BYTES && !RANDOM.is_match(json);
+    match values {
+        [] => Json::Null,
+        [value] if is_stable(&value.to_string()) => (*value).clone(),
+        _ => PLACEHOLDER.into(),
+    }
+}

@@ -1,0 +1,61 @@
+//! Writes an `import` block for each resource, with the id that its template gives.
+
+use std::fmt::Write as _;
+
+use serde_json::Value as Json;
+
+use super::batch::AppliedBatch;
+use crate::tools::provider::imports::ids::{ConfirmedImport, Imports, find_id};
+use crate::tools::provider::{items, read_state, text};
+
+const REGION: &str = "eu-west-1";
+
+/// A longer value is a document, and no part of an id.
+const MAX_VALUE_BYTES: usize = 200;
+
+/// Lets `b` import the blocks of a batch. The other resources that they need are copied into its state.
+pub fn write_imports(batch: &AppliedBatch) -> Imports {
+    let workspace = &batch.workspace;
+    let mut state = read_state(workspace, "a");
+    let (mut imports, mut code, mut copied) = (Imports::new(), String::new(), Vec::new());
+    for resource in items(&state["resources"]) {
+        let resource_type = text(&resource["type"]);
+        let block = format!("{resource_type}.{}", text(&resource["name"]));
+        if !batch.blocks.contains(&block) {
+            copied.push(resource.clone());
+            continue;
+        }
+        for instance in items(&resource["instances"]) {
+            let key = instance.get("index_key").map(|key| format!("[{key}]"));
+            let address = format!("{block}{}", key.unwrap_or_default());
+            let id = find_id(resource_type, instance).expect(&address);
+            let full_id = match instance["attributes"]["region"].as_str() {
+                None | Some(REGION) => id.clone(),
+                Some(region) => format!("{id}@{region}"),
+            };
+            _ = writeln!(code, "import {{\n  to = {address}\n  id = {full_id:?}\n}}");
+            let mut attributes = instance["attributes"].as_object().unwrap().clone();
+            attributes.retain(|_, value| may_be_in_id(value));
+            let import = ConfirmedImport {
+                resource_type: resource_type.to_owned(),
+                id,
+                attributes,
+            };
+            imports.insert(address, import);
+        }
+    }
+    state["resources"] = copied.into();
+    workspace.write("b/terraform.tfstate", state.to_string());
+    workspace.write("b/main.tf", &batch.configuration);
+    workspace.write("b/imports.tf", code);
+    imports
+}
+
+fn may_be_in_id(value: &Json) -> bool {
+    match value {
+        Json::String(text) => (1..MAX_VALUE_BYTES).contains(&text.len()) && !text.starts_with('{'),
+        Json::Array(elements) => elements.first().is_some_and(may_be_in_id),
+        Json::Number(_) | Json::Bool(true) => true,
+        _ => false,
+    }
+}

@@ -1,0 +1,46 @@
+//! The real provider imports an object of each AWS type that moto can serve.
+//!
+//! Stack `a` creates the objects. Stack `b` has the same blocks, and imports them. `ids` and
+//! `effects` write plain `import` blocks for that, and `finished_moves` runs `finish-move`.
+
+mod batch;
+mod comparison;
+mod effects;
+pub mod finished_moves;
+mod ids;
+mod schema;
+
+use std::collections::BTreeSet;
+
+use gantrycd_support::terraform;
+
+use self::batch::AppliedBatch;
+use crate::tools::provider::imports::effects::{Effects, RECORDING as EFFECTS_RECORDING};
+use crate::tools::provider::imports::ids::{Imports, RECORDING as IDS_RECORDING};
+use crate::tools::provider::{items, text};
+
+pub fn record_the_imports() {
+    let (mut imports, mut effects) = (Imports::new(), Effects::default());
+    for (batch_imports, batch_effects) in batch::apply_each(import_batch) {
+        imports.extend(batch_imports);
+        effects.merge(batch_effects);
+    }
+    terraform::write_recorded(IDS_RECORDING, &imports);
+    terraform::write_recorded(EFFECTS_RECORDING, &effects);
+}
+
+fn import_batch(batch: &AppliedBatch) -> (Imports, Effects) {
+    let imports = ids::write_imports(batch);
+    let plan = batch.plan("b");
+    let mut failed = BTreeSet::from_iter(imports.keys().map(String::as_str));
+    for resource in items(&plan["resource_changes"]) {
+        if resource["change"]["importing"].is_object() {
+            failed.remove(text(&resource["address"]));
+        }
+    }
+    assert!(failed.is_empty(), "{}: {failed:#?}", batch.name);
+    let imports = imports
+        .into_iter()
+        .map(|(address, import)| (format!("{} {address}", batch.name), import));
+    (imports.collect(), Effects::from_plan(batch, &plan))
+}

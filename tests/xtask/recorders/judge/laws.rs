@@ -1,0 +1,27 @@
+//! A task can check only the first law.
+
+use rayon::prelude::*;
+
+use crate::tools::provider::judge::laws::{self, BATCH_SIZE, Judgement, compare_with_truth};
+use crate::tools::provider::judge::recording::Recording;
+use crate::tools::provider::judge::workspace::{Backend, Workspace};
+
+#[derive(Clone, Copy, PartialEq)]
+pub enum Laws {
+    /// About ten times faster.
+    OnlyTruth,
+    All,
+}
+
+/// The judgements are in the order of the recordings.
+pub fn judge(recordings: &[Recording], laws: Laws) -> Vec<Judgement> {
+    match laws {
+        Laws::All => laws::judge(recordings),
+        Laws::OnlyTruth => recordings
+            .par_chunks(BATCH_SIZE)
+            .flat_map(|batch| {
+                compare_with_truth(batch, &Workspace::create(batch, Backend::Local), &[])
+            })
+            .collect(),
+    }
+}

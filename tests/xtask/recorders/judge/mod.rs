@@ -1,0 +1,80 @@
+//! Records, judges and shrinks generated changes. See `tests/real/tools/provider/judge/README.md`.
+
+mod laws;
+mod shrink;
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use gantrycd_support::packed;
+
+use self::laws::{Laws, judge};
+use crate::tools::provider::judge::case::Case;
+use crate::tools::provider::judge::recipe::Recipe;
+use crate::tools::provider::judge::recording::{Recording, record};
+use crate::tools::provider::judge::workspace::{Backend, Workspace};
+use crate::tools::provider::judge::{
+    RECORDING, case_directory, generate, parse_seeds, replayed_cases, report, require_programs,
+};
+
+pub fn record_the_replayed_changes() {
+    packed::write_recording(RECORDING, &load_or_record(&replayed_cases()));
+}
+
+pub fn record_the_seeds() {
+    load_or_record(&generate(&variable("GANTRYCD_SEEDS")));
+}
+
+pub fn judge_the_seeds() {
+    let recordings = load_or_record(&generate(&variable("GANTRYCD_SEEDS")));
+    let laws = match std::env::var_os("GANTRYCD_ONLY_TRUTH") {
+        Some(_) => Laws::OnlyTruth,
+        None => Laws::All,
+    };
+    assert!(report(&recordings, &judge(&recordings, laws)).is_empty());
+}
+
+pub fn shrink_the_seeds() {
+    require_programs();
+    for name in parse_seeds(&variable("GANTRYCD_SEEDS")) {
+        let case = shrink::shrink(Recipe::generate(&name));
+        let file = format!("{}.txt", name.replace('-', "_"));
+        fs::write(case_directory().join(file), case.to_string()).unwrap();
+    }
+}
+
+/// Writes a repository for each seed, with its states and the uncommitted change.
+pub fn write_the_seeds() {
+    let directory = PathBuf::from(variable("GANTRYCD_WORKSPACES"));
+    for recording in load_or_record(&generate(&variable("GANTRYCD_SEEDS"))) {
+        let workspace = Workspace::create(std::slice::from_ref(&recording), Backend::Local);
+        workspace.write(|case| case.after.clone());
+        (workspace.files).copy_to(&directory.join(&recording.case.name));
+    }
+}
+
+fn variable(name: &str) -> String {
+    std::env::var(name).unwrap_or_else(|_| panic!("set {name}"))
+}
+
+/// Takes the recordings from a directory. Records those that are missing or outdated.
+fn load_or_record(cases: &[Case]) -> Vec<Recording> {
+    let default = Path::new(env!("CARGO_TARGET_TMPDIR")).join("judge");
+    let directory = std::env::var_os("GANTRYCD_RECORDINGS").map_or(default, PathBuf::from);
+    fs::create_dir_all(&directory).unwrap();
+    let path = |case: &Case| directory.join(format!("{}.json", case.name));
+    let load = |case: &Case| -> Option<Recording> {
+        let recording = serde_json::from_slice(&fs::read(path(case)).ok()?).ok();
+        recording.filter(|recording: &Recording| recording.case == *case)
+    };
+    let mut missing = cases.to_vec();
+    missing.retain(|case| load(case).is_none());
+    for batch in missing.chunks(400) {
+        require_programs();
+        for recording in record(batch) {
+            let text = serde_json::to_string(&recording).unwrap();
+            fs::write(path(&recording.case), text).unwrap();
+        }
+    }
+    cases.iter().map(|case| load(case).unwrap()).collect()
+}

@@ -1,0 +1,50 @@
+//! Records what the real provider does with slots, lists and parents that two stacks share.
+
+pub mod matrix;
+pub mod rules;
+pub mod second_copy;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use gantrycd_support::example::Example;
+use serde_json::Value as Json;
+
+use crate::tools::provider::cloud::{self, Cloud};
+use crate::tools::provider::{items, read_state, text};
+
+/// Applies a stack, and returns the addresses of the resources that failed.
+fn apply(cloud: &Cloud, workspace: &Example, stack: &str, options: &[&str]) -> BTreeSet<String> {
+    let log = cloud.attempt(
+        &workspace.path(stack),
+        "apply",
+        &[&["-auto-approve"], options].concat(),
+    );
+    let failed = cloud::errors(&log).filter_map(|error| {
+        println!(
+            "{stack}: {}: {:.300} {:.200}",
+            error["address"],
+            text(&error["summary"]),
+            text(&error["detail"])
+        );
+        error["address"].as_str().map(String::from)
+    });
+    failed.collect()
+}
+
+/// The attributes of the resources in a state, by address. No block has `count` or `for_each`.
+fn recorded_attributes(workspace: &Example, stack: &str) -> BTreeMap<String, Json> {
+    let state = read_state(workspace, stack);
+    let resources = items(&state["resources"]).iter();
+    resources
+        .map(|resource| {
+            (
+                address(resource),
+                resource["instances"][0]["attributes"].clone(),
+            )
+        })
+        .collect()
+}
+
+fn address(resource: &Json) -> String {
+    format!("{}.{}", text(&resource["type"]), text(&resource["name"]))
+}

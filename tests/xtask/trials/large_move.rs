@@ -1,0 +1,17 @@
+//! Splits a stack that is built from public modules.
+
+use gantrycd_support::programs::with_each_tool;
+
+use crate::clones;
+use crate::tools::provider::moves::{FEW_TYPES, split_stack};
+
+const MANY_TYPES: &str = include_str!("many_types.tf");
+
+pub fn a_large_stack_is_split_without_a_loss() {
+    with_each_tool(|tool| {
+        let aws = clones::start_cloud(tool);
+        let types = split_stack(&aws, tool, &[FEW_TYPES, MANY_TYPES].concat());
+        println!("{tool:?} has imported {} types", types.len());
+        assert!(types.len() >= 40, "{types:?}");
+    });
+}
