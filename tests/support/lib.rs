@@ -1,7 +1,5 @@
 //! Helpers that the test programs and benchmarks share.
 
-pub mod client;
-pub mod editor;
 pub mod example;
 pub mod fixture;
 pub mod git;
