@@ -34,7 +34,7 @@ where
 }
 
 /// Fails unless the answer of a real program equals the recorded one.
-pub fn confirm_recording<T>(name: &str, answer: T) -> T
+fn confirm_recording<T>(name: &str, answer: T) -> T
 where
     T: Serialize + DeserializeOwned + PartialEq + Debug,
 {

@@ -1,4 +1,4 @@
-//! The properties of each parser. libFuzzer and `cargo test --test quick fuzz::` run the same code.
+//! The properties of each parser. libFuzzer and `cargo test --test it fuzz::` run the same code.
 
 pub mod cache;
 pub mod eval;

@@ -357,22 +357,24 @@ fn the_planner_names_no_cloud() {
 /// Cargo does not search `tests/`, so it would skip an undeclared file without a word.
 #[test]
 fn each_file_and_folder_of_tests_is_part_of_a_program() {
-    let declarations = ["Cargo.toml", "tests/it/main.rs", "tests/real/main.rs"];
-    let declarations = declarations.map(|it| fs::read_to_string(repository().join(it)).unwrap());
-    let declarations = declarations.concat();
-    for entry in fs::read_dir(repository().join("tests")).unwrap() {
-        let path = entry.unwrap().path();
-        let has_root = ["mod.rs", "main.rs"]
-            .iter()
-            .any(|it| path.join(it).exists());
-        if path.ends_with("unit") {
-            // It is a package of its own.
-            continue;
-        }
-        if has_root || path.extension().is_some_and(|it| it == "rs") {
-            let name = path.file_stem().unwrap().display();
-            let forms = [format!("mod {name};"), format!("\"tests/{name}.rs\"")];
-            assert!(forms.iter().any(|it| declarations.contains(it)), "{path:?}");
+    for (folder, list) in [
+        ("tests", "Cargo.toml"),
+        ("tests/it", "tests/it/main.rs"),
+        ("tests/real", "tests/real/main.rs"),
+    ] {
+        let declarations = fs::read_to_string(repository().join(list)).unwrap();
+        for entry in fs::read_dir(repository().join(folder)).unwrap() {
+            let path = entry.unwrap().path();
+            // A package declares its own programs.
+            if path.ends_with("main.rs") || path.join("Cargo.toml").exists() {
+                continue;
+            }
+            let has_root = path.join("mod.rs").exists() || path.join("main.rs").exists();
+            if has_root || path.extension().is_some_and(|it| it == "rs") {
+                let name = path.file_stem().unwrap().display();
+                let forms = [format!("mod {name};"), format!("\"tests/{name}/main.rs\"")];
+                assert!(forms.iter().any(|it| declarations.contains(it)), "{path:?}");
+            }
         }
     }
 }
@@ -394,7 +396,10 @@ fn each_crate_is_a_default_member() {
 #[test]
 fn the_tests_of_the_engine_and_the_views_are_in_tests_unit() {
     for file in source_files() {
-        if file.is_in("engine") || file.is_in("views") {
+        if ["identity", "inputs", "engine", "views"]
+            .iter()
+            .any(|it| file.is_in(it))
+        {
             assert!(
                 !file.text.contains("#[test]"),
                 "{} has a test that never runs",

@@ -24,6 +24,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
+use gantrycd_support::organization::DATABASE_TIMEOUTS;
 use gantrycd_support::{example::Example, states::StateServer, tools};
 
 /// Longer than any scenario takes, on the slowest machine.
@@ -121,6 +122,7 @@ fn run_editor(
         .env("XDG_DATA_HOME", home.root())
         .env("XDG_CACHE_HOME", home.root())
         .envs(StateServer::credentials())
+        .envs(DATABASE_TIMEOUTS)
         .stdin(Stdio::null())
         .stdout(output("stdout"))
         .stderr(output("stderr"))

@@ -13,7 +13,7 @@ use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use gantrycd_support::example::Example;
-use gantrycd_support::organization::{Index, Repository};
+use gantrycd_support::organization::{DATABASE_TIMEOUTS, Index, Repository};
 use gantrycd_support::repositories::with_second_checkouts;
 use gantrycd_support::terragrunt::AppliedUnits;
 use gantrycd_support::tools;
@@ -173,6 +173,7 @@ impl Editor {
             .env("GANTRYCD_PACKAGE", self.directory.join(package))
             .env("GANTRYCD_WORKSPACE", workspace.root())
             .env("GANTRYCD_SERVER", server)
+            .envs(DATABASE_TIMEOUTS)
             .envs(environment.iter().copied())
             .stdin(Stdio::null())
             .stdout(output("stdout"))

@@ -104,7 +104,8 @@ impl EditorBuilder {
         self
     }
 
-    /// Requests diagnostics after each edit and when the server says so, as VS Code does.
+    /// Requests diagnostics after each edit and when the server says so. The capabilities must lack
+    /// `publishDiagnostics`, or the server pushes them.
     pub fn pull_diagnostics(mut self) -> Self {
         self.options.pulls_diagnostics = true;
         self
