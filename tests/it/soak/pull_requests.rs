@@ -33,6 +33,7 @@ fn count(output: &Output, name: &str) -> usize {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_pull_request_plans_only_the_stacks_that_it_concerns() {
     let stacks = full_or(100, 20);
     let shape = Shape {
