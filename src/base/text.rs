@@ -1,7 +1,6 @@
 //! Source text, spans in bytes, and positions as lines and characters.
 
 mod change;
-mod fetch_call;
 mod file_encoding;
 mod key_hash;
 mod lists;
@@ -19,7 +18,6 @@ use regex::{Captures, Regex};
 use serde::{Deserialize, Serialize};
 
 pub use change::TextChange;
-pub use fetch_call::{FETCH_ACTION, fetch_call, write_for_editor, writes_for_editor};
 pub use file_encoding::{FileEncoding, to_utf8, with_unix_line_ends};
 pub use key_hash::KeyHash;
 pub use lists::{

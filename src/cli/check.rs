@@ -22,6 +22,7 @@ use super::required_states::{require_inventories, require_states};
 use super::since::RevisionLookup;
 use super::{LoadedWorkspace, apply};
 use selection::PathSelection;
+
 pub(super) use selection::is_in_paths;
 
 /// The end of the help. A test fails if it lacks the code of a check.
@@ -198,7 +199,7 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
     }
     let change = since.map(|it| it.finish(&read.workspace)).transpose()?;
     let start_of_checks = Instant::now();
-    let mut findings = match change {
+    let findings = match change {
         Some(change) => {
             let current = read.snapshot.clone();
             let new = change.review(&mut read, |it| arguments.require_order(&current, it))?;
@@ -206,7 +207,6 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
         }
         None => findings.unwrap_or_else(|| find(&read)),
     };
-    checks::choose_causes(read.checked_snapshot(), &mut findings);
     let selection = selection.get();
     if selection.may_hide_victims {
         super::print_message(

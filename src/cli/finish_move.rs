@@ -68,7 +68,8 @@ pub(super) fn run(arguments: &FinishMoveArgs) -> Result<ExitCode, String> {
                 || merge.is_partial_for(before.stacks_affected_by(path).into_iter())
         })
     {
-        let (revision, name) = (&merge.revision, before.relative(path));
+        let revision = before.base_at(path).unwrap_or_default();
+        let name = before.relative(path);
         print_error(&format!(
             "{revision} has changed the stack of {name}: merge it first. No file was changed"
         ));
@@ -173,11 +174,10 @@ fn refuse_merges(snapshot: &Snapshot, path: &Path) -> bool {
     let directory = path.parent().filter(|_| !path.is_dir()).unwrap_or(path);
     let mut merges = find_merged_stacks(snapshot);
     merges.retain(|it| snapshot.stacks.lazy(it.to).directory.starts_with(directory));
-    let revision = snapshot.revision_name().unwrap_or_default();
     for merged in &merges {
         let (from, to) = (merged.from, merged.to);
         print_error(&format!("cannot finish the move from {from} to {to}"));
-        print_message(format!("  {}", merged.describe_remedy(revision)));
+        print_message(format!("  {}", merged.describe_remedy(snapshot)));
     }
     !merges.is_empty()
 }
@@ -191,7 +191,7 @@ fn warn_of_remaining_losses(snapshot: &Snapshot) {
             "warning: the next apply of {stack} still destroys {address}"
         ));
     }
-    if !losses.is_empty() && snapshot.revision_name().is_none() {
+    if !losses.is_empty() && snapshot.revision.is_none() {
         print_message("note: to find a pasted block with a new label, add `--since HEAD`");
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use gantrycd_analysis::{Analyzer, Snapshot};
-use gantrycd_checks::{self as checks, Finding, Findings};
+use gantrycd_checks::{self as checks, Finding};
 use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::project::{GivenPlan, Workspace};
 use gantrycd_inputs::settings::Settings;
@@ -66,9 +66,7 @@ impl LoadedWorkspace {
 
     /// The findings of the whole workspace.
     pub(super) fn find_all(&self) -> Vec<Finding> {
-        let mut findings = Findings::new(&self.snapshot, &Settings::default()).into_vec();
-        checks::dedup_symlinks(&self.snapshot, &mut findings);
-        findings
+        checks::run(&self.snapshot, &Settings::default())
     }
 
     /// The snapshot to which the reported findings refer.

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::thread::{self, JoinHandle};
 
-use gantrycd_analysis::{Branch, OlderSnapshot, Snapshot};
+use gantrycd_analysis::{BaseRevisions, Branch, OlderSnapshot, Snapshot};
 use gantrycd_base::pool::RefusedThread;
 use gantrycd_checks::{Finding, Findings, Reviewer};
 use gantrycd_inputs::github::paths::find_repository_root;
@@ -25,6 +25,7 @@ pub(super) struct RevisionLookup {
 pub(super) struct ChangeSince {
     /// The revision as the user has named it.
     name: String,
+    bases: BaseRevisions,
     pub(super) git: GitChange,
 }
 
@@ -82,6 +83,7 @@ impl RevisionLookup {
                 .ok_or(error.to_string())??,
         };
         Ok(ChangeSince {
+            bases: BaseRevisions::named(&self.name),
             name: self.name,
             git,
         })
@@ -117,7 +119,7 @@ impl ChangeSince {
         let overlay = loaded
             .workspace
             .build_overlay(self.older_files(&loaded.snapshot).clone());
-        (loaded.analyzer).analyse_revision(&mut loaded.workspace, &self.name, overlay)
+        (loaded.analyzer).analyse_revision(&mut loaded.workspace, &self.bases, overlay)
     }
 
     /// The workspace at the merge base, and then at the revision if that is newer.
@@ -136,7 +138,7 @@ impl ChangeSince {
             let (mut workspace, mut analyzer) = (loaded.workspace.clone(), loaded.analyzer.fork());
             let overlay = workspace.build_overlay(files);
             analyzer
-                .analyse_revision(&mut workspace, &self.name, overlay)
+                .analyse_revision(&mut workspace, &self.bases, overlay)
                 .snapshot
         });
         snapshots.collect()
@@ -147,7 +149,7 @@ impl ChangeSince {
         let has_plan = checkout.stacks.iter_lazy().any(|it| it.plan.is_some());
         (!self.git.newer.is_empty() && !has_plan).then_some(Branch {
             checkout,
-            revision: &self.name,
+            bases: &self.bases,
             older: &self.git.files,
             newer: &self.git.newer,
         })
@@ -182,19 +184,27 @@ impl ChangeSince {
             workspace: &mut loaded.workspace,
             analyzer: &mut loaded.analyzer,
             editor,
-            revision: &self.name,
+            bases: &self.bases,
             files: self.older_files(&loaded.snapshot),
             filtered: &self.git.filtered,
             checkout,
-            arrived_at: Default::default(),
         };
         let unversioned = reviewer
             .find_unversioned_files(&all, |files| self.git.retain_unversioned(files))
             .map_err(|error| error.to_string())?;
-        let review = reviewer.review(all, unversioned, prepare);
-        let older = ProblemCounts::without_reported(&review.snapshot, review.old, &review.new);
+        let review = reviewer.review(&all, unversioned, prepare);
+        let mut new = Vec::new();
+        let mut old = Vec::new();
+        for reviewed in review.findings {
+            if reviewed.is_new {
+                new.push(reviewed.finding);
+            } else {
+                old.push(reviewed.finding);
+            }
+        }
+        let older = ProblemCounts::without_reported(&review.snapshot, old, &new);
         let mut gaps = self.git.gaps;
-        gaps.extend(review.gaps.into_iter().map(|gap| gap.message));
+        gaps.extend(review.gaps.into_iter().map(|gap| gap.message.to_string()));
         loaded.review = Some(Review {
             snapshot: review.snapshot,
             summary: SinceSummary {
@@ -205,6 +215,6 @@ impl ChangeSince {
                 gaps,
             },
         });
-        Ok(review.new)
+        Ok(new)
     }
 }

@@ -9,6 +9,7 @@ use gantrycd_checks::group_by_key;
 use gantrycd_inputs::project::{LikelyRole, WORKSPACE_FILE};
 use gantrycd_inputs::settings::{Settings, StateSettings};
 use gantrycd_inputs::state::{InventoryFact, merge_objects};
+use gantrycd_inputs::terragrunt::UnitGap;
 use gantrycd_network::fetch::stack_states_json;
 use gantrycd_plan::{GapReason, Stack};
 use gantrycd_views::report::describe_state;
@@ -216,5 +217,10 @@ fn find_steps(
 }
 
 fn unit_gap(stack: &Stack) -> Option<String> {
-    Some(stack.unit.as_ref()?.gap?.to_string())
+    let gap = stack.unit.as_ref()?.gap?;
+    Some(match gap {
+        UnitGap::NotDownloaded => format!("{gap}; `gantrycd-ls refresh --modules` does it"),
+        UnitGap::OutdatedDownload => format!("{gap}; `gantrycd-ls refresh --modules` updates it"),
+        _ => gap.to_string(),
+    })
 }

@@ -21,7 +21,6 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use gantrycd_base::pool::start_pool;
-use gantrycd_base::text::write_for_editor;
 use gantrycd_network::fetch::start_runtime;
 
 pub use protocol::codec::MessageReader;
@@ -52,7 +51,6 @@ pub fn replay(file: &Path, longest_pause: Duration) -> ExitCode {
 
 /// Runs to the end. The exit code is 2 if the server cannot start.
 fn run_in_runtime(future: impl Future<Output = std::io::Result<ExitCode>>) -> ExitCode {
-    write_for_editor();
     // Standard input, standard output and a request each block a thread.
     let start = |()| start_runtime(rayon::current_num_threads(), 3);
     let runtime = start_pool().map_err(std::io::Error::other).and_then(start);

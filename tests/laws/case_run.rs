@@ -17,6 +17,7 @@ pub struct CaseRun {
     early_fixture: Option<Fixture>,
     prediction: OnceCell<Verdict>,
     edits: OnceCell<Option<[ReviewedEdit; 2]>>,
+    without_setup: OnceCell<Option<ReviewedEdit>>,
 }
 
 impl CaseRun {
@@ -26,6 +27,7 @@ impl CaseRun {
             early_fixture,
             prediction: OnceCell::new(),
             edits: OnceCell::new(),
+            without_setup: OnceCell::new(),
         }
     }
 
@@ -39,6 +41,17 @@ impl CaseRun {
     pub fn edits(&self) -> Option<&[ReviewedEdit; 2]> {
         let review = || Some(Edit::with_and_without_states(self)?.map(ReviewedEdit::new));
         self.edits.get_or_init(review).as_ref()
+    }
+
+    /// The same two, and the edit [without any set-up](Edit::without_setup).
+    pub fn views(&self) -> Option<[&ReviewedEdit; 3]> {
+        let [with_states, without_states] = self.edits()?;
+        let review = || Edit::without_setup(self).map(ReviewedEdit::new);
+        Some([
+            with_states,
+            without_states,
+            self.without_setup.get_or_init(review).as_ref()?,
+        ])
     }
 
     /// A workspace that is old enough for the cache. One wait serves all cases.

@@ -109,7 +109,7 @@ pub fn a_branch_that_is_behind_has_the_verdict_of_its_merge(case: &CaseRun) -> V
 }
 
 /// Takes the objects out of a state that its apply destroys for good. Returns whether there are any.
-fn apply_destructions(stack: &Stack) -> bool {
+pub fn apply_destructions(stack: &Stack) -> bool {
     let Some(mut state) = read_state(stack) else {
         return false;
     };

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
-use gantrycd_analysis::{Analyzer, Snapshot};
+use gantrycd_analysis::{Analyzer, BaseRevisions, Snapshot};
 use gantrycd_base::files::FileVersion;
-use gantrycd_checks::Finding;
+use gantrycd_checks::{EditorProblems, Finding, Review};
 use gantrycd_support::fixture::Fixture;
-use gantrycd_support::review::{OlderFiles, review};
+use gantrycd_support::review::{OlderFiles, list_new, review, review_for_editor, review_for_gate};
 
 use super::case::{Case, append, list_files};
 use super::editor_view::{EditorView, show};
@@ -71,13 +71,22 @@ pub struct Edit {
 
 impl Edit {
     pub fn new(case: &Case) -> Option<Self> {
+        Self::write(case, declare_stacks)
+    }
+
+    /// The edit as a new user has it: without states, and without scopes for its stacks.
+    pub fn without_setup(case: &Case) -> Option<Self> {
+        Some(Self::write(case, |_, _, _| {})?.without_states())
+    }
+
+    fn write(case: &Case, set_up: fn(&Case, &Fixture, &Snapshot)) -> Option<Self> {
         let fixture = case.write_without_plans();
         let snapshot = fixture.snapshot();
         let older = find_older_files(case, &fixture, &snapshot);
         if older.is_empty() || !list_files(&snapshot.root).iter().any(|it| is_state(it)) {
             return None;
         }
-        declare_stacks(case, &fixture, &snapshot);
+        set_up(case, &fixture, &snapshot);
         Some(Self { fixture, older })
     }
 
@@ -97,6 +106,10 @@ impl Edit {
     /// The findings of `check --since`.
     pub fn review(&self) -> Vec<Finding> {
         review(&self.fixture, &self.older)
+    }
+
+    pub fn open_in_editor(&self) -> EditorProblems {
+        review_for_editor(self.fixture.workspace(), &self.older, &OlderFiles::new())
     }
 
     /// Takes two of three unedited blocks out of the checkout and its base. Returns the files of the tip,
@@ -144,7 +157,11 @@ impl Edit {
     pub fn analyse_base(&self) -> Snapshot {
         let mut workspace = self.fixture.workspace();
         let overlay = workspace.build_overlay(self.older.clone());
-        let older = Analyzer::default().analyse_revision(&mut workspace, "HEAD", overlay);
+        let older = Analyzer::default().analyse_revision(
+            &mut workspace,
+            &BaseRevisions::named("HEAD"),
+            overlay,
+        );
         older.snapshot
     }
 }
@@ -153,16 +170,23 @@ impl Edit {
 pub struct ReviewedEdit {
     pub edit: Edit,
     pub snapshot: Snapshot,
+    pub gate: Review,
+    /// The new findings of the gate.
     pub findings: Vec<Finding>,
+    pub editor: EditorProblems,
     pub shown: EditorView,
 }
 
 impl ReviewedEdit {
     pub fn new(edit: Edit) -> Self {
+        let gate = review_for_gate(&edit.fixture, &edit.older, &OlderFiles::new());
+        let editor = edit.open_in_editor();
         Self {
-            snapshot: edit.fixture.snapshot(),
-            findings: edit.review(),
-            shown: show(edit.fixture.workspace(), &edit.older),
+            snapshot: editor.snapshot.clone(),
+            findings: list_new(&gate),
+            shown: show(&editor),
+            gate,
+            editor,
             edit,
         }
     }

@@ -1,18 +1,23 @@
 //! An editor shows the problems of `check --since` in the edited file, whatever else it has open.
 
 use std::collections::BTreeSet;
+use std::iter::zip;
 use std::sync::Arc;
 
-use gantrycd_checks::{Finding, FindingGroup};
+use gantrycd_base::files::FileVersion;
+use gantrycd_checks::{Finding, FindingGroup, ReviewedFinding, Severity};
 use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::project::Workspace;
 use gantrycd_inputs::settings::WorkspaceExtent;
 use gantrycd_support::fixture::Fixture;
+use gantrycd_support::review::review_for_editor;
 
 use super::case_run::CaseRun;
 use super::edit::ReviewedEdit;
-use super::editor_view::{list_verdicts, show};
+use super::editor_view::{list_problems, list_verdicts, show};
 use super::law::{Violations, join};
+
+pub const VIEWS: [&str; 3] = ["with states", "without states", "without set-up"];
 
 /// It has what changes the discovery of stacks, but shares no object with any case.
 const OTHER_REPOSITORY: &str = r#"
@@ -29,9 +34,20 @@ terraform {
 #- unit/main.tf
 "#;
 
-/// Tries the edit with its states and without them.
+/// Tries each view of the edit.
 fn check_edits(case: &CaseRun, check: impl Fn(&ReviewedEdit) -> Violations) -> Violations {
-    join(case.edits()?.iter().filter_map(check).collect())
+    join(
+        zip(VIEWS, case.views()?)
+            .filter_map(|(view, edit)| {
+                Some(
+                    check(edit)?
+                        .iter()
+                        .map(|it| format!("{view}: {it}"))
+                        .collect(),
+                )
+            })
+            .collect(),
+    )
 }
 
 pub fn the_editor_has_each_problem_and_victim_of_a_report(case: &CaseRun) -> Violations {
@@ -50,7 +66,7 @@ pub fn the_editor_has_each_problem_and_victim_of_a_report(case: &CaseRun) -> Vio
             Vec::from_iter(
                 verdicts
                     .iter()
-                    .map(|it| format!("{it:?}: {}", finding.title)),
+                    .map(|it| format!("{it:?}: {}", finding.text.title)),
             )
         };
         for group in FindingGroup::by_subject(snapshot, &reviewed.findings) {
@@ -62,6 +78,63 @@ pub fn the_editor_has_each_problem_and_victim_of_a_report(case: &CaseRun) -> Vio
             missing.extend(group.findings().flat_map(list_missing));
         }
         Some(missing)
+    })
+}
+
+pub fn a_report_has_each_problem_of_the_editor(case: &CaseRun) -> Violations {
+    check_edits(case, |reviewed| {
+        let stacks = |finding: &Finding| finding.involved_stacks().collect::<BTreeSet<_>>();
+        let is_reported = |shown: &Finding| {
+            reviewed
+                .gate
+                .findings
+                .iter()
+                .any(|ReviewedFinding { finding, .. }| {
+                    finding.code == shown.code
+                        && stacks(finding) == stacks(shown)
+                        && (finding.severity == Severity::Error)
+                            == (shown.severity == Severity::Error)
+                })
+        };
+        let mut missing = Vec::new();
+        for problem in list_problems(&reviewed.editor) {
+            // Only an editor asks for the scope of a block that the user types.
+            let unreported = problem
+                .findings()
+                .filter(|it| !it.asks_for_scope() && !is_reported(it));
+            missing.extend(unreported.map(Finding::message));
+        }
+        Some(missing)
+    })
+}
+
+pub fn an_assumption_weakens_no_finding(case: &CaseRun) -> Violations {
+    check_edits(case, |reviewed| {
+        let stacks = &reviewed.gate.snapshot.stacks;
+        let is_assumed = |id| stacks.get_lazy(id).is_some_and(|it| it.assumed.is_some());
+        if !stacks.ids().any(is_assumed) {
+            return None;
+        }
+        let is_kept = |proof: &Finding| {
+            list_problems(&reviewed.editor).any(|problem| {
+                problem.findings().any(|finding| {
+                    finding.severity >= proof.severity
+                        && proof
+                            .involved_stacks()
+                            .all(|id| finding.involved_stacks().any(|own| own == id))
+                })
+            })
+        };
+        let proofs =
+            reviewed.editor.findings.all().filter(|it| {
+                it.severity >= Severity::Warning && it.involved_stacks().any(is_assumed)
+            });
+        Some(
+            proofs
+                .filter(|it| !is_kept(it))
+                .map(Finding::message)
+                .collect(),
+        )
     })
 }
 
@@ -84,7 +157,13 @@ pub fn an_unrelated_repository_changes_no_problem(case: &CaseRun) -> Violations 
         window.read_configuration();
         window.load_all();
         let alone = &reviewed.shown;
-        let together = show(window, &reviewed.edit.older);
+        // The other repository is behind, so the whole window is reviewed as a merge.
+        let newer = [(
+            other.path("unit/main.tf"),
+            FileVersion::Content(b"locals {}\n"[..].into()),
+        )]
+        .into();
+        let together = show(&review_for_editor(window, &reviewed.edit.older, &newer));
         let differences = alone.symmetric_difference(&together);
         Some(
             differences
@@ -108,15 +187,17 @@ pub fn each_new_problem_is_in_the_only_edited_file(case: &CaseRun) -> Violations
             .into_iter()
             .filter(|group| {
                 let mut verdicts = group.findings().flat_map(|it| list_verdicts(snapshot, it));
-                !verdicts.any(|verdict| {
+                !verdicts.any(|(code, own, other)| {
+                    // An editor also marks a deleted output in its owner.
+                    let sides = [(code, own.clone(), other.clone()), (code, other, own)];
                     shown
                         .iter()
-                        .any(|(own, path, _)| *own == verdict && **path == **edited)
+                        .any(|(verdict, path, _)| sides.contains(verdict) && **path == **edited)
                 })
             });
         Some(
             hidden
-                .map(|it| format!("{}: {}", it.main.code, it.main.title))
+                .map(|it| format!("{}: {}", it.main.code, it.main.text.title))
                 .collect(),
         )
     })

@@ -1,6 +1,7 @@
 //! Runs each case of `tests/data/cases` as named tests. The README of that folder explains them.
 
 mod advice_law;
+mod allow_law;
 mod case;
 mod case_files;
 mod case_run;

@@ -3,8 +3,8 @@
 use super::law::Group::{Edit, Other};
 use super::law::Law;
 use super::{
-    advice_law, deployed_laws, editor_laws, evidence_laws, filter_law, limit_law, link_laws,
-    namesake_laws, secret_laws, spelling_laws, typing_law, verdict_laws,
+    advice_law, allow_law, deployed_laws, editor_laws, evidence_laws, filter_law, limit_law,
+    link_laws, namesake_laws, secret_laws, spelling_laws, typing_law, verdict_laws,
 };
 
 /// The number is the minimum of cases to which the law must apply.
@@ -15,6 +15,9 @@ pub const LAWS: &[Law] = &[
     Law::new(Edit, "behind", 100, deployed_laws::a_branch_that_is_behind_has_the_verdict_of_its_merge),
     Law::new(Edit, "applied", 20, deployed_laws::the_apply_of_the_owner_ends_no_finding),
     Law::new(Edit, "review", 200, editor_laws::the_editor_has_each_problem_and_victim_of_a_report),
+    Law::new(Edit, "gate", 200, editor_laws::a_report_has_each_problem_of_the_editor),
+    Law::new(Edit, "proof", 100, editor_laws::an_assumption_weakens_no_finding),
+    Law::new(Edit, "allow", 150, allow_law::a_comment_above_the_shown_line_accepts_the_problem),
     Law::new(Edit, "window", 200, editor_laws::an_unrelated_repository_changes_no_problem),
     Law::new(Edit, "edited-file", 200, editor_laws::each_new_problem_is_in_the_only_edited_file),
     Law::new(Other, "unrelated", 400, spelling_laws::unrelated_code_resources_and_variable_files_change_no_verdict),

@@ -23,7 +23,10 @@ impl Verdict {
                 finding.severity.as_str(),
                 finding.stack_name().unwrap_or_default(),
             );
-            format!("{severity} {} {stack}: {}", finding.code, finding.title)
+            format!(
+                "{severity} {} {stack}: {}",
+                finding.code, finding.text.title
+            )
         };
         Self {
             findings: findings.iter().map(describe).collect(),

@@ -3,32 +3,25 @@
 use std::fs;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_checks::{Check, Finding, Findings};
+use gantrycd_checks::{Check, EditorProblems, Finding, Findings};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_network::fetch::import_state;
-use gantrycd_support::fixture::join_findings;
+use gantrycd_support::fixture::show_file;
 
 use super::case_run::CaseRun;
+use super::editor_view::list_problems;
 use super::law::Violations;
 use super::verdict::list_gaps;
 
-/// Whether the editor shows a finding or a copy of it, alone or in the story of its line.
+/// Whether the editor shows a finding, alone or in the story of its line.
 fn is_shown(snapshot: &Snapshot, findings: &Findings, finding: &Finding) -> bool {
     let check = Check::by_code(finding.code).unwrap();
     let severity = finding.severity.min(check.severity_in_editor());
-    let all = findings.by_file().files().flat_map(|(_, list)| list);
-    all.filter(|it| it.original() == finding).any(|copy| {
-        let path = &copy.location.path;
-        let Some(source) = snapshot.source(path) else {
-            return false;
-        };
-        let line = |finding: &Finding| source.line_start(finding.location.span.start);
-        join_findings(snapshot, findings.by_file().with_relocated(path)).any(|shown| {
-            // The reads of one output are joined at the first.
-            let is_joined = shown.code == copy.code
-                && shown.related.iter().any(|it| it.location == copy.location);
-            (line(&shown) == line(copy) || is_joined) && shown.severity_in_editor() >= severity
-        })
+    let editor = EditorProblems::new(snapshot, findings.by_file().clone());
+    list_problems(&editor).any(|problem| {
+        snapshot.source(&problem.location.path).is_some()
+            && problem.severity >= severity
+            && problem.findings().any(|it| it == finding)
     })
 }
 
@@ -37,13 +30,13 @@ pub fn the_editor_shows_each_finding_of_check_in_a_source_file(case: &CaseRun) -
     let fixture = case.write_without_plans();
     let snapshot = fixture.snapshot();
     let in_editor = Findings::new(&snapshot, &Settings::default());
-    for finding in Findings::new(&snapshot, &Settings::default()).into_vec() {
+    for finding in in_editor.by_file().all() {
         // A stack without code and an unreadable file have no text to underline.
         let mut stacks = finding.responsible_stacks();
         let has_text = snapshot.source(&finding.location.path).is_some()
             || stacks.any(|id| snapshot.stacks.lazy(id).backend_location().is_some());
         count += usize::from(has_text);
-        if has_text && !is_shown(&snapshot, &in_editor, &finding) {
+        if has_text && !is_shown(&snapshot, &in_editor, finding) {
             missing.push(finding.message());
         }
     }
@@ -59,11 +52,11 @@ pub fn a_diagnostic_has_three_lines_and_keeps_its_caveat(case: &CaseRun) -> Viol
     let findings = Findings::new(&snapshot, &Settings::default());
     let (mut count, mut wrong) = (0, Vec::new());
     for (path, _) in findings.by_file().files() {
-        for mut finding in join_findings(&snapshot, findings.by_file().with_relocated(path)) {
-            finding.to_mut().add_note(CAVEAT);
-            let text = finding.diagnostic_text();
+        for mut finding in show_file(&findings, path).problems {
+            finding.text.add_caveat(CAVEAT);
+            let text = finding.text.diagnostic_text();
             let message = text.lines.join("\n");
-            let is_right = message.lines().count() == 2 + usize::from(finding.help.is_some())
+            let is_right = message.lines().count() == 2 + usize::from(finding.text.help.is_some())
                 && message.len() <= MAX_CHARACTERS
                 && text.lines[1].ends_with(CAVEAT) != text.details.concat().contains(CAVEAT);
             count += 1;
@@ -73,7 +66,7 @@ pub fn a_diagnostic_has_three_lines_and_keeps_its_caveat(case: &CaseRun) -> Viol
     (count > 0).then_some(wrong)
 }
 
-/// The findings with their copies, and the gaps.
+/// The findings in each file with one of their places, and the gaps.
 fn describe_verdict(snapshot: &Snapshot) -> Vec<String> {
     let mut lines = Vec::from_iter(list_gaps(snapshot).into_iter().map(|(gap, _)| gap));
     for (path, findings) in Findings::new(snapshot, &Settings::default())
@@ -85,7 +78,7 @@ fn describe_verdict(snapshot: &Snapshot) -> Vec<String> {
             .map_or("a state".into(), |_| snapshot.relative(path));
         lines.extend(findings.iter().map(|finding| {
             let (start, severity) = (finding.location.span.start, finding.severity.as_str());
-            format!("{file}@{start} {severity} {}", finding.title)
+            format!("{file}@{start} {severity} {}", finding.text.title)
         }));
     }
     // A state file beside a remote backend is a leftover, but a stored state is current.

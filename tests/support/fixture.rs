@@ -30,7 +30,6 @@ mod wording;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
-use formatter::terraform_fmt;
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_base::cache::Cache;
 use gantrycd_base::files::canonical_path;
@@ -44,8 +43,10 @@ use gantrycd_language::eval::Location;
 use gantrycd_network::elsewhere::IndexFacts;
 use gantrycd_plan::is_needed_argument;
 use gantrycd_views::ide;
-use noise::Noise;
 use serde_json::{Map, Value, json};
+
+use formatter::terraform_fmt;
+use noise::Noise;
 
 /// Two stacks that use the module `m`.
 pub const TWO_STACKS: &str = r#"
@@ -551,8 +552,7 @@ fn check_action_in(mut fixture: Fixture, title: &str, after: &str) {
         let findings = checks::run(&snapshot, &Settings::default());
         let actions = ide::actions(
             &snapshot,
-            &findings,
-            &path,
+            &checks::FileProblems::new(&snapshot, &path, &findings),
             Span::empty_at(cursor as usize),
             &[],
         );
@@ -619,8 +619,7 @@ pub fn actions(text: &str) -> Vec<String> {
     let path = fixture.path(&name);
     let actions = ide::actions(
         &snapshot,
-        &findings,
-        &path,
+        &checks::FileProblems::new(&snapshot, &path, &findings),
         Span::empty_at(cursor as usize),
         &[],
     );
@@ -737,11 +736,7 @@ fn describe_finding(snapshot: &Snapshot, finding: &Finding) -> String {
     )
 }
 
-/// The findings of one file as an editor shows them.
-pub fn join_findings<'a>(
-    snapshot: &'a Snapshot,
-    findings: impl IntoIterator<Item = &'a Finding>,
-) -> impl Iterator<Item = std::borrow::Cow<'a, Finding>> {
-    let problems = checks::Problem::list(snapshot, findings, checks::Medium::Editor);
-    problems.into_iter().map(|it| it.shown)
+/// One file as an editor without a base shows it.
+pub fn show_file<'a>(findings: &'a checks::Findings, path: &Path) -> checks::FileProblems<'a> {
+    checks::FileProblems::new(findings.snapshot(), path, findings.by_file().all())
 }

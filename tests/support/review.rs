@@ -1,11 +1,13 @@
-//! Runs the review of `check --since` on a fixture, without git.
+//! Reviews a fixture as `check --since` and the server do, without git.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use std::sync::Arc;
 
-use gantrycd_analysis::{Analyzer, Branch};
+use gantrycd_analysis::{Analyzer, BaseRevisions, Branch};
 use gantrycd_base::files::FileVersion;
-use gantrycd_checks::{Finding, Findings, Reviewer};
+use gantrycd_checks::{EditorProblems, EditorReview, Finding, Findings, Review, Reviewer};
+use gantrycd_inputs::project::Workspace;
 use gantrycd_inputs::settings::Settings;
 
 use crate::fixture::Fixture;
@@ -20,30 +22,67 @@ pub fn review(fixture: &Fixture, files: &OlderFiles) -> Vec<Finding> {
 
 /// The same if the revision has `newer` files than the merge base.
 pub fn review_branch(fixture: &Fixture, older: &OlderFiles, newer: &OlderFiles) -> Vec<Finding> {
-    let (workspace, analyzer) = (&mut fixture.workspace(), &mut Analyzer::default());
-    let (snapshot, _) = analyzer.update(workspace);
-    let (editor, revision) = (&Settings::default(), "origin/main");
+    list_new(&review_for_gate(fixture, older, newer))
+}
+
+pub fn list_new(review: &Review) -> Vec<Finding> {
+    review
+        .findings
+        .iter()
+        .filter(|it| it.is_new)
+        .map(|it| it.finding.clone())
+        .collect()
+}
+
+pub fn review_for_gate(fixture: &Fixture, older: &OlderFiles, newer: &OlderFiles) -> Review {
+    run(fixture.workspace(), Analyzer::default(), older, newer).1
+}
+
+/// The value from which the server takes its diagnostics and actions.
+pub fn review_for_editor(
+    mut workspace: Workspace,
+    older: &OlderFiles,
+    newer: &OlderFiles,
+) -> EditorProblems {
+    let mut analyzer = Analyzer::default();
+    analyzer.update(&mut workspace);
+    let overlay = workspace.build_overlay(older.clone());
+    analyzer.set_base(&mut workspace, Some(&overlay));
+    let (mut problems, review) = run(workspace, analyzer, older, newer);
+    problems.review = Some(Arc::new(EditorReview::new(review)));
+    problems
+}
+
+/// Returns the problems without the review, and the review.
+fn run(
+    mut workspace: Workspace,
+    mut analyzer: Analyzer,
+    older: &OlderFiles,
+    newer: &OlderFiles,
+) -> (EditorProblems, Review) {
+    let (snapshot, _) = analyzer.update(&mut workspace);
+    let editor = &Settings::default();
+    let bases = &BaseRevisions::named("origin/main");
     let mut all = Findings::new(&snapshot, editor);
-    let checkout = &all.by_file().clone();
+    let checked = EditorProblems::new(&snapshot, all.by_file().clone());
     if !newer.is_empty() {
         let branch = Branch {
             checkout: &snapshot,
-            revision,
+            bases,
             older,
             newer,
         };
-        all.update_for_merge((workspace, analyzer), branch, editor);
+        all.update_for_merge((&mut workspace, &mut analyzer), branch, editor);
     }
-    let merge = all.snapshot().merge.clone();
     let reviewer = Reviewer {
-        workspace,
-        analyzer,
+        workspace: &mut workspace,
+        analyzer: &mut analyzer,
         editor,
-        revision,
-        files: merge.as_ref().map_or(older, |it| &it.older),
+        bases,
+        files: all.snapshot().merge.as_ref().map_or(older, |it| &it.older),
         filtered: &Default::default(),
-        checkout,
-        arrived_at: Default::default(),
+        checkout: &checked.findings,
     };
-    reviewer.review(all, None, |_| {}).new
+    let review = reviewer.review(&all, None, |_| {});
+    (checked, review)
 }

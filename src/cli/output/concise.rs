@@ -1,7 +1,6 @@
 //! One line for each finding, as compilers print them, for `grep` and the error lists of editors.
 
 use gantrycd_base::text::{Encoding, escape_control_characters};
-use gantrycd_checks::FindingGroup;
 
 use super::problem_counts::ProblemCounts;
 use super::report::CheckReport;
@@ -19,13 +18,11 @@ pub(super) fn render(report: &CheckReport) -> String {
             start.character + 1,
             finding.severity.as_str(),
             finding.code,
-            finding.title
+            finding.text.title
         );
         escape_control_characters(&line) + "\n"
     });
-    String::from_iter(lines)
-        + &summary::render(
-            report,
-            ProblemCounts::from_groups(&FindingGroup::by_subject(report.snapshot, report.findings)),
-        )
+    let parts = report.problems.iter().flat_map(|problem| &problem.parts);
+    let counts: ProblemCounts = parts.map(|part| part.main.severity).collect();
+    lines.collect::<String>() + &summary::render(report, counts)
 }

@@ -5,7 +5,7 @@
 
 use std::fmt::Write;
 
-use gantrycd_checks::Severity;
+use gantrycd_checks::{Medium, Problem, Severity};
 
 use super::report::CheckReport;
 use super::repository_paths::RepositoryPaths;
@@ -15,22 +15,20 @@ pub(super) fn render(checked: &CheckReport) -> String {
     let paths = RepositoryPaths::new(checked.snapshot);
     let mut out = String::new();
     // GitHub shows only the first 10 annotations of a step, so each problem gets one of those
-    let first = checked.problems.iter().map(|problem| &*problem.shown);
-    let without_cause = checked.problems.iter().filter(|it| !it.shown.has_cause());
-    let others = Vec::from_iter(without_cause.flat_map(|problem| {
-        problem
-            .findings()
-            .flat_map(|it| it.at_calls(checked.snapshot))
-            .skip(1)
-    }));
-    for finding in first.chain(&others) {
-        let command = match finding.severity {
+    let others: Vec<_> = checked
+        .problems
+        .iter()
+        .flat_map(|problem| checked.places.list_further_places(problem))
+        .map(Problem::for_place)
+        .collect();
+    for problem in checked.problems.iter().chain(&others) {
+        let command = match problem.severity {
             Severity::Error => "error",
             Severity::Warning => "warning",
             Severity::Information | Severity::Hint => "notice",
         };
-        let path = escape_property(&paths.path(&finding.location));
-        let at = paths.region(&finding.location);
+        let path = escape_property(&paths.path(&problem.location));
+        let at = paths.region(&problem.location);
         _ = write!(
             out,
             "::{command} file={path},line={},endLine={}",
@@ -40,11 +38,12 @@ pub(super) fn render(checked: &CheckReport) -> String {
         if at.start_line == at.end_line {
             _ = write!(out, ",col={},endColumn={}", at.start_column, at.end_column);
         }
-        let (title, message) = (
-            escape_property(finding.code),
-            escape_data(&(finding.multiline_message() + &paths.related_lines(finding))),
-        );
-        _ = writeln!(out, ",title={title}::{message}");
+        let mut message = problem.text.multiline_message(Medium::Report);
+        if !problem.is_summary() {
+            message += &paths.related_lines(&problem.text);
+        }
+        let title = escape_property(problem.main().code);
+        _ = writeln!(out, ",title={title}::{}", escape_data(&message));
     }
     out
 }

@@ -5,7 +5,6 @@
 
 use gantrycd_checks::{Finding, Severity, fingerprints, with_harm};
 use gantrycd_claims::Harm;
-use rayon::prelude::*;
 use serde_json::{Value, json};
 
 use super::report::CheckReport;
@@ -14,14 +13,13 @@ use super::repository_paths::RepositoryPaths;
 pub(super) fn issues(report: &CheckReport) -> Value {
     let paths = RepositoryPaths::new(report.snapshot);
     let fingerprints = fingerprints(report.snapshot, report.findings);
-    let findings = report.findings.par_iter();
-    let shown: Vec<_> = findings.map(|it| it.at_edit()).collect();
-    let findings = report.findings.iter().zip(shown).zip(fingerprints);
-    let issues = findings.map(|((finding, shown), fingerprint)| {
+    let findings = report.findings.iter().zip(fingerprints);
+    let issues = findings.map(|(finding, fingerprint)| {
+        let shown = report.places.place(finding);
         let region = paths.region(&shown.location);
         json!({
             "check_name": finding.code,
-            "description": shown.message(),
+            "description": shown.text().message(),
             "fingerprint": with_harm(&fingerprint, finding),
             "severity": severity(finding),
             "location": {

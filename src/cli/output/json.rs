@@ -99,8 +99,8 @@ pub(super) fn render(report: &CheckReport) -> String {
 impl<'a> JsonFinding<'a> {
     /// `id` is the position of the finding's problem.
     fn new(report: &'a CheckReport, finding: &'a Finding, fixes: &'a [Fix], id: usize) -> Self {
-        let (snapshot, shown) = (report.snapshot, &report.problems[id].shown);
-        let related = finding.related.iter().map(|related| JsonRelated {
+        let (snapshot, shown) = (report.snapshot, &report.problems[id]);
+        let related = finding.text.related.iter().map(|related| JsonRelated {
             message: &related.message,
             location: JsonLocation::new(snapshot, &related.location),
         });
@@ -112,7 +112,7 @@ impl<'a> JsonFinding<'a> {
             group: JsonGroup {
                 id,
                 location: JsonLocation::new(snapshot, &shown.location),
-                title: &shown.title,
+                title: &shown.text.title,
             },
             harm: finding.harm(),
             message: finding.message(),
@@ -120,7 +120,7 @@ impl<'a> JsonFinding<'a> {
             related: related.collect(),
             severity: finding.severity.as_str(),
             stack: finding.stack_name(),
-            title: &finding.title,
+            title: &finding.text.title,
         }
     }
 }

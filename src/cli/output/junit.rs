@@ -77,7 +77,7 @@ fn test_case(
         at.start_line,
         at.start_column,
         finding.severity.as_str(),
-        finding.message() + &paths.related_lines(finding)
+        finding.message() + &paths.related_lines(&finding.text)
     );
     if finding.severity < failing || !finding.may_fail_check() {
         let mut case = TestCase::new(replace_controls(&name), TestCaseStatus::success());

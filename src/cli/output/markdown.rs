@@ -7,13 +7,10 @@ use std::fmt::Write as _;
 
 use gantrycd_analysis::TouchedObject;
 use gantrycd_base::text::{MAX_NAMES, count_noun, join_names, shorten};
-use gantrycd_checks::Finding;
-use gantrycd_checks::{FindingGroup, Problem};
+use gantrycd_checks::{Finding, FindingGroup, Problem};
 use gantrycd_language::eval::Location;
 use gantrycd_plan::Redaction;
 use gantrycd_views::report::{ApplyOrder, OutputSyntax, escape_output, markdown};
-
-use crate::plans::find_notes;
 
 use super::ProblemCounts;
 use super::report::CheckReport;
@@ -21,6 +18,7 @@ use super::repository_paths::RepositoryPaths;
 use super::source_links::SourceLinks;
 use super::summary::{describe_outside_paths, summary_line};
 use super::touched::{self, MAX_UNFOLDED};
+use crate::plans::find_notes;
 
 /// GitHub refuses a comment of more than 65,536 characters. The rest is for the text of a bot.
 const MAX_BYTES: usize = 60_000;
@@ -39,7 +37,7 @@ pub(super) fn render(report: &CheckReport, redaction: &Redaction) -> String {
         paths: RepositoryPaths::new(report.snapshot),
     };
     let mut problems = Vec::from_iter(&report.problems);
-    problems.sort_by_key(|problem| Reverse((problem.shown.severity, problem.shown.harm())));
+    problems.sort_by_key(|problem| Reverse((problem.severity, problem.main().harm())));
     let touched = touched::list_unreported(report);
     let summary = summary_line(report, ProblemCounts::from_problems(&report.problems));
     // The name of the revision is a text of the user.
@@ -172,25 +170,25 @@ impl SummaryPage<'_> {
     }
 
     fn problem(&self, problem: &Problem) -> String {
-        let shown = &problem.shown;
-        let mut item = self.finding(shown, (!shown.is_story).then_some(&problem.parts[0]));
+        let mut item = self.item(problem);
         if problem.has_details() {
             let parts = problem
                 .parts
                 .iter()
-                .map(|part| self.finding(part.main, Some(part)));
+                .map(|part| self.item(&Problem::for_part(part.clone())));
             item += &fold(&count_noun(problem.parts.len(), "finding"), parts, "  ");
         }
         item
     }
 
-    /// `group` is `None` for a story, whose notes name its victims.
-    fn finding(&self, finding: &Finding, group: Option<&FindingGroup>) -> String {
+    fn item(&self, problem: &Problem) -> String {
+        // The notes of a summary name its victims.
+        let group = (!problem.is_summary()).then_some(&problem.parts[0]);
         let mut item = format!(
             "- **{}** `{}`: {}\n",
-            finding.severity.as_str(),
-            finding.code,
-            self.prose(&finding.title)
+            problem.severity.as_str(),
+            problem.main().code,
+            self.prose(&problem.text.title)
         );
         let mut add_detail = |lead: &str, text: Option<&str>| {
             _ = match text {
@@ -198,20 +196,23 @@ impl SummaryPage<'_> {
                 None => writeln!(item, "  - {lead}"),
             };
         };
-        add_detail(&self.location(&finding.location), finding.label.as_deref());
+        add_detail(
+            &self.location(&problem.location),
+            problem.text.label.as_deref(),
+        );
         if let Some(group) = group {
-            for related in finding.related.iter().take(MAX_NAMES) {
+            for related in problem.text.related.iter().take(MAX_NAMES) {
                 add_detail(&self.location(&related.location), Some(&related.message));
             }
             let mut reads = group.further_reads();
             for read in reads.by_ref().take(MAX_NAMES) {
-                add_detail(&self.location(&read.location), read.label.as_deref());
+                add_detail(&self.location(&read.location), read.text.label.as_deref());
             }
-            if finding.related.len() > MAX_NAMES || reads.next().is_some() {
+            if problem.text.related.len() > MAX_NAMES || reads.next().is_some() {
                 add_detail("and more locations", None);
             }
         }
-        for row in finding.elsewhere.iter().take(MAX_NAMES) {
+        for row in problem.main().elsewhere.iter().take(MAX_NAMES) {
             if let Some((position, url)) = row.position().zip(row.url()) {
                 add_detail(
                     &markdown::link(&self.code(&position), &url),
@@ -220,10 +221,10 @@ impl SummaryPage<'_> {
             }
         }
         let others = group.and_then(FindingGroup::describe_others);
-        for note in finding.notes().chain(others.as_deref()) {
-            add_detail(&self.prose(note), None);
+        for note in problem.text.notes().chain(others) {
+            add_detail(&self.prose(&note), None);
         }
-        if let Some(help) = &finding.help {
+        if let Some(help) = &problem.text.help() {
             add_detail("**help**", Some(help));
         }
         item

@@ -35,7 +35,7 @@ impl ProblemCounts {
         Self::from_groups(&FindingGroup::by_subject(snapshot, &findings))
     }
 
-    pub(super) fn from_groups(problems: &[FindingGroup]) -> Self {
+    fn from_groups(problems: &[FindingGroup]) -> Self {
         problems
             .iter()
             .map(|problem| problem.main.severity)
@@ -43,7 +43,7 @@ impl ProblemCounts {
     }
 
     pub(super) fn from_problems(problems: &[Problem]) -> Self {
-        problems.iter().map(|it| it.shown.severity).collect()
+        problems.iter().map(|it| it.severity).collect()
     }
 
     pub(super) fn is_empty(&self) -> bool {

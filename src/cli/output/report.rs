@@ -2,16 +2,15 @@
 
 use gantrycd_analysis::{ChangeReach, Snapshot, TouchedObject};
 use gantrycd_base::text::count_noun;
-use gantrycd_checks::{Finding, Fix, Medium, Problem, list_fixes};
+use gantrycd_checks::{Finding, Fix, Problem, ReportProblems, list_fixes};
 use gantrycd_views::setup::{Advisor, CoverageReport, Recommendation};
 use serde::Serialize;
 
+use super::problem_counts::ProblemCounts;
 use crate::index::lookup::IndexSummary;
 use crate::plans::remove_sensitive_fixes;
 use crate::since::SinceSummary;
 use crate::{LoadedWorkspace, print_message};
-
-use super::problem_counts::ProblemCounts;
 
 /// The result of a check.
 pub(crate) struct CheckReport<'a> {
@@ -20,6 +19,7 @@ pub(crate) struct CheckReport<'a> {
     pub(super) findings: &'a [Finding],
     /// The same findings, joined by cause.
     pub(super) problems: Vec<Problem<'a>>,
+    pub(super) places: ReportProblems<'a>,
     /// The gaps for people. With `--since`, only those that concern the change have a line.
     pub(super) gap_lines: Vec<String>,
     /// Whether one of these gaps can hide a problem.
@@ -61,11 +61,13 @@ impl<'a> CheckReport<'a> {
             gap_lines.splice(..0, review.summary.gaps.iter().cloned());
             has_gaps |= !review.summary.gaps.is_empty();
         }
+        let places = ReportProblems::new(snapshot, findings);
         Self {
             workspace,
             snapshot,
             findings,
-            problems: Problem::list(snapshot, findings, Medium::Report),
+            problems: places.list(),
+            places,
             gap_lines,
             has_gaps,
             has_details,

@@ -7,7 +7,7 @@ use std::path::Path;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{Encoding, Position};
-use gantrycd_checks::Finding;
+use gantrycd_checks::Text;
 use gantrycd_inputs::github::paths::find_repository_root;
 use gantrycd_inputs::project::relative;
 use gantrycd_language::eval::Location;
@@ -55,15 +55,9 @@ impl<'a> RepositoryPaths<'a> {
     }
 
     /// A line `path:line: text` for each related location, each after a line break.
-    pub(super) fn related_lines(&self, finding: &Finding) -> String {
+    pub(super) fn related_lines(&self, text: &Text) -> String {
         let mut lines = String::new();
-        // The notes of a story name its victims.
-        let listed = if finding.is_story {
-            &[]
-        } else {
-            &finding.related[..]
-        };
-        for related in listed {
+        for related in &text.related {
             let path = self.path(&related.location);
             let line = self.region(&related.location).start_line;
             lines += &format!("\n{path}:{line}: {}", related.message);

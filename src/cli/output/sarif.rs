@@ -5,7 +5,7 @@
 
 use std::path::{Component, Path};
 
-use gantrycd_checks::{self as checks, Check, Finding, Fix, Severity, fingerprints, with_harm};
+use gantrycd_checks::{self as checks, Check, Fix, Place, Severity, Text, fingerprints, with_harm};
 use gantrycd_language::eval::Location;
 use gantrycd_views::report::json::format_json;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode};
@@ -35,7 +35,9 @@ pub(super) fn render(checked: &CheckReport) -> String {
     let findings = checked.findings.iter().zip(fixes);
     let results = findings
         .zip(fingerprints)
-        .map(|((finding, fixes), fingerprint)| result(&paths, finding, &fixes, &fingerprint));
+        .map(|((finding, fixes), fingerprint)| {
+            result(&paths, &checked.places.place(finding), &fixes, &fingerprint)
+        });
     let driver = json!({
         "name": "gantrycd-ls",
         "version": env!("CARGO_PKG_VERSION"),
@@ -79,13 +81,13 @@ fn full_description(check: &Check) -> &'static str {
 }
 
 /// The message, and a link to each related location. GitHub shows only those with a link.
-fn message(paths: &RepositoryPaths, finding: &Finding) -> String {
-    let links = finding.related.iter().zip(1..).map(|(related, id)| {
+fn message(paths: &RepositoryPaths, text: &Text) -> String {
+    let links = text.related.iter().zip(1..).map(|(related, id)| {
         let path = escape_braces(&escape_brackets(&paths.path(&related.location)));
         let line = paths.region(&related.location).start_line;
         format!("[{path}:{line}]({id})")
     });
-    let text = escape_message(&finding.message());
+    let text = escape_message(&text.message());
     match &Vec::from_iter(links)[..] {
         [] => text,
         links => format!("{text} See {}.", links.join(", ")),
@@ -122,9 +124,10 @@ fn level(severity: Severity) -> &'static str {
     }
 }
 
-fn result(paths: &RepositoryPaths, finding: &Finding, fixes: &[Fix], fingerprint: &str) -> Value {
-    // A pull request shows only the alerts on its changed lines.
-    let shown = finding.at_edit();
+/// A pull request shows only the alerts on its changed lines, so `shown` is at the edit.
+fn result(paths: &RepositoryPaths, shown: &Place, fixes: &[Fix], fingerprint: &str) -> Value {
+    let finding = shown.finding;
+    let text = shown.text();
     let mut location = json!({ "physicalLocation": physical_location(paths, &shown.location) });
     if let Some(stack) = finding.stack_name() {
         location["logicalLocations"] = json!([match &finding.address {
@@ -136,7 +139,7 @@ fn result(paths: &RepositoryPaths, finding: &Finding, fixes: &[Fix], fingerprint
             None => json!({ "name": stack, "fullyQualifiedName": stack, "kind": "module" }),
         }]);
     }
-    let related = shown.related.iter().zip(1..).map(|(related, id)| {
+    let related = text.related.iter().zip(1..).map(|(related, id)| {
         json!({
             "id": id,
             "message": { "text": escape_message(&related.message) },
@@ -150,7 +153,7 @@ fn result(paths: &RepositoryPaths, finding: &Finding, fixes: &[Fix], fingerprint
         "ruleId": finding.code,
         "ruleIndex": rule,
         "level": level(finding.severity),
-        "message": { "text": message(paths, &shown) },
+        "message": { "text": message(paths, &text) },
         "locations": [location],
         "relatedLocations": related.collect::<Vec<_>>(),
         "fixes": fixes.iter().map(|it| fix(paths, it)).collect::<Vec<_>>(),
@@ -158,7 +161,7 @@ fn result(paths: &RepositoryPaths, finding: &Finding, fixes: &[Fix], fingerprint
             FINGERPRINT: fingerprint,
             FINGERPRINT_WITH_HARM: with_harm(fingerprint, finding),
         },
-        "properties": { "harm": finding.harm(), "title": finding.title },
+        "properties": { "harm": finding.harm(), "title": finding.text.title },
     })
 }
 

@@ -5,17 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use annotate_snippets::{AnnotationKind, Element, Group, Level, Origin, Renderer, Snippet};
 use gantrycd_analysis::{Snapshot, TouchedObject};
 use gantrycd_base::text::{Encoding, count_noun, escape_control_characters, join_names};
-use gantrycd_checks::FindingGroup;
-use gantrycd_checks::{Finding, Severity, locate_claim};
+use gantrycd_checks::{FindingGroup, Problem, Severity, locate_claim};
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 use rayon::prelude::*;
 
-use super::ProblemCounts;
 use super::excerpt::{Excerpt, find_variable_name, may_quote};
 use super::report::CheckReport;
 use super::touched::{self, MAX_UNFOLDED};
-use super::{OutputOptions, summary};
+use super::{OutputOptions, ProblemCounts, summary};
 
 /// The output shows at most this many locations of one object, and counts the rest.
 const MAX_LOCATIONS: usize = 10;
@@ -29,33 +27,32 @@ pub(super) fn render(report: &CheckReport, options: &OutputOptions) -> String {
     } else {
         Renderer::plain()
     };
-    let render_one = |finding: &Finding, group: &FindingGroup| {
-        renderer.render(&snippet_groups(report.snapshot, finding, group)) + "\n\n"
-    };
+    let render_one =
+        |problem: &Problem| renderer.render(&snippet_groups(report.snapshot, problem)) + "\n\n";
     let rendered = report.problems.par_iter().map(|problem| {
-        let alone = FindingGroup::alone(&problem.shown);
-        let group = if problem.shown.is_story {
-            &alone
-        } else {
-            &problem.parts[0]
-        };
-        let mut text = render_one(&problem.shown, group);
-        if report.has_details && problem.has_details() {
+        let mut text = render_one(problem);
+        if report.has_details {
+            // Only a summary has other words than its first part.
             let parts = problem
                 .parts
                 .iter()
-                .skip(usize::from(!problem.shown.is_story));
-            text.extend(parts.map(|part| render_one(part.main, part)));
-        }
-        if report.has_details {
-            let others = problem.parts.iter().flat_map(FindingGroup::repetitions);
-            text.extend(others.map(|finding| render_one(finding, &FindingGroup::alone(finding))));
+                .skip(usize::from(!problem.is_summary()))
+                .cloned();
+            let others = problem
+                .parts
+                .iter()
+                .flat_map(FindingGroup::repetitions)
+                .map(FindingGroup::alone);
+            text.extend(
+                parts
+                    .chain(others)
+                    .map(|part| render_one(&Problem::for_part(part))),
+            );
         }
         text
     });
     let touched = touched::list_unreported(report);
-    let has_more =
-        report.problems.iter().any(|it| it.shown.is_story) || touched.len() > MAX_UNFOLDED;
+    let has_more = report.problems.iter().any(Problem::is_summary) || touched.len() > MAX_UNFOLDED;
     let hint = if has_more && !report.has_details {
         "To see each finding and each location, add --details.\n"
     } else {
@@ -97,37 +94,31 @@ pub(super) fn render_summary(report: &CheckReport) -> String {
     summary::summary_line(report, ProblemCounts::from_problems(&report.problems))
 }
 
-/// `finding` stands for the main finding of `problem`.
-fn snippet_groups<'a>(
-    snapshot: &'a Snapshot,
-    finding: &'a Finding,
-    problem: &FindingGroup,
-) -> Vec<Group<'a>> {
-    let level = match finding.severity {
+fn snippet_groups<'a>(snapshot: &'a Snapshot, problem: &Problem) -> Vec<Group<'a>> {
+    let level = match problem.severity {
         Severity::Error => Level::ERROR,
         Severity::Warning => Level::WARNING,
         Severity::Information => Level::INFO.with_name("information"),
         Severity::Hint => Level::HELP.with_name("hint"),
     };
-    // The notes of a story name its victims.
-    let locations = if finding.is_story {
-        StacksByLocation::new()
-    } else {
-        problem_locations(snapshot, finding, problem)
-    };
-    let title = escape_control_characters(&finding.title);
-    let title = level.clone().primary_title(title).id(finding.code);
-    let label = finding.label.as_deref();
+    // The notes of a summary name its victims.
+    let sides = (!problem.is_summary()).then_some(&problem.parts[0]);
+    let locations = sides
+        .map(|sides| problem_locations(snapshot, problem, sides))
+        .unwrap_or_default();
+    let title = escape_control_characters(&problem.text.title);
+    let title = level.clone().primary_title(title).id(problem.main().code);
+    let label = problem.text.label.as_deref();
     let mut groups = Vec::new();
     let mut last = Group::with_title(title)
         .elements(snippet(
             snapshot,
-            &finding.location,
+            &problem.location,
             AnnotationKind::Primary,
             label,
         ))
-        .elements(stacks_note(locations.get(&finding.location)));
-    for (location, label) in secondary_labels(finding, &locations) {
+        .elements(stacks_note(locations.get(&problem.location)));
+    for (location, label) in secondary_labels(problem, &locations) {
         groups.push(last);
         last = Group::with_level(level.clone())
             .elements(snippet(snapshot, location, AnnotationKind::Context, label))
@@ -137,11 +128,11 @@ fn snippet_groups<'a>(
         let omitted = format!("and {} more", locations.len() - MAX_LOCATIONS);
         last = last.element(Level::NOTE.no_name().message(omitted));
     }
-    let notes = finding.notes().map(|note| footer(Level::NOTE, note));
-    let others = problem.describe_others();
-    let help = finding.help.iter().map(|help| footer(Level::HELP, help));
+    let notes = problem.text.notes().map(|note| footer(Level::NOTE, &note));
+    let others = sides.and_then(FindingGroup::describe_others);
+    let help = problem.text.help().map(|help| footer(Level::HELP, &help));
     groups.push(
-        last.elements(cycle_note(problem))
+        last.elements(sides.and_then(cycle_note))
             .elements(notes)
             .elements(others.map(|note| footer(Level::NOTE, &note)))
             .elements(help),
@@ -178,17 +169,17 @@ fn cycle_note<'a>(problem: &FindingGroup) -> Option<Element<'a>> {
 
 /// The locations after the main one, with their labels: other blocks of the object, then the rest.
 fn secondary_labels<'a>(
-    finding: &'a Finding,
+    problem: &'a Problem,
     locations: &'a StacksByLocation,
 ) -> impl Iterator<Item = (&'a Location, Option<&'a str>)> {
-    let related = if finding.is_story {
+    let related = if problem.is_summary() {
         &[]
     } else {
-        &finding.related[..]
+        &problem.text.related[..]
     };
     let blocks = locations
         .keys()
-        .filter(|location| **location != finding.location)
+        .filter(|location| **location != problem.location)
         .take(MAX_LOCATIONS - 1)
         .map(|location| {
             let label = related.iter().find(|related| related.location == *location);
@@ -206,16 +197,18 @@ fn secondary_labels<'a>(
 /// All locations of a problem. Those of claims have the names of their stacks.
 fn problem_locations(
     snapshot: &Snapshot,
-    shown: &Finding,
+    shown: &Problem,
     problem: &FindingGroup,
 ) -> StacksByLocation {
     let others = problem
         .others
         .iter()
         .filter(|it| it.cycle.is_none() && it.problem_id.is_none());
-    let findings = others.copied().chain([shown]);
-    let findings = findings.map(|finding| (finding.location.clone(), BTreeSet::new()));
-    let mut locations: BTreeMap<_, _> = findings.collect();
+    let mut locations: StacksByLocation = others
+        .map(|finding| &finding.location)
+        .chain([&shown.location])
+        .map(|location| (location.clone(), BTreeSet::new()))
+        .collect();
     // a claim has no finding if it has no block, or is outside of the reported paths
     let object = problem.main.object();
     let duplicate = object.and_then(|it| snapshot.duplicate(it));
@@ -232,7 +225,7 @@ fn problem_locations(
             locations.entry(location).or_default().insert(row.stack);
         }
     }
-    if shown.location != problem.main.location && !shown.is_relocated() {
+    if shown.location != problem.main.location && shown.places[0].is_own() {
         // The shown line is in the same block.
         locations.remove(&problem.main.location);
     }
@@ -251,7 +244,7 @@ fn snippet<'a>(
     let line = start.line as usize + 1;
     match snapshot.source(&location.path) {
         // The line of a deleted block has other code now.
-        Some(_) if location.span.is_empty() && snapshot.revision_name().is_some() => {
+        Some(_) if location.span.is_empty() && snapshot.revision.is_some() => {
             let label = label.map(|label| footer(Level::NOTE, label));
             [Origin::path(path).line(line).into()]
                 .into_iter()

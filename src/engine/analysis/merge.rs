@@ -15,14 +15,14 @@ use gantrycd_base::files::Overlay;
 use gantrycd_inputs::project::{FileVersions, StackId, WORKSPACE_FILE, Workspace};
 
 use crate::revision::missing_modules::loses_module;
-use crate::{Analyzer, Snapshot, SnapshotDiff};
+use crate::{Analyzer, BaseRevisions, Snapshot, SnapshotDiff};
 
 /// A checkout, and the two commits with which it is compared.
 #[derive(Clone, Copy)]
 pub struct Branch<'a> {
     pub checkout: &'a Snapshot,
-    /// The name of the tip, such as `origin/main`.
-    pub revision: &'a str,
+    /// The tip of each repository.
+    pub bases: &'a BaseRevisions,
     /// The version in the merge base of each file that the user has changed.
     pub older: &'a FileVersions,
     /// The version in the tip of each file that differs from the merge base.
@@ -31,7 +31,9 @@ pub struct Branch<'a> {
 
 /// The result of merging the tip into the checkout. It exists only in memory.
 pub struct Merge {
-    pub revision: Box<str>,
+    pub(crate) bases: BaseRevisions,
+    /// The repositories whose tips have newer files.
+    pub(crate) roots_behind: BTreeSet<PathBuf>,
     checkout: Snapshot,
     /// The merged version of each file that differs from the checkout.
     pub(crate) files: FileVersions,

@@ -4,6 +4,7 @@
 //! The current analysis stays as it is, until some of its stacks get assumptions in place of a state.
 
 mod assumptions;
+pub(crate) mod bases;
 mod collisions;
 mod defaults;
 mod equal_blocks;
@@ -23,12 +24,10 @@ pub(crate) mod touched;
 mod unwritten_readers;
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::SystemTime;
 
 use gantrycd_base::files::Overlay;
-use gantrycd_claims::RowRef;
+use gantrycd_claims::{RowRef, SharedKey};
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::{Assumptions, StackId, StackInput, StateAddress, Workspace};
 use gantrycd_plan::moves::MoveSign;
@@ -38,8 +37,8 @@ use crate::harm::outputs::{find_reviewed_reads, review_reads};
 use crate::snapshot::edited_texts::EditedTexts;
 use crate::snapshot::overview::Overview;
 use crate::{AbandonedState, Analyzer, CutSearches, Snapshot, SnapshotDiff};
-
 use assumptions::AssumedStacks;
+use bases::BaseRevisions;
 use defaults::confirm_older_defaults;
 use equal_blocks::{PastedBlocks, find_pasted_blocks};
 use former_objects::{FormerObject, find_former_objects};
@@ -53,8 +52,7 @@ pub use merges::{MergedStack, find_merged_stacks};
 
 /// The differences between the stacks of an older revision and those of the workspace.
 pub struct Revision {
-    /// The revision as the user has named it.
-    pub name: Box<str>,
+    pub bases: BaseRevisions,
     /// Today's id of each older stack that may differ. `None` if it was deleted.
     successors: BTreeMap<StackId, Option<StackId>>,
     /// The older version of each stack whose configuration or variables have changed, by today's id.
@@ -82,10 +80,7 @@ pub struct OlderSnapshot {
     pub snapshot: Snapshot,
     pub diff: SnapshotDiff,
     pub revision: Arc<Revision>,
-    /// When the revision has reached this clone. If it is set, a state that was stored earlier may lack
-    /// the objects of the revision.
-    /// It has one time for the root of each repository.
-    pub arrived_at: BTreeMap<PathBuf, SystemTime>,
+
     current: Snapshot,
     /// See [`confirm_older_defaults`].
     confirmed: BTreeMap<StackId, Assumptions>,
@@ -97,7 +92,7 @@ impl Analyzer {
     pub fn analyse_revision(
         &mut self,
         workspace: &mut Workspace,
-        name: &str,
+        bases: &BaseRevisions,
         overlay: Overlay,
     ) -> OlderSnapshot {
         let (current, _) = self.update(workspace);
@@ -106,7 +101,7 @@ impl Analyzer {
         workspace.use_overlay(&overlay);
         let mut analyzer = self.clone();
         let (mut snapshot, mut diff) = analyzer.update(workspace);
-        let mut revision = Revision::new(name, [&snapshot, &current], &diff, &overlay);
+        let mut revision = Revision::new(bases, [&snapshot, &current], &diff, &overlay);
         let confirmed = confirm_older_defaults(&revision, &current);
         if !confirmed.is_empty() {
             workspace.set_assumptions(confirmed.clone());
@@ -114,7 +109,7 @@ impl Analyzer {
             workspace.set_assumptions(BTreeMap::new());
             snapshot = planned;
             diff.shared.extend(further.shared);
-            revision = Revision::new(name, [&snapshot, &current], &diff, &overlay);
+            revision = Revision::new(bases, [&snapshot, &current], &diff, &overlay);
         }
         let reads = find_reviewed_reads(&current, &revision.edited);
         review_reads(&mut snapshot, reads.into(), &mut diff);
@@ -122,7 +117,7 @@ impl Analyzer {
             snapshot,
             diff,
             revision: revision.into(),
-            arrived_at: BTreeMap::new(),
+
             current,
             confirmed,
         }
@@ -161,13 +156,18 @@ impl Analyzer {
         let losses = snapshot.claims.losses();
         diff.shared
             .extend(losses.map(|(owner, _)| snapshot.claims.loss_key(owner)));
+        if !older.revision.inherited_states.is_empty() {
+            // So does the help for a shared state.
+            let states = snapshot.claims.states.shared_addresses();
+            diff.shared.extend(states.cloned().map(SharedKey::State));
+        }
         (snapshot, diff)
     }
 }
 
 impl Revision {
     fn new(
-        name: &str,
+        bases: &BaseRevisions,
         [older, current]: [&Snapshot; 2],
         diff: &SnapshotDiff,
         overlay: &Overlay,
@@ -201,7 +201,7 @@ impl Revision {
         }
         let mut cut_pastes = CutSearches::default();
         let mut revision = Self {
-            name: name.into(),
+            bases: bases.clone(),
             added_stacks,
             edited_files,
             added: find_added_signs([older, current], &diff.stacks, &successors),
@@ -274,11 +274,6 @@ impl Snapshot {
             .pending_changes
             .stacks
             .extend(readers.map(|it| it.id));
-    }
-
-    /// The revision with which the workspace is compared, as the user has named it.
-    pub fn revision_name(&self) -> Option<&str> {
-        Some(&self.revision.as_ref()?.name)
     }
 
     /// Empty without a revision.

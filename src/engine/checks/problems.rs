@@ -1,29 +1,27 @@
-//! Shows all harm of one edit as one problem, at that edit.
+//! Where does a user read about a finding, and in which words?
 //!
-//! Each check reports its own findings at their resources. Baselines, fingerprints and the formats for
-//! programs keep these. People read [`Problem`]s:
+//! Each check reports its findings at their resources. Baselines and the formats for programs keep these.
+//! People read [`Problem`]s: all harm of one edit, at that edit, with one help.
 //!
 //! ```text
-//! finding ─► impact, sites, calls, new_edits ─► places ─► sides ─► problem ─► story
+//! findings ─► report ───────────────────► problem ─► story, joined
+//!          └► editor ─► file ─► marks ──┘
 //! ```
 
-mod calls;
+mod diagnostic_text;
+mod editor;
+mod editor_review;
 mod effects;
-mod impact;
+mod file;
 mod joined;
-mod new_edits;
-mod places;
+mod marks;
 mod problem;
-mod sides;
-mod sites;
+mod report;
 mod story;
 
-pub use calls::locate_claim;
-pub(super) use calls::{CallSite, find_unread_call};
-pub(super) use impact::Impact;
-pub(super) use new_edits::place_at_edits;
-pub use places::choose_causes;
-pub(super) use places::{Place, locate_line};
-pub use problem::{Medium, Problem};
-pub use sides::{FindingGroup, group_by_key};
-pub(super) use sites::{CauseSite, ChangingParty};
+pub use diagnostic_text::DiagnosticText;
+pub use editor::{EditorProblems, list_state_sources};
+pub use editor_review::EditorReview;
+pub use file::FileProblems;
+pub use problem::Problem;
+pub use report::ReportProblems;

@@ -25,6 +25,9 @@ pub struct ChangeEffect {
     /// Whether an output or a parameter gets another value.
     pub changes_outputs: bool,
     pub has_parameters: bool,
+    /// The plan with these losses. Only a stack with a real state keeps it: if that state has the change
+    /// already, no other plan shows its causes.
+    pub plan: Option<Arc<Stack>>,
 }
 
 /// The assumptions about today's version of a stack, if its older version was applied.
@@ -81,7 +84,11 @@ impl ChangeEffect {
         }
         let mut input = new.pinned_input();
         input.assume(&assumptions);
-        let effect = Self::new(&plan_stack(input, registry, None));
+        let plan = plan_stack(input, registry, None);
+        let mut effect = Self::new(&plan);
+        if new.state.is_some() && !effect.lost.is_empty() {
+            effect.plan = Some(Arc::new(plan));
+        }
         new.drop_inactive_bodies();
         *known.lock() = (assumptions.state, effect.clone());
         effect
@@ -105,6 +112,7 @@ impl ChangeEffect {
                     .is_empty()
             }),
             changes_outputs: with_evaluations(stack, outputs::digest_outputs) != old_outputs,
+            plan: None,
         }
     }
 }

@@ -1,7 +1,6 @@
 //! The reasons why the root module of a unit is not completely known.
 
 use gantrycd_base::limits::Limit;
-use gantrycd_base::text::fetch_call;
 use serde::{Deserialize, Serialize};
 
 /// Why a unit may have more blocks or values than were found. Its recorded resources are still
@@ -22,17 +21,11 @@ use serde::{Deserialize, Serialize};
     thiserror::Error,
 )]
 pub enum UnitGap {
-    #[error(
-        "the remote module is not downloaded; {} does it",
-        fetch_call("refresh --modules")
-    )]
+    #[error("the remote module is not downloaded")]
     NotDownloaded,
     #[error("`download_dir` or `TG_DOWNLOAD_DIR` is unknown, or outside of the repository")]
     UnknownDownloadDirectory,
-    #[error(
-        "the downloaded module may be another version; {} updates it",
-        fetch_call("refresh --modules")
-    )]
+    #[error("the downloaded module may be another version")]
     OutdatedDownload,
     #[error("`source` is unknown")]
     UnknownSource,

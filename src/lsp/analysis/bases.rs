@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use gantrycd_analysis::{BaseRevision, BaseRevisions};
 use gantrycd_base::cache::Digest;
 use gantrycd_base::files;
 use gantrycd_network::git::Base;
@@ -105,6 +106,18 @@ impl Bases {
         self.by_root
             .iter()
             .filter_map(|(root, own)| Some((root, own.base()?)))
+    }
+
+    pub(super) fn to_revisions(&self) -> BaseRevisions {
+        let revisions = self.iter().map(|(root, base)| {
+            let revision = BaseRevision {
+                name: base.name.clone(),
+                is_remote: base.is_remote,
+                arrived_at: base.arrived_at,
+            };
+            (root.clone(), revision)
+        });
+        BaseRevisions(revisions.collect())
     }
 
     pub(super) fn are_current(&self) -> bool {

@@ -9,7 +9,7 @@ use std::sync::{Arc, LazyLock, mpsc};
 use std::thread;
 
 use gantrycd_analysis::Interrupt;
-use gantrycd_checks::{Additions, Findings};
+use gantrycd_checks::{EditorReview, Findings};
 use gantrycd_inputs::settings::Settings;
 use rayon::{ThreadPool, ThreadPoolBuilder};
 
@@ -17,6 +17,7 @@ use super::coverage::CoverageStatus;
 use crate::runtime::settle::Hold;
 use crate::runtime::tasks::{self, Work};
 use crate::session::Session;
+
 pub(super) use review::{KeptMerge, Review};
 
 /// In the common pool, a key press would wait for the job.
@@ -38,7 +39,7 @@ pub(super) struct Job {
 pub(super) enum Outcome {
     Checked(Box<Findings>),
     /// A failed review leaves the other findings valid.
-    Reviewed(thread::Result<Additions>),
+    Reviewed(thread::Result<Option<Arc<EditorReview>>>),
     Finished(Option<Arc<CoverageStatus>>),
 }
 

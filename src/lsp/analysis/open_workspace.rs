@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use gantrycd_analysis::{Analyzer, Draft, Interrupt, Snapshot, SnapshotDiff};
-use gantrycd_checks::Findings;
+use gantrycd_checks::{Findings, Medium};
 use gantrycd_inputs::project::{Workspace, is_editable, is_same_arc, normalize};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_inputs::state::LostRows;
@@ -163,7 +163,7 @@ impl OpenWorkspace {
                 self.analyzer.set_base(&mut self.workspace, Some(&overlay));
             } else {
                 self.analyzer.set_base(&mut self.workspace, None);
-                self.view.show_review(Default::default(), result);
+                self.view.show_review(None, result);
             }
             self.outdate_review();
         }
@@ -288,7 +288,7 @@ impl OpenWorkspace {
                 Outcome::Reviewed(Err(panic)) if panic.is::<LostRows>() => resume_unwind(panic),
                 Outcome::Reviewed(Err(panic)) => {
                     self.review_failure = Some(describe_failure(&Failure::from_panic(panic).0));
-                    self.view.show_review(Default::default(), result);
+                    self.view.show_review(None, result);
                 }
                 Outcome::Finished(coverage) => {
                     self.view.coverage = coverage;
@@ -315,10 +315,16 @@ impl OpenWorkspace {
             .chain(self.review_failure.clone());
         let of_git = view.bases.iter().flat_map(|(_, it)| it.change.gaps.clone());
         let of_review = view
+            .problems
             .review
-            .gaps
             .iter()
-            .map(|it| (it.message.clone(), it.hides_edits && lacks_states));
+            .flat_map(|review| &review.gaps)
+            .map(|it| {
+                (
+                    it.message.describe(Medium::Editor),
+                    it.hides_edits && lacks_states,
+                )
+            });
         let gaps = failures
             .map(|it| (it, true))
             .chain(of_git.map(|it| (it, lacks_states)));

@@ -10,9 +10,8 @@ use gantrycd_inputs::settings::Settings;
 use gantrycd_plan::Redaction;
 
 use crate::analysis::bases::Bases;
-use crate::session::Session;
-
 use crate::analysis::workspace_view::WorkspaceView;
+use crate::session::Session;
 
 /// The immutable result of one analysis of all open workspaces.
 #[derive(Clone, Default)]
@@ -92,7 +91,6 @@ impl AnalysisView {
 
     /// The files that have findings. A file can come twice.
     pub(crate) fn files_with_findings(&self) -> impl Iterator<Item = &Arc<Path>> {
-        let sets = self.workspaces.iter().flat_map(|it| it.layers());
-        sets.flat_map(|(_, findings)| findings.files().map(|(path, _)| path))
+        self.workspaces.iter().flat_map(|it| it.problems.files())
     }
 }

@@ -87,13 +87,13 @@ pub(crate) async fn list_early(
     answer.await
 }
 
-/// A finding in a file with this text. In a state or an unreadable file, it is at the start.
+/// A problem in a file with this text. In a state or an unreadable file, it is at the start.
 fn diagnostic(session: &Session, shown: &ShownProblem, source: Option<&Source>) -> lsp::Diagnostic {
     let snapshot = shown.snapshot;
-    let finding = shown.finding();
+    let problem = &shown.problem;
     let capabilities = session.capabilities();
     let range = source.map(|source| range(source, shown.span, capabilities.encoding));
-    let related = finding.related.iter().filter_map(|related| {
+    let related = problem.text.related.iter().filter_map(|related| {
         Some(lsp::DiagnosticRelatedInformation {
             location: location(session, snapshot, &related.location)?,
             message: related.message.clone(),
@@ -101,13 +101,13 @@ fn diagnostic(session: &Session, shown: &ShownProblem, source: Option<&Source>) 
     });
     let help_page = capabilities
         .code_descriptions
-        .then(|| help_pages::uri(finding.code))
+        .then(|| help_pages::uri(problem.main().code))
         .flatten();
-    let is_unnecessary = finding.is_unnecessary && capabilities.unnecessary_tag;
+    let is_unnecessary = problem.is_unnecessary() && capabilities.unnecessary_tag;
     let DiagnosticText {
         mut lines,
         mut details,
-    } = finding.diagnostic_text();
+    } = problem.text.diagnostic_text();
     if !capabilities.related_information {
         lines.append(&mut details);
     }
@@ -115,7 +115,7 @@ fn diagnostic(session: &Session, shown: &ShownProblem, source: Option<&Source>) 
     let prepare =
         |line: String| escape_control_characters(&snapshot.stacks.redaction().apply(line));
     let details = details.into_iter().filter_map(|detail| {
-        let uri = session.uri_of(&finding.location.path)?;
+        let uri = session.uri_of(&problem.location.path)?;
         Some(lsp::DiagnosticRelatedInformation {
             location: lsp::Location::new(uri, range.unwrap_or_default()),
             message: prepare(detail),
@@ -125,20 +125,19 @@ fn diagnostic(session: &Session, shown: &ShownProblem, source: Option<&Source>) 
     let related = details.chain(related);
     lsp::Diagnostic {
         range: range.unwrap_or_default(),
-        severity: Some(match finding.severity_in_editor() {
+        severity: Some(match problem.severity {
             Severity::Error => lsp::DiagnosticSeverity::ERROR,
             Severity::Warning => lsp::DiagnosticSeverity::WARNING,
             Severity::Information => lsp::DiagnosticSeverity::INFORMATION,
             Severity::Hint => lsp::DiagnosticSeverity::HINT,
         }),
-        code: Some(lsp::NumberOrString::String(finding.code.into())),
+        code: Some(lsp::NumberOrString::String(problem.main().code.into())),
         source: Some("gantrycd".into()),
         code_description: help_page.map(|uri| lsp::CodeDescription { href: uri.clone() }),
         message: Vec::from_iter(lines).join("\n"),
         tags: is_unnecessary.then(|| vec![lsp::DiagnosticTag::UNNECESSARY]),
         related_information: capabilities.related_information.then(|| related.collect()),
-        data: finding
-            .headline()
+        data: problem.headline()
             .map(|headline| serde_json::json!({ "headline": snapshot.stacks.redaction().apply(headline.to_owned()) })),
     }
 }

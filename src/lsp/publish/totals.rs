@@ -56,10 +56,10 @@ impl FindingTotals {
         let mut new = FindingCounts::default();
         let mut harms = Vec::new();
         for shown in view.workspaces.iter().flat_map(|it| it.list_problems(path)) {
-            let severity = shown.finding().severity_in_editor();
+            let severity = shown.problem.severity;
             new.errors += usize::from(severity == Severity::Error);
             new.warnings += usize::from(severity == Severity::Warning);
-            harms.extend(shown.problem.counted_harm());
+            harms.extend(shown.problem.counted_harm);
         }
         self.has_new_harm |= self.harms.remove(path).is_some() || !harms.is_empty();
         if !harms.is_empty() {

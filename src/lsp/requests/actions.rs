@@ -1,23 +1,20 @@
 //! Code actions. If the client supports it, an edit is computed only when the user selects the
 //! action.
 
-use std::collections::BTreeSet;
 use std::hash::{DefaultHasher, Hash, Hasher as _};
 
-use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{Source, Span};
-use gantrycd_checks::{CHECK_CODES, Finding, describe_old_state};
+use gantrycd_checks::{CHECK_CODES, Finding, describe_old_state, list_state_sources};
 use gantrycd_views::ide::{self, OfferedFix};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tower_lsp::ls_types::{self as lsp, CodeActionKind, Uri};
 
-use super::OpenFile;
-use super::Server;
 use super::state_hints::{describe_states, fetch_commands, list_fetchable};
 use super::web_links::open_command;
 use super::workspace_edit::{can_apply, workspace_edit};
-use crate::analysis::problems::{ShownProblem, list_state_sources};
+use super::{OpenFile, Server};
+use crate::analysis::problems::ShownProblem;
 use crate::analysis::view::AnalysisView;
 
 /// Applies all safe fixes of a file. Only offered if the client requests this kind.
@@ -75,35 +72,6 @@ pub(crate) fn code_actions(
     Some(actions.filter_map(to_action).chain(commands).collect())
 }
 
-fn touch(a: Span, b: Span) -> bool {
-    a.start <= b.end && b.start <= a.end
-}
-
-/// The findings of one snapshot that the user means. A problem can be shown at an edited line of its
-/// block, and a merge has other offsets.
-fn find_selected<'a>(
-    file: &OpenFile,
-    shown: &[ShownProblem],
-    (snapshot, findings): &(&Snapshot, Vec<&'a Finding>),
-    cursor: Span,
-    named: &[Span],
-) -> Vec<&'a Finding> {
-    let is_meant = |span: Span| {
-        // The mark of a deleted block has no width, so it stands for its whole line.
-        let is_on_line = span.is_empty() && span.start == file.source.line_start(cursor.start);
-        is_on_line || touch(span, cursor) || named.contains(&span)
-    };
-    let meant = shown
-        .iter()
-        .filter(|it| is_meant(it.span))
-        .flat_map(|it| it.problem.findings());
-    let meant = BTreeSet::from_iter(meant.map(|it| it.location.span));
-    let selected = findings.iter().filter(|Finding { location, .. }| {
-        meant.contains(&location.span) || snapshot.span_in_checkout(location).is_some_and(is_meant)
-    });
-    selected.copied().collect()
-}
-
 /// The spans of our diagnostics in a request. Neovim sends those of the whole line, wherever the
 /// cursor is.
 fn named_spans(file: &OpenFile, diagnostics: &[lsp::Diagnostic]) -> Vec<Span> {
@@ -128,12 +96,9 @@ fn command_actions(
     if only.is_some_and(|only| !only.iter().any(|it| includes_kind(it, &kind))) {
         return Vec::new();
     }
-    let lists = file.workspace.list_current_findings(&file.path);
-    let findings = Vec::from_iter(
-        lists
-            .iter()
-            .flat_map(|list| find_selected(file, shown, list, span, named)),
-    );
+    let problems = file.workspace.current_problems(&file.path);
+    let places = ide::select_places(&problems, span, named);
+    let findings: Vec<_> = places.iter().map(|place| place.finding).collect();
 
     let mut commands = Vec::new();
     if file.session.capabilities().shows_documents
@@ -215,34 +180,12 @@ fn offered_actions<'a>(
     let is_requested = |kind: &CodeActionKind| {
         only.is_some_and(|only| only.iter().any(|requested| includes_kind(requested, kind)))
     };
-    let mut actions: Vec<OfferedFix> = Vec::new();
-    let shown = file.workspace.list_problems(&file.path);
-    let lists = file.workspace.list_current_findings(&file.path);
-    for list @ (snapshot, findings) in &lists {
-        let selected = find_selected(file, &shown, list, span, named);
-        let selected = Vec::from_iter(selected.iter().map(|it| it.location.span));
-        let Some(cursor) = file.span_in(snapshot, span).or(selected.first().copied()) else {
-            continue;
-        };
-        let found = ide::actions(
-            snapshot,
-            findings.iter().copied(),
-            &file.path,
-            cursor,
-            &selected,
-        );
-        for OfferedFix { fix, finding } in found {
-            // An assumed row is no reason to offer an opt-out.
-            if (finding.is_some() || std::ptr::eq(*snapshot, file.snapshot))
-                && let Some(fix) = fix.to_checkout(snapshot)
-                && !actions.iter().any(|it| it.fix.edits == fix.edits)
-            {
-                actions.push(OfferedFix { fix, finding });
-            }
-        }
+    let problems = file.workspace.current_problems(&file.path);
+    let mut actions = ide::actions(file.snapshot, &problems, span, named);
+    if file.workspace.awaits_comparison(&file.path) {
+        // An opt-out could hide one of the problems that the list lacks.
+        actions.retain(|action| action.finding.is_some());
     }
-    // At a deleted block, the opt-out belongs to its neighbour. So all fixes come first.
-    actions.sort_by_key(|action| action.finding.is_none());
     let actions = actions.into_iter().map(|action| match action.finding {
         Some(_) => (CodeActionKind::QUICKFIX, with_state_warning(file, action)),
         None => (CodeActionKind::REFACTOR_REWRITE, action),
@@ -251,8 +194,7 @@ fn offered_actions<'a>(
         .filter(|(kind, _)| only.is_none() || is_requested(kind))
         .collect();
     if is_requested(&FIX_ALL) {
-        let findings = lists[0].1.iter().copied();
-        let fix = ide::fix_all(file.snapshot, findings, &file.path);
+        let fix = ide::fix_all(&file.workspace.problems.of_single_stacks(&file.path));
         offered.extend(fix.map(|fix| (FIX_ALL, OfferedFix { fix, finding: None })));
     }
     offered.retain(|(_, action)| can_apply(file, &action.fix.edits));
@@ -264,7 +206,7 @@ fn offered_actions<'a>(
 fn with_state_warning<'a>(file: &OpenFile, mut action: OfferedFix<'a>) -> OfferedFix<'a> {
     if action
         .finding
-        .is_some_and(|it| file.workspace.may_need_pull(it))
+        .is_some_and(|it| file.workspace.problems.may_need_pull(&file.path, it))
     {
         action.fix.title += " (pull first)";
         return action;

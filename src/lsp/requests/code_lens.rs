@@ -10,10 +10,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tower_lsp::ls_types::{self as lsp, Uri};
 
-use super::OpenFile;
-use super::Server;
 use super::actions::text_hash;
 use super::web_links::open_command;
+use super::{OpenFile, Server};
 use crate::analysis::problems::ShownProblem;
 use crate::analysis::view::AnalysisView;
 use crate::session::locations;
@@ -54,7 +53,7 @@ pub(crate) fn lenses(file: &OpenFile) -> Option<Vec<lsp::CodeLens>> {
     let mut lenses = Vec::new();
     let findings = file.workspace.list_problems(&file.path);
     let mut worst_first = Vec::from_iter(findings.iter());
-    worst_first.sort_by_key(|shown| Reverse(shown.finding().severity));
+    worst_first.sort_by_key(|shown| Reverse(shown.problem.severity));
     let mut lines = HashSet::new();
     for shown in worst_first {
         let Some(lens) = harm_lens(file, shown) else {
@@ -87,11 +86,11 @@ pub(crate) fn lenses(file: &OpenFile) -> Option<Vec<lsp::CodeLens>> {
 
 /// Names the harm of the next apply, also where a block was deleted. It leads to the other stack.
 fn harm_lens(file: &OpenFile, shown: &ShownProblem) -> Option<lsp::CodeLens> {
-    let finding = shown.finding();
-    let title = finding.headline()?;
-    let link = finding.link_elsewhere();
+    let problem = &shown.problem;
+    let title = problem.headline()?;
+    let link = problem.main().link_elsewhere();
     let range = file.range(shown.span);
-    let related = finding.related.iter();
+    let related = problem.text.related.iter();
     let locations = Vec::from_iter(
         related.filter_map(|it| locations::location(file.session, shown.snapshot, &it.location)),
     );

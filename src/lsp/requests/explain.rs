@@ -6,16 +6,14 @@
 
 use std::sync::Arc;
 
-use gantrycd_base::text::Encoding;
-use gantrycd_base::text::qualify_stack;
+use gantrycd_base::text::{Encoding, qualify_stack};
 use gantrycd_views::report::{Explanation, ValueReport, find_resources, render_text};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use tower_lsp::jsonrpc;
 use tower_lsp::ls_types::{Position, Uri};
 
-use super::OpenFile;
-use super::Server;
+use super::{OpenFile, Server};
 use crate::analysis::run_blocking;
 use crate::analysis::view::AnalysisView;
 use crate::analysis::workspace_view::WorkspaceView;
@@ -83,7 +81,7 @@ fn explain_subject(workspace: &WorkspaceView, subject: &str) -> Result<Value, Co
         );
     }
     let found = find_resources(snapshot, subject, &snapshot.root, None)?;
-    let findings: Vec<_> = workspace.findings.all().cloned().collect();
+    let findings: Vec<_> = workspace.problems.findings.all().cloned().collect();
     let matches = found.matches.iter();
     let reports: Vec<_> = matches
         .map(|it| Explanation::new(snapshot, &findings, it))

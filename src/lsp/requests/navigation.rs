@@ -32,11 +32,10 @@ pub(crate) fn references(
     with_declaration: bool,
 ) -> Option<Vec<lsp::Location>> {
     let mut targets = ide::references(file.snapshot, &file.path, offset, with_declaration);
-    for (snapshot, findings) in file.workspace.list_current_findings(&file.path) {
-        let Some(cursor) = file.span_in(snapshot, Span::empty_at(offset as usize)) else {
-            continue;
-        };
-        for mut victim in ide::victims_at(snapshot, findings.into_iter(), cursor.start) {
+    let problems = file.workspace.current_problems(&file.path);
+    let snapshot = problems.snapshot;
+    if let Some(cursor) = file.span_in(snapshot, Span::empty_at(offset as usize)) {
+        for mut victim in ide::victims_at(&problems, cursor.start) {
             if let Some(span) = snapshot.span_in_checkout(&victim.location) {
                 victim.location.span = span;
                 targets.push(victim);

@@ -11,10 +11,9 @@ use tower_lsp::ls_types::{self as lsp, Uri};
 
 use super::actions::hash_text;
 use crate::analysis::Analysis;
+use crate::analysis::view::AnalysisView;
 use crate::publish::diagnostics;
 use crate::session::Session;
-
-use crate::analysis::view::AnalysisView;
 
 pub(crate) async fn document_report(
     analysis: &Analysis,
@@ -68,11 +67,15 @@ pub(crate) fn workspace_report(
             files.insert(path, (previous.uri.clone(), Some(&previous.value)));
         }
     }
-    let reports = files.into_iter().map(|(path, (uri, previous_id))| {
+    let reports = files.into_iter().filter_map(|(path, (uri, previous_id))| {
         let items = diagnostics::list(session, view, &path);
+        if items.is_empty() && previous_id.is_none() {
+            // The file only has a possible cause of a finding.
+            return None;
+        }
         let id = result_id(&items);
         let version = view.document_versions.get(&*path).copied().map(i64::from);
-        if previous_id == Some(&id) {
+        Some(if previous_id == Some(&id) {
             lsp::WorkspaceUnchangedDocumentDiagnosticReport {
                 uri,
                 version,
@@ -86,7 +89,7 @@ pub(crate) fn workspace_report(
                 full_document_diagnostic_report: full(id, items),
             }
             .into()
-        }
+        })
     });
     lsp::WorkspaceDiagnosticReportResult::Report(lsp::WorkspaceDiagnosticReport {
         items: reports.collect(),

@@ -6,13 +6,12 @@ use std::time::SystemTime;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::file_name;
-use gantrycd_base::text::{FETCH_ACTION, Span, count_noun, end_sentence, join_briefly};
-use gantrycd_checks::{Finding, format_age};
+use gantrycd_base::text::{Span, count_noun, end_sentence, join_briefly};
+use gantrycd_checks::{FETCH_ACTION, Finding, format_age, is_cross_stack, list_state_sources};
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::terragrunt::UnitGap;
 use gantrycd_network::fetch::{is_config_newer, is_remote};
-use gantrycd_plan::GapReason;
-use gantrycd_plan::LazyStack;
+use gantrycd_plan::{GapReason, LazyStack};
 use gantrycd_views::report::markdown::prose;
 use gantrycd_views::setup::{Advisor, NextStep};
 use serde_json::json;
@@ -20,7 +19,6 @@ use tower_lsp::ls_types::Command;
 
 use super::OpenFile;
 use crate::analysis::coverage::lacks_remote_state;
-use crate::analysis::problems::list_state_sources;
 use crate::protocol::uri::uri_of;
 use crate::sources::state_fetch::REFRESH_COMMAND;
 use crate::sources::state_fetch::wording::{REPLACE_TITLE, fetch_argument, list_outdated};
@@ -32,7 +30,7 @@ pub(super) fn list_fetchable<'a>(file: &OpenFile<'a>, finding: &Finding) -> Vec<
         .iter()
         .flat_map(|it| it.parties())
         .map(|party| party.stack);
-    let own = if finding.is_cross_stack() {
+    let own = if is_cross_stack(finding) {
         finding.stack()
     } else {
         None
@@ -142,7 +140,10 @@ pub(super) fn has_other_remedy(file: &OpenFile) -> bool {
 fn describe_own_states(file: &OpenFile, own: &BTreeSet<StackId>) -> Vec<String> {
     let snapshot = file.snapshot;
     let mut lines = Vec::new();
-    let mut old = Vec::from_iter(own.intersection(&file.workspace.old_states).copied());
+    let mut old = Vec::from_iter(
+        own.intersection(&file.workspace.problems.old_states)
+            .copied(),
+    );
     // Only a commit that changes a stack leads to its apply.
     let newer = file
         .workspace

@@ -5,16 +5,15 @@ use gantrycd_claims::{Duplicate, LinkEnd, RowOrStack};
 use gantrycd_inputs::state::merge_objects;
 use serde_json::{Value, json};
 
+use super::neighbours::node_id;
+use super::overlaps::overlap_json;
+use super::unowned_readers::UnownedReader;
+use super::{DuplicateLine, Graph, GraphDependency, timing_name};
 use crate::report::MissingOwner;
 use crate::report::json::{
     FORMAT_VERSION, dependency_object_json, location_json, timed_state_json,
 };
 use crate::report::uses::{link_object_json, locate_end};
-
-use super::neighbours::node_id;
-use super::overlaps::overlap_json;
-use super::unowned_readers::UnownedReader;
-use super::{DuplicateLine, Graph, GraphDependency, timing_name};
 
 /// The graph. `cycle` is an index in `cycles`, and the `duplicates` of a line are indices in
 /// `duplicates`.
@@ -60,7 +59,7 @@ fn harm_json(graph: &Graph, finding: &Finding) -> Value {
     let victims = finding.conflict.iter().flat_map(|it| it.victim_stacks());
     json!({
         "harm": finding.harm(),
-        "title": finding.title,
+        "title": finding.text.title,
         "stack": finding.stack_name(),
         "address": finding.address,
         "source": location_json(graph.snapshot, &finding.location),

@@ -6,10 +6,12 @@ use std::path::Path;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{Encoding, Span};
 use gantrycd_checks::{
-    Edit, Finding, Fix, FixKind, FixLister, Medium, Problem, Trial, ignore_comment_fix,
+    Edit, FileProblems, Finding, Fix, FixKind, FixLister, Place, Trial, forbids_opt_out,
+    ignore_comment_fix,
 };
 use gantrycd_inputs::config::BlockRef;
 use gantrycd_inputs::project::is_editable;
+use gantrycd_language::eval::Location;
 
 use crate::report::ResourceReport;
 use crate::setup::scope_blocks::list_group_fixes;
@@ -23,109 +25,138 @@ pub struct OfferedFix<'a> {
     pub finding: Option<&'a Finding>,
 }
 
-/// The actions for the findings and blocks that `span` touches, and for the findings at the `named`
-/// spans, with different titles. `findings` are those of the snapshot.
+/// The actions for the problems and blocks that `cursor` touches, and for the problems at the `named`
+/// spans, with different titles. All spans refer to `checkout`.
 pub fn actions<'a>(
-    snapshot: &Snapshot,
-    findings: impl IntoIterator<Item = &'a Finding>,
-    path: &Path,
-    span: Span,
+    checkout: &Snapshot,
+    file: &FileProblems<'a>,
+    cursor: Span,
     named: &[Span],
 ) -> Vec<OfferedFix<'a>> {
-    let touches = |other: Span| other.start <= span.end && span.start <= other.end;
-    let mut actions: Vec<OfferedFix> = Vec::new();
-    let mut offered_edits = HashSet::new();
-    let mut offer = |fix: Fix, finding| {
-        if offered_edits.insert(fix.edits.clone()) && fix.is_lasting(snapshot) {
-            actions.push(OfferedFix { fix, finding });
-        }
-    };
-    let in_file = Vec::from_iter(findings.into_iter().filter(|it| *it.location.path == *path));
-    let touching = in_file
-        .iter()
-        .copied()
-        .filter(|finding| touches(finding.location.span) || named.contains(&finding.location.span));
-    let mut lister = FixLister::for_file(snapshot, in_file.iter().copied());
-    for finding in touching.clone() {
-        if finding.is_copy_at_call() {
-            let mut fixes = lister.fixes(finding);
-            // A local module takes the ignore comment only at its resource.
-            if finding.is_declared_at_original() {
-                fixes.extend(lister.fixes(finding.original()));
-            }
-            fixes.into_iter().for_each(|fix| offer(fix, Some(finding)));
-            continue;
-        }
-        for fix in lister.fixes(finding.original()) {
-            // At a call, a fix for the block would silently change the module of other stacks.
-            let edits_file = fix.edits.iter().any(|edit| *edit.location.path == *path);
-            if edits_file
-                || finding.is_copy_at_edit()
-                || !finding.is_relocated()
-                || finding.original().lacks_block(snapshot)
-            {
-                offer(fix, Some(finding));
-            }
-        }
-    }
-    if let Some(finding) = touching.clone().find(|it| it.asks_for_scope())
-        && let Some(stack) = finding.stack()
-    {
-        list_group_fixes(snapshot, stack)
+    let mut actions = list_fixes(file, &select_places(file, cursor, named));
+    // At a deleted block, the opt-out belongs to its neighbour. So all fixes come first.
+    let opt_outs = list_opt_outs(checkout, file, cursor);
+    actions.extend(
+        opt_outs
             .into_iter()
-            .for_each(|fix| offer(fix, Some(finding)));
-    }
-    if touching.clone().any(|finding| finding.headline().is_some()) {
-        for Problem { shown: story, .. } in
-            Problem::list(snapshot, in_file.iter().copied(), Medium::Editor)
-        {
-            let is_main = |it: &&Finding| it.location == story.location && it.code == story.code;
-            if let Some(main) = touching.clone().find(is_main)
-                && let Some(fix) = story.acceptance_fix(snapshot)
-            {
-                offer(fix, Some(main));
-            }
-        }
-    }
-    if let Some(file) = snapshot.file(path) {
-        for block in file.blocks() {
-            let is_hidden = |it: &&Finding| {
-                block.span.contains(it.location.span)
-                    && (it.outlasts_opt_out() || it.has_correct_caller(snapshot))
-            };
-            if block.resource().is_none() || !touches(block.header) || in_file.iter().any(is_hidden)
-            {
-                continue;
-            }
-            let mut rows = snapshot.rows_of(file, block.id).into_iter();
-            let has_identity =
-                rows.any(|row| ResourceReport::new(snapshot, row).identity().is_some());
-            let fix = ignore_comment_fix(snapshot, &BlockRef::new(file, block.id));
-            if let Some(fix) = fix
-                && has_identity
-                && Trial::new(snapshot).passes(&fix)
-            {
-                offer(fix.with_stack_count(snapshot), None);
-            }
-        }
-    }
-    make_titles_unique(snapshot, &mut actions);
+            .map(|fix| OfferedFix { fix, finding: None }),
+    );
+    let mut seen = HashSet::new();
+    actions
+        .retain(|action| seen.insert(action.fix.edits.clone()) && action.fix.is_lasting(checkout));
+    make_titles_unique(checkout, file.snapshot, &mut actions);
     actions
 }
 
-/// Adds line and column to titles that occur twice.
-fn make_titles_unique(snapshot: &Snapshot, actions: &mut Vec<OfferedFix>) {
+/// The places that the user means. A problem can be shown at an edited line of their block.
+pub fn select_places<'a, 'f>(
+    file: &'f FileProblems<'a>,
+    cursor: Span,
+    named: &[Span],
+) -> Vec<&'f Place<'a>> {
+    let source = file.snapshot.checkout().source(&file.path);
+    let line_start = source.map(|source| source.line_start(cursor.start));
+    let is_meant = |location: &Location| {
+        let span = file.span_in_checkout(location);
+        // The mark of a deleted block has no width, so it stands for its whole line.
+        span.is_empty() && Some(span.start) == line_start
+            || touch(span, cursor)
+            || named.contains(&span)
+    };
+    let of_problems: HashSet<_> = file
+        .problems
+        .iter()
+        .filter(|problem| is_meant(&problem.location))
+        .flat_map(|problem| &problem.places)
+        .map(|place| place.location.span)
+        .collect();
+    file.places
+        .iter()
+        .filter(|place| of_problems.contains(&place.location.span) || is_meant(&place.location))
+        .collect()
+}
+
+fn touch(a: Span, b: Span) -> bool {
+    a.start <= b.end && b.start <= a.end
+}
+
+fn list_fixes<'a>(file: &FileProblems<'a>, selected: &[&Place<'a>]) -> Vec<OfferedFix<'a>> {
+    let snapshot = file.snapshot;
+    let mut actions = Vec::new();
+    let mut offer = |fixes: &[Fix], finding| {
+        let fixes = fixes.iter().filter_map(|fix| fix.to_checkout(snapshot));
+        actions.extend(fixes.map(|fix| OfferedFix {
+            fix,
+            finding: Some(finding),
+        }));
+    };
+    let mut lister = FixLister::for_file(snapshot, file.places.iter().map(|place| place.finding));
+    for place in selected {
+        offer(&lister.fixes_at(place), place.finding);
+    }
+    if let Some(place) = selected.iter().find(|place| place.finding.asks_for_scope())
+        && let Some(stack) = place.finding.stack()
+    {
+        offer(&list_group_fixes(snapshot, stack), place.finding);
+    }
+    for problem in &file.problems {
+        if selected
+            .iter()
+            .any(|place| place.location == problem.places[0].location)
+        {
+            offer(problem.acceptance_fix(snapshot).as_slice(), problem.main());
+        }
+    }
+    actions
+}
+
+/// The ignore comments for the resources at the cursor. An assumed row is no reason for one, so they come
+/// from the checkout.
+fn list_opt_outs(checkout: &Snapshot, problems: &FileProblems, cursor: Span) -> Vec<Fix> {
+    let Some(file) = checkout.file(&problems.path) else {
+        return Vec::new();
+    };
+    let mut fixes = Vec::new();
+    for block in file.blocks() {
+        let forbids = |place: &Place| {
+            block
+                .span
+                .contains(problems.span_in_checkout(&place.location))
+                && forbids_opt_out(problems.snapshot, place.finding, &place.location)
+        };
+        if block.resource().is_none()
+            || !touch(block.header, cursor)
+            || problems.places.iter().any(forbids)
+        {
+            continue;
+        }
+        let has_identity = checkout
+            .rows_of(file, block.id)
+            .into_iter()
+            .any(|row| ResourceReport::new(checkout, row).identity().is_some());
+        if has_identity
+            && let Some(fix) = ignore_comment_fix(checkout, &BlockRef::new(file, block.id))
+            && Trial::new(checkout).passes(&fix)
+        {
+            fixes.push(fix.with_stack_count(checkout));
+        }
+    }
+    fixes
+}
+
+/// Adds line and column to titles that occur twice. `reviewed` is the snapshot with the findings.
+fn make_titles_unique(checkout: &Snapshot, reviewed: &Snapshot, actions: &mut Vec<OfferedFix>) {
     let mut title_counts: HashMap<String, usize> = HashMap::new();
     for action in &*actions {
         *title_counts.entry(action.fix.title.clone()).or_default() += 1;
     }
     for OfferedFix { fix, finding } in &mut *actions {
-        let first = fix.edits.first().map(|it| &it.location);
-        let location = finding.map(|it| &it.location).or(first);
-        let source = location
-            .and_then(|location| Some((snapshot.source(&location.path)?, location.span.start)));
-        if let (Some((source, start)), 2..) = (source, title_counts[&fix.title]) {
-            let at = source.position(start, Encoding::Utf32);
+        if title_counts[&fix.title] > 1 {
+            let [at, _] = match (finding, fix.edits.first()) {
+                (Some(finding), _) => reviewed.positions(&finding.location, Encoding::Utf32),
+                (None, Some(edit)) => checkout.positions(&edit.location, Encoding::Utf32),
+                (None, None) => continue,
+            };
             fix.title += &format!(" at {}:{}", at.line + 1, at.character + 1);
         }
     }
@@ -133,19 +164,14 @@ fn make_titles_unique(snapshot: &Snapshot, actions: &mut Vec<OfferedFix>) {
     actions.retain(|action| titles.insert(action.fix.title.clone()));
 }
 
-/// Merges all safe fixes that change only this file. If two overlap, the first one wins. `findings`
-/// are those of the snapshot.
-pub fn fix_all<'a>(
-    snapshot: &Snapshot,
-    findings: impl IntoIterator<Item = &'a Finding>,
-    path: &Path,
-) -> Option<Fix> {
-    let in_file = findings
-        .into_iter()
-        .filter(|finding| *finding.location.path == *path && !finding.is_relocated());
-    let mut lister = FixLister::new(snapshot);
-    let safe = in_file.filter_map(|finding| lister.safe_fix(finding));
-    merge_fixes(safe, path)
+/// Merges all safe fixes that change only this file. If two overlap, the first one wins.
+pub fn fix_all(file: &FileProblems) -> Option<Fix> {
+    let mut lister = FixLister::new(file.snapshot);
+    let own = file.places.iter().filter(|place| place.is_own());
+    merge_fixes(
+        own.filter_map(|place| lister.safe_fix_at(place)),
+        &file.path,
+    )
 }
 
 pub fn merge_fixes(fixes: impl Iterator<Item = Fix>, path: &Path) -> Option<Fix> {

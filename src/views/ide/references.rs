@@ -3,15 +3,14 @@
 use std::path::Path;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_checks::Finding;
+use gantrycd_checks::{FileProblems, Place};
 use gantrycd_identity::Mode;
 use gantrycd_language::eval::Location;
 
-use crate::report::uses::locate_end;
-use crate::report::{BlockObjects, RowRelation, list_state_readers, related_rows};
-
 use super::definition::{declared_owners_at, owners_of_block};
 use super::target::{NavigationTarget, related_targets, sorted_targets, targets};
+use crate::report::uses::locate_end;
+use crate::report::{BlockObjects, RowRelation, list_state_readers, related_rows};
 
 /// The references of the block whose header byte `offset` of a file touches, sorted. For a data
 /// source: all readers of the object that it reads. With `declaration` also the block itself, or the
@@ -72,37 +71,36 @@ pub fn references(
 
 /// The victims of the findings at byte `offset` of their file, sorted. They stand in for the
 /// references of a deleted block. The finding of such a block matches anywhere in its line.
-pub fn victims_at<'a>(
-    snapshot: &Snapshot,
-    findings: impl Iterator<Item = &'a Finding>,
-    offset: u32,
-) -> Vec<NavigationTarget> {
-    let is_at_cursor = |finding: &&Finding| {
-        let (span, source) = (
-            finding.location.span,
-            snapshot.source(&finding.location.path),
-        );
+pub fn victims_at(file: &FileProblems, offset: u32) -> Vec<NavigationTarget> {
+    let snapshot = file.snapshot;
+    let is_at_cursor = |place: &&Place| {
+        let span = place.location.span;
+        let source = snapshot.source(&place.location.path);
         span.touches(offset)
             || span.range().is_empty()
                 && source.is_some_and(|it| it.line_start(offset) == span.start)
     };
-    let findings = findings.filter(is_at_cursor);
+    let places = file.places.iter().filter(is_at_cursor);
     sorted_targets(
         snapshot,
-        findings.flat_map(|it| victim_locations(snapshot, it)),
+        places.flat_map(|it| victim_locations(snapshot, it)),
     )
 }
 
 /// The findings can be older than the snapshot, so their rows are not looked up.
-fn victim_locations(snapshot: &Snapshot, finding: &Finding) -> Vec<Location> {
-    let Some(conflict) = &finding.conflict else {
+fn victim_locations(snapshot: &Snapshot, place: &Place) -> Vec<Location> {
+    let Some(conflict) = &place.finding.conflict else {
         return Vec::new();
     };
     if conflict.duplicate_key().is_some() {
-        let related = finding.related.iter().filter(|_| finding.is_cause());
-        return related.map(|it| it.location.clone()).collect();
+        if !place.is_to_blame() {
+            return Vec::new();
+        }
+        return place.related().into_iter().map(|it| it.location).collect();
     }
-    let is_at_cause = conflict.causes.contains(&finding.parties[0]);
+    let is_at_cause = place
+        .party()
+        .is_some_and(|party| conflict.causes.contains(&party));
     let victims = conflict.victims.iter().filter(|_| is_at_cause);
     let locations = victims.filter_map(|victim| {
         let location = victim.location.clone()?;

@@ -10,7 +10,7 @@ mod stacks;
 use std::collections::BTreeMap;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_checks::Finding;
+use gantrycd_checks::Problem;
 use gantrycd_claims::{Duplicate, ObjectKey, RowRef};
 use gantrycd_identity::{Mode, Realm};
 use gantrycd_inputs::project::StackId;
@@ -19,7 +19,6 @@ use gantrycd_plan::ResolvedRow;
 use serde::{Deserialize, Serialize};
 
 use crate::setup::{Advisor, CoverageReport, RefreshScope};
-
 use item::{
     line_of_claimant, line_of_dependency, line_of_directory, line_of_duplicate, line_of_duplicates,
     line_of_gap, line_of_gaps, line_of_harm, line_of_harms, line_of_list, line_of_neighbour,
@@ -167,8 +166,8 @@ pub enum TreeLineKind {
 }
 
 /// The children of a node, or the top of the tree. A node that does not exist any more has none.
-/// `harms` has one finding for each harmful edit, the worst first.
-pub fn children(snapshot: &Snapshot, harms: &[Finding], node: Option<&TreeNode>) -> Vec<TreeLine> {
+/// `harms` has one problem for each harmful edit, the worst first.
+pub fn children(snapshot: &Snapshot, harms: &[Problem], node: Option<&TreeNode>) -> Vec<TreeLine> {
     let Some(node) = node else {
         return top_lines(snapshot, harms);
     };
@@ -186,7 +185,7 @@ pub fn children(snapshot: &Snapshot, harms: &[Finding], node: Option<&TreeNode>)
         .collect()
 }
 
-fn top_lines(snapshot: &Snapshot, harms: &[Finding]) -> Vec<TreeLine> {
+fn top_lines(snapshot: &Snapshot, harms: &[Problem]) -> Vec<TreeLine> {
     let stacks = line_of_directory(snapshot.stacks.len(), "");
     let mut lines = vec![line_of_duplicates(snapshot), stacks];
     if let Some(gaps) = line_of_gaps(&coverage_report(snapshot)) {
@@ -198,7 +197,7 @@ fn top_lines(snapshot: &Snapshot, harms: &[Finding]) -> Vec<TreeLine> {
 }
 
 /// All lines below a node. `None` if the node does not exist any more.
-fn lines_below(snapshot: &Snapshot, harms: &[Finding], node: &TreeNode) -> Option<Vec<TreeLine>> {
+fn lines_below(snapshot: &Snapshot, harms: &[Problem], node: &TreeNode) -> Option<Vec<TreeLine>> {
     let rows = |name, is_included| -> Option<Vec<TreeLine>> {
         let rows = managed_rows(snapshot, snapshot.stack_id(name)?, is_included);
         Some(rows.map(|row| line_of_row(snapshot, row)).collect())

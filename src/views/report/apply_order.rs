@@ -177,7 +177,7 @@ fn find_losses(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -> Vec<MoveLoss>
         lost.sort_by_key(|object| !object.is_irreplaceable());
         let loses_data = lost.first()?.is_irreplaceable();
         let addresses = join_briefly(lost.len(), lost.iter().map(|it| &it.new_address));
-        let revision = snapshot.revision_name();
+        let revision = snapshot.base_of(found.from);
         let since = revision.map_or(String::new(), |name| format!(" --since {name}"));
         let message = format!(
             "the move from {} to {} is unfinished, so each order destroys {addresses}; run \

@@ -19,7 +19,7 @@ pub fn summarise_harms(harms: impl IntoIterator<Item = Harm>) -> Option<String> 
 
 /// The findings at the causes of harm, the worst first.
 pub(crate) fn harmful_findings<'a>(all: impl Iterator<Item = &'a Finding>) -> Vec<&'a Finding> {
-    let mut findings = Vec::from_iter(all.filter(|it| it.caused_harm().is_some() && !it.is_copy()));
+    let mut findings = Vec::from_iter(all.filter(|it| it.caused_harm().is_some()));
     findings.sort_by_key(|finding| std::cmp::Reverse(finding.harm()));
     findings
 }

@@ -13,9 +13,8 @@ use gantrycd_plan::GapReason;
 use serde::Serialize;
 
 use super::remedy::Remedy;
-use crate::report::name_missing_part;
-
 use super::{Advisor, Recommendation, RefreshScope};
+use crate::report::name_missing_part;
 
 /// A summary prints at most this many gaps.
 const MAX_GAPS: usize = 3;
@@ -226,7 +225,7 @@ impl GapReport {
         let without_remedy = message.clone();
         let advice = advisor.advise(gap);
         if let Some(advice) = &advice {
-            message += &format!(": {advice}");
+            message += &format!(": {}", advice.describe(advisor.medium));
         }
         let remedy = advice.as_ref().map(|advice| advice.first());
         Self {

@@ -8,6 +8,7 @@ use std::time::SystemTime;
 use gantrycd_analysis::{Snapshot, find_state_gap};
 use gantrycd_base::text::count_noun;
 use gantrycd_base::text::secrets::is_secret_name;
+use gantrycd_checks::Medium;
 use gantrycd_identity::{Mode, ProviderRules, ResourceType};
 use gantrycd_inputs::config::BackendConfig;
 use gantrycd_inputs::project::{
@@ -17,13 +18,12 @@ use gantrycd_inputs::settings::{Settings, StateSettings};
 use gantrycd_inputs::terragrunt::UnitGap;
 use gantrycd_plan::LazyStack;
 
-use crate::report::describe_gap;
-
 use super::Proposal;
 use super::backend_example::{BackendExample, find_labels_in_use};
 use super::generators::GeneratorSearch;
 use super::remedy::{Advice, Remedy, ScopeExample};
 use super::scopes::ScopeEvidence;
+use crate::report::describe_gap;
 
 /// One remedy asks for at most this many. The next run asks for further ones.
 const MAX_ENVIRONMENT_VARIABLES: usize = 5;
@@ -48,6 +48,7 @@ pub enum NextStep {
 pub struct Advisor<'a> {
     pub(super) snapshot: &'a Snapshot,
     pub(super) settings: StateSettings,
+    pub(super) medium: Medium,
     /// `None` if `init` would complete no backend.
     pub proposal: Option<Proposal>,
     /// Read when it is first needed. `None` for editors.
@@ -61,6 +62,7 @@ pub struct Advisor<'a> {
 impl<'a> Advisor<'a> {
     pub fn new(snapshot: &'a Snapshot) -> Self {
         Self {
+            medium: Medium::Report,
             proposal: Proposal::if_helpful(snapshot),
             scope_evidence: Some(OnceCell::new()),
             has_variable_files: Some(OnceCell::new()),
@@ -76,6 +78,7 @@ impl<'a> Advisor<'a> {
         Self {
             snapshot,
             settings,
+            medium: Medium::Editor,
             proposal: None,
             scope_evidence: None,
             has_variable_files: None,
@@ -125,7 +128,8 @@ impl<'a> Advisor<'a> {
         let stacks = count_noun(missing.len(), "stack");
         let advice = self
             .advise_on_states(&missing)
-            .filter(|_| !missing.is_empty())?;
+            .filter(|_| !missing.is_empty())?
+            .describe(self.medium);
         Some(format!("{stacks} without a state: {advice}."))
     }
 

@@ -4,8 +4,8 @@ use std::cmp::Reverse;
 use std::fmt;
 
 use gantrycd_base::text::count_noun;
-use gantrycd_base::text::{FETCH_ACTION, writes_for_editor};
 use gantrycd_checks::scope_fix::format_key;
+use gantrycd_checks::{FETCH_ACTION, Medium};
 use gantrycd_inputs::github::inputs::SiblingStacks;
 use gantrycd_inputs::project::StackDefinition;
 use gantrycd_language::syntax::string_literal;
@@ -200,10 +200,9 @@ impl Remedy {
         Some(command.to_owned())
     }
 
-    /// The clause for the reader of this process.
-    fn describe(&self) -> String {
+    fn describe(&self, medium: Medium) -> String {
         match self.refresh_scope() {
-            Some(_) if writes_for_editor() => format!("run \"{FETCH_ACTION}\""),
+            Some(_) if medium == Medium::Editor => format!("run \"{FETCH_ACTION}\""),
             _ => self.to_string(),
         }
     }
@@ -259,6 +258,24 @@ impl fmt::Display for ScopeExample {
 }
 
 impl Advice {
+    pub(super) fn describe(&self, medium: Medium) -> String {
+        if let [(remedy, _)] = &self.0[..] {
+            return remedy.describe(medium);
+        }
+        let clauses: Vec<_> = self
+            .0
+            .iter()
+            .map(|(remedy, count)| {
+                format!(
+                    "for {}, {}",
+                    count_noun(*count, "stack"),
+                    remedy.describe(medium)
+                )
+            })
+            .collect();
+        clauses.join("; ")
+    }
+
     pub(super) fn for_groups(groups: Vec<(Remedy, usize)>) -> Option<Self> {
         (!groups.is_empty()).then_some(Self(groups))
     }
@@ -281,18 +298,5 @@ impl Advice {
 impl From<Remedy> for Advice {
     fn from(remedy: Remedy) -> Self {
         Self(vec![(remedy, 0)])
-    }
-}
-
-impl fmt::Display for Advice {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if let [(remedy, _)] = &self.0[..] {
-            return out.write_str(&remedy.describe());
-        }
-        let clauses = self.0.iter();
-        let clauses = clauses.map(|(remedy, count)| {
-            format!("for {}, {}", count_noun(*count, "stack"), remedy.describe())
-        });
-        out.write_str(&Vec::from_iter(clauses).join("; "))
     }
 }

@@ -1,5 +1,6 @@
 //! The option `--since`, in real git repositories.
 
+mod accepted;
 mod assumed_states;
 mod bases;
 mod behind;
@@ -19,6 +20,7 @@ mod links;
 mod moved_stacks;
 mod moves;
 mod new_findings;
+mod one_list;
 mod renamed_moves;
 mod replacements;
 mod reports;

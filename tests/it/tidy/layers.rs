@@ -82,6 +82,11 @@ const PLAN_FOLDERS: &[&str] = &[
     "assumed",
 ];
 
+/// The same for `engine/checks`.
+const CHECK_FOLDERS: &[&str] = &[
+    "model", "fixes", "evidence", "rules", "run", "review", "problems",
+];
+
 /// A file of `src/`.
 struct SourceFile {
     /// Such as `engine/plan/outputs`.
@@ -221,24 +226,32 @@ fn each_layer_uses_only_those_before_it() {
 
 #[test]
 fn each_folder_of_the_plan_answers_a_question_with_those_before_it() {
+    assert_order_of_folders("engine/plan/", PLAN_FOLDERS);
+}
+
+#[test]
+fn each_folder_of_the_checks_answers_a_question_with_those_before_it() {
+    assert_order_of_folders("engine/checks/", CHECK_FOLDERS);
+}
+
+fn assert_order_of_folders(parent: &str, folders: &[&str]) {
     let rank = |path: &str| {
-        let has_path = |folder: &&str| is_in(path, &format!("engine/plan/{folder}"));
-        PLAN_FOLDERS.iter().position(has_path)
+        let has_path = |folder: &&str| is_in(path, &format!("{parent}{folder}"));
+        folders.iter().position(has_path)
     };
     for file in source_files() {
         let module = &file.module;
-        let Some(rest) = module.strip_prefix("engine/plan/") else {
+        let Some(rest) = module.strip_prefix(parent) else {
             continue;
         };
         let own = rank(module).unwrap_or_else(|| panic!("{module} is in no folder of the list"));
-        if rest == PLAN_FOLDERS[own] {
+        if rest == folders[own] {
             let first_line = file.text.lines().next().unwrap();
             assert!(first_line.contains('?'), "{module} names no question");
         }
         for item in file.used_items() {
-            // An item of `plan` itself could come from any folder.
-            let is_allowed =
-                !item.starts_with("engine/plan/") || rank(&item).is_some_and(|it| it <= own);
+            // An item of the crate itself could come from any folder.
+            let is_allowed = !item.starts_with(parent) || rank(&item).is_some_and(|it| it <= own);
             assert!(is_allowed, "{module} must not use {item}");
         }
     }

@@ -16,7 +16,13 @@ impl Merge {
         let mut newer = branch.newer.clone();
         newer.retain(|path, _| !upgrades.contains(path));
         let mut merge = Self {
-            revision: branch.revision.into(),
+            bases: branch.bases.clone(),
+            roots_behind: branch
+                .newer
+                .keys()
+                .filter_map(|path| branch.bases.find_root(path))
+                .cloned()
+                .collect(),
             checkout: branch.checkout.clone(),
             files: newer.clone(),
             older: branch.older.clone(),

@@ -87,7 +87,8 @@ impl Snapshot {
         Some(moved)
     }
 
-    fn follow_rename<'a>(&'a self, path: &'a Path) -> &'a Path {
+    /// The path that a file of the checkout has in the merge.
+    pub fn follow_rename<'a>(&'a self, path: &'a Path) -> &'a Path {
         let renamed = self.merge.as_ref().and_then(|it| it.renamed.get(path));
         renamed.map_or(path, |it| it)
     }

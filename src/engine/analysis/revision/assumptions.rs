@@ -14,13 +14,12 @@ use gantrycd_plan::assumed::{ChangeEffect, applied_configuration, assume_applied
 use gantrycd_plan::{LazyStack, overlap_uses_of_row};
 use rayon::prelude::*;
 
-use crate::harm::uses::users_of;
-use crate::{CutSearches, Snapshot};
-
 use super::OlderSnapshot;
 use super::defaults::{find_confirmed_defaults, find_edited_values};
 use super::readers::{OlderObject, ReaderSearch};
 use super::searches::resolve_searches;
+use crate::harm::uses::users_of;
+use crate::{CutSearches, Snapshot};
 
 /// The assumptions about all stacks, by today's id.
 pub(super) struct AssumedStacks<'a> {
@@ -261,11 +260,9 @@ impl OlderSnapshot {
     pub(super) fn lacks_state(&self, [old, new]: [&LazyStack; 2]) -> bool {
         let may_lack_rows = |stack: &StackInput| {
             let is_unknown = stack.state.is_none() && !stack.is_never_applied();
-            let arrival = self
-                .arrived_at
-                .iter()
-                .rfind(|(root, _)| stack.directory.starts_with(root));
-            (is_unknown || arrival.is_some_and(|(_, time)| stack.has_copy_older_than(*time)))
+            let base = self.revision.bases.find(&stack.directory);
+            let arrival = base.and_then(|base| base.arrived_at);
+            (is_unknown || arrival.is_some_and(|time| stack.has_copy_older_than(time)))
                 && stack.unreadable.is_empty()
                 && stack.completeness.is_deployed()
                 && stack.completeness.is_root_module()

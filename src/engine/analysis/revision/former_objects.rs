@@ -14,11 +14,9 @@ use gantrycd_identity::overlap::OverlapRole;
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 use gantrycd_plan::assumed::{ChangeEffect, applied_configuration};
+use gantrycd_plan::causes::{find_change_sources, find_leader, locate_replacing_argument};
 use gantrycd_plan::uses::{DeclaredName, IdArgument, ObjectProperties};
 use gantrycd_plan::{Action, LazyStack, PlaceMatch, overlap_uses_of_row};
-
-use crate::Snapshot;
-use crate::harm::uses::configured_uses;
 
 use super::OlderSnapshot;
 use super::former_outputs::find_former_outputs;
@@ -26,6 +24,8 @@ use super::orphans::find_uses;
 use super::readers::{OlderObject, ReaderSearch};
 use super::searches::{list_candidates, list_own_objects, list_searches};
 use super::unwritten_readers::add_unwritten_readers;
+use crate::Snapshot;
+use crate::harm::uses::configured_uses;
 
 pub struct FormerObject {
     pub owner: StackId,
@@ -35,6 +35,8 @@ pub struct FormerObject {
     pub is_gone: bool,
     /// Never empty. Each is a whole stack, because assumptions give its rows other numbers.
     pub victims: Vec<Victim>,
+    /// The texts whose edit may have removed an object that is gone.
+    pub causes: Vec<Location>,
 }
 
 /// The victims by the address of their object.
@@ -68,6 +70,11 @@ pub(super) fn find_former_objects(older: &OlderSnapshot, reviewed: &Snapshot) ->
             for (address, victims) in objects.into_iter().filter(|(_, it)| !it.is_empty()) {
                 found.push(FormerObject {
                     owner,
+                    causes: if is_gone {
+                        edit.locate_causes(&address)
+                    } else {
+                        Vec::new()
+                    },
                     address,
                     is_gone,
                     victims,
@@ -99,6 +106,7 @@ fn find_misnamed_objects(
                 owner: owner.stack,
                 address: reviewed.planned_address(owner).to_string().into(),
                 is_gone: false,
+                causes: Vec::new(),
                 victims: vec![weaken(victim, WeakUse::OtherName)],
             });
         }
@@ -166,6 +174,32 @@ impl<'a> StackEdit<'a> {
     fn is_lost(&self, address: &Address) -> bool {
         let effect = ChangeEffect::find([self.old, self.new], &self.current.registry);
         effect.lost.contains(address)
+    }
+
+    /// Searches the plan that the owner had before its apply.
+    fn locate_causes(&self, address: &str) -> Vec<Location> {
+        let effect = ChangeEffect::find([self.old, self.new], &self.current.registry);
+        let (Some(plan), Some(address)) = (effect.plan, Address::parse(address)) else {
+            return Vec::new();
+        };
+        let Some(row) = plan
+            .losing_rows()
+            .find(|row| *plan.address(*row) == address)
+        else {
+            return Vec::new();
+        };
+        let leader = find_leader(&plan, row);
+        let sources = find_change_sources(&plan, leader, &|path| self.current.file(path).cloned());
+        let block = plan
+            .rows
+            .resource_id(leader)
+            .map(|id| plan.resource(id).base().header_location());
+        sources
+            .iter()
+            .map(|source| source.location.clone())
+            .chain(locate_replacing_argument(&plan, leader))
+            .chain(block)
+            .collect()
     }
 
     /// An assumed state has no row for such a block, so each link to it is only possible.

@@ -4,10 +4,9 @@ use gantrycd_identity::{Address, ResourceType};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::moves::{MergedObject, merged_objects};
 
+use super::Snapshot;
 use crate::harm::stack_moves::allows_new_object;
 use crate::harm::stack_moves::matching::{Candidate, choose_candidates};
-
-use super::Snapshot;
 
 /// A deleted stack without a known state, and a stack that gets some of its blocks.
 pub struct MergedStack {
@@ -76,7 +75,8 @@ fn compare_pairs(snapshot: &Snapshot) -> Vec<(StackId, StackId, Vec<MergedObject
 }
 
 impl MergedStack {
-    pub fn describe_remedy(&self, revision: &str) -> String {
+    pub fn describe_remedy(&self, snapshot: &Snapshot) -> String {
+        let revision = snapshot.base_of(self.from).unwrap_or("HEAD");
         format!(
             "the import ids need the state of {}. Restore its directory with only the `terraform` and \
              `provider` blocks, fetch its state, and run `gantrycd-ls finish-move --since {revision}`. \

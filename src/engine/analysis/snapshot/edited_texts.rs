@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
 use gantrycd_base::text::Span;
-use gantrycd_inputs::config::{BlockHeader, ConfigFile};
+use gantrycd_inputs::config::{ALLOW, BlockHeader, ConfigFile};
 use gantrycd_language::eval::Location;
 use imbl::OrdMap;
 
@@ -142,12 +142,18 @@ impl EditedText {
         let file = self.new.as_ref()?;
         let extent = find_extent(file, location.span);
         let hunks = self.hunks().iter();
-        let inside = Vec::from_iter(
+        let mut inside = Vec::from_iter(
             hunks.filter(|it| it.new.start < extent.end && extent.start < it.new.end),
         );
         let is_header = file
             .block_at(extent.start)
             .is_some_and(|block| block.header == location.span);
+        if is_header {
+            // A new comment changes nothing in its block.
+            inside.retain(|hunk| {
+                !hunk.old.is_empty() || find_code(file.source().text(), hunk.new).is_some()
+            });
+        }
         match inside[..] {
             [] => None,
             [Hunk { new, .. }] if is_header && new.start > location.span.end => {
@@ -206,12 +212,27 @@ impl Hunk {
         if before.trim().is_empty() && new[self.new.range().start..].starts_with(before) {
             return self.new.start + before.len() as u32;
         }
-        let new_lines = new[self.new.range()].split_inclusive('\n');
-        if old[self.old.range()].lines().count() != new_lines.clone().count() {
+        // An `allow` comment above that line must not move it.
+        let is_counted =
+            |line: &str| !(line.trim_start().starts_with(['#', '/']) && line.contains(ALLOW));
+        let count_lines = |text: &str| {
+            text.split_inclusive('\n')
+                .filter(|line| is_counted(line))
+                .count()
+        };
+        let mut starts = Vec::new();
+        let mut start = self.new.start;
+        for line in new[self.new.range()].split_inclusive('\n') {
+            if is_counted(line) {
+                starts.push(start);
+            }
+            start += line.len() as u32;
+        }
+        if count_lines(&old[self.old.range()]) != starts.len() {
             return self.new.start;
         }
-        let skipped = new_lines.take(before.matches('\n').count());
-        self.new.start + skipped.map(str::len).sum::<usize>() as u32
+        let position = count_lines(before.trim_end_matches([' ', '\t']));
+        starts.get(position).copied().unwrap_or(self.new.start)
     }
 }
 

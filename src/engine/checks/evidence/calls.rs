@@ -1,129 +1,57 @@
 //! Shows a finding that no edit causes, such as an applied duplicate, in the code of each stack.
 //!
 //! Its resource can be in a module that other stacks call correctly, or only in a state. So each
-//! stack gets a relocated copy at its call. Baselines and the formats for programs keep one finding.
+//! stack gets a place at its call. Baselines and the formats for programs keep one finding.
 
 use std::collections::HashSet;
-use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::{Conflict, Harm, RowRef};
 use gantrycd_language::eval::Location;
-use serde::{Deserialize, Serialize};
 
-use crate::{Finding, MAX_RELATED, RelatedLocation};
+use crate::model::causes::CallSite;
+use crate::model::{Finding, MAX_RELATED, RelatedLocation};
 
 /// If more calls than this have one problem, their common block shows it.
 const MAX_CALLS: usize = 64;
 
-/// The text that stands for a resource in its own stack: a module call, the source of a unit, or the
-/// backend if no code leads to the resource.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) struct CallSite {
-    pub(crate) location: Location,
-    pub(super) row: RowRef,
-    /// The title of the finding from the view of this row, if that differs.
-    pub(super) title: Option<String>,
-    address: String,
-    related: Vec<RelatedLocation>,
+pub(crate) fn add_call_sites(snapshot: &Snapshot, finding: &mut Finding, conflict: &Conflict) {
+    let is_in_state = snapshot.source(&finding.location.path).is_none();
+    // A change has cause sites instead.
+    let is_unchanged = conflict.is_mutual() && finding.causes.changing_parties.is_empty();
+    if !(is_unchanged || is_in_state) || finding.parties.len() > MAX_CALLS {
+        return;
+    }
+    for row in finding.parties.iter().filter_map(|party| party.row()) {
+        let Some(location) = find_call(snapshot, conflict, row, is_in_state) else {
+            continue;
+        };
+        let address = snapshot.address(row).to_string();
+        let mut related = if conflict.is_about_managed_object() {
+            list_other_claims(snapshot, conflict, row)
+        } else {
+            finding.text.related.clone()
+        };
+        let block = snapshot.location(row);
+        related.extend(block.map(|block| RelatedLocation::declaration(&address, block)));
+        finding.causes.calls.push(CallSite {
+            location,
+            row,
+            title: None,
+            address,
+            related,
+        });
+    }
 }
 
-impl Finding {
-    pub(crate) fn with_call_sites(mut self, snapshot: &Snapshot, conflict: &Conflict) -> Self {
-        let is_in_state = snapshot.source(&self.location.path).is_none();
-        // A change has cause sites instead.
-        let is_unchanged = conflict.is_mutual() && self.changing_parties.is_empty();
-        if !(is_unchanged || is_in_state) || self.parties.len() > MAX_CALLS {
-            return self;
-        }
-        for row in self.parties.iter().filter_map(|party| party.row()) {
-            let Some(location) = find_call(snapshot, conflict, row, is_in_state) else {
-                continue;
-            };
-            let address = snapshot.address(row).to_string();
-            let mut related = if conflict.is_about_managed_object() {
-                list_other_claims(snapshot, conflict, row)
-            } else {
-                self.related.clone()
-            };
-            let block = snapshot.location(row);
-            related.extend(block.map(|block| RelatedLocation::declaration(&address, block)));
-            self.call_sites.push(CallSite {
-                location,
-                row,
-                title: None,
-                address,
-                related,
-            });
-        }
-        self
-    }
-
-    /// Whether the copies at calls stand for the finding.
-    pub fn is_shown_at_calls(&self) -> bool {
-        // The first party gives the finding its location. Others may have only a state.
-        self.call_sites
-            .first()
-            .is_some_and(|site| Some(site.row) == self.parties[0].row())
-    }
-
-    /// Whether an editor needs no hint beside these copies, because the finding is at no resource.
-    pub(super) fn is_replaced_by_calls(&self) -> bool {
-        let mut related = self.call_sites.iter().flat_map(|site| &site.related);
-        self.is_shown_at_calls() && !related.any(|it| it.is_declaration)
-    }
-
-    pub fn is_copy_at_call(&self) -> bool {
-        self.is_relocated()
-            && self
-                .original()
-                .call_sites
-                .iter()
-                .any(|site| site.location == self.location)
-    }
-
-    /// Whether the original of a copy is at the copy's own resource, and not at that of another stack.
-    pub fn is_declared_at_original(&self) -> bool {
-        let mut blocks = self.related.iter().filter(|it| it.is_declaration);
-        blocks.any(|block| block.location == self.original().location)
-    }
-
-    /// One copy for each call. Several instances or workspaces can share a call.
-    pub(super) fn copies_at_calls(&self) -> Vec<Self> {
-        if self.call_sites.is_empty() {
-            return Vec::new();
-        }
-        let common = Self {
-            call_sites: Vec::new(),
-            cause_sites: Vec::new(),
-            original: Some(Arc::new(self.clone())),
-            ..self.clone()
-        };
-        let mut seen = HashSet::new();
-        let sites = self
-            .call_sites
-            .iter()
-            .filter(|site| seen.insert(&site.location));
-        let copies = sites.map(|site| Self {
-            location: site.location.clone(),
-            title: site.title.as_ref().unwrap_or(&self.title).clone(),
-            parties: vec![site.row.into()],
-            address: Some(site.address.clone()),
-            related: site.related.clone(),
-            ..common.clone()
-        });
-        copies.collect()
-    }
-
-    /// The findings that a report for people shows in its place. Never empty.
-    pub fn at_calls(&self, snapshot: &Snapshot) -> Vec<Self> {
-        let mut shown = self.copies_at_calls();
-        shown.retain(|copy| !copy.is_allowed(snapshot));
-        if !self.is_shown_at_calls() || shown.is_empty() {
-            shown.insert(0, self.clone());
-        }
-        shown
-    }
+/// Whether the calls stand for the block of a finding.
+pub(crate) fn is_shown_at_calls(finding: &Finding) -> bool {
+    // The first party gives the finding its location. Others may have only a state.
+    finding
+        .causes
+        .calls
+        .first()
+        .is_some_and(|site| Some(site.row) == finding.parties[0].row())
 }
 
 /// The call of a module that is not downloaded, for one of its rows.

@@ -2,31 +2,29 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::{Duration, SystemTime};
 
 use gantrycd_analysis::{Snapshot, unstable_output_owners};
 use gantrycd_base::text::join_briefly;
 use gantrycd_claims::{
-    ClaimIndex, Conflict, Duplicate, Harm, HarmDoubt, ObjectKey, RowOrStack, Timing, Uncertainty,
-    Victim, Victims, WeakUse,
+    Conflict, Harm, HarmDoubt, RowOrStack, RowRef, Timing, Uncertainty, Victim, WeakUse,
 };
 use gantrycd_identity::overlap::{OverlapRelation, OverlapRole};
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::published::IndexRow;
-use gantrycd_language::eval::Location;
 use gantrycd_plan::Doubt;
 
-use super::causes::find_unread_call;
-use super::finding::{Audience, FindingNote};
-use super::{Finding, RelatedLocation, Severity, format_age, limit_related};
-
-/// The maximum number of doubts, or of resources in other repositories, that get their own note.
-pub(super) const MAX_NOTES: usize = 3;
+use super::calls::add_call_sites;
+use super::sites::add_changing_parties;
+use super::state_age::{format_age, published_age};
+use crate::model::{
+    Audience, Finding, FindingNote, MAX_NOTES, Phrase, RelatedLocation, Severity, advise_on_doubt,
+    limit_related,
+};
 
 impl Finding {
     /// Completes the finding of a conflict. `parties` have their code at the location of the finding,
     /// and the texts speak about the first. Call this last, because it adds the last notes.
-    pub(super) fn with_conflict(
+    pub(crate) fn with_conflict(
         mut self,
         snapshot: &Snapshot,
         conflict: &Conflict,
@@ -38,13 +36,30 @@ impl Finding {
         };
         self.parties = parties;
         self.conflict = Some(Arc::new(conflict.clone()));
-        self.with_caveats(describe_ignore_comment(snapshot, conflict))
+        self = self
+            .with_caveats(describe_ignore_comment(snapshot, conflict))
             .with_doubts(snapshot, conflict)
             .with_table_evidence(snapshot, conflict)
             .with_unstable_outputs(snapshot, conflict)
-            .with_parties_elsewhere(snapshot, conflict)
-            .with_changing_parties(snapshot, conflict)
-            .with_call_sites(snapshot, conflict)
+            .with_parties_elsewhere(snapshot, conflict);
+        add_changing_parties(snapshot, &mut self, conflict);
+        add_call_sites(snapshot, &mut self, conflict);
+        self
+    }
+
+    /// For a finding whose parties harm each other, so that each must name the others.
+    pub(crate) fn with_site_titles(mut self, title: impl Fn(RowRef) -> Option<String>) -> Self {
+        for changing in &mut self.causes.changing_parties {
+            if changing.party != self.parties[0] {
+                changing.title = changing.party.row().and_then(&title);
+            }
+        }
+        for site in &mut self.causes.calls {
+            if Some(site.row) != self.parties[0].row() {
+                site.title = title(site.row);
+            }
+        }
+        self
     }
 
     /// The finding is an error only if the harm is proven for a victim. Notes give the reasons.
@@ -143,14 +158,14 @@ impl Finding {
     }
 
     /// Adds the victims as related locations.
-    pub(super) fn with_victims(
+    pub(crate) fn with_victims(
         mut self,
         conflict: &Conflict,
         describe: impl Fn(&Victim) -> String,
     ) -> Self {
         let victims = conflict.victims.iter();
         let located = victims.filter_map(|victim| Some((victim, victim.location.as_ref()?)));
-        self.related = limit_related(located, |(victim, location)| {
+        self.text.related = limit_related(located, |(victim, location)| {
             RelatedLocation::new(describe(victim), location.clone())
         });
         self
@@ -188,114 +203,6 @@ impl Finding {
                 .followed_by(format!("Its last answer is {age} old"))
         }))
     }
-
-    /// Its location, or the header of the block if it is at an argument that replaces the object.
-    /// With a real plan, the same finding is at that header.
-    pub fn stable_location(&self, snapshot: &Snapshot) -> Location {
-        let row = self.parties.first().and_then(|party| party.row());
-        // Stored fingerprints have the state for a duplicate in a module that is not downloaded.
-        if let Some(row) = row.filter(|_| self.object().is_some())
-            && find_unread_call(snapshot, row).as_ref() == Some(&self.location)
-            && let Some(state) = snapshot.target_location(row)
-        {
-            return state;
-        }
-        let row = row.filter(|row| {
-            snapshot.replacing_argument_location(*row).as_ref() == Some(&self.location)
-        });
-        let header = row.and_then(|row| snapshot.location(row));
-        header.unwrap_or_else(|| self.location.clone())
-    }
-
-    /// The result of the next apply for another stack. The reader of an output only gets a warning,
-    /// and the finding of the owner has the harm.
-    pub fn harm(&self) -> Option<Harm> {
-        let conflict = self.conflict.as_ref()?;
-        let is_warning = conflict.missing_output().is_some() && !self.is_cause();
-        conflict.harm.filter(|_| !is_warning)
-    }
-
-    /// Whether [`Self::stack`] is to blame for the conflict.
-    pub fn is_cause(&self) -> bool {
-        let conflict = self.conflict.as_ref();
-        conflict.is_some_and(|it| !it.is_mutual() && it.causes.contains(&self.parties[0]))
-    }
-
-    /// The harm that [`Self::stack`] is to blame for.
-    pub fn caused_harm(&self) -> Option<Harm> {
-        self.harm().filter(|_| self.is_cause())
-    }
-
-    /// The title, if an edit does more harm than a plain duplicate. Editors show it above the code.
-    pub fn headline(&self) -> Option<&str> {
-        let is_harmful = self.is_cause() || self.harm() > Some(Harm::Overwrites);
-        (is_harmful || self.is_data_loss()).then_some(&self.title)
-    }
-
-    /// The stacks that bring the problem about. A stack that adds an entry to another stack's list is
-    /// among them, because it has no finding of its own.
-    pub fn responsible_stacks(&self) -> impl Iterator<Item = StackId> {
-        let list = self.conflict.iter();
-        let list = list.filter(|conflict| conflict.relation() == Some(OverlapRelation::List));
-        let entries = list.flat_map(|conflict| conflict.victims.iter());
-        let new = entries.filter(|victim| victim.is_new).map(|it| &it.party);
-        let stacks = self.parties.iter().chain(new).map(|party| party.stack);
-        let stacks = stacks.chain(self.moved_stacks.iter().copied());
-        stacks.filter(|stack| !stack.is_elsewhere())
-    }
-
-    /// The stacks of the workspace whose states prove the problem. A stack can occur twice.
-    pub fn source_stacks(&self) -> impl Iterator<Item = StackId> {
-        let parties = self.conflict.iter().flat_map(|conflict| {
-            // The configuration of a reader proves that it needs an output.
-            let count = conflict
-                .missing_output()
-                .map(|it| usize::from(it.is_recorded));
-            conflict.parties().take(count.unwrap_or(usize::MAX))
-        });
-        let stacks = parties.map(|party| party.stack);
-        let stacks = stacks.chain(self.further_sources.iter().copied());
-        stacks.filter(|stack| !stack.is_elsewhere())
-    }
-
-    /// All stacks that have a part in the problem. A stack can occur twice.
-    pub fn involved_stacks(&self) -> impl Iterator<Item = StackId> {
-        let parties = self.conflict.iter().flat_map(|it| it.parties());
-        let cycle = self.cycle.iter().flat_map(|it| &**it);
-        let further = cycle.chain(&self.further_sources).copied();
-        parties
-            .map(|party| party.stack)
-            .chain(self.responsible_stacks())
-            .chain(further)
-    }
-
-    /// The victims, if they are the related locations.
-    pub fn listed_victims(&self) -> Option<&Victims> {
-        let conflict = self.conflict.as_ref()?;
-        let is_listing = conflict.relation().is_some() || conflict.harm == Some(Harm::Breaks);
-        (is_listing && conflict.causes.contains(&self.parties[0])).then_some(&conflict.victims)
-    }
-
-    /// The object of a duplicate. All findings with the same object are one problem.
-    pub fn object(&self) -> Option<&ObjectKey> {
-        self.conflict.as_ref()?.duplicate_key()
-    }
-
-    /// The link to the first resource of another repository that has one.
-    pub fn link_elsewhere(&self) -> Option<String> {
-        self.elsewhere.iter().find_map(|row| row.url())
-    }
-
-    /// The index that the finding comes from.
-    pub(super) fn claim_index<'a>(&self, snapshot: &'a Snapshot) -> &'a ClaimIndex {
-        let conflict = self.conflict.as_ref();
-        conflict.map_or(&snapshot.claims, |it| snapshot.claims_of(it))
-    }
-
-    pub(super) fn duplicate<'a>(&self, snapshot: &'a Snapshot) -> Option<&'a Duplicate> {
-        let duplicates = &self.claim_index(snapshot).duplicates;
-        duplicates.get(self.object()?).map(|duplicate| &**duplicate)
-    }
 }
 
 /// Whether the state of a victim proves its use, and only its configuration leaves a doubt.
@@ -332,19 +239,13 @@ fn describe_ignored_victim(snapshot: &Snapshot, victim: &Victim) -> Option<Strin
     ))
 }
 
-/// The time since a stack of another repository was published.
-pub fn published_age(row: &IndexRow) -> Duration {
-    let age = SystemTime::now().duration_since(row.stack.published_at);
-    age.unwrap_or_default()
-}
-
 /// The reason why a victim may suffer no harm, and the step that decides it.
 fn describe_doubt(snapshot: &Snapshot, victim: &Victim, cause: StackId) -> Option<FindingNote> {
     let stack = victim.party.stack;
     let explain = |text: String, doubt: &Doubt, stack| {
         let note = FindingNote::from(text).because(doubt);
-        match doubt.remedy(stack) {
-            Some(remedy) => note.followed_by(format!("To be sure, {remedy}")),
+        match advise_on_doubt(doubt, stack) {
+            Some(remedy) => note.followed_by(Phrase::from("To be sure, ").then(remedy)),
             None => note,
         }
     };

@@ -1,72 +1,16 @@
-//! The words for the change behind a finding. An editor can show a finding that is older than its
-//! snapshot, so a story cannot look them up.
-
-use std::path::Path;
-use std::sync::Arc;
+//! Finds the change behind a finding, and the words for it.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowRef};
 use gantrycd_identity::Address;
 use gantrycd_identity::overlap::OverlapRelation;
-use gantrycd_inputs::project::{NodeId, StackId, is_editable};
-use gantrycd_language::eval::Location;
+use gantrycd_inputs::project::{NodeId, StackId, StackInput, is_editable};
 use gantrycd_plan::causes::locate_replacing_argument;
 use gantrycd_plan::{Action, PlanReason, Stack, object_noun};
-use serde::{Deserialize, Serialize};
 
-use crate::Finding;
 use crate::fixes::keep_fix::is_kept_by_move;
-
-/// The changes of one stack that lead to a finding.
-#[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) struct Impact {
-    pub(super) stack: StackId,
-    /// The change that does the harm.
-    pub(super) own: NamedChange,
-    /// The change that it follows, if there is one.
-    pub(super) leader: Option<NamedChange>,
-    /// The noun for each victim, if the harm is done to its own object.
-    pub(super) victim_nouns: Vec<Box<str>>,
-    /// Whether an empty object gets the id of the removed one.
-    pub(super) is_emptied: bool,
-}
-
-/// The change of a resource or an output.
-#[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(super) struct NamedChange {
-    pub(super) verb: ChangeVerb,
-    pub(super) noun: Box<str>,
-    /// The address, or `the output vpc_id`.
-    pub(super) name: Box<str>,
-    /// A clause after "because".
-    pub(super) reason: Option<String>,
-    /// The location of its findings.
-    pub(super) location: Option<Location>,
-    /// The argument that replaces its object.
-    pub(super) argument: Option<Location>,
-    pub(super) deleted: Option<DeletedBlock>,
-    /// Whether a `moved` block keeps its object.
-    pub(super) is_kept_by_move: bool,
-    pub(super) is_output: bool,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
-pub(super) enum ChangeVerb {
-    Destroy,
-    Replace,
-    Rename,
-    Remove,
-    Change,
-    Create,
-}
-
-/// A block that a module no longer has. All stacks with that module share it.
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub(super) struct DeletedBlock {
-    pub(super) directory: Arc<Path>,
-    /// The keyword and the labels.
-    pub(super) header: Vec<Box<str>>,
-}
+use crate::model::Finding;
+use crate::model::causes::{ChangeVerb, DeletedBlock, Impact, NamedChange};
 
 const OUTPUT: &str = "output";
 
@@ -90,11 +34,6 @@ impl Impact {
             victim_nouns: conflict.map_or_else(Vec::new, |it| list_victim_nouns(snapshot, it)),
         }
     }
-
-    /// The change with which the harm starts.
-    pub(super) fn first(&self) -> &NamedChange {
-        self.leader.as_ref().unwrap_or(&self.own)
-    }
 }
 
 impl NamedChange {
@@ -108,12 +47,7 @@ impl NamedChange {
             Action::Create | Action::Import => ChangeVerb::Create,
             Action::Keep | Action::Update | Action::Forget | Action::Unknown => ChangeVerb::Change,
         };
-        let is_deleted = resolved.resource_id.is_none()
-            && resolved.extras.refactoring_block.is_none()
-            && matches!(
-                resolved.change.reason(),
-                None | Some(PlanReason::Undeclared)
-            );
+
         let argument = locate_replacing_argument(stack, row.row);
         Self {
             verb,
@@ -128,22 +62,12 @@ impl NamedChange {
                 .filter(|it| is_editable(&it.path)),
             is_output: false,
             is_kept_by_move: is_kept_by_move(snapshot, row),
-            deleted: if is_deleted {
-                DeletedBlock::find(stack, resolved.planned_address())
-            } else {
-                None
-            },
+            deleted: DeletedBlock::for_row(snapshot, row),
         }
     }
 
     pub(super) fn for_output(stack: &Stack, name: &str) -> Self {
-        let root = stack
-            .module()
-            .filter(|root| root.outputs.get(name).is_none());
-        let deleted = root.map(|root| DeletedBlock {
-            directory: root.directory.clone(),
-            header: vec![OUTPUT.into(), name.into()],
-        });
+        let deleted = DeletedBlock::for_output(stack, name);
         Self {
             verb: if deleted.is_some() {
                 ChangeVerb::Remove
@@ -162,20 +86,54 @@ impl NamedChange {
     }
 }
 
-impl ChangeVerb {
-    pub(super) fn infinitive(self) -> &'static str {
-        match self {
-            Self::Destroy => "destroy",
-            Self::Replace => "replace",
-            Self::Rename => "rename",
-            Self::Remove => "remove",
-            Self::Change => "change",
-            Self::Create => "create",
-        }
+/// The deleted block of the stack that is to blame. The readers of an output and the new stack of a move
+/// have it too.
+pub(super) fn find_deleted_block(snapshot: &Snapshot, finding: &Finding) -> Option<DeletedBlock> {
+    if let Some(impact) = &finding.causes.impact {
+        return impact.first().deleted.clone();
     }
+    let conflict = finding.conflict.as_ref()?;
+    if let Some(output) = conflict.missing_output() {
+        return DeletedBlock::for_output(snapshot.stacks.get_lazy(output.owner)?, &output.name);
+    }
+    let party = if finding.is_single_move() {
+        conflict.causes.first()?
+    } else {
+        finding
+            .parties
+            .first()
+            .filter(|party| conflict.causes.contains(party))?
+    };
+    let row = party.row()?;
+    if row.stack.is_elsewhere() || conflict.is_about_managed_object() {
+        return None;
+    }
+    DeletedBlock::for_row(snapshot, row)
 }
 
 impl DeletedBlock {
+    fn for_row(snapshot: &Snapshot, row: RowRef) -> Option<Self> {
+        let resolved = snapshot.row(row);
+        let is_deleted = resolved.resource_id.is_none()
+            && resolved.extras.refactoring_block.is_none()
+            && matches!(
+                resolved.change.reason(),
+                None | Some(PlanReason::Undeclared)
+            );
+        if !is_deleted {
+            return None;
+        }
+        Self::find(snapshot.stack(row), resolved.planned_address())
+    }
+
+    fn for_output(stack: &StackInput, name: &str) -> Option<Self> {
+        let root = stack.module()?;
+        root.outputs.get(name).is_none().then(|| Self {
+            directory: root.directory.clone(),
+            header: vec![OUTPUT.into(), name.into()],
+        })
+    }
+
     /// The first call on the way to an address that is gone, or else the resource.
     fn find(stack: &Stack, address: &Address) -> Option<Self> {
         let (tree, mut node) = (stack.tree.as_ref()?, NodeId::ROOT);

@@ -2,55 +2,60 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::sync::Arc;
 
 use gantrycd_analysis::{Snapshot, list_edits, locate_edit};
 use gantrycd_language::eval::Location;
 
-use super::FindingGroup;
-use super::places::is_at_edit;
-use crate::{Finding, RelatedLocation, Severity};
+use super::candidates::Candidate;
+use super::places::{Place, Role};
+use super::sides::FindingGroup;
+use crate::model::{Finding, codes};
 
-/// Gives an edit to one side of each new problem that is at none. `is_new` gets a position, and is slow.
-pub(crate) fn place_at_edits(
-    snapshot: &Snapshot,
-    findings: &mut [Finding],
-    is_new: impl Fn(usize) -> bool,
-) {
-    let mut placed = Vec::new();
-    let relevant = findings
+/// The edits that may have added a new problem, as places of one of its sides. Empty if a side is at an
+/// edit already.
+pub(crate) fn find_edits<'a>(snapshot: &Snapshot, sides: &FindingGroup<'a>) -> Vec<Place<'a>> {
+    if sides.findings().any(|side| is_at_edit(snapshot, side)) {
+        return Vec::new();
+    }
+    // The side that the user has edited comes first.
+    let (side, edits) = sides
+        .findings()
+        .map(|side| (side, find_own_edits(snapshot, side)))
+        .find(|(_, edits)| !edits.is_empty())
+        .unwrap_or_else(|| (sides.main, list_edited_parties(snapshot, sides.main)));
+    edits
         .iter()
-        // An order comes from two edits, and stays in the stack that must wait.
-        .filter(|it| !it.is_about_order())
-        .filter(|it| it.is_cross_stack() || it.severity >= Severity::Warning);
-    for group in FindingGroup::by_subject(snapshot, relevant) {
-        // The side that the user has edited comes first.
-        let own = group
-            .findings()
-            .find_map(|it| Some((it, find_edit(snapshot, it)?)));
-        if let Some((finding, edit)) =
-            own.or_else(|| Some((group.main, find_edited_party(snapshot, group.main)?)))
-            && !group.findings().any(|it| is_at_edit(snapshot, it))
-            && let Some(position) = findings.iter().position(|it| std::ptr::eq(it, finding))
-            && is_new(position)
-        {
-            placed.push((position, edit));
-        }
-    }
-    for (position, edit) in placed {
-        findings[position].edit = Some(edit);
-    }
+        .map(|edit| Place::new(side, edit, Role::Edit))
+        .collect()
 }
 
-fn find_edited_party(snapshot: &Snapshot, finding: &Finding) -> Option<Location> {
+/// Whether the change has edited the text of a finding, or one of its causes.
+fn is_at_edit(snapshot: &Snapshot, finding: &Finding) -> bool {
+    let is_at_deletion =
+        finding.location.span.is_empty() && snapshot.file(&finding.location.path).is_some();
+    let reads_deleted_output = finding.code == codes::MISSING_OUTPUT
+        && Place::own(finding).locate_deletion(snapshot).is_some();
+    is_at_deletion
+        || reads_deleted_output
+        || Place::calls(finding)
+            .chain([Place::own(finding)])
+            .any(|place| locate_edit(snapshot, &place.location).is_some())
+        || Candidate::list(snapshot, finding)
+            .iter()
+            .any(|candidate| candidate.is_edited)
+}
+
+fn list_edited_parties(snapshot: &Snapshot, finding: &Finding) -> Vec<Location> {
     finding
+        .text
         .related
         .iter()
-        .find_map(|it| locate_edit(snapshot, &it.location))
+        .filter_map(|party| locate_edit(snapshot, &party.location))
+        .collect()
 }
 
-/// `None` if its stacks have no edit, or several that may be to blame.
-fn find_edit(snapshot: &Snapshot, finding: &Finding) -> Option<Location> {
+/// The edits in the stacks of a finding. Empty if they have several that may be to blame.
+fn find_own_edits(snapshot: &Snapshot, finding: &Finding) -> Vec<Location> {
     let stacks = BTreeSet::from_iter(finding.responsible_stacks());
     let is_used = |path: &Path| {
         snapshot.file(path).is_some_and(|file| {
@@ -63,10 +68,9 @@ fn find_edit(snapshot: &Snapshot, finding: &Finding) -> Option<Location> {
         })
     };
     let mut edits = list_edits(snapshot, is_used);
-    if !edits.is_empty()
-        && let Some(party) = find_edited_party(snapshot, finding)
-    {
-        return Some(party);
+    let parties = list_edited_parties(snapshot, finding);
+    if !edits.is_empty() && !parties.is_empty() {
+        return parties;
     }
     let find_block = |edit: &Location| snapshot.file(&edit.path)?.block_at(edit.span.start);
     edits.dedup_by_key(|edit| {
@@ -75,39 +79,13 @@ fn find_edit(snapshot: &Snapshot, finding: &Finding) -> Option<Location> {
             find_block(edit).map_or(edit.span, |it| it.span),
         )
     });
-    if edits.len() > 1 {
+    if edits.len() > 1
+        && let Some(conflict) = &finding.conflict
+    {
         // No cause site leads to these blocks.
-        let is_output = finding.conflict.as_ref()?.output_name().is_some();
+        let is_output = conflict.output_name().is_some();
         let keyword = if is_output { "output" } else { "provider" };
         edits.retain(|edit| find_block(edit).is_some_and(|it| it.keyword == keyword));
     }
-    match &edits[..] {
-        [only] => Some(only.clone()),
-        _ => None,
-    }
-}
-
-impl Finding {
-    pub fn is_copy_at_edit(&self) -> bool {
-        self.edit.is_some() && self.is_relocated()
-    }
-
-    pub(super) fn copy_at_edit(&self) -> Option<Self> {
-        let mut copy = Self {
-            location: self.edit.clone()?,
-            cause_sites: Vec::new(),
-            call_sites: Vec::new(),
-            original: Some(Arc::new(self.clone())),
-            ..self.clone()
-        };
-        copy.related.retain(|it| it.location != copy.location);
-        // The backend block of that note only stands for its stack.
-        if !self.asks_for_scope() {
-            copy.related.push(RelatedLocation::new(
-                "the edit causes the problem here",
-                self.location.clone(),
-            ));
-        }
-        Some(copy)
-    }
+    if edits.len() == 1 { edits } else { Vec::new() }
 }

@@ -4,13 +4,12 @@
 use std::collections::BTreeSet;
 
 use gantrycd_analysis::{Snapshot, UNFINISHED_MOVE};
-use gantrycd_base::text::fetch_call;
 use gantrycd_claims::Harm;
 use gantrycd_inputs::project::{StackId, StateAddress};
 use gantrycd_plan::{Action, LazyStack};
 
-use super::finding::FindingNote;
-use super::{Finding, UnsoundState};
+use crate::fixes::UnsoundState;
+use crate::model::{Finding, FindingNote, Phrase, Step};
 
 /// The maximum number of parties to search. In a large duplicate, each party has a finding that
 /// lists all others.
@@ -24,7 +23,7 @@ pub(crate) fn awaits_fetch(stack: &LazyStack) -> bool {
         && matches!(stack.find_state_address(), Some(StateAddress::Remote(_)))
 }
 
-pub(super) fn append_outdated_copies(snapshot: &Snapshot, finding: &mut Finding) {
+pub(crate) fn append_outdated_copies(snapshot: &Snapshot, finding: &mut Finding) {
     let sources = BTreeSet::from_iter(finding.source_stacks().take(MAX_PARTIES));
     // This explains why the fixes are missing. The finding of a move has it in its help.
     if finding.conflict.is_some() && finding.code != UNFINISHED_MOVE {
@@ -32,30 +31,29 @@ pub(super) fn append_outdated_copies(snapshot: &Snapshot, finding: &mut Finding)
             .iter()
             .filter_map(|id| UnsoundState::find(snapshot, *id))
         {
-            finding.add_note(state.to_note());
+            finding.text.add_caveat(state.to_note());
         }
     }
     let stacks = sources.into_iter().map(|id| snapshot.stacks.lazy(id));
     for stack in stacks.filter(|stack| stack.orphaned_copy().is_some()) {
         let id = stack.id;
         let doubt = format!("the directory of {id} is gone or has no configuration");
-        finding.add_note(FindingNote::from(doubt).followed_by(format!(
+        finding
+            .text
+            .add_caveat(FindingNote::from(doubt).followed_by(format!(
             "If {id} was destroyed, delete its stored state with `gantrycd-ls refresh --force {}`",
             snapshot.name_in_repository(stack)
         )));
     }
     if let Some(help) = describe_merge(snapshot, finding) {
-        finding.help = Some(help);
+        finding.text.help = Some(help.into());
     }
     if let Some(stack) = find_former_owner(snapshot, finding) {
-        let advice = format!(
-            "if {} has already given it up, run {}: its stored state is \
-             the older one",
-            stack.id,
-            fetch_call(format!("refresh {}", stack.name))
-        );
-        finding.help = Some(match finding.help.take() {
-            Some(help) => format!("{help}; {advice}"),
+        let advice = Phrase::from(format!("if {} has already given it up, ", stack.id))
+            .then(Step::fetch(&*stack.name))
+            .then(": its stored state is the older one");
+        finding.text.help = Some(match finding.text.help.take() {
+            Some(help) => help.then("; ").then(advice),
             None => advice,
         });
     }
@@ -77,12 +75,12 @@ fn describe_merge(snapshot: &Snapshot, finding: &Finding) -> Option<String> {
     if !old.has_only_state() {
         return None;
     }
-    let (name, tip) = (old.id, snapshot.merge.as_ref().map(|it| &*it.revision));
+    let name = old.id;
     let step = match (snapshot.row(cause).change.action, old.orphaned_copy()) {
         (Action::Create, _) => format!(
             "write the imports with `gantrycd-ls finish-move --since {}`; otherwise give the new \
              resource another name",
-            snapshot.revision_name().or(tip).unwrap_or("HEAD")
+            snapshot.base_of(name).unwrap_or("HEAD")
         ),
         (Action::Import, Some(_)) => format!(
             "delete its stored state with `gantrycd-ls refresh --force {}`, and never destroy {name}",
@@ -98,7 +96,7 @@ fn describe_merge(snapshot: &Snapshot, finding: &Finding) -> Option<String> {
 
 /// The stack that destroys an object of another stack, if its state was cached first. The object
 /// may have moved between the two fetches.
-pub(super) fn find_former_owner<'a>(
+pub(crate) fn find_former_owner<'a>(
     snapshot: &'a Snapshot,
     finding: &Finding,
 ) -> Option<&'a LazyStack> {

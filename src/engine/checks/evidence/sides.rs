@@ -6,12 +6,12 @@ use std::path::Path;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::cache::Digest;
-use gantrycd_base::text::{Span, join_names};
+use gantrycd_base::text::join_names;
 use gantrycd_claims::{ConflictSubject, Harm, ObjectKey};
 use gantrycd_inputs::project::StackId;
 
-use super::places::CauseKey;
-use crate::{Finding, Severity};
+use super::candidates::{Candidate, CauseKey};
+use crate::model::{Finding, Severity};
 
 /// All findings about one duplicate object, cycle, move, missing output or shared state, or
 /// any other finding alone.
@@ -32,13 +32,21 @@ impl<'a> FindingGroup<'a> {
     }
 
     pub fn by_object(findings: &'a [Finding]) -> Vec<Self> {
-        group_by(findings, Finding::object_key)
+        group_by(findings, Finding::object_key, |_| false)
     }
 
-    /// The groups of a report.
     pub fn by_subject(
         snapshot: &'a Snapshot,
         findings: impl IntoIterator<Item = &'a Finding>,
+    ) -> Vec<Self> {
+        Self::by_subject_and_cause(snapshot, findings, |_| None)
+    }
+
+    /// The groups of a report, which has chosen a cause for some findings.
+    pub(crate) fn by_subject_and_cause<'c>(
+        snapshot: &'a Snapshot,
+        findings: impl IntoIterator<Item = &'a Finding>,
+        cause: impl Fn(&Finding) -> Option<&'c Candidate<'c>>,
     ) -> Vec<Self> {
         let findings = Vec::from_iter(findings);
         let output = |finding: &'a Finding| {
@@ -47,16 +55,16 @@ impl<'a> FindingGroup<'a> {
         };
         let causes = findings
             .iter()
-            .filter_map(|it| Some((output(it)?, &it.cause.as_ref()?.key)));
+            .filter_map(|it| Some((output(it)?, &cause(it)?.key)));
         let causes: HashMap<_, _> = causes.collect();
-        group_by(findings, |finding| {
+        let key = |finding: &'a Finding| {
             if let Some(cycle) = &finding.cycle {
                 return Some(GroupKey::Cycle(cycle[0], finding.severity));
             }
             if let Some(id) = finding.problem_id {
                 return Some(GroupKey::Id(id));
             }
-            if let Some(block) = finding.output_block(snapshot) {
+            if let Some(block) = output_block(snapshot, finding) {
                 return Some(GroupKey::Output(
                     block,
                     causes.get(&output(finding)?).copied(),
@@ -75,28 +83,9 @@ impl<'a> FindingGroup<'a> {
                     .map(GroupKey::State),
                 _ => finding.object_key().map(GroupKey::Object),
             }
-        })
-    }
-
-    /// The groups of one file in an editor, where each side of a conflict has its own mark.
-    pub(super) fn by_block(
-        snapshot: &'a Snapshot,
-        findings: impl Iterator<Item = &'a Finding>,
-    ) -> Vec<Self> {
-        group_by(findings, |finding| {
-            let key = if finding.impact.is_some() || finding.is_at_cause_site() {
-                // Its cause groups it.
-                return None;
-            } else if finding.is_cause() {
-                GroupKey::Change(
-                    finding.location.span,
-                    finding.address.as_deref()?,
-                    finding.harm(),
-                )
-            } else {
-                GroupKey::Output(finding.output_block(snapshot)?, None)
-            };
-            Some((key, finding.code, finding.severity_in_editor()))
+        };
+        group_by(findings, key, |finding| {
+            cause(finding).is_some_and(|it| it.is_edited)
         })
     }
 
@@ -140,7 +129,8 @@ impl<'a> FindingGroup<'a> {
     /// The findings about a missing output whose locations the main finding does not list.
     pub fn further_reads(&self) -> impl Iterator<Item = &Finding> {
         self.others.iter().copied().filter(|finding| {
-            let (conflict, mut related) = (finding.conflict.as_ref(), self.main.related.iter());
+            let (conflict, mut related) =
+                (finding.conflict.as_ref(), self.main.text.related.iter());
             conflict.is_some_and(|conflict| conflict.missing_output().is_some())
                 && !related.any(|related| related.location == finding.location)
         })
@@ -154,13 +144,12 @@ enum GroupKey<'a> {
     /// The first stack. A cycle that the next apply resolves has another severity, and stays apart.
     Cycle(StackId, Severity),
     /// With the cause in its owner, because each owner may have its own edit.
-    Output(OutputBlockKey<'a>, Option<&'a CauseKey>),
+    Output(OutputBlockKey<'a>, Option<&'a CauseKey<'a>>),
     /// The first of the stacks that write the state.
     State(StackId),
     /// The old and the new stack. Each reports its own worst harm.
     Move(StackId, StackId, Option<Harm>),
-    /// The change of the block with this address.
-    Change(Span, &'a str, Option<Harm>),
+
     Id(Digest),
 }
 
@@ -172,37 +161,20 @@ pub(crate) enum OutputBlockKey<'a> {
     InStack(StackId, &'a str),
 }
 
-impl Finding {
-    /// The output that is missing or changes.
-    pub(crate) fn output_block<'a>(&'a self, snapshot: &'a Snapshot) -> Option<OutputBlockKey<'a>> {
-        let output = self.conflict.as_ref()?.missing_output()?;
-        let owner = snapshot.stacks.get_lazy(output.owner);
-        Some(match owner.and_then(|owner| owner.module()) {
-            Some(root) => OutputBlockKey::InModule(&root.directory, &output.name),
-            None => OutputBlockKey::InStack(output.owner, &output.name),
-        })
-    }
-
-    /// The duplicate of an object in another repository is a problem of its own.
-    pub fn object_key(&self) -> Option<(&ObjectKey, bool)> {
-        Some((self.object()?, self.elsewhere.is_empty()))
-    }
-}
-
-fn rank(finding: &Finding) -> impl Ord {
-    (
-        finding.severity,
-        finding.harm(),
-        finding.is_cause(),
-        finding.has_edited_cause(),
-    )
-}
-
 /// The groups have the order of their first findings.
 fn group_by<'a, Key: Eq + Hash>(
     findings: impl IntoIterator<Item = &'a Finding>,
     key: impl Fn(&'a Finding) -> Option<Key>,
+    is_edited: impl Fn(&Finding) -> bool,
 ) -> Vec<FindingGroup<'a>> {
+    let rank = |finding: &Finding| {
+        (
+            finding.severity,
+            finding.harm(),
+            finding.is_cause(),
+            is_edited(finding),
+        )
+    };
     let problems = group_by_key(findings, key)
         .into_iter()
         .map(|(mut main, mut others)| {
@@ -232,4 +204,17 @@ pub fn group_by_key<'a, Item, Key: Eq + Hash>(
         }
     }
     groups
+}
+
+/// The output that is missing or changes.
+pub(crate) fn output_block<'a>(
+    snapshot: &'a Snapshot,
+    finding: &'a Finding,
+) -> Option<OutputBlockKey<'a>> {
+    let output = finding.conflict.as_ref()?.missing_output()?;
+    let owner = snapshot.stacks.get_lazy(output.owner);
+    Some(match owner.and_then(|owner| owner.module()) {
+        Some(root) => OutputBlockKey::InModule(&root.directory, &output.name),
+        None => OutputBlockKey::InStack(output.owner, &output.name),
+    })
 }

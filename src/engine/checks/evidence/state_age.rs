@@ -5,9 +5,10 @@ use std::time::{Duration, SystemTime};
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::join_briefly;
+use gantrycd_inputs::published::IndexRow;
 use gantrycd_inputs::settings::StateSettings;
 
-use super::{Finding, published_age};
+use crate::model::Finding;
 
 /// Formats an age: `less than a minute`, `one hour`, `3 days`.
 pub fn format_age(age: Duration) -> String {
@@ -25,7 +26,7 @@ pub fn format_age(age: Duration) -> String {
 }
 
 /// Adds a note if states that prove the finding are older than the settings allow.
-pub(super) fn append_state_age(
+pub(crate) fn append_state_age(
     snapshot: &Snapshot,
     settings: &StateSettings,
     finding: &mut Finding,
@@ -50,7 +51,7 @@ pub(super) fn append_state_age(
     };
     let age = format_age(age);
     let names = join_briefly(old.len(), old.iter().map(|it| it.name.to_string()));
-    finding.add_note(if old.len() == 1 {
+    finding.text.add_caveat(if old.len() == 1 {
         format!("the stored state of {names} is {age} old")
     } else {
         format!("the stored states of {names} are up to {age} old")
@@ -58,10 +59,16 @@ pub(super) fn append_state_age(
 }
 
 /// Adds a note if a stack of another repository was published longer ago than the settings allow.
-pub(super) fn append_published_age(settings: &StateSettings, finding: &mut Finding) {
+pub(crate) fn append_published_age(settings: &StateSettings, finding: &mut Finding) {
     let oldest = finding.elsewhere.iter().map(|row| published_age(row)).max();
     if let Some(days) = oldest.and_then(|age| settings.exceeded_days(age)) {
         let note = format!("a published state is older than `states.max_age_days` ({days})");
-        finding.add_note(note);
+        finding.text.add_caveat(note);
     }
+}
+
+/// The time since a stack of another repository was published.
+pub fn published_age(row: &IndexRow) -> Duration {
+    let age = SystemTime::now().duration_since(row.stack.published_at);
+    age.unwrap_or_default()
 }

@@ -14,10 +14,9 @@ use gantrycd_inputs::project::{NodeId, ResourceId, RowId, StackTool, is_editable
 use gantrycd_language::eval::constant;
 use gantrycd_plan::{Action, IdentityAfter, Stack};
 
-use crate::Edit;
-use crate::fixes::tag_fix::append_to_body;
-
 use super::forget_obstacle::ForgetObstacle;
+use crate::fixes::tag_fix::append_to_body;
+use crate::model::Edit;
 
 /// The edits that make one stack forget some resources.
 #[derive(Default)]

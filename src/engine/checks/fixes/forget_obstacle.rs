@@ -1,6 +1,5 @@
 //! The reasons why no `removed` block can keep an object, each with a way out.
 
-use gantrycd_base::text::fetch_call;
 use gantrycd_identity::{Address, InstanceKey};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Stack;
@@ -25,10 +24,7 @@ pub(super) enum ForgetObstacle {
         "its block stays in {0}, so no `removed` block can name it. If no other stack or workspace needs that block, delete it and the references to it. Or write the `import` block yourself, apply it, and then run `state rm` in {0}"
     )]
     BlockInUse(StackId),
-    #[error(
-        "a new module call of {0} is not installed, and may be the old one under another name. Run {fetch}",
-        fetch = fetch_call(format!("refresh --modules {}", .0.name()))
-    )]
+    #[error("a new module call of {0} is not installed, and may be the old one under another name")]
     UnreadCall(StackId),
     /// Holds the path, and the edit that it needs.
     #[error(

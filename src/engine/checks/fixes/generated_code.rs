@@ -4,59 +4,61 @@ use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::describe_root_stack;
 use gantrycd_inputs::project::StackId;
 
-use super::{Finding, Fix, RelatedLocation};
+use crate::model::{Finding, Fix, RelatedLocation};
 
-impl Finding {
-    pub(super) fn move_to_written_text(&mut self, snapshot: &Snapshot) {
-        let related = self.related.iter_mut().map(|related| &mut related.location);
-        for location in related.chain([&mut self.location]) {
-            if snapshot.is_generated_in_memory(&location.path) {
-                *location = snapshot.written_location(location.clone());
-            }
-        }
-    }
-
-    /// Names a unit whose finding lies in a Terragrunt file that other units may share.
-    pub(super) fn add_related_unit(&mut self, snapshot: &Snapshot, stack: StackId) {
-        let unit = snapshot.stacks.lazy(stack).unit.as_ref();
-        if let Some(unit) = unit.filter(|unit| unit.location.path != self.location.path)
-            && snapshot.is_terragrunt_file(&self.location.path)
-        {
-            let name = describe_root_stack(stack.name());
-            let message = name.unwrap_or_else(|| format!("the unit {stack}")) + " uses this";
-            self.related
-                .insert(0, RelatedLocation::new(message, unit.location.clone()));
+pub(crate) fn move_to_written_text(snapshot: &Snapshot, finding: &mut Finding) {
+    let related = finding
+        .text
+        .related
+        .iter_mut()
+        .map(|related| &mut related.location);
+    for location in related.chain([&mut finding.location]) {
+        if snapshot.is_generated_in_memory(&location.path) {
+            *location = snapshot.written_location(location.clone());
         }
     }
 }
 
-impl Fix {
-    /// The fix as edits of written text. `None` if an edit of generated code has no certain place
-    /// there, or its text could mean something else in a template.
-    pub(super) fn into_written(mut self, snapshot: &Snapshot) -> Option<Self> {
-        for edit in &mut self.edits {
-            if !snapshot.is_generated_in_memory(&edit.location.path) {
-                continue;
-            }
-            let old_text = snapshot
-                .source(&edit.location.path)?
-                .slice(edit.location.span);
-            let written = snapshot.written_location(edit.location.clone());
-            let source = snapshot.file(&written.path)?.source();
-            // In a quoted string, the line has the quote that opens it.
-            let before = source.slice(source.line_start(written.span.start)..written.span.start);
-            let is_quoted = before.matches('"').count() % 2 == 1;
-            let is_plain = |text: &str| !text.contains(['\n', '\\', '$', '%']);
-            if old_text.is_empty()
-                || source.slice(written.span) != old_text
-                || !is_plain(old_text)
-                || !is_plain(&edit.new_text)
-                || edit.new_text.contains('"') && (is_quoted || before.contains('\\'))
-            {
-                return None;
-            }
-            edit.location = written;
-        }
-        Some(self)
+/// Names a unit whose finding lies in a Terragrunt file that other units may share.
+pub(crate) fn add_related_unit(snapshot: &Snapshot, finding: &mut Finding, stack: StackId) {
+    let unit = snapshot.stacks.lazy(stack).unit.as_ref();
+    if let Some(unit) = unit.filter(|unit| unit.location.path != finding.location.path)
+        && snapshot.is_terragrunt_file(&finding.location.path)
+    {
+        let name = describe_root_stack(stack.name());
+        let message = name.unwrap_or_else(|| format!("the unit {stack}")) + " uses this";
+        finding
+            .text
+            .related
+            .insert(0, RelatedLocation::new(message, unit.location.clone()));
     }
+}
+
+/// The fix as edits of written text. `None` if an edit of generated code has no certain place
+/// there, or its text could mean something else in a template.
+pub(crate) fn into_written(snapshot: &Snapshot, mut fix: Fix) -> Option<Fix> {
+    for edit in &mut fix.edits {
+        if !snapshot.is_generated_in_memory(&edit.location.path) {
+            continue;
+        }
+        let old_text = snapshot
+            .source(&edit.location.path)?
+            .slice(edit.location.span);
+        let written = snapshot.written_location(edit.location.clone());
+        let source = snapshot.file(&written.path)?.source();
+        // In a quoted string, the line has the quote that opens it.
+        let before = source.slice(source.line_start(written.span.start)..written.span.start);
+        let is_quoted = before.matches('"').count() % 2 == 1;
+        let is_plain = |text: &str| !text.contains(['\n', '\\', '$', '%']);
+        if old_text.is_empty()
+            || source.slice(written.span) != old_text
+            || !is_plain(old_text)
+            || !is_plain(&edit.new_text)
+            || edit.new_text.contains('"') && (is_quoted || before.contains('\\'))
+        {
+            return None;
+        }
+        edit.location = written;
+    }
+    Some(fix)
 }

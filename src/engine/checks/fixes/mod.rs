@@ -1,12 +1,14 @@
-//! Quick fixes: edits that resolve a finding.
+//! Which edit resolves a finding, and does its trial show no new harm?
 
 mod aligned_edits;
+pub(crate) mod allow_fix;
+pub(crate) mod download_calls;
 pub(crate) mod forget_fix;
 pub(super) mod forget_obstacle;
+pub(crate) mod generated_code;
 pub(super) mod ignore_fix;
 pub(crate) mod keep_fix;
 pub(super) mod key_uses;
-mod lister;
 pub(super) mod move_fix;
 pub(super) mod object_editor;
 pub(super) mod opt_out;
@@ -18,155 +20,25 @@ pub(super) mod restore_fix;
 pub mod scope_fix;
 mod state_doubts;
 pub(crate) mod tag_fix;
+pub(crate) mod tag_reach;
 pub(crate) mod trial;
 
-use std::path::Path;
-use std::sync::Arc;
-
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::files::is_ignored_by_git;
 use gantrycd_base::text::{Source, Span};
-use gantrycd_claims::RowRef;
 use gantrycd_identity::Mode;
 use gantrycd_identity::comment::IGNORE_TRUE;
-use gantrycd_inputs::config::{BlockRef, ConfigFile, is_override};
-use gantrycd_inputs::project::{StackId, is_editable};
-use gantrycd_inputs::settings::SettingsFix;
+use gantrycd_inputs::config::{BlockRef, is_override};
+use gantrycd_inputs::project::is_editable;
 use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::CommentPosition;
-use serde::{Deserialize, Serialize};
 
-use super::Finding;
-use super::allow::allow_fix;
-use super::calls_download;
+use crate::model::{Edit, Finding, Fix, FixKind};
+use allow_fix::allow_fix;
+use download_calls::calls_download;
 
 pub use aligned_edits::align_edits;
-pub use lister::{FixLister, list_fixes};
+
 pub use state_doubts::{UnsoundState, describe_old_state};
-
-/// A change that a user can apply.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Fix {
-    /// What the fix does.
-    pub title: String,
-    /// The edits. They do not overlap.
-    pub edits: Vec<Edit>,
-    /// Whether the fix keeps the meaning that the user intended, so that it can be applied without
-    /// asking.
-    pub is_safe: bool,
-    pub kind: FixKind,
-}
-
-/// Decides what the trial of a fix must show.
-#[derive(Clone, Copy, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
-pub enum FixKind {
-    /// It must do no new harm.
-    #[default]
-    Code,
-    /// It only adds a comment, so it needs no trial.
-    Comment,
-    /// It must also finish the move from one stack to another.
-    Move([StackId; 2]),
-    /// It must also keep the object of a row.
-    Restore(RowRef),
-}
-
-impl Fix {
-    /// A fix that is not [safe](Self::is_safe).
-    pub fn new(title: impl Into<String>, edits: Vec<Edit>) -> Self {
-        Self {
-            title: title.into(),
-            edits,
-            is_safe: false,
-            kind: FixKind::Code,
-        }
-    }
-
-    pub(super) fn with_kind(self, kind: FixKind) -> Self {
-        Self { kind, ..self }
-    }
-
-    /// Like [`Self::new`], with a single edit.
-    pub(super) fn replacing(title: impl Into<String>, location: Location, text: &str) -> Self {
-        Self::new(title, vec![Edit::new(location, text)])
-    }
-
-    pub(super) fn safe_if(self, is_safe: bool) -> Self {
-        Self { is_safe, ..self }
-    }
-
-    /// Whether the fix edits only files that no tool overwrites, and a commit gets its blocks.
-    pub fn is_lasting(&self, snapshot: &Snapshot) -> bool {
-        self.edits.iter().all(|edit| {
-            let path = &edit.location.path;
-            is_editable(path)
-                && snapshot.generator(path).is_none()
-                && !snapshot.is_generated_in_memory(path)
-                // A cached finding can have a fix from before an edit of `.gitignore`.
-                && !(edit.adds_refactoring() && is_ignored_by_git(snapshot.top_of(path), path))
-        })
-    }
-
-    pub(super) fn in_settings(path: &Arc<Path>, fix: SettingsFix) -> Self {
-        Self::replacing(fix.title, Location::new(path, fix.span), &fix.new_text)
-            .safe_if(fix.is_safe)
-    }
-
-    /// Adds to the title how many stacks use the edited file, if there are several.
-    pub fn with_stack_count(mut self, snapshot: &Snapshot) -> Self {
-        let edit = self.edits.first();
-        let file = edit.and_then(|it| snapshot.file(&it.location.path));
-        let stacks = file.map_or(0, |file| snapshot.stacks_of(file).len());
-        match stacks {
-            0 | 1 => {}
-            2 => self.title += " in both stacks that use it",
-            _ => self.title += &format!(" in all {stacks} stacks that use it"),
-        }
-        self
-    }
-}
-
-/// Replaces one piece of text.
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub struct Edit {
-    /// The old text. An empty span inserts.
-    pub location: Location,
-    /// The new text.
-    pub new_text: String,
-}
-
-impl Edit {
-    pub fn new(location: Location, new_text: impl Into<String>) -> Self {
-        Self {
-            location,
-            new_text: new_text.into(),
-        }
-    }
-
-    /// Applies the edits of one file. `None` if they overlap or are out of range.
-    pub fn apply_all(bytes: &[u8], mut edits: Vec<&Self>) -> Option<Vec<u8>> {
-        edits.sort_by_key(|it| it.location.span);
-        let mut out = Vec::with_capacity(bytes.len());
-        let mut at = 0;
-        for edit in edits {
-            let range = edit.location.span.range();
-            out.extend_from_slice(bytes.get(at..range.start)?);
-            out.extend_from_slice(edit.new_text.as_bytes());
-            at = range.end;
-        }
-        out.extend_from_slice(bytes.get(at..)?);
-        Some(out)
-    }
-
-    fn adds_refactoring(&self) -> bool {
-        let mut lines = self.new_text.lines();
-        lines.any(|line| matches!(line, "moved {" | "removed {" | "import {"))
-    }
-
-    fn in_file(file: &ConfigFile, span: Span, new_text: impl Into<String>) -> Self {
-        Self::new(Location::new(&file.path, span), new_text)
-    }
-}
 
 /// The indentation before an offset. `None` if other text stands before it on its line.
 pub(super) fn indent_before(source: &Source, offset: u32) -> Option<&str> {
@@ -190,8 +62,19 @@ pub(super) fn conflict_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix>
     let restore = cause.and_then(|row| restore_fix::restore_fix(snapshot, row));
     restore
         .into_iter()
-        .chain(allow_fix(snapshot, finding))
+        .chain(allow_fix(snapshot, finding, &finding.location))
         .collect()
+}
+
+/// The comment that hides a conflict for one caller of a module.
+pub(crate) fn call_fix(snapshot: &Snapshot, finding: &Finding, call: &Location) -> Option<Fix> {
+    if finding.object().is_none() {
+        return allow_fix(snapshot, finding, call);
+    }
+    if opt_out::has_correct_caller(snapshot, call) {
+        return None;
+    }
+    ignore_comment_fix(snapshot, &snapshot.block_at(call)?)
 }
 
 /// Adds an ignore comment to the block with the finding.

@@ -7,9 +7,9 @@ use gantrycd_identity::Mode;
 use gantrycd_inputs::config::BlockRef;
 use gantrycd_language::eval::Location;
 
-use crate::Finding;
-use crate::ignored_calls::{calls_download, rows_of_call};
-use crate::rules::stacks::duplicate::realm_advice::find_separating_declaration;
+use super::tag_reach::find_separating_declaration;
+use crate::fixes::download_calls::{calls_download, rows_of_call};
+use crate::model::Finding;
 
 /// Whether an opt-out or a new identity of a block hides nothing worse than overwritten settings.
 pub(crate) fn may_opt_out(snapshot: &Snapshot, block: &BlockRef) -> bool {
@@ -31,39 +31,34 @@ pub(crate) fn may_opt_out_at(snapshot: &Snapshot, location: &Location) -> bool {
     block.is_none_or(|block| may_opt_out(snapshot, &block))
 }
 
-impl Finding {
-    /// Whether it is a duplicate whose block also serves a caller without any. An edit of the block
-    /// would end the comparison for that caller too.
-    pub fn has_correct_caller(&self, snapshot: &Snapshot) -> bool {
-        let Some(block) = self
-            .object()
-            .and_then(|_| snapshot.block_at(&self.location))
-        else {
-            return false;
-        };
-        let are_correct = |rows: &[RowRef]| {
-            !rows.is_empty() && !rows.iter().any(|row| is_duplicate(snapshot, *row))
-        };
-        let is_call = calls_download(snapshot, &block);
-        snapshot.stacks_of(&block.file).into_iter().any(|stack| {
-            if is_call {
-                return are_correct(&Vec::from_iter(rows_of_call(snapshot, &block, |id| {
-                    *id == stack
-                })));
-            }
-            let rows =
-                Vec::from_iter(snapshot.rows_in_stacks(&block.file, block.id(), |id| id == stack));
-            let call = |row: &RowRef| snapshot.row(*row).resource_id;
-            rows.chunk_by(|a, b| call(a) == call(b)).any(are_correct)
-        })
-    }
+/// Whether a finding rules out an opt-out at one of its places, although the rows of that block show no
+/// harm: a move, a search of another stack, or a duplicate of only some callers.
+pub fn forbids_opt_out(snapshot: &Snapshot, finding: &Finding, place: &Location) -> bool {
+    let conflict = finding.conflict.as_ref();
+    conflict.is_some_and(|it| !it.is_about_managed_object() && it.harm > Some(Harm::Overwrites))
+        || finding.object().is_some() && has_correct_caller(snapshot, place)
+}
 
-    /// Whether its harm stays after an opt-out, although the rows of its block do not show that: a move,
-    /// or a search of another stack.
-    pub fn outlasts_opt_out(&self) -> bool {
-        let conflict = self.conflict.as_ref();
-        conflict.is_some_and(|it| !it.is_about_managed_object() && it.harm > Some(Harm::Overwrites))
-    }
+/// Whether the block of a duplicate also serves a caller without any. An edit of the block
+/// would end the comparison for that caller too.
+pub(crate) fn has_correct_caller(snapshot: &Snapshot, duplicate: &Location) -> bool {
+    let Some(block) = snapshot.block_at(duplicate) else {
+        return false;
+    };
+    let are_correct =
+        |rows: &[RowRef]| !rows.is_empty() && !rows.iter().any(|row| is_duplicate(snapshot, *row));
+    let is_call = calls_download(snapshot, &block);
+    snapshot.stacks_of(&block.file).into_iter().any(|stack| {
+        if is_call {
+            return are_correct(&Vec::from_iter(rows_of_call(snapshot, &block, |id| {
+                *id == stack
+            })));
+        }
+        let rows =
+            Vec::from_iter(snapshot.rows_in_stacks(&block.file, block.id(), |id| id == stack));
+        let call = |row: &RowRef| snapshot.row(*row).resource_id;
+        rows.chunk_by(|a, b| call(a) == call(b)).any(are_correct)
+    })
 }
 
 fn is_duplicate(snapshot: &Snapshot, row: RowRef) -> bool {

@@ -12,10 +12,8 @@ use gantrycd_inputs::project::{NodeId, StackId, StateAddress};
 use gantrycd_language::eval::Location;
 use gantrycd_plan::{Action, Stack};
 
-use crate::Finding;
-use crate::finding::FixData;
-
 use super::{Edit, Fix, conflict_fixes};
+use crate::model::{Finding, FixData};
 
 /// A stack with more outputs gets no suggestion for a misspelt name, because each missing name would be
 /// compared with all of them.
@@ -32,9 +30,9 @@ fn deletion_location(snapshot: &Snapshot, output: &MissingOutput) -> Option<Loca
 pub(crate) fn edit_location(snapshot: &Snapshot, output: &MissingOutput) -> Option<Location> {
     let line = deletion_location(snapshot, output)?;
     let renamed = find_new_name(snapshot, output).and_then(|name| {
-        snapshot
-            .block_at(&line)
-            .filter(|block| block.block().label() == Some(name))
+        snapshot.block_at(&line).filter(|block| {
+            block.block().label() == Some(name) && block.block().span.start >= line.span.start
+        })
     });
     Some(renamed.map_or(line, |block| block.header_location()))
 }

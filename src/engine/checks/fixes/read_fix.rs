@@ -13,10 +13,10 @@ use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::string_literal;
 use gantrycd_plan::{IdentityAfter, argument_values};
 
-use crate::{Edit, Finding, Fix, unreached_tag};
-
 use super::UnsoundState;
 use super::forget_fix::{can_forget, delete_block, removed_block, takes_blocks, write_lines};
+use crate::fixes::tag_reach::unreached_tag;
+use crate::model::{Edit, Finding, Fix};
 
 /// If more stacks manage the object, only the first ones are offered.
 const MAX_OWNERS: usize = 5;

@@ -4,12 +4,11 @@
 use std::time::SystemTime;
 
 use gantrycd_analysis::{Snapshot, StateGap, find_state_gap};
-use gantrycd_base::text::fetch_call;
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::settings::StateSettings;
 use gantrycd_plan::LazyStack;
 
-use crate::finding::FindingNote;
+use crate::model::{FindingNote, Phrase, Step};
 
 /// A state that is known to be wrong or incomplete. Blocks that come from it can miss an object, which
 /// the apply then destroys.
@@ -40,16 +39,14 @@ impl UnsoundState {
         FindingNote::from(self.gap.describe(self.stack.name())).extended("; ", self.remedy())
     }
 
-    fn remedy(&self) -> String {
+    fn remedy(&self) -> Phrase {
         let stack = self.stack.name();
         match self.gap {
             StateGap::Outdated => {
                 format!("run `gantrycd-ls refresh {stack}`, with `--force` if the backend is right")
+                    .into()
             }
-            _ => format!(
-                "repair the state, or fetch it again with {}",
-                fetch_call(format!("refresh {stack}"))
-            ),
+            _ => Phrase::from("repair the state, or ").then(Step::fetch(stack)),
         }
     }
 }

@@ -37,7 +37,7 @@ pub(crate) fn own_realm_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fi
 
 /// Adds a realm to the default tags of the provider block with the finding, or related to it.
 pub(crate) fn default_realm_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
-    let related = finding.related.iter().map(|it| &it.location);
+    let related = finding.text.related.iter().map(|it| &it.location);
     let blocks = related.chain([&finding.location]);
     let mut blocks = blocks.filter_map(|location| snapshot.block_at(location));
     let block = blocks.find(|block| block.block().keyword == "provider")?;

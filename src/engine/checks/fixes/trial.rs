@@ -17,7 +17,6 @@ use gantrycd_plan::{Action, Stack};
 
 use super::move_fix::DirectoryMove;
 use super::{Edit, Fix, FixKind};
-
 use contained_edits::are_contained;
 
 /// Decides which fixes of one snapshot are offered. It judges equal edits only once.
@@ -44,7 +43,7 @@ impl<'a> Trial<'a> {
     }
 }
 
-pub(super) fn needs_no_plan(snapshot: &Snapshot, fix: &Fix) -> bool {
+pub(crate) fn needs_no_plan(snapshot: &Snapshot, fix: &Fix) -> bool {
     match fix.kind {
         FixKind::Code => are_contained(snapshot, &fix.edits),
         FixKind::Comment => true,
@@ -53,7 +52,7 @@ pub(super) fn needs_no_plan(snapshot: &Snapshot, fix: &Fix) -> bool {
 }
 
 /// Plans the stacks that the fix edits.
-pub(super) fn try_fix(snapshot: &Snapshot, fix: &Fix) -> bool {
+pub(crate) fn try_fix(snapshot: &Snapshot, fix: &Fix) -> bool {
     try_edits(snapshot, &fix.edits).is_ok_and(|after| match fix.kind {
         FixKind::Code | FixKind::Comment => true,
         FixKind::Restore(at) => removed_rows(after.stack(at)).all(|row| row != at.row),

@@ -20,7 +20,7 @@ use super::{Finding, limit_related};
 
 /// Findings with the same key are merged.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub(super) struct FindingKey {
+pub(crate) struct FindingKey {
     #[serde(deserialize_with = "deserialize_code")]
     code: CheckCode,
     location: Location,
@@ -59,7 +59,7 @@ impl Verdict {
 
 /// The part of the workspace that gave a verdict.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) enum Reporter {
+pub(crate) enum Reporter {
     /// A stack.
     Stack(StackId),
     /// A file alone. Its verdict counts only if no stack has one.
@@ -68,16 +68,16 @@ pub(super) enum Reporter {
 
 /// Everything that the checks find in one stack, or in one file alone.
 #[derive(Serialize, Deserialize)]
-pub(super) struct StackFindings {
+pub(crate) struct StackFindings {
     /// The check that is running.
     #[serde(skip)]
-    pub(super) code: CheckCode,
+    pub(crate) code: CheckCode,
     stack: Option<StackId>,
     verdicts: FxHashMap<FindingKey, Verdict>,
 }
 
 impl StackFindings {
-    pub(super) fn new(stack: Option<StackId>) -> Self {
+    pub(crate) fn new(stack: Option<StackId>) -> Self {
         Self {
             code: "",
             stack,
@@ -86,40 +86,40 @@ impl StackFindings {
     }
 
     /// Suppresses every finding of this check at a location.
-    pub(super) fn suppress(&mut self, location: Location) {
+    pub(crate) fn suppress(&mut self, location: Location) {
         let key = self.key(location, None);
         self.verdicts.insert(key, Verdict::Suppressed);
     }
 
     /// Notes that the code at a location has no effect on a resource or provider of this stack.
-    pub(super) fn mark_harmless(&mut self, location: Location) {
+    pub(crate) fn mark_harmless(&mut self, location: Location) {
         let key = self.key(location, None);
         self.verdicts.entry(key).or_insert(Verdict::Harmless);
     }
 
     /// Notes that the code at a location has an effect in this stack.
-    pub(super) fn mark_effective(&mut self, location: Location) {
+    pub(crate) fn mark_effective(&mut self, location: Location) {
         self.verdicts
             .insert(self.key(location, None), Verdict::Effective);
     }
 
     /// Reports a finding. Findings at the same location are merged.
-    pub(super) fn report(&mut self, finding: Finding) {
+    pub(crate) fn report(&mut self, finding: Finding) {
         self.add(finding, None, 0);
     }
 
     /// Reports a finding for `count` more resources. If there are several, the message counts them.
-    pub(super) fn report_for_resources(&mut self, finding: Finding, count: usize) {
+    pub(crate) fn report_for_resources(&mut self, finding: Finding, count: usize) {
         self.add(finding, None, count);
     }
 
     /// Reports a finding that is only merged with others about the same subject.
-    pub(super) fn report_about(&mut self, finding: Finding, subject: Option<Location>) {
+    pub(crate) fn report_about(&mut self, finding: Finding, subject: Option<Location>) {
         self.add(finding, subject, 0);
     }
 
     /// Like [`Self::report_about`], but only if any stack marks the code at `cause` as effective.
-    pub(super) fn report_if_effective(
+    pub(crate) fn report_if_effective(
         &mut self,
         finding: Finding,
         subject: Option<Location>,
@@ -137,7 +137,7 @@ impl StackFindings {
         let key = self.key(finding.location.clone(), subject);
         match self.verdicts.entry(key).or_insert(Verdict::Harmless) {
             Verdict::Problem(first, count) => {
-                first.merge(&finding);
+                merge(first, &finding);
                 *count += resources;
             }
             Verdict::Suppressed => {}
@@ -146,7 +146,11 @@ impl StackFindings {
     }
 
     /// Moves the findings of a unit out of its generated code, so that those of all units merge.
-    pub(super) fn into_written(self, snapshot: &Snapshot, unit: StackId) -> Self {
+    pub(crate) fn into_written(
+        self,
+        snapshot: &Snapshot,
+        move_finding: impl Fn(&mut Finding),
+    ) -> Self {
         let written = |key: FindingKey| FindingKey {
             code: key.code,
             location: snapshot.written_location(key.location),
@@ -161,8 +165,7 @@ impl StackFindings {
             if let Verdict::Problem(finding, _) | Verdict::ProblemIfEffective(finding, _) =
                 &mut verdict
             {
-                finding.move_to_written_text(snapshot);
-                finding.add_related_unit(snapshot, unit);
+                move_finding(finding);
             }
             if let Verdict::ProblemIfEffective(_, cause) = &mut verdict {
                 *cause = written(cause.clone());
@@ -184,20 +187,9 @@ impl StackFindings {
     }
 }
 
-impl Finding {
-    /// Adds the stack and the related locations of the same finding in another stack or resource.
-    fn merge(&mut self, other: &Finding) {
-        self.related.extend(other.related.iter().cloned());
-        self.further_sources.extend(&other.further_sources);
-        if other.stack() != self.stack() {
-            self.parties.extend(&other.parties);
-        }
-    }
-}
-
 /// The findings of all stacks.
 #[derive(Clone, Default)]
-pub(super) struct MergedFindings {
+pub(crate) struct MergedFindings {
     keys_by_reporter: FxHashMap<Reporter, Vec<FindingKey>>,
     verdicts: FxHashMap<FindingKey, Verdicts>,
     /// The keys with a [`Verdict::ProblemIfEffective`], by its cause.
@@ -231,13 +223,13 @@ impl Verdicts {
 
 impl MergedFindings {
     /// Whether the stack or file had or has verdicts. Few files do.
-    pub(super) fn is_changed_by(&self, (reporter, findings): &(Reporter, StackFindings)) -> bool {
+    pub(crate) fn is_changed_by(&self, (reporter, findings): &(Reporter, StackFindings)) -> bool {
         !findings.verdicts.is_empty() || self.keys_by_reporter.contains_key(reporter)
     }
 
     /// Replaces the findings of a stack or file. Returns the keys whose merged finding may have
     /// changed.
-    pub(super) fn replace(
+    pub(crate) fn replace(
         &mut self,
         reporter: &Reporter,
         findings: StackFindings,
@@ -288,7 +280,7 @@ impl MergedFindings {
     }
 
     /// Adds the keys whose findings depend on the verdicts for the changed keys.
-    pub(super) fn add_dependent_keys(&self, changed: &mut FxHashSet<FindingKey>) {
+    pub(crate) fn add_dependent_keys(&self, changed: &mut FxHashSet<FindingKey>) {
         let dependent = changed
             .iter()
             .filter_map(|key| self.conditional_keys.get(key));
@@ -303,7 +295,7 @@ impl MergedFindings {
 
     /// The finding of the first stack with the related locations of all. `None` if no stack reports
     /// one, or if a stack suppresses it.
-    pub(super) fn merged(&self, key: &FindingKey) -> Option<Finding> {
+    pub(crate) fn merged(&self, key: &FindingKey) -> Option<Finding> {
         let Verdicts(verdicts) = self.verdicts.get(key)?;
         let mut findings = Vec::new();
         let (mut resources, mut stacks) = (0, 0);
@@ -324,16 +316,28 @@ impl MergedFindings {
         }
         let (first, others) = findings.split_first()?;
         let mut merged = Finding::clone(first);
-        others.iter().for_each(|it| merged.merge(it));
+        others.iter().for_each(|it| merge(&mut merged, it));
         if resources > 1 {
             let stacks = count_noun(stacks, "stack");
             let note = format!("this affects {resources} resources in {stacks}");
-            merged.add_note(note);
+            merged.text.add_caveat(note);
         }
         let mut seen = FxHashSet::default();
-        let related = merged.related.into_iter();
+        let related = merged.text.related.into_iter();
         let distinct = related.filter(|related| seen.insert(related.location.clone()));
-        merged.related = limit_related(distinct, |related| related);
+        merged.text.related = limit_related(distinct, |related| related);
         Some(merged)
+    }
+}
+
+/// Adds the stack and the related locations of the same finding in another stack or resource.
+fn merge(finding: &mut Finding, other: &Finding) {
+    finding
+        .text
+        .related
+        .extend(other.text.related.iter().cloned());
+    finding.further_sources.extend(&other.further_sources);
+    if other.stack() != finding.stack() {
+        finding.parties.extend(&other.parties);
     }
 }

@@ -1,16 +1,15 @@
-//! Shortens a finding to three lines for an editor: what is wrong, what follows, what to do.
+//! Shortens a problem to three lines for an editor: what is wrong, what follows, what to do.
 
 use std::collections::HashSet;
 
-use crate::Finding;
-use crate::finding::Audience;
+use crate::model::{Audience, Medium, Text};
 
 /// The second line takes further notes while it has at most this many characters.
 const LINE_WIDTH: usize = 125;
 
 const SEPARATOR: &str = "; ";
 
-/// The texts of a finding in an editor.
+/// The texts of a problem in an editor.
 pub struct DiagnosticText {
     /// The title; the cause, its consequence and one doubt; the help. Only the title always exists.
     pub lines: Vec<String>,
@@ -18,25 +17,29 @@ pub struct DiagnosticText {
     pub details: Vec<String>,
 }
 
-impl Finding {
+impl Text {
     /// Adds a consequence to the second line, which keeps the one that it has.
-    pub(super) fn with_further_essential(mut self, note: String) -> Self {
+    pub(super) fn add_essential(&mut self, note: String) {
         let find = |audience| self.notes.iter().position(|it| it.audience == audience);
         if let Some(shown) = find(Audience::Essential).or(find(Audience::All)) {
             self.notes[shown].audience = Audience::Essential;
         }
-        self.with_essentials([note])
+        self.add_notes(Audience::Essential, [note]);
     }
 
     pub fn diagnostic_text(&self) -> DiagnosticText {
         let notes = |audience: Audience| {
             let notes = self.notes.iter().filter(move |it| it.audience == audience);
-            notes.map(|note| note.text.as_str())
+            notes.map(|note| note.whole().describe(Medium::Editor))
         };
         let mut seen = HashSet::new();
         let mut full_caveats = Vec::from_iter(&self.notes);
-        full_caveats.retain(|note| note.is_caveat() && seen.insert(note.short()));
-        let caveats = Vec::from_iter(full_caveats.first().map(|note| note.short()));
+        full_caveats.retain(|note| note.is_caveat() && seen.insert(&note.fact));
+        let caveats = Vec::from_iter(
+            full_caveats
+                .first()
+                .map(|note| note.fact.describe(Medium::Editor)),
+        );
 
         let mut others = notes(Audience::All)
             .chain(notes(Audience::Editors))
@@ -46,13 +49,15 @@ impl Finding {
             // A note with several ids of Azure would push the help out of sight.
             parts.extend(others.next_if(|note| note.len() <= 2 * LINE_WIDTH));
         }
-        parts.splice(..0, self.label.as_deref());
-        while let Some(note) = others.next_if(|note| fits_line(&[&parts, &caveats, &[note]])) {
+        parts.splice(..0, self.label.clone());
+        while let Some(note) =
+            others.next_if(|note| fits_line(&[&parts, &caveats, std::slice::from_ref(note)]))
+        {
             parts.push(note);
         }
         let shortened = full_caveats
             .into_iter()
-            .map(|note| note.text.as_str())
+            .map(|note| note.whole().describe(Medium::Editor))
             .filter(|note| !caveats.contains(note));
         let details = others.chain(shortened).map(|note| format!("note: {note}"));
         let details = details.collect();
@@ -60,11 +65,15 @@ impl Finding {
         parts.extend(caveats);
         let mut lines = vec![self.title.clone()];
         lines.extend((!parts.is_empty()).then(|| parts.join(SEPARATOR)));
-        lines.extend(self.help.iter().map(|help| format!("help: {help}")));
+        lines.extend(
+            self.help
+                .iter()
+                .map(|help| format!("help: {}", help.describe(Medium::Editor))),
+        );
         DiagnosticText { lines, details }
     }
 }
 
-fn fits_line(lists: &[&[&str]]) -> bool {
+fn fits_line(lists: &[&[String]]) -> bool {
     lists.concat().join(SEPARATOR).chars().count() <= LINE_WIDTH
 }

@@ -7,9 +7,8 @@ use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowOrStack, Victim};
 use gantrycd_identity::overlap::OverlapRelation;
 use gantrycd_inputs::project::StackId;
 
-use crate::Finding;
-
-use super::impact::{ChangeVerb, Impact, NamedChange};
+use crate::evidence::places::Place;
+use crate::model::causes::{ChangeVerb, Impact, NamedChange};
 
 /// A story has at most this many sentences about stacks.
 const MAX_SENTENCES: usize = 6;
@@ -175,8 +174,8 @@ pub(super) struct StackEffects<'a>(BTreeMap<StackId, BTreeMap<Clause<'a>, Object
 type Clause<'a> = (Effect, Option<&'a str>);
 
 impl<'a> StackEffects<'a> {
-    pub(super) fn add(&mut self, finding: &'a Finding, impact: &'a Impact) {
-        let Some(conflict) = &finding.conflict else {
+    pub(super) fn add(&mut self, place: &Place<'a>, impact: &'a Impact) {
+        let Some(conflict) = &place.finding.conflict else {
             // A loss of data has no victim.
             return;
         };
@@ -187,7 +186,7 @@ impl<'a> StackEffects<'a> {
             };
             // Stacks that create one object are victims of each other, and can share one conflict.
             let party = match victim.party {
-                own if own != finding.parties[0] => own,
+                own if Some(own) != place.party() => own,
                 _ if conflict.victims.len() == 1 => conflict.causes[0],
                 _ => continue,
             };

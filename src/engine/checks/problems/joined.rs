@@ -1,67 +1,63 @@
 //! Joins the words of findings that say the same about several resources or stacks.
 
 use std::collections::{BTreeSet, HashSet};
-use std::iter::once;
 
 use gantrycd_base::text::{count_noun, join_names};
 
-use crate::conflict::MAX_NOTES;
-use crate::finding::Audience;
-use crate::{Finding, RelatedLocation, limit_related};
+use crate::evidence::places::Place;
+use crate::model::{Audience, MAX_NOTES, RelatedLocation, Text, limit_related};
 
-impl Finding {
-    /// A copy that also has the stacks, the locations and the doubts of `others`.
-    pub(super) fn joined_with(&self, others: &[&Self]) -> Self {
-        let mut joined = self.clone();
-        let mut stacks = BTreeSet::from_iter(
-            others
-                .iter()
-                .flat_map(|other| &other.parties)
-                .map(|party| party.stack),
-        );
-        for party in &self.parties {
-            stacks.remove(&party.stack);
-        }
-        let in_stack = others.iter().filter(|other| other.stack() == self.stack());
-        let mut resources = BTreeSet::from_iter(in_stack.map(|other| &other.address));
-        resources.remove(&self.address);
-        if !resources.is_empty() {
-            joined.title += &format!(" (and {})", count_noun(resources.len(), "more resource"));
-        }
-        if !stacks.is_empty() {
-            joined.title += &format!(" (likewise in {})", count_noun(stacks.len(), "more stack"));
-            let names = join_names(stacks.iter(), ", ");
-            joined = joined.with_detail(format!("the other stacks are {names}"));
-        }
+/// The text of the first place, with the stacks, the locations and the doubts of the others.
+pub(super) fn join_texts(places: &[Place]) -> Text {
+    let first = &places[0];
+    let others = &places[1..];
+    let mut text = first.text();
 
-        // The notes about other resources would seem to describe this one.
-        let alike = others.iter().filter(|other| other.address == self.address);
-        let notes = alike.flat_map(|other| &other.notes);
-        let notes = notes.filter(|note| {
-            note.is_shown_in(Audience::Editors)
-                && note.is_shown_in(Audience::Reports)
-                && !self.notes.contains(note)
-        });
-        joined.notes.extend(
-            BTreeSet::from_iter(notes)
-                .into_iter()
-                .take(MAX_NOTES)
-                .cloned(),
-        );
-
-        let reads = others
-            .iter()
-            .filter(|other| other.location != self.location);
-        let reads =
-            reads.map(|other| RelatedLocation::new("it is also read here", other.location.clone()));
-        let all = once(&self).chain(others);
-        let related = all
-            .flat_map(|finding| finding.related.iter().cloned())
-            .chain(reads);
-        let mut seen = HashSet::new();
-        let distinct = related
-            .filter(|related| seen.insert((related.location.clone(), related.message.clone())));
-        joined.related = limit_related(distinct, |related| related);
-        joined
+    let stack = |place: &Place| place.party().map(|party| party.stack);
+    let mut resources: BTreeSet<_> = others
+        .iter()
+        .filter(|other| stack(other) == stack(first))
+        .map(Place::address)
+        .collect();
+    resources.remove(&first.address());
+    if !resources.is_empty() {
+        text.title += &format!(" (and {})", count_noun(resources.len(), "more resource"));
     }
+    let mut stacks: BTreeSet<_> = others
+        .iter()
+        .flat_map(Place::parties)
+        .map(|party| party.stack)
+        .collect();
+    for party in first.parties() {
+        stacks.remove(&party.stack);
+    }
+    if !stacks.is_empty() {
+        text.title += &format!(" (likewise in {})", count_noun(stacks.len(), "more stack"));
+        let names = join_names(stacks.iter(), ", ");
+        text.add_notes(Audience::Reports, [format!("the other stacks are {names}")]);
+    }
+
+    let notes: BTreeSet<_> = others
+        .iter()
+        // The notes about other resources would seem to describe this one.
+        .filter(|other| other.address() == first.address())
+        .flat_map(|other| &other.finding.text.notes)
+        .filter(|note| note.is_shown_in(Audience::Editors) && note.is_shown_in(Audience::Reports))
+        .filter(|note| !text.notes.contains(note))
+        .collect();
+    text.notes
+        .extend(notes.into_iter().take(MAX_NOTES).cloned());
+
+    let reads = others
+        .iter()
+        .filter(|other| other.location != first.location)
+        .map(|other| RelatedLocation::new("it is also read here", other.location.clone()));
+    let mut seen = HashSet::new();
+    let related = places
+        .iter()
+        .flat_map(Place::related)
+        .chain(reads)
+        .filter(|related| seen.insert((related.location.clone(), related.message.clone())));
+    text.related = limit_related(related, |related| related);
+    text
 }

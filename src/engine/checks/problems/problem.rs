@@ -1,185 +1,183 @@
-//! Places and groups findings, so that people read about each edit once.
+//! A problem: its findings, their places, and one text for all of them.
 
-use std::borrow::Cow;
-use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::join_briefly;
 use gantrycd_claims::Harm;
 use gantrycd_language::eval::Location;
 
-use super::story::{sort_worst_first, tell};
-use super::{FindingGroup, group_by_key};
-use crate::{Finding, Severity};
+use super::joined::join_texts;
+use super::story::{Account, sort_worst_first, tell};
+use crate::evidence::places::{Place, Role};
+use crate::evidence::sides::FindingGroup;
+use crate::fixes::allow_fix::acceptance_fix;
+use crate::model::{Finding, Fix, Severity, Text, codes};
+use crate::run::moved_objects::ends_with_move;
 
-/// Where people read the problems.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Medium {
-    /// It takes the findings of one file, with their copies, and marks each side of a conflict.
-    Editor,
-    /// It takes all findings, after [`choose_causes`](super::choose_causes).
-    Report,
-}
-
-/// All findings with one cause, or else one [`FindingGroup`].
+/// All findings with one cause, or else the sides of one conflict.
+#[derive(Clone)]
 pub struct Problem<'a> {
-    /// Has the words for all its findings.
-    pub shown: Cow<'a, Finding>,
-    /// The edit, if that is known.
+    pub severity: Severity,
+    /// The text to underline: the edit, if that is known.
     pub location: Location,
-    /// The worst comes first. Never empty.
+    pub text: Text,
+    /// The first one gives the code. Never empty.
+    pub places: Vec<Place<'a>>,
+    /// The findings, the worst first. Never empty.
     pub parts: Vec<FindingGroup<'a>>,
+    pub(super) account: Account,
+    /// Its worst harm to another stack. `None` also if an editor counts that at a likelier cause.
+    pub counted_harm: Option<Harm>,
 }
 
 impl<'a> Problem<'a> {
-    /// The problems have the order of their first findings.
-    pub fn list(
-        snapshot: &'a Snapshot,
-        findings: impl IntoIterator<Item = &'a Finding>,
-        medium: Medium,
-    ) -> Vec<Self> {
-        let groups = match medium {
-            Medium::Report => FindingGroup::by_subject(snapshot, findings),
-            Medium::Editor => {
-                let shown = findings
-                    .into_iter()
-                    .filter(|it| !it.is_replaced_by_copies(snapshot));
-                FindingGroup::by_block(snapshot, shown)
-            }
-        };
-        let by_cause = group_by_key(&groups, |group| {
-            Some(group.main.find_place(snapshot, medium)?.0)
-        });
-        let problems = by_cause.into_iter().map(|(first, others)| {
-            let parts = [first].into_iter().chain(others).cloned();
-            Self::new(snapshot, parts.collect(), medium)
-        });
-        problems.collect()
+    /// One part of a problem, in the words of its check.
+    pub fn for_part(part: FindingGroup<'a>) -> Self {
+        Self::at(Place::own(part.main), vec![part])
     }
 
-    fn new(snapshot: &Snapshot, mut parts: Vec<FindingGroup<'a>>, medium: Medium) -> Self {
-        // A hint only says that its text may be a cause too.
-        let is_marked = |part: &FindingGroup| part.main.severity_in_editor() > Severity::Hint;
-        if medium == Medium::Editor && parts.iter().any(is_marked) {
-            parts.retain(is_marked);
-        }
-        parts.sort_by_key(|part| Reverse((part.main.severity, part.main.harm())));
-        let main = parts[0].main;
-        let findings = Vec::from_iter(parts.iter().flat_map(FindingGroup::findings));
-        let (mut shown, location) = match (medium, main.find_place(snapshot, medium)) {
-            (Medium::Editor, _) => {
-                let shown = join(findings, "this line");
-                let location = shown.locate_in_editor(snapshot);
-                (shown, location)
-            }
-            (Medium::Report, Some((key, location))) => {
-                let caused = findings.into_iter().filter(|it| {
-                    it.find_place(snapshot, medium)
-                        .is_some_and(|(own, _)| own == key)
-                });
-                let copies = Vec::from_iter(caused.map(Finding::at_cause));
-                let is_at_line =
-                    |copy: &Finding| copy.location == location || copy.is_replaced_at(&location);
-                let place = if copies.iter().all(is_at_line) {
-                    "this line"
-                } else {
-                    "this block"
-                };
-                (
-                    Cow::Owned(join(Vec::from_iter(&copies), place).into_owned()),
-                    location,
-                )
-            }
-            (Medium::Report, None) => {
-                let shown = main
-                    .copy_at_edit()
-                    .unwrap_or_else(|| main.at_calls(snapshot).swap_remove(0));
-                return Self {
-                    location: shown.location.clone(),
-                    shown: Cow::Owned(shown),
-                    parts,
-                };
-            }
-        };
-        name_stack(snapshot, &mut shown, &location);
-        match medium {
-            Medium::Editor => name_deleted_block(&mut shown),
-            Medium::Report => shown.to_mut().location = location.clone(),
-        }
+    /// One finding at one of its places.
+    pub fn for_place(place: Place<'a>) -> Self {
+        let part = FindingGroup::alone(place.finding);
+        Self::at(place, vec![part])
+    }
+
+    pub(super) fn at(place: Place<'a>, parts: Vec<FindingGroup<'a>>) -> Self {
         Self {
-            shown,
-            location,
+            severity: place.finding.severity,
+            location: place.location.clone(),
+            text: place.text(),
+            places: vec![place],
             parts,
+            account: Account::Finding,
+            counted_harm: None,
         }
+    }
+
+    /// Joins the places of one cause. `comment_target` says what an `allow` comment would stand above.
+    pub(super) fn for_cause(
+        mut places: Vec<Place<'a>>,
+        parts: Vec<FindingGroup<'a>>,
+        comment_target: &str,
+    ) -> Self {
+        let all = places.clone();
+        places.retain(|place| {
+            !matches!(place.role, Role::Edit) || !all.iter().any(|own| repeats(place, own))
+        });
+        sort_worst_first(&mut places);
+        let mut problem = Self::at(places[0].clone(), parts);
+        if places[0].impact().is_some() {
+            (problem.text, problem.account) = tell(&places, comment_target);
+        } else if places.len() > 1 {
+            problem.text = join_texts(&places);
+        }
+        problem.places = places;
+        problem
+    }
+
+    /// The finding that gives the problem its code.
+    pub fn main(&self) -> &'a Finding {
+        self.places[0].finding
     }
 
     pub fn findings(&self) -> impl Iterator<Item = &'a Finding> {
         self.parts.iter().flat_map(FindingGroup::findings)
     }
 
-    /// Whether [`Self::shown`] leaves out findings or their locations.
+    /// Whether its text sums up several findings. Its notes then name the victims.
+    pub fn is_summary(&self) -> bool {
+        matches!(self.account, Account::Summary { .. })
+    }
+
+    /// Whether its text leaves out findings or their locations.
     pub fn has_details(&self) -> bool {
-        self.shown.is_story || self.parts.len() > 1
+        self.is_summary() || self.parts.len() > 1
     }
 
-    /// Its worst harm to another stack. `None` also if an editor counts that at a likelier cause.
-    pub fn counted_harm(&self) -> Option<Harm> {
-        let counted = self
-            .findings()
-            .filter(|it| it.is_cause() && !it.is_copy() && !it.is_repeated_at_cause());
-        counted.filter_map(Finding::harm).max()
+    /// The title, if an edit does more harm than a plain duplicate. Editors show it above the code.
+    pub fn headline(&self) -> Option<&str> {
+        self.main().is_harmful().then_some(&self.text.title)
+    }
+
+    /// Whether the underlined text has no effect, so that editors may fade it.
+    pub fn is_unnecessary(&self) -> bool {
+        self.main().code == codes::UNUSED_IGNORE
+    }
+
+    /// Writes the comment that the summary names.
+    pub fn acceptance_fix(&self, snapshot: &Snapshot) -> Option<Fix> {
+        let Account::Summary { acceptable_codes } = &self.account else {
+            return None;
+        };
+        acceptance_fix(
+            snapshot,
+            &self.places[0].location,
+            acceptable_codes.as_ref()?,
+        )
+    }
+
+    /// In a file that several stacks use, the title must say whose apply it means.
+    pub(super) fn name_stack(&mut self, snapshot: &Snapshot) {
+        let place = &self.places[0];
+        if !self.is_summary()
+            && (place.finding.conflict.is_some() || place.impact().is_some())
+            && let Some(row) = place.party().and_then(|party| party.row())
+            && let Some(file) = snapshot.file(&self.location.path)
+            && let [first, .., last] = snapshot.nodes_of_file(file)
+            && first.stack != last.stack
+        {
+            self.text.title.insert_str(0, &format!("{}: ", row.stack));
+        }
+    }
+
+    /// Adds the findings of the stacks that need the objects of this move.
+    pub(super) fn add_users_of_move(&mut self, users: &[&'a Finding]) {
+        let mut stacks = BTreeSet::new();
+        for &user in users {
+            if self.findings().any(|own| ends_with_move(user, own)) {
+                stacks.extend(user.conflict.iter().flat_map(|it| it.victim_stacks()));
+                self.severity = self.severity.max(user.severity);
+                self.text.related.extend_from_slice(&user.text.related);
+                self.parts.push(FindingGroup::alone(user));
+            }
+        }
+        if !stacks.is_empty() {
+            self.text.add_essential(format!(
+                "this also affects {}",
+                join_briefly(stacks.len(), &stacks)
+            ));
+        }
     }
 }
 
-/// The worst finding gives the code and the severity. `findings` is never empty.
-fn join<'a>(mut findings: Vec<&'a Finding>, comment_place: &str) -> Cow<'a, Finding> {
-    let own = Vec::from_iter(findings.iter().copied().filter(|it| it.edit.is_none()));
-    findings.retain(|it| it.edit.is_none() || !own.iter().any(|own| is_other_side(own, it)));
-    sort_worst_first(&mut findings);
-    let main = findings[0];
-    if main.impact.is_some() {
-        tell(&findings, comment_place).map_or(Cow::Borrowed(main), Cow::Owned)
-    } else if findings.len() == 1 {
-        Cow::Borrowed(main)
-    } else {
-        Cow::Owned(main.joined_with(&findings[1..]))
-    }
+/// Takes out the findings that belong to the problem of a move among them.
+pub(super) fn take_users_of_moves<'a>(findings: &mut Vec<&'a Finding>) -> Vec<&'a Finding> {
+    let moves: Vec<_> = findings
+        .iter()
+        .copied()
+        .filter(|it| !it.causes.moved_rows.is_empty())
+        .collect();
+    findings
+        .extract_if(.., |finding| {
+            moves.iter().any(|it| ends_with_move(finding, it))
+        })
+        .collect()
 }
 
-/// Two new resources in one slot each get a finding, and both say the same.
-fn is_other_side(own: &Finding, other: &Finding) -> bool {
-    let harms = |cause: &Finding, victim: &Finding| {
-        let mut rows = cause.conflict.iter().flat_map(|it| it.victim_rows());
-        rows.any(|row| victim.parties.contains(&row.into()))
+/// Two new resources in one slot each get a finding. At the edit of one, both say the same.
+fn repeats(place: &Place, own: &Place) -> bool {
+    let harms = |cause: &Place, victim: &Place| {
+        cause
+            .finding
+            .conflict
+            .iter()
+            .flat_map(|it| it.victim_rows())
+            .any(|row| victim.parties().contains(&row.into()))
     };
-    (own.code, own.severity) == (other.code, other.severity)
-        && harms(own, other)
-        && harms(other, own)
-}
-
-/// In a file that several stacks use, the title must say whose apply it means.
-fn name_stack(snapshot: &Snapshot, shown: &mut Cow<Finding>, location: &Location) {
-    if !shown.is_story
-        && (shown.conflict.is_some() || shown.impact.is_some())
-        && let Some(row) = shown.parties[0].row()
-        && let Some(file) = snapshot.file(&location.path)
-        && let [first, .., last] = snapshot.nodes_of_file(file)
-        && first.stack != last.stack
-    {
-        shown
-            .to_mut()
-            .title
-            .insert_str(0, &format!("{}: ", row.stack));
-    }
-}
-
-/// The title stands above the next block, which is not to blame. That of an output names it already.
-fn name_deleted_block(shown: &mut Cow<Finding>) {
-    if shown.location.span.is_empty()
-        && let Some(impact) = &shown.impact
-        && let Some(block) = &impact.first().deleted
-        && !impact.first().is_output
-    {
-        let address = block.header[block.header.len() - 2..].join(".");
-        shown.to_mut().title += &format!(" ({address} is deleted)");
-    }
+    !matches!(own.role, Role::Edit)
+        && own.finding.code == place.finding.code
+        && own.finding.severity == place.finding.severity
+        && harms(own, place)
+        && harms(place, own)
 }

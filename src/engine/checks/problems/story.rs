@@ -1,22 +1,21 @@
-//! Tells the findings of one cause as one finding: what the edit does, to whom, and what to do.
+//! Tells the findings of one cause in one text: what the edit does, to whom, and what to do.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
-use gantrycd_base::text::fetch_call;
 use gantrycd_base::text::{count_noun, join_briefly, name_stacks};
 use gantrycd_claims::Harm;
 use gantrycd_identity::overlap::OverlapRelation;
 use gantrycd_inputs::config::ALLOW;
 use gantrycd_inputs::project::StackId;
 
-use crate::conflict::MAX_NOTES;
-use crate::finding::FindingNote;
-use crate::fixes::keep_fix::MOVE_REMEDY;
-use crate::{Finding, RelatedLocation, limit_related};
-
 use super::effects::{Effect, ObjectList, StackEffects};
-use super::impact::{ChangeVerb, Impact, NamedChange};
+use crate::evidence::places::Place;
+use crate::fixes::keep_fix::MOVE_REMEDY;
+use crate::model::causes::{ChangeVerb, Impact, NamedChange};
+use crate::model::{
+    Audience, Finding, FindingNote, MAX_NOTES, Phrase, RelatedLocation, Step, Text, limit_related,
+};
 
 /// A single finding with more victims than this is told as a story too.
 const MAX_LISTED_VICTIMS: usize = 6;
@@ -26,19 +25,29 @@ const MAX_LISTED_STACKS: usize = 3;
 
 /// The findings with one cause, the worst first. Each has an impact.
 struct Story<'a> {
+    places: &'a [Place<'a>],
     parts: Vec<(&'a Finding, &'a Impact)>,
     /// The changes with which the harm starts, and that have the verb of the first.
     leaders: Vec<(StackId, &'a NamedChange)>,
     effects: StackEffects<'a>,
 }
 
-/// The order in which findings give their words to a group.
-pub(super) fn sort_worst_first(findings: &mut [&Finding]) {
-    findings.sort_by_key(|finding| {
-        let is_follower = finding
-            .impact
-            .as_ref()
-            .is_some_and(|it| it.leader.is_some());
+/// The kind of text that a problem has.
+#[derive(Clone)]
+pub(super) enum Account {
+    /// The words of its first finding.
+    Finding,
+    Summary {
+        /// The codes in the comment that accepts all harm, if one comment can do so.
+        acceptable_codes: Option<Box<str>>,
+    },
+}
+
+/// The order in which findings give their words to a problem.
+pub(super) fn sort_worst_first(places: &mut [Place]) {
+    places.sort_by_key(|place| {
+        let finding = place.finding;
+        let is_follower = place.impact().is_some_and(|it| it.leader.is_some());
         Reverse((
             finding.severity,
             finding.conflict.is_some(),
@@ -48,14 +57,14 @@ pub(super) fn sort_worst_first(findings: &mut [&Finding]) {
     });
 }
 
-/// One finding that stands for all of `findings`, at the location of the first. `None` if the first
-/// says everything. `comment_place` says where an `allow` comment would cover that location.
-pub(super) fn tell(findings: &[&Finding], comment_place: &str) -> Option<Finding> {
-    let parts = findings
+/// One text for the places of a cause. The first must have an impact. `comment_target` says what an
+/// `allow` comment would stand above.
+pub(super) fn tell(places: &[Place], comment_target: &str) -> (Text, Account) {
+    let parts: Vec<_> = places
         .iter()
-        .filter_map(|it| Some((*it, it.impact.as_deref()?)));
-    let parts = Vec::from_iter(parts);
-    let (main, _) = *parts.first()?;
+        .filter_map(|place| Some((place.finding, place.impact()?)))
+        .collect();
+    let main = places[0].finding;
     let (losses, harms): (Vec<_>, Vec<_>) = parts.iter().partition(|(it, _)| it.is_data_loss());
     let is_single = match harms[..] {
         [] => losses.len() == 1,
@@ -73,9 +82,13 @@ pub(super) fn tell(findings: &[&Finding], comment_place: &str) -> Option<Finding
         }
     });
     if is_single {
-        return loss_note.map(|note| main.clone().with_further_essential(note));
+        let mut text = places[0].text();
+        if let Some(note) = loss_note {
+            text.add_essential(note);
+        }
+        return (text, Account::Finding);
     }
-    let story = Story::new(parts);
+    let story = Story::new(places, parts);
     let (mut effects, failures) = (
         story.effects.describe(&story.changed_objects()),
         story.describe_failures(),
@@ -84,25 +97,22 @@ pub(super) fn tell(findings: &[&Finding], comment_place: &str) -> Option<Finding
     let worst_effect = (!has_result && !effects.is_empty()).then(|| effects.remove(0));
     let acceptable_codes = story.list_acceptable_codes();
     let acceptance = acceptable_codes.as_ref().map(|codes| {
-        format!("if you accept this harm, write `# {ALLOW} {codes}` above {comment_place}")
+        format!("if you accept this harm, write `# {ALLOW} {codes}` above {comment_target}")
     });
-    let mut joined = Finding {
+    let mut text = Text {
         title: story.title(),
         label: Some(story.label()),
         notes: Vec::new(),
         help: Some(story.help()),
         related: story.related(),
-        is_story: true,
-        acceptable_codes,
-        ..main.clone()
-    }
-    .with_notes(story.describe_followers())
-    .with_essentials(worst_effect)
-    .with_notes(effects)
-    .with_essentials(failures)
-    .with_essentials(loss_note);
-    joined.notes.extend(story.caveats());
-    Some(joined.with_details(acceptance))
+    };
+    text.add_notes(Audience::All, story.describe_followers());
+    text.add_notes(Audience::Essential, worst_effect);
+    text.add_notes(Audience::All, effects);
+    text.add_notes(Audience::Essential, failures.into_iter().chain(loss_note));
+    text.notes.extend(story.caveats());
+    text.add_notes(Audience::Reports, acceptance);
+    (text, Account::Summary { acceptable_codes })
 }
 
 fn has_only_weak_uses(finding: &Finding) -> bool {
@@ -128,10 +138,11 @@ fn describe_losses(losses: &[&(&Finding, &Impact)], harm: &Impact) -> Option<Str
         // The finding of an emptied object says so itself.
         [(only, impact)] if is_harm(impact) => {
             return only
+                .text
                 .notes
                 .first()
                 .filter(|_| !harm.is_emptied)
-                .map(|note| note.text.clone());
+                .map(|note| note.whole().to_string());
         }
         _ => {}
     }
@@ -147,7 +158,7 @@ fn describe_losses(losses: &[&(&Finding, &Impact)], harm: &Impact) -> Option<Str
 }
 
 impl<'a> Story<'a> {
-    fn new(parts: Vec<(&'a Finding, &'a Impact)>) -> Self {
+    fn new(places: &'a [Place<'a>], parts: Vec<(&'a Finding, &'a Impact)>) -> Self {
         // The title counts only the objects that other stacks need, if there are any.
         let has_harm = parts.iter().any(|(it, _)| !it.is_data_loss());
         let may_lead = |finding: &Finding| finding.is_data_loss() != has_harm;
@@ -165,9 +176,14 @@ impl<'a> Story<'a> {
             if may_lead(finding) && first.verb == verb && seen.insert((impact.stack, &first.name)) {
                 leaders.push((impact.stack, first));
             }
-            effects.add(finding, impact);
+        }
+        for place in places {
+            if let Some(impact) = place.impact() {
+                effects.add(place, impact);
+            }
         }
         Self {
+            places,
             parts,
             leaders,
             effects,
@@ -313,18 +329,23 @@ impl<'a> Story<'a> {
         let is_proven = self.effects.worst() < Some(Effect::MayUse);
         let findings = self.parts.iter().map(|(finding, _)| finding);
         let findings = findings.filter(|it| !is_proven || !has_only_weak_uses(it));
-        let notes = findings.flat_map(|finding| &finding.notes);
+        let notes = findings.flat_map(|finding| &finding.text.notes);
         let mut seen = HashSet::new();
-        let caveats = notes.filter(|note| note.is_caveat() && seen.insert(note.short()));
+        let caveats = notes.filter(|note| note.is_caveat() && seen.insert(&note.fact));
         // The worst finding keeps all, because those about its states come last.
-        let of_worst = self.parts[0].0.notes.iter().filter(|it| it.is_caveat());
+        let of_worst = self.parts[0]
+            .0
+            .text
+            .notes
+            .iter()
+            .filter(|it| it.is_caveat());
         caveats
             .take(MAX_NOTES.max(of_worst.count()))
             .cloned()
             .collect()
     }
 
-    fn help(&self) -> String {
+    fn help(&self) -> Phrase {
         let (first, stacks) = (self.first(), self.effects.stacks());
         let (who, is_one) = (name_stacks(&stacks), self.leaders.len() == 1);
         // The help of a move fits each victim.
@@ -334,9 +355,9 @@ impl<'a> Story<'a> {
             .any(|(_, impact)| impact.own.is_kept_by_move)
         {
             return if is_one {
-                MOVE_REMEDY.to_owned()
+                MOVE_REMEDY.into()
             } else {
-                "keep them with `moved` blocks to their new addresses".to_owned()
+                "keep them with `moved` blocks to their new addresses".into()
             };
         }
         let (noun, old) = (
@@ -347,14 +368,14 @@ impl<'a> Story<'a> {
                 "them".to_owned()
             },
         );
-        match (self.effects.worst(), first.verb) {
+        let words = match (self.effects.worst(), first.verb) {
             (Some(Effect::FindsEmpty), _) => {
                 "undo the edit, or back up the data and restore it after the apply".to_owned()
             }
             // No other stack is harmed, so the help for one loss fits the others.
-            (None, _) => self.parts[0].0.help.clone().unwrap_or_default(),
+            (None, _) => return self.parts[0].0.text.help.clone().unwrap_or_default(),
             (Some(Effect::ComesFirst), _) => {
-                format!("apply {who}, and then run {}", fetch_call("refresh"))
+                return Phrase::from(format!("apply {who}, and then ")).then(Step::fetch(""));
             }
             (_, ChangeVerb::Create) if self.effects.contains(Effect::AlsoManages) => {
                 "give the resources that are not applied yet other names".to_owned()
@@ -386,8 +407,8 @@ impl<'a> Story<'a> {
             (_, ChangeVerb::Destroy | ChangeVerb::Remove) => {
                 format!("keep {old}, or change {who} first")
             }
-            (_, ChangeVerb::Change) => format!("undo the edit, or change {who} first"),
-        }
+            (_, ChangeVerb::Change) => format!("undo the edit, or change {who} first"), };
+        words.into()
     }
 
     /// Whether another stack manages an object that the apply destroys. No comment hides that.
@@ -399,7 +420,6 @@ impl<'a> Story<'a> {
 
     fn list_acceptable_codes(&self) -> Option<Box<str>> {
         let is_acceptable = !self.has_shared_object()
-            && self.parts[0].0.edit.is_none()
             && self.first().deleted.is_none()
             && self.first().verb != ChangeVerb::Create
             && self.effects.worst() != Some(Effect::ComesFirst);
@@ -414,15 +434,15 @@ impl<'a> Story<'a> {
     /// The victims. Each finding gives its first one before any gives its second.
     fn related(&self) -> Vec<RelatedLocation> {
         let lists = self
-            .parts
+            .places
             .iter()
-            .map(|(finding, _)| finding.related.iter().enumerate());
+            .map(|place| place.related().into_iter().enumerate());
         let mut all = Vec::from_iter(lists.flatten());
         all.sort_by_key(|(position, related)| (related.is_declaration, *position));
         let mut seen = HashSet::new();
         let distinct = all
             .into_iter()
-            .filter(|(_, related)| seen.insert(&related.location));
-        limit_related(distinct, |(_, related)| related.clone())
+            .filter(|(_, related)| seen.insert(related.location.clone()));
+        limit_related(distinct, |(_, related)| related)
     }
 }

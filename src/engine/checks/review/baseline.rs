@@ -8,13 +8,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
-use crate::{Finding, MAX_RELATED};
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::files;
 use gantrycd_claims::{ConflictSubject, Harm};
 use serde::{Deserialize, Serialize};
 
+use crate::model::{Finding, MAX_RELATED};
 use fingerprint::FingerprintForm;
+
 pub use fingerprint::{fingerprints, with_harm};
 pub(super) use older_findings::OlderFindings;
 use parties::AcceptedParties;

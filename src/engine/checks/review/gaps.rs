@@ -1,16 +1,17 @@
 //! The parts of a change that could not be compared with its base.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use gantrycd_analysis::{OlderSnapshot, Snapshot};
-use gantrycd_base::text::fetch_call;
 use gantrycd_base::text::{count_noun, join_briefly};
+
+use crate::model::{Phrase, Step};
 
 #[derive(Clone, PartialEq)]
 pub struct ComparisonGap {
     /// The reason, its effect, and the remedy.
-    pub message: String,
+    pub message: Phrase,
     /// Whether it hides the user's own edits, and not only those of the tip.
     pub hides_edits: bool,
 }
@@ -22,69 +23,73 @@ impl ComparisonGap {
         snapshot: &Snapshot,
         filtered: &BTreeSet<PathBuf>,
     ) -> Vec<Self> {
-        let (revision, mut gaps) = (&older.revision.name, Vec::new());
-        let mut add = |message, hides_edits| {
+        let mut gaps = Vec::new();
+        let mut add = |message: Phrase, hides_edits| {
             gaps.push(Self {
                 message,
                 hides_edits,
             })
         };
-        let download = format!(
-            "run {}",
-            fetch_call(format!("refresh --modules --since {revision}"))
-        );
-        if let Some(names) = name_used_files(snapshot, filtered) {
-            add(
-                format!(
-                    "git stores {names} through a filter, so an edit there is compared only with the states"
-                ),
-                true,
-            );
+        let download = |revision| Step::fetch(format!("--modules --since {revision}"));
+        for (_, names) in name_used_files(snapshot, snapshot, filtered) {
+            add(format!("git stores {names} through a filter, so an edit there is compared only with the states").into(), true);
         }
-        let count = older.stacks_with_missing_modules().count();
-        if count > 0 {
+        let mut counts: BTreeMap<_, usize> = BTreeMap::new();
+        for revision in older
+            .stacks_with_missing_modules()
+            .filter_map(|stack| snapshot.base_of(stack))
+        {
+            *counts.entry(revision).or_default() += 1;
+        }
+        for (revision, count) in counts {
             let stacks = count_noun(count, "stack");
-            add(
-                format!(
-                    "{stacks} called modules at {revision} that are not installed, so their \
-                 removed objects are not found: {download}"
-                ),
-                true,
+            let gap = format!(
+                "{stacks} called modules at {revision} that are not installed, so their removed objects are not found: "
             );
+            add(Phrase::from(gap).then(download(revision)), true);
         }
-        if let Some(merge) = &snapshot.merge {
-            if let Some(names) = name_used_files(snapshot.checkout(), &merge.conflicts) {
-                add(
-                    format!(
-                        "{revision} has edits of {names} that conflict with yours, so they are \
-                     not compared: merge {revision}"
-                    ),
-                    false,
-                );
-            }
-            if let Some(names) = name_used_files(snapshot.checkout(), &merge.upgrades) {
-                add(
-                    format!(
-                        "{revision} needs other versions of modules, so its edits of {names} are \
-                     not compared: merge it, or {download}"
-                    ),
-                    false,
-                );
-            }
+        let Some(merge) = &snapshot.merge else {
+            return gaps;
+        };
+        for (revision, names) in name_used_files(snapshot, snapshot.checkout(), &merge.conflicts) {
+            let gap = format!(
+                "{revision} has edits of {names} that conflict with yours, so they are not compared: merge {revision}"
+            );
+            add(gap.into(), false);
+        }
+        for (revision, names) in name_used_files(snapshot, snapshot.checkout(), &merge.upgrades) {
+            let gap = format!(
+                "{revision} needs other versions of modules, so its edits of {names} are not compared: merge it, or "
+            );
+            add(Phrase::from(gap).then(download(revision)), false);
         }
         gaps
     }
 }
 
-/// `None` if no stack uses one of the files.
-fn name_used_files(snapshot: &Snapshot, paths: &BTreeSet<PathBuf>) -> Option<String> {
+/// For each base, the names of those files that a stack of `users` uses.
+fn name_used_files<'a>(
+    reviewed: &'a Snapshot,
+    users: &Snapshot,
+    paths: &BTreeSet<PathBuf>,
+) -> Vec<(&'a str, String)> {
     if paths.is_empty() {
-        return None;
+        return Vec::new();
     }
-    let used = snapshot
+    let mut by_base: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
+    for path in users
         .stacks
         .iter_lazy()
-        .flat_map(|stack| stack.used_paths(paths));
-    let names = BTreeSet::from_iter(used.map(|path| snapshot.relative(path)));
-    (!names.is_empty()).then(|| join_briefly(names.len(), &names))
+        .flat_map(|stack| stack.used_paths(paths))
+    {
+        let base = reviewed.base_at(path).unwrap_or("the base");
+        by_base
+            .entry(base)
+            .or_default()
+            .insert(users.relative(path));
+    }
+    by_base
+        .into_iter()
+        .map(|(base, names)| (base, join_briefly(names.len(), &names)))
+        .collect()
 }

@@ -7,14 +7,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use gantrycd_analysis::OlderSnapshot;
+use gantrycd_analysis::{OlderSnapshot, Snapshot};
 use gantrycd_base::files::{FileVersion, normalize};
 use gantrycd_base::text::join_briefly;
 use gantrycd_inputs::project::{StackId, WORKSPACE_FILE, is_editable};
 
-use crate::{Finding, Findings};
-
 use super::Reviewer;
+use super::baseline::OlderFindings;
+use crate::model::Finding;
+use crate::run::Findings;
 
 /// The files that the parties of conflicts use, and of which git has no version.
 pub struct UnversionedFiles {
@@ -66,15 +67,35 @@ impl Reviewer<'_> {
         let overlay = self.workspace.build_overlay(versions);
         let older = self
             .analyzer
-            .analyse_revision(self.workspace, self.revision, overlay);
+            .analyse_revision(self.workspace, self.bases, overlay);
         self.workspace.drop_overlay();
         Ok(Some(UnversionedFiles { by_stack, older }))
     }
 }
 
 impl UnversionedFiles {
+    /// Clears `is_known` for each finding that the base has only with these files.
+    pub(super) fn mark_new(
+        &self,
+        snapshot: &Snapshot,
+        known_to_git: &OlderFindings,
+        findings: &mut [Finding],
+        is_known: &mut [bool],
+    ) {
+        let is_known_to_git = known_to_git.find_known(snapshot, findings);
+        for (position, finding) in findings.iter_mut().enumerate() {
+            if is_known[position]
+                && !is_known_to_git[position]
+                && let Some(note) = self.describe(finding)
+            {
+                finding.text.add_caveat(note);
+                is_known[position] = false;
+            }
+        }
+    }
+
     /// The note for a finding that needs these files. `None` if none of its parties uses one.
-    pub(super) fn describe(&self, finding: &Finding) -> Option<String> {
+    fn describe(&self, finding: &Finding) -> Option<String> {
         let files = list_parties(finding).filter_map(|stack| self.by_stack.get(&stack));
         let names = BTreeSet::from_iter(files.flatten().map(|it| self.older.snapshot.relative(it)));
         if names.is_empty() {

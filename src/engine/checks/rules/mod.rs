@@ -1,17 +1,18 @@
-//! The checks: one file for each, with its help text and its tests.
+//! What is wrong? One file for each check.
 //!
 //! The doc comment of a file becomes its help page in `docs/checks`.
 
 mod comments;
 pub(crate) mod inputs;
 pub(super) mod stacks;
+mod standalone_pages;
 pub(crate) mod tags;
 
 pub use stacks::dependency_cycle::find_cycles;
-pub use tags::declaration_does_not_reach::{UnreachedTag, unreached_tag};
+
 pub use tags::malformed_realm::describe_malformed_realm;
 
-use super::Check;
+use crate::model::{Check, Finding};
 
 /// All checks, in the order of `docs/checks.md`.
 pub static ALL: &[Check] = &[
@@ -54,3 +55,26 @@ pub static ALL: &[Check] = &[
     inputs::workspace_file::CHECK,
     inputs::github_settings::CHECK,
 ];
+
+/// The codes of all checks, for the table of settings.
+pub const CHECK_CODES: &[&str] = &{
+    let mut codes = [""; ALL.len()];
+    let mut index = 0;
+    while index < codes.len() {
+        codes[index] = ALL[index].code;
+        index += 1;
+    }
+    codes
+};
+
+impl Check {
+    /// The check with this code.
+    pub fn by_code(code: &str) -> Option<&'static Check> {
+        ALL.iter().find(|check| check.code == code)
+    }
+}
+
+/// Whether the check of a finding compares stacks or states, so that a colleague's work can cause it.
+pub fn is_cross_stack(finding: &Finding) -> bool {
+    Check::by_code(finding.code).is_some_and(Check::is_cross_stack)
+}

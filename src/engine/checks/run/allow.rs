@@ -1,113 +1,242 @@
-//! Hides the findings that a `gantrycd-ls: allow` comment accepts, and writes such comments.
+//! Decides whether `gantrycd-ls: allow` comments accept a finding.
+//!
+//! A comment counts at each [`Place`] of the finding, so it works above any line that shows the problem:
+//!
+//! ```hcl
+//! resource "aws_kinesis_stream" "events" {
+//!   # gantrycd-ls: allow breaks-reader
+//!   count = 0
+//! }
+//! ```
 
-use gantrycd_analysis::Snapshot;
+use gantrycd_analysis::{Snapshot, locate_edit};
 use gantrycd_base::text::Span;
-use gantrycd_claims::Harm;
-use gantrycd_inputs::config::ALLOW;
+use gantrycd_claims::{ConflictSubject, RowOrStack, Victims};
+use gantrycd_inputs::config::AllowComment;
+use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 
-use super::fixes::indent_before;
+use super::ignored_calls::{ignorable_conflict, is_ignored_at_call};
+use crate::evidence::calls::is_shown_at_calls;
+use crate::evidence::places::{Place, Role};
+use crate::model::{Finding, codes};
 
-use super::{Edit, Finding, Fix, FixKind};
+pub(crate) fn is_accepted(snapshot: &Snapshot, finding: &Finding) -> bool {
+    // An allowed duplicate is still reported if an apply destroys or renames its object.
+    if finding.is_loss_of_shared_object() {
+        return false;
+    }
+    is_accepted_at_block(snapshot, finding)
+        || is_shown_at_calls(finding)
+            && Place::calls(finding).all(|call| has_comment(snapshot, &call))
+        || is_accepted_at_causes(snapshot, finding)
+        || is_accepted_by_victims(snapshot, finding)
+        || is_accepted_at_other_side(snapshot, finding)
+        || is_ignored_at_call(snapshot, finding, &finding.parties)
+}
 
-impl Finding {
-    /// Whether a comment hides the finding.
-    pub(super) fn is_allowed(&self, snapshot: &Snapshot) -> bool {
-        if let Some(original) = &self.original {
-            return original.is_allowed(snapshot)
-                || self.is_copy_at_call()
-                    && !self.is_loss_of_shared_object()
-                    && (self.is_allowed_at(snapshot, &self.location)
-                        || self.is_ignored_at_call(snapshot));
+/// Whether a comment accepts a finding for the party of one place. Other parties may still have it.
+pub(crate) fn is_accepted_for(snapshot: &Snapshot, place: &Place) -> bool {
+    let finding = place.finding;
+    if finding.is_loss_of_shared_object() {
+        return false;
+    }
+    match place.role {
+        Role::Cause(site) => has_comment_at_cause(snapshot, finding, site.party),
+        Role::Call(call) => {
+            has_comment(snapshot, place)
+                || is_ignored_at_call(snapshot, finding, &[call.row.into()])
         }
-        // An allowed duplicate is still reported if an apply destroys or renames its object.
-        if self.is_loss_of_shared_object() {
-            return false;
-        }
-        // A comment at a call speaks only for that caller.
-        let mut calls = self.call_sites.iter().map(|site| &site.location);
-        let is_at_call = calls.clone().any(|call| *call == self.location);
-        if self.is_shown_at_calls() && calls.all(|call| self.is_allowed_at(snapshot, call)) {
-            return true;
-        }
-        !is_at_call && self.is_allowed_at(snapshot, &self.location)
-            || self.is_allowed_at_cause(|site| self.is_allowed_at(snapshot, site))
-            || self.is_ignored_at_call(snapshot)
-            || self.victim_locations().is_some_and(|mut victims| {
-                victims.all(|victim| self.is_allowed_at(snapshot, victim))
-            })
-    }
-
-    pub(super) fn is_loss_of_shared_object(&self) -> bool {
-        let conflict = self.conflict.as_ref();
-        conflict
-            .is_some_and(|it| it.is_about_managed_object() && it.harm.is_some_and(Harm::is_loss))
-    }
-
-    /// Whether comments in other files can hide the finding.
-    pub(super) fn may_be_allowed_elsewhere(&self) -> bool {
-        self.is_relocated()
-            || !self.cause_sites.is_empty()
-            || !self.call_sites.is_empty()
-            || self.victim_locations().is_some()
-            || self.ignorable_conflict().is_some()
-    }
-
-    fn is_allowed_at(&self, snapshot: &Snapshot, location: &Location) -> bool {
-        let file = snapshot.file(&location.path);
-        file.is_some_and(|file| file.allows(self.code, location.span.start))
-    }
-
-    /// The readers or resources that an apply harms, if all of them can have a comment.
-    fn victim_locations(&self) -> Option<impl Iterator<Item = &Location>> {
-        let victims = self.listed_victims().filter(|_| self.is_cause())?;
-        let locations = victims.iter().map(|victim| victim.location.as_ref());
-        let has_all = locations.clone().all(|location| location.is_some());
-        has_all.then(|| locations.flatten())
-    }
-
-    /// Adds the comment that accepts all harm of a story. It is no repair, so `fix` never offers it.
-    pub fn acceptance_fix(&self, snapshot: &Snapshot) -> Option<Fix> {
-        let edit = insert_comment(snapshot, &self.location, self.acceptable_codes.as_ref()?)?;
-        let fix = Fix::new("Accept this harm with a comment", vec![edit]);
-        Some(fix.with_kind(FixKind::Comment).with_stack_count(snapshot))
-    }
-
-    /// Whether the location only stands in for a block that was deleted.
-    pub fn lacks_block(&self, snapshot: &Snapshot) -> bool {
-        let stack = self
-            .stack()
-            .and_then(|stack| snapshot.stacks.get_lazy(stack));
-        self.location.span.range().is_empty()
-            || stack.and_then(|stack| stack.backend_location()).as_ref() == Some(&self.location)
+        Role::Own | Role::Edit => has_comment(snapshot, place),
     }
 }
 
-/// Adds the comment that hides a finding. A check lists it after its real fixes. `None` if the harm
-/// is worse than overwritten settings: `check` would pass, but the apply would still do the harm.
-pub(super) fn allow_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
-    // At the backend, the comment would also hide the findings of every deleted block.
-    let is_misplaced = finding.listed_victims().is_some() && finding.lacks_block(snapshot);
-    if is_misplaced || finding.harm() > Some(Harm::Overwrites) {
+/// Whether comments in other files can accept a finding.
+pub(super) fn may_be_accepted_elsewhere(finding: &Finding) -> bool {
+    finding.causes.locations().next().is_some()
+        || finding.causes.deleted.is_some()
+        || list_victims(finding).is_some()
+        || find_other_side(finding).is_some()
+        || finding.cycle.is_some()
+        || ignorable_conflict(finding).is_some()
+}
+
+fn is_accepted_at_block(snapshot: &Snapshot, finding: &Finding) -> bool {
+    // A comment at a call speaks only for that caller.
+    if Place::calls(finding).any(|call| call.location == finding.location) {
+        return false;
+    }
+    // Plain `check` shows a deleted block at the backend.
+    if finding.causes.deleted.is_some()
+        && finding.location.span.is_empty()
+        && let Some(backend) = finding
+            .stack()
+            .and_then(|stack| locate_backend(snapshot, stack))
+        && is_allowed_at(snapshot, finding, &backend)
+    {
+        return true;
+    }
+    has_comment(snapshot, &Place::own(finding))
+}
+
+/// Whether each party that is to blame has a comment.
+fn is_accepted_at_causes(snapshot: &Snapshot, finding: &Finding) -> bool {
+    let causes = &finding.causes;
+    !causes.sites.is_empty()
+        && causes
+            .changing_parties
+            .iter()
+            .map(|changing| changing.party)
+            .chain(causes.sites.iter().map(|site| site.party))
+            .all(|party| has_comment_at_cause(snapshot, finding, party))
+}
+
+fn has_comment_at_cause(snapshot: &Snapshot, finding: &Finding, party: RowOrStack) -> bool {
+    Place::causes(finding)
+        .any(|cause| cause.party() == Some(party) && has_comment(snapshot, &cause))
+}
+
+/// Whether each reader or resource that an apply harms has a comment.
+fn is_accepted_by_victims(snapshot: &Snapshot, finding: &Finding) -> bool {
+    list_victims(finding).is_some_and(|victims| {
+        victims.iter().all(|victim| {
+            victim
+                .location
+                .as_ref()
+                .is_some_and(|it| is_allowed_at(snapshot, finding, it))
+        })
+    })
+}
+
+fn list_victims(finding: &Finding) -> Option<&Victims> {
+    let conflict = finding.conflict.as_ref()?;
+    // Without a state, the removal of an output has victims, but no proven harm.
+    let removes_output = conflict
+        .missing_output()
+        .is_some_and(|output| !output.is_recorded && finding.stack() == Some(output.owner));
+    (removes_output || finding.is_cause() && finding.listed_victims().is_some())
+        .then_some(&conflict.victims)
+}
+
+/// Whether the change accepts a move, a shared state or a cycle in another stack. An older comment
+/// there was written for another problem.
+fn is_accepted_at_other_side(snapshot: &Snapshot, finding: &Finding) -> bool {
+    let other = find_other_side(finding);
+    if other.is_none() && finding.cycle.is_none() {
+        return false;
+    }
+    let backend = other.and_then(|stack| locate_backend(snapshot, stack));
+    finding
+        .text
+        .related
+        .iter()
+        .map(|related| &related.location)
+        .chain(&backend)
+        .any(|line| {
+            list_comments_beside(snapshot, &[finding.code], line)
+                .iter()
+                .any(|comment| is_new(snapshot, comment))
+        })
+}
+
+/// The other stack, if two stacks each have a finding for one problem.
+fn find_other_side(finding: &Finding) -> Option<StackId> {
+    let conflict = finding.conflict.as_ref()?;
+    if conflict.subject != ConflictSubject::State && !finding.is_single_move() {
         return None;
     }
-    let code = finding.code;
-    let edit = insert_comment(snapshot, &finding.location, code)?;
-    Some(
-        Fix::new(format!("Allow {code} here with a comment"), vec![edit])
-            .with_kind(FixKind::Comment),
-    )
+    let mut others = conflict
+        .parties()
+        .map(|party| party.stack)
+        .filter(|stack| Some(*stack) != finding.stack());
+    let first = others.next()?;
+    others.all(|stack| stack == first).then_some(first)
 }
 
-/// Inserts the comment above the smallest argument or block that starts a line, so never in a heredoc.
-fn insert_comment(snapshot: &Snapshot, location: &Location, code: &str) -> Option<Edit> {
-    let file = snapshot.file(&location.path)?;
-    let source = file.syntax()?.source();
-    let mut items = file.items_at(location.span.start).into_iter().rev();
-    items.find_map(|item| {
-        let indent = indent_before(source, item.start)?;
-        let line_start = Span::empty_at(source.line_start(item.start) as usize);
-        let comment = format!("{indent}# {ALLOW} {code}{}", source.line_ending());
-        Some(Edit::new(Location::new(&file.path, line_start), comment))
-    })
+fn locate_backend(snapshot: &Snapshot, stack: StackId) -> Option<Location> {
+    Some(snapshot.written_location(snapshot.stacks.get_lazy(stack)?.backend_location()?))
+}
+
+fn has_comment(snapshot: &Snapshot, place: &Place) -> bool {
+    place
+        .list_lines(snapshot)
+        .iter()
+        .any(|line| is_allowed_at(snapshot, place.finding, line))
+}
+
+fn is_allowed_at(snapshot: &Snapshot, finding: &Finding, line: &Location) -> bool {
+    let Some(file) = snapshot.file(&line.path) else {
+        return false;
+    };
+    let is_deletion =
+        line.span.is_empty() && (finding.conflict.is_some() || finding.is_data_loss());
+    let codes = list_codes(finding, is_deletion);
+    if !is_deletion {
+        return codes.iter().any(|code| file.allows(code, line.span.start));
+    }
+    // Another block takes the line of a deleted one. Its old comment must not accept the deletion, unless it
+    // is the same block with a new label.
+    list_comments_beside(snapshot, codes, line)
+        .iter()
+        .any(|comment| {
+            is_new(snapshot, comment)
+                || file.block_at(line.span.start).is_some_and(|block| {
+                    let label = Span {
+                        start: block.header.start + 1,
+                        ..block.header
+                    };
+                    block.header.start == line.span.start
+                        && is_new(snapshot, &Location::new(&line.path, label))
+                })
+        })
+}
+
+/// The comments with one of the codes that no code separates from a line.
+fn list_comments_beside(snapshot: &Snapshot, codes: &[&str], line: &Location) -> Vec<Location> {
+    let Some(file) = snapshot.file(&line.path) else {
+        return Vec::new();
+    };
+    let source = file.source();
+    let is_beside = |comment: &AllowComment| {
+        let start = source.line_start(comment.keyword.start.min(line.span.start));
+        let end = source
+            .line_start(comment.keyword.start)
+            .max(line.span.start);
+        // A finding between stacks can be older than the text.
+        source
+            .text()
+            .get(start as usize..end as usize)
+            .is_some_and(|between| {
+                between
+                    .lines()
+                    .all(|text| text.trim().is_empty() || text.trim_start().starts_with(['#', '/']))
+            })
+    };
+    file.allow_comments()
+        .iter()
+        .filter(|comment| {
+            comment
+                .codes
+                .iter()
+                .any(|code| codes.contains(&source.slice(*code)))
+                && is_beside(comment)
+        })
+        .map(|comment| Location::new(&line.path, comment.keyword))
+        .collect()
+}
+
+/// Whether the change has written a text.
+fn is_new(snapshot: &Snapshot, text: &Location) -> bool {
+    snapshot.is_typed(text) || locate_edit(snapshot, text).is_some()
+}
+
+/// The codes with which a comment can name a finding. The owner's apply changes the code of some harm.
+fn list_codes(finding: &Finding, is_deletion: bool) -> &[&'static str] {
+    match finding.conflict.as_ref().map(|it| &it.subject) {
+        Some(ConflictSubject::Output(_)) if is_deletion => {
+            &[codes::BREAKS_READER, codes::MISSING_OUTPUT]
+        }
+        Some(ConflictSubject::FormerObject) => &[codes::BREAKS_READER, codes::DESTROYS_PARENT],
+        _ => std::slice::from_ref(&finding.code),
+    }
 }

@@ -10,8 +10,7 @@ use gantrycd_base::cache::{Cache, Digest};
 use gantrycd_base::files::read_ignore_patterns;
 use gantrycd_inputs::project::StackId;
 
-use super::Check;
-use super::stack_findings::StackFindings;
+use crate::model::{Check, StackFindings};
 
 #[derive(Clone)]
 pub(super) struct FindingCache {

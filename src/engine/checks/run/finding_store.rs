@@ -13,10 +13,10 @@ use imbl::OrdMap;
 use rayon::prelude::*;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::Finding;
-use super::rules::tags::declaration_does_not_reach::drop_notes_at_duplicates;
-use super::shared_files::commit_with_shared_files;
-use super::stack_findings::FindingKey;
+use super::allow::{is_accepted, may_be_accepted_elsewhere};
+use crate::model::Finding;
+use crate::model::stack_findings::FindingKey;
+use crate::rules::tags::declaration_does_not_reach::drop_notes_at_duplicates;
 
 /// The part of the workspace that a finding was found in.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -29,23 +29,13 @@ pub(super) enum FindingSource {
     Shared(SharedKey),
     /// All stacks together.
     Workspace,
-    /// The symbolic links to one file.
-    Links(Arc<Path>),
 }
 
-/// The findings of each file, sorted by location. Cheap to clone.
+/// For each file, the findings with a place in it, sorted by their locations. Cheap to clone.
 #[derive(Clone, Default)]
 pub struct FindingsByFile(OrdMap<Arc<Path>, Arc<[Arc<Finding>]>>);
 
 impl FindingsByFile {
-    /// Adds the copies that an editor shows.
-    pub(super) fn new(snapshot: &Snapshot, findings: Vec<Finding>) -> Self {
-        let mut store = FindingStore::default();
-        store.replace(&FindingSource::Workspace, findings);
-        commit_with_shared_files(&mut store, snapshot, &BTreeSet::new());
-        store.by_file
-    }
-
     /// The findings for which `is_wanted` is true.
     pub fn filtered(&self, is_wanted: impl Fn(&Finding) -> bool) -> Self {
         let files = self.0.iter().map(|(path, findings)| {
@@ -55,51 +45,46 @@ impl FindingsByFile {
         Self(files.filter(|(_, wanted)| !wanted.is_empty()).collect())
     }
 
-    /// Moves the findings of a merge into the files that the user edits under their older names.
-    pub(super) fn with_own_paths(mut self, snapshot: &Snapshot) -> Self {
-        for (own, renamed) in snapshot.merge.iter().flat_map(|it| &it.renamed) {
-            let Some(findings) = self.0.remove(renamed) else {
-                continue;
-            };
-            let mut moved = findings.to_vec();
-            for finding in &mut moved {
-                Arc::make_mut(finding).location.path = own.clone();
-            }
-            self.0.insert(own.clone(), moved.into());
-        }
-        self
-    }
-
     /// The findings of one file.
     pub fn in_file(&self, path: &Path) -> impl Iterator<Item = &Finding> {
-        self.with_relocated(path).filter(|it| !it.is_relocated())
+        self.list(path)
+            .iter()
+            .map(Arc::as_ref)
+            .filter(move |finding| *finding.location.path == *path)
     }
 
-    /// The same, with the copies of the findings that this file causes elsewhere.
-    pub fn with_relocated<'a>(
-        &'a self,
-        path: &Path,
-    ) -> impl Iterator<Item = &'a Finding> + use<'a> {
-        self.list(path).iter().map(Arc::as_ref)
-    }
-
-    fn list(&self, path: &Path) -> &[Arc<Finding>] {
+    /// The same, and the findings of other files that this one may cause.
+    pub fn list(&self, path: &Path) -> &[Arc<Finding>] {
         self.0.get(path).map_or(&[], |it| it)
     }
 
-    /// The files that have findings, sorted by path. The lists include relocated copies.
+    /// The files that have findings, sorted by path. See [`Self::list`].
     pub fn files(&self) -> impl Iterator<Item = (&Arc<Path>, &[Arc<Finding>])> {
         self.0.iter().map(|(path, findings)| (path, &**findings))
     }
 
     /// All findings, sorted by file and location.
     pub fn all(&self) -> impl Iterator<Item = &Finding> {
-        self.all_with_relocated().filter(|it| !it.is_relocated())
+        self.all_shared().map(Arc::as_ref)
     }
 
-    fn all_with_relocated(&self) -> impl Iterator<Item = &Finding> {
-        self.0.values().flat_map(|it| &**it).map(Arc::as_ref)
+    pub(super) fn all_shared(&self) -> impl Iterator<Item = &Arc<Finding>> {
+        self.files().flat_map(|(path, findings)| {
+            findings
+                .iter()
+                .filter(move |finding| finding.location.path == *path)
+        })
     }
+}
+
+/// The files that have a place of a finding.
+pub(crate) fn list_files(finding: &Finding) -> BTreeSet<&Arc<Path>> {
+    finding
+        .causes
+        .locations()
+        .chain([&finding.location])
+        .map(|location| &location.path)
+        .collect()
 }
 
 type FindingsBySource = BTreeMap<Arc<FindingSource>, Vec<Arc<Finding>>>;
@@ -110,9 +95,8 @@ pub(super) struct FindingStore {
     pub(super) by_file: FindingsByFile,
     by_source: FxHashMap<Arc<Path>, FindingsBySource>,
     files_of_source: FxHashMap<Arc<FindingSource>, Vec<Arc<Path>>>,
-    pub(super) uncommitted_files: FxHashSet<Arc<Path>>,
-    /// The files that show findings of their links.
-    pub(super) shared_files: BTreeSet<Arc<Path>>,
+    uncommitted_files: FxHashSet<Arc<Path>>,
+
     /// The files with a finding that a comment in another file can hide.
     files_allowed_elsewhere: BTreeSet<Arc<Path>>,
     /// The files whose findings changed since the last `take_changed`.
@@ -147,17 +131,16 @@ impl FindingStore {
             return;
         }
         let (source, mut files) = (Arc::new(source.clone()), Vec::new());
-        let originals = findings.iter().filter(|it| !it.is_copy());
-        let relocated = Vec::from_iter(originals.flat_map(Finding::relocate));
-        for finding in findings.into_iter().chain(relocated) {
-            let path = finding.location.path.clone();
-            let sources = self.by_source.entry(path.clone()).or_default();
-            // Nearly all sources have one finding in a file.
-            let list = sources.entry(source.clone()).or_insert_with(|| {
-                files.push(path);
-                Vec::with_capacity(1)
-            });
-            list.push(finding.into());
+        for finding in findings.into_iter().map(Arc::new) {
+            for path in list_files(&finding) {
+                let sources = self.by_source.entry(path.clone()).or_default();
+                // Nearly all sources have one finding in a file.
+                let list = sources.entry(source.clone()).or_insert_with(|| {
+                    files.push(path.clone());
+                    Vec::with_capacity(1)
+                });
+                list.push(finding.clone());
+            }
         }
         self.uncommitted_files.extend(files.iter().cloned());
         self.files_of_source.insert(source, files);
@@ -199,9 +182,10 @@ impl FindingStore {
             .max(conflict.map_or(0, |conflict| conflict.victims.len()))
     }
 
-    /// The files whose lists depend on a comment or a link in another file. Commit them again.
-    pub(super) fn take_dependent_files(&mut self) -> BTreeSet<Arc<Path>> {
-        &std::mem::take(&mut self.files_allowed_elsewhere) | &self.shared_files
+    /// Makes the next commit update the files whose lists depend on a comment in another file.
+    pub(super) fn outdate_dependent_files(&mut self) {
+        self.uncommitted_files
+            .extend(std::mem::take(&mut self.files_allowed_elsewhere));
     }
 
     /// Updates the lists of the files whose findings were replaced. Leaves out allowed findings.
@@ -210,13 +194,13 @@ impl FindingStore {
         let lists = paths.into_par_iter().with_min_len(16).map(|path| {
             let sources = self.by_source.get(&path).into_iter().flatten();
             let all = sources.flat_map(|(_, findings)| findings);
-            let mut shown = Vec::from_iter(all.clone().filter(|it| !it.is_allowed(snapshot)));
+            let mut shown = Vec::from_iter(all.clone().filter(|it| !is_accepted(snapshot, it)));
             drop_notes_at_duplicates(&mut shown);
             shown.sort_by(|a, b| a.sort_key().cmp(&b.sort_key()));
             let has_changed = !shown.iter().copied().eq(self.by_file.list(&path));
             FileCommit {
                 has_findings: all.clone().next().is_some(),
-                may_be_allowed_elsewhere: all.clone().any(|it| it.may_be_allowed_elsewhere()),
+                may_be_allowed_elsewhere: all.clone().any(|it| may_be_accepted_elsewhere(it)),
                 new_list: has_changed.then(|| shown.into_iter().cloned().collect()),
                 path,
             }
@@ -249,11 +233,25 @@ impl FindingStore {
             .flat_map(|it| it.keys().map(Arc::as_ref))
     }
 
-    /// Marks a file as changed if it has findings: an edit may have moved them.
+    /// Notes the edit of a file. It can change comments, and decide at which place a finding is shown.
     pub(super) fn mark_edited(&mut self, path: &Arc<Path>) {
-        if self.by_file.0.contains_key(path) {
-            self.changed_files.insert(path.clone());
-        }
+        self.uncommitted_files.insert(path.clone());
+        let files = self
+            .by_file
+            .list(path)
+            .iter()
+            .flat_map(|finding| list_files(finding));
+        self.changed_files.extend(files.cloned());
+    }
+
+    /// Marks the files that show the findings of their links as changed.
+    pub(super) fn mark_link_targets(&mut self, snapshot: &Snapshot) {
+        let targets = self
+            .by_file
+            .0
+            .keys()
+            .filter_map(|path| snapshot.symlinks.get(path));
+        self.changed_files.extend(targets.cloned());
     }
 
     /// Compares this store with the one that it replaces, and marks the files whose findings

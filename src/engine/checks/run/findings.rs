@@ -18,18 +18,23 @@ use gantrycd_claims::{ClaimIndex, SharedKey};
 use gantrycd_inputs::config::is_test_file;
 use gantrycd_inputs::project::{StackId, is_editable, is_same_arc};
 use gantrycd_inputs::settings::Settings;
+use gantrycd_language::eval::Location;
 use rayon::prelude::*;
 use rustc_hash::FxHashSet;
 
 use super::finding_cache::FindingCache;
 use super::finding_store::{FindingSource, FindingStore, FindingsByFile};
-use super::outdated_copies::{append_outdated_copies, find_former_owner};
-use super::rules::inputs::{syntax, unreadable_file};
-use super::rules::stacks::breaks_reader;
+use super::moved_objects::share_help_of_moves;
 use super::settings::{MergedSettings, apply_severity, is_provider_off};
-use super::shared_files::commit_with_shared_files;
-use super::stack_findings::{MergedFindings, Reporter, StackFindings};
-use super::{Check, CheckScope, Finding, state_age};
+use super::shared_files::join_links;
+use crate::evidence::outdated_copies::{append_outdated_copies, find_former_owner};
+use crate::evidence::sites::add_cause_sites;
+use crate::evidence::state_age;
+use crate::fixes::generated_code::{add_related_unit, move_to_written_text};
+use crate::model::stack_findings::{MergedFindings, Reporter};
+use crate::model::{Check, CheckScope, Finding, FixData, StackFindings};
+use crate::rules::inputs::{syntax, unreadable_file};
+use crate::rules::stacks::breaks_reader;
 
 /// A finding that needs more stacks than this is not recomputed before the user stops typing.
 const MAX_STACKS_WHILE_TYPING: usize = 32;
@@ -97,7 +102,7 @@ impl Findings {
         findings.checks.retain(|check| !check.is_cross_stack());
         findings.check_files(snapshot, files.into_iter());
         findings.check_stacks(snapshot, snapshot.stacks.ids().collect());
-        commit_with_shared_files(&mut findings.store, snapshot, &BTreeSet::new());
+        findings.store.commit(snapshot);
         findings
             .by_file()
             .filtered(|it| snapshot.file(&it.location.path).is_some())
@@ -118,18 +123,16 @@ impl Findings {
         }
     }
 
-    /// All findings, sorted by file and location.
+    /// The findings of `check`, sorted by file and location.
     pub fn into_vec(self) -> Vec<Finding> {
-        let lists = self.store.by_file.files();
-        let all = Vec::from_iter(
-            lists
-                .flat_map(|(_, findings)| findings)
-                .filter(|it| !it.is_relocated())
-                .cloned(),
-        );
+        let all: Vec<_> = self.by_file().all_shared().cloned().collect();
+        let snapshot = self.snapshot.clone();
         // Dropping `self` leaves one `Arc` for each finding, so none is cloned.
         drop(self);
-        all.into_iter().map(Arc::unwrap_or_clone).collect()
+        let mut findings = all.into_iter().map(Arc::unwrap_or_clone).collect();
+        join_links(&snapshot, &mut findings);
+        share_help_of_moves(&mut findings);
+        findings
     }
 
     /// Updates the findings after an edit, except those that need several stacks: these may change
@@ -143,6 +146,9 @@ impl Findings {
         editor: &Settings,
     ) {
         let settings = MergedSettings::new(snapshot, editor);
+        if diff.stack_list_changed || !Arc::ptr_eq(&snapshot.symlinks, &self.snapshot.symlinks) {
+            self.store.mark_link_targets(&self.snapshot);
+        }
         // Any finding can name the age of a state that is too old.
         let has_other_age = diff.renewed.iter().any(|id| {
             let versions = [&self.snapshot, snapshot].map(|it| it.stacks.get_lazy(*id));
@@ -173,7 +179,7 @@ impl Findings {
                 .extend(known_configured_losses(&self.snapshot, &diff.stacks));
             self.pending_stacks.extend(&diff.stacks);
             self.update_edited_files(snapshot, diff);
-            commit_with_shared_files(&mut self.store, snapshot, &diff.files);
+
             if diff.stack_list_changed {
                 self.update_cross_stack(snapshot);
             }
@@ -181,6 +187,7 @@ impl Findings {
         for path in &diff.files {
             self.store.mark_edited(path);
         }
+        self.store.commit(snapshot);
         self.snapshot = snapshot.clone();
     }
 
@@ -221,7 +228,7 @@ impl Findings {
                 && let Some((path, change)) = &*edit
             {
                 self.store
-                    .update_in_file(&source, path, |finding| finding.moved(path, *change));
+                    .update_in_file(&source, path, |finding| follow_edit(finding, path, *change));
             } else if let FindingSource::Shared(key) = source {
                 keys.push(key);
             } else {
@@ -243,8 +250,8 @@ impl Findings {
         ));
         self.check_shared(snapshot, keys.into_iter().collect());
         self.check_workspace(snapshot);
-        let dependent = self.store.take_dependent_files();
-        commit_with_shared_files(&mut self.store, snapshot, &dependent);
+        self.store.outdate_dependent_files();
+        self.store.commit(snapshot);
     }
 
     pub fn snapshot(&self) -> &Snapshot {
@@ -258,7 +265,12 @@ impl Findings {
 
     /// The files whose findings changed or moved since the last call.
     pub fn take_changed(&mut self) -> BTreeSet<Arc<Path>> {
-        self.store.take_changed()
+        let changed = self.store.take_changed();
+        // A file also shows the findings of its links.
+        let targets = changed
+            .iter()
+            .filter_map(|path| self.snapshot.symlinks.get(path));
+        changed.iter().chain(targets).cloned().collect()
     }
 
     fn check_all_files(&mut self, snapshot: &Snapshot) {
@@ -331,7 +343,10 @@ impl Findings {
                 }
             }
             if planned.unit.is_some() {
-                findings = findings.into_written(snapshot, stack);
+                findings = findings.into_written(snapshot, |finding| {
+                    move_to_written_text(snapshot, finding);
+                    add_related_unit(snapshot, finding, stack);
+                });
             }
             if is_bulk_change {
                 // The parsed bodies of that many stacks would need too much memory.
@@ -414,13 +429,13 @@ impl Findings {
         self.apply_settings(snapshot, findings.collect())
     }
 
-    pub(super) fn apply_settings(
+    pub(crate) fn apply_settings(
         &self,
         snapshot: &Snapshot,
         mut findings: Vec<Finding>,
     ) -> Vec<Finding> {
         for finding in &mut findings {
-            finding.move_to_written_text(snapshot);
+            move_to_written_text(snapshot, finding);
         }
         findings.retain(|it| !self.settings.excludes(it) && !is_provider_off(snapshot, it));
         // The search for a cause evaluates the stack again.
@@ -435,13 +450,41 @@ impl Findings {
                 }
                 append_outdated_copies(snapshot, finding);
                 if let Some(generator) = snapshot.generator(&finding.location.path) {
-                    finding.add_note(generator.describe());
+                    finding.text.add_caveat(generator.describe());
                 }
-                finding.add_cause_sites(snapshot);
-                finding.keep_edited_sites(snapshot);
+                add_cause_sites(snapshot, finding);
             });
         findings
     }
+}
+
+/// The same finding after an edit of a file. `None` if the edit changed the text of its location.
+fn follow_edit(finding: &Finding, path: &Path, change: TextChange) -> Option<Finding> {
+    let follow = |location: &mut Location| {
+        if *location.path == *path {
+            location.span = change.move_span(location.span)?;
+        }
+        Some(())
+    };
+    let mut finding = finding.clone();
+    follow(&mut finding.location)?;
+    finding
+        .text
+        .related
+        .retain_mut(|related| follow(&mut related.location).is_some());
+    finding
+        .causes
+        .sites
+        .retain_mut(|site| follow(&mut site.location).is_some());
+    finding
+        .causes
+        .calls
+        .retain_mut(|call| follow(&mut call.location).is_some());
+    // A prepared fix belongs to the old text.
+    if matches!(finding.fix_data, FixData::Prepared(_) | FixData::Choices(_)) {
+        finding.fix_data = FixData::None;
+    }
+    Some(finding)
 }
 
 /// The edit between two snapshots, if it changes one file and all rows keep their numbers.

@@ -3,8 +3,7 @@
 //! Many findings can have one fix that concerns them all: the instances of a block, the resources of a
 //! file, or the readers of an output. Such a fix is computed once.
 
-use std::collections::BTreeSet;
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -14,12 +13,12 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 use rayon::prelude::*;
 
-use crate::finding::FixData;
+use crate::evidence::places::{Place, Role};
+use crate::fixes::call_fix;
+use crate::fixes::generated_code::into_written;
+use crate::fixes::trial::{Trial, needs_no_plan, try_fix};
+use crate::model::{Check, Edit, Finding, Fix, FixData, Severity};
 use crate::rules::tags::declaration_does_not_reach;
-use crate::{Finding, Severity};
-
-use super::trial::{Trial, needs_no_plan, try_fix};
-use super::{Edit, Fix};
 
 /// The number of fixes for which a report plans stacks: for one file with their findings or edits, and
 /// in all. Without these limits, its time would grow with the square of the size of a stack, or of the
@@ -80,10 +79,51 @@ impl<'a> FixLister<'a> {
         fixes
     }
 
+    /// The fixes that an editor offers at one place of a finding.
+    pub fn fixes_at(&mut self, place: &Place) -> Vec<Fix> {
+        let snapshot = self.snapshot;
+        let finding = place.finding;
+        let path = &place.location.path;
+        let mut fixes = Vec::new();
+        let mut has_own_block = true;
+        if let Role::Call(call) = place.role {
+            let comment =
+                call_fix(snapshot, finding, &call.location).and_then(|fix| finish(snapshot, fix));
+            fixes.extend(comment.filter(|fix| self.trial.passes(fix)));
+            // A local module takes the ignore comment only at its resource.
+            has_own_block = finding.is_harmful()
+                || call.location == finding.location
+                || call
+                    .related
+                    .iter()
+                    .any(|block| block.is_declaration && block.location == finding.location);
+        }
+        if has_own_block {
+            fixes.extend(self.fixes(finding));
+        }
+        redirect_edits(snapshot, &mut fixes, path);
+        if matches!(place.role, Role::Cause(_)) && !finding.lacks_block(snapshot) {
+            // At a call, a fix for the block would silently change the module of other stacks.
+            fixes.retain(|fix| fix.edits.iter().any(|edit| edit.location.path == *path));
+        }
+        fixes
+    }
+
     /// The first fix that can be applied without asking.
     pub fn safe_fix(&mut self, finding: &Finding) -> Option<Fix> {
         let mut fixes = self.untried_fixes(finding).into_iter();
         fixes.find(|fix| fix.is_safe && self.trial.passes(fix))
+    }
+
+    /// The same, as an edit of the file with the place.
+    pub fn safe_fix_at(&mut self, place: &Place) -> Option<Fix> {
+        let mut fix = self.safe_fix(place.finding)?;
+        redirect_edits(
+            self.snapshot,
+            std::slice::from_mut(&mut fix),
+            &place.location.path,
+        );
+        Some(fix)
     }
 
     fn untried_fixes(&mut self, finding: &Finding) -> Vec<Fix> {
@@ -102,18 +142,20 @@ impl<'a> FixLister<'a> {
         // The fixes of a loss are specific to one object. Those of other duplicates depend only on
         // the block.
         if group.is_none_or(|group| group.is_loss()) {
-            return finding.untried_fixes(self.snapshot);
+            return list_untried(self.snapshot, finding);
         }
         self.shared_fixes(finding, finding.location.clone(), 0)
     }
 
     fn own_fixes(&self, finding: &Finding) -> Vec<Fix> {
         let fix_data = FixData::WithoutSharedFix;
-        Finding {
-            fix_data,
-            ..finding.clone()
-        }
-        .untried_fixes(self.snapshot)
+        list_untried(
+            self.snapshot,
+            &Finding {
+                fix_data,
+                ..finding.clone()
+            },
+        )
     }
 
     /// The fixes that all findings at a location have after their `own_count` first ones.
@@ -128,14 +170,65 @@ impl<'a> FixLister<'a> {
             return known.clone();
         }
         let fixes = Vec::from_iter(
-            finding
-                .untried_fixes(self.snapshot)
+            list_untried(self.snapshot, finding)
                 .into_iter()
                 .skip(own_count),
         );
         let small = fixes.iter().filter(|fix| size(fix) <= MAX_REPEATED_BYTES);
         self.repeated.insert(source, small.cloned().collect());
         fixes
+    }
+}
+
+impl Finding {
+    /// The quick fixes, the most likely first. `snapshot` is the one with the finding.
+    pub fn fixes(&self, snapshot: &Snapshot) -> Vec<Fix> {
+        let mut fixes = list_untried(snapshot, self);
+        let mut trial = Trial::new(snapshot);
+        fixes.retain(|fix| trial.passes(fix));
+        fixes
+    }
+}
+
+fn list_untried(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
+    if let Some(link) = &finding.link {
+        // A check knows the file only by the name that its stack uses.
+        let in_link = Finding {
+            link: None,
+            location: Location::new(link, finding.location.span),
+            ..finding.clone()
+        };
+        let mut fixes = list_untried(snapshot, &in_link);
+        redirect_edits(snapshot, &mut fixes, &finding.location.path);
+        return fixes;
+    }
+    let mut fixes = match &finding.fix_data {
+        FixData::Prepared(fix) => vec![fix.clone()],
+        FixData::Choices(fixes) => fixes.clone(),
+        _ => Vec::new(),
+    };
+    if let Some(check) = Check::by_code(finding.code) {
+        fixes.extend((check.fixes)(snapshot, finding));
+    }
+    fixes
+        .into_iter()
+        .filter_map(|fix| finish(snapshot, fix))
+        .collect()
+}
+
+/// The fix as a user gets it. `None` if a tool would overwrite its edits.
+fn finish(snapshot: &Snapshot, fix: Fix) -> Option<Fix> {
+    let fix = into_written(snapshot, fix)?;
+    fix.is_lasting(snapshot)
+        .then(|| fix.with_stack_count(snapshot))
+}
+
+/// Makes fixes edit a file under the name `path`, and not through another symbolic link.
+fn redirect_edits(snapshot: &Snapshot, fixes: &mut [Fix], path: &Arc<Path>) {
+    for edit in fixes.iter_mut().flat_map(|fix| &mut fix.edits) {
+        if snapshot.resolve_symlink(&edit.location.path) == snapshot.resolve_symlink(path) {
+            edit.location.path = path.clone();
+        }
     }
 }
 

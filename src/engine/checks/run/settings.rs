@@ -9,36 +9,10 @@ use gantrycd_base::files::relative;
 use gantrycd_identity::{Address, ProviderRules};
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::project::StackDefinition;
-use gantrycd_inputs::settings::{
-    Settings, SettingsProblem, SeveritySetting, StackName, StateSettings,
-};
+use gantrycd_inputs::settings::{Settings, SeveritySetting, StateSettings};
 
-use super::{ALL, Check, Finding, Severity};
-
-/// The codes of all checks, for the table of settings.
-pub const CHECK_CODES: &[&str] = &{
-    let mut codes = [""; ALL.len()];
-    let mut index = 0;
-    while index < codes.len() {
-        codes[index] = ALL[index].code;
-        index += 1;
-    }
-    codes
-};
-
-/// The mistakes in a `gantrycd.hcl`, except for syntax errors.
-pub(super) fn settings_problems(snapshot: &Snapshot, file: &ConfigFile) -> Vec<SettingsProblem> {
-    let blocks = &snapshot.settings_at(&file.path).stack;
-    let stacks = snapshot.stacks.iter_lazy();
-    let names =
-        Vec::from_iter(stacks.map(|it| [&it.name, it.base_name()].map(|it| blocks.local_name(it))));
-    let names = Vec::from_iter(
-        names
-            .iter()
-            .map(|[full, directory]| StackName { full, directory }),
-    );
-    Settings::find_problems(file, CHECK_CODES, &names)
-}
+use crate::model::{Check, Finding, Severity};
+use crate::rules::{ALL, CHECK_CODES};
 
 /// The settings of each repository of a workspace, with those of an editor on top.
 #[derive(Clone)]

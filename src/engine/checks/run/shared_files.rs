@@ -1,84 +1,56 @@
-//! Shows findings in a file that stacks use only through symbolic links.
-//!
-//! A folder of shared files is no stack, so checks see only the links. The user edits the file.
+//! Lists the findings of a file once, although stacks use it through symbolic links.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
 
-use super::finding_store::{FindingSource, FindingStore};
-use super::{Finding, Fix};
+use crate::model::Finding;
 
-/// Commits the store, and copies the findings of changed links to their targets.
-pub(super) fn commit_with_shared_files(
-    store: &mut FindingStore,
-    snapshot: &Snapshot,
-    edited: &BTreeSet<Arc<Path>>,
-) {
-    // Their `allow` comments may have changed.
-    store.uncommitted_files.extend(edited.iter().cloned());
-    let changed = store.uncommitted_files.iter();
-    let mut files: BTreeSet<_> = changed
-        .filter_map(|it| snapshot.symlinks.get(it))
-        .cloned()
-        .collect();
-    files.extend(edited.iter().cloned());
-    // The target of a removed link is unknown, so update all shared files.
-    if edited.iter().any(|path| snapshot.file(path).is_none()) {
-        files.extend(store.shared_files.iter().cloned());
+/// Removes the findings that links repeat, and prefers the real path.
+pub(super) fn join_links(snapshot: &Snapshot, findings: &mut Vec<Finding>) {
+    if snapshot.symlinks.is_empty() {
+        return;
     }
-    store.commit(snapshot);
-    for path in files {
-        let own = store
-            .by_file
-            .with_relocated(&path)
-            .filter(|it| it.link.is_none());
-        let key = |finding: &Finding| (finding.code, finding.location.span);
-        let mut seen: HashSet<_> = own.map(key).collect();
-        let links = snapshot.links_to_shared_file(&path).into_iter();
-        let findings = links.flat_map(|link| store.by_file.in_file(link));
-        // An edit of the file can do harm through any link, even if a stack also uses the file itself.
-        let has_text = |link: &&Arc<Path>| {
-            snapshot
-                .source(link)
-                .zip(snapshot.source(&path))
-                .is_some_and(|(a, b)| a.is_same(b))
-        };
-        let all_links = BTreeSet::from_iter(snapshot.links_to(&path).filter(has_text)).into_iter();
-        let caused = all_links.flat_map(|link| store.by_file.with_relocated(link));
-        let mut copies: Vec<_> = findings
-            .chain(caused.filter(|it| it.is_relocated()))
-            .filter(|finding| seen.insert(key(finding)))
-            .cloned()
-            .collect();
-        for copy in &mut copies {
-            copy.link = Some(std::mem::replace(&mut copy.location.path, path.clone()));
+    let key = |finding: &Finding| {
+        let real_path = snapshot.resolve_symlink(&finding.location.path);
+        (real_path.to_owned(), finding.location.span, finding.code)
+    };
+    let mut paths: HashMap<_, Arc<Path>> = HashMap::new();
+    for finding in &*findings {
+        let path = &finding.location.path;
+        let kept = paths.entry(key(finding)).or_insert_with(|| path.clone());
+        if snapshot.resolve_symlink(path) == &**path {
+            kept.clone_from(path);
         }
-        if copies.is_empty() {
-            store.shared_files.remove(&path);
-        } else {
-            store.shared_files.insert(path.clone());
-        }
-        store.replace(&FindingSource::Links(path), copies);
     }
-    store.commit(snapshot);
+    let is_repeated = |finding: &mut Finding| paths[&key(finding)] != finding.location.path;
+    // The finding that stays also stands for the stacks of the others.
+    let mut parties: HashMap<_, Vec<_>> = HashMap::new();
+    for repeated in findings.extract_if(.., is_repeated) {
+        parties
+            .entry(key(&repeated))
+            .or_default()
+            .extend(repeated.parties);
+    }
+    for finding in findings.iter_mut() {
+        if !finding.parties.is_empty() {
+            let others = parties.remove(&key(finding));
+            finding.parties.extend(others.into_iter().flatten());
+        }
+        move_to_shared_file(snapshot, finding);
+    }
+    findings
+        .sort_by(|a, b| (&a.location.path, a.sort_key()).cmp(&(&b.location.path, b.sort_key())));
 }
 
-impl Finding {
-    /// The fixes of the finding in the link, as edits of the shared file.
-    pub(super) fn fixes_through_link(&self, snapshot: &Snapshot, link: &Arc<Path>) -> Vec<Fix> {
-        let mut original = Self {
-            link: None,
-            ..self.clone()
-        };
-        original.location.path = link.clone();
-        let mut fixes = original.untried_fixes(snapshot);
-        let edits = fixes.iter_mut().flat_map(|fix| &mut fix.edits);
-        for edit in edits.filter(|edit| edit.location.path == *link) {
-            edit.location.path = self.location.path.clone();
-        }
-        fixes
+/// A folder of shared files is no stack, so checks see only the links. But the user edits the file.
+fn move_to_shared_file(snapshot: &Snapshot, finding: &mut Finding) {
+    let path = &mut finding.location.path;
+    if let Some(file) = snapshot.symlinks.get(path)
+        && snapshot.links_to_shared_file(file).contains(&&*path)
+    {
+        finding.link = Some(std::mem::replace(path, file.clone()));
     }
 }

@@ -4,9 +4,8 @@ use std::path::Path;
 
 use arcstr::ArcStr;
 use gantrycd_base::files::path_text;
-use gantrycd_base::text::fetch_call;
 use gantrycd_inputs::config::{MissingFiles, Module};
-use gantrycd_inputs::project::{NodeId, StackId, StackInput};
+use gantrycd_inputs::project::{NodeId, StackInput};
 use gantrycd_inputs::terragrunt::UnitGap;
 use serde::{Deserialize, Serialize};
 
@@ -120,18 +119,6 @@ impl Doubt {
             Self::SyntaxError(_) | Self::UnreadableFile => GapReason::UnreadableFile,
             Self::NoConfiguration => GapReason::NoConfiguration,
             _ => GapReason::UnknownValue,
-        }
-    }
-
-    /// The step that resolves the doubt about a stack. `None` if the reason already implies the
-    /// step, or if no step helps.
-    pub fn remedy(&self, stack: StackId) -> Option<String> {
-        let run = |command| format!("run {}", fetch_call(format!("{command} {}", stack.name())));
-        match self {
-            Self::ModuleNotInstalled(_) | Self::OutdatedModule(_) => Some(run("refresh --modules")),
-            Self::UnknownVariable(_) => Some(format!("set it for {stack} in gantrycd.hcl")),
-            Self::UnrecordedName => Some(run("refresh")),
-            _ => None,
         }
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use gantrycd_analysis::{Analyzer, Branch};
 use gantrycd_base::files::FileVersion;
-use gantrycd_checks::{Additions, Finding, Findings, Reviewer};
+use gantrycd_checks::{EditorReview, Finding, Findings, Reviewer};
 use gantrycd_inputs::project::{FileVersions, Workspace};
 use gantrycd_inputs::settings::Settings;
 use parking_lot::Mutex;
@@ -31,7 +31,12 @@ impl Review {
         older
     }
 
-    pub(super) fn run(mut self, mut findings: Findings, editor: &Settings) -> Additions {
+    /// `None` if the bases add nothing to the findings of `check`.
+    pub(super) fn run(
+        mut self,
+        mut findings: Findings,
+        editor: &Settings,
+    ) -> Option<Arc<EditorReview>> {
         let checkout = findings.snapshot().clone();
         let mut older = Self::list_older(&self.bases, &self.workspace);
         // Git knows only the disk, but an unsaved edit can return to the base.
@@ -53,50 +58,32 @@ impl Review {
         let is_remote = self.bases.iter().any(|(_, it)| it.is_remote);
         let may_need_pull = is_remote && own.all().any(Finding::may_undo_apply);
         if older.is_empty() && newer.is_empty() && filtered.is_empty() && !may_need_pull {
-            return Additions::default();
+            return None;
         }
 
-        let revision = &self.name_revision([&older, &newer]);
+        let bases = &self.bases.to_revisions();
         self.analyzer.set_interrupt(&findings.interrupt);
         if !newer.is_empty() {
             let branch = Branch {
                 checkout: &checkout,
-                revision,
+                bases,
                 older: &older,
                 newer: &newer,
             };
             self.merge(&mut findings, branch, editor);
         }
         let merge = findings.snapshot().merge.as_ref();
-        let arrivals = self
-            .bases
-            .iter()
-            .filter_map(|(root, it)| Some((root.clone(), it.arrived_at?)));
         let reviewer = Reviewer {
             workspace: &mut self.workspace,
             analyzer: &mut self.analyzer,
             editor,
-            revision,
+            bases,
             files: merge.map_or(&older, |merge| &merge.older),
             filtered: &filtered,
             checkout: &own,
-            arrived_at: arrivals.collect(),
         };
-        reviewer.find_additions(&findings)
-    }
-
-    /// A repository without a change has no part in the name.
-    fn name_revision(&self, changes: [&FileVersions; 2]) -> String {
-        let paths = changes.into_iter().flat_map(FileVersions::keys);
-        let mut names =
-            BTreeSet::from_iter(paths.filter_map(|path| Some(&self.bases.find(path)?.name)));
-        if names.is_empty() {
-            names.extend(self.bases.iter().map(|(_, base)| &base.name));
-        }
-        match Vec::from_iter(names)[..] {
-            [only] => only.clone(),
-            _ => "the base of each repository".to_owned(),
-        }
+        let review = reviewer.review(&findings, None, |_| {});
+        Some(Arc::new(EditorReview::new(review)))
     }
 
     fn merge(&mut self, findings: &mut Findings, branch: Branch, editor: &Settings) {

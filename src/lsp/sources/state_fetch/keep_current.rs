@@ -9,17 +9,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_checks::list_state_sources;
 use gantrycd_inputs::project::StackId;
 use gantrycd_network::fetch::{Round, find_target, is_remote};
 use tokio::time::Instant;
 
-use super::StateFetcher;
 use super::consent::Answer;
 use super::history::FetchHistory;
 use super::messages::ask_at_start;
-use super::{RunningFetch, next_token};
+use super::{RunningFetch, StateFetcher, next_token};
 use crate::analysis::coverage::lacks_remote_state;
-use crate::analysis::problems::list_state_sources;
 use crate::analysis::view::AnalysisView;
 use crate::runtime::{clock, tasks};
 use crate::session::file_events::FileChanges;
@@ -173,12 +172,20 @@ fn list_watched_directories<'a>(
 ) -> BTreeSet<&'a Path> {
     let mut directories = BTreeSet::new();
     for path in fetcher.session.open_paths() {
-        for (snapshot, findings) in view.workspaces.iter().flat_map(|it| it.layers()) {
+        for problems in view
+            .workspaces
+            .iter()
+            .flat_map(|it| it.problems.in_file(&path))
+        {
+            let snapshot = problems.snapshot;
             let users = snapshot
                 .file(&path)
                 .into_iter()
                 .flat_map(|file| snapshot.stacks_of(file));
-            let sources = findings.with_relocated(&path).flat_map(list_state_sources);
+            let sources = problems
+                .places
+                .iter()
+                .flat_map(|place| list_state_sources(place.finding));
             let ids = users.chain(snapshot.stacks_passed(&path)).chain(sources);
             let stacks = ids.filter_map(|id| snapshot.stacks.get_lazy(id));
             directories.extend(stacks.map(|stack| &*stack.directory));

@@ -6,15 +6,14 @@ use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::file_name;
-use gantrycd_base::text::FETCH_ACTION;
+use gantrycd_checks::FETCH_ACTION;
 use tower_lsp::ls_types::{MessageType, ShowDocumentParams};
 
-use super::StateFetcher;
 use super::consent::Answer;
-use super::fetch_for_user;
 use super::request::FetchRequest;
 use super::summary::RefreshSummary;
 use super::wording::{REPLACE_TITLE, RISK, count_remote_stacks, describe_outdated, list_outdated};
+use super::{StateFetcher, fetch_for_user};
 use crate::analysis::coverage::lacks_remote_state;
 use crate::analysis::view::AnalysisView;
 use crate::protocol::help_pages::{cache_directory, write_file};

@@ -2,35 +2,38 @@
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{count_noun, join_names};
-use gantrycd_checks::Finding;
+use gantrycd_checks::{Medium, Problem};
 use gantrycd_claims::{Duplicate, RowRef, StackDependency};
 use gantrycd_identity::{Address, object_noun};
 use gantrycd_inputs::project::StackInput;
 
+use super::{TreeLine, TreeLineKind, TreeNode};
 use crate::report::{
     Markup, ResourceReport, describe_dependency, describe_state, name_in_stack, row_name,
     summarise_harms, timing_prefix,
 };
 use crate::setup::{CoverageReport, GapReport};
 
-use super::{TreeLine, TreeLineKind, TreeNode};
-
 /// A longer list of duplicates or of harm is closed at first.
 const MAX_OPEN: usize = 10;
 
 /// The list of all harm. `None` if no apply does any.
-pub(super) fn line_of_harms(findings: &[Finding]) -> Option<TreeLine> {
+pub(super) fn line_of_harms(problems: &[Problem]) -> Option<TreeLine> {
     Some(TreeLine {
-        description: summarise_harms(findings.iter().filter_map(|it| it.harm()))?,
-        is_open: findings.len() <= MAX_OPEN,
+        description: summarise_harms(problems.iter().filter_map(|it| it.main().harm()))?,
+        is_open: problems.len() <= MAX_OPEN,
         ..TreeLine::new(TreeLineKind::Harms, "Next apply", Some(TreeNode::Harms))
     })
 }
 
 /// A side bar is narrow, and most titles start with the same words. So the resource comes first.
-pub(super) fn line_of_harm(finding: &Finding) -> TreeLine {
-    let mut label = finding.stack_name().unwrap_or_default().to_owned();
-    if let Some(text) = &finding.address {
+pub(super) fn line_of_harm(problem: &Problem) -> TreeLine {
+    let place = &problem.places[0];
+    let mut label = place
+        .party()
+        .map_or("", |party| party.stack.name())
+        .to_owned();
+    if let Some(text) = place.address() {
         label += &match Address::parse(text) {
             Some(address) => {
                 let key = address.key.map(|key| key.to_string()).unwrap_or_default();
@@ -44,9 +47,9 @@ pub(super) fn line_of_harm(finding: &Finding) -> TreeLine {
         };
     }
     TreeLine {
-        description: finding.title.clone(),
-        tooltip: finding.multiline_message(),
-        location: Some(finding.location.clone()),
+        description: problem.text.title.clone(),
+        tooltip: problem.text.multiline_message(Medium::Editor),
+        location: Some(problem.location.clone()),
         ..TreeLine::new(TreeLineKind::Harm, &label, None)
     }
 }

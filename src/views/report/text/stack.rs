@@ -9,10 +9,9 @@ use gantrycd_claims::{Link, RowOrStack, StackDependency};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Stack;
 
+use super::ReportPrinter;
 use crate::report::uses::describe_link;
 use crate::report::{StackReport, describe_gap, name_in_stack, timing_prefix};
-
-use super::ReportPrinter;
 
 /// Prints the reports. `describe_status` gives the text about the state of a stack, and
 /// `describe_coverage` the lines about its coverage.
@@ -65,7 +64,10 @@ impl ReportPrinter<'_> {
         }
         for finding in &report.findings {
             let (severity, code) = (finding.severity.as_str(), finding.code);
-            self.write_wrapped("    ", &format!("{severity}[{code}]: {}", finding.title));
+            self.write_wrapped(
+                "    ",
+                &format!("{severity}[{code}]: {}", finding.text.title),
+            );
             self.write_line(&format!(
                 "      {}",
                 self.describe_location(&finding.location)

@@ -360,7 +360,9 @@ fn a_real_state_wins() {
         "events --force",
         &[("aws_sns_topic.sales", json!({ "arn": TOPIC_ARN }))],
     );
-    assert_eq!(repository.new_findings(), BREAKS);
+    // The state of the owner proves the harm, so the assumption about the reader does not lower it.
+    assert_eq!(repository.findings(""), ["error breaks-reader events"]);
+    assert_eq!(repository.new_findings(), ["error breaks-reader events"]);
 }
 
 #[test]

@@ -8,7 +8,7 @@ const REPORTS: &str = "resource \"aws_s3_bucket\" \"reports\" {\n  bucket = \"sh
 const SINCE: &str = "--since=origin/main";
 
 /// A branch of the first commit. `work` makes the second one.
-fn behind(stacks: &[(&str, &str)], work: impl FnOnce(&Repository)) -> Repository {
+pub(super) fn behind(stacks: &[(&str, &str)], work: impl FnOnce(&Repository)) -> Repository {
     let origin = Repository::new(stacks);
     work(&origin);
     origin.commit();
@@ -17,7 +17,7 @@ fn behind(stacks: &[(&str, &str)], work: impl FnOnce(&Repository)) -> Repository
     repository
 }
 
-fn bucket(name: &str) -> Value {
+pub(super) fn bucket(name: &str) -> Value {
     json!({ "arn": format!("arn:aws:s3:::shop-{name}"), "bucket": format!("shop-{name}") })
 }
 
@@ -193,7 +193,7 @@ fn the_harm_stays_in_a_directory_that_the_tip_moves() {
     repository.edit("a/main.tf", "= \"sales", "= \"orders");
     assert_eq!(
         list_shown(&mut TestEditor::start(repository.root())),
-        ["a/main.tf:1 warning breaks-reader"]
+        ["a/main.tf:2 warning breaks-reader"]
     );
 }
 

@@ -56,7 +56,8 @@ fn the_first_action_at_a_deleted_block_is_for_that_block() {
     let actions = editor.code_actions("a/main.tf", [0; 4], None);
     let titles = Vec::from_iter(actions.iter().map(|it| it["title"].as_str().unwrap()));
     assert!(titles[0].starts_with("Keep the object"), "{titles:?}");
-    assert!(titles[1].contains("aws_sns_topic.news"), "{titles:?}");
+    // An ignore comment for the neighbour would look like a fix.
+    assert_eq!(titles[1..], ["Fetch the states"]);
 }
 
 #[test]

@@ -5,11 +5,11 @@ use super::*;
 
 const ERROR: [&str; 1] = ["error breaks-reader a"];
 
-fn topic(name: &str) -> Value {
+pub(super) fn topic(name: &str) -> Value {
     json!({ "arn": TOPIC_ARN.replace("sales", name), "name": name })
 }
 
-fn with_applied_reader(owner: &str) -> Repository {
+pub(super) fn with_applied_reader(owner: &str) -> Repository {
     let repository = Repository::new(&[("a", owner), ("b", READER)]);
     repository.import_state("a", &[("aws_sns_topic.sales", topic("sales"))]);
     repository.import_state("b", &[("data.aws_sns_topic.sales", topic("sales"))]);

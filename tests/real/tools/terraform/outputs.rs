@@ -70,6 +70,6 @@ fn exactly_the_proven_failures_are_reported() {
     let findings = checks::run(&analyse(directory.path(), "app"), &Settings::default());
     let reported = findings
         .iter()
-        .map(|finding| finding.title.replace("net declares no output ", ""));
+        .map(|finding| finding.text.title.replace("net declares no output ", ""));
     assert_eq!(BTreeSet::from_iter(reported), names(STACKS, &["fails_"]));
 }

@@ -35,6 +35,7 @@ fn count_destroyed(tool: Tool, root: &Path) -> [usize; 2] {
     let reported = finding.map_or(0, |finding| {
         assert_eq!(finding.severity, Severity::Error);
         finding
+            .text
             .title
             .split(' ')
             .find_map(|word| word.parse().ok())

@@ -2,8 +2,7 @@
 
 use gantrycd_checks::{Findings, Severity};
 use gantrycd_inputs::settings::Settings;
-use gantrycd_support::fixture::Fixture;
-use gantrycd_support::fixture::join_findings;
+use gantrycd_support::fixture::{Fixture, show_file};
 use gantrycd_views::ide;
 
 const MODULES: &str = r#"
@@ -51,14 +50,13 @@ fn show(stacks: &str) -> (Vec<String>, Vec<String>) {
     let findings = Findings::new(&snapshot, &Settings::default());
     let (mut errors, mut titles) = (Vec::new(), Vec::new());
     for (path, _) in findings.by_file().files() {
-        let (file, all) = (snapshot.relative(path), || {
-            findings.by_file().with_relocated(path)
-        });
-        for finding in join_findings(&snapshot, all()) {
-            if finding.severity_in_editor() == Severity::Error {
-                errors.push(format!("{file}: {}", finding.title));
+        let file = snapshot.relative(path);
+        let shown = show_file(&findings, path);
+        for finding in &shown.problems {
+            if finding.severity == Severity::Error {
+                errors.push(format!("{file}: {}", finding.text.title));
             }
-            let actions = ide::actions(&snapshot, all(), path, finding.location.span, &[]);
+            let actions = ide::actions(&snapshot, &shown, finding.location.span, &[]);
             titles.extend(
                 actions
                     .iter()

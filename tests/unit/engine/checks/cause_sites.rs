@@ -3,10 +3,8 @@
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_base::text::Source;
 use gantrycd_checks::{Findings, Severity};
-use gantrycd_checks::{Medium, Problem};
 use gantrycd_inputs::settings::Settings;
-use gantrycd_support::fixture::Fixture;
-use gantrycd_support::fixture::join_findings;
+use gantrycd_support::fixture::{Fixture, show_file};
 use gantrycd_views::ide;
 
 /// `c` reads a bucket of the module.
@@ -67,13 +65,13 @@ fn describe_if(
 ) -> Vec<String> {
     let mut lines = Vec::new();
     for (path, _) in findings.by_file().files() {
-        for finding in join_findings(snapshot, findings.by_file().with_relocated(path)) {
-            if is_shown(finding.severity_in_editor()) {
+        for finding in show_file(findings, path).problems {
+            if is_shown(finding.severity) {
                 let text = snapshot.source(path).unwrap().slice(finding.location.span);
                 lines.push(format!(
                     "{} <{text}> {}",
                     snapshot.relative(path),
-                    finding.title
+                    finding.text.title
                 ));
             }
         }
@@ -411,8 +409,8 @@ fn a_call_whose_module_lacks_the_block_has_the_finding_and_its_fix() {
         [format!(r#"a/call.tf <module "m"> {DESTROYS}"#)]
     );
     let path = fixture.path("a/call.tf");
-    let copy = findings.by_file().with_relocated(&path).next().unwrap();
-    let actions = ide::actions(&snapshot, [copy], &path, copy.location.span, &[]);
+    let file = show_file(&findings, &path);
+    let actions = ide::actions(&snapshot, &file, file.problems[0].location.span, &[]);
     assert!(actions[0].fix.title.starts_with("Keep the object"));
 }
 
@@ -427,29 +425,23 @@ fn a_call_shows_nothing_if_its_module_gives_another_name() {
     );
     let files = findings.by_file().files();
     let counted = files
-        .flat_map(|(path, _)| {
-            Problem::list(
-                &snapshot,
-                findings.by_file().with_relocated(path),
-                Medium::Editor,
-            )
-        })
-        .filter(|it| it.counted_harm().is_some());
+        .flat_map(|(path, _)| show_file(&findings, path).problems)
+        .filter(|it| it.counted_harm.is_some());
     assert_eq!(
-        Vec::from_iter(counted.map(|it| it.shown.severity)),
+        Vec::from_iter(counted.map(|it| it.severity)),
         [Severity::Error]
     );
 }
 
 #[test]
-fn the_copy_has_the_fix_and_follows_edits_and_comments() {
+fn the_cause_has_the_fix_and_follows_edits_and_comments() {
     let fixture = Fixture::new(&applied(MARKET));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let (snapshot, settings) = (analyzer.update(&mut workspace).0, Settings::default());
     let mut findings = Findings::new(&snapshot, &settings);
     let path = fixture.path("a/main.tf");
-    let copy = findings.by_file().with_relocated(&path).next().unwrap();
-    let actions = ide::actions(&snapshot, [copy], &path, copy.location.span, &[]);
+    let file = show_file(&findings, &path);
+    let actions = ide::actions(&snapshot, &file, file.problems[0].location.span, &[]);
     assert_eq!(actions[0].fix.edits[0].new_text, "shop");
 
     for (file, keyword, expected) in [

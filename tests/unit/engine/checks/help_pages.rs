@@ -188,8 +188,11 @@ fn render_page(check: &Check, doc: &CheckDoc) -> String {
 /// Writes the title and the label of a finding. Its notes and its help would repeat the page.
 fn render_message(finding: &Finding) -> String {
     let severity = finding.severity.as_str();
-    let mut lines = vec![format!("{severity}[{}]: {}", finding.code, finding.title)];
-    lines.extend(finding.label.clone());
+    let mut lines = vec![format!(
+        "{severity}[{}]: {}",
+        finding.code, finding.text.title
+    )];
+    lines.extend(finding.text.label.clone());
     format!("```text\n{}\n```", lines.join("\n  "))
 }
 

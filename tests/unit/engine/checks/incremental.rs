@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::{FileEncoding, Source};
-use gantrycd_checks::{ALL, Check, Finding, Findings, FindingsByFile, read_editor_settings, run};
+use gantrycd_checks::{ALL, Check, Finding, Findings, FindingsByFile, read_editor_settings};
 use gantrycd_inputs::project::Workspace;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::Fixture;
@@ -307,7 +307,7 @@ fn waits_for_all_stacks(finding: &Finding) -> bool {
     ["declaration-does-not-reach", "analysis-limit"].contains(&finding.code)
 }
 
-/// The files whose findings differ, and the edited files with findings.
+/// The files whose findings differ, or have a place in an edited file.
 fn changed_files(
     before: &FindingsByFile,
     after: &FindingsByFile,
@@ -315,7 +315,12 @@ fn changed_files(
 ) -> BTreeSet<Arc<Path>> {
     let both = before.files().chain(after.files()).map(|(path, _)| path);
     let changed = both.filter(|path| {
-        before.with_relocated(path).ne(after.with_relocated(path)) || edited_files.contains(*path)
+        let has_edited_place = |finding| {
+            edited_files
+                .iter()
+                .any(|edited| before.list(edited).contains(finding))
+        };
+        before.list(path) != after.list(path) || before.list(path).iter().any(has_edited_place)
     });
     changed.cloned().collect()
 }
@@ -348,7 +353,11 @@ fn incremental_findings_equal_a_full_run() {
                 .apply(&mut edited.workspace, &mut edited.analyzer);
         }
         let (after, change) = edited.analyzer.update(&mut edited.workspace);
-        let all = run(&after, &edited.editor);
+        let all: Vec<_> = Findings::new(&after, &edited.editor)
+            .by_file()
+            .all()
+            .cloned()
+            .collect();
         previous = after.clone();
 
         findings.update_single_stack(&after, &change, &edited.editor);

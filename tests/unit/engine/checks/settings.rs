@@ -162,11 +162,14 @@ fn syntax_errors_are_hints_in_editors_by_default() {
     let severities = |settings: &str| {
         let text = format!("#- gantrycd.hcl\n{settings}\n#- main.tf\nlocals {{\n  x = )\n}}\n");
         let fixture = Fixture::new(&text);
-        let findings = gantrycd_checks::run(&fixture.snapshot(), &Settings::default());
+        let snapshot = fixture.snapshot();
+        let findings = gantrycd_checks::run(&snapshot, &Settings::default());
         let [finding] = &findings[..] else {
             panic!("{findings:#?}");
         };
-        (finding.severity, finding.severity_in_editor())
+        let shown =
+            gantrycd_checks::FileProblems::new(&snapshot, &finding.location.path, [finding]);
+        (finding.severity, shown.problems[0].severity)
     };
     assert_eq!(severities(""), (Severity::Warning, Severity::Hint));
     for severity in [Severity::Hint, Severity::Warning, Severity::Error] {

@@ -1,9 +1,10 @@
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
-use gantrycd_checks::Findings;
+use gantrycd_checks::{EditorProblems, Findings, Problem};
 use gantrycd_inputs::project::Workspace;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::Fixture;
+use gantrycd_views::ide;
 
 #[test]
 fn a_shared_file_has_the_findings_and_fixes_of_its_links() {
@@ -18,29 +19,29 @@ fn a_shared_file_has_the_findings_and_fixes_of_its_links() {
     let mut update = |workspace: &mut Workspace| {
         let (snapshot, diff) = analyzer.update(workspace);
         findings.update_single_stack(&snapshot, &diff, &settings);
-        (
-            Vec::from_iter(findings.by_file().in_file(&shared).cloned()),
-            snapshot,
-        )
+        assert!(findings.take_changed().contains(&*shared));
+        let editor = EditorProblems::new(&snapshot, findings.by_file().clone());
+        let file = &editor.in_file(&shared)[0];
+        let describe = |problem: &Problem| {
+            let actions = ide::actions(&snapshot, file, problem.location.span, &[]);
+            (
+                problem.main().code,
+                actions[0].fix.edits[0].location.path.to_path_buf(),
+            )
+        };
+        file.problems.iter().map(describe).collect::<Vec<_>>()
     };
 
     workspace.open_document(&shared, Source::new(text));
-    let (unsaved, snapshot) = update(&mut workspace);
-    assert_eq!(
-        Vec::from_iter(unsaved.iter().map(|it| it.code)),
-        ["bare-null"]
-    );
-    assert_eq!(
-        *unsaved[0].fixes(&snapshot)[0].edits[0].location.path,
-        *shared
-    );
+    let unsaved = update(&mut workspace);
+    assert_eq!(unsaved, [("bare-null", shared.clone())]);
 
     workspace.close_document(&shared);
-    assert_eq!(update(&mut workspace).0, []);
+    assert_eq!(update(&mut workspace), []);
     std::fs::write(&shared, text).unwrap();
     workspace.reload_paths(&[shared.clone()].into());
-    assert_eq!(update(&mut workspace).0, unsaved);
+    assert_eq!(update(&mut workspace), unsaved);
     std::fs::remove_file(link).unwrap();
     workspace.reload();
-    assert_eq!(update(&mut workspace).0, []);
+    assert_eq!(update(&mut workspace), []);
 }

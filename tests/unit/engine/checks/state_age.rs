@@ -31,7 +31,7 @@ fn age_note(ago: [u64; 2], settings: &str, editor: &Value) -> String {
     let findings = run(&Fixture::new(&text).snapshot(), &editor);
     assert_eq!(findings.len(), 2, "{findings:#?}");
     let notes = findings.iter().map(|finding| {
-        let note = finding.notes().find(|note| note.ends_with(" old"));
+        let note = finding.text.notes().find(|note| note.ends_with(" old"));
         note.unwrap_or_default()
     });
     let notes: Vec<_> = notes.collect();

@@ -3,8 +3,7 @@
 use gantrycd_checks as checks;
 use gantrycd_checks::{Findings, Severity};
 use gantrycd_inputs::settings::Settings;
-use gantrycd_support::fixture::Fixture;
-use gantrycd_support::fixture::join_findings;
+use gantrycd_support::fixture::{Fixture, show_file};
 
 const ARN: &str = "arn:aws:ec2:eu-west-1:111122223333";
 const BACKEND: &str = "terraform {\n  backend \"local\" {}\n}\n";
@@ -70,11 +69,11 @@ fn diagnostics(text: &str) -> Vec<Vec<String>> {
     let findings = Findings::new(&snapshot, &Settings::default());
     let mut all = Vec::new();
     for (path, _) in findings.by_file().files() {
-        for finding in join_findings(&snapshot, findings.by_file().with_relocated(path)) {
+        for finding in show_file(&findings, path).problems {
             let code = snapshot.source(path).unwrap().slice(finding.location.span);
-            let severity = finding.severity_in_editor().as_str();
+            let severity = finding.severity.as_str();
             let place = format!("{severity} {} <{code}>", snapshot.relative(path));
-            let text = finding.diagnostic_text();
+            let text = finding.text.diagnostic_text();
             all.push([vec![place], text.lines, text.details].concat());
         }
     }
@@ -109,8 +108,8 @@ fn an_action_accepts_the_harm_of_a_story() {
     let fixture = Fixture::new(&root_network(r#""10.9.0.0/16""#));
     let (snapshot, path) = (fixture.snapshot(), fixture.path("net/main.tf"));
     let findings = Findings::new(&snapshot, &Settings::default());
-    let in_file = findings.by_file().with_relocated(&path);
-    let actions = gantrycd_views::ide::actions(&snapshot, in_file, &path, (35u32..35).into(), &[]);
+    let in_file = show_file(&findings, &path);
+    let actions = gantrycd_views::ide::actions(&snapshot, &in_file, (35u32..35).into(), &[]);
     let fix = &actions.last().unwrap().fix;
     assert_eq!(
         (&*fix.title, fix.is_safe),
@@ -316,8 +315,8 @@ fn the_loss_of_own_data_needs_no_other_stack_and_can_be_raised() {
     let raised = edited + "#- gantrycd.hcl\nchecks { data-loss = \"error\" }\n";
     let findings = checks::run(&Fixture::new(&raised).snapshot(), &Settings::default());
     assert_eq!(
-        (findings[0].severity, findings[0].headline()),
-        (Severity::Error, Some(&*findings[0].title))
+        (findings[0].severity, findings[0].is_harmful()),
+        (Severity::Error, true)
     );
 
     let forget = "removed {\n  from = aws_dynamodb_table.t\n  lifecycle { destroy = false }\n}";

@@ -77,7 +77,7 @@ fn a_realm_is_underlined_in_the_settings_file_with_workflow_and_tag() {
     check(&[], "own!");
     let snapshot = Fixture::new(FILES).snapshot();
     let finding = checks::run(&snapshot, &Settings::default()).remove(0);
-    let related = finding.related.iter().map(|related| {
+    let related = finding.text.related.iter().map(|related| {
         snapshot
             .source(&related.location.path)
             .unwrap()

@@ -73,7 +73,7 @@ fn a_heredoc_has_one_finding_for_all_units() {
     check(&text);
     let snapshot = Fixture::new(&text).snapshot();
     let findings = gantrycd_checks::run(&snapshot, &Default::default());
-    let related = findings[0].related.iter().map(|it| &*it.message);
+    let related = findings[0].text.related.iter().map(|it| &*it.message);
     let units = Vec::from_iter(related.filter(|it| it.contains("unit")));
     assert_eq!(
         units,

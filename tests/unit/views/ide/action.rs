@@ -3,7 +3,7 @@ use std::sync::Arc;
 
 use gantrycd_base::text::Span;
 use gantrycd_checks as checks;
-use gantrycd_checks::{Edit, Fix, FixKind};
+use gantrycd_checks::{Edit, FileProblems, Fix, FixKind};
 use gantrycd_language::eval::Location;
 use gantrycd_support::fixture::{Fixture, apply_edits};
 use gantrycd_views::ide::{actions, fix_all};
@@ -38,7 +38,7 @@ fn all_safe_fixes_of_one_file_and_no_others() {
     let fixture = Fixture::new(WORKSPACE);
     let (snapshot, path) = (fixture.snapshot(), fixture.path("a/main.tf"));
     let findings = checks::run(&snapshot, &Default::default());
-    let fix = fix_all(&snapshot, &findings, &path).unwrap();
+    let fix = fix_all(&FileProblems::new(&snapshot, &path, &findings)).unwrap();
     assert!(fix.is_safe);
     // the bucket stays a duplicate, because no safe fix resolves that
     assert_eq!(
@@ -60,7 +60,10 @@ resource "aws_sqs_queue" "r" {
     let snapshot = fixture.snapshot();
     let findings = checks::run(&snapshot, &Default::default());
     assert!(!findings.is_empty());
-    assert_eq!(fix_all(&snapshot, &findings, &path), None);
+    assert_eq!(
+        fix_all(&FileProblems::new(&snapshot, &path, &findings)),
+        None
+    );
 }
 
 #[test]
@@ -69,7 +72,13 @@ fn equal_titles_get_a_position() {
     let (snapshot, path) = (fixture.snapshot(), fixture.path("a/main.tf"));
     let findings = checks::run(&snapshot, &Default::default());
     let titles = |span| {
-        let actions = actions(&snapshot, &findings, &path, span, &[]).into_iter();
+        let actions = actions(
+            &snapshot,
+            &FileProblems::new(&snapshot, &path, &findings),
+            span,
+            &[],
+        )
+        .into_iter();
         let titles = actions.map(|it| it.fix.title);
         let corrections = titles.filter(|it| it.starts_with("Write "));
         corrections.collect::<Vec<_>>()

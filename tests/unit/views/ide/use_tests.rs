@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_base::text::Source;
 use gantrycd_checks as checks;
+use gantrycd_checks::FileProblems;
 use gantrycd_support::fixture::{Fixture, describe_targets, hover};
 use gantrycd_views::ide::{lens, lens_spans, references, victims_at};
 use gantrycd_views::report::RowRelation;
@@ -106,7 +107,10 @@ fn the_line_of_a_deleted_block_leads_to_its_users() {
     let (snapshot, _) = analyzer.update(&mut workspace);
     let findings = checks::run(&snapshot, &Default::default());
     let victims = |offset: usize| {
-        let found = victims_at(&snapshot, findings.iter(), offset as u32);
+        let found = victims_at(
+            &FileProblems::new(&snapshot, &findings[0].location.path, &findings),
+            offset as u32,
+        );
         describe_targets(&snapshot, &found)
     };
     assert_eq!(victims(0), USERS);

@@ -5,10 +5,9 @@ use std::collections::{BTreeMap, HashMap};
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::with_unix_line_ends;
 
-use crate::fixes::trial::try_edits;
-use crate::{Edit, Fix};
-
 use super::{DirectoryMove, MoveRefusal};
+use crate::fixes::trial::try_edits;
+use crate::model::{Edit, Fix};
 
 /// The fix of each move, and the snapshot after all of them. `None` if two fixes get in each other's
 /// way, so that one must be written first. That needs at least two moves, and all have one snapshot.

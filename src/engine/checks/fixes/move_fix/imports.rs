@@ -11,11 +11,10 @@ use gantrycd_language::syntax::string_literal;
 use gantrycd_plan::moves::{Arrival, Mismatch, MovedObject, PlacementMatch};
 use gantrycd_plan::{Doubt, Stack};
 
-use crate::Edit;
-use crate::fixes::ignore_fix::IgnoredArguments;
-
 use super::refusal::{MoveObstacle, MoveRefusal, Obstacles};
 use super::{BlockTarget, DirectoryMove};
+use crate::fixes::ignore_fix::IgnoredArguments;
+use crate::model::Edit;
 
 /// The first versions of both tools with `import` blocks, and with `for_each` in them.
 const FIRST_IMPORTING_VERSION: (u32, u32) = (1, 5);

@@ -7,12 +7,11 @@ use gantrycd_identity::{Address, ModulePath};
 use gantrycd_inputs::config::{MoveEndpoint, MovedBlock};
 use gantrycd_inputs::project::NodeId;
 
-use crate::Edit;
-use crate::fixes::forget_fix::delete_block;
-use crate::fixes::forget_obstacle::ForgetObstacle;
-
 use super::DirectoryMove;
 use super::refusal::{MoveObstacle, Obstacles};
+use crate::fixes::forget_fix::delete_block;
+use crate::fixes::forget_obstacle::ForgetObstacle;
+use crate::model::Edit;
 
 /// Deletes the `removed` blocks. A `moved` block is an obstacle, because a state may still need it.
 pub(super) fn delete_old_blocks(all: &DirectoryMove, obstacles: &mut Obstacles) -> Vec<Edit> {

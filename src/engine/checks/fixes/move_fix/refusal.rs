@@ -1,9 +1,7 @@
 //! The reasons why a move gets no fix. Each names its cause, and then a way out.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 
-use gantrycd_base::text::fetch_call;
 use gantrycd_base::text::join_briefly;
 use gantrycd_identity::{Address, ImportRefusal};
 use gantrycd_inputs::project::StackId;
@@ -13,28 +11,24 @@ use crate::fixes::UnsoundState;
 use crate::fixes::forget_obstacle::ForgetObstacle;
 use crate::fixes::ignore_fix::IgnoreRefusal;
 use crate::fixes::trial::TrialFailure;
+use crate::model::{Phrase, Step, advise_on_doubt};
 
+/// Show it with [`Self::describe`], which adds the steps of this tool.
 #[derive(Debug, thiserror::Error)]
 pub enum MoveRefusal {
-    #[error("{0}")]
+    #[error("some resources cannot move")]
     Resources(Obstacles),
     #[error(
         "{0} fits one of the resources equally well. Keep its block in only one stack, or write its `import` block yourself"
     )]
     Ambiguous(StackId),
-    #[error("the import ids need the state of {0}. Run {fetch}", fetch = fetch_call(format!("refresh {}", .0.name())))]
+    #[error("the import ids need the state of {0}")]
     NoState(StackId),
     #[error(transparent)]
     UnsoundState(#[from] UnsoundState),
-    #[error(
-        "no workspace `{1}` of {0} is known. Create it, and run {fetch}",
-        fetch = fetch_call(format!("refresh {} --all-workspaces", .0.name()))
-    )]
+    #[error("no workspace `{1}` of {0} is known")]
     NoWorkspace(StackId, String),
-    #[error(
-        "{0} and {1} seem to be different environments. Fetch the states of all with {fetch}",
-        fetch = fetch_call("refresh --all --all-workspaces")
-    )]
+    #[error("{0} and {1} seem to be different environments")]
     OtherEnvironment(StackId, StackId),
     /// Holds the blocks and the versions that have them.
     #[error(
@@ -60,7 +54,7 @@ pub enum MoveRefusal {
 /// The reason why one resource cannot move. Its text follows a list of addresses.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Debug, thiserror::Error)]
 pub(super) enum MoveObstacle {
-    #[error("{0}; {remedy}", remedy = describe_import_remedy(.0))]
+    #[error("{0}")]
     NoImportId(ImportRefusal),
     #[error(transparent)]
     Unread(IgnoreRefusal),
@@ -76,7 +70,7 @@ pub(super) enum MoveObstacle {
         "the apply would replace the imported object, because {0}. Give the block the values that the object has"
     )]
     Replaced(String),
-    #[error("{0}; {remedy}", remedy = describe_remedy(.0, *.1))]
+    #[error("{0}")]
     Unknown(Doubt, StackId),
     #[error(
         "its name is unknown, so the apply may replace it. Also move the locals and variables that the name needs, write the recorded name into its block, or set the variables of {0} in gantrycd.hcl"
@@ -124,30 +118,52 @@ pub(super) enum MoveObstacle {
     Orphaned(StackId),
 }
 
-fn describe_import_remedy(refusal: &ImportRefusal) -> String {
+impl MoveObstacle {
+    fn describe(&self) -> Phrase {
+        let cause = Phrase::from(self.to_string());
+        match self {
+            Self::NoImportId(refusal) => cause.then("; ").then(describe_import_remedy(refusal)),
+            Self::Unknown(doubt, stack) => cause.then("; ").then(describe_remedy(doubt, *stack)),
+            Self::NotRemovable(ForgetObstacle::UnreadCall(stack)) => cause
+                .then(". ")
+                .then(Step::fetch(format!("--modules {}", stack.name()))),
+            _ => cause,
+        }
+    }
+}
+
+fn describe_import_remedy(refusal: &ImportRefusal) -> Phrase {
     let remedy = match refusal {
         ImportRefusal::Unsupported | ImportRefusal::Harmful(_) => {
             "leave the resource in the old stack, or move it with `state mv`"
         }
         ImportRefusal::OldProvider(_) => "upgrade the provider of the new stack",
-        ImportRefusal::NotStored => return format!("run {}", fetch_call("refresh")),
+        ImportRefusal::NotStored => return Step::fetch("").into(),
         ImportRefusal::NoTemplate
         | ImportRefusal::RefusedWith(_)
         | ImportRefusal::Sensitive
         | ImportRefusal::Personal(_)
         | ImportRefusal::NotRecorded => "write its `import` block yourself, and run the fix again",
     };
-    remedy.to_owned()
+    remedy.into()
 }
 
-fn describe_remedy(doubt: &Doubt, stack: StackId) -> String {
-    doubt.remedy(stack).unwrap_or_else(|| match doubt {
+fn describe_remedy(doubt: &Doubt, stack: StackId) -> Phrase {
+    if let Some(step) = advise_on_doubt(doubt, stack) {
+        return step;
+    }
+    Phrase::from(match doubt {
         Doubt::UnknownInstances(_) | Doubt::UnknownArgument(_) => {
-            format!("write literal values into the block, or write its `import` block yourself. If variables decide it, set those of {stack} in gantrycd.hcl")
+            format!(
+                "write literal values into the block, or write its `import` block yourself. If variables decide it, set those of {stack} in gantrycd.hcl"
+            )
         }
         Doubt::UnreadModule(_) => "correct the `source` of the call".to_owned(),
         Doubt::ModuleInDownload(_) => format!("run `init` in {stack}"),
-        _ => format!("follow the advice of `gantrycd-ls check {}`, or write its `import` block yourself", stack.name()),
+        _ => format!(
+            "follow the advice of `gantrycd-ls check {}`, or write its `import` block yourself",
+            stack.name()
+        ),
     })
 }
 
@@ -160,6 +176,18 @@ impl Obstacles {
         self.0.entry(obstacle).or_default().insert(address.clone());
     }
 
+    /// One line, with a few addresses for each reason.
+    fn describe(&self) -> Phrase {
+        let parts = self.0.iter().map(|(obstacle, addresses)| {
+            Phrase::from(join_briefly(addresses.len(), addresses))
+                .then(": ")
+                .then(obstacle.describe())
+        });
+        parts
+            .reduce(|line, part| line.then("; ").then(part))
+            .unwrap_or_default()
+    }
+
     pub(super) fn into_result(self) -> Result<(), MoveRefusal> {
         if self.0.is_empty() {
             return Ok(());
@@ -168,26 +196,33 @@ impl Obstacles {
     }
 }
 
-/// One line, with a few addresses for each reason.
-impl fmt::Display for Obstacles {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let parts = self.0.iter().map(|(obstacle, addresses)| {
-            format!("{}: {obstacle}", join_briefly(addresses.len(), addresses))
-        });
-        f.write_str(&Vec::from_iter(parts).join("; "))
-    }
-}
-
 impl MoveRefusal {
+    /// The cause and the way out, on one line.
+    pub fn describe(&self) -> Phrase {
+        let cause = Phrase::from(self.to_string());
+        match self {
+            Self::Resources(obstacles) => obstacles.describe(),
+            Self::UnsoundState(state) => state.to_note().whole(),
+            Self::NoState(stack) => cause.then(". ").then(Step::fetch(stack.name())),
+            Self::NoWorkspace(stack, _) => cause
+                .then(". Create it, and ")
+                .then(Step::fetch(format!("{} --all-workspaces", stack.name()))),
+            Self::OtherEnvironment(..) => cause
+                .then(". To get the states of all, ")
+                .then(Step::fetch("--all --all-workspaces")),
+            _ => cause,
+        }
+    }
+
     /// The whole cause, with one line for each resource.
     pub fn lines(&self) -> Vec<String> {
         let Self::Resources(Obstacles(all)) = self else {
-            return vec![self.to_string()];
+            return vec![self.describe().to_string()];
         };
         let lines = all.iter().flat_map(|(obstacle, addresses)| {
             addresses
                 .iter()
-                .map(move |address| format!("{address}: {obstacle}"))
+                .map(move |address| format!("{address}: {}", obstacle.describe()))
         });
         lines.collect()
     }

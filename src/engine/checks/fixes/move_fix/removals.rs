@@ -8,13 +8,12 @@ use gantrycd_identity::{Address, ModulePath};
 use gantrycd_plan::Action;
 use gantrycd_plan::moves::Move;
 
-use crate::Edit;
+use super::refusal::{MoveObstacle, MoveRefusal, Obstacles};
+use super::{BlockTarget, DirectoryMove};
 use crate::fixes::forget_fix::{
     RemovalEdits, add_to_stack, can_forget, is_excluded_instance, removed_block,
 };
-
-use super::refusal::{MoveObstacle, MoveRefusal, Obstacles};
-use super::{BlockTarget, DirectoryMove};
+use crate::model::Edit;
 
 pub(super) fn find_removals(
     all: &DirectoryMove,

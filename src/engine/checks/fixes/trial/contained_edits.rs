@@ -12,9 +12,9 @@ use gantrycd_inputs::project::is_module_file;
 use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::{Body, EntryExpression, Expression, ExpressionKind};
 
-use crate::Edit;
 use crate::fixes::forget_fix::removed_block;
 use crate::fixes::opt_out::may_opt_out;
+use crate::model::Edit;
 
 /// Whether the edits change only comments, change the gantrycd tags of one resource, or forget one
 /// unused resource.

@@ -3,11 +3,14 @@
 use std::borrow::Cow;
 use std::collections::HashMap;
 
-use crate::Finding;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::with_unix_line_ends;
 use gantrycd_claims::Harm;
+use gantrycd_language::eval::Location;
 use sha2::{Digest, Sha256};
+
+use crate::evidence::calls::find_unread_call;
+use crate::model::Finding;
 
 /// The ways in which a baseline can have hashed a finding.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -56,13 +59,13 @@ impl FingerprintForm {
             (Self::OtherCode, "same-slot") => ("duplicate-elsewhere", false),
             (_, code) => (code, finding.listed_victims().is_some()),
         };
-        let location = finding.stable_location(snapshot);
+        let location = stable_location(snapshot, finding);
         let source = snapshot.source(&location.path);
         let underlined = match source.map_or("", |it| it.slice(location.span)) {
             text if self == Self::RawLineEnds => Cow::from(text),
             text => with_unix_line_ends(text),
         };
-        let here = finding.related.iter();
+        let here = finding.text.related.iter();
         let here = here.map(|victim| snapshot.relative(&victim.location.path));
         let elsewhere = finding.elsewhere.iter();
         let victims: Vec<_> = here
@@ -90,4 +93,22 @@ pub(super) fn hash_parts<'a>(parts: impl IntoIterator<Item = &'a str>) -> String
     }
     let hash = hash.finalize();
     hash[..16].iter().map(|it| format!("{it:02x}")).collect()
+}
+
+/// The location of a finding, or the header of the block if it is at an argument that replaces the object.
+/// With a real plan, the same finding is at that header.
+fn stable_location(snapshot: &Snapshot, finding: &Finding) -> Location {
+    let row = finding.parties.first().and_then(|party| party.row());
+    // Stored fingerprints have the state for a duplicate in a module that is not downloaded.
+    if let Some(row) = row.filter(|_| finding.object().is_some())
+        && find_unread_call(snapshot, row).as_ref() == Some(&finding.location)
+        && let Some(state) = snapshot.target_location(row)
+    {
+        return state;
+    }
+    let row = row.filter(|row| {
+        snapshot.replacing_argument_location(*row).as_ref() == Some(&finding.location)
+    });
+    let header = row.and_then(|row| snapshot.location(row));
+    header.unwrap_or_else(|| finding.location.clone())
 }

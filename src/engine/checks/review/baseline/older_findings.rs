@@ -4,7 +4,6 @@
 use std::collections::{HashMap, HashSet};
 use std::path::Path;
 
-use crate::Finding;
 use gantrycd_analysis::{OlderSnapshot, Snapshot};
 use gantrycd_base::text::with_unix_line_ends;
 use gantrycd_claims::Harm;
@@ -12,6 +11,7 @@ use gantrycd_inputs::project::StackId;
 
 use super::parties::{AcceptedParties, tracked_conflict};
 use super::{Baseline, fingerprints};
+use crate::model::Finding;
 
 pub(crate) struct OlderFindings<'a> {
     snapshot: &'a Snapshot,

@@ -4,13 +4,13 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
-use crate::{Finding, Severity};
 use gantrycd_analysis::Snapshot;
-use gantrycd_claims::{Conflict, Harm, RowOrStack, Victim};
+use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowOrStack, Victim};
 use gantrycd_inputs::project::StackId;
 use serde::{Deserialize, Serialize};
 
 use super::fingerprint::hash_parts;
+use crate::model::{Finding, Severity};
 
 /// The accepted harm, by the hash of a party.
 type HarmsByParty = BTreeMap<String, BTreeSet<Harm>>;
@@ -79,9 +79,41 @@ impl AcceptedParties {
         *self.unproven.get(victim).unwrap_or(&Certainty::Proven)
     }
 
+    /// Whether the loss of an object was accepted before its owner's apply. It had rows for its parties then.
+    fn accepts_applied(&self, snapshot: &Snapshot, finding: &Finding, conflict: &Conflict) -> bool {
+        let (Some(owner), Some(object)) = (finding.stack_name(), finding.address.as_deref()) else {
+            return false;
+        };
+        let hash = |stack: &str, address: &str, part: &str| {
+            hash_parts([finding.code, stack, address, part, owner, object])
+        };
+        let is_known = |victim: &Victim| {
+            let stack = victim.party.stack;
+            if !victim.is_read {
+                // The hash has the attribute with the id, which only the old row of the owner could show.
+                return snapshot
+                    .revision
+                    .as_ref()
+                    .is_some_and(|revision| !revision.edits(stack));
+            }
+            let reader = victim.part.as_deref().unwrap_or_default();
+            // A recorded read, a search, and a read that is not applied yet.
+            [(reader, ""), (reader, object), ("", reader)]
+                .into_iter()
+                .any(|(address, part)| {
+                    self.victims
+                        .contains_key(&hash(stack.name(), address, part))
+                })
+        };
+        self.causes.contains_key(&hash(owner, object, "")) && conflict.victims.iter().all(is_known)
+    }
+
     /// Whether each party of a finding is known with this harm. `None` if the finding has no harm.
     pub(super) fn accepts(&self, snapshot: &Snapshot, finding: &Finding) -> Option<bool> {
         let conflict = tracked_conflict(finding)?;
+        if conflict.subject == ConflictSubject::FormerObject {
+            return Some(self.accepts_applied(snapshot, finding, conflict));
+        }
         let (causes, victims) = hashes(snapshot, finding, conflict, &|stack| stack);
         let is_known = |accepted: &HarmsByParty, hash: &String| match conflict.harm {
             Some(harm) if !conflict.is_mutual() => {

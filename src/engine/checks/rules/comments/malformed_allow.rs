@@ -29,7 +29,8 @@ use gantrycd_base::text::nearest::nearest;
 use gantrycd_inputs::config::{ALLOW, AllowComment, ConfigFile};
 use gantrycd_language::eval::Location;
 
-use crate::{CHECK_CODES, Check, CheckScope, Finding, Fix, Severity, no_fixes};
+use crate::model::{Check, CheckScope, Finding, Fix, Severity, no_fixes};
+use crate::rules::CHECK_CODES;
 
 pub(crate) const CHECK: Check = Check {
     code: "malformed-allow",

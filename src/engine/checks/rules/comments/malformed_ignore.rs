@@ -35,7 +35,7 @@ use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::CommentPosition;
 
 use crate::fixes::opt_out::{may_opt_out, may_opt_out_at};
-use crate::{Check, CheckScope, Finding, Fix, Severity};
+use crate::model::{Check, CheckScope, Finding, Fix, Severity};
 
 pub(crate) const CHECK: Check = Check {
     code: "malformed-ignore",

@@ -37,7 +37,9 @@ use gantrycd_inputs::config::{BlockRef, ConfigFile, IgnoreComment, is_override};
 use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::CommentPosition;
 
-use crate::{Check, CheckScope, Finding, Fix, Severity, calls_download, fixes};
+use crate::fixes;
+use crate::fixes::download_calls::calls_download;
+use crate::model::{Check, CheckScope, Finding, Fix, Severity};
 
 pub(crate) const CHECK: Check = Check {
     code: "misplaced-ignore",

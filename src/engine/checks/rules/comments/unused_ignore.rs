@@ -33,11 +33,12 @@ use gantrycd_identity::{IdSource, NoIdentity};
 use gantrycd_inputs::config::BlockRef;
 use gantrycd_inputs::project::{StackId, is_editable};
 
-use crate::ignored_calls::{find_ignored_calls, has_comments};
-use crate::{Check, CheckScope, Severity, StackFindings, fixes};
+use crate::fixes;
+use crate::fixes::download_calls::{find_ignored_calls, has_comments};
+use crate::model::{Check, CheckScope, Severity, StackFindings, codes};
 
 pub(crate) const CHECK: Check = Check {
-    code: "unused-ignore",
+    code: codes::UNUSED_IGNORE,
     page: include_str!("../../../../../docs/checks/unused-ignore.md"),
     severity: Severity::Hint,
     scope: CheckScope::Stack(check),
@@ -74,7 +75,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
                 ))
                 .with_help("you can remove the comment")
                 .with_row(snapshot, row);
-            finding.is_unnecessary = true;
+
             finding.further_sources = vec![stack];
             findings.report(finding);
         }

@@ -30,9 +30,9 @@
 //! }
 //! ```
 
-use gantrycd_analysis::Snapshot;
 use std::collections::{BTreeMap, BTreeSet};
 
+use gantrycd_analysis::Snapshot;
 use gantrycd_base::limits::Limit;
 use gantrycd_base::text::join_briefly;
 use gantrycd_inputs::config::ConfigFile;
@@ -40,11 +40,11 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 use gantrycd_plan::GapReason;
 
-use crate::allow::allow_fix;
-use crate::{Check, CheckScope, Finding, Severity, StackFindings};
+use crate::fixes::allow_fix::allow_fix;
+use crate::model::{Check, CheckScope, Finding, Severity, StackFindings, codes};
 
 pub(crate) const CHECK: Check = Check {
-    code: "analysis-limit",
+    code: codes::ANALYSIS_LIMIT,
     page: include_str!("../../../../../docs/checks/analysis-limit.md"),
     severity: Severity::Information,
     scope: CheckScope::Several(&[
@@ -53,7 +53,10 @@ pub(crate) const CHECK: Check = Check {
     ]),
     fixes: |snapshot, finding| {
         // At the backend, the comment would also hide the limits of each later change.
-        Vec::from_iter(allow_fix(snapshot, finding).filter(|_| !finding.lacks_block(snapshot)))
+        Vec::from_iter(
+            allow_fix(snapshot, finding, &finding.location)
+                .filter(|_| !finding.lacks_block(snapshot)),
+        )
     },
 };
 

@@ -35,7 +35,7 @@ use gantrycd_inputs::github::workflows::{JobEnvironment, Workflow};
 use gantrycd_inputs::settings::SettingsProblem;
 use gantrycd_language::eval::Location;
 
-use crate::{Check, CheckScope, Finding, Fix, RelatedLocation, Severity, no_fixes};
+use crate::model::{Check, CheckScope, Finding, Fix, RelatedLocation, Severity, no_fixes};
 
 pub(crate) const CHECK: Check = Check {
     code: "github-settings",
@@ -74,7 +74,10 @@ fn error(path: &Arc<Path>, problem: &SettingsProblem) -> Finding {
         .with_label("`github apply` rejects the file")
         .with_help(problem.details())
         .with_fix(problem.fix.clone().map(|fix| Fix::in_settings(path, fix)));
-    finding.related.extend(problem.first_declaration.map(first));
+    finding
+        .text
+        .related
+        .extend(problem.first_declaration.map(first));
     finding
 }
 

@@ -6,9 +6,8 @@ use gantrycd_inputs::settings::{Settings, StackSettings};
 use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::string_literal;
 
-use crate::{Finding, Severity};
-
 use super::workspace_file::CHECK;
+use crate::model::{Finding, Severity};
 
 pub(crate) fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut findings = Vec::new();

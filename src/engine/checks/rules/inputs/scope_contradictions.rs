@@ -7,9 +7,8 @@ use gantrycd_base::text::join_briefly;
 use gantrycd_identity::ProviderRules;
 use gantrycd_language::eval::Location;
 
-use crate::{Finding, Severity};
-
 use super::workspace_file::CHECK;
+use crate::model::{Finding, Severity};
 
 /// One finding for each value in the file.
 pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {

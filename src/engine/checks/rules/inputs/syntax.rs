@@ -33,10 +33,10 @@ use gantrycd_inputs::github::paths::is_settings_file;
 use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::SyntaxError;
 
-use crate::{Check, CheckScope, Finding, Severity, no_fixes};
+use crate::model::{Check, CheckScope, Finding, Severity, codes, no_fixes};
 
 pub(crate) const CHECK: Check = Check {
-    code: "syntax",
+    code: codes::SYNTAX,
     page: include_str!("../../../../../docs/checks/syntax.md"),
     severity: Severity::Warning,
     scope: CheckScope::File(check),

@@ -29,7 +29,7 @@ use gantrycd_base::text::Span;
 use gantrycd_inputs::project::UnreadContent;
 use gantrycd_language::eval::Location;
 
-use crate::{Check, CheckScope, Finding, Severity, no_fixes};
+use crate::model::{Check, CheckScope, Finding, Severity, no_fixes};
 
 pub(crate) const CHECK: Check = Check {
     code: "unreadable-file",

@@ -36,7 +36,7 @@ use gantrycd_base::text::Span;
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 
-use crate::{Check, CheckScope, Severity, StackFindings, no_fixes};
+use crate::model::{Check, CheckScope, Severity, StackFindings, no_fixes};
 
 pub(crate) const CHECK: Check = Check {
     code: "unreadable-state",

@@ -5,15 +5,12 @@ use std::cell::LazyCell;
 use gantrycd_analysis::Snapshot;
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::project::StackDefinition;
-use gantrycd_inputs::settings::compile_glob;
-use gantrycd_inputs::settings::{Settings, StackSettings};
+use gantrycd_inputs::settings::{Settings, StackSettings, compile_glob};
 use gantrycd_language::eval::Location;
 
-use crate::settings::settings_problems;
-use crate::{Finding, Severity};
-
 use super::hidden_settings::locate_key;
-use super::workspace_file::CHECK;
+use super::workspace_file::{CHECK, settings_problems};
+use crate::model::{Finding, Severity};
 
 const WITHOUT_WORKSPACES: &str = "a directory gets no Terraform workspaces if it has backend \
     environments, or if its backend has only one state";

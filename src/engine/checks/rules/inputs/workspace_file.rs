@@ -34,11 +34,13 @@ use std::sync::Arc;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{Span, capitalize};
 use gantrycd_identity::UserFile;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::settings::{Settings, SettingsProblem, StackName};
 use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::SyntaxError;
 
-use crate::settings::settings_problems;
-use crate::{Check, CheckScope, Finding, Fix, Severity, no_fixes};
+use crate::model::{Check, CheckScope, Finding, Fix, Phrase, Severity, no_fixes};
+use crate::rules::CHECK_CODES;
 
 pub(crate) const CHECK: Check = Check {
     code: "workspace-file",
@@ -124,15 +126,27 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
     let problems = settings_problems(snapshot, file)
         .into_iter()
         .map(|problem| {
-            let finding = CHECK
+            let mut finding = CHECK
                 .finding(Location::new(path, problem.span), problem.title)
                 .with_note(problem.consequence)
                 .with_fix(problem.fix.map(|fix| Fix::in_settings(path, fix)));
-            Finding {
-                label: problem.label,
-                help: problem.help,
-                ..finding
-            }
+            finding.text.label = problem.label;
+            finding.text.help = problem.help.map(Phrase::from);
+            finding
         });
     syntax_errors.chain(problems).collect()
+}
+
+/// The mistakes in a `gantrycd.hcl`, except for syntax errors.
+pub(super) fn settings_problems(snapshot: &Snapshot, file: &ConfigFile) -> Vec<SettingsProblem> {
+    let blocks = &snapshot.settings_at(&file.path).stack;
+    let stacks = snapshot.stacks.iter_lazy();
+    let names =
+        Vec::from_iter(stacks.map(|it| [&it.name, it.base_name()].map(|it| blocks.local_name(it))));
+    let names = Vec::from_iter(
+        names
+            .iter()
+            .map(|[full, directory]| StackName { full, directory }),
+    );
+    Settings::find_problems(file, CHECK_CODES, &names)
 }

@@ -48,14 +48,18 @@
 use std::collections::BTreeMap;
 
 use gantrycd_analysis::{
-    AbandonedState, Snapshot, StateContent, find_abandoned_states, locate_new_address,
+    AbandonedState, Snapshot, StateContent, find_abandoned_states, find_conflicts,
+    locate_new_address,
 };
 use gantrycd_base::text::{count_noun, join_briefly};
+use gantrycd_claims::{ConflictSubject, SharedKey};
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
+use gantrycd_plan::causes::Likelihood;
 
-use crate::review::assumptions::describe_assumed_apply;
-use crate::{Check, CheckScope, Finding, Severity, no_fixes};
+use crate::evidence::sites::add_known_site;
+use crate::model::notes::describe_assumed_apply;
+use crate::model::{Check, CheckScope, Finding, Severity, no_fixes};
 
 pub(crate) const CHECK: Check = Check {
     code: "abandoned-state",
@@ -145,6 +149,10 @@ impl<'a> AddressChange<'a> {
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut findings = Vec::new();
     for state in find_abandoned_states(snapshot) {
+        if takes_other_state(snapshot, &state.heirs) {
+            // `shared-state` reports this edit. A copy would overwrite the state of the other stack.
+            continue;
+        }
         // The backend files of a directory share one block.
         let mut by_location: BTreeMap<Location, Vec<StackId>> = BTreeMap::new();
         for &heir in &state.heirs {
@@ -157,6 +165,22 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
         }
     }
     findings
+}
+
+/// Whether a stack has left its state for one over which it has a conflict with another stack.
+pub(super) fn takes_other_state(snapshot: &Snapshot, heirs: &[StackId]) -> bool {
+    let [heir] = *heirs else {
+        return false;
+    };
+    let Some(address) = snapshot.stacks.lazy(heir).find_state_address() else {
+        return false;
+    };
+    find_conflicts(snapshot, &SharedKey::State(address))
+        .iter()
+        .any(|conflict| {
+            conflict.subject == ConflictSubject::State
+                && conflict.parties().any(|party| party.stack == heir)
+        })
 }
 
 fn describe(
@@ -198,8 +222,8 @@ fn describe(
     if let Some(count) = state.resource_count {
         let resources = count_noun(count, "resource");
         finding = finding.with_detail(format!("the old state has {resources}"));
-    } else if let Some(revision) = &snapshot.revision {
-        finding = finding.with_caveats([describe_assumed_apply(&revision.name)]);
+    } else if let Some(revision) = snapshot.base_of(state.former) {
+        finding = finding.with_caveats([describe_assumed_apply(revision)]);
     }
     finding = finding.with_details(change.details().iter().copied());
     if state.is_for_workspaces {
@@ -214,7 +238,7 @@ fn describe(
         && let Some(argument) =
             locate_new_address(snapshot, snapshot.stacks.lazy(state.former), &state.address)
     {
-        finding = finding.with_cause_site(state.former.into(), argument);
+        add_known_site(&mut finding, argument, Likelihood::Confirmed);
     }
     finding
 }

@@ -44,15 +44,15 @@ mod resources;
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::{Snapshot, StackMove, find_order_conflicts};
-use gantrycd_base::text::fetch_call;
 use gantrycd_base::text::join_briefly;
-use gantrycd_claims::{Conflict, ConflictSubject, HarmDoubt, RowOrStack, WaitReason, WeakUse};
+use gantrycd_claims::{Conflict, ConflictSubject, RowOrStack, WaitReason};
 use gantrycd_inputs::project::StackId;
 
-use crate::{Check, CheckScope, Finding, Severity, find_cycles, no_fixes};
+use crate::model::{Check, CheckScope, Finding, Phrase, Severity, Step, codes, no_fixes};
+use crate::rules::find_cycles;
 
 pub(crate) const CHECK: Check = Check {
-    code: "apply-order",
+    code: codes::APPLY_ORDER,
     page: include_str!("../../../../../docs/checks/apply-order.md"),
     severity: Severity::Information,
     scope: CheckScope::Workspace(check),
@@ -88,10 +88,9 @@ fn warn_of_move(finding: &mut Finding, StackMove { from, to, .. }: &StackMove) {
         .is_some_and(|it| it.victim_stacks().contains(from))
     {
         // A story would replace this help.
-        finding.changing_parties.clear();
-        finding.help = Some(format!(
-            "first finish the move to {to}: until then, the apply of {from} destroys its objects"
-        ));
+        finding.causes.changing_parties.clear();
+        finding.text.help = Some(format!(
+            "first finish the move to {to}: until then, the apply of {from} destroys its objects").into());
     }
 }
 
@@ -166,10 +165,9 @@ impl StackCycles {
         let Some(cycle) = self.find(conflict) else {
             let first = conflict.victim_stacks();
             let first = join_briefly(first.len(), first);
-            return finding.with_help(format!(
-                "apply {first}, and then run {}",
-                fetch_call("refresh")
-            ));
+            return finding.with_help(
+                Phrase::from(format!("apply {first}, and then ")).then(Step::fetch("")),
+            );
         };
         let stacks = join_briefly(cycle.len(), cycle);
         finding
@@ -178,46 +176,5 @@ impl StackCycles {
                 "{stacks} must wait for each other, so no order is safe"
             ))
             .with_help(SPLIT_THE_CHANGE)
-    }
-}
-
-impl Finding {
-    /// Whether its stacks must wait for the apply of another stack.
-    pub fn is_about_order(&self) -> bool {
-        match self.conflict.as_ref().map(|conflict| &conflict.subject) {
-            Some(ConflictSubject::Move { waiting, .. }) => *waiting == self.stack(),
-            Some(ConflictSubject::Order(WaitReason::Import { is_pending, .. })) => *is_pending,
-            _ => self.code == CHECK.code,
-        }
-    }
-
-    /// Whether it shows that all victims of another finding may give up the object. Only the older revision
-    /// can prove that for a partly unknown argument.
-    pub fn ends_uses_of(&self, other: &Self) -> bool {
-        let (Some(own), Some(other)) = (&self.conflict, &other.conflict) else {
-            return false;
-        };
-        let leaving = own.victim_stacks();
-        (self.code == CHECK.code || self.has_edited_use())
-            && (&own.subject, &own.causes) == (&other.subject, &other.causes)
-            && other.victim_stacks().iter().all(|it| leaving.contains(it))
-    }
-
-    /// Whether the change under review gives the argument of a victim another source.
-    pub(crate) fn has_edited_use(&self) -> bool {
-        let mut victims = self.conflict.iter().flat_map(|it| it.victims.iter());
-        victims.any(|victim| victim.doubt == Some(HarmDoubt::Weak(WeakUse::Edited)))
-    }
-
-    /// Whether it keeps an apply from running in the wrong order. Such a finding is never accepted.
-    pub fn stops_apply(&self) -> bool {
-        self.is_about_order() && self.severity == Severity::Error
-    }
-
-    /// Makes a finding about the order an error if one of its stacks is about to be applied.
-    pub fn require_order(&mut self, is_applied: impl Fn(StackId) -> bool) {
-        if self.is_about_order() && self.parties.iter().any(|party| is_applied(party.stack)) {
-            self.severity = Severity::Error;
-        }
     }
 }

@@ -32,10 +32,10 @@ use gantrycd_claims::RowOrStack;
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 
-use crate::{Check, CheckScope, Finding, Severity, no_fixes};
+use crate::model::{Check, CheckScope, Finding, Severity, codes, no_fixes};
 
 pub(crate) const CHECK: Check = Check {
-    code: "branch-behind",
+    code: codes::BRANCH_BEHIND,
     page: include_str!("../../../../../docs/checks/branch-behind.md"),
     severity: Severity::Information,
     // It needs the findings of two snapshots, so the review reports it.
@@ -64,7 +64,8 @@ pub(crate) fn advise_merge<'a>(
         } else {
             "concern"
         };
-        let revision = &merge.revision;
+        // A stack of a current repository needs no merge.
+        let revision = snapshot.unmerged_base_of(stack)?;
         let title = format!("Your branch lacks commits of {revision} that {verb} {stack}");
         let mut finding = CHECK
             .finding(locate(snapshot, merge, stack)?, title)
@@ -95,15 +96,4 @@ fn locate(snapshot: &Snapshot, merge: &Merge, id: StackId) -> Option<Location> {
     let own = first_block.or_else(|| stack.backend_location())?;
     let span = snapshot.span_in_merge(&own).unwrap_or(Span::empty_at(0));
     Some(Location::new(&own.path, span))
-}
-
-impl Finding {
-    pub(crate) fn is_merge_advice(&self) -> bool {
-        self.code == CHECK.code
-    }
-
-    /// Being behind is normal, and a colleague's merge must not fail a pipeline.
-    pub fn may_fail_check(&self) -> bool {
-        !self.is_merge_advice() || self.has_custom_severity
-    }
 }

@@ -55,10 +55,10 @@ use gantrycd_analysis::Snapshot;
 use gantrycd_claims::{Conflict, ConflictSubject};
 
 use crate::fixes::output_fix::reader_fixes;
-use crate::{Check, CheckScope, Finding, Severity};
+use crate::model::{Check, CheckScope, Finding, Severity, codes};
 
 pub(crate) const CHECK: Check = Check {
-    code: "breaks-reader",
+    code: codes::BREAKS_READER,
     page: include_str!("../../../../../docs/checks/breaks-reader.md"),
     severity: Severity::Error,
     scope: CheckScope::Several(&[

@@ -40,16 +40,17 @@ use gantrycd_inputs::project::RowId;
 use gantrycd_plan::{Action, LazyStack, object_noun};
 use rayon::prelude::*;
 
-use crate::finding::{Audience, FixData};
+use super::harm_wording::describe_change;
+use crate::evidence::sites::add_cause_sites;
+use crate::fixes::UnsoundState;
 use crate::fixes::forget_fix::takes_blocks;
 use crate::fixes::keep_fix::{describe_loss_remedy, keep_fix};
 use crate::fixes::restore_fix::{list_restorable_names, restore_fix};
-use crate::{Check, CheckScope, Finding, Fix, Severity, UnsoundState};
-
-use super::harm_wording::describe_change;
+use crate::model::causes::ChangingParty;
+use crate::model::{Audience, Check, CheckScope, Finding, Fix, FixData, Severity, codes};
 
 pub(crate) const CHECK: Check = Check {
-    code: "data-loss",
+    code: codes::DATA_LOSS,
     page: include_str!("../../../../../docs/checks/data-loss.md"),
     severity: Severity::Information,
     scope: CheckScope::Workspace(check),
@@ -147,13 +148,16 @@ fn finding(snapshot: &Snapshot, row: RowRef) -> Option<Finding> {
         .with_label(describe_change(snapshot, row))
         .with_notes_for(Audience::Stories, [note])
         .with_help(help)
-        .with_row(snapshot, row)
-        .with_changing_row(row);
+        .with_row(snapshot, row);
+    finding.causes.changing_parties = vec![ChangingParty {
+        party: row.into(),
+        title: None,
+    }];
     finding.further_sources = vec![row.stack];
     if keep_fix(snapshot, row).is_none() && list_restorable_names(snapshot, row).is_empty() {
         finding.fix_data = FixData::WithoutFix;
     }
-    finding.add_cause_sites(snapshot);
+    add_cause_sites(snapshot, &mut finding);
     Some(finding)
 }
 
@@ -164,10 +168,4 @@ fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
     let row = finding.parties.first().and_then(|party| party.row());
     let keep = row.and_then(|row| keep_fix(snapshot, row).or_else(|| restore_fix(snapshot, row)));
     Vec::from_iter(keep)
-}
-
-impl Finding {
-    pub fn is_data_loss(&self) -> bool {
-        self.code == CHECK.code
-    }
 }

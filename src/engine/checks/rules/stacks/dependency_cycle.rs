@@ -57,11 +57,10 @@ use petgraph::algo::{astar, tarjan_scc};
 use petgraph::graphmap::DiGraphMap;
 use rustc_hash::FxBuildHasher;
 
-use crate::{
+use crate::model::{
     Check, CheckScope, Finding, MAX_RELATED, RelatedLocation, Severity, append_omitted_count,
     no_fixes,
 };
-
 use unused_reads::{UnusedReads, find_unused_reads};
 
 pub(crate) const CHECK: Check = Check {
@@ -273,7 +272,7 @@ fn finding(
         Some(path) => describe_path(reader, path),
         None => format!("{} stacks depend on each other", members.len()),
     };
-    finding.label = Some(format!(
+    finding.text.label = Some(format!(
         "{} reads {}, which depends on {reader}: {cycle}",
         snapshot.reader_name(dependency),
         describe_owner(dependency)
@@ -289,9 +288,9 @@ fn finding(
         Some(RelatedLocation::new(message, location))
     });
     finding.cycle = Some(members.clone());
-    finding.related = related.collect();
+    finding.text.related = related.collect();
     let omitted = steps.len().saturating_sub(MAX_RELATED);
-    append_omitted_count(&mut finding.related, omitted);
+    append_omitted_count(&mut finding.text.related, omitted);
     finding.further_sources = return_path.unwrap_or_else(|| vec![owner, reader]);
     finding.parties = vec![dependency.reader];
     finding.address = Some(snapshot.reader_name(dependency));

@@ -47,13 +47,12 @@ use gantrycd_claims::Harm;
 use gantrycd_identity::overlap::{OverlapEffect, OverlapRelation};
 use gantrycd_plan::Action;
 
-use crate::fixes::conflict_fixes;
-use crate::{Check, CheckScope, Finding, Severity};
-
 use super::overlap::{self, OverlapWording};
+use crate::fixes::conflict_fixes;
+use crate::model::{Check, CheckScope, Finding, Severity, codes};
 
 pub(crate) const CHECK: Check = Check {
-    code: "destroys-parent",
+    code: codes::DESTROYS_PARENT,
     page: include_str!("../../../../../docs/checks/destroys-parent.md"),
     severity: Severity::Error,
     scope: CheckScope::Conflicts(|snapshot, conflicts| {

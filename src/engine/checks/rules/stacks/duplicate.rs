@@ -7,7 +7,6 @@ mod wording;
 use std::collections::BTreeMap;
 
 use gantrycd_analysis::{ClaimedObjects, Snapshot};
-use gantrycd_base::text::fetch_call;
 use gantrycd_base::text::join_briefly;
 use gantrycd_claims::{ClaimIndex, Conflict, Duplicate, Harm, RowRef, Timing};
 use gantrycd_identity::Identity;
@@ -15,12 +14,13 @@ use gantrycd_identity::stand_in::readable_id;
 use gantrycd_language::eval::Location;
 use gantrycd_plan::{Action, ResolvedRow};
 
-use crate::fixes::keep_fix::keep_fix;
-use crate::fixes::restore_fix::restore_fix;
-use crate::{Check, Finding, Fix, RelatedLocation, limit_related, locate_claim};
-
 use super::harm_wording::describe_change;
 use super::shared_object_help::SharedBlock;
+use crate::evidence::calls::locate_claim;
+use crate::fixes::keep_fix::keep_fix;
+use crate::fixes::opt_out::has_correct_caller;
+use crate::fixes::restore_fix::restore_fix;
+use crate::model::{Check, Finding, Fix, Phrase, RelatedLocation, Step, limit_related};
 use realm_advice::RealmAdvice;
 use wording::{DuplicateWording, NamedRows, find_owners};
 
@@ -102,7 +102,7 @@ pub(crate) fn findings(
         let mut finding = wording
             .finding()
             .with_details(&settings)
-            .with_notes(&uninstalled);
+            .with_notes(uninstalled.clone());
         let declaration = related_block(snapshot, claim.row, location);
         let located = others().filter_map(|other| Some((other, other.location.as_ref()?)));
         let related = declaration
@@ -110,7 +110,7 @@ pub(crate) fn findings(
             .map(|block| (claim, block))
             .chain(located);
         // Large groups have thousands of claims: format only those that are shown.
-        finding.related = limit_related(related, |(other, at)| {
+        finding.text.related = limit_related(related, |(other, at)| {
             let message = if other.row == claim.row {
                 format!("{} is declared here", snapshot.address(claim.row))
             } else if objects == ClaimedObjects::OneEach {
@@ -135,7 +135,7 @@ pub(crate) fn findings(
                     facts: String::new(),
                     ..wording
                 };
-                Some(own.finding().title)
+                Some(own.finding().text.title)
             })
     };
     let blocks = claims_by_block(group, &claims);
@@ -210,7 +210,7 @@ pub(crate) fn fixes(
     }
     let group = finding.duplicate(snapshot);
     let Some(group) = group.filter(|group| group.is_loss()) else {
-        if finding.has_correct_caller(snapshot) {
+        if finding.object().is_some() && has_correct_caller(snapshot, &finding.location) {
             return Vec::new();
         }
         return usual();
@@ -297,13 +297,13 @@ fn describe_address(snapshot: &Snapshot, row: RowRef) -> String {
 }
 
 /// The note if one of the rows is in a module that `init` has not installed.
-fn describe_uninstalled_module(snapshot: &Snapshot, rows: &[RowRef]) -> Option<String> {
+fn describe_uninstalled_module(snapshot: &Snapshot, rows: &[RowRef]) -> Option<Phrase> {
     let is_in_uninstalled = rows.iter().any(|row| {
         let tree = snapshot.stacks.lazy(row.stack).tree.as_ref();
         tree.is_some_and(|tree| tree.needs_install(&snapshot.address(*row).module))
     });
     let note = "the module is not installed, so ignore comments in it were not read";
-    is_in_uninstalled.then(|| format!("{note}. Run {}", fetch_call("refresh --modules")))
+    is_in_uninstalled.then(|| Phrase::from(note).then(". ").then(Step::fetch("--modules")))
 }
 
 /// A note with the settings of the object that are duplicates too.

@@ -43,9 +43,8 @@
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::Conflict;
 
-use crate::{Check, CheckScope, Finding, Severity};
-
 use super::{duplicate, duplicate_identity};
+use crate::model::{Check, CheckScope, Finding, Severity};
 
 pub(crate) const CHECK: Check = Check {
     code: "duplicate-elsewhere",

@@ -51,11 +51,10 @@
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::Conflict;
 
-use crate::fixes::{self, read_fix, tag_fix};
-use crate::rules::tags::declaration_does_not_reach::ignore_all_fix;
-use crate::{Check, CheckScope, Finding, Fix, FixData, Severity};
-
 use super::duplicate;
+use crate::fixes::{self, read_fix, tag_fix};
+use crate::model::{Check, CheckScope, Finding, Fix, FixData, Severity};
+use crate::rules::tags::declaration_does_not_reach::ignore_all_fix;
 
 pub(crate) const CHECK: Check = Check {
     code: "duplicate-identity",

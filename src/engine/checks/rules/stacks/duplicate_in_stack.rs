@@ -46,10 +46,9 @@ mod new_names;
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::Conflict;
 
-use crate::fixes::{self, tag_fix};
-use crate::{Check, CheckScope, Finding, Fix, Severity};
-
 use super::duplicate;
+use crate::fixes::{self, tag_fix};
+use crate::model::{Check, CheckScope, Finding, Fix, Severity};
 
 pub(crate) const CHECK: Check = Check {
     code: "duplicate-in-stack",

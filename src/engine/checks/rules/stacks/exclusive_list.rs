@@ -62,12 +62,10 @@ use gantrycd_identity::TagScheme;
 use gantrycd_identity::overlap::OverlapRelation;
 use gantrycd_plan::object_noun;
 
-use crate::fixes::conflict_fixes;
-use crate::fixes::keep_fix::FORGET;
-use crate::fixes::keep_fix::describe_loss_remedy;
-use crate::{Check, CheckScope, Finding, Severity};
-
 use super::overlap::{self, OverlapWording};
+use crate::fixes::conflict_fixes;
+use crate::fixes::keep_fix::{FORGET, describe_loss_remedy};
+use crate::model::{Check, CheckScope, Finding, Severity};
 
 pub(crate) const CHECK: Check = Check {
     code: "exclusive-list",

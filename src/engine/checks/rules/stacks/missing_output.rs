@@ -50,14 +50,12 @@ use gantrycd_inputs::project::{StackId, WORKSPACE_FILE};
 use gantrycd_inputs::terragrunt::UnreadOutputs;
 use gantrycd_language::eval::Location;
 
-use crate::finding::FindingNote;
-use crate::fixes::output_fix::{edit_location, reader_fixes, suggest_name};
-use crate::{Check, CheckScope, Finding, Severity};
-
 use super::breaks_reader::outputs::owner_finding;
+use crate::fixes::output_fix::{edit_location, reader_fixes, suggest_name};
+use crate::model::{Check, CheckScope, Finding, FindingNote, Severity, codes};
 
 pub(crate) const CHECK: Check = Check {
-    code: "missing-output",
+    code: codes::MISSING_OUTPUT,
     page: include_str!("../../../../../docs/checks/missing-output.md"),
     severity: Severity::Warning,
     scope: CheckScope::Conflicts(check),

@@ -47,12 +47,12 @@ use gantrycd_language::eval::Location;
 use gantrycd_plan::{IdentityAfter, LazyStack, object_noun};
 use rustc_hash::FxHashMap;
 
-use crate::finding::FindingNote;
-use crate::review::assumptions::{describe_assumed_apply, describe_assumed_scope};
-use crate::{Check, CheckScope, Finding, Severity, no_fixes};
+use super::abandoned_state::takes_other_state;
+use crate::model::notes::{describe_assumed_apply, describe_assumed_scope};
+use crate::model::{Check, CheckScope, Finding, FindingNote, Severity, codes, no_fixes};
 
 pub(crate) const CHECK: Check = Check {
-    code: "missing-stack",
+    code: codes::MISSING_STACK,
     page: include_str!("../../../../../docs/checks/missing-stack.md"),
     severity: Severity::Warning,
     scope: CheckScope::Workspace(check),
@@ -125,7 +125,7 @@ impl<'a> FormerOwner<'a> {
         Some(Self {
             stack,
             heirs: revision.heirs(stack),
-            revision: Some(&*revision.name),
+            revision: snapshot.base_of(stack),
         })
     }
 }
@@ -173,6 +173,10 @@ fn state_findings(
 ) -> Vec<Finding> {
     let (owner, name) = (former.stack, address.describe(&snapshot.root));
     let (label, help) = match former.heirs.len() {
+        1 if takes_other_state(snapshot, &former.heirs) => (
+            format!("{owner} had the state {name}, but now has that of another stack"),
+            format!("restore the backend of {owner}"),
+        ),
         count @ 1.. => (
             format!("{owner} had the state {name}, but its backend has changed"),
             format!(
@@ -229,7 +233,7 @@ fn object_findings(snapshot: &Snapshot) -> Vec<Finding> {
         let mut finding = CHECK
             .finding(used.location.clone(), format!("{user} {verb} {object} of {}", owner.describe_deleted()))
             .with_label(format!("{result} once {owner} is destroyed"))
-            .with_caveats([describe_assumed_apply(&revision.name)])
+            .with_caveats(snapshot.base_of(owner).map(describe_assumed_apply))
             .with_caveats(used.is_scope_assumed.then(describe_assumed_scope))
             .with_caveats(doubt.map(|it| FindingNote::from(format!("it is unknown whether {user} still needs it")).because(it)))
             .with_help(format!("stop {action} the object, or import it into another stack and remove it from the state of {owner} before any `destroy`"));

@@ -10,11 +10,9 @@ use gantrycd_identity::{ProviderBehavior as _, ProviderRules};
 use gantrycd_language::eval::Location;
 use gantrycd_plan::{Action, OverlapUse, object_noun};
 
-use crate::finding::Audience;
-use crate::fixes::keep_fix::{MOVE_REMEDY, is_kept_by_move, keep_fix};
-use crate::{Check, Finding};
-
 use super::harm_wording::{describe_change, describe_removal_remedy};
+use crate::fixes::keep_fix::{MOVE_REMEDY, is_kept_by_move, keep_fix};
+use crate::model::{Audience, Check, Finding};
 
 /// The phrases that the three checks share.
 pub(super) struct OverlapWording<'a> {
@@ -49,7 +47,7 @@ pub(super) fn findings(
             let own = conflicts
                 .clone()
                 .find(|it| it.causing_row() == Some(row) && it.harm == conflict.harm)?;
-            Some(describe(&OverlapWording::new(snapshot, own)?)?.title)
+            Some(describe(&OverlapWording::new(snapshot, own)?)?.text.title)
         }))
     });
     findings.collect()

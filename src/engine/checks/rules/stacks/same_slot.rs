@@ -55,13 +55,12 @@ use gantrycd_identity::naming::is_name_argument;
 use gantrycd_identity::overlap::{OverlapEffect, OverlapRelation};
 use gantrycd_plan::Action;
 
-use crate::fixes::conflict_fixes;
-use crate::fixes::keep_fix::{FORGET, describe_loss_remedy};
-use crate::{Check, CheckScope, Finding, Severity};
-
 use super::harm_wording::name_object;
 use super::overlap::{self, OverlapWording};
 use super::shared_object_help::{self, SharedBlock, describe_move, takes_removed_block};
+use crate::fixes::conflict_fixes;
+use crate::fixes::keep_fix::{FORGET, describe_loss_remedy};
+use crate::model::{Check, CheckScope, Finding, Severity};
 
 pub(crate) const CHECK: Check = Check {
     code: "same-slot",

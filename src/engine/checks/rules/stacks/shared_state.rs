@@ -52,16 +52,17 @@
 
 mod elsewhere;
 
+use std::cell::LazyCell;
 use std::collections::HashMap;
 
-use gantrycd_analysis::Snapshot;
+use gantrycd_analysis::{AbandonedState, Snapshot, find_abandoned_states};
 use gantrycd_base::text::{count_noun, join_first};
 use gantrycd_claims::{Conflict, ConflictSubject};
 use gantrycd_inputs::project::{StackId, StackInput, locating_arguments};
 use gantrycd_language::eval::Location;
 
 use crate::fixes::conflict_fixes;
-use crate::{Check, CheckScope, Finding, Severity};
+use crate::model::{Check, CheckScope, Finding, Severity};
 
 pub(crate) const CHECK: Check = Check {
     code: "shared-state",
@@ -85,12 +86,13 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
             worst.entry(stack).or_insert(conflict);
         }
     }
+    let abandoned = LazyCell::new(|| find_abandoned_states(snapshot));
     let findings = overwrites.iter().filter_map(|own| {
         let id = own.causes[0].stack;
         let conflict = worst.get(&id).unwrap_or(own);
         let count = overwrites.len();
         let total = (own.victims.len() > 1).then(|| format!("{count} stacks write it in total"));
-        let finding = describe(snapshot, id, conflict)?.with_notes(total);
+        let finding = describe(snapshot, id, conflict, &abandoned)?.with_notes(total);
         Some(finding.with_conflict(snapshot, conflict, vec![id.into()]))
     });
     let others = between_repositories.into_iter();
@@ -99,7 +101,12 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
         .collect()
 }
 
-fn describe(snapshot: &Snapshot, id: StackId, conflict: &Conflict) -> Option<Finding> {
+fn describe(
+    snapshot: &Snapshot,
+    id: StackId,
+    conflict: &Conflict,
+    abandoned: &[AbandonedState],
+) -> Option<Finding> {
     let cause = conflict.causes[0].stack;
     let (other, victim) = match conflict.victims.first().party.stack {
         first if cause == id => (first, first),
@@ -137,6 +144,9 @@ fn describe(snapshot: &Snapshot, id: StackId, conflict: &Conflict) -> Option<Fin
     let other_location = locate_address(snapshot.stacks.lazy(other))?;
     let [own, others] = [id, other].map(|it| prefix_in_use(snapshot.stacks.lazy(it)));
     let is_prefix = own.is_some() && own == others;
+    let intruder = [id, other]
+        .into_iter()
+        .find(|stack| abandoned.iter().any(|state| state.heirs == [*stack]));
     let prefix_note =
         "both have one `workspace_key_prefix`, so each workspace name has one state for both";
     let finding = finding
@@ -144,7 +154,7 @@ fn describe(snapshot: &Snapshot, id: StackId, conflict: &Conflict) -> Option<Fin
         .with_label(format!("`{id}` and `{other}` write the same state"))
         .with_related(format!("{other} has the same state"), other_location)
         .with_details(describe_backend_files(snapshot, stack))
-        .with_help(describe_remedy(stack, is_prefix));
+        .with_help(describe_remedy(stack, is_prefix, intruder));
     Some(finding)
 }
 
@@ -174,8 +184,9 @@ fn describe_backend_files(snapshot: &Snapshot, stack: &StackInput) -> Vec<String
         .collect()
 }
 
-/// Names the argument but not its value, which can contain credentials.
-fn describe_remedy(stack: &StackInput, is_prefix: bool) -> String {
+/// Names the argument but not its value, which can contain credentials. `intruder` is the stack that
+/// has left its own state for this one.
+fn describe_remedy(stack: &StackInput, is_prefix: bool, intruder: Option<StackId>) -> String {
     let argument = stack
         .backend
         .as_deref()
@@ -185,6 +196,11 @@ fn describe_remedy(stack: &StackInput, is_prefix: bool) -> String {
     } else {
         argument.copied().unwrap_or("path")
     };
+    if let Some(intruder) = intruder {
+        return format!(
+            "restore the `{argument}` of {intruder}, because its own state is still at the old address"
+        );
+    }
     let change = match stack.unit {
         Some(_) => format!("give the newer unit its own `{argument}`"),
         None if stack.backend_arguments.contains_key(argument) => {

@@ -65,14 +65,13 @@ use gantrycd_analysis::{Snapshot, StackMove, UNFINISHED_MOVE, declaration_locati
 use gantrycd_base::text::join_briefly;
 use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowOrStack, Timing, Victim};
 use gantrycd_inputs::project::StackId;
+use gantrycd_plan::Action;
 use gantrycd_plan::moves::{Arrival, MovedObject};
 
+use super::harm_wording::describe_change;
 use crate::fixes::keep_fix::describe_loss_remedy;
 use crate::fixes::move_fix::{DirectoryMove, MoveRefusal};
-use crate::{Check, CheckScope, Finding, Fix, Severity};
-
-use super::harm_wording::describe_change;
-
+use crate::model::{Check, CheckScope, Finding, Fix, Phrase, Severity, Step};
 use problem::MoveProblem;
 
 pub(crate) const CHECK: Check = Check {
@@ -204,6 +203,15 @@ impl MoveReport<'_> {
             self.advise(finding, main)
                 .with_conflict(snapshot, &self.conflict(main), vec![party]);
         finding.address.get_or_insert_with(|| address.to_string());
+        // A mere guess must not replace the help of other findings.
+        if stack == *from && finding.severity >= Severity::Warning {
+            finding.causes.moved_rows = self
+                .found
+                .lost_objects()
+                .map(|object| self.found.old_row(object))
+                .filter(|row| snapshot.row(*row).change.action == Action::Destroy)
+                .collect();
+        }
         Some(finding)
     }
 
@@ -215,10 +223,10 @@ impl MoveReport<'_> {
             None => finding.with_help(self.describe_fix()),
             Some(refusal) if self.found.is_merge => finding
                 .with_note("no fix can finish the move yet")
-                .with_help(format!(
-                    "{refusal}. For a step in {}, first restore its directory",
+                .with_help(refusal.describe().then(format!(
+                    ". For a step in {}, first restore its directory",
                     self.found.from
-                )),
+                ))),
             // The user has written the import, and the other half needs no id.
             Some(MoveRefusal::NoState(_)) if main.object.arrival == Arrival::Imported => {
                 let row = self.found.old_row(main.object);
@@ -228,30 +236,27 @@ impl MoveReport<'_> {
             // An import that the user writes could do the harm that the fix refuses.
             Some(refusal) => finding
                 .with_note("no fix can finish the move yet")
-                .with_help(format!(
-                    "{refusal}. Otherwise, undo the move before any apply"
-                )),
+                .with_help(
+                    refusal
+                        .describe()
+                        .then(". Otherwise, undo the move before any apply"),
+                ),
         }
     }
 
     /// Names no blocks, because a `removed` block without its `lifecycle` would destroy the object.
-    fn describe_fix(&self) -> String {
+    fn describe_fix(&self) -> Phrase {
+        let &StackMove { from, to, .. } = self.found;
+        let mut help = Phrase::from("to keep the object, ");
         // Before the merge, the command would also undo the moves of colleagues.
-        if let Some(merge) = &self.snapshot.merge {
-            let revision = &merge.revision;
-            return format!(
-                "to keep the object, merge {revision}, and run `gantrycd-ls finish-move --since {revision}`"
-            );
+        if let Some(tip) = [from, to]
+            .into_iter()
+            .find_map(|stack| self.snapshot.unmerged_base_of(stack))
+        {
+            help = help.then(format!("merge {tip}, and "));
         }
-        match self.snapshot.revision_name() {
-            // The plain command lacks the older text, and may not see this move.
-            Some(revision) if !self.snapshot.has_base() => {
-                format!("to keep the object, run `gantrycd-ls finish-move --since {revision}`")
-            }
-            _ => "to keep the object, take the quick fix \"Finish the move\", or run \
-                  `gantrycd-ls finish-move`"
-                .to_owned(),
-        }
+        let since = self.snapshot.base_of(from).map(String::from);
+        help.then(Step::FinishMove { since })
     }
 
     /// Has each object with the harm of `main`, so that a baseline accepts no further one.

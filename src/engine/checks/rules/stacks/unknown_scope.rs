@@ -53,13 +53,13 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_plan::ScopeKey;
 use rayon::prelude::*;
 
-use crate::{Check, CheckScope, Finding, Severity, no_fixes};
+use crate::model::{Check, CheckScope, Finding, Severity, codes, no_fixes};
 use namesakes::Namesakes;
 use typed_blocks::TypedBlock;
 use wording::ScopeWording;
 
 pub(crate) const CHECK: Check = Check {
-    code: "unknown-scope",
+    code: codes::UNKNOWN_SCOPE,
     page: include_str!("../../../../../docs/checks/unknown-scope.md"),
     severity: Severity::Information,
     scope: CheckScope::Workspace(check),
@@ -126,13 +126,6 @@ fn find_typed_collision<'a>(
             },
         )
     })
-}
-
-impl Finding {
-    /// Whether the setting `scopes` for its stack would decide it.
-    pub fn asks_for_scope(&self) -> bool {
-        self.code == CHECK.code
-    }
 }
 
 /// Equal for both ends of a collision, and for further copies of the same resources. `all` is sorted by

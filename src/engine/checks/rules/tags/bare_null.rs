@@ -35,11 +35,11 @@ use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::{ExpressionKind, string_literal};
 use gantrycd_plan::{IgnoredTags, SectionTags};
 
+use super::tag_keys;
 use crate::fixes::object_editor::{ObjectEditor, is_unescaped};
 use crate::fixes::opt_out::may_opt_out_at;
-use crate::{Check, CheckScope, Finding, Fix, FixData, Severity, StackFindings};
-
-use super::tag_keys;
+use crate::fixes::tag_reach;
+use crate::model::{Check, CheckScope, Finding, Fix, FixData, Severity, StackFindings};
 
 pub(crate) const CHECK: Check = Check {
     code: "bare-null",
@@ -65,7 +65,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     };
     for configured in &stack.resource_configs {
         if !configured.own_tags.is_empty()
-            && tag_keys::check_tags_read(snapshot, stack, configured).is_ok()
+            && tag_reach::check_tags_read(snapshot, stack, configured).is_ok()
         {
             let ignored = &configured.provider.ignored_tags;
             check_tags(&configured.own_tags, configured.scheme, ignored);

@@ -46,10 +46,9 @@ use gantrycd_inputs::project::{ProviderLookup, StackId, is_editable};
 use gantrycd_language::eval::Location;
 use gantrycd_plan::{ProviderConfig, SectionTags, Stack};
 
-use crate::fixes::{self, tag_fix};
-use crate::{Check, CheckScope, Finding, Fix, Severity, StackFindings};
-
 use super::tag_keys;
+use crate::fixes::{self, tag_fix};
+use crate::model::{Check, CheckScope, Finding, Fix, Severity, StackFindings};
 
 pub(crate) const CHECK: Check = Check {
     code: "emulator-without-realm",
@@ -100,7 +99,10 @@ fn endpoint_finding(stack: &Stack, provider: &ProviderConfig) -> Option<Finding>
         .with_label(format!("{endpoint:?} is a local or private address"))
         .with_note("emulated objects can look like duplicates of real ones")
         .with_help(advise_realm(provider.scheme));
-    finding.related.push(tag_keys::related_provider(provider));
+    finding
+        .text
+        .related
+        .push(tag_keys::related_provider(provider));
     Some(finding)
 }
 

@@ -41,9 +41,8 @@ use gantrycd_analysis::Snapshot;
 use gantrycd_identity::opts_out;
 use gantrycd_inputs::project::StackId;
 
-use crate::{Check, CheckScope, Severity, StackFindings, no_fixes};
-
 use super::tag_keys;
+use crate::model::{Check, CheckScope, Severity, StackFindings, no_fixes};
 
 pub(crate) const CHECK: Check = Check {
     code: "identity-in-default-tags",
@@ -68,7 +67,10 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
                 )
                 .with_label("gantrycd gives no resource of this provider an identity")
                 .with_help(format!("set the id in the {own} of one resource"));
-            finding.related.push(tag_keys::related_provider(provider));
+            finding
+                .text
+                .related
+                .push(tag_keys::related_provider(provider));
             findings.report(finding);
         }
     }

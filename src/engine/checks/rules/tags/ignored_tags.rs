@@ -51,9 +51,11 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 use gantrycd_plan::{IgnoredTags, ResourceConfig, Stack};
 
-use crate::{Check, CheckScope, Finding, RelatedLocation, Severity, StackFindings, no_fixes};
-
 use super::tag_keys;
+use crate::fixes::tag_reach;
+use crate::model::{
+    Check, CheckScope, Finding, RelatedLocation, Severity, StackFindings, no_fixes,
+};
 
 pub(crate) const CHECK: Check = Check {
     code: "ignored-tags",
@@ -66,7 +68,7 @@ pub(crate) const CHECK: Check = Check {
 fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     let stack = &snapshot.stacks[stack];
     tag_keys::check_each_key(stack, findings, |configured, key, location| {
-        tag_keys::check_tags_read(snapshot, stack, configured).ok()?;
+        tag_reach::check_tags_read(snapshot, stack, configured).ok()?;
         ignored_tag(&configured.provider.ignored_tags, key, &location)
             .or_else(|| ignored_change(stack, configured, key, location))
     });
@@ -88,7 +90,7 @@ fn ignored_tag(ignored: &IgnoredTags, key: &str, location: &Location) -> Option<
         .with_help(format!("remove {entry:?} from ignore_tags"));
     let related = entry_location
         .map(|location| RelatedLocation::new("the entry in ignore_tags", location.clone()));
-    finding.related.extend(related);
+    finding.text.related.extend(related);
     Some(finding)
 }
 

@@ -49,7 +49,7 @@ use gantrycd_inputs::project::{StackId, is_editable};
 use gantrycd_language::eval::Location;
 
 use crate::fixes::realm_fix::realm_fix;
-use crate::{Check, CheckScope, Finding, Fix, Severity};
+use crate::model::{Check, CheckScope, Finding, Fix, Severity};
 
 pub(crate) const CHECK: Check = Check {
     code: "lonely-realm",

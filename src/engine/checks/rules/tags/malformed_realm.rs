@@ -58,11 +58,10 @@ use gantrycd_plan::{
     IgnoredTags, ProviderConfig, ResolvedTagValue, ResourceConfig, Stack, Tag, missing_support,
 };
 
+use super::tag_keys;
 use crate::fixes::realm_fix::realm_fix;
 use crate::fixes::tag_fix;
-use crate::{Check, CheckScope, Finding, Fix, FixData, Severity, StackFindings};
-
-use super::tag_keys;
+use crate::model::{Check, CheckScope, Finding, Fix, FixData, Severity, StackFindings};
 
 pub(crate) const CHECK: Check = Check {
     code: "malformed-realm",
@@ -103,7 +102,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
             finding.location = call;
         }
         let related = tag_keys::related_resource(snapshot, stack, configured, &finding);
-        finding.related.extend(related);
+        finding.text.related.extend(related);
         finding.address = configured.row.map(|row| stack.address(row).to_string());
         findings.report_for_resources(finding, 1);
     }

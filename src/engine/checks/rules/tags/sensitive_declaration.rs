@@ -48,9 +48,11 @@ use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::{Expression, ExpressionKind};
 use gantrycd_plan::{ResolvedTagValue, Stack, Tag};
 
-use crate::{Check, CheckScope, Finding, RelatedLocation, Severity, StackFindings, no_fixes};
-
 use super::tag_keys;
+use crate::fixes::tag_reach;
+use crate::model::{
+    Check, CheckScope, Finding, RelatedLocation, Severity, StackFindings, no_fixes,
+};
 
 pub(crate) const CHECK: Check = Check {
     code: "sensitive-declaration",
@@ -72,12 +74,12 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
             if matches!(tag.value, ResolvedTagValue::Sensitive)
                 && !configured.provider.ignored_tags.may_ignore(key)
                 && let Some(tags) = stack.resource(configured.resource_id).attribute(scheme.own)
-                && tag_keys::check_tags_read(snapshot, stack, configured).is_ok()
+                && tag_reach::check_tags_read(snapshot, stack, configured).is_ok()
                 && let tags = Location::new(&tags.file.path, tags.value.span)
                 && let Some(mut finding) = finding(snapshot, stack, scheme, (key, tag), tags)
             {
                 let related = tag_keys::related_resource(snapshot, stack, configured, &finding);
-                finding.related.extend(related);
+                finding.text.related.extend(related);
                 findings.report_for_resources(finding, 1);
             }
         }
@@ -111,7 +113,7 @@ fn finding(
         .with_label(format!("gantrycd only sees {SENSITIVE:?}"))
         .with_note(consequence)
         .with_help("use a value that is not sensitive");
-    finding.related.extend(
+    finding.text.related.extend(
         variable.map(|location| RelatedLocation::new("the variable is sensitive", location)),
     );
     Some(finding)

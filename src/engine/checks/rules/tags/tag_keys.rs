@@ -2,19 +2,16 @@
 //! it.
 
 use std::collections::{BTreeSet, HashMap};
-use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_identity::TagScheme;
 use gantrycd_identity::comment::IGNORE_TRUE;
-use gantrycd_inputs::config::BlockRef;
 use gantrycd_inputs::project::{TagSupport, is_editable};
 use gantrycd_language::eval::Location;
-use gantrycd_plan::{
-    Evidence, ProviderConfig, ResourceConfig, SectionTags, Stack, missing_support,
-};
+use gantrycd_plan::{Evidence, ProviderConfig, ResourceConfig, SectionTags, Stack};
 
-use crate::{Finding, RelatedLocation, StackFindings};
+use crate::fixes::tag_reach::{check_tags_read, is_in_block, known_keys};
+use crate::model::{Finding, RelatedLocation, StackFindings};
 
 /// The keys of the gantrycd tags in a section that are not null.
 fn declared_keys<'a>(
@@ -23,11 +20,6 @@ fn declared_keys<'a>(
 ) -> impl Iterator<Item = (&'static str, &'a Location)> {
     let tags = tags.with_keys(scheme).into_iter();
     tags.filter_map(|(key, tag)| Some((key, tag.key.as_ref().filter(|_| !tag.is_absent())?)))
-}
-
-/// The keys of the two gantrycd tags in a section.
-pub(super) fn known_keys(tags: &SectionTags) -> impl Iterator<Item = &Location> {
-    tags.identity.key.iter().chain(&tags.realm.key)
 }
 
 /// Like [`known_keys`], and also the misspelt keys.
@@ -52,11 +44,6 @@ pub(super) fn sections(
     let own = resources.map(|it| (&*it.own_tags, it.scheme, it.provider.source.as_deref()));
     let defaults = providers.map(|it| (&*it.default_tags, it.scheme, it.source.as_deref()));
     own.chain(defaults)
-}
-
-/// Whether a location is inside a block.
-pub(super) fn is_in_block(block: &BlockRef, location: &Location) -> bool {
-    block.file.path == location.path && block.block().span.contains(location.span)
 }
 
 /// Names a resource as related to a finding, unless the finding is inside its block.
@@ -123,24 +110,6 @@ pub(super) fn check_each_key(
     }
 }
 
-/// The gantrycd keys that may have an effect in a stack: those that reach default tags, or a
-/// resource that takes tags.
-pub(super) fn effective_keys<'a>(
-    snapshot: &'a Snapshot,
-    stack: &'a Stack,
-) -> impl Iterator<Item = &'a Location> {
-    let resources = stack.resource_configs.iter().filter(|configured| {
-        !configured.own_tags.is_empty()
-            && matches!(
-                check_tags_read(snapshot, stack, configured),
-                Ok(()) | Err(UnreadTags::UnknownProvider)
-            )
-    });
-    let defaults = stack.provider_configs.iter().map(|it| &it.default_tags);
-    let sections = defaults.chain(resources.map(|it| &it.own_tags));
-    sections.flat_map(|it| known_keys(it))
-}
-
 /// The number of resources of a stack that each gantrycd key reaches, also a misspelt one.
 #[derive(Default)]
 pub(super) struct ResourceCounts<'a> {
@@ -175,18 +144,6 @@ pub(super) fn reaches_default_tags(snapshot: &Snapshot, key: &Location) -> bool 
     providers.any(|provider| all_keys(&provider.default_tags).any(|it| it == key))
 }
 
-/// Why gantrycd does not read the tags of a resource.
-pub(super) enum UnreadTags {
-    /// An ignore comment excludes the resource.
-    Ignored,
-    /// The provider is not known, so neither are its rules.
-    UnknownProvider,
-    /// gantrycd has no rules for this provider.
-    UnsupportedProvider(Arc<str>),
-    /// The tags of this type are not in the state.
-    Untaggable(TagSupport, Evidence),
-}
-
 /// `aws_kms_alias takes no tags`, with the evidence if it comes from the user's workspace.
 pub(super) fn describe_support(
     resource_type: &str,
@@ -198,31 +155,6 @@ pub(super) fn describe_support(
         Evidence::Bundled(..) => format!("{resource_type} {support}"),
         Evidence::Row(_) => format!("{resource_type} {support} (as the state shows)"),
         Evidence::Schema(_) => format!("{resource_type} {support} ({evidence})"),
-    }
-}
-
-/// Checks whether gantrycd reads the tags of a resource. Assumes that it does if nothing is known
-/// about the resource type.
-pub(super) fn check_tags_read(
-    snapshot: &Snapshot,
-    stack: &Stack,
-    configured: &ResourceConfig,
-) -> Result<(), UnreadTags> {
-    let block = stack.resource(configured.resource_id).base().block();
-    if block.is_opted_out {
-        return Err(UnreadTags::Ignored);
-    }
-    let (Some(source), Some((_, resource_type, _))) =
-        (&configured.provider.source, block.resource())
-    else {
-        return Err(UnreadTags::UnknownProvider);
-    };
-    if !snapshot.registry.supports(source) {
-        return Err(UnreadTags::UnsupportedProvider(source.clone()));
-    }
-    match missing_support(stack, resource_type, source) {
-        Some((tagging, evidence)) => Err(UnreadTags::Untaggable(tagging, evidence)),
-        None => Ok(()),
     }
 }
 

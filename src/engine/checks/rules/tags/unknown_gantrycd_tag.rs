@@ -33,12 +33,12 @@ use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::{EntryExpression, string_literal};
 use gantrycd_plan::UnrecognizedKey;
 
+use super::tag_keys;
 use crate::fixes::key_uses::is_key_used;
 use crate::fixes::object_editor::{ObjectEditor, is_unescaped};
 use crate::fixes::opt_out::may_opt_out_at;
-use crate::{Check, CheckScope, Edit, Finding, Fix, Severity, StackFindings};
-
-use super::tag_keys;
+use crate::fixes::tag_reach;
+use crate::model::{Check, CheckScope, Edit, Finding, Fix, Severity, StackFindings};
 
 pub(crate) const CHECK: Check = Check {
     code: "unknown-gantrycd-tag",
@@ -60,7 +60,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
             }
         }
         // The same entry may also reach a provider with another spelling.
-        for key in tag_keys::known_keys(tags) {
+        for key in tag_reach::known_keys(tags) {
             if snapshot.supports(source) {
                 findings.suppress(key.clone());
             }

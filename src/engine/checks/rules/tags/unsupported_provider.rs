@@ -50,9 +50,10 @@ use gantrycd_identity::{IdentityRegistry, NoIdentity};
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 
-use crate::{Check, CheckScope, Finding, Severity, StackFindings, no_fixes};
-
-use super::tag_keys::{self, UnreadTags};
+use super::tag_keys;
+use crate::fixes::tag_reach;
+use crate::fixes::tag_reach::UnreadTags;
+use crate::model::{Check, CheckScope, Finding, Severity, StackFindings, no_fixes};
 
 pub(crate) const CHECK: Check = Check {
     code: "unsupported-provider",
@@ -65,7 +66,7 @@ pub(crate) const CHECK: Check = Check {
 fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     let stack = &snapshot.stacks[stack];
     tag_keys::check_each_key(stack, findings, |configured, key, location| {
-        match tag_keys::check_tags_read(snapshot, stack, configured) {
+        match tag_reach::check_tags_read(snapshot, stack, configured) {
             Err(UnreadTags::UnsupportedProvider(source)) => {
                 Some(finding(snapshot, key, &source, location))
             }

@@ -43,9 +43,11 @@ use gantrycd_language::syntax::ExpressionKind;
 use gantrycd_plan::missing_support;
 use rustc_hash::FxHashMap;
 
-use crate::{Check, CheckScope, Edit, Finding, Fix, Severity, StackFindings, fixes};
-
-use super::tag_keys::{self, UnreadTags};
+use super::tag_keys;
+use crate::fixes;
+use crate::fixes::tag_reach;
+use crate::fixes::tag_reach::UnreadTags;
+use crate::model::{Check, CheckScope, Edit, Finding, Fix, Severity, StackFindings};
 use crate::rules::comments::unused_ignore;
 
 pub(crate) const CHECK: Check = Check {
@@ -72,7 +74,7 @@ fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
         }
         let id = configured.resource_id;
         let (Err(UnreadTags::Untaggable(tagging, evidence)), Some((_, resource_type, _))) = (
-            tag_keys::check_tags_read(snapshot, stack, configured),
+            tag_reach::check_tags_read(snapshot, stack, configured),
             stack.resource(id).base().resource(),
         ) else {
             continue;
@@ -111,18 +113,18 @@ fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
                 }
             };
             let related = tag_keys::related_resource(snapshot, stack, configured, &finding);
-            finding.related.extend(related);
+            finding.text.related.extend(related);
             finding.address = configured.row.map(|row| stack.address(row).to_string());
             findings.report_for_resources(finding, 1);
         }
     }
-    for key in tag_keys::effective_keys(snapshot, stack) {
+    for key in tag_reach::effective_keys(snapshot, stack) {
         findings.suppress(key.clone());
     }
 }
 
 fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
-    let related = finding.related.iter().map(|related| &related.location);
+    let related = finding.text.related.iter().map(|related| &related.location);
     let locations = [&finding.location].into_iter().chain(related);
     let fixes = locations.filter_map(|it| block_fixes(snapshot, &snapshot.block_at(it)?));
     fixes.flatten().collect()

@@ -12,6 +12,8 @@ use gantrycd_identity::{
 };
 use gantrycd_inputs::project::RowId;
 
+use super::MoveSearch;
+use super::loss::find_loss;
 use crate::evaluation::Evaluations;
 use crate::model::{
     Action, Doubt, ImportRisks, OverlapUse, PendingImport, Stack, overlap_uses_of_row,
@@ -23,9 +25,6 @@ use crate::predict::{
     explain_regenerated_name, explain_replacement, find_import_risks, find_placement, on_conflict,
     own_placement,
 };
-
-use super::MoveSearch;
-use super::loss::find_loss;
 
 impl MoveSearch<'_, '_, '_> {
     /// `sign` is the one that both have. `None` if the new resource certainly is another object.
@@ -67,9 +66,11 @@ impl MoveSearch<'_, '_, '_> {
                 }
             }
         };
-        if !has_id && placement.contains(&PlacementMatch::Unlikely)
-            || self.new.is_ignored(new_block)
-        {
+        // An ignore comment says that this is another object, as on a second emulator. Elsewhere, it must
+        // not hide that the old stack destroys its own.
+        let is_other_object = self.new.is_ignored(new_block)
+            && (self.new.uses_emulator || self.old.rows[row].change.action == Action::Forget);
+        if !has_id && placement.contains(&PlacementMatch::Unlikely) || is_other_object {
             evidence = MoveEvidence::Company;
         }
         Some(MovedObject {

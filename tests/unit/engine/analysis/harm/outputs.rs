@@ -69,7 +69,7 @@ fn assert_worst(text: &str, expected: &str) {
             .filter(|it| it.severity >= Severity::Warning);
         let worst = serious.max_by_key(|it| (it.severity, it.is_cause()));
         let found = worst.map(|it| format!("{} {}", it.severity.as_str(), it.code));
-        let message = worst.map(|it| format!("{} {:?}", it.message(), it.label));
+        let message = worst.map(|it| format!("{} {:?}", it.message(), it.text.label));
         let message = message.unwrap_or_default();
         assert_eq!(found.unwrap_or_default(), kind, "{text}{message}");
         assert!(message.contains(part), "{text}{message}");

@@ -208,7 +208,9 @@ fn a_kept_key_without_its_alias_breaks_the_reader_of_that_alias() {
     let titles = |main: &str, name: &str| {
         let text = workspace(main, &key_rows("module.key."), &key_reader(name));
         let findings = find_harm(&Fixture::new(&text)).into_iter();
-        Vec::from_iter(findings.map(|(it, _)| format!("{}: {}", it.severity.as_str(), it.title)))
+        Vec::from_iter(
+            findings.map(|(it, _)| format!("{}: {}", it.severity.as_str(), it.text.title)),
+        )
     };
     let breaks = ["error: The next apply destroys an alias that b reads"];
     assert_eq!(titles(partial, "alias/app"), breaks);

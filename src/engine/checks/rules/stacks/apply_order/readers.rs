@@ -8,9 +8,8 @@ use gantrycd_claims::{Conflict, ConflictSubject, WaitReason};
 use gantrycd_language::eval::Location;
 use gantrycd_plan::object_noun;
 
-use crate::{Finding, RelatedLocation, limit_related};
-
 use super::{CHECK, StackCycles};
+use crate::model::{Finding, RelatedLocation, limit_related};
 
 /// A read that works only after the apply of the owner.
 struct EarlyRead<'a> {
@@ -56,7 +55,7 @@ fn finding(snapshot: &Snapshot, by_reader: &[Vec<EarlyRead>], cycles: &StackCycl
     let mut finding = CHECK
         .finding(first.location.clone(), title)
         .with_label(format!("until then, {names} cannot read it"));
-    finding.related = limit_related(further.iter(), |read| {
+    finding.text.related = limit_related(further.iter(), |read| {
         let message = format!("{owner} also adds {}", read.subject);
         RelatedLocation::new(message, read.location.clone())
     });

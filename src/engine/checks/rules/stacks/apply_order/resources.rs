@@ -6,10 +6,9 @@ use gantrycd_claims::{Conflict, ConflictSubject, Victim, WaitReason};
 use gantrycd_identity::overlap::OverlapRole;
 use gantrycd_plan::Action;
 
-use crate::Finding;
-use crate::rules::stacks::harm_wording::describe_change;
-
 use super::{CHECK, StackCycles};
+use crate::model::Finding;
+use crate::rules::stacks::harm_wording::describe_change;
 
 pub(super) fn finding(
     snapshot: &Snapshot,

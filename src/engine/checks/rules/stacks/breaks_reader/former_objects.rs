@@ -7,10 +7,11 @@ use gantrycd_identity::{Address, Mode, ModulePath, object_noun};
 use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::NodeId;
 use gantrycd_language::eval::Location;
-
-use crate::{Finding, Severity};
+use gantrycd_plan::causes::Likelihood;
 
 use super::CHECK;
+use crate::evidence::sites::add_known_site;
+use crate::model::{Finding, Severity};
 
 pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let objects = snapshot.former_objects().iter();
@@ -69,6 +70,14 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
         .with_victims(&conflict, describe_use)
         .with_conflict(snapshot, &conflict, vec![(*owner).into()]);
     finding.address = Some(address.to_string());
+    for cause in &former.causes {
+        // No state points at these texts any more, so only an edit makes one of them the cause.
+        add_known_site(
+            &mut finding,
+            snapshot.written_location(cause.clone()),
+            Likelihood::Unlikely,
+        );
+    }
     Some(finding)
 }
 

@@ -6,13 +6,11 @@ use gantrycd_claims::{Conflict, ConflictSubject, Grade, HarmDoubt, Victim, WeakU
 use gantrycd_identity::stand_in::readable_id;
 use gantrycd_plan::Action;
 
-use crate::finding::Audience;
-use crate::fixes::keep_fix::{MOVE_REMEDY, is_kept_by_move, keep_fix};
-use crate::rules::stacks::harm_wording::{describe_change, describe_removal_remedy};
-use crate::{Finding, Severity};
-
 use super::CHECK;
 use super::searches::{describe_search, is_search};
+use crate::fixes::keep_fix::{MOVE_REMEDY, is_kept_by_move, keep_fix};
+use crate::model::{Audience, Finding, Severity};
+use crate::rules::stacks::harm_wording::{describe_change, describe_removal_remedy};
 
 /// The maximum number of stacks whose use gets its own note.
 const MAX_NOTES: usize = 3;

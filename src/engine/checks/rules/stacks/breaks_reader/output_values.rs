@@ -6,10 +6,9 @@ use gantrycd_analysis::{OutputLoss, Snapshot};
 use gantrycd_base::text::{join_briefly, name_stacks, with_article};
 use gantrycd_claims::{Conflict, ConflictSubject, MissingOutput, Victim};
 
-use crate::fixes::output_fix::edit_location;
-use crate::{Finding, Severity};
-
 use super::CHECK;
+use crate::fixes::output_fix::edit_location;
+use crate::model::{Finding, Severity};
 
 pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let losses = &snapshot.output_losses().found;

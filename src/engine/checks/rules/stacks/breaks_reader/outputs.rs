@@ -10,10 +10,9 @@ use gantrycd_language::eval::Location;
 use gantrycd_plan::ShapeChange;
 use gantrycd_plan::causes::find_lost_keys;
 
-use crate::fixes::output_fix::{edit_location, find_new_name};
-use crate::{Check, Finding};
-
 use super::CHECK;
+use crate::fixes::output_fix::{edit_location, find_new_name};
+use crate::model::{Check, Finding};
 
 pub(super) fn finding(
     snapshot: &Snapshot,
@@ -30,7 +29,7 @@ pub(super) fn finding(
         .or_else(|| owner.backend_location())?;
     let mut finding = owner_finding(&CHECK, snapshot, conflict, output, location);
     if block.is_some() && output.shape_change.is_none() {
-        finding.label = Some(match owner.saved_plan() {
+        finding.text.label = Some(match owner.saved_plan() {
             Some(_) => format!("the plan of {} removes the output {name}", owner.id),
             None => format!("{name} becomes null, and a state has no null outputs"),
         });

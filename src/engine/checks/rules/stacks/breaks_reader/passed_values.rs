@@ -4,9 +4,8 @@ use gantrycd_analysis::{Snapshot, ValueEffect, ValueHarm};
 use gantrycd_base::text::{join_briefly, name_stacks, with_article};
 use gantrycd_claims::{Conflict, ConflictSubject, Victim};
 
-use crate::{Finding, Severity};
-
 use super::CHECK;
+use crate::model::{Finding, Severity};
 
 pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let harms = &snapshot.value_harms().found;

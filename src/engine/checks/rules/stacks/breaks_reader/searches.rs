@@ -7,11 +7,10 @@ use gantrycd_identity::Mode;
 use gantrycd_identity::search::{FILTER_BLOCK, SearchType, TAG_FILTER};
 use gantrycd_plan::object_noun;
 
-use crate::fixes::keep_fix::keep_fix;
-use crate::rules::stacks::harm_wording::describe_change;
-use crate::{Finding, Severity};
-
 use super::CHECK;
+use crate::fixes::keep_fix::keep_fix;
+use crate::model::{Finding, Severity};
+use crate::rules::stacks::harm_wording::describe_change;
 
 pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Finding> {
     let owner = conflict.causing_row()?;

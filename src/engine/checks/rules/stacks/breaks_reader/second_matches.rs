@@ -4,10 +4,9 @@ use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{join_briefly, name_stacks};
 use gantrycd_claims::{Conflict, ConflictSubject, Link, Victim};
 
-use crate::{Finding, Severity};
-
 use super::CHECK;
 use super::searches::describe_search;
+use crate::model::{Finding, Severity};
 
 pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let links = &snapshot.second_matches().found;

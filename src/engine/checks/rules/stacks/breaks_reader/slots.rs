@@ -5,10 +5,9 @@ use gantrycd_base::text::{name_stacks, with_article};
 use gantrycd_claims::Conflict;
 use gantrycd_identity::overlap::{OverlapEffect, OverlapRelation, OverlapRole};
 
-use crate::rules::stacks::overlap::{self, OverlapWording};
-use crate::{Finding, Severity};
-
 use super::CHECK;
+use crate::model::{Finding, Severity};
+use crate::rules::stacks::overlap::{self, OverlapWording};
 
 pub(super) fn findings(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
     overlap::findings(snapshot, conflicts, OverlapRelation::Read, |it| {

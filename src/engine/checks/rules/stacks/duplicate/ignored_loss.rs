@@ -5,8 +5,8 @@ use gantrycd_base::text::{join_briefly, with_article};
 use gantrycd_claims::{Conflict, ConflictSubject, RowRef};
 use gantrycd_plan::object_noun;
 
-use crate::Finding;
 use crate::fixes::keep_fix::describe_loss_remedy;
+use crate::model::Finding;
 use crate::rules::stacks::harm_wording::describe_change;
 use crate::rules::stacks::{duplicate_identity, duplicate_in_stack};
 

@@ -7,10 +7,10 @@ use std::collections::BTreeSet;
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::{Duplicate, RowRef};
 
+use crate::fixes::download_calls::is_downloaded;
 use crate::fixes::keep_fix::FORGET;
-use crate::ignored_calls::is_downloaded;
-use crate::rules::tags::declaration_does_not_reach::{OPT_OUT, find_missed_declaration};
-use crate::{Finding, FixData};
+use crate::fixes::tag_reach::{find_missed_declaration, find_separating_declaration};
+use crate::model::{Finding, FixData};
 
 pub(super) struct RealmAdvice {
     /// The reason why the objects may only look the same.
@@ -73,21 +73,4 @@ impl RealmAdvice {
         }
         finding.with_note(&self.reason).with_help(&self.help)
     }
-}
-
-/// The first realm or opt-out that misses one of the rows. `None` if two of them would also be
-/// duplicates with a type that takes tags.
-pub(crate) fn find_separating_declaration(
-    snapshot: &Snapshot,
-    rows: &[RowRef],
-) -> Option<(RowRef, String)> {
-    let (mut first, mut seen) = (None, BTreeSet::new());
-    for &row in rows.iter().filter(|row| !row.stack.is_elsewhere()) {
-        let declaration = find_missed_declaration(snapshot, row);
-        if declaration.as_deref() != Some(OPT_OUT) && !seen.insert(declaration.clone()) {
-            return None;
-        }
-        first = first.or(Some(row).zip(declaration));
-    }
-    first
 }

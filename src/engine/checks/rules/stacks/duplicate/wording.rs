@@ -9,16 +9,14 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 use gantrycd_plan::{Action, ChangeEvidence, OnConflict, PlanReason, ResolvedRow, object_noun};
 
-use crate::finding::Audience;
+use super::realm_advice::RealmAdvice;
+use super::{DuplicateTexts, describe_object, have_one_identity};
 use crate::fixes::keep_fix::{FORGET, describe_loss_remedy};
+use crate::model::{Audience, Check, Finding, Severity};
 use crate::rules::stacks::harm_wording::{
     describe_change, describe_collision_remedy, describe_rename_remedy, name_object,
 };
 use crate::rules::stacks::shared_object_help::{SharedBlock, describe_ending, describe_move};
-use crate::{Check, Finding, Severity};
-
-use super::realm_advice::RealmAdvice;
-use super::{DuplicateTexts, describe_object, have_one_identity};
 
 /// The finding of one row of a duplicate, before it has words.
 pub(super) struct DuplicateWording<'a> {

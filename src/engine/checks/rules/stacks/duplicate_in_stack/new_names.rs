@@ -8,10 +8,9 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_plan::{NewName, Stack, object_noun};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::rules::stacks::harm_wording::describe_rename_remedy;
-use crate::{RelatedLocation, StackFindings, limit_related};
-
 use super::CHECK;
+use crate::model::{RelatedLocation, StackFindings, limit_related};
+use crate::rules::stacks::harm_wording::describe_rename_remedy;
 
 pub(super) fn check(snapshot: &Snapshot, id: StackId, findings: &mut StackFindings) {
     let stack = &snapshot.stacks[id];
@@ -81,7 +80,7 @@ fn report(
     let blocks = others.into_iter().filter(|(_, block)| *block != new.block);
     let blocks = blocks
         .filter_map(|(address, block)| Some((address, snapshot.resource_location(stack, block)?)));
-    finding.related = limit_related(blocks, |(address, location)| {
+    finding.text.related = limit_related(blocks, |(address, location)| {
         RelatedLocation::new(format!("{address} has the same {equal}"), location)
     });
     findings.report_about(finding, stack.backend_location());

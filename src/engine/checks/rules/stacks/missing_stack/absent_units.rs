@@ -3,9 +3,8 @@
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::describe_stack;
 
-use crate::Finding;
-
 use super::CHECK;
+use crate::model::Finding;
 
 pub(super) fn findings(snapshot: &Snapshot) -> Vec<Finding> {
     let mut findings = Vec::new();

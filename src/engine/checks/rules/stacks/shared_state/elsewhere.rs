@@ -4,9 +4,8 @@ use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{count_noun, join_first};
 use gantrycd_claims::Conflict;
 
-use crate::Finding;
-
 use super::{CHECK, describe_backend_files, describe_remedy, locate_address};
+use crate::model::Finding;
 
 pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Finding> {
     let (id, other) = (
@@ -39,6 +38,6 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
         .with_note(note)
         .with_details(describe_backend_files(snapshot, stack))
         .with_notes(old_name)
-        .with_help(describe_remedy(stack, false));
+        .with_help(describe_remedy(stack, false, None));
     Some(finding.with_conflict(snapshot, conflict, vec![id.into()]))
 }

@@ -10,11 +10,10 @@ use gantrycd_identity::Address;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::{PendingImport, object_noun};
 
-use crate::fixes::ignore_fix::{IgnoredArguments, list_entries};
-use crate::{Finding, Fix, Severity};
-
 use super::CHECK;
 use super::import_harm::ImportHarm;
+use crate::fixes::ignore_fix::{IgnoredArguments, list_entries};
+use crate::model::{Finding, Fix, Severity};
 
 pub(super) fn findings(snapshot: &Snapshot) -> Vec<Finding> {
     let mut in_moves = BTreeSet::new();

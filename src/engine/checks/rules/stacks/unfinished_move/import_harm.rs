@@ -5,8 +5,8 @@ use gantrycd_identity::{Address, ImportEffect};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::UnreadUse;
 
-use crate::Severity;
 use crate::fixes::ignore_fix::{describe_paths, list_entries};
+use crate::model::Severity;
 
 #[derive(Clone, Copy)]
 pub(super) enum ImportHarm<'a> {

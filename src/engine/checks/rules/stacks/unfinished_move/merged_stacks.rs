@@ -5,10 +5,9 @@ use gantrycd_base::text::join_briefly;
 use gantrycd_claims::{Conflict, ConflictSubject, Harm, Timing, Victim};
 use gantrycd_plan::object_noun;
 
-use crate::review::assumptions::describe_assumed_apply;
-use crate::{Finding, Severity};
-
 use super::CHECK;
+use crate::model::notes::describe_assumed_apply;
+use crate::model::{Finding, Severity};
 
 pub(super) fn findings(snapshot: &Snapshot) -> Vec<Finding> {
     let merged = find_merged_stacks(snapshot).into_iter();
@@ -18,7 +17,7 @@ pub(super) fn findings(snapshot: &Snapshot) -> Vec<Finding> {
 fn finding(snapshot: &Snapshot, merged: &MergedStack) -> Option<Finding> {
     let MergedStack { from, to, created } = merged;
     let (first, others) = created.split_first()?;
-    let revision = snapshot.revision_name()?;
+    let revision = snapshot.base_of(*from)?;
     let location = declaration_locations(snapshot, *to, first)
         .into_iter()
         .next();
@@ -38,7 +37,7 @@ fn finding(snapshot: &Snapshot, merged: &MergedStack) -> Option<Finding> {
         .with_caveats([
             describe_assumed_apply(revision).because(format!("no state of {from} is known"))
         ])
-        .with_help(merged.describe_remedy(revision));
+        .with_help(merged.describe_remedy(snapshot));
     let victims = created.iter().map(|address| Victim {
         part: Some(address.to_string().into()),
         ..Victim::new(*to, true)

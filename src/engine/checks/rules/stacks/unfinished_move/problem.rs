@@ -8,10 +8,8 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_plan::moves::{Arrival, Loss, Mismatch, MoveEvidence, MovedObject, PlacementMatch};
 use gantrycd_plan::{OnConflict, object_noun};
 
-use crate::Severity;
-use crate::finding::FindingNote;
-
 use super::import_harm::ImportHarm;
+use crate::model::{FindingNote, Severity};
 
 /// The mildest comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -10,7 +10,7 @@ use gantrycd_plan::{LazyStack, object_noun};
 use rayon::prelude::*;
 
 use super::{CHECK, ScopeWording, TypedBlock};
-use crate::Finding;
+use crate::model::Finding;
 
 /// A block of a shared module is compared only for its first stacks.
 const MAX_STACKS: usize = 16;

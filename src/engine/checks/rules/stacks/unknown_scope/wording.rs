@@ -3,17 +3,19 @@
 use std::collections::BTreeSet;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{count_noun, fetch_call, join_briefly};
+use gantrycd_base::text::{count_noun, join_briefly};
 use gantrycd_claims::{OtherScope, PossibleCollision};
 use gantrycd_identity::stand_in::stand_in;
 use gantrycd_identity::{ProviderBehavior, ProviderRules};
 use gantrycd_inputs::project::{StackId, WORKSPACE_FILE};
 use gantrycd_language::syntax::string_literal;
+use gantrycd_plan::causes::Likelihood;
 
 use super::{CHECK, TypedBlock, identify_problem};
+use crate::evidence::outdated_copies::awaits_fetch;
+use crate::evidence::sites::add_known_site;
 use crate::fixes::scope_fix::{NewScopes, add_scopes, format_key};
-use crate::outdated_copies::awaits_fetch;
-use crate::{Finding, Fix};
+use crate::model::{Finding, Fix, Phrase, Step};
 
 pub(super) struct ScopeWording<'a> {
     snapshot: &'a Snapshot,
@@ -71,25 +73,29 @@ impl<'a> ScopeWording<'a> {
     }
 
     pub(super) fn finding_at(&self, block: &TypedBlock) -> Option<Finding> {
-        Some(Finding {
-            edit: Some(block.header.clone()),
-            help: Some(self.describe_setting(!self.list_fixes().is_empty())),
-            problem_id: Some(identify_problem(self.collision, &[])),
-            ..self.finding()?
-        })
+        let mut finding = self
+            .finding()?
+            .with_help(self.describe_setting(!self.list_fixes().is_empty()));
+        finding.problem_id = Some(identify_problem(self.collision, &[]));
+        // `check` has this note at the backend, so a comment there counts too.
+        let backend = std::mem::replace(&mut finding.location, block.header.clone());
+        add_known_site(
+            &mut finding,
+            self.snapshot.written_location(backend),
+            Likelihood::Unlikely,
+        );
+        Some(finding)
     }
 
     /// A state shows the account of a cloud, but neither a cluster nor a server.
-    fn help(&self, has_fix: bool) -> String {
+    fn help(&self, has_fix: bool) -> Phrase {
         if self.behavior.endpoint_source().is_none()
             && awaits_fetch(self.snapshot.stacks.lazy(self.collision.stack))
         {
-            return format!(
-                "run {}, because these resources may exist already",
-                fetch_call("refresh --all")
-            );
+            return Phrase::from(Step::fetch("--all"))
+                .then(", because these resources may exist already");
         }
-        self.describe_setting(has_fix)
+        self.describe_setting(has_fix).into()
     }
 
     fn describe_setting(&self, has_fix: bool) -> String {

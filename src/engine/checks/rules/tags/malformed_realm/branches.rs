@@ -10,10 +10,9 @@ use gantrycd_language::eval::{Location, constant};
 use gantrycd_language::syntax::{Expression, ExpressionKind, TemplatePart};
 use gantrycd_plan::Tag;
 
-use crate::{Finding, FixData, StackFindings};
-
 use super::templates::find_module;
 use super::{MalformedRealm, RealmUse, finding};
+use crate::model::{Finding, FixData, StackFindings};
 
 /// The parts that can become the value of an expression. Without a choice, it is the expression itself.
 pub(super) fn list_branches(expression: &Expression) -> Vec<&Expression> {

@@ -12,10 +12,9 @@ use gantrycd_language::syntax::{Body, Expression};
 use gantrycd_plan::Stack;
 use memchr::memmem;
 
-use crate::{Finding, StackFindings};
-
 use super::branches::{check_branch, list_branches};
 use super::{MalformedRealm, RealmUse, finding};
+use crate::model::{Finding, StackFindings};
 
 /// Checks each call of `merge`, and each argument or key whose name ends in `tags` or `labels`.
 pub(super) fn check_file(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding> {

@@ -10,7 +10,7 @@ use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::{Call, Expression, ExpressionKind, TemplatePart, parse_expression};
 
 use crate::fixes::realm_fix::{computed_realm_fix, realm_tags};
-use crate::{Edit, Fix};
+use crate::model::{Edit, Fix};
 
 /// A character that each value of an expression has, but no realm.
 struct RefusedCharacter {

@@ -1,3 +1,4 @@
+use gantrycd_checks::{FindingGroup, Problem};
 use gantrycd_support::fixture::{Fixture, check, check_action};
 
 #[test]
@@ -27,7 +28,11 @@ oracle_thing.g arn=x provider=registry.terraform.io/hashicorp/oracle
 "#;
     check(text);
     let findings = gantrycd_checks::run(&Fixture::new(text).snapshot(), &Default::default());
-    assert!(findings.iter().all(|it| it.is_unnecessary));
+    assert!(
+        findings
+            .iter()
+            .all(|it| Problem::for_part(FindingGroup::alone(it)).is_unnecessary())
+    );
 }
 
 #[test]

@@ -19,7 +19,7 @@ fn values_that_other_blocks_hide_from_all_stacks_are_reported() {
              stack \"live/*\" {{ {first} }}\nstack \"{label}\" {{ {second} }}\n"
         );
         let findings = run_check(&Fixture::new(&text).snapshot(), "workspace-file");
-        let titles = Vec::from_iter(findings.iter().map(|it| it.title.to_string()));
+        let titles = Vec::from_iter(findings.iter().map(|it| it.text.title.to_string()));
         let expected = key.map(|key| format!("No stack gets this `{key}`"));
         assert_eq!(titles, Vec::from_iter(expected), "{text}");
     }

@@ -2,7 +2,7 @@
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
-use gantrycd_checks::{Findings, Severity};
+use gantrycd_checks::{FileProblems, Findings, Severity};
 use gantrycd_support::fixture::{Fixture, check, run_without_data_loss};
 use gantrycd_views::report::ApplyOrder;
 
@@ -40,7 +40,7 @@ fn assert_order(stacks: &[String], titles: &[&str], waves: &str) -> String {
             let findings = run_without_data_loss(&snapshot, &Default::default());
             let found = findings
                 .iter()
-                .map(|it| format!("{}: {}", it.stack_name().unwrap_or_default(), it.title));
+                .map(|it| format!("{}: {}", it.stack_name().unwrap_or_default(), it.text.title));
             assert_eq!(Vec::from_iter(found), titles, "{text}");
             messages = findings.iter().map(|it| it.message()).collect();
             let order = ApplyOrder::new(&snapshot, &snapshot.stacks.ids().collect());
@@ -344,8 +344,9 @@ fn a_content_cannot_follow_its_renamed_parent_in_one_change() {
     assert_order(&stacks, &titles, "a b");
     let snapshot = Fixture::new(&stacks.concat()).snapshot();
     for finding in run_without_data_loss(&snapshot, &Default::default()) {
+        let shown = FileProblems::new(&snapshot, &finding.location.path, [&finding]);
         assert_eq!(
-            [finding.severity, finding.severity_in_editor()],
+            [finding.severity, shown.problems[0].severity],
             [Severity::Warning; 2]
         );
     }

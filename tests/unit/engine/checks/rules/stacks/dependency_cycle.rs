@@ -40,9 +40,9 @@ fn two_stacks_that_read_from_each_other() {
     .concat();
     check(&text);
     let findings = gantrycd_checks::run(&Fixture::new(&text).snapshot(), &Default::default());
-    assert_eq!(findings[0].related.len(), 1);
+    assert_eq!(findings[0].text.related.len(), 1);
     assert_eq!(
-        findings[0].related[0].message,
+        findings[0].text.related[0].message,
         "data.aws_sqs_queue.a of b reads an object of a"
     );
 }
@@ -246,5 +246,5 @@ fn long_cycle_is_shortened() {
         "{}",
         findings[0].message()
     );
-    assert_eq!(findings[0].related.len(), 20);
+    assert_eq!(findings[0].text.related.len(), 20);
 }

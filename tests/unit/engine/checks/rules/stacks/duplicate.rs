@@ -53,7 +53,8 @@ fn findings(fixture: &Fixture) -> Vec<Finding> {
 
 /// A line for each finding: its severity and its title.
 fn consequences(main: &str, rows: &str) -> String {
-    let describe = |finding: &Finding| format!("{}: {}", finding.severity.as_str(), finding.title);
+    let describe =
+        |finding: &Finding| format!("{}: {}", finding.severity.as_str(), finding.text.title);
     let findings = findings(&Fixture::new(&workspace(main, rows)));
     findings.iter().map(describe).collect::<Vec<_>>().join("\n")
 }
@@ -101,10 +102,13 @@ fn a_deleted_block_is_reported_if_another_stack_imports_the_object() {
          Help: keep it with a `removed` block with `lifecycle { destroy = false }`."
     );
     assert_eq!(
-        found[0].related[0].message,
+        found[0].text.related[0].message,
         "aws_s3_bucket.b of b imports the same object"
     );
-    assert_eq!(found[1].title, "The next apply of a destroys this bucket");
+    assert_eq!(
+        found[1].text.title,
+        "The next apply of a destroys this bucket"
+    );
 
     check_action(
         &handed_over_bucket("$0locals {}\n", import),
@@ -112,11 +116,11 @@ fn a_deleted_block_is_reported_if_another_stack_imports_the_object() {
         &format!("locals {{}}\n\n{REMOVED}"),
     );
     let found = findings(&Fixture::new(&handed_over_bucket(REMOVED, import)));
-    let titles = Vec::from_iter(found.iter().map(|finding| &finding.title));
+    let titles = Vec::from_iter(found.iter().map(|finding| &finding.text.title));
     assert_eq!(titles, ["Apply b first: it imports this bucket"]);
     // Without the import, b creates a new object after a has destroyed its own.
     let found = findings(&Fixture::new(&handed_over_bucket("", "")));
-    let titles = Vec::from_iter(found.iter().map(|finding| &finding.title));
+    let titles = Vec::from_iter(found.iter().map(|finding| &finding.text.title));
     assert_eq!(
         titles,
         ["a destroys a bucket, and b creates an empty one"; 2]
@@ -210,7 +214,7 @@ fn without_proof_the_next_apply_resolves_nothing() {
     ] {
         let found = &findings(&Fixture::new(&workspace(&main, BUCKET)))[0];
         assert_eq!(found.severity.as_str(), severity);
-        assert_eq!(found.title, "owner also manages this bucket");
+        assert_eq!(found.text.title, "owner also manages this bucket");
         assert!(found.message().contains(note), "{found:?}");
     }
 }
@@ -660,7 +664,7 @@ import {
     ] {
         let snapshot = gantrycd_support::fixture::Fixture::new(&[text, state].concat()).snapshot();
         let findings = run_without_data_loss(&snapshot, &Default::default());
-        let titles = Vec::from_iter(findings.iter().map(|it| &it.title));
+        let titles = Vec::from_iter(findings.iter().map(|it| &it.text.title));
         assert_eq!(titles.len(), 2, "{titles:?}");
         assert_eq!(
             titles.iter().any(|it| it.contains("fails")),

@@ -21,7 +21,7 @@ aws_s3_bucket.y arn=arn:aws:s3:::logs
 {files}"#
         ));
         let findings = gantrycd_checks::run(&fixture.snapshot(), &Default::default());
-        String::from_iter(findings[0].notes().skip(2))
+        String::from_iter(findings[0].text.notes().skip(2))
     };
     let advice = "the module is not installed, so ignore comments in it were not read. Run \
                   `gantrycd-ls refresh --modules`";
@@ -673,7 +673,7 @@ aws_s3_bucket.y arn=arn:aws:s3:::logs
     let snapshot = fixture.snapshot();
     let findings = gantrycd_checks::run(&snapshot, &Default::default());
     let at_call = &findings[0];
-    let block = &at_call.related[0];
+    let block = &at_call.text.related[0];
     assert!(
         block.location.path.ends_with("logs/inner/main.tf"),
         "{block:?}"
@@ -720,7 +720,7 @@ aws_s3_bucket.gone arn=arn:aws:s3:::logs
     let findings = gantrycd_checks::run(&Fixture::new(text).snapshot(), &Default::default());
     assert_eq!(findings.len(), 1);
     assert!(
-        findings[0].related[0]
+        findings[0].text.related[0]
             .location
             .path
             .ends_with("b/terraform.tfstate")

@@ -32,7 +32,10 @@ fn workspace(reader: &str, more: &str) -> String {
 fn titles(text: &str) -> Vec<String> {
     let mut findings = checks::run(&Fixture::new(text).snapshot(), &Settings::default());
     findings.retain(|finding| ["missing-output", "breaks-reader"].contains(&finding.code));
-    findings.into_iter().map(|finding| finding.title).collect()
+    findings
+        .into_iter()
+        .map(|finding| finding.text.title)
+        .collect()
 }
 
 #[test]

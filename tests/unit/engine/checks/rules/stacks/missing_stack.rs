@@ -68,8 +68,11 @@ fn units_that_include_one_dependency_share_a_finding() {
     let [finding] = &found[..] else {
         panic!("{found:?}")
     };
-    assert_eq!(finding.title, "a depends on ecr, which is not a unit");
-    assert_eq!(Vec::from_iter(finding.notes()), ["this also affects b"]);
+    assert_eq!(finding.text.title, "a depends on ecr, which is not a unit");
+    assert_eq!(
+        Vec::from_iter(finding.text.notes()),
+        ["this also affects b"]
+    );
 }
 
 fn backend(directory: &str, key: &str) -> String {
@@ -109,7 +112,10 @@ fn a_stored_state_shows_that_an_address_lost_its_stack() {
             panic!("{found:?}")
         };
         assert_eq!(finding.severity, Severity::Warning);
-        assert_eq!(finding.title, "b reads a state that a no longer writes");
+        assert_eq!(
+            finding.text.title,
+            "b reads a state that a no longer writes"
+        );
         assert!(finding.message().contains(reason), "{finding:?}");
     }
 }

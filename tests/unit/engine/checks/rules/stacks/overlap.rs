@@ -540,9 +540,13 @@ fn stacks_that_share_a_module_get_one_finding() {
     let findings = checks::run(&Fixture::new(&text).snapshot(), &Default::default());
     let mut notes: Vec<_> = findings
         .iter()
-        .map(|it| (it.code, &*it.notes[0].text))
+        .map(|it| (it.code, it.text.notes[0].whole().to_string()))
         .collect();
     notes.sort_unstable();
+    let notes: Vec<_> = notes
+        .iter()
+        .map(|(code, note)| (*code, note.as_str()))
+        .collect();
     assert_eq!(
         notes,
         [
@@ -600,7 +604,7 @@ google_project_iam_member.it .project=shop .role=roles/viewer .member=group:b@sh
         (&applied, "add `members` to `ignore_changes`"),
     ] {
         let found = gantrycd_checks::run(&Fixture::new(text).snapshot(), &Default::default());
-        let help = found[0].help.as_deref().unwrap();
+        let help = found[0].text.help().unwrap();
         assert!(help.starts_with(start), "{help}");
     }
 }

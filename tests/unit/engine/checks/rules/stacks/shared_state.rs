@@ -78,9 +78,12 @@ fn the_message_counts_the_resources_that_the_other_stack_keeps() {
     );
     let rows = "terraform_data.x[0]\nterraform_data.x[1]\nterraform_data.gone\ndata.aws_vpc.v\n";
     let found = findings(&[&stack("a", S3, &blocks), &stack("b", S3, LOGS), STATE, rows].concat());
-    assert_eq!(found[1].title, "The next apply destroys 3 resources of a");
     assert_eq!(
-        Vec::from_iter(found[1].notes()),
+        found[1].text.title,
+        "The next apply destroys 3 resources of a"
+    );
+    assert_eq!(
+        Vec::from_iter(found[1].text.notes()),
         ["`b` does not declare aws_s3_bucket.audit and 2 more, so it destroys them"]
     );
 }

@@ -53,7 +53,7 @@ fn summarise(findings: &[Finding]) -> Vec<String> {
             "{} in {}: {}",
             it.severity.as_str(),
             it.stack_name().unwrap_or_default(),
-            it.title
+            it.text.title
         )
     });
     lines.collect()

@@ -43,7 +43,11 @@ resource "aws_sqs_queue" "default" {
 "#;
     check(text);
     let findings = gantrycd_checks::run(&Fixture::new(text).snapshot(), &Default::default());
-    assert!(findings.iter().all(|finding| finding.related.len() == 1));
+    assert!(
+        findings
+            .iter()
+            .all(|finding| finding.text.related.len() == 1)
+    );
 }
 
 #[test]

@@ -124,7 +124,12 @@ aws_sqs_queue.own arn=arn:aws:sqs:eu-west-1:111122223333:o realm=mine
 "#;
     check(text);
     let findings = gantrycd_checks::run(&Fixture::new(text).snapshot(), &Default::default());
-    let related: Vec<_> = findings[0].related.iter().map(|it| &*it.message).collect();
+    let related: Vec<_> = findings[0]
+        .text
+        .related
+        .iter()
+        .map(|it| &*it.message)
+        .collect();
     assert_eq!(related, ["aws_sqs_queue.q of a has this tag"]);
 }
 
@@ -264,7 +269,12 @@ variable "tags" {
 "#;
     check(text);
     let findings = gantrycd_checks::run(&Fixture::new(text).snapshot(), &Default::default());
-    let related: Vec<_> = findings[0].related.iter().map(|it| &*it.message).collect();
+    let related: Vec<_> = findings[0]
+        .text
+        .related
+        .iter()
+        .map(|it| &*it.message)
+        .collect();
     assert_eq!(
         related,
         [
@@ -293,9 +303,9 @@ fn related_locations_are_limited() {
     let [finding] = &findings[..] else {
         panic!("{findings:#?}");
     };
-    assert_eq!(finding.related.len(), 20);
+    assert_eq!(finding.text.related.len(), 20);
     assert_eq!(
-        finding.related[19].message,
+        finding.text.related[19].message,
         "aws_sqs_queue.q19 of a has this tag, and 20 more"
     );
 }
@@ -681,7 +691,7 @@ fn the_message_counts_resources_if_there_are_several() {
             "{stacks}#- m/main.tf\nresource \"aws_sqs_queue\" \"q\" {{\n  count = {count}\n  tags = {{ \"gantrycd:resource-identity-realm\" = \"a/b\" }}\n}}\n"
         ));
         let findings = gantrycd_checks::run(&fixture.snapshot(), &Default::default());
-        String::from_iter(findings[0].notes().skip(1))
+        String::from_iter(findings[0].text.notes().skip(1))
     };
     assert_eq!(
         ending(gantrycd_support::fixture::TWO_STACKS, 3),

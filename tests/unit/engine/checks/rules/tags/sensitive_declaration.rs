@@ -34,11 +34,14 @@ resource "aws_vpc" "revealed" {
 "#;
     check(text);
     let findings = gantrycd_checks::run(&Fixture::new(text).snapshot(), &Default::default());
-    let related: Vec<_> = findings.iter().map(|it| it.related.len()).collect();
+    let related: Vec<_> = findings.iter().map(|it| it.text.related.len()).collect();
     assert_eq!(related, [1, 1, 0]);
-    assert_eq!(findings[1].related[0].message, "the variable is sensitive");
     assert_eq!(
-        findings[1].related[0].location.span,
+        findings[1].text.related[0].message,
+        "the variable is sensitive"
+    );
+    assert_eq!(
+        findings[1].text.related[0].location.span,
         gantrycd_base::text::Span::new(22, 38)
     );
 }
@@ -68,7 +71,12 @@ resource "aws_vpc" "v" {{
     );
     check(&text);
     let findings = gantrycd_checks::run(&Fixture::new(&text).snapshot(), &Default::default());
-    assert!(findings[0].related[0].location.path.ends_with("a/main.tf"));
+    assert!(
+        findings[0].text.related[0]
+            .location
+            .path
+            .ends_with("a/main.tf")
+    );
 }
 
 #[test]
@@ -90,7 +98,12 @@ resource "aws_vpc" "v" {
 "#;
     check(text);
     let findings = gantrycd_checks::run(&Fixture::new(text).snapshot(), &Default::default());
-    let related: Vec<_> = findings[0].related.iter().map(|it| &*it.message).collect();
+    let related: Vec<_> = findings[0]
+        .text
+        .related
+        .iter()
+        .map(|it| &*it.message)
+        .collect();
     assert_eq!(
         related,
         [

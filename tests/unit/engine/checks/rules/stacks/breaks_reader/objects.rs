@@ -29,7 +29,7 @@ fn titles<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> String {
         .into_iter()
         .filter(|finding| finding.code == "breaks-reader");
     findings
-        .map(|finding| format!("{}: {}", finding.severity.as_str(), finding.title))
+        .map(|finding| format!("{}: {}", finding.severity.as_str(), finding.text.title))
         .collect()
 }
 

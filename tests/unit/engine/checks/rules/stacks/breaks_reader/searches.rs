@@ -14,7 +14,7 @@ fn findings(text: &str) -> Vec<Finding> {
 }
 
 fn titles(text: &str) -> Vec<String> {
-    findings(text).into_iter().map(|it| it.title).collect()
+    findings(text).into_iter().map(|it| it.text.title).collect()
 }
 
 fn vpc_row(address: &str, id: &str, tags: &str) -> String {
@@ -89,7 +89,7 @@ fn a_search_breaks_without_its_object_or_its_tag() {
         ),
     ] {
         let found = findings(&single(&owner, search, recorded));
-        let found = Vec::from_iter(found.iter().map(|it| (it.severity, &*it.title)));
+        let found = Vec::from_iter(found.iter().map(|it| (it.severity, &*it.text.title)));
         assert_eq!(found, [(Severity::Warning, title)], "{owner} {search}");
     }
 }
@@ -302,7 +302,7 @@ fn titles_with_plan(actions: &[&str], after: Value, unknown: Value) -> Vec<Strin
     let text = text.replace("\naws_vpc.x", "\nmodule.m.aws_vpc.x");
     let snapshot = Fixture::new(&text).snapshot_with_plan("a", &plan);
     let findings = checks::run(&snapshot, &Default::default());
-    findings.into_iter().map(|it| it.title).collect()
+    findings.into_iter().map(|it| it.text.title).collect()
 }
 
 #[test]
@@ -362,7 +362,7 @@ fn the_finding_follows_the_tag_the_file_behind_it_and_the_search() {
         findings.update_cross_stack(&snapshot);
         let mut found = findings.by_file().all();
         assert_eq!(
-            found.any(|it| it.title == HIDES),
+            found.any(|it| it.text.title == HIDES),
             is_hidden,
             "{file}: {text}"
         );

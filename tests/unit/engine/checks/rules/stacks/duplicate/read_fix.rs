@@ -239,7 +239,7 @@ fn an_identity_tag_gets_a_removed_block_only_if_the_arns_are_equal() {
         assert_eq!(findings.len(), 2, "{text}");
         for finding in findings {
             assert!(
-                finding.help.as_ref().unwrap().starts_with(help),
+                finding.text.help().unwrap().starts_with(help),
                 "{}",
                 finding.message()
             );

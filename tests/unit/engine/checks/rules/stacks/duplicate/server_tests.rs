@@ -164,7 +164,7 @@ fn an_edit_of_an_endpoint_changes_the_finding() {
         [Severity::Information; 2]
     );
     assert_eq!(
-        found[0].title,
+        found[0].text.title,
         "This id is also in b, but on another server"
     );
     assert!(

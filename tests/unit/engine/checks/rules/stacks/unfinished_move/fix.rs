@@ -35,7 +35,7 @@ pub(super) fn finish(text: &str) -> String {
         }
         let after = run_without_data_loss(&fixture.snapshot(), &Default::default());
         let is_wait = |it: &Finding| {
-            it.severity == Severity::Information && it.title.contains("first: it imports")
+            it.severity == Severity::Information && it.text.title.contains("first: it imports")
         };
         assert!(
             !after.is_empty() && after.iter().all(is_wait),
@@ -51,7 +51,11 @@ pub(super) fn assert_refused(text: &str, cause: &str) {
     let fixture = Fixture::new(text);
     let snapshot = fixture.snapshot();
     let result = finish_first_move(&snapshot);
-    let refusal = result.err().expect("the move has a fix").to_string();
+    let refusal = result
+        .err()
+        .expect("the move has a fix")
+        .describe()
+        .to_string();
     assert!(refusal.contains(cause), "{refusal}");
     let findings = run_without_data_loss(&snapshot, &Default::default());
     let mut moves = findings

@@ -33,7 +33,11 @@ fn findings(
     let findings = run_without_data_loss(&snapshot, &Default::default()).into_iter();
     let findings = findings.map(|finding| {
         let fixes = finding.fixes(&snapshot).into_iter().map(|fix| fix.title);
-        (finding.severity, finding.title.clone(), fixes.collect())
+        (
+            finding.severity,
+            finding.text.title.clone(),
+            fixes.collect(),
+        )
     });
     findings.collect()
 }

@@ -48,7 +48,7 @@ fn verb(owner: (&str, &str), user: &str) -> String {
         let findings = find(prefix, owner, (user, &block));
         let verbs = findings
             .iter()
-            .map(|it| it.title.split(' ').nth(3).unwrap());
+            .map(|it| it.text.title.split(' ').nth(3).unwrap());
         String::from_iter(verbs)
     });
     assert_eq!(here, elsewhere, "{user}");
@@ -243,9 +243,8 @@ resource "google_project_iam_member" "m" { member = data.google_service_account.
     let [finding] = &findings[..] else {
         panic!("{findings:#?}");
     };
-    let help = finding.help.as_deref();
     assert_eq!(
-        help,
+        finding.text.help().as_deref(),
         Some("keep it with a `moved` block to its new address"),
         "{finding:#?}"
     );
@@ -264,7 +263,10 @@ fn a_grant_that_leaves_a_principal_waits_for_the_new_one() {
              resource \"google_project_iam_member\" \"m\" {{ member = \"serviceAccount:{member}\" }}"
         );
         let findings = find("", (&service_account(), owner), (&row, &user));
-        assert!(findings[0].title.starts_with(expected), "{findings:#?}");
+        assert!(
+            findings[0].text.title.starts_with(expected),
+            "{findings:#?}"
+        );
     }
 }
 

@@ -150,7 +150,7 @@ fn an_edit_of_the_reader_updates_the_finding() {
             .by_file()
             .all()
             .find(|it| it.code == "breaks-reader")
-            .map(|it| it.related[0].location.span.start);
+            .map(|it| it.text.related[0].location.span.start);
         assert_eq!(start, offset);
     }
 }

@@ -34,7 +34,7 @@ fn stacks((a_state, a): (&str, &str), (b_state, b): (&str, &str)) -> Fixture {
 
 fn titles<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> String {
     let findings = findings.into_iter().filter(|it| it.code == "breaks-reader");
-    let titles = findings.map(|it| format!("{}: {}", it.severity.as_str(), it.title));
+    let titles = findings.map(|it| format!("{}: {}", it.severity.as_str(), it.text.title));
     titles.collect()
 }
 
@@ -196,9 +196,10 @@ fn only_a_lost_id_harms_its_user() {
     }
     let renamed = "resource 'aws_iam_role' 'r' { name = 'other' }";
     let help = findings(&stacks((&role, renamed), (&task, b)))[0]
+        .text
         .help
         .clone();
-    assert!(help.unwrap().contains("add a second"));
+    assert!(help.unwrap().to_string().contains("add a second"));
 }
 
 #[test]
@@ -269,6 +270,7 @@ fn a_permission_gets_no_note_beside_a_real_use() {
     for (log, has_note) in [("none", true), (arn, false)] {
         let state = format!("{policy}\naws_flow_log.f .log_destination={log}");
         let notes = findings(&stacks((&bucket, ""), (&state, b)))[0]
+            .text
             .notes()
             .collect::<Vec<_>>()
             .join("\n");
@@ -428,7 +430,7 @@ fn one_finding_names_readers_and_users() {
         "error: The next apply destroys a topic that c and b need"
     );
     let note = "aws_cloudwatch_metric_alarm.a of b has its id in `alarm_actions`";
-    assert_eq!(found[0].related[1].message, note);
+    assert_eq!(found[0].text.related[1].message, note);
 }
 
 #[test]

@@ -1,0 +1,209 @@
+//! The places of a finding: the texts at which it can be shown, and at which a comment accepts it.
+//!
+//! ```hcl
+//! locals {
+//!   stream = "waves"                       # a cause
+//! }
+//! resource "aws_kinesis_stream" "events" { # the finding's own location
+//!   name = local.stream
+//! }
+//! ```
+
+use gantrycd_analysis::{Snapshot, list_edits, locate_deletion};
+use gantrycd_claims::RowOrStack;
+use gantrycd_language::eval::Location;
+
+use crate::model::causes::{CallSite, CauseSite, DeletedBlock, Impact};
+use crate::model::{Finding, RelatedLocation, Text};
+
+#[derive(Clone, Debug)]
+pub struct Place<'a> {
+    pub finding: &'a Finding,
+    pub location: Location,
+    pub(crate) role: Role<'a>,
+}
+
+/// The relation of a place to its finding.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Role<'a> {
+    Own,
+    Cause(&'a CauseSite),
+    Call(&'a CallSite),
+    /// The edit that has added the finding, if no other place is edited.
+    Edit,
+}
+
+impl<'a> Place<'a> {
+    pub(crate) fn new(finding: &'a Finding, location: &Location, role: Role<'a>) -> Self {
+        Self {
+            finding,
+            location: location.clone(),
+            role,
+        }
+    }
+
+    pub(crate) fn own(finding: &'a Finding) -> Self {
+        Self::new(finding, &finding.location, Role::Own)
+    }
+
+    pub(crate) fn causes(finding: &'a Finding) -> impl Iterator<Item = Self> {
+        finding
+            .causes
+            .sites
+            .iter()
+            .map(|site| Self::new(finding, &site.location, Role::Cause(site)))
+    }
+
+    pub(crate) fn calls(finding: &'a Finding) -> impl Iterator<Item = Self> {
+        finding
+            .causes
+            .calls
+            .iter()
+            .map(|call| Self::new(finding, &call.location, Role::Call(call)))
+    }
+
+    pub fn is_own(&self) -> bool {
+        matches!(self.role, Role::Own)
+    }
+
+    /// The party about which the text of this place speaks.
+    pub fn party(&self) -> Option<RowOrStack> {
+        match self.role {
+            Role::Cause(site) => Some(site.party),
+            Role::Call(call) => Some(call.row.into()),
+            Role::Own | Role::Edit => self.finding.parties.first().copied(),
+        }
+    }
+
+    /// All parties for which the place stands.
+    pub(crate) fn parties(&self) -> Vec<RowOrStack> {
+        match self.role {
+            Role::Cause(_) | Role::Call(_) => self.party().into_iter().collect(),
+            Role::Own | Role::Edit => self.finding.parties.clone(),
+        }
+    }
+
+    pub fn address(&self) -> Option<&'a str> {
+        match self.role {
+            Role::Cause(site) => site.address.as_deref(),
+            Role::Call(call) => Some(&call.address),
+            Role::Own | Role::Edit => self.finding.address.as_deref(),
+        }
+    }
+
+    /// Whether its party is to blame for the conflict.
+    pub fn is_to_blame(&self) -> bool {
+        self.party().is_some_and(|party| self.finding.blames(party))
+    }
+
+    pub(crate) fn impact(&self) -> Option<&'a Impact> {
+        match self.role {
+            Role::Cause(site) => site.impact.as_deref(),
+            Role::Own | Role::Call(_) | Role::Edit => self.finding.causes.impact.as_deref(),
+        }
+    }
+
+    /// The words of the finding for a reader of this place.
+    pub fn text(&self) -> Text {
+        let own = &self.finding.text;
+        let title = match self.role {
+            Role::Cause(site) => &site.title,
+            Role::Call(call) => call.title.as_ref().unwrap_or(&own.title),
+            Role::Own | Role::Edit => &own.title,
+        };
+        Text {
+            title: title.clone(),
+            related: self.related(),
+            ..own.clone()
+        }
+    }
+
+    pub fn related(&self) -> Vec<RelatedLocation> {
+        let block = &self.finding.location;
+        let mut related = self.finding.text.related.clone();
+        match self.role {
+            Role::Own => {}
+            Role::Call(call) => related.clone_from(&call.related),
+            Role::Cause(site) => {
+                related.retain(|other| other.location != *block);
+                related.extend_from_slice(&site.other_calls);
+                let has_block = self.impact().is_some_and(|it| it.own.deleted.is_none());
+                if has_block
+                    && site.location != *block
+                    && let Some(address) = &site.address
+                {
+                    related.push(RelatedLocation::declaration(address, block.clone()));
+                }
+            }
+            Role::Edit => {
+                related.retain(|other| other.location != self.location);
+                // The backend block of that note only stands for its stack.
+                if !self.finding.asks_for_scope() {
+                    related.push(RelatedLocation::new(
+                        "the edit causes the problem here",
+                        block.clone(),
+                    ));
+                }
+            }
+        }
+        related
+    }
+
+    /// Whether the place stands for the block with which the harm starts.
+    fn is_changing_block(&self) -> bool {
+        let impact = self.finding.causes.impact.as_ref();
+        self.is_own()
+            || impact.is_some_and(|it| it.first().location.as_ref() == Some(&self.location))
+    }
+
+    /// The argument of its block that replaces the object.
+    pub(crate) fn replacing_argument(&self) -> Option<&'a Location> {
+        let argument = self
+            .finding
+            .causes
+            .impact
+            .as_ref()?
+            .first()
+            .argument
+            .as_ref()?;
+        self.is_changing_block().then_some(argument)
+    }
+
+    /// The block for which its location only stands in.
+    pub(crate) fn deleted_block(&self) -> Option<&'a DeletedBlock> {
+        let block = self.finding.causes.deleted.as_ref()?;
+        self.is_changing_block().then_some(block)
+    }
+
+    /// The line at which the change has deleted that block.
+    pub(crate) fn locate_deletion(&self, snapshot: &Snapshot) -> Option<Location> {
+        let block = self.deleted_block()?;
+        locate_deletion(snapshot, &block.directory, &block.header)
+    }
+
+    /// The edits in the block that starts at the place.
+    pub(crate) fn list_edits(&self, snapshot: &Snapshot) -> Vec<Location> {
+        let Location { path, span } = &self.location;
+        let block = snapshot
+            .file(path)
+            .and_then(|file| file.block_at(span.start));
+        let Some(block) = block.filter(|block| block.header == *span) else {
+            return Vec::new();
+        };
+        let mut edits = list_edits(snapshot, |edited| *edited == **path);
+        edits.retain(|edit| block.span.contains(edit.span));
+        edits
+    }
+
+    /// Each text to which a report or an editor can narrow the place.
+    pub(crate) fn list_lines(&self, snapshot: &Snapshot) -> Vec<Location> {
+        let mut lines = self.list_edits(snapshot);
+        lines.push(self.location.clone());
+        lines.extend(self.locate_deletion(snapshot));
+        // The argument is that of the first party. Others may have another reason.
+        if self.finding.parties.len() == 1 {
+            lines.extend(self.replacing_argument().cloned());
+        }
+        lines
+    }
+}

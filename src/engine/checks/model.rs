@@ -1,0 +1,24 @@
+//! What is a finding? Only data: no type here knows where or how a user reads it.
+
+pub(crate) mod causes;
+mod check;
+pub(crate) mod codes;
+mod finding;
+mod fix;
+mod harm;
+pub(crate) mod notes;
+mod phrase;
+pub(crate) mod stack_findings;
+mod text;
+
+pub use check::Check;
+pub(crate) use check::{CheckScope, no_fixes};
+pub(crate) use finding::FixData;
+pub use finding::{Finding, Severity};
+pub use fix::{Edit, Fix, FixKind};
+pub(crate) use notes::{Audience, FindingNote, MAX_NOTES};
+pub use phrase::{FETCH_ACTION, Medium, Phrase};
+pub(crate) use phrase::{Step, advise_on_doubt};
+pub(crate) use stack_findings::StackFindings;
+pub use text::{MAX_RELATED, Text};
+pub(crate) use text::{RelatedLocation, append_omitted_count, limit_related};

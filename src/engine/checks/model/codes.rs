@@ -1,0 +1,13 @@
+//! The codes of the checks that other steps must recognise.
+
+pub(crate) const ANALYSIS_LIMIT: &str = "analysis-limit";
+pub(crate) const APPLY_ORDER: &str = "apply-order";
+pub(crate) const BRANCH_BEHIND: &str = "branch-behind";
+pub(crate) const BREAKS_READER: &str = "breaks-reader";
+pub(crate) const DATA_LOSS: &str = "data-loss";
+pub(crate) const DESTROYS_PARENT: &str = "destroys-parent";
+pub(crate) const MISSING_OUTPUT: &str = "missing-output";
+pub(crate) const MISSING_STACK: &str = "missing-stack";
+pub(crate) const SYNTAX: &str = "syntax";
+pub(crate) const UNKNOWN_SCOPE: &str = "unknown-scope";
+pub(crate) const UNUSED_IGNORE: &str = "unused-ignore";

@@ -1,0 +1,156 @@
+//! A quick fix and its edits.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::files::is_ignored_by_git;
+use gantrycd_base::text::{Span, with_unix_line_ends};
+use gantrycd_claims::RowRef;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::project::{StackId, is_editable};
+use gantrycd_inputs::settings::SettingsFix;
+use gantrycd_language::eval::Location;
+use serde::{Deserialize, Serialize};
+
+/// A change that a user can apply.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Fix {
+    /// What the fix does.
+    pub title: String,
+    /// The edits. They do not overlap.
+    pub edits: Vec<Edit>,
+    /// Whether the fix keeps the meaning that the user intended, so that it can be applied without
+    /// asking.
+    pub is_safe: bool,
+    pub kind: FixKind,
+}
+
+/// Decides what the trial of a fix must show.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
+pub enum FixKind {
+    /// It must do no new harm.
+    #[default]
+    Code,
+    /// It only adds a comment, so it needs no trial.
+    Comment,
+    /// It must also finish the move from one stack to another.
+    Move([StackId; 2]),
+    /// It must also keep the object of a row.
+    Restore(RowRef),
+}
+
+impl Fix {
+    /// A fix that is not [safe](Self::is_safe).
+    pub fn new(title: impl Into<String>, edits: Vec<Edit>) -> Self {
+        Self {
+            title: title.into(),
+            edits,
+            is_safe: false,
+            kind: FixKind::Code,
+        }
+    }
+
+    pub(crate) fn with_kind(self, kind: FixKind) -> Self {
+        Self { kind, ..self }
+    }
+
+    /// Like [`Self::new`], with a single edit.
+    pub(crate) fn replacing(title: impl Into<String>, location: Location, text: &str) -> Self {
+        Self::new(title, vec![Edit::new(location, text)])
+    }
+
+    pub(crate) fn safe_if(self, is_safe: bool) -> Self {
+        Self { is_safe, ..self }
+    }
+
+    /// Whether the fix edits only files that no tool overwrites, and a commit gets its blocks.
+    pub fn is_lasting(&self, snapshot: &Snapshot) -> bool {
+        self.edits.iter().all(|edit| {
+            let path = &edit.location.path;
+            is_editable(path)
+                && snapshot.generator(path).is_none()
+                && !snapshot.is_generated_in_memory(path)
+                // A cached finding can have a fix from before an edit of `.gitignore`.
+                && !(edit.adds_refactoring() && is_ignored_by_git(snapshot.top_of(path), path))
+        })
+    }
+
+    pub(crate) fn in_settings(path: &Arc<Path>, fix: SettingsFix) -> Self {
+        Self::replacing(fix.title, Location::new(path, fix.span), &fix.new_text)
+            .safe_if(fix.is_safe)
+    }
+
+    /// The same fix for the text that the user has. `None` if it edits text of the tip.
+    pub fn to_checkout(&self, snapshot: &Snapshot) -> Option<Self> {
+        let mut fix = self.clone();
+        for edit in fix
+            .edits
+            .iter_mut()
+            .filter(|it| snapshot.is_merged(&it.location.path))
+        {
+            edit.location.span = snapshot.span_in_checkout(&edit.location)?;
+            let line_end = snapshot
+                .checkout()
+                .source(&edit.location.path)?
+                .line_ending();
+            edit.new_text = with_unix_line_ends(&edit.new_text).replace('\n', line_end);
+        }
+        Some(fix)
+    }
+
+    /// Adds to the title how many stacks use the edited file, if there are several.
+    pub fn with_stack_count(mut self, snapshot: &Snapshot) -> Self {
+        let edit = self.edits.first();
+        let file = edit.and_then(|it| snapshot.file(&it.location.path));
+        let stacks = file.map_or(0, |file| snapshot.stacks_of(file).len());
+        match stacks {
+            0 | 1 => {}
+            2 => self.title += " in both stacks that use it",
+            _ => self.title += &format!(" in all {stacks} stacks that use it"),
+        }
+        self
+    }
+}
+
+/// Replaces one piece of text.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub struct Edit {
+    /// The old text. An empty span inserts.
+    pub location: Location,
+    /// The new text.
+    pub new_text: String,
+}
+
+impl Edit {
+    pub fn new(location: Location, new_text: impl Into<String>) -> Self {
+        Self {
+            location,
+            new_text: new_text.into(),
+        }
+    }
+
+    /// Applies the edits of one file. `None` if they overlap or are out of range.
+    pub fn apply_all(bytes: &[u8], mut edits: Vec<&Self>) -> Option<Vec<u8>> {
+        edits.sort_by_key(|it| it.location.span);
+        let mut out = Vec::with_capacity(bytes.len());
+        let mut at = 0;
+        for edit in edits {
+            let range = edit.location.span.range();
+            out.extend_from_slice(bytes.get(at..range.start)?);
+            out.extend_from_slice(edit.new_text.as_bytes());
+            at = range.end;
+        }
+        out.extend_from_slice(bytes.get(at..)?);
+        Some(out)
+    }
+
+    fn adds_refactoring(&self) -> bool {
+        let mut lines = self.new_text.lines();
+        lines.any(|line| matches!(line, "moved {" | "removed {" | "import {"))
+    }
+
+    pub(crate) fn in_file(file: &ConfigFile, span: Span, new_text: impl Into<String>) -> Self {
+        Self::new(Location::new(&file.path, span), new_text)
+    }
+}

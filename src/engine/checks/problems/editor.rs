@@ -1,0 +1,196 @@
+//! The problems that an editor shows: those of the review, or without a base those of `check`.
+//!
+//! A review takes longer than a key press. Until the next one arrives, a changed file gets the findings of
+//! its own stack from the latest check, and keeps those between stacks.
+
+use std::collections::{BTreeSet, HashSet};
+use std::path::Path;
+use std::ptr;
+use std::sync::Arc;
+
+use gantrycd_analysis::{BaseRevisions, Snapshot};
+use gantrycd_base::text::join_briefly;
+use gantrycd_inputs::project::StackId;
+
+use super::{EditorReview, FileProblems, Problem};
+use crate::model::{Finding, Phrase};
+use crate::rules::is_cross_stack;
+use crate::run::FindingsByFile;
+
+/// A large duplicate has hundreds of stacks, each with a finding that lists all others.
+const MAX_SEARCHED_STATES: usize = 16;
+
+#[derive(Clone)]
+pub struct EditorProblems {
+    /// The latest snapshot.
+    pub snapshot: Snapshot,
+    /// The findings of `check` for it.
+    pub findings: FindingsByFile,
+    /// The last review. `None` without a base, or if nothing differs from it.
+    pub review: Option<Arc<EditorReview>>,
+    pub bases: BaseRevisions,
+    /// The stacks whose stored states are older than their base.
+    pub old_states: BTreeSet<StackId>,
+}
+
+impl EditorProblems {
+    pub fn new(snapshot: &Snapshot, findings: FindingsByFile) -> Self {
+        Self {
+            snapshot: snapshot.clone(),
+            findings,
+            review: None,
+            bases: BaseRevisions::default(),
+            old_states: BTreeSet::new(),
+        }
+    }
+
+    /// The files that may have problems.
+    pub fn files(&self) -> BTreeSet<&Arc<Path>> {
+        let mut files: BTreeSet<_> = self
+            .review
+            .iter()
+            .flat_map(|review| review.files())
+            .collect();
+        for (path, _) in self.findings.files() {
+            files.insert(path);
+            files.extend(self.snapshot.symlinks.get(path));
+        }
+        files
+    }
+
+    /// The files that may show the harm of an apply to another stack.
+    pub fn harmful_files(&self) -> impl Iterator<Item = &Arc<Path>> {
+        self.files().into_iter().filter(|path| match &self.review {
+            Some(review) => review
+                .list(path)
+                .iter()
+                .any(|entry| entry.finding.is_cause()),
+            None => self
+                .findings
+                .list(path)
+                .iter()
+                .any(|finding| finding.is_cause()),
+        })
+    }
+
+    /// The problems of a file. Only a file that has changed since the review has a second list.
+    pub fn in_file(&self, path: &Path) -> Vec<FileProblems<'_>> {
+        let Some(review) = &self.review else {
+            return vec![self.list_checked(path, |_| true)];
+        };
+        if review.is_current_for(path, &self.snapshot, &self.findings) {
+            return vec![self.list_reviewed(review, path, |_| true)];
+        }
+        let mut resolved: HashSet<_> = review
+            .checkout
+            .list(path)
+            .iter()
+            .map(|it| it.subject())
+            .collect();
+        for finding in self.findings.list(path) {
+            resolved.remove(&finding.subject());
+        }
+        let is_kept =
+            |finding: &Finding| is_cross_stack(finding) && !resolved.contains(&finding.subject());
+        vec![
+            self.of_single_stacks(path),
+            self.list_reviewed(review, path, is_kept),
+        ]
+    }
+
+    /// The problems of a file that need no comparison. Their fixes change no state.
+    pub fn of_single_stacks(&self, path: &Path) -> FileProblems<'_> {
+        self.list_checked(path, |finding| !is_cross_stack(finding))
+    }
+
+    /// Whether a finding of a file may come from the apply of commits that the clone has not fetched yet.
+    pub fn may_need_pull(&self, path: &Path, finding: &Finding) -> bool {
+        finding.may_undo_apply()
+            && self.bases.find(path).is_some_and(|base| base.is_remote)
+            && self
+                .review
+                .iter()
+                .flat_map(|review| review.list(path))
+                .any(|entry| !entry.is_new && ptr::eq(&entry.finding, finding))
+    }
+
+    fn list_checked(&self, path: &Path, is_wanted: impl Fn(&Finding) -> bool) -> FileProblems<'_> {
+        let links: BTreeSet<&Path> = self.snapshot.links_to(path).map(|link| &**link).collect();
+        let mut seen = HashSet::new();
+        let findings = [path]
+            .into_iter()
+            .chain(links)
+            .flat_map(|name| self.findings.list(name))
+            .filter(|finding| is_wanted(finding) && seen.insert(Arc::as_ptr(finding)));
+        self.with_doubts(FileProblems::new(
+            &self.snapshot,
+            path,
+            findings.map(Arc::as_ref),
+        ))
+    }
+
+    fn list_reviewed<'a>(
+        &self,
+        review: &'a EditorReview,
+        path: &Path,
+        is_wanted: impl Fn(&Finding) -> bool,
+    ) -> FileProblems<'a> {
+        let findings = review
+            .list(path)
+            .iter()
+            .filter(|entry| is_wanted(&entry.finding))
+            .map(|entry| (&entry.finding, entry.edit.as_ref()));
+        self.with_doubts(FileProblems::with_edits(&review.snapshot, path, findings))
+    }
+
+    /// Says where the code or a state may be older than what is deployed.
+    fn with_doubts<'a>(&self, mut file: FileProblems<'a>) -> FileProblems<'a> {
+        for problem in &mut file.problems {
+            if let Some(note) = self.describe_old_states(file.snapshot, problem) {
+                problem.text.add_caveat(note);
+            }
+            if self.may_need_pull(&file.path, problem.main()) {
+                let pull =
+                    "pull first, because a colleague may have applied newer code. If this stays: ";
+                problem.text.help = problem
+                    .text
+                    .help
+                    .take()
+                    .map(|help| Phrase::from(pull).then(help));
+            }
+        }
+        file
+    }
+
+    fn describe_old_states(&self, snapshot: &Snapshot, problem: &Problem) -> Option<String> {
+        let old: BTreeSet<_> = list_state_sources(problem.main())
+            .filter(|id| self.old_states.contains(id))
+            // A finding with an assumption has its own note.
+            .filter(|id| {
+                snapshot
+                    .stacks
+                    .get_lazy(*id)
+                    .is_some_and(|stack| stack.assumed.is_none())
+            })
+            .collect();
+        let base = &self
+            .bases
+            .find(&snapshot.stacks.lazy(*old.first()?).directory)?
+            .name;
+        let names = join_briefly(old.len(), &old);
+        Some(match old.len() {
+            1 => format!("the stored state of {names} is older than {base}"),
+            _ => format!("the stored states of {names} are older than {base}"),
+        })
+    }
+}
+
+/// The stacks whose states decide a finding. One about the text alone has none.
+pub fn list_state_sources(finding: &Finding) -> impl Iterator<Item = StackId> {
+    let own = if finding.is_data_loss() {
+        finding.stack()
+    } else {
+        None
+    };
+    finding.source_stacks().take(MAX_SEARCHED_STATES).chain(own)
+}

@@ -1,0 +1,225 @@
+//! Sorts the findings of a review into the files of an editor.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::path::Path;
+use std::ptr;
+use std::sync::Arc;
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_claims::{Grade, Uncertainty, Victim};
+use gantrycd_language::eval::Location;
+
+use crate::evidence::outdated_copies::awaits_fetch;
+use crate::model::{Finding, Phrase, Severity};
+use crate::review::assumptions::rests_on_unscoped_search;
+use crate::review::edits::place_at_edits;
+use crate::review::merged_branch::is_in_checkout;
+use crate::review::{ComparisonGap, Review, ReviewedFinding};
+use crate::run::{FindingsByFile, list_files};
+
+/// A review, ready for the questions of an editor.
+pub struct EditorReview {
+    pub(super) snapshot: Snapshot,
+    /// The findings of `check` at the time of the review.
+    pub(super) checkout: FindingsByFile,
+    by_file: BTreeMap<Arc<Path>, Vec<Arc<Entry>>>,
+    pub gaps: Vec<ComparisonGap>,
+}
+
+#[derive(PartialEq, Eq)]
+pub(super) struct Entry {
+    pub(super) finding: Finding,
+    pub(super) is_new: bool,
+    /// See [`place_at_edits`].
+    pub(super) edit: Option<Location>,
+}
+
+impl EditorReview {
+    pub fn new(review: Review) -> Self {
+        let is_wanted = select_wanted(&review);
+        let Review {
+            snapshot,
+            findings,
+            gaps,
+            checkout,
+        } = review;
+        let new = findings.iter().filter(|it| it.is_new).map(|it| &it.finding);
+        let mut edits: HashMap<_, _> = place_at_edits(&snapshot, new)
+            .map(|edit| (ptr::from_ref(edit.finding), edit.location))
+            .collect();
+        let edits: Vec<_> = findings
+            .iter()
+            .map(|it| edits.remove(&ptr::from_ref(&it.finding)))
+            .collect();
+
+        let mut by_file: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for ((reviewed, edit), is_wanted) in findings.into_iter().zip(edits).zip(is_wanted) {
+            if !is_wanted && edit.is_none() {
+                continue;
+            }
+            let entry = Arc::new(Entry {
+                is_new: reviewed.is_new,
+                finding: fit_to_editor(&snapshot, reviewed),
+                edit,
+            });
+            for path in entry.list_files(&snapshot) {
+                by_file.entry(path.clone()).or_default().push(entry.clone());
+            }
+        }
+        for (own, renamed) in snapshot.merge.iter().flat_map(|it| &it.renamed) {
+            // The user edits the file under its older name.
+            if let Some(entries) = by_file.remove(renamed) {
+                by_file.insert(own.clone(), entries);
+            }
+        }
+        Self {
+            snapshot,
+            checkout,
+            by_file,
+            gaps,
+        }
+    }
+
+    /// The findings with a place in a file.
+    pub(super) fn list(&self, path: &Path) -> &[Arc<Entry>] {
+        self.by_file.get(path).map_or(&[], Vec::as_slice)
+    }
+
+    pub(super) fn files(&self) -> impl Iterator<Item = &Arc<Path>> {
+        self.by_file.keys()
+    }
+
+    /// The files whose problems may differ from those of the `previous` review.
+    pub fn list_changed_files(&self, previous: &Self) -> BTreeSet<Arc<Path>> {
+        let mut changed = BTreeSet::new();
+        let checked = self.checkout.files().map(|(path, _)| path);
+        for path in self.files().chain(previous.files()).chain(checked) {
+            if self.list(path) != previous.list(path)
+                || !previous.is_current_for(path, self.snapshot.checkout(), &self.checkout)
+            {
+                changed.insert(path.clone());
+                // An edit of one cause can end the mark at another.
+                let others = self
+                    .list(path)
+                    .iter()
+                    .flat_map(|entry| list_files(&entry.finding));
+                changed.extend(others.cloned());
+            }
+        }
+        changed
+    }
+
+    /// Whether a file still has the text and the findings with which the review has started.
+    pub(super) fn is_current_for(
+        &self,
+        path: &Path,
+        snapshot: &Snapshot,
+        findings: &FindingsByFile,
+    ) -> bool {
+        let has_same_text = match (self.snapshot.checkout().source(path), snapshot.source(path)) {
+            (Some(old), Some(new)) => old.is_same(new),
+            (old, new) => old.is_none() && new.is_none(),
+        };
+        has_same_text && self.checkout.list(path) == findings.list(path)
+    }
+}
+
+impl Entry {
+    /// The files with its places, under each name by which an editor can have opened them.
+    fn list_files<'a>(&'a self, snapshot: &'a Snapshot) -> BTreeSet<&'a Arc<Path>> {
+        let Finding {
+            location, parties, ..
+        } = &self.finding;
+        let mut files = list_files(&self.finding);
+        files.extend(self.edit.as_ref().map(|edit| &edit.path));
+        let targets: Vec<_> = files
+            .iter()
+            .filter_map(|path| snapshot.symlinks.get(*path))
+            .collect();
+        files.extend(targets);
+        let stacks: HashSet<_> = parties.iter().map(|party| party.stack).collect();
+        let links = snapshot.links_to(snapshot.resolve_symlink(&location.path));
+        files.extend(links.filter(|link| {
+            let users = snapshot
+                .file(link)
+                .map_or(&[][..], |file| snapshot.nodes_of_file(file));
+            stacks.is_empty() || users.iter().any(|user| stacks.contains(&user.stack))
+        }));
+        files
+    }
+}
+
+/// Whether the user needs each finding: a new one, or an old one that `check` has for the checkout.
+fn select_wanted(review: &Review) -> Vec<bool> {
+    let snapshot = &review.snapshot;
+    let own: HashSet<_> = review.checkout.all().map(Finding::subject).collect();
+    let is_wanted = |reviewed: &ReviewedFinding| {
+        let finding = &reviewed.finding;
+        if snapshot.merge.is_none() {
+            return reviewed.is_new || reviewed.is_proven;
+        }
+        let is_own = reviewed.is_proven && own.contains(&finding.subject());
+        if !reviewed.is_new && !is_own {
+            return false;
+        }
+        // A finding at text that only the tip has is needless if the user sees another side of it.
+        is_in_checkout(snapshot, &finding.location)
+            || (reviewed.is_new || finding.conflict.is_some())
+                && !review.findings.iter().any(|other| {
+                    is_other_side(finding, &other.finding)
+                        && is_in_checkout(snapshot, &other.finding.location)
+                })
+    };
+    review.findings.iter().map(is_wanted).collect()
+}
+
+fn is_other_side(finding: &Finding, other: &Finding) -> bool {
+    finding.object().is_some() && other.object() == finding.object()
+        || finding.conflict.is_some() && other.conflict == finding.conflict && !finding.is_cause()
+}
+
+/// A pipeline must not fail on a guess. But a warning in an editor stops nothing, and a fetch decides it.
+fn fit_to_editor(snapshot: &Snapshot, reviewed: ReviewedFinding) -> Finding {
+    let mut finding = reviewed.finding;
+    if reviewed.is_proven {
+        return finding;
+    }
+    if !finding.has_custom_severity && deserves_warning(snapshot, &finding) {
+        finding.severity = finding.severity.max(Severity::Warning);
+    }
+    let parties = finding.conflict.iter().flat_map(|it| it.parties());
+    if parties
+        .filter_map(|party| snapshot.stacks.get_lazy(party.stack))
+        .any(|stack| awaits_fetch(stack))
+    {
+        for note in finding.text.notes.iter_mut().filter(|it| it.advises_scopes) {
+            note.rest = Phrase::default();
+        }
+    }
+    finding
+}
+
+fn deserves_warning(snapshot: &Snapshot, finding: &Finding) -> bool {
+    if finding.is_merge_advice() {
+        // The user is about to apply a stack that they edit.
+        let stack = finding.stack().zip(snapshot.revision.as_ref());
+        return stack.is_some_and(|(stack, revision)| revision.edits(stack));
+    }
+    finding.is_cause()
+        && (finding
+            .conflict
+            .iter()
+            .flat_map(|it| it.victims.iter())
+            .any(is_likely_reader)
+            || rests_on_unscoped_search(snapshot, finding))
+}
+
+/// Whether a data source asks for the type and the name of the object, and only states could prove it.
+fn is_likely_reader(victim: &Victim) -> bool {
+    use Uncertainty::{OtherParent, UnknownScope, UnknownValues};
+    (victim.is_read || victim.is_from_read)
+        && matches!(
+            victim.grade,
+            Grade::Possible(UnknownScope | OtherParent | UnknownValues)
+        )
+}

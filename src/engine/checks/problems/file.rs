@@ -1,0 +1,243 @@
+//! Groups the marks of one file into problems. Each side of a conflict has its own one.
+
+use std::cmp::Reverse;
+use std::collections::HashSet;
+use std::path::Path;
+use std::ptr;
+use std::sync::Arc;
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::Span;
+use gantrycd_claims::Harm;
+use gantrycd_language::eval::Location;
+
+use super::Problem;
+use super::marks::{Mark, list_marks};
+use super::problem::take_users_of_moves;
+use crate::evidence::candidates::CauseKey;
+use crate::evidence::places::{Place, Role};
+use crate::evidence::sides::{FindingGroup, OutputBlockKey, group_by_key, output_block};
+use crate::model::{Finding, Severity};
+
+/// Everything that an editor shows in one file.
+pub struct FileProblems<'a> {
+    /// The snapshot to which the findings and all spans refer.
+    pub snapshot: &'a Snapshot,
+    /// The path in the checkout.
+    pub path: Arc<Path>,
+    pub problems: Vec<Problem<'a>>,
+    /// All places in the file, also those without a problem.
+    pub places: Vec<Place<'a>>,
+}
+
+impl<'a> FileProblems<'a> {
+    /// `findings` may also have those of other files.
+    pub fn new(
+        snapshot: &'a Snapshot,
+        path: &Path,
+        findings: impl IntoIterator<Item = &'a Finding>,
+    ) -> Self {
+        Self::with_edits(
+            snapshot,
+            path,
+            findings.into_iter().map(|finding| (finding, None)),
+        )
+    }
+
+    /// Each finding comes with the edit at which the review has placed it.
+    pub(super) fn with_edits(
+        snapshot: &'a Snapshot,
+        path: &Path,
+        findings: impl Iterator<Item = (&'a Finding, Option<&'a Location>)>,
+    ) -> Self {
+        let marks = findings.flat_map(|(finding, edit)| list_marks(snapshot, finding, edit));
+        let mut marks = select_in_file(snapshot, snapshot.follow_rename(path).into(), marks);
+        marks.sort_by_key(|mark| (mark.place.location.span, mark.place.finding.code));
+        let mut places: Vec<_> = marks.iter().map(|mark| mark.place.clone()).collect();
+
+        marks.retain(|mark| mark.severity.is_some());
+        let users_of_moves =
+            take_users_of_moves(&mut marks.iter().map(|mark| mark.place.finding).collect());
+        let is_separate = |place: &Place| {
+            !users_of_moves
+                .iter()
+                .any(|user| ptr::eq(*user, place.finding))
+        };
+        marks.retain(|mark| is_separate(&mark.place));
+        // The fix of the move comes before theirs.
+        places.sort_by_key(|place| !is_separate(place));
+
+        let mut problems = Vec::new();
+        for (first, others) in group_by_key(&marks, |mark| ProblemKey::find(snapshot, mark)) {
+            let mut problem = join(snapshot, [first].into_iter().chain(others).collect());
+            problem.add_users_of_move(&users_of_moves);
+            problems.push(problem);
+        }
+        Self {
+            snapshot,
+            path: path.into(),
+            problems,
+            places,
+        }
+    }
+
+    /// The span of a location in the checkout. If only the tip has its text, that is the nearest line.
+    pub fn span_in_checkout(&self, location: &Location) -> Span {
+        let location = Location::new(&self.path, location.span);
+        self.snapshot
+            .nearest_span_in_checkout(&location)
+            .unwrap_or(Span::empty_at(0))
+    }
+}
+
+/// Keeps the marks of a file, and moves those of its other names into it.
+fn select_in_file<'a>(
+    snapshot: &Snapshot,
+    path: Arc<Path>,
+    marks: impl Iterator<Item = Mark<'a>>,
+) -> Vec<Mark<'a>> {
+    let real_path = snapshot.resolve_symlink(&path);
+    let (mut selected, linked): (Vec<_>, Vec<_>) = marks
+        .filter(|mark| snapshot.resolve_symlink(&mark.place.location.path) == real_path)
+        .partition(|mark| mark.place.location.path == path);
+    if linked.is_empty() {
+        return selected;
+    }
+    // If a stack uses the file itself, the file shows only the harm that its edit does through a link.
+    let has_own_stack = *real_path == *path && snapshot.links_to_shared_file(&path).is_empty();
+    let key = |mark: &Mark| (mark.place.finding.code, mark.place.location.span);
+    let mut seen: HashSet<_> = selected.iter().map(key).collect();
+    for mut mark in linked {
+        let texts = snapshot
+            .source(&mark.place.location.path)
+            .zip(snapshot.source(&path));
+        if texts.is_some_and(|(link, own)| link.is_same(own))
+            && !(has_own_stack && mark.place.is_own())
+            && seen.insert(key(&mark))
+        {
+            mark.place.location.path = path.clone();
+            mark.is_counted = false;
+            selected.push(mark);
+        }
+    }
+    selected
+}
+
+/// Equal for the marks of one problem.
+#[derive(PartialEq, Eq, Hash)]
+enum ProblemKey<'a> {
+    Cause(CauseKey<'a>),
+    /// Findings without an impact, which no summary can have, with their code.
+    Line(CauseKey<'a>, &'static str),
+    /// The harm of one block, which several stacks can have.
+    Block {
+        kind: MarkKind,
+        span: Span,
+        address: &'a str,
+        harm: Option<Harm>,
+    },
+    /// The reads of one output.
+    Output(MarkKind, OutputBlockKey<'a>),
+}
+
+/// The code and the severity.
+type MarkKind = (&'static str, Option<Severity>);
+
+impl<'a> ProblemKey<'a> {
+    /// `None` for a mark that is a problem of its own.
+    fn find(
+        snapshot: &'a Snapshot,
+        Mark {
+            place, severity, ..
+        }: &Mark<'a>,
+    ) -> Option<Self> {
+        let finding = place.finding;
+        let line = || CauseKey::for_line(snapshot, &narrow(snapshot, place));
+        let at_line = || match place.impact() {
+            Some(_) => Self::Cause(line()),
+            None => Self::Line(line(), finding.code),
+        };
+        let is_at_cause = match place.role {
+            Role::Edit => return place.impact().map(|_| at_line()),
+            Role::Cause(_) => true,
+            Role::Call(_) => false,
+            Role::Own => Place::causes(finding).any(|cause| cause.location == finding.location),
+        };
+        if is_at_cause {
+            return Some(at_line());
+        }
+        if let Some(impact) = place.impact() {
+            return Some(match &impact.first().deleted {
+                // The backend block stands in for all deleted blocks.
+                Some(block) if !place.location.span.is_empty() => {
+                    Self::Cause(CauseKey::Deleted(block))
+                }
+                _ => at_line(),
+            });
+        }
+        let kind = (finding.code, *severity);
+        Some(if place.is_to_blame() {
+            Self::Block {
+                kind,
+                span: place.location.span,
+                address: place.address()?,
+                harm: finding.harm(),
+            }
+        } else {
+            Self::Output(kind, output_block(snapshot, finding)?)
+        })
+    }
+}
+
+/// The harm of a block stands at its only edit.
+fn narrow(snapshot: &Snapshot, place: &Place) -> Location {
+    if (place.finding.is_harmful() || place.finding.listed_victims().is_some())
+        && let [edit] = &place.list_edits(snapshot)[..]
+        && edit.span.start > place.location.span.end
+        && !edit.span.is_empty()
+    {
+        return edit.clone();
+    }
+    place.location.clone()
+}
+
+fn join<'a>(snapshot: &Snapshot, mut marks: Vec<&Mark<'a>>) -> Problem<'a> {
+    let severity = marks
+        .iter()
+        .filter_map(|mark| mark.severity)
+        .max()
+        .unwrap_or(Severity::Hint);
+    if severity > Severity::Hint {
+        // A hint only says that its text may be a cause too.
+        marks.retain(|mark| mark.severity > Some(Severity::Hint));
+    }
+    marks.sort_by_key(|mark| Reverse((mark.place.finding.severity, mark.place.finding.harm())));
+    let places = marks.iter().map(|mark| mark.place.clone()).collect();
+    let parts = marks
+        .iter()
+        .map(|mark| FindingGroup::alone(mark.place.finding))
+        .collect();
+    let mut problem = Problem::for_cause(places, parts, "this line");
+    problem.severity = severity;
+    problem.location = narrow(snapshot, &problem.places[0]);
+    problem.counted_harm = marks
+        .iter()
+        .filter(|mark| mark.is_counted && mark.place.is_to_blame())
+        .filter_map(|mark| mark.place.finding.harm())
+        .max();
+    problem.name_stack(snapshot);
+    name_deleted_block(&mut problem);
+    problem
+}
+
+/// The title stands above the next block, which is not to blame. That of an output names it already.
+fn name_deleted_block(problem: &mut Problem) {
+    if problem.location.span.is_empty()
+        && let Some(impact) = problem.places[0].impact()
+        && let Some(block) = &impact.first().deleted
+        && !impact.first().is_output
+    {
+        let address = block.header[block.header.len() - 2..].join(".");
+        problem.text.title += &format!(" ({address} is deleted)");
+    }
+}

@@ -1,0 +1,170 @@
+//! Chooses the places of a finding that an editor underlines.
+//!
+//! With a base, these are its edits. Otherwise it marks each likely cause.
+
+use std::collections::HashSet;
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_language::eval::Location;
+
+use crate::evidence::calls::is_shown_at_calls;
+use crate::evidence::candidates::{
+    Candidate, follows_leader, is_caused_elsewhere, is_confirmed, is_likely,
+};
+use crate::evidence::places::{Place, Role};
+use crate::model::{Check, Finding, Severity};
+use crate::run::allow::is_accepted_for;
+
+/// A place in an editor.
+#[derive(Clone)]
+pub(super) struct Mark<'a> {
+    pub(super) place: Place<'a>,
+    /// `None` if other places say everything. The place then only offers the fixes.
+    pub(super) severity: Option<Severity>,
+    /// Whether it is the likeliest place of its party. Totals count only that one.
+    pub(super) is_counted: bool,
+}
+
+/// The marks of a finding, in all files. `edit` comes from the review.
+pub(super) fn list_marks<'a>(
+    snapshot: &Snapshot,
+    finding: &'a Finding,
+    edit: Option<&Location>,
+) -> Vec<Mark<'a>> {
+    let severity = severity_in_editor(finding);
+    let mark = |place, is_counted| Mark {
+        place,
+        severity: Some(severity),
+        is_counted,
+    };
+    let mut block = mark(Place::own(finding), true);
+    if let Some(edit) = edit {
+        block.severity = None;
+        return vec![block, mark(Place::new(finding, edit, Role::Edit), true)];
+    }
+    let suspects = Suspects::find(snapshot, finding);
+    let causes = suspects
+        .distant()
+        .filter(|cause| !is_accepted_for(snapshot, cause));
+    let mut marks: Vec<_> = list_calls(snapshot, finding)
+        .into_iter()
+        .map(|call| mark(call, false))
+        .chain(causes.map(|cause| mark(cause.clone(), suspects.is_likeliest(cause))))
+        .collect();
+    if !marks.is_empty() {
+        block.is_counted = suspects.is_likeliest(&block.place);
+        if suspects.replace_block(snapshot) || has_only_calls(finding) {
+            block.severity = None;
+        } else if suspects.explain_all() || is_shown_at_calls(finding) {
+            // Without the history, an edit of the module cannot be ruled out. So a hint stays there.
+            block.severity = Some(Severity::Hint);
+        }
+    }
+    marks.insert(0, block);
+    marks
+}
+
+/// The calls of a finding that have no comment. Several instances or workspaces can share one.
+pub(super) fn list_calls<'a>(snapshot: &Snapshot, finding: &'a Finding) -> Vec<Place<'a>> {
+    let mut seen = HashSet::new();
+    Place::calls(finding)
+        .filter(|call| seen.insert(call.location.clone()) && !is_accepted_for(snapshot, call))
+        .collect()
+}
+
+/// Whether the calls of a finding lead to no block, as for a module that is not downloaded.
+fn has_only_calls(finding: &Finding) -> bool {
+    is_shown_at_calls(finding)
+        && !finding
+            .causes
+            .calls
+            .iter()
+            .flat_map(|call| &call.related)
+            .any(|related| related.is_declaration)
+}
+
+fn severity_in_editor(finding: &Finding) -> Severity {
+    match Check::by_code(finding.code) {
+        Some(check)
+            if !finding.has_custom_severity && check.severity_in_editor() < check.severity =>
+        {
+            finding.severity.min(check.severity_in_editor())
+        }
+        _ => finding.severity,
+    }
+}
+
+/// The causes of a finding that may be the user's edit, the likeliest first.
+struct Suspects<'a> {
+    finding: &'a Finding,
+    causes: Vec<Place<'a>>,
+    /// Whether the base shows that they are edited.
+    are_edited: bool,
+}
+
+impl<'a> Suspects<'a> {
+    fn find(snapshot: &Snapshot, finding: &'a Finding) -> Self {
+        let candidates = Candidate::list(snapshot, finding);
+        let are_edited = candidates.iter().any(|candidate| candidate.is_edited);
+        let causes = if are_edited {
+            let mut parties = HashSet::new();
+            candidates
+                .into_iter()
+                // If the block itself is edited, the remaining causes are less likely.
+                .take_while(|candidate| !candidate.place.is_own())
+                .filter(|candidate| parties.insert(candidate.place.party()))
+                .map(|candidate| Place {
+                    location: candidate.line,
+                    ..candidate.place
+                })
+                .collect()
+        } else {
+            // The harm is older than the base, so only the state can show its cause.
+            Place::causes(finding).filter(is_likely).collect()
+        };
+        Self {
+            finding,
+            causes,
+            are_edited,
+        }
+    }
+
+    /// Leaves out the location of the finding. For an installed module, that is the call already.
+    fn distant(&self) -> impl Iterator<Item = &Place<'a>> {
+        self.causes
+            .iter()
+            .filter(|cause| cause.location != self.finding.location)
+    }
+
+    fn is_likeliest(&self, place: &Place) -> bool {
+        let first = self
+            .causes
+            .iter()
+            .find(|cause| cause.party() == place.party());
+        first.is_none_or(|cause| cause.location == place.location)
+    }
+
+    fn explain_all(&self) -> bool {
+        let confirmed = self
+            .causes
+            .iter()
+            .filter(|cause| self.are_edited || is_confirmed(cause));
+        is_caused_elsewhere(self.finding, confirmed)
+    }
+
+    /// Whether the block of the resource needs no mark beside theirs.
+    fn replace_block(&self, snapshot: &Snapshot) -> bool {
+        let own = &self.finding.location;
+        let is_in_file = |cause: &Place| cause.location.path == own.path;
+        if follows_leader(self.finding, &self.causes) {
+            return true;
+        }
+        if self.explain_all() {
+            return self.are_edited || self.causes.iter().all(is_in_file);
+        }
+        snapshot.block_at(own).is_some_and(|block| {
+            self.distant()
+                .any(|cause| is_in_file(cause) && block.block().span.contains(cause.location.span))
+        })
+    }
+}

@@ -1,0 +1,29 @@
+//! Which findings does a workspace have? Runs the checks, applies settings and comments, and updates the
+//! result after an edit.
+
+pub(crate) mod allow;
+mod finding_cache;
+mod finding_store;
+mod findings;
+mod fix_lister;
+mod ignored_calls;
+pub(crate) mod moved_objects;
+mod settings;
+mod shared_files;
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_inputs::settings::Settings;
+
+use crate::model::Finding;
+
+pub use finding_store::FindingsByFile;
+pub(crate) use finding_store::list_files;
+pub use findings::Findings;
+pub use fix_lister::{FixLister, list_fixes};
+pub use settings::{has_settings_errors, read_editor_settings};
+
+/// Runs all checks. Returns the findings sorted by file and location. `editor` are the settings of
+/// an editor, which override `gantrycd.hcl`.
+pub fn run(snapshot: &Snapshot, editor: &Settings) -> Vec<Finding> {
+    Findings::new(snapshot, editor).into_vec()
+}

@@ -1,0 +1,228 @@
+//! The editor and the gate take their problems, helps and fixes from one review.
+
+use gantrycd_support::test_editor::Hold;
+
+use super::behind::{behind, bucket};
+use super::early_apply::{topic, with_applied_reader};
+use super::*;
+
+const BUCKET_READER: &str = "data \"aws_s3_bucket\" \"logs\" {\n  bucket = \"shop-logs\"\n}\n";
+
+fn move_bucket(repository: &Repository) {
+    repository.write("a/main.tf", "\n");
+    repository.write("b/main.tf", BUCKET);
+}
+
+fn apply_bucket(repository: &Repository) {
+    let mut attributes = bucket("logs");
+    attributes["id"] = "shop-logs".into();
+    repository.import_state("a", &[("aws_s3_bucket.logs", attributes)]);
+    repository.import_state("b", &[]);
+}
+
+fn list_actions(editor: &mut TestEditor, file: &str) -> String {
+    let actions = editor.code_actions(file, [0, 0, 0, 0], None);
+    Value::from_iter(actions.iter().map(|it| it["title"].clone())).to_string()
+}
+
+#[test]
+fn an_ignore_comment_is_not_offered_for_a_move_and_ends_none() {
+    for has_states in [false, true] {
+        let repository = behind(&[("a", BUCKET), ("b", ""), ("c", "")], |it| {
+            it.write("c/main.tf", TOPIC)
+        });
+        if has_states {
+            apply_bucket(&repository);
+        }
+        move_bucket(&repository);
+        let actions = list_actions(&mut TestEditor::start(repository.root()), "b/main.tf");
+        assert!(!actions.contains("Ignore"), "{actions}");
+        assert_eq!(actions.contains("Finish the move"), has_states, "{actions}");
+
+        repository.write(
+            "b/main.tf",
+            format!("# gantrycd:resource-identity: ignore=true\n{BUCKET}"),
+        );
+        let report = repository.run("check --since=origin/main --only=unfinished-move");
+        assert_eq!(report.code, Some(1), "{report:?}");
+    }
+}
+
+#[test]
+fn the_reader_of_a_moved_object_gets_the_help_of_the_move() {
+    let repository = Repository::new(&[("a", BUCKET), ("b", ""), ("c", BUCKET_READER)]);
+    apply_bucket(&repository);
+    repository.import_state("c", &[("data.aws_s3_bucket.logs", bucket("logs"))]);
+    move_bucket(&repository);
+    let mut editor = TestEditor::start(repository.root());
+    assert_eq!(editor.problems("a/main.tf"), ["1 error unfinished-move"]);
+    assert!(editor.all_problems()[0].contains("this also affects c"));
+
+    let report = json(&repository.run("check --since=HEAD --format=json"));
+    let findings = report["findings"].as_array().unwrap();
+    assert_eq!(findings.len(), 3);
+    for finding in findings {
+        assert_eq!(finding["group"]["id"], 0);
+        assert!(
+            finding["message"]
+                .as_str()
+                .unwrap()
+                .ends_with("finish-move --since HEAD`.")
+        );
+    }
+}
+
+#[test]
+fn the_key_of_another_stack_is_restored_and_no_state_is_copied() {
+    for has_states in [false, true] {
+        let repository = Repository::new(&[("a", BUCKET), ("b", TOPIC), ("c", &remote_state("b"))]);
+        if has_states {
+            apply_bucket(&repository);
+            repository.import_state("b", &[("aws_sns_topic.sales", topic("sales"))]);
+        }
+        repository.edit("b/setup.tf", "\"b\"", "\"a\"");
+        let shown = TestEditor::start(repository.root()).all_problems().concat();
+        for text in [shown, repository.run("check --since=HEAD").out] {
+            assert!(text.contains("restore the `key` of b"), "{text}");
+            assert!(
+                !["abandoned-state", "init", "new state"]
+                    .iter()
+                    .any(|it| text.contains(it)),
+                "{text}"
+            );
+        }
+        repository.edit("b/setup.tf", "\"a\"", "\"free\"");
+        assert_eq!(repository.new_findings()[0], "warning abandoned-state b");
+    }
+}
+
+#[test]
+fn the_base_shows_that_nothing_has_moved() {
+    let repository = Repository::new(&[("a", TOPIC), ("b", TOPIC)]);
+    repository.import_state("a", &[("aws_sns_topic.sales", topic("sales"))]);
+    repository.write("a/main.tf", "\n");
+    let shown = TestEditor::start(repository.root()).all_problems().concat();
+    assert!(
+        shown.contains("duplicate-identity") && !shown.contains("unfinished-move"),
+        "{shown}"
+    );
+}
+
+#[test]
+fn an_assumed_reader_leaves_the_error_for_a_proven_one() {
+    let repository = with_applied_reader(TOPIC);
+    repository.add_stack("c", READER);
+    repository.commit();
+    repository.write("a/main.tf", "\n");
+    assert_eq!(repository.new_findings(), ["error breaks-reader a"]);
+    assert_eq!(
+        TestEditor::start(repository.root()).problems("a/main.tf"),
+        ["1 error breaks-reader"]
+    );
+}
+
+#[test]
+fn an_old_duplicate_stays_in_a_stack_that_gets_an_assumed_state() {
+    let repository = Repository::new(&[
+        ("a", &[BUCKET, TOPIC].concat()),
+        ("b", &[BUCKET, READER].concat()),
+        ("c", BUCKET),
+    ]);
+    let mut editor = TestEditor::start(repository.root());
+    editor.open_with("a/main.tf", BUCKET);
+    for file in ["a/main.tf", "b/main.tf", "c/main.tf"] {
+        assert_eq!(
+            editor.problems(file)[0],
+            "1 error duplicate-identity",
+            "{file}"
+        );
+    }
+}
+
+#[test]
+fn each_repository_of_a_window_names_its_own_base() {
+    let other = behind(&[("x", "")], |it| it.write("x/main.tf", "locals {}\n"));
+    let own = Repository::new(&[("a", &[BUCKET, TOPIC].concat()), ("b", ""), ("c", READER)]);
+    let parent = Example::empty();
+    let show = || {
+        for (name, repository) in [("own", &own), ("other", &other)] {
+            fs::rename(repository.root(), parent.path(name)).unwrap();
+        }
+        let shown = TestEditor::builder(parent.root())
+            .folders(&["own", "other"])
+            .start()
+            .all_problems()
+            .concat();
+        for (name, repository) in [("own", &own), ("other", &other)] {
+            fs::rename(parent.path(name), repository.root()).unwrap();
+        }
+        assert!(
+            !shown.contains("origin/main") && !shown.contains("gantrycd-ls"),
+            "{shown}"
+        );
+        shown
+    };
+    move_bucket(&own);
+    assert!(show().contains("this assumes that HEAD is deployed"));
+    apply_bucket(&own);
+    assert!(show().contains("help: to keep the object, take the quick fix"));
+}
+
+#[test]
+fn an_outdated_review_keeps_its_problems_but_offers_no_fix() {
+    let repository = Repository::new(&[("a", BUCKET), ("b", "")]);
+    apply_bucket(&repository);
+    move_bucket(&repository);
+    let mut editor = TestEditor::start(repository.root());
+    let before = editor.problems("b/main.tf");
+    editor.hold(Hold::Job);
+    editor.open_with("b/main.tf", &format!("{BUCKET}# gantrycd-ls: allow\n"));
+    assert_eq!(
+        editor.problems("b/main.tf"),
+        [&before[0], "4 warning malformed-allow"]
+    );
+
+    let mut params = editor.document_params("b/main.tf");
+    params["range"] = gantrycd_support::test_editor::range([0; 4]);
+    params["context"] = json!({ "diagnostics": [] });
+    let request = editor.send_request("textDocument/codeAction", params);
+    editor.advance(std::time::Duration::from_secs(1));
+    assert!(
+        !editor
+            .answer(request)
+            .unwrap()
+            .to_string()
+            .contains("newText")
+    );
+
+    editor.release(Hold::Job);
+    assert!(list_actions(&mut editor, "b/main.tf").contains("Finish the move"));
+    editor.hold(Hold::Job);
+    editor.set_text("b/main.tf", "\n");
+    assert_eq!(editor.problems("b/main.tf"), NOTHING);
+}
+
+#[test]
+fn applied_harm_hides_no_pending_loss_at_the_same_line() {
+    let call = |name| format!("module \"m\" {{\n  source = \"../m\"\n  n      = \"{name}\"\n}}\n");
+    let repository = Repository::new(&[
+        ("a", &call("logs")),
+        ("b", &call("mail")),
+        ("c", BUCKET_READER),
+    ]);
+    repository.write(
+        "m/main.tf",
+        BUCKET.replace("-logs", "-${var.n}") + "variable \"n\" {}\n",
+    );
+    repository.commit();
+    repository.edit("m/main.tf", "shop-", "shop-new-");
+    let address = "module.m.aws_s3_bucket.logs";
+    repository.import_state("a", &[(address, bucket("new-logs"))]);
+    repository.import_state("b", &[(address, bucket("mail"))]);
+    repository.import_state("c", &[("data.aws_s3_bucket.logs", bucket("logs"))]);
+    let shown = TestEditor::start(repository.root()).all_problems().concat();
+    assert!(
+        shown.contains("a no longer has") && shown.contains("data-loss"),
+        "{shown}"
+    );
+}
