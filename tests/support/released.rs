@@ -11,10 +11,15 @@ use super::paths;
 use super::terraform::write_files;
 
 /// The releases that have results for the repositories in `organization`.
-pub const RELEASES_WITH_INDEX: [&str; 5] = ["1aa028a", "8bb9138", "5e8e99f", "8ba7de5", "16be018"];
+pub const RELEASES_WITH_INDEX: [&str; 6] = [
+    "1aa028a", "8bb9138", "5e8e99f", "8ba7de5", "16be018", "7d8fcae",
+];
 
 /// The releases that also have their codes, fingerprints, modules and the answers of their server.
-pub const RELEASES_WITH_SERVER: [&str; 4] = ["8bb9138", "5e8e99f", "8ba7de5", "16be018"];
+pub const RELEASES_WITH_SERVER: [&str; 5] = ["8bb9138", "5e8e99f", "8ba7de5", "16be018", "7d8fcae"];
+
+/// The releases that also have consent files, and the commands and settings of their editor plugins.
+pub const RELEASES_WITH_EDITORS: [&str; 2] = ["16be018", "7d8fcae"];
 
 pub fn released(path: &str) -> PathBuf {
     paths::repository().join("tests/released").join(path)

@@ -1,7 +1,11 @@
 //! The capabilities, commands and requests that releases offered to editors, and the commands and
 //! settings of their plugins.
 
-use gantrycd_support::released::{RELEASES_WITH_SERVER, assert_has_fields, read_json, stored_by};
+use std::fs;
+
+use gantrycd_support::released::{
+    RELEASES_WITH_EDITORS, RELEASES_WITH_SERVER, assert_has_fields, read_json, released, stored_by,
+};
 use gantrycd_support::test_editor::TestEditor;
 use serde_json::{Value, json};
 
@@ -50,7 +54,7 @@ fn assert_answers(release: &str) {
 fn the_stored_variables_of_github_are_shown() {
     const WORKFLOW: &str = ".github/workflows/apply.yml";
     for release in [
-        "344ec98", "1aa028a", "8bb9138", "5e8e99f", "8ba7de5", "16be018",
+        "344ec98", "1aa028a", "8bb9138", "5e8e99f", "8ba7de5", "16be018", "7d8fcae",
     ] {
         let workspace = stored_by(release);
         workspace.write(
@@ -65,17 +69,24 @@ fn the_stored_variables_of_github_are_shown() {
     }
 }
 
+/// Joins one list in `editors` of all releases. Each line has one name.
+fn read_plugin_lists(file: &str) -> String {
+    RELEASES_WITH_EDITORS
+        .map(|release| fs::read_to_string(released(&format!("{release}/editors/{file}"))).unwrap())
+        .concat()
+}
+
 #[test]
 fn all_commands_and_settings_of_vscode_remain() {
     let manifest = include_str!("../../../editors/vscode/package.json");
     let manifest: Value = manifest.parse().unwrap();
     let commands = manifest["contributes"]["commands"].as_array().unwrap();
-    for id in include_str!("../../released/16be018/editors/vscode-commands.txt").lines() {
+    for id in read_plugin_lists("vscode-commands.txt").lines() {
         let exists = commands.iter().any(|command| command["command"] == id);
         assert!(exists, "{id}");
     }
     let settings = &manifest["contributes"]["configuration"]["properties"];
-    for key in include_str!("../../released/16be018/editors/vscode-settings.txt").lines() {
+    for key in read_plugin_lists("vscode-settings.txt").lines() {
         assert!(settings.get(key).is_some(), "{key}");
     }
 }
@@ -83,7 +94,7 @@ fn all_commands_and_settings_of_vscode_remain() {
 #[test]
 fn all_commands_of_neovim_remain() {
     let source = include_str!("../../../editors/neovim/lua/gantrycd/commands.lua");
-    for name in include_str!("../../released/16be018/editors/neovim-commands.txt").lines() {
+    for name in read_plugin_lists("neovim-commands.txt").lines() {
         assert!(source.contains(&format!("command('{name}',")), "{name}");
     }
 }

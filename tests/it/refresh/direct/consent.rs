@@ -3,7 +3,7 @@
 use std::fs;
 
 use gantrycd_base::files::canonical_path;
-use gantrycd_support::released::released;
+use gantrycd_support::released::{RELEASES_WITH_EDITORS, released};
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
@@ -187,20 +187,26 @@ fn a_newer_file_gives_no_consent_and_an_unstored_answer_holds() {
 
 #[test]
 fn the_answers_of_a_release_still_count() {
+    for release in RELEASES_WITH_EDITORS {
+        assert_answers_count(release);
+    }
+}
+
+fn assert_answers_count(release: &str) {
     let (gateway, _) = aws::start(&["a"]);
     let clone = FreshClone::new(&gateway);
     clone.files.remove("gantrycd.hcl");
     let answers = ["keep", "never", "once"];
     for answer in answers {
         clone.add_stack(&format!("{answer}/a"), &aws::backend("a", ""));
-        let stored = fs::read(released(&format!("16be018/consent/{answer}.json"))).unwrap();
+        let stored = fs::read(released(&format!("{release}/consent/{answer}.json"))).unwrap();
         clone.home.write(&consent_file(&clone, answer), stored);
     }
     let list_fetched = || answers.map(|answer| !clone.stored(answer, "a").is_empty());
     let mut editor = clone.start_editor(&answers, LOGGED_IN);
     editor.advance(10 * ROUND);
     assert_no_message(&mut editor);
-    assert_eq!(list_fetched(), [true, false, false]);
+    assert_eq!(list_fetched(), [true, false, false], "{release}");
     refresh(&mut editor, json!({ "workspaces": "all" }));
-    assert_eq!(list_fetched(), [true, false, true]);
+    assert_eq!(list_fetched(), [true, false, true], "{release}");
 }
