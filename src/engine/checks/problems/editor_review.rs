@@ -94,7 +94,12 @@ impl EditorReview {
         let mut changed = BTreeSet::new();
         let checked = self.checkout.files().map(|(path, _)| path);
         for path in self.files().chain(previous.files()).chain(checked) {
-            if self.list(path) != previous.list(path)
+            // Another base or tip can put an equal finding on another line.
+            let depends_on_base = self.list(path).iter().any(|entry| entry.is_new)
+                || self.snapshot.is_merged(path)
+                || previous.snapshot.is_merged(path);
+            if depends_on_base
+                || self.list(path) != previous.list(path)
                 || !previous.is_current_for(path, self.snapshot.checkout(), &self.checkout)
             {
                 changed.insert(path.clone());
