@@ -28,7 +28,9 @@ pub fn a_comment_above_the_shown_line_accepts_the_problem(case: &CaseRun) -> Vio
         }
         // The user of an editor looks only at the edited files.
         let in_editor = list_problems(&reviewed.editor).filter(|it| {
-            it.severity > Severity::Hint && reviewed.edit.older.contains_key(&*it.location.path)
+            it.severity > Severity::Hint
+                && !is_duplicate(it.main())
+                && reviewed.edit.older.contains_key(&*it.location.path)
         });
         let in_report = ReportProblems::new(&reviewed.gate.snapshot, &reviewed.findings).list();
         let mut tried = BTreeSet::new();

@@ -78,7 +78,9 @@ fn the_comment_works_for_a_typed_copy_with_an_unknown_scope() {
     }
     repository.commit();
     repository.write("b/main.tf", TOPIC);
-    assert!(repository.new_findings()[0].contains("unknown-scope"));
+    // The report has this note at both backends, so it is not compared with the editor.
+    let report = run(repository.root(), &["check", "--since=HEAD"]).out;
+    assert!(report.contains("unknown-scope"), "{report}");
     accept_first_problem(&repository, "b/main.tf");
     assert_quiet(&repository);
 }
