@@ -81,15 +81,20 @@ impl EditorProblems {
         if review.is_current_for(path, &self.snapshot, &self.findings) {
             return vec![self.list_reviewed(review, path, |_| true)];
         }
-        let mut resolved: HashSet<_> = review
+        // A finding with another harm has ended too, as a plain duplicate does if its block is deleted.
+        let current: HashSet<_> = self
+            .findings
+            .list(path)
+            .iter()
+            .map(|it| (it.subject(), it.harm()))
+            .collect();
+        let resolved: HashSet<_> = review
             .checkout
             .list(path)
             .iter()
+            .filter(|it| !current.contains(&(it.subject(), it.harm())))
             .map(|it| it.subject())
             .collect();
-        for finding in self.findings.list(path) {
-            resolved.remove(&finding.subject());
-        }
         let is_kept =
             |finding: &Finding| is_cross_stack(finding) && !resolved.contains(&finding.subject());
         vec![

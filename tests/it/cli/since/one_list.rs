@@ -226,3 +226,19 @@ fn applied_harm_hides_no_pending_loss_at_the_same_line() {
         "{shown}"
     );
 }
+
+#[test]
+fn an_outdated_review_does_not_call_a_destruction_a_plain_duplicate() {
+    let repository = Repository::new(&[("a", TOPIC), ("b", TOPIC)]);
+    for stack in ["a", "b"] {
+        repository.import_state(stack, &[("aws_sns_topic.sales", topic("sales"))]);
+    }
+    repository.write("a/other.tf", "locals {}\n");
+    let mut editor = TestEditor::start(repository.root());
+    assert_eq!(editor.problems("a/main.tf").len(), 1);
+    editor.hold(Hold::Job);
+    editor.open_with("a/main.tf", "\n");
+    assert_eq!(editor.problems("a/main.tf"), NOTHING);
+    editor.release(Hold::Job);
+    assert!(editor.all_problems()[0].contains("destroys"));
+}
