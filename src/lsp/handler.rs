@@ -70,6 +70,15 @@ impl LspHandler {
         Ok(items.await?.unwrap_or_default())
     }
 
+    /// Handles `gantrycd/filesToSave`. It must not wait for an analysis, because it blocks a save.
+    pub(crate) async fn files_to_save(
+        &self,
+        document: lsp::TextDocumentIdentifier,
+    ) -> Result<unsaved_edits::FilesToSave> {
+        let path = self.session.path_of(&document.uri).unwrap_or_default();
+        Ok(unsaved_edits::start_save(&self.server, &path))
+    }
+
     /// Handles `window/workDoneProgress/cancel`.
     pub(crate) async fn work_done_progress_cancel(
         &self,

@@ -35,7 +35,7 @@ use crate::protocol::log::SessionLog;
 use crate::protocol::parent_process;
 use crate::protocol::uri::{DID_OPEN, URI_MEMBERS, UriNormalizer};
 use crate::requests::Server;
-use crate::requests::tree;
+use crate::requests::{tree, unsaved_edits};
 use crate::runtime::settle::SettleRequest;
 use crate::runtime::tasks::{self, Work};
 use crate::session::Session;
@@ -72,6 +72,7 @@ pub(crate) async fn serve(
         }
     })
     .custom_method(tree::METHOD, LspHandler::tree)
+    .custom_method(unsaved_edits::METHOD, LspHandler::files_to_save)
     // tower-lsp does not know this notification
     .custom_method(CANCEL_PROGRESS, LspHandler::work_done_progress_cancel)
     .finish();

@@ -75,3 +75,6 @@ export interface Graph {
   format: string;
   text: string;
 }
+
+/** Asks the client to save the other files of a fix or a rename. */
+export const saveFiles = new NotificationType<{ uris: string[] }>('gantrycd/saveFiles');

@@ -138,6 +138,7 @@ export class Session implements vscode.Disposable {
       }
     });
     client.onNotification(protocol.status, it => this.statusReceived.fire(it));
+    client.onNotification(protocol.saveFiles, it => void saveFiles(it.uris));
     try {
       await client.start();
     } catch (error) {
@@ -174,7 +175,8 @@ export class Session implements vscode.Disposable {
     const defaultHandler = client.createDefaultErrorHandler();
     client.registerFeature({
       fillClientCapabilities: capabilities => {
-        capabilities.experimental = { ...(capabilities.experimental as object | undefined), gantrycd: { status: true } };
+        const gantrycd = { status: true, saveFiles: true };
+        capabilities.experimental = { ...(capabilities.experimental as object | undefined), gantrycd };
       },
       initialize: () => {},
       getState: () => ({ kind: 'static' }),
@@ -214,6 +216,16 @@ export class Session implements vscode.Disposable {
 
   dispose(): void {
     vscode.Disposable.from(this.stateChanged, this.statusReceived, this.trace, this.log).dispose();
+  }
+}
+
+/** Saves the other files of a fix or a rename in order. The server warns of each file that stays unsaved. */
+async function saveFiles(uris: string[]): Promise<void> {
+  for (const uri of uris.map(it => vscode.Uri.parse(it).toString())) {
+    const document = vscode.workspace.textDocuments.find(it => it.uri.toString() === uri);
+    if (document?.isDirty && !(await document.save())) {
+      return;
+    }
   }
 }
 

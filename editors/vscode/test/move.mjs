@@ -1,4 +1,4 @@
-// After "Finish the move" and one save, both stacks are right on disk, or a message names the other file.
+// After "Finish the move" and one save, both stacks are right on disk.
 
 import fs from 'node:fs';
 import path from 'node:path';
@@ -35,12 +35,7 @@ await runScenario(async () => {
     const settings = { 'files.refactoring.autoSave': savesByItself };
     await withEditor({ install: PACKAGE, query: [['openFile', NEW]], settings }, async page => {
       await takeFixAndSave(page);
-      if (savesByItself) {
-        await waitUntil('the `removed` block on disk', () => read(OLD).includes('destroy = false'));
-      } else {
-        const warning = 'split/old/main.tf is changed too, but not saved';
-        await page.locator('.notification-list-item-message', { hasText: warning }).first().waitFor();
-      }
+      await waitUntil('the `removed` block on disk', () => read(OLD).includes('destroy = false'));
     });
   }
 });

@@ -1,4 +1,4 @@
-//! Tells the user about the files that a fix or a rename has changed out of sight.
+//! Has the client save the files that a fix or a rename has changed out of sight, or warns of them.
 //!
 //! Editors such as Neovim apply an edit to hidden buffers. The findings then disappear, although one
 //! half of a move is not on disk. The protocol does not say that a client has applied an edit, so the
@@ -15,12 +15,14 @@ use gantrycd_checks::Edit;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tower_lsp::ls_types::notification::Notification;
-use tower_lsp::ls_types::{MessageType, Uri};
+use tower_lsp::ls_types::{MessageType, TextDocumentIdentifier, Uri};
 
 use super::OpenFile;
 use super::Server;
 use crate::runtime::{clock, tasks};
 use crate::session::notice::show_notice;
+
+pub(crate) const METHOD: &str = "gantrycd/filesToSave";
 
 /// A client that cannot resolve actions gets the edits of all actions at each cursor position.
 const MAX_OFFERS: usize = 16;
@@ -41,6 +43,13 @@ struct SaveFilesParams {
     uris: Vec<Uri>,
 }
 
+/// The files that the client writes before and after the one that the user saves.
+#[derive(Default, Serialize)]
+pub(crate) struct FilesToSave {
+    before: Vec<TextDocumentIdentifier>,
+    after: Vec<TextDocumentIdentifier>,
+}
+
 /// The edits that reach beyond the file in which the user has asked for them.
 #[derive(Default)]
 pub(crate) struct UnsavedEdits {
@@ -54,8 +63,8 @@ struct SpreadEdit {
     /// The file that the user sees.
     origin: Arc<Path>,
     files: BTreeMap<Arc<Path>, EditedFile>,
-    /// False after the first save, and after an undo: a save must not complete what the user took back.
-    may_save_files: bool,
+    /// Whether the client has saved one of the files, or has asked which ones to save.
+    is_save_started: bool,
     /// Whether the pause before its warning has started, and not yet ended.
     awaits_warning: bool,
 }
@@ -68,9 +77,20 @@ struct EditedFile {
     after: Source,
     /// Whether its document has had the text `after`.
     is_applied: bool,
+    /// Whether its document has returned to the text `before`, with no redo since.
+    is_undone: bool,
+    /// Whether the client has saved it since the edit. Later changes are the user's to save.
+    was_saved: bool,
 }
 
 impl EditedFile {
+    /// Whether the edit adds or completes a `removed` block. Until that is on disk, an apply
+    /// destroys the object.
+    fn prevents_destruction(&self) -> bool {
+        let count = |source: &Source| source.text().matches(" destroy = false").count();
+        count(&self.after) > count(&self.before)
+    }
+
     fn is_unsaved(&self, server: &Server, path: &Path) -> bool {
         let saved = files::read_text(path).unwrap_or_default();
         match server.session.documents.get(path) {
@@ -96,19 +116,45 @@ impl SpreadEdit {
                 before,
                 after: Source::new(str::from_utf8(&after).ok()?),
                 is_applied: false,
+                is_undone: false,
+                was_saved: false,
             };
             Some((path.clone(), edited))
         });
         Some(Self {
             origin: file.path.as_path().into(),
             files: files.collect::<Option<_>>()?,
-            may_save_files: true,
+            is_save_started: false,
             awaits_warning: false,
         })
     }
 
     fn concerns(&self, path: &Path) -> bool {
         *self.origin == *path || self.files.contains_key(path)
+    }
+
+    fn is_undone(&self) -> bool {
+        self.files.values().any(|file| file.is_undone)
+    }
+
+    /// Adds the files that the client must save together with `path`.
+    fn add_files_to_save(&self, server: &Server, path: &Path, to_save: &mut FilesToSave) {
+        // A save must not complete what the user took back.
+        if self.is_undone() {
+            return;
+        }
+        for (other, file) in &self.files {
+            if **other == *path || file.was_saved {
+                continue;
+            }
+            let uri = server.session.uri_of(other);
+            let document = uri.map(|uri| TextDocumentIdentifier { uri });
+            if file.prevents_destruction() {
+                to_save.before.extend(document);
+            } else {
+                to_save.after.extend(document);
+            }
+        }
     }
 }
 
@@ -146,13 +192,15 @@ pub(crate) fn note_text(server: &Arc<Server>, path: &Path) {
         offered.clear();
         applied.push(edit);
     }
+    let saves_files = server.session.capabilities().saves_files;
     for edit in applied.iter_mut() {
         if let Some(file) = edit.files.get_mut(path) {
-            edit.may_save_files &= !(file.is_applied && has_text(&file.before));
+            file.is_undone |= file.is_applied && has_text(&file.before);
+            file.is_undone &= !has_text(&file.after);
             let is_newly_applied = !file.is_applied && has_text(&file.after);
             file.is_applied |= is_newly_applied;
             // A slow client can report a further file after the pause, which then starts again.
-            if is_newly_applied && !edit.awaits_warning {
+            if is_newly_applied && !saves_files && !edit.awaits_warning {
                 edit.awaits_warning = true;
                 tasks::spawn(warn_of_unsaved_files(server.clone(), edit.origin.clone()));
             }
@@ -160,20 +208,36 @@ pub(crate) fn note_text(server: &Arc<Server>, path: &Path) {
     }
 }
 
+/// Lists the files to save with `path`. A further call lists them again, because a write can fail.
+pub(crate) fn start_save(server: &Server, path: &Path) -> FilesToSave {
+    let mut to_save = FilesToSave::default();
+    let mut applied = server.unsaved_edits.applied.lock();
+    for edit in applied.iter_mut().filter(|edit| edit.concerns(path)) {
+        edit.is_save_started = true;
+        edit.add_files_to_save(server, path, &mut to_save);
+    }
+    to_save
+}
+
 /// The user has saved one file of an edit, so the others must follow.
 pub(crate) fn note_save(server: &Arc<Server>, path: &Path) {
-    let (mut uris, mut is_concerned) = (Vec::new(), false);
+    let (mut to_save, mut is_concerned) = (FilesToSave::default(), false);
     let mut applied = server.unsaved_edits.applied.lock();
     for edit in applied.iter_mut().filter(|edit| edit.concerns(path)) {
         is_concerned = true;
-        if std::mem::take(&mut edit.may_save_files) && server.session.capabilities().saves_files {
-            let others = edit.files.keys().filter(|other| ***other != *path);
-            uris.extend(others.filter_map(|other| server.session.uri_of(other)));
+        if !edit.is_save_started && server.session.capabilities().saves_files {
+            edit.add_files_to_save(server, path, &mut to_save);
+        }
+        edit.is_save_started = true;
+        if let Some(file) = edit.files.get_mut(path) {
+            file.was_saved = true;
         }
     }
     if !is_concerned {
         return;
     }
+    let documents = to_save.before.into_iter().chain(to_save.after);
+    let uris: Vec<_> = documents.map(|document| document.uri).collect();
     let (server, path) = (server.clone(), Arc::from(path));
     // a handler must not wait for the client
     tasks::spawn(async move {
@@ -210,11 +274,12 @@ fn list_unsaved_files(server: &Server, seen: &Path) -> BTreeMap<Arc<Path>, Box<s
             return true;
         }
         edit.awaits_warning = false;
+        let awaits_save = !edit.is_save_started && !edit.is_undone();
         let mut is_pending = false;
         for (path, file) in &edit.files {
             if file.is_unsaved(server, path) {
                 // The user may have discarded a file that is not open, so one save reminds of it.
-                is_pending |= edit.may_save_files || server.session.documents.contains_key(path);
+                is_pending |= awaits_save || server.session.documents.contains_key(path);
                 names.insert(path.clone(), file.name.clone());
             }
         }

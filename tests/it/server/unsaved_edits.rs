@@ -85,10 +85,54 @@ fn a_client_that_offers_it_saves_the_other_file() {
     let workspace = paste();
     let mut editor = start_saving_client(&workspace);
     take_fix(&mut editor);
+    assert_eq!(take_notices_after_pause(&mut editor), [""; 0]);
     editor.save(NEW);
     assert_eq!(
         editor.take("gantrycd/saveFiles"),
         [json!({ "uris": [editor.uri(OLD)] })]
+    );
+}
+
+fn files_to_save(editor: &mut TestEditor, file: &str) -> Value {
+    let params = json!({ "uri": editor.uri(file) });
+    editor.request("gantrycd/filesToSave", params)
+}
+
+#[test]
+fn the_removed_block_is_listed_first_until_it_is_saved() {
+    let workspace = paste();
+    let mut editor = start_saving_client(&workspace);
+    editor.open(OLD);
+    let fix = find_fix(&mut editor);
+    apply_to_file(&mut editor, &fix, NEW);
+    apply_to_file(&mut editor, &fix, OLD);
+    assert_eq!(
+        files_to_save(&mut editor, NEW),
+        json!({ "before": [{ "uri": editor.uri(OLD) }], "after": [] })
+    );
+    assert_eq!(
+        files_to_save(&mut editor, OLD),
+        json!({ "before": [], "after": [{ "uri": editor.uri(NEW) }] })
+    );
+    editor.save(OLD);
+    assert_eq!(files_to_save(&mut editor, NEW)["before"], json!([]));
+    editor.save(NEW);
+    assert_eq!(take_notices_after_pause(&mut editor), [""; 0]);
+    assert!(editor.take("gantrycd/saveFiles").is_empty());
+}
+
+#[test]
+fn a_redo_lists_the_other_file_again() {
+    let workspace = paste();
+    let mut editor = start_saving_client(&workspace);
+    take_fix(&mut editor);
+    let fixed = editor.text(NEW).to_owned();
+    editor.set_text(NEW, &workspace.read(NEW));
+    assert_eq!(files_to_save(&mut editor, NEW)["before"], json!([]));
+    editor.set_text(NEW, &fixed);
+    assert_eq!(
+        files_to_save(&mut editor, NEW)["before"],
+        json!([{ "uri": editor.uri(OLD) }])
     );
 }
 
@@ -97,7 +141,6 @@ fn no_file_is_saved_after_an_undo() {
     let workspace = paste();
     let mut editor = start_saving_client(&workspace);
     take_fix(&mut editor);
-    assert_eq!(take_notices_after_pause(&mut editor), [WARNING]);
     editor.set_text(NEW, &workspace.read(NEW));
     editor.save(NEW);
     assert_eq!(take_notices_after_pause(&mut editor), [WARNING]);

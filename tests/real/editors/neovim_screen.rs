@@ -1,4 +1,4 @@
-//! The screen of Neovim with the plugin and default settings, in a terminal of 100 columns.
+//! The screen of Neovim with the plugin and default settings, in a terminal of 100 or 80 columns.
 
 use std::path::Path;
 
@@ -6,7 +6,7 @@ use gantrycd_support::{example::Example, terminal::Terminal, tools};
 
 use crate::editors::neovim::{neovims, newest_neovim};
 use crate::editors::working_day::{FIRST_FILE, Screen, WorkingDay};
-use crate::editors::{path_with_server, with_reader_and_user};
+use crate::editors::{path_with_server, with_reader_and_user, with_stack_to_split};
 
 #[test]
 #[ignore = "needs Neovim and tmux"]
@@ -103,6 +103,71 @@ fn find_the_user(editor: &Terminal) {
     editor.wait_for(user);
     editor.press(&[":cclose", "Enter"]);
     editor.wait_until("the list is closed", |screen| !screen.contains(user));
+}
+
+const OLD: &str = "split/old/main.tf";
+const NEW: &str = "split/new/main.tf";
+
+/// Takes "Finish the move" in 80 columns. Neovim then logs each write in the file `writes`.
+fn finish_move(neovim: &Path, [workspace, home]: [&Example; 2]) -> Terminal {
+    let table = "resource \"aws_dynamodb_table\" \"carts\" { name = \"carts\" }\n";
+    workspace.write(OLD, workspace.read(OLD).replace(table, ""));
+    workspace.write(NEW, [table, &workspace.read(NEW)].concat());
+    let log = "autocmd BufWritePost * call writefile([expand('%:.')], 'writes', 'a')";
+    let editor = start(neovim, [workspace, home], log, NEW);
+    editor.set_columns(80);
+    editor.wait_for("split/old destroys a table");
+    editor.press(&["gra"]);
+    editor.wait_for("1: Finish the move");
+    editor.press(&["1", "Enter"]);
+    editor.wait_for("import {");
+    editor
+}
+
+/// Saves `file`. The same command line logs its end, so a later write cannot pass the test.
+fn check_one_save(editor: &mut Terminal, workspace: &Example, file: &str) {
+    editor.press(&[&format!(":buffer {file}"), "Enter"]);
+    editor.press(&[":w | call writefile(['returned'], 'writes', 'a')", "Enter"]);
+    Screen::wait_for(editor, "gantrycd: also saved split/");
+    tools::wait_until("the command ends", || {
+        workspace.read("writes").contains("returned\n")
+    });
+    assert_eq!(
+        workspace.read("writes"),
+        format!("{OLD}\n{NEW}\nreturned\n")
+    );
+    assert!(workspace.read(OLD).contains("destroy = false"));
+    assert!(workspace.read(NEW).contains("import {"));
+}
+
+#[test]
+#[ignore = "needs Neovim and tmux"]
+fn one_save_writes_the_removed_block_first_without_a_prompt() {
+    tools::require(&["tmux"]);
+    for neovim in neovims() {
+        for file in [NEW, OLD] {
+            let (workspace, home) = (with_stack_to_split(), Example::empty());
+            let mut editor = finish_move(&neovim, [&workspace, &home]);
+            check_one_save(&mut editor, &workspace, file);
+        }
+    }
+}
+
+#[test]
+#[ignore = "needs Neovim and tmux"]
+fn one_save_writes_nothing_while_the_removed_block_is_read_only() {
+    tools::require(&["tmux"]);
+    for neovim in neovims() {
+        let (workspace, home) = (with_stack_to_split(), Example::empty());
+        let mut editor = finish_move(&neovim, [&workspace, &home]);
+        let set_read_only = |value: u8| format!(":call setbufvar('{OLD}', '&readonly', {value})");
+        editor.press(&[&set_read_only(1), "Enter", ":w", "Enter"]);
+        Terminal::wait_for(&editor, "cannot save split/old/main.tf");
+        Terminal::wait_for(&editor, "Press ENTER");
+        assert!(!workspace.read(NEW).contains("import {"));
+        editor.press(&["Enter", &set_read_only(0), "Enter"]);
+        check_one_save(&mut editor, &workspace, NEW);
+    }
 }
 
 const STATUS_LINE: &str = "%{v:lua.require'gantrycd'.status()}";

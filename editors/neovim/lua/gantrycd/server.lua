@@ -138,25 +138,6 @@ local function reload_lenses(err, result, context)
   return vim.NIL
 end
 
---- Saves the other files of a fix or a rename, which are often in hidden buffers. The server warns of each
---- file that stays unsaved.
----@param params { uris: string[] }
-local function save_files(_, params)
-  local saved = {}
-  for _, uri in ipairs(params.uris) do
-    local buffer = vim.uri_to_bufnr(uri)
-    if vim.api.nvim_buf_is_loaded(buffer) and vim.bo[buffer].modified then
-      pcall(vim.api.nvim_buf_call, buffer, function() vim.cmd('silent update') end)
-      if not vim.bo[buffer].modified then
-        table.insert(saved, vim.fn.fnamemodify(vim.uri_to_fname(uri), ':.'))
-      end
-    end
-  end
-  if #saved > 0 then
-    vim.notify('gantrycd: also saved ' .. table.concat(saved, ', '))
-  end
-end
-
 --- The configuration for `vim.lsp`.
 function M.config()
   vim.lsp.commands['gantrycd.showReferences'] = show_references
@@ -183,7 +164,7 @@ function M.config()
     handlers = {
       ['workspace/codeLens/refresh'] = reload_lenses,
       ['window/showMessageRequest'] = require('gantrycd.offer').show,
-      ['gantrycd/saveFiles'] = save_files,
+      ['gantrycd/saveFiles'] = function(_, params) require('gantrycd.save').finish(params.uris, {}) end,
       ['gantrycd/status'] = function(_, status)
         M.status = status
         vim.api.nvim_exec_autocmds('User', { pattern = 'GantrycdStatus', modeline = false })
@@ -192,6 +173,9 @@ function M.config()
     },
     on_attach = function(client, buffer)
       show_lenses(client, buffer)
+      if M.option('save_edits') ~= false then
+        require('gantrycd.save').attach(buffer)
+      end
       if M.option('harm_lines') ~= false then
         require('gantrycd.harm').attach(buffer)
       end

@@ -17,14 +17,17 @@ end
 
 --- Saves the current buffer after an edit that has also changed `hidden`.
 local function save(hidden, text)
-  expect_warning(hidden)
-  vim.cmd('write')
-  if not vim.g.has_plugin then
+  if vim.g.has_plugin then
+    editor.becomes(function() return vim.fn.getbufvar(hidden, '&modified') end, 1, 'the change of ' .. hidden)
+    vim.cmd('write')
+  else
+    expect_warning(hidden)
+    vim.cmd('write')
     expect_warning(hidden)
     editor.equal(has_text(hidden, text), false, 'the edit is in ' .. hidden)
     vim.cmd('wall')
   end
-  editor.becomes(function() return has_text(hidden, text) end, true, 'the edit is in ' .. hidden)
+  editor.equal(has_text(hidden, text), true, 'the edit is in ' .. hidden)
 end
 
 editor.run(function()
