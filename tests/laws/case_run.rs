@@ -1,5 +1,6 @@
 //! The results that several laws need for one case. They last as long as its test.
 
+use crate::views::View;
 use std::cell::OnceCell;
 use std::ops::Deref;
 use std::sync::Once;
@@ -16,8 +17,10 @@ pub struct CaseRun {
     /// The files of the case, written before the first test has started.
     early_fixture: Option<Fixture>,
     prediction: OnceCell<Verdict>,
-    edits: OnceCell<Option<[ReviewedEdit; 2]>>,
+    without_states: OnceCell<Option<ReviewedEdit>>,
     without_setup: OnceCell<Option<ReviewedEdit>>,
+    whole: OnceCell<Option<ReviewedEdit>>,
+    parts: OnceCell<Vec<(View, ReviewedEdit)>>,
 }
 
 impl CaseRun {
@@ -26,8 +29,10 @@ impl CaseRun {
             case,
             early_fixture,
             prediction: OnceCell::new(),
-            edits: OnceCell::new(),
+            without_states: OnceCell::new(),
             without_setup: OnceCell::new(),
+            whole: OnceCell::new(),
+            parts: OnceCell::new(),
         }
     }
 
@@ -38,9 +43,26 @@ impl CaseRun {
     }
 
     /// The edit with its states, and without them. `None` if the case has no edit or no state.
-    pub fn edits(&self) -> Option<&[ReviewedEdit; 2]> {
-        let review = || Some(Edit::with_and_without_states(self)?.map(ReviewedEdit::new));
-        self.edits.get_or_init(review).as_ref()
+    pub fn edits(&self) -> Option<[&ReviewedEdit; 2]> {
+        let review = || Some(ReviewedEdit::new(Edit::new(self)?.without_states()));
+        Some([
+            self.whole()?,
+            self.without_states.get_or_init(review).as_ref()?,
+        ])
+    }
+
+    /// The edit with all that the case knows.
+    pub fn whole(&self) -> Option<&ReviewedEdit> {
+        self.whole
+            .get_or_init(|| Edit::new(self).map(ReviewedEdit::new))
+            .as_ref()
+    }
+
+    /// The edit in each view that applies to it.
+    pub fn parts(&self) -> &[(View, ReviewedEdit)] {
+        let review = |view: View| Some((view, ReviewedEdit::new(view.write(self, self.whole()?)?)));
+        self.parts
+            .get_or_init(|| View::ALL.into_iter().filter_map(review).collect())
     }
 
     /// The same two, and the edit [without any set-up](Edit::without_setup).

@@ -59,15 +59,6 @@ fn describe(pairs: BTreeSet<Pair>) -> Vec<String> {
     )
 }
 
-pub fn an_edit_that_passes_with_states_also_passes_without_them(case: &CaseRun) -> Violations {
-    let [with_states, without_states] = case.edits()?;
-    if list_failures(&with_states.findings).next().is_some() {
-        return None;
-    }
-    let failures = list_failures(&without_states.findings);
-    Some(failures.map(Finding::message).collect())
-}
-
 pub fn an_edit_that_warns_with_states_names_its_victim_without_them(case: &CaseRun) -> Violations {
     let [with_states, without_states] = case.edits()?;
     let mut pairs = list_victims(&with_states.findings, |_| true);

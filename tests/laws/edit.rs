@@ -44,7 +44,7 @@ fn find_older_files(case: &Case, fixture: &Fixture, snapshot: &Snapshot) -> Olde
     files
 }
 
-fn is_state(path: &Path) -> bool {
+pub fn is_state(path: &Path) -> bool {
     path.extension() == Some("tfstate".as_ref()) || path.iter().any(|step| step == ".gantrycd")
 }
 
@@ -54,13 +54,14 @@ fn declare_stacks(case: &Case, fixture: &Fixture, snapshot: &Snapshot) {
         let stack = &snapshot.stacks[id];
         let block = match write_scope(stack) {
             Some(block) if !case.files.contains("scopes") => block,
-            _ => format!(
-                "\nstack {:?} {{ scopes = {{ \"aws.unused\" = \"unused\" }} }}\n",
-                id.name()
-            ),
+            _ => declare_without_scope(id.name()),
         };
         append(&fixture.path("gantrycd.hcl"), &block);
     }
+}
+
+pub fn declare_without_scope(stack: &str) -> String {
+    format!("\nstack {stack:?} {{ scopes = {{ \"aws.unused\" = \"unused\" }} }}\n")
 }
 
 /// A case with states and an edit.
@@ -79,7 +80,7 @@ impl Edit {
         Some(Self::write(case, |_, _, _| {})?.without_states())
     }
 
-    fn write(case: &Case, set_up: fn(&Case, &Fixture, &Snapshot)) -> Option<Self> {
+    pub fn write(case: &Case, set_up: fn(&Case, &Fixture, &Snapshot)) -> Option<Self> {
         let fixture = case.write_without_plans();
         let snapshot = fixture.snapshot();
         let older = find_older_files(case, &fixture, &snapshot);
@@ -101,6 +102,14 @@ impl Edit {
 
     pub fn with_and_without_states(case: &Case) -> Option<[Self; 2]> {
         Some([Self::new(case)?, Self::new(case)?.without_states()])
+    }
+
+    /// Adds a further edit to the change.
+    pub fn write_file(&mut self, name: &str, text: &str) {
+        let path = self.fixture.path(name);
+        let old = FileVersion::Content(fs::read(&path).unwrap().into());
+        fs::write(&path, text).unwrap();
+        self.older.entry(path).or_insert(old);
     }
 
     /// The findings of `check --since`.

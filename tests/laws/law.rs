@@ -16,6 +16,8 @@ type Check = fn(&CaseRun) -> Violations;
 pub enum Group {
     /// The laws about the verdict on an edit.
     Edit,
+    /// The same for a part of the truth.
+    View,
     Other,
 }
 
@@ -23,6 +25,7 @@ impl Group {
     pub fn name(self) -> &'static str {
         match self {
             Self::Edit => "edit_laws",
+            Self::View => "view_laws",
             Self::Other => "other_laws",
         }
     }
@@ -39,7 +42,7 @@ pub struct Law {
 
 impl Law {
     pub const fn new(group: Group, name: &'static str, minimum: usize, check: Check) -> Self {
-        let needs_base = matches!(group, Group::Edit);
+        let needs_base = matches!(group, Group::Edit | Group::View);
         Self {
             name,
             group,

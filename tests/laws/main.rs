@@ -21,12 +21,15 @@ mod namesake_laws;
 mod older_texts;
 mod predicted_plan;
 mod recordings;
+mod remedy_law;
 mod secret_laws;
 mod spelling_laws;
 mod table;
 mod typing_law;
 mod verdict;
 mod verdict_laws;
+mod view_laws;
+mod views;
 
 use std::process::ExitCode;
 use std::{env, fs};
@@ -79,6 +82,7 @@ fn list_trials(arguments: &Arguments) -> Vec<Trial> {
     trials.extend(case_files::list_trials());
     trials.extend(incidents::list_trials());
     trials.extend(law_trials::list_trials(Group::Edit, arguments));
+    trials.extend(law_trials::list_trials(Group::View, arguments));
     trials.extend(law_trials::list_trials(Group::Other, arguments));
     trials
 }

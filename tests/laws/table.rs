@@ -1,16 +1,20 @@
 //! All laws. `tests/data/cases/README.md` explains them.
 
-use super::law::Group::{Edit, Other};
+use super::law::Group::{Edit, Other, View};
 use super::law::Law;
 use super::{
     advice_law, allow_law, deployed_laws, editor_laws, evidence_laws, filter_law, limit_law,
-    link_laws, namesake_laws, secret_laws, spelling_laws, typing_law, verdict_laws,
+    link_laws, namesake_laws, remedy_law, secret_laws, spelling_laws, typing_law, verdict_laws,
+    view_laws,
 };
 
 /// The number is the minimum of cases to which the law must apply.
 #[rustfmt::skip]
 pub const LAWS: &[Law] = &[
-    Law::new(Edit, "stateless", 100, deployed_laws::an_edit_that_passes_with_states_also_passes_without_them),
+    Law::new(View, "stateless", 100, view_laws::an_edit_that_passes_also_passes_in_each_view),
+    Law::new(View, "other-account", 100, view_laws::no_warning_blames_an_edit_for_another_account),
+    Law::new(View, "remedy", 100, remedy_law::the_advice_of_a_view_is_safe_in_the_whole_case),
+    Law::new(View, "unread", 200, view_laws::what_was_not_read_is_not_deleted),
     Law::new(Edit, "victim", 50, deployed_laws::an_edit_that_warns_with_states_names_its_victim_without_them),
     Law::new(Edit, "behind", 100, deployed_laws::a_branch_that_is_behind_has_the_verdict_of_its_merge),
     Law::new(Edit, "applied", 20, deployed_laws::the_apply_of_the_owner_ends_no_finding),

@@ -1,0 +1,232 @@
+//! The parts of a case that a user may have. A case knows everything, and users do not.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::Path;
+use std::sync::LazyLock;
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::files::FileVersion;
+use regex::{Captures, Regex};
+
+use crate::case::{Case, append, list_files};
+use crate::edit::{Edit, ReviewedEdit, declare_without_scope, is_state};
+use crate::verdict::Verdict;
+
+/// The directory with the stacks of another account.
+pub const COPY: &str = "other-account";
+
+static ACCOUNT: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r#"allowed_account_ids\s*=\s*\["(\d+)"\]"#).unwrap());
+
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub enum View {
+    /// Without the states of the edited stacks.
+    WithoutOwner,
+    /// Without those of the other stacks.
+    WithoutVictim,
+    WithoutStates,
+    /// Without states, and without the settings that the test adds.
+    WithoutSettings,
+    /// With a `profile` in place of each account, and only the states of the edited stacks.
+    Profiles,
+    /// Beside an unedited copy of all stacks, which has another profile and no states.
+    BesideCopy,
+    /// The same if the edited stacks have only a profile too.
+    BesideCopyWithoutStates,
+    /// The base has today's files. So the states look as if a colleague had applied the opposite edit.
+    AppliedByColleague,
+    /// The first edited file is unreadable.
+    UnreadableFile,
+    /// The change gives each local module a remote source.
+    MissingModule,
+}
+
+impl View {
+    pub const ALL: [Self; 10] = [
+        Self::WithoutOwner,
+        Self::WithoutVictim,
+        Self::WithoutStates,
+        Self::WithoutSettings,
+        Self::Profiles,
+        Self::BesideCopy,
+        Self::BesideCopyWithoutStates,
+        Self::AppliedByColleague,
+        Self::UnreadableFile,
+        Self::MissingModule,
+    ];
+
+    /// `None` if the case does not have the part that the view changes.
+    pub fn write(self, case: &Case, whole: &ReviewedEdit) -> Option<Edit> {
+        match self {
+            Self::WithoutOwner => without_states_of(Edit::new(case)?, whole, Side::Edited),
+            Self::WithoutVictim => without_states_of(Edit::new(case)?, whole, Side::Unedited),
+            Self::WithoutStates => Some(Edit::new(case)?.without_states()),
+            Self::WithoutSettings => Edit::without_setup(case),
+            Self::Profiles => without_states_of(with_profiles(case)?, whole, Side::Unedited),
+            Self::BesideCopy => beside_copy(with_profiles(case)?, &whole.snapshot),
+            Self::BesideCopyWithoutStates => {
+                beside_copy(with_profiles(case)?.without_states(), &whole.snapshot)
+            }
+            Self::AppliedByColleague => {
+                let mut edit = Edit::new(case)?;
+                edit.older.clear();
+                Some(edit)
+            }
+            Self::UnreadableFile => with_unreadable_file(Edit::new(case)?),
+            Self::MissingModule => with_missing_modules(Edit::new(case)?),
+        }
+    }
+
+    pub fn has_unread_code(self) -> bool {
+        matches!(self, Self::UnreadableFile | Self::MissingModule)
+    }
+}
+
+#[derive(PartialEq)]
+enum Side {
+    Edited,
+    Unedited,
+}
+
+fn without_states_of(edit: Edit, whole: &ReviewedEdit, side: Side) -> Option<Edit> {
+    let revision = whole.gate.snapshot.revision.as_ref()?;
+    let states: BTreeSet<_> = whole
+        .snapshot
+        .stacks
+        .iter_lazy()
+        .filter(|stack| revision.edits(stack.id) == (side == Side::Edited))
+        .filter_map(|stack| Some(whole.snapshot.relative(&stack.local_state()?.path)))
+        .collect();
+    for state in &states {
+        fs::remove_file(edit.fixture.path(state)).unwrap();
+    }
+    (!states.is_empty()).then_some(edit)
+}
+
+fn is_code(path: &Path) -> bool {
+    path.extension().is_some_and(|it| it == "tf" || it == "hcl")
+        && !path.ends_with("gantrycd.hcl")
+        && !path.is_symlink()
+}
+
+/// Each text keeps its length, so that a fix also fits the whole case.
+fn with_profiles(case: &Case) -> Option<Edit> {
+    if !case.files.contains("provider \"aws\"") || case.files.contains("scopes") {
+        return None;
+    }
+    let mut edit = Edit::write(case, |_, fixture, snapshot| {
+        for id in snapshot.stacks.ids() {
+            append(
+                &fixture.path("gantrycd.hcl"),
+                &declare_without_scope(id.name()),
+            );
+        }
+    })?;
+    let rewrite = |bytes: &[u8]| {
+        let to_profile = |found: &Captures| {
+            format!(
+                "{:1$}",
+                format!("profile = \"p{}\"", &found[1]),
+                found[0].len()
+            )
+        };
+        ACCOUNT
+            .replace_all(&String::from_utf8_lossy(bytes), to_profile)
+            .into_owned()
+    };
+    for path in list_files(&edit.fixture.path(""))
+        .iter()
+        .filter(|path| is_code(path))
+    {
+        fs::write(path, rewrite(&fs::read(path).unwrap())).unwrap();
+    }
+    for version in edit.older.values_mut() {
+        if let FileVersion::Content(bytes) = version {
+            *bytes = rewrite(bytes).as_bytes().into();
+        }
+    }
+    Some(edit)
+}
+
+fn beside_copy(edit: Edit, whole: &Snapshot) -> Option<Edit> {
+    let root = edit.fixture.path("");
+    let paths: BTreeSet<_> = list_files(&root)
+        .into_iter()
+        .chain(edit.older.keys().cloned())
+        .collect();
+    for path in paths
+        .iter()
+        .filter(|path| !is_state(path) && !path.ends_with("gantrycd.hcl"))
+    {
+        let bytes = match edit.older.get(path) {
+            Some(FileVersion::Content(bytes)) => bytes.to_vec(),
+            Some(_) => continue,
+            None => fs::read(path).unwrap(),
+        };
+        let copy = root.join(COPY).join(path.strip_prefix(&root).unwrap());
+        append(&copy, &to_other_account(&String::from_utf8_lossy(&bytes)));
+    }
+    for id in whole.stacks.ids() {
+        append(
+            &root.join("gantrycd.hcl"),
+            &declare_without_scope(&format!("{COPY}/{}", id.name())),
+        );
+    }
+    // The copy must share nothing with the original, such as the name of a bucket in a variable.
+    let harms = Verdict::new(&edit.analyse_base()).harms;
+    (!harms.iter().any(|harm| harm.matches(COPY).count() == 1)).then_some(edit)
+}
+
+fn to_other_account(text: &str) -> String {
+    static REPLACEMENTS: LazyLock<[(Regex, &str); 4]> = LazyLock::new(|| {
+        [
+            (r#"\bprofile\s*=\s*"[^"]*""#, ""),
+            (
+                r#"provider "aws" \{([^\n}]*)"#,
+                "provider \"aws\" {\n  profile = \"other\"\n$1\n",
+            ),
+            (r#"\bbucket\s*=\s*"|:s3:::|s3://"#, "${0}other-"),
+            (r"\b\d{4}(\d{8})\b", "9090$1"),
+        ]
+        .map(|(pattern, replacement)| (Regex::new(pattern).unwrap(), replacement))
+    });
+    let mut text = text.to_owned();
+    for (pattern, replacement) in &*REPLACEMENTS {
+        text = pattern.replace_all(&text, *replacement).into_owned();
+    }
+    text
+}
+
+fn with_unreadable_file(edit: Edit) -> Option<Edit> {
+    let path = edit
+        .older
+        .keys()
+        .find(|path| is_code(path) && path.exists())?;
+    fs::write(path, b"\0GITCRYPT\0\x9f\x01").unwrap();
+    Some(edit)
+}
+
+fn with_missing_modules(mut edit: Edit) -> Option<Edit> {
+    static SOURCE: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r#"(\bsource\s*=\s*")(\.\.?/)+"#).unwrap());
+    let mut has_module = false;
+    for path in list_files(&edit.fixture.path(""))
+        .into_iter()
+        .filter(|path| is_code(path))
+    {
+        let text = fs::read_to_string(&path).unwrap_or_default();
+        if SOURCE.is_match(&text) {
+            has_module = true;
+            fs::write(
+                &path,
+                &*SOURCE.replace_all(&text, "${1}git::https://shop.example/"),
+            )
+            .unwrap();
+            edit.older
+                .entry(path)
+                .or_insert(FileVersion::Content(text.as_bytes().into()));
+        }
+    }
+    has_module.then_some(edit)
+}
