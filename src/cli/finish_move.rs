@@ -177,7 +177,10 @@ fn refuse_merges(snapshot: &Snapshot, path: &Path) -> bool {
     for merged in &merges {
         let (from, to) = (merged.from, merged.to);
         print_error(&format!("cannot finish the move from {from} to {to}"));
-        print_message(format!("  {}", merged.describe_remedy(snapshot)));
+        print_message(format!(
+            "  {}",
+            gantrycd_checks::advise_on_merged_stack(snapshot, merged)
+        ));
     }
     !merges.is_empty()
 }

@@ -182,7 +182,6 @@ fn refresh_states(arguments: &RefreshArgs, snapshot: Snapshot) -> Result<Refresh
         }
     }
     let which = if names.is_empty() {
-        mention_orphaned_copies(&snapshot);
         if arguments.all {
             StackFilter::All
         } else {
@@ -207,7 +206,13 @@ fn refresh_states(arguments: &RefreshArgs, snapshot: Snapshot) -> Result<Refresh
         },
     )
     .map_err(|it| it.to_string())?;
+    let mention_copies = || {
+        if names.is_empty() {
+            mention_orphaned_copies(&snapshot);
+        }
+    };
     if targets.is_empty() {
+        mention_copies();
         super::print(if is_only_changed {
             "nothing to refresh: the stored states of all remote stacks are newer than their \
              configuration\n"
@@ -224,7 +229,7 @@ fn refresh_states(arguments: &RefreshArgs, snapshot: Snapshot) -> Result<Refresh
     }
     let refresh = FetchRun {
         logins: Logins::default(),
-        snapshot,
+        snapshot: snapshot.clone(),
         targets,
         settings,
         force: arguments.force,
@@ -241,6 +246,7 @@ fn refresh_states(arguments: &RefreshArgs, snapshot: Snapshot) -> Result<Refresh
             super::print_message(format!("note: {}: {note}", result.name));
         }
     }
+    mention_copies();
     super::print(&format!("{summary}\n"))?;
     let has_failure = summary.failures().next().is_some();
     Ok(RefreshEnd::new(summary.is_cancelled(), has_failure))
@@ -265,7 +271,9 @@ fn delete_orphaned_copies(snapshot: &Snapshot, names: Vec<String>) -> Result<Vec
 
 fn mention_orphaned_copies(snapshot: &Snapshot) {
     let stacks = snapshot.stacks.iter_lazy();
-    for stack in stacks.filter(|stack| stack.orphaned_copy().is_some()) {
+    // A fetch deletes the copy of a state that it finds under a new name.
+    for stack in stacks.filter(|stack| stack.orphaned_copy().is_some_and(|copy| copy.path.exists()))
+    {
         let step = NextStep::DeleteCopy;
         let (cause, command) = (step.describe_cause(stack), step.command(stack));
         super::print_message(format!("note: {}: {cause}: run `{command}`", stack.name));

@@ -1,5 +1,6 @@
 //! The option `--since REV`: finds the change since the merge base, and judges it against `REV`.
 
+use gantrycd_analysis::BaseRevision;
 use std::path::Path;
 use std::thread::{self, JoinHandle};
 
@@ -83,7 +84,11 @@ impl RevisionLookup {
                 .ok_or(error.to_string())??,
         };
         Ok(ChangeSince {
-            bases: BaseRevisions::named(&self.name),
+            bases: BaseRevisions::for_all(BaseRevision {
+                name: self.name.clone(),
+                arrived_at: None,
+                outdated_submodules: git.outdated_submodules.clone(),
+            }),
             name: self.name,
             git,
         })

@@ -107,6 +107,8 @@ pub struct ResourceType {
     pub carries_id: bool,
     /// Whether its users need the object only while they are created or started, such as an image.
     pub users_survive: bool,
+    /// The arguments whose names need no object, such as the domains of a certificate.
+    pub(super) free_names: Vec<&'static str>,
     /// Whether several objects have one name, such as the revisions of an API.
     pub shares_name: bool,
     /// A computed attribute that has the same text as `id`.

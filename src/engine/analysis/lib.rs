@@ -34,6 +34,7 @@ pub use harm::uses::{
 pub use interrupt::Interrupt;
 pub use merge::{Branch, Merge};
 pub use revision::bases::{BaseRevision, BaseRevisions};
+pub use revision::deployments::DeploymentDifference;
 pub use revision::former_objects::FormerObject;
 pub use revision::touched::{ChangeReach, TouchedObject};
 pub use revision::{MergedStack, OlderSnapshot, find_merged_stacks};

@@ -7,12 +7,14 @@ mod assumptions;
 pub(crate) mod bases;
 mod collisions;
 mod defaults;
+pub(crate) mod deployments;
 mod equal_blocks;
 pub(crate) mod former_objects;
 mod former_outputs;
 mod heirs;
 mod merges;
 pub(crate) mod missing_modules;
+mod origins;
 mod orphans;
 mod pasted_blocks;
 mod readers;
@@ -156,11 +158,15 @@ impl Analyzer {
         let losses = snapshot.claims.losses();
         diff.shared
             .extend(losses.map(|(owner, _)| snapshot.claims.loss_key(owner)));
-        if !older.revision.inherited_states.is_empty() {
-            // So does the help for a shared state.
-            let states = snapshot.claims.states.shared_addresses();
-            diff.shared.extend(states.cloned().map(SharedKey::State));
-        }
+        // So does the help for a shared state or object that the change has touched.
+        diff.shared.extend(
+            older
+                .diff
+                .shared
+                .iter()
+                .filter(|key| matches!(key, SharedKey::State(_) | SharedKey::Object(_)))
+                .cloned(),
+        );
         (snapshot, diff)
     }
 }

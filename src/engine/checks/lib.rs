@@ -4,12 +4,13 @@
 //! rules ─► run ─► review ─► problems
 //! ```
 //!
-//! The rules build on `model`, `fixes` and `evidence`. Each folder uses only those before it.
+//! The rules build on `model`, `fixes`, `remedies` and `evidence`. Each folder uses only those before it.
 
 mod evidence;
 mod fixes;
 mod model;
 mod problems;
+mod remedies;
 mod review;
 mod rules;
 mod run;
@@ -31,6 +32,7 @@ pub use problems::{
     DiagnosticText, EditorProblems, EditorReview, FileProblems, Problem, ReportProblems,
     list_state_sources,
 };
+pub use remedies::moves::advise_on_merged_stack;
 pub use review::baseline::{Baseline, fingerprints, with_harm};
 pub use review::{ComparisonGap, Review, ReviewedFinding, Reviewer};
 pub use rules::stacks::apply_order::SPLIT_THE_CHANGE;

@@ -8,6 +8,7 @@ mod fix;
 mod harm;
 pub(crate) mod notes;
 mod phrase;
+mod remedy;
 pub(crate) mod stack_findings;
 mod text;
 
@@ -19,6 +20,7 @@ pub use fix::{Edit, Fix, FixKind};
 pub(crate) use notes::{Audience, FindingNote, MAX_NOTES};
 pub use phrase::{FETCH_ACTION, Medium, Phrase};
 pub(crate) use phrase::{Step, advise_on_doubt};
+pub(crate) use remedy::{MissingProof, Remedy};
 pub(crate) use stack_findings::StackFindings;
 pub use text::{MAX_RELATED, Text};
 pub(crate) use text::{RelatedLocation, append_omitted_count, limit_related};

@@ -8,6 +8,8 @@ pub(crate) mod merged_branch;
 mod proofs;
 mod unversioned_files;
 
+use crate::remedies::require_proof;
+use assumptions::limit_to_read_code;
 use std::collections::{BTreeSet, HashSet};
 use std::path::PathBuf;
 
@@ -84,7 +86,10 @@ impl Reviewer<'_> {
         let (mut found, is_proven): (Vec<_>, Vec<_>) = compare_with_proofs(&snapshot, found, all)
             .into_iter()
             .unzip();
-        found.iter_mut().for_each(prepare);
+        for finding in &mut found {
+            limit_to_read_code(&snapshot, finding);
+            prepare(finding);
+        }
 
         let mut is_known = Vec::new();
         if !found.is_empty() {
@@ -106,6 +111,9 @@ impl Reviewer<'_> {
         let mut findings = reviewed.collect();
         drop_accepted_edits(&snapshot, &mut findings);
         self.relate_to_checkout(&snapshot, all, &mut findings);
+        for reviewed in &mut findings {
+            require_proof(&snapshot, &mut reviewed.finding);
+        }
         self.analyzer.end_review();
         Review {
             gaps: ComparisonGap::list(&older, &snapshot, self.filtered),

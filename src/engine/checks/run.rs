@@ -25,5 +25,9 @@ pub use settings::{has_settings_errors, read_editor_settings};
 /// Runs all checks. Returns the findings sorted by file and location. `editor` are the settings of
 /// an editor, which override `gantrycd.hcl`.
 pub fn run(snapshot: &Snapshot, editor: &Settings) -> Vec<Finding> {
-    Findings::new(snapshot, editor).into_vec()
+    let mut findings = Findings::new(snapshot, editor).into_vec();
+    for finding in &mut findings {
+        crate::remedies::require_proof(snapshot, finding);
+    }
+    findings
 }

@@ -1,5 +1,6 @@
 //! Which new resource is an old object, at another address or in another stack?
 
+mod deployment;
 mod likeness;
 mod moved_object;
 mod moved_objects;
@@ -7,6 +8,7 @@ mod new_addresses;
 mod pasted_block;
 mod signs;
 
+pub use deployment::{Deployment, select_declared};
 pub use moved_object::{Arrival, Loss, Mismatch, MoveEvidence, MovedObject, PlacementMatch};
 pub use moved_objects::{MergedObject, merged_objects, moved_objects};
 pub use new_addresses::{Move, NewAddress, NewAddresses, new_addresses};

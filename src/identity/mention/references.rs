@@ -166,6 +166,12 @@ impl<'a> ReferringType<'a> {
         if self.is_sensitive(attribute, found) || found.is_secret && found.last_key() == ANY_VALUE {
             return None;
         }
+        if ResourceType::find(self.resource_type)
+            .free_names
+            .contains(&attribute)
+        {
+            return None;
+        }
         let path = to_path(attribute, found);
         // The provider takes a name here, so it is no secret, whatever the key is.
         if let Some(pointer) = self.find_listed(&path) {

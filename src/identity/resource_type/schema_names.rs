@@ -46,7 +46,13 @@ pub fn schema_names(provider: &str) -> Vec<(String, Vec<String>)> {
         let further = further.flat_map(|(it, rule)| rule.changes_with.iter().chain([it]));
         let inherited = &ResourceType::find(provider).names;
         let names = row.names.iter().filter(|it| !inherited.contains(it));
-        own.extend((further.chain(&row.echoes).chain(names)).map(|it| (*it).to_owned()));
+        own.extend(
+            (further
+                .chain(&row.echoes)
+                .chain(&row.free_names)
+                .chain(names))
+            .map(|it| (*it).to_owned()),
+        );
         // Rows of data sources and of newer types inherit the default of their provider, `{id}`.
         let imported = row.import.iter().flat_map(|rule| rule.attributes());
         let imported = imported.filter(|name| *name != "id");

@@ -28,6 +28,27 @@ pub struct DependentInput {
 }
 
 impl DependentInput {
+    /// The written key that the input selects from one of its references: `sales` in `arns["sales"]`.
+    pub fn find_selected_key(&self, reference: Span) -> Option<&str> {
+        let mut expression = &self.expression;
+        loop {
+            match &expression.kind {
+                ExpressionKind::Attribute(source, name) if source.span == reference => {
+                    return Some(&name.text);
+                }
+                ExpressionKind::Index(source, key) if source.span == reference => {
+                    return Some(key.literal()?.0);
+                }
+                _ => {
+                    expression = expression
+                        .children()
+                        .into_iter()
+                        .find(|child| child.span.contains(reference))?
+                }
+            }
+        }
+    }
+
     fn from_entry(scope: &FileScope, entry: &EntryExpression) -> Option<Self> {
         let key = match &entry.key {
             KeyExpression::Name(name) => name.span,

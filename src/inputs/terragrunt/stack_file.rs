@@ -92,6 +92,7 @@ impl StackContents {
     ) -> Result<(), UnreadStack> {
         let (mounts, added) = (&placement.mounts, placement.added);
         let context = &UnitContext::new(shared, &placement.directory, mounts);
+        self.unread.extend(locate_include(context));
         let result = read_components(context, placement.values);
         let result = result.ok_or_else(|| UnreadStack(location.clone()));
         let result = result.and_then(|mut components| {
@@ -166,6 +167,12 @@ impl StackContents {
         });
         Ok(())
     }
+}
+
+/// The first `include` of the stack file in the directory of `context`. Its units are not read.
+fn locate_include(context: &UnitContext) -> Option<Location> {
+    let file = context.shared_file(&context.entry(&context.directory.join(STACK_FILE))?)?;
+    Some(file.location(file.body.blocks("include").next()?.header))
 }
 
 /// The blocks of the stack file in the directory of `context`. `None` if it cannot be used.

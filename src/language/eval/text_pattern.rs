@@ -109,6 +109,25 @@ impl TextPattern {
         !self.is_ascii() || !text.is_ascii() || self.find_parts(text).is_some()
     }
 
+    /// Whether the gaps of both may have contents that make them equal.
+    pub fn may_equal(&self, other: &Self) -> bool {
+        match (self.as_whole_text(), other.as_whole_text()) {
+            (Some(text), _) => other.may_match(text),
+            (_, Some(text)) => self.may_match(text),
+            (None, None) => {
+                let is_known = |pair: &(char, char)| pair.0 != GAP && pair.1 != GAP;
+                let starts = self.0.chars().zip(other.0.chars()).take_while(is_known);
+                let ends = self
+                    .0
+                    .chars()
+                    .rev()
+                    .zip(other.0.chars().rev())
+                    .take_while(is_known);
+                starts.chain(ends).all(|(own, other)| own == other)
+            }
+        }
+    }
+
     fn is_ascii(&self) -> bool {
         self.known_parts().all(str::is_ascii)
     }

@@ -112,7 +112,7 @@ impl Bases {
         let revisions = self.iter().map(|(root, base)| {
             let revision = BaseRevision {
                 name: base.name.clone(),
-                is_remote: base.is_remote,
+                outdated_submodules: base.change.outdated_submodules.clone(),
                 arrived_at: base.arrived_at,
             };
             (root.clone(), revision)

@@ -201,16 +201,9 @@ fn offered_actions<'a>(
     offered
 }
 
-/// The fix of a conflict comes from states. The user decides on its title, so that warns if a state or
-/// the code may be old.
+/// The fix of a conflict comes from states. The user decides on its title, so that warns if a state
+/// may be old.
 fn with_state_warning<'a>(file: &OpenFile, mut action: OfferedFix<'a>) -> OfferedFix<'a> {
-    if action
-        .finding
-        .is_some_and(|it| file.workspace.problems.may_need_pull(&file.path, it))
-    {
-        action.fix.title += " (pull first)";
-        return action;
-    }
     let Some(finding) = action.finding.filter(|it| it.conflict.is_some()) else {
         return action;
     };

@@ -193,8 +193,8 @@ fn find_former_address<'a>(context: &'a FetchContext, name: &str) -> Option<&'a 
 fn describe_kept_state(context: &FetchContext, name: &str) -> String {
     match find_former_address(context, name) {
         Some(address) => format!(
-            "the stored state of {name} is from {address}: copy that state with `state pull` and \
-             `state push`, or use `--force` to start without it"
+            "the stored state of {name} is from {address}: `gantrycd-ls check` says how to keep that \
+             state. To start without it, use `--force`"
         ),
         None => format!("the stored state of {name} still counts: to delete it, use `--force`"),
     }

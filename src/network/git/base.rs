@@ -24,8 +24,7 @@ const MOVING_FILES: [&str; 6] = [
 pub struct Base {
     /// The revision, such as `origin/main`.
     pub name: String,
-    /// Whether other people can push to it.
-    pub is_remote: bool,
+
     /// When its tip has reached this clone. It may have been applied since then.
     pub arrived_at: Option<SystemTime>,
     pub change: GitChange,
@@ -87,7 +86,7 @@ impl Base {
         let change = GitChange::read(git.directory(), name)?;
         Ok(Self {
             name: name.to_owned(),
-            is_remote: reference.is_some_and(|it| it.starts_with("refs/remotes/")),
+
             arrived_at: find_arrival(git, &change.tip, reference),
             change,
             stamps,
@@ -100,6 +99,7 @@ impl Base {
             && self.arrived_at == other.arrived_at
             && self.change.files == other.change.files
             && self.change.newer == other.change.newer
+            && self.change.outdated_submodules == other.change.outdated_submodules
             && self.change.filtered == other.change.filtered
     }
 

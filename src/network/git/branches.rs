@@ -6,8 +6,18 @@ use gantrycd_base::files;
 
 use super::{Git, GitError};
 
-/// The branches of a remote that a team deploys. `HEAD` stands for the branch that it names.
-const SHARED_BRANCHES: [&str; 4] = ["HEAD", "main", "master", "develop"];
+/// The usual default branches. `HEAD` stands for the branch that it names.
+const DEFAULT_BRANCHES: [&str; 3] = ["HEAD", "main", "master"];
+
+/// The further branches that a team deploys.
+const ENVIRONMENT_BRANCHES: [&str; 6] = [
+    "develop",
+    "dev",
+    "development",
+    "staging",
+    "prod",
+    "production",
+];
 
 /// The branches that the user's one may have started from.
 pub(super) struct Candidates(Vec<Candidate>);
@@ -15,8 +25,18 @@ pub(super) struct Candidates(Vec<Candidate>);
 struct Candidate {
     /// Such as `refs/remotes/origin/main`.
     reference: String,
+    preference: Preference,
+}
+
+/// Decides between equally near branches. The best comes first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Preference {
+    /// The user's branch tracks this branch of an environment, or has its name.
+    OwnEnvironment,
+    /// Of these, the newest wins, because the `main` of a fork stays behind.
+    Default,
     /// `develop` contains `main`, so a branch of `main` is equally near to both.
-    is_second_choice: bool,
+    OtherEnvironment,
 }
 
 /// One line of `for-each-ref`.
@@ -58,7 +78,14 @@ impl Candidates {
                         reference.name
                     }
                     .to_owned(),
-                    is_second_choice: reference.branch() == "develop" && !is_tracked,
+                    preference: if !ENVIRONMENT_BRANCHES.contains(&reference.branch()) {
+                        Preference::Default
+                    } else if is_tracked || own.is_some_and(|it| it.branch() == reference.branch())
+                    {
+                        Preference::OwnEnvironment
+                    } else {
+                        Preference::OtherEnvironment
+                    },
                 });
             }
         }
@@ -67,9 +94,7 @@ impl Candidates {
         {
             return Err(GitError::NoDefaultBranch(remote.to_owned()));
         }
-        candidates.sort_by(|a, b| {
-            (&a.reference, a.is_second_choice).cmp(&(&b.reference, b.is_second_choice))
-        });
+        candidates.sort_by(|a, b| (&a.reference, a.preference).cmp(&(&b.reference, b.preference)));
         candidates.dedup_by(|a, b| a.reference == b.reference);
         Ok(Self(candidates))
     }
@@ -87,12 +112,12 @@ impl Candidates {
         let (parents, mut ranked) = (git.parents(), Vec::new());
         for Candidate {
             reference,
-            is_second_choice,
+            preference,
         } in &self.0
         {
             let ahead = git.count_commits(&[parents, &["--not", reference]].concat())?;
             let behind = git.count_commits(&[&[reference, "--not"], parents].concat())?;
-            ranked.push((ahead, is_second_choice, Reverse(behind), &**reference));
+            ranked.push((ahead, preference, Reverse(behind), &**reference));
         }
         Ok(ranked.into_iter().min().map(|(.., reference)| reference))
     }
@@ -125,7 +150,7 @@ impl<'a> Reference<'a> {
     }
 
     fn is_shared(&self) -> bool {
-        SHARED_BRANCHES.contains(&self.branch())
+        DEFAULT_BRANCHES.contains(&self.branch()) || ENVIRONMENT_BRANCHES.contains(&self.branch())
     }
 
     fn was_pushed(&self, git: &Git) -> Result<bool, GitError> {

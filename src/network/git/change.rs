@@ -33,6 +33,8 @@ pub struct GitChange {
     pub gaps: Vec<String>,
     /// The further files that may differ, but whose other text only a filter of git can restore.
     pub filtered: BTreeSet<PathBuf>,
+    /// The submodules that `git submodule update` would bring forward.
+    pub outdated_submodules: Vec<PathBuf>,
     /// The root of each repository.
     repositories: Vec<PathBuf>,
 }
@@ -98,6 +100,7 @@ impl GitChange {
             gaps: Vec::new(),
             filtered,
             repositories: Vec::new(),
+            outdated_submodules: repository.list_outdated_submodules(),
         };
         // The user's own edits can be compared without the tip, so a colleague's commit fails no command.
         if change.tip != change.commit
@@ -115,6 +118,7 @@ impl GitChange {
     pub(super) fn reload_files(&mut self) -> Result<(), GitError> {
         let repository = GitRepository::new(&self.repositories[0]);
         self.files = repository.read_older_files(Some(&self.commit), &mut self.filtered)?;
+        self.outdated_submodules = repository.list_outdated_submodules();
         Ok(())
     }
 
@@ -173,6 +177,8 @@ impl GitChange {
         self.commits_behind += other.commits_behind;
         self.gaps.append(&mut other.gaps);
         self.filtered.append(&mut other.filtered);
+        self.outdated_submodules
+            .append(&mut other.outdated_submodules);
         self.repositories.append(&mut other.repositories);
         self
     }
@@ -409,6 +415,27 @@ impl GitRepository {
             }
         }
         unwatched
+    }
+
+    /// `git pull` and `git checkout` leave a submodule at its older commit.
+    fn list_outdated_submodules(&self) -> Vec<PathBuf> {
+        let mut paths = files::list_submodules(self.root());
+        paths.retain(|path| {
+            let entry = format!(":{}", files::relative(self.root(), path));
+            let submodule = Self::new(path);
+            path.join(".git").exists()
+                && self
+                    .git
+                    .read_line(&["rev-parse", &entry])
+                    .is_ok_and(|recorded| {
+                        submodule.resolve("HEAD").as_ref() != Some(&recorded)
+                            && submodule
+                                .git
+                                .count_commits(&["HEAD", "--not", &recorded])
+                                .is_ok_and(|ahead| ahead == 0)
+                    })
+        });
+        paths
     }
 
     fn read_submodule(

@@ -13,6 +13,7 @@ mod edited_users;
 mod editor;
 mod external_readers;
 mod filters;
+mod foreign_edits;
 mod generated_ids;
 mod git;
 mod limits;
@@ -26,9 +27,11 @@ mod replacements;
 mod reports;
 mod retirements;
 mod root_stack;
+mod state_advice;
 mod touched;
 mod two_clones;
 mod used_files;
+mod weak_evidence;
 mod workspaces;
 
 use std::fs;
@@ -174,6 +177,29 @@ provider "aws" {{
         findings.map(describe).collect()
     }
 
+    /// The report of `check --since`, and the problems of the editor.
+    fn advice(&self) -> [String; 2] {
+        [
+            self.run("check --since=HEAD").out,
+            TestEditor::start(self.root()).all_problems().concat(),
+        ]
+    }
+
+    /// The titles of all actions in a file.
+    fn actions(&self, file: &str) -> String {
+        let actions = TestEditor::start(self.root()).code_actions(file, [0, 0, 99, 0], None);
+        Value::from_iter(actions.iter().map(|it| it["title"].clone())).to_string()
+    }
+
+    /// Replaces the account of a stack.
+    fn use_profile(&self, stack: &str, profile: &str) {
+        self.edit(
+            &format!("{stack}/setup.tf"),
+            "allowed_account_ids = [\"111122223333\"]",
+            &format!("profile = \"{profile}\""),
+        );
+    }
+
     /// Most changes delete an object, so the loss of its data has tests of its own.
     fn new_findings(&self) -> Vec<String> {
         self.findings("--since=HEAD --exclude=data-loss")
@@ -211,4 +237,9 @@ fn affected_takes_the_files_from_git_and_lists_deleted_stacks() {
     let names = Vec::from_iter(names.map(|stack| &stack["name"]));
     assert_eq!(names, ["a", "d", "moved/c", "new"]);
     assert_eq!(report["deleted_stacks"], json!(["b"]));
+}
+
+#[track_caller]
+fn assert_says(text: &str, wanted: &str, unwanted: &str) {
+    assert!(text.contains(wanted) && !text.contains(unwanted), "{text}");
 }

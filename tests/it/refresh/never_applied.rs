@@ -116,7 +116,10 @@ fn a_new_key_without_a_state_needs_force_and_one_with_a_state_does_not() {
     set_key(&world, "third");
     world.outside.write("states/a.json", "");
     let run = world.run(&["refresh", "a"]);
-    assert!(run.err.contains("is from s3:b/second: copy"), "{run:?}");
+    assert!(
+        run.err.contains("is from s3:b/second: `gantrycd-ls check`"),
+        "{run:?}"
+    );
     assert_eq!(world.run(&REQUIRE).code, Some(2));
     world.run(&["refresh", "a", "--force"]);
     assert_eq!(world.run(&REQUIRE).code, Some(0));

@@ -84,7 +84,7 @@ const PLAN_FOLDERS: &[&str] = &[
 
 /// The same for `engine/checks`.
 const CHECK_FOLDERS: &[&str] = &[
-    "model", "fixes", "evidence", "rules", "run", "review", "problems",
+    "model", "fixes", "remedies", "evidence", "rules", "run", "review", "problems",
 ];
 
 /// A file of `src/`.
@@ -420,4 +420,24 @@ fn the_tests_of_the_engine_and_the_views_are_in_tests_unit() {
             );
         }
     }
+}
+
+#[test]
+fn only_remedies_and_their_fixes_change_a_state() {
+    let commands = regex::Regex::new(r"-reconfigure|-migrate-state|state (push|rm|mv)|lifecycle \{ destroy = false|= Remedy::[A-Z]\w+[(; ]").unwrap();
+    let mut count = 0;
+    for file in source_files() {
+        let may_change = ["remedies", "fixes"]
+            .iter()
+            .any(|folder| is_in(&file.module, &format!("engine/checks/{folder}")));
+        for line in file
+            .text
+            .lines()
+            .filter(|line| !line.trim_start().starts_with("//") && commands.is_match(line))
+        {
+            assert!(may_change, "{}: {line}", file.module);
+            count += 1;
+        }
+    }
+    assert!(count > 10);
 }

@@ -1,5 +1,7 @@
 //! Finds the states that stay at their old address while their configuration gets a new one.
 
+use crate::DeploymentDifference;
+use gantrycd_plan::moves::select_declared;
 use std::cell::LazyCell;
 use std::collections::{BTreeSet, HashSet};
 
@@ -20,6 +22,8 @@ pub struct AbandonedState {
     pub resource_count: Option<usize>,
     /// The stacks that have its configuration now. Never empty. A split gives several.
     pub heirs: Vec<StackId>,
+    /// The reason why the first heir may not fit the state.
+    pub difference: Option<DeploymentDifference>,
     /// Whether it stands for the states of all named workspaces, none of which is stored.
     pub is_for_workspaces: bool,
 }
@@ -74,9 +78,17 @@ impl StateContent {
 pub fn find_abandoned_states(snapshot: &Snapshot) -> Vec<AbandonedState> {
     let mut states = find_abandoned_copies(snapshot);
     if let Some(revision) = &snapshot.revision {
-        let stored = BTreeSet::from_iter(states.iter().map(|state| state.former));
-        let older = revision.inherited_states.iter();
-        states.extend(older.filter(|it| !stored.contains(&it.former)).cloned());
+        for older in &revision.inherited_states {
+            match states
+                .iter_mut()
+                .find(|stored| stored.former == older.former)
+            {
+                Some(stored) => {
+                    stored.difference = older.difference.clone().or(stored.difference.take())
+                }
+                None => states.push(older.clone()),
+            }
+        }
     }
     // After a split, one heir can get the whole state, and the others are new environments.
     states.retain(|state| {
@@ -98,6 +110,9 @@ pub fn find_abandoned_copy<'a>(
     snapshot: &Snapshot,
     stack: &'a StackInput,
 ) -> Option<&'a StackState> {
+    if stack.has_only_state() && snapshot.may_hide_stack(&stack.directory) {
+        return None;
+    }
     if let Some(copy) = stack.foreign_state.as_ref().or(stack.orphaned_copy()) {
         return Some(copy).filter(|copy| !copy.file.is_absent);
     }
@@ -153,8 +168,11 @@ fn find_abandoned_copies(snapshot: &Snapshot) -> Vec<AbandonedState> {
             continue;
         }
         let heirs = find_heirs_of_copy(snapshot, stack);
-        if !heirs.is_empty() {
+        if let Some(&heir) = heirs.first()
+            && !is_absorbed(snapshot, stack, snapshot.stacks.lazy(heir))
+        {
             states.push(AbandonedState {
+                difference: find_missing_block(copy, snapshot.stacks.lazy(heir)),
                 former: stack.id,
                 address: address.text.to_string(),
                 resource_count: Some(resource_count),
@@ -184,6 +202,35 @@ pub fn find_heirs_of_copy(snapshot: &Snapshot, former: &LazyStack) -> Vec<StackI
         other.completeness.is_deployed() && objects.any(|object| ids.contains(object.id))
     });
     heirs.map(|heir| heir.id).collect()
+}
+
+/// Whether a new stack has the objects of several deleted ones, and so must import those of `old`.
+pub(super) fn is_absorbed(snapshot: &Snapshot, old: &LazyStack, new: &LazyStack) -> bool {
+    let ids = managed_ids_of(snapshot, new.id);
+    let has_its_objects = |stack: &LazyStack| {
+        stack.orphaned_copy().is_some()
+            && snapshot
+                .claims
+                .facts(stack.id)
+                .managed_ids()
+                .any(|object| ids.contains(object.id))
+    };
+    has_its_objects(old)
+        && snapshot
+            .revision
+            .as_ref()
+            .is_none_or(|it| it.successor(old.id) != Some(new.id))
+        && snapshot
+            .stacks
+            .iter_lazy()
+            .any(|other| other.id != old.id && has_its_objects(other))
+}
+
+fn find_missing_block(copy: &StackState, heir: &LazyStack) -> Option<DeploymentDifference> {
+    let recorded: BTreeSet<_> = copy.file.managed_rows().map(|row| &row.address).collect();
+    let declared = select_declared(&heir.evaluation_context(), recorded.iter().copied());
+    let missing = recorded.difference(&declared).next()?;
+    Some(DeploymentDifference::MissingBlock(missing.to_string()))
 }
 
 /// With an unknown address or a placeholder, the stack may still write the old state.

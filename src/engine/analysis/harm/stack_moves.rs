@@ -6,6 +6,8 @@
 pub(crate) mod matching;
 mod stack_move;
 
+use super::abandoned_states::is_absorbed;
+use gantrycd_identity::ProviderRules;
 use std::collections::BTreeMap;
 use std::mem::take;
 
@@ -181,7 +183,7 @@ fn compare_stacks(
     let (old, new) = (snapshot.stacks.lazy(from), snapshot.stacks.lazy(to));
     let is_merge = is_merged_into(snapshot, old, new);
     // A whole stack that moves needs its state, and no imports.
-    if may_be_one_stack(snapshot, from, to)
+    if may_be_one_stack(snapshot, from, to) && !is_absorbed(snapshot, old, new)
         || !is_merge && (old.has_only_state() || find_abandoned_copy(snapshot, old).is_some())
     {
         return None;
@@ -218,8 +220,18 @@ fn compare_stacks(
         return None;
     };
     let had_blocks = revision.is_some() && !is_added && !snapshot.knows_all_rows(to);
-    let objects = find_moved_objects(snapshot, old, new, pasted, is_new && !had_blocks, cuts);
-    let found = StackMove {
+    let mut objects = find_moved_objects(snapshot, old, new, pasted, cuts);
+    // Another login is too weak to outweigh a pasted block, or to hide a loss.
+    let loses_data = objects
+        .iter()
+        .any(|it| it.is_destroyed && it.is_irreplaceable());
+    if !is_added
+        && !(is_new && !had_blocks && loses_data)
+        && objects.iter().all(|it| has_other_login(old, new, it))
+    {
+        objects.clear();
+    }
+    let mut found = StackMove {
         from,
         to,
         objects,
@@ -230,7 +242,9 @@ fn compare_stacks(
         had_blocks,
         is_merge,
         rival: None,
+        is_in_base: false,
     };
+    found.compare_with_base(snapshot);
     (found.best_evidence() >= needed).then_some(found)
 }
 
@@ -240,14 +254,18 @@ fn is_merged_into(snapshot: &Snapshot, old: &LazyStack, new: &LazyStack) -> bool
     let is_older_stack = revision.is_some_and(|it| it.edited.contains_key(&new.id));
     old.has_only_state()
         && is_deleted(snapshot, old)
-        && (new.local_state().is_some() || is_older_stack)
+        && (new.local_state().is_some() || is_older_stack || is_absorbed(snapshot, old, new))
 }
 
 /// Without a revision, a state beside no configuration may belong to another tool or checkout.
 fn is_deleted(snapshot: &Snapshot, stack: &LazyStack) -> bool {
     match &snapshot.revision {
         Some(revision) if revision.successor(stack.id).is_none() => true,
-        _ => stack.orphaned_copy().is_some() && !snapshot.missing_content.is_sparse,
+        _ => {
+            stack.orphaned_copy().is_some()
+                && !snapshot.missing_content.is_sparse
+                && !snapshot.may_hide_stack(&stack.directory)
+        }
     }
 }
 
@@ -256,7 +274,7 @@ fn find_moved_objects(
     old: &LazyStack,
     new: &LazyStack,
     pasted: &[PastedBlock],
-    are_blocks_new: bool,
+
     cuts: &mut CutSearches,
 ) -> Vec<MovedObject> {
     let Limited {
@@ -291,24 +309,15 @@ fn find_moved_objects(
             object.placement = PlacementMatch::Same;
         }
     }
-    // Another profile or role mostly means another account. That is too weak to hide a loss.
-    let loses_data = |it: &MovedObject| it.is_destroyed && it.is_irreplaceable();
-    if are_blocks_new && objects.iter().any(loses_data) {
-        return objects;
-    }
-    let logins = new.logins();
-    let has_other_login = !logins.is_empty()
-        && logins
-            .iter()
-            .all(|it| !new.has_same_login(&it.key, old, None));
-    if has_other_login
-        && objects
-            .iter()
-            .all(|it| !it.is_certain() && it.placement != PlacementMatch::Same)
-    {
-        objects.clear();
-    }
     objects
+}
+
+/// Whether nothing shows that both stacks have the account of an object, and their logins differ.
+fn has_other_login(old: &LazyStack, new: &LazyStack, object: &MovedObject) -> bool {
+    let provider = ProviderRules::for_type(&object.new_address.resource_type).scope_name();
+    !object.is_certain()
+        && object.placement != PlacementMatch::Same
+        && new.logs_in_apart(old, provider)
 }
 
 /// One new bucket is compared with each stack that loses a bucket. So the cache remembers the pairs

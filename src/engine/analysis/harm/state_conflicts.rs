@@ -217,7 +217,9 @@ impl<'a> StateWriter<'a> {
 
     /// Whether it seems to be made for Terraform workspaces, but was applied in `default`.
     fn disproves_workspaces(&self) -> bool {
-        matches!(self.written, WrittenStates::AnyWorkspace) && self.stack.outline.keeps_objects
+        matches!(self.written, WrittenStates::AnyWorkspace)
+            && self.stack.real_state().is_some()
+            && self.stack.outline.keeps_objects
     }
 }
 

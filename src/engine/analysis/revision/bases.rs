@@ -14,8 +14,8 @@ use crate::Snapshot;
 pub struct BaseRevision {
     /// The revision as the user knows it.
     pub name: String,
-    /// Whether other people can push to it.
-    pub is_remote: bool,
+    /// The submodules whose checkout is older than the commit that the repository records.
+    pub outdated_submodules: Vec<PathBuf>,
     /// When it has reached this clone. A state that was stored earlier may lack its objects.
     pub arrived_at: Option<SystemTime>,
 }
@@ -27,10 +27,13 @@ pub struct BaseRevisions(pub BTreeMap<PathBuf, BaseRevision>);
 impl BaseRevisions {
     /// One revision for all repositories, as `--since` names it.
     pub fn named(name: &str) -> Self {
-        let base = BaseRevision {
+        Self::for_all(BaseRevision {
             name: name.to_owned(),
             ..BaseRevision::default()
-        };
+        })
+    }
+
+    pub fn for_all(base: BaseRevision) -> Self {
         Self([(PathBuf::new(), base)].into())
     }
 
@@ -67,6 +70,20 @@ impl Snapshot {
             .roots_behind
             .contains(root)
             .then(|| &*merge.bases.0[root].name)
+    }
+
+    /// An outdated submodule from which a stack takes code.
+    pub fn find_outdated_submodule(&self, stack: StackId) -> Option<&Path> {
+        let stack = self.stacks.get_lazy(stack)?;
+        let base = self.revision.as_ref()?.bases.find(&stack.directory)?;
+        let tree = stack.tree.as_ref()?;
+        base.outdated_submodules
+            .iter()
+            .map(PathBuf::as_path)
+            .find(|path| {
+                tree.distinct_modules()
+                    .any(|it| it.directory.starts_with(path))
+            })
     }
 
     fn directory_of(&self, stack: StackId) -> PathBuf {

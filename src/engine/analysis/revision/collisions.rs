@@ -3,7 +3,10 @@
 //! If two stacks create one object and the cloud refuses the second, only one state has it. The
 //! change that repairs such a collision then destroys nothing.
 
+use gantrycd_identity::{OnConflict, ResourceType};
+use gantrycd_language::eval::Value;
 use std::collections::BTreeSet;
+use std::collections::HashMap;
 
 use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowRef};
 use gantrycd_identity::Address;
@@ -26,7 +29,31 @@ impl OlderSnapshot {
                 found.extend(rows.map(|it| old.address(it.row).clone()));
             }
         }
+        found.extend(self.list_namesakes(old).cloned());
         found
+    }
+
+    /// The resources that want one name within their stack, if one of them still does.
+    fn list_namesakes<'a>(&self, old: &'a Stack) -> impl Iterator<Item = &'a Address> {
+        let mut groups: HashMap<_, Vec<_>> = HashMap::new();
+        for new in old.new_names.iter().filter(|new| new.is_exclusive) {
+            groups
+                .entry((&new.name, new.configuration))
+                .or_default()
+                .push(&new.address);
+        }
+        groups.retain(|(name, _), addresses| {
+            addresses.len() > 1
+                && ResourceType::find(&addresses[0].resource_type)
+                    .on_conflict(&|_| Value::unknown())
+                    == Some(OnConflict::Fails)
+                && self
+                    .current
+                    .stacks
+                    .get(old.id)
+                    .is_some_and(|stack| stack.new_names.iter().any(|it| it.name == **name))
+        });
+        groups.into_values().flatten()
     }
 
     fn may_have_failed(&self, row: RowRef, conflict: &Conflict) -> bool {
@@ -48,6 +75,6 @@ impl OlderSnapshot {
         // If all stacks drop the object, then one of them destroys it.
         conflict.harm == Some(Harm::Fails)
             && is_kept
-            && others.any(|other| other.stack != row.stack && may_be_first(other))
+            && others.any(|other| other != row && may_be_first(other))
     }
 }

@@ -3,6 +3,7 @@
 //! A state has few of the arguments of a key or a volume. So only the older text shows that a block
 //! with a new label is an old one.
 
+use gantrycd_inputs::project::StackInput;
 use std::cell::OnceCell;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -130,6 +131,24 @@ pub(super) fn find_pasted_blocks(
     }
     pasted.values_mut().for_each(keep_likest_pairs);
     pasted
+}
+
+/// The address of a resource or a module call that only the old version of a stack has.
+pub(super) fn find_deleted_block(old: &StackInput, new: &StackInput) -> Option<String> {
+    let blocks = list_own_blocks(old.id, old.tree.as_deref(), new.tree.as_deref());
+    let block = blocks.first()?;
+    let own_count = if block.resource_type().is_some() {
+        2
+    } else {
+        0
+    };
+    let (calls, own) = block.labels.split_at(block.labels.len() - own_count);
+    let steps: Vec<_> = calls
+        .iter()
+        .flat_map(|call| ["module", call])
+        .chain(own.iter().map(|it| &**it))
+        .collect();
+    Some(steps.join("."))
 }
 
 fn find_tree(snapshot: &Snapshot, id: StackId) -> Option<&ModuleTree> {

@@ -1,5 +1,7 @@
 //! Finds the stacks that have the configuration of an older stack, but another state address.
 
+use super::deployments::DeploymentDifference;
+use gantrycd_plan::LazyStack;
 use std::collections::{BTreeSet, HashSet};
 
 use gantrycd_identity::Mode;
@@ -50,19 +52,35 @@ pub(super) fn find_inherited_states(
                 former,
                 address: address.describe(&older.root),
                 resource_count,
+                difference: DeploymentDifference::find(old, current.stacks.lazy(heirs[0])),
                 heirs,
                 is_for_workspaces: false,
             });
         }
     }
+    drop_merged_states(revision, &mut states);
     states
+}
+
+/// One stack cannot take several states. It must import the objects of the stacks that it absorbs.
+fn drop_merged_states(revision: &Revision, states: &mut Vec<AbandonedState>) {
+    let heirs: Vec<_> = states
+        .iter()
+        .flat_map(|state| state.heirs.clone())
+        .collect();
+    states.retain(|state| {
+        let heir = state.heirs[0];
+        revision.successor(state.former).is_some()
+            || !revision.pasted.contains_key(&(state.former, heir))
+            || heirs.iter().filter(|it| **it == heir).count() == 1
+    });
 }
 
 /// A new `workspace_key_prefix` moves the states of all workspaces but `default`.
 fn find_abandoned_workspaces(
     current: &Snapshot,
-    old: &StackInput,
-    new: &StackInput,
+    old: &LazyStack,
+    new: &LazyStack,
 ) -> Option<AbandonedState> {
     let address = old.workspace_pattern()?;
     let is_abandoned = address != new.workspace_pattern()?
@@ -75,6 +93,7 @@ fn find_abandoned_workspaces(
         address: address.describe_pattern(&current.root),
         resource_count: None,
         heirs: vec![new.id],
+        difference: DeploymentDifference::find(old, new),
         is_for_workspaces: true,
     })
 }
@@ -100,19 +119,21 @@ fn find_added_stacks<'a>(
 
 fn find_heirs(
     [older, current]: [&Snapshot; 2],
-    old: &StackInput,
+    old: &LazyStack,
     successor: Option<StackId>,
     added: &[AddedStack],
 ) -> Vec<StackId> {
     let old_ids = managed_ids_of(older, old.id);
     let mut heirs = Vec::new();
-    if let Some(id) = successor {
-        // A change can delete one caller of a module and add another. Only their names differ.
-        let ids = managed_ids_of(current, id);
-        let is_unrelated = ids.is_empty() && is_unrelated_unit(old, current.stacks.lazy(id));
-        if id == old.id || may_be_same_objects(&old_ids, &ids) && !is_unrelated {
-            heirs.push(id);
-        }
+    if let Some(id) = successor
+        && (id == old.id
+            || !is_other_deployment(
+                old,
+                current.stacks.lazy(id),
+                share_name(&old_ids, &managed_ids_of(current, id)),
+            ))
+    {
+        heirs.push(id);
     }
     for new in added {
         let is_split = successor.is_none() && new.stack.directory == old.directory;
@@ -123,25 +144,27 @@ fn find_heirs(
     heirs
 }
 
-/// Without ids, another name together with other inputs shows another use of the module.
-fn is_unrelated_unit(old: &StackInput, new: &StackInput) -> bool {
-    let (Some(old_unit), Some(new_unit)) = (&old.unit, &new.unit) else {
-        return false;
-    };
-    old.directory.file_name() != new.directory.file_name()
-        && old_unit.inputs.entries().iter().any(|input| {
-            let other = new_unit.inputs.entry_value(&input.key);
-            let texts = input.value.as_text().zip(other.and_then(|it| it.as_text()));
-            texts.is_some_and(|(old, new)| old != new)
-        })
+/// A change can delete one caller of a module and add another. Only their inputs differ.
+fn is_other_deployment(old: &LazyStack, new: &LazyStack, share_name: Option<bool>) -> bool {
+    match (DeploymentDifference::find(old, new), share_name) {
+        (Some(DeploymentDifference::Place), _) | (_, Some(false)) => true,
+        (Some(DeploymentDifference::Input(_)), None) => {
+            old.directory.file_name() != new.directory.file_name()
+        }
+        _ => false,
+    }
 }
 
-/// Compares only the names, because a predicted id may lack its account.
-fn may_be_same_objects(old: &HashSet<&str>, new: &HashSet<&str>) -> bool {
-    let [old, new] = [old, new].map(|ids| {
-        HashSet::<_>::from_iter(ids.iter().filter_map(|id| id.rsplit([':', '/']).next()))
-    });
-    old.is_empty() || new.is_empty() || !old.is_disjoint(&new)
+/// Compares only the names, because a predicted id may lack its account. `None` if a stack has no id.
+fn share_name(old: &HashSet<&str>, new: &HashSet<&str>) -> Option<bool> {
+    if old.is_empty() || new.is_empty() {
+        return None;
+    }
+    let names: HashSet<_> = old.iter().map(|id| id.rsplit([':', '/']).next()).collect();
+    Some(
+        new.iter()
+            .any(|id| names.contains(&id.rsplit([':', '/']).next())),
+    )
 }
 
 /// A directory without a backend and a state is usually an example.

@@ -73,15 +73,3 @@ fn compare_pairs(snapshot: &Snapshot) -> Vec<(StackId, StackId, Vec<MergedObject
     }
     pairs
 }
-
-impl MergedStack {
-    pub fn describe_remedy(&self, snapshot: &Snapshot) -> String {
-        let revision = snapshot.base_of(self.from).unwrap_or("HEAD");
-        format!(
-            "the import ids need the state of {}. Restore its directory with only the `terraform` and \
-             `provider` blocks, fetch its state, and run `gantrycd-ls finish-move --since {revision}`. \
-             Delete the directory after both applies",
-            self.from
-        )
-    }
-}

@@ -43,6 +43,10 @@ pub(super) fn find_successors(
     pairs.join_equal(|it| Some((it.stack.id, it.address.clone())));
     pairs.join_equal(|it| it.address.clone());
     pairs.join_equal(|it| Some(it.stack.id));
+    // A stack that was not read is neither moved nor deleted.
+    pairs
+        .older
+        .retain(|old| !snapshots[1].may_hide_stack(&old.stack.directory));
     pairs.join_similar();
     let deleted = pairs.older.iter().map(|it| (it.stack.id, None));
     pairs.successors.extend(deleted);
@@ -86,7 +90,11 @@ impl StackPairs<'_> {
             for (position, count) in shared.into_iter().enumerate() {
                 let new = self.current[position].stack;
                 let percent = 100 * count / content.len().max(contents[position].len()).max(1);
-                if percent >= 50 && old.origin.suffix() == new.origin.suffix() {
+                // Without its last unit, a module with a `provider` block looks like a stack.
+                let is_its_module = old
+                    .module()
+                    .is_some_and(|it| old.unit.is_some() && it.directory == new.directory);
+                if percent >= 50 && !is_its_module && old.origin.suffix() == new.origin.suffix() {
                     pairs.push(((percent, count_common_names(old, new)), old.id, new.id));
                 }
             }

@@ -209,7 +209,16 @@ impl<'a> UserSearch<'a> {
                 && old.scopes == new.scopes
                 && !has_other_inputs([old, new], &old.overlay),
         };
-        let edits = StackEdits::between(&older, self.stack, |edit| self.find_interest(edit));
+        let mut edits = StackEdits::between(&older, self.stack, |edit| self.find_interest(edit));
+        if self.snapshot.has_newly_unread_code(new.id) {
+            // Any value may only seem to differ, and any block may only seem to be gone.
+            edits
+                .resources
+                .retain(|edit| edit.row.is_some() && edit.action.removes_object());
+            edits
+                .outputs
+                .retain(|(_, action)| *action == Action::Destroy && new.has_all_files());
+        }
         new.drop_inactive_bodies();
         edits
     }

@@ -19,6 +19,18 @@ impl Snapshot {
             .chain(&self.missing_content.encrypted_files)
     }
 
+    /// Whether something that was not read may declare a stack in a directory.
+    pub(crate) fn may_hide_stack(&self, directory: &Path) -> bool {
+        self.has_unread_stack_file_above(directory)
+            || self
+                .unread_paths
+                .keys()
+                .any(|path| directory.starts_with(path))
+            || self
+                .unread_files()
+                .any(|path| path.parent() == Some(directory))
+    }
+
     /// The unused directories with a role, relative to the root.
     pub fn list_unused(&self, role: LikelyRole) -> Vec<Box<str>> {
         let unused = self

@@ -1,12 +1,13 @@
 //! Extends a finding that depends on a stored state which may be outdated. The added text names the
 //! command to run.
 
+use crate::remedies::moves::describe_merge;
 use std::collections::BTreeSet;
 
 use gantrycd_analysis::{Snapshot, UNFINISHED_MOVE};
 use gantrycd_claims::Harm;
 use gantrycd_inputs::project::{StackId, StateAddress};
-use gantrycd_plan::{Action, LazyStack};
+use gantrycd_plan::LazyStack;
 
 use crate::fixes::UnsoundState;
 use crate::model::{Finding, FindingNote, Phrase, Step};
@@ -57,41 +58,6 @@ pub(crate) fn append_outdated_copies(snapshot: &Snapshot, finding: &mut Finding)
             None => advice,
         });
     }
-}
-
-/// The help for a new resource whose object belongs to a stack without a configuration. That stack
-/// takes no `removed` block, and another name would leave its data behind.
-fn describe_merge(snapshot: &Snapshot, finding: &Finding) -> Option<String> {
-    let conflict = finding.conflict.as_ref()?;
-    if !conflict.is_about_managed_object() || conflict.harm.is_none() {
-        return None;
-    }
-    let old = snapshot
-        .stacks
-        .get_lazy(conflict.victims.first().party.stack)?;
-    let cause = conflict
-        .causing_row()
-        .filter(|it| !it.stack.is_elsewhere())?;
-    if !old.has_only_state() {
-        return None;
-    }
-    let name = old.id;
-    let step = match (snapshot.row(cause).change.action, old.orphaned_copy()) {
-        (Action::Create, _) => format!(
-            "write the imports with `gantrycd-ls finish-move --since {}`; otherwise give the new \
-             resource another name",
-            snapshot.base_of(name).unwrap_or("HEAD")
-        ),
-        (Action::Import, Some(_)) => format!(
-            "delete its stored state with `gantrycd-ls refresh --force {}`, and never destroy {name}",
-            snapshot.name_in_repository(old)
-        ),
-        (Action::Import, None) => {
-            format!("move its state file out of the repository, and never destroy {name}")
-        }
-        _ => return None,
-    };
-    Some(format!("if {name} is merged into {}, {step}", cause.stack))
 }
 
 /// The stack that destroys an object of another stack, if its state was cached first. The object

@@ -163,7 +163,7 @@ impl RemovalEdits {
 }
 
 /// Whether the block of a row stays, and only `count` or `for_each` leaves out its key.
-pub(super) fn is_excluded_instance(stack: &Stack, row: RowId) -> bool {
+pub(crate) fn is_excluded_instance(stack: &Stack, row: RowId) -> bool {
     let row = &stack.rows[row];
     row.resource_id.is_some()
         && row.change.identity_after == IdentityAfter::Gone
@@ -172,7 +172,7 @@ pub(super) fn is_excluded_instance(stack: &Stack, row: RowId) -> bool {
 }
 
 /// Whether `count` or `for_each` repeats a resource, or a module call above it.
-pub(super) fn has_keys(address: &Address) -> bool {
+pub(crate) fn has_keys(address: &Address) -> bool {
     let mut calls = address.module.steps().iter();
     address.key.is_some() || calls.any(|(_, key)| key.is_some())
 }

@@ -11,8 +11,7 @@ use gantrycd_inputs::project::RowId;
 use gantrycd_plan::Action;
 use gantrycd_plan::moves::{Move, NewAddress, NewAddresses, new_addresses};
 
-use super::forget_fix::{RemovalEdits, add_to_stack, can_forget, has_keys, is_excluded_instance};
-use super::forget_obstacle::state_rm_command;
+use super::forget_fix::{RemovalEdits, add_to_stack};
 use super::outdated_blocks::prepare_move;
 use super::{Fix, UnsoundState};
 
@@ -22,55 +21,12 @@ const MAX_RELATED_ROWS: usize = 1000;
 /// The maximum number of `moved` and `removed` blocks in one fix.
 const MAX_BLOCKS: usize = 100;
 
-/// The words for the block that forgets an object. Both tools refuse `destroy` outside of `lifecycle`.
-pub(crate) const FORGET: &str = "a `removed` block with `lifecycle { destroy = false }`";
-
 /// The help if [`is_kept_by_move`].
 pub(crate) const MOVE_REMEDY: &str = "keep it with a `moved` block to its new address";
 
 /// `None` if the apply would still destroy the object, or something that belongs to it.
 pub fn keep_fix(snapshot: &Snapshot, row: RowRef) -> Option<Fix> {
     KeptObjects::find(snapshot, row)?.into_fix(snapshot, row)
-}
-
-/// The help for a finding about the loss of a row's object. Without `destroy = false`, Terraform's
-/// `removed` block destroys the object too.
-pub(crate) fn describe_loss_remedy(snapshot: &Snapshot, at: RowRef) -> String {
-    let Some(stack) = snapshot.stacks.get(at.stack) else {
-        return format!("undo the edit, or first apply {FORGET} for the resource");
-    };
-    if let Some(help) = describe_keep_fix(snapshot, at) {
-        return help;
-    }
-    let (id, address) = (stack.id, stack.address(at.row));
-    let command = state_rm_command(stack, &address.to_string());
-    let remedy = if !can_forget(stack) {
-        format!(
-            "first run `{command}` in {id}, whose version cannot forget it with a `removed` block"
-        )
-    } else if is_excluded_instance(stack, at.row) {
-        format!(
-            "write a `moved` block from {address} to an unused address, and {FORGET} for that address"
-        )
-    } else if has_keys(address) && stack.rows[at.row].resource_id.is_some() {
-        format!("first run `{command}` in {id}, because a `removed` block cannot name one instance")
-    } else {
-        format!("first apply {FORGET} for the resource")
-    };
-    format!("undo the edit, or {remedy}")
-}
-
-/// The help for a finding that [`keep_fix`] resolves.
-fn describe_keep_fix(snapshot: &Snapshot, row: RowRef) -> Option<String> {
-    let kept = KeptObjects::find(snapshot, row)?;
-    let help = match (kept.is_moved, &snapshot.row(row).extras.refactoring_block) {
-        (true, _) => MOVE_REMEDY.to_owned(),
-        (false, Some(_)) => {
-            "keep it with `lifecycle { destroy = false }` in the `removed` block".to_owned()
-        }
-        (false, None) => format!("keep it with {FORGET}"),
-    };
-    kept.into_fix(snapshot, row).map(|_| help)
 }
 
 /// Whether [`keep_fix`] keeps the object with a `moved` block.

@@ -46,14 +46,11 @@ pub(super) fn indent_before(source: &Source, offset: u32) -> Option<&str> {
     indent.trim().is_empty().then_some(indent)
 }
 
-/// Whether a new ignore comment or gantrycd tag in a block can have an effect, and hides no harm.
-fn takes_declarations(snapshot: &Snapshot, block: &BlockRef) -> bool {
+/// Whether a new ignore comment or gantrycd tag in a block can have an effect.
+fn takes_declarations(block: &BlockRef) -> bool {
     let path = &block.file.path;
     let name = path.file_name().and_then(|it| it.to_str());
-    !block.is_opted_out()
-        && is_editable(path)
-        && name.is_some_and(|it| !is_override(it))
-        && opt_out::may_opt_out(snapshot, block)
+    !block.is_opted_out() && is_editable(path) && name.is_some_and(|it| !is_override(it))
 }
 
 /// The fixes of a conflict, besides the one that its check attaches to the finding.
@@ -87,7 +84,7 @@ pub(super) fn ignore_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
 /// already ignored, if the file is not editable or is an override file, if the block does not
 /// start its line, or if the comment would hide harm.
 pub fn ignore_comment_fix(snapshot: &Snapshot, block: &BlockRef) -> Option<Fix> {
-    if !takes_declarations(snapshot, block) {
+    if !takes_declarations(block) || !opt_out::may_ignore(snapshot, block) {
         return None;
     }
     let title = describe_ignore_fix(snapshot, block)?;

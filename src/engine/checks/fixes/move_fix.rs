@@ -11,6 +11,8 @@ mod providers;
 mod refusal;
 mod removals;
 
+use gantrycd_identity::ProviderRules;
+use gantrycd_plan::moves::PlacementMatch;
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -56,6 +58,33 @@ impl<'a> DirectoryMove<'a> {
         Some(Self::new(snapshot, &all[position.ok()?]))
     }
 
+    /// See [`StackMove::is_in_base`].
+    pub(crate) fn is_in_base(&self) -> bool {
+        self.moves.iter().any(|found| found.is_in_base)
+    }
+
+    /// The condition under which the imports find their objects, if no id or scope proves it.
+    pub(crate) fn describe_condition(&self) -> String {
+        let unplaced = self
+            .moves
+            .iter()
+            .flat_map(|found| &found.objects)
+            .filter(|object| {
+                !object.is_certain()
+                    && !object.has_import()
+                    && object.placement == PlacementMatch::Unknown
+            })
+            .map(|object| ProviderRules::for_type(&object.new_address.resource_type))
+            .find(|provider| provider.has_identities() || provider.endpoint().is_some());
+        match unplaced {
+            Some(provider) => format!(
+                " (only if both stacks use one {})",
+                provider.behavior.scope_noun()
+            ),
+            None => String::new(),
+        }
+    }
+
     /// The old and the new directory.
     pub(crate) fn directories(&self) -> [&'a Path; 2] {
         directories(self.snapshot, self.moves[0])
@@ -89,7 +118,11 @@ impl<'a> DirectoryMove<'a> {
     /// The applies would still lose something, or the blocks have no place.
     pub(crate) fn draft(&self) -> Result<Fix, MoveRefusal> {
         let kind = FixKind::Move([self.moves[0].from, self.moves[0].to]);
-        let title = format!("Finish the move of {}", self.describe());
+        let title = format!(
+            "Finish the move of {}{}",
+            self.describe(),
+            self.describe_condition()
+        );
         Ok(Fix::new(title, self.draft_edits()?).with_kind(kind))
     }
 

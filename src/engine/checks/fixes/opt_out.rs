@@ -11,8 +11,27 @@ use super::tag_reach::find_separating_declaration;
 use crate::fixes::download_calls::{calls_download, rows_of_call};
 use crate::model::Finding;
 
-/// Whether an opt-out or a new identity of a block hides nothing worse than overwritten settings.
+/// Whether a gantrycd tag in a block hides nothing worse than overwritten settings.
 pub(crate) fn may_opt_out(snapshot: &Snapshot, block: &BlockRef) -> bool {
+    lacks_harm(snapshot, block, has_harm)
+}
+
+/// Whether an ignore comment hides no destruction. The identity of any duplicate can be wrong.
+pub(crate) fn may_ignore(snapshot: &Snapshot, block: &BlockRef) -> bool {
+    lacks_harm(snapshot, block, |snapshot, row| {
+        if is_duplicate(snapshot, row) {
+            has_loss(snapshot, row)
+        } else {
+            has_harm(snapshot, row)
+        }
+    })
+}
+
+fn lacks_harm(
+    snapshot: &Snapshot,
+    block: &BlockRef,
+    has_harm: fn(&Snapshot, RowRef) -> bool,
+) -> bool {
     if calls_download(snapshot, block) {
         let mut rows = rows_of_call(snapshot, block, |it| snapshot.may_have_harm(*it));
         return !rows.any(|row| has_harm(snapshot, row));
@@ -36,6 +55,7 @@ pub(crate) fn may_opt_out_at(snapshot: &Snapshot, location: &Location) -> bool {
 pub fn forbids_opt_out(snapshot: &Snapshot, finding: &Finding, place: &Location) -> bool {
     let conflict = finding.conflict.as_ref();
     conflict.is_some_and(|it| !it.is_about_managed_object() && it.harm > Some(Harm::Overwrites))
+        || finding.is_loss_of_shared_object()
         || finding.object().is_some() && has_correct_caller(snapshot, place)
 }
 
@@ -82,11 +102,27 @@ fn has_harm(snapshot: &Snapshot, row: RowRef) -> bool {
                 find_separating_declaration(snapshot, &group.claimants().rows).is_some()
             })
     };
+    // Two emulators can have one id. A realm or an opt-out is then the remedy.
+    is_removed_or_in_conflict(snapshot, row, |conflict| {
+        conflict.harm.is_some_and(Harm::is_loss) || !may_be_separate()
+    })
+}
+
+fn has_loss(snapshot: &Snapshot, row: RowRef) -> bool {
+    is_removed_or_in_conflict(snapshot, row, |conflict| {
+        conflict.harm.is_some_and(Harm::is_loss)
+    })
+}
+
+fn is_removed_or_in_conflict(
+    snapshot: &Snapshot,
+    row: RowRef,
+    counts: impl Fn(&Conflict) -> bool,
+) -> bool {
     let is_harm = |conflict: &Conflict| {
         !conflict.is_mutual()
             && conflict.parties().any(|party| party == row.into())
-            // Two emulators can have one id. A realm or an opt-out is then the remedy.
-            && (conflict.harm.is_some_and(Harm::is_loss) || !may_be_separate())
+            && counts(conflict)
     };
     let change = snapshot.stack(row).rows.change(row.row);
     change.action.removes_object()

@@ -1,5 +1,6 @@
 //! The quick fix "Read it here, manage it in STACK": it turns a resource into a data source.
 
+use super::opt_out::has_correct_caller;
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::{ClaimedObjects, ModuleNodeRef, Snapshot};
@@ -32,6 +33,9 @@ type Arguments<'a> = Vec<(&'a str, String)>;
 
 /// One fix for each other stack that manages all instances of the block with the finding.
 pub(crate) fn read_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
+    if has_correct_caller(snapshot, &finding.location) {
+        return Vec::new();
+    }
     let Some(resource) = ReadableResource::at(snapshot, &finding.location) else {
         return Vec::new();
     };

@@ -1,5 +1,6 @@
 //! Quick fixes that add a gantrycd tag: an opt-out or a realm.
 
+use super::opt_out::may_opt_out;
 use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
@@ -130,7 +131,7 @@ impl<'a> TaggableResource<'a> {
         let (Mode::Managed, resource_type, name) = block.resource()? else {
             return None;
         };
-        if !takes_declarations(snapshot, &block) {
+        if !takes_declarations(&block) || !may_opt_out(snapshot, &block) {
             return None;
         }
         let is_taggable = |row: &RowRef| {

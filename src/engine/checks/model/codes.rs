@@ -11,3 +11,7 @@ pub(crate) const MISSING_STACK: &str = "missing-stack";
 pub(crate) const SYNTAX: &str = "syntax";
 pub(crate) const UNKNOWN_SCOPE: &str = "unknown-scope";
 pub(crate) const UNUSED_IGNORE: &str = "unused-ignore";
+
+pub(crate) const ABANDONED_STATE: &str = "abandoned-state";
+pub(crate) const DUPLICATE_IDENTITY: &str = "duplicate-identity";
+pub(crate) const SHARED_STATE: &str = "shared-state";

@@ -1,5 +1,6 @@
 //! A finding and its builder.
 
+use super::Remedy;
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
@@ -72,6 +73,7 @@ pub struct Finding {
     /// Whether the severity comes from the settings.
     pub has_custom_severity: bool,
     pub(crate) fix_data: FixData,
+    pub(crate) remedy: Remedy,
     /// The symbolic link through which a stack uses the file, if the finding has its real name.
     pub(crate) link: Option<Arc<Path>>,
     pub(crate) causes: Causes,
@@ -129,6 +131,7 @@ impl Check {
             moved_stacks: Vec::new(),
             has_custom_severity: false,
             fix_data: FixData::None,
+            remedy: Remedy::Plain,
             link: None,
             causes: Causes::default(),
         }

@@ -26,11 +26,17 @@ pub(crate) enum Step {
     Fetch(String),
     /// Without the revision, the command lacks the older text, and may not see the move.
     FinishMove { since: Option<String> },
+    /// Has the code of a help page.
+    Manual(String),
 }
 
 impl Step {
     pub(crate) fn fetch(arguments: impl Into<String>) -> Self {
         Self::Fetch(arguments.into())
+    }
+
+    pub(crate) fn manual(code: &str) -> Self {
+        Self::Manual(code.to_owned())
     }
 
     /// A clause that starts with its verb.
@@ -42,6 +48,8 @@ impl Step {
                 let command = format!("gantrycd-ls refresh {arguments}");
                 format!("run `{}`", command.trim_end())
             }
+            (Self::Manual(code), Medium::Editor) => format!("see the help page of `{code}`"),
+            (Self::Manual(code), Medium::Report) => format!("see `gantrycd-ls explain {code}`"),
             (Self::FinishMove { .. }, Medium::Editor) => TAKE_FIX.to_owned(),
             (Self::FinishMove { since }, Medium::Report) => match since {
                 Some(revision) => format!("run `gantrycd-ls finish-move --since {revision}`"),

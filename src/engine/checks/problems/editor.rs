@@ -5,7 +5,6 @@
 
 use std::collections::{BTreeSet, HashSet};
 use std::path::Path;
-use std::ptr;
 use std::sync::Arc;
 
 use gantrycd_analysis::{BaseRevisions, Snapshot};
@@ -13,7 +12,7 @@ use gantrycd_base::text::join_briefly;
 use gantrycd_inputs::project::StackId;
 
 use super::{EditorReview, FileProblems, Problem};
-use crate::model::{Finding, Phrase};
+use crate::model::Finding;
 use crate::rules::is_cross_stack;
 use crate::run::FindingsByFile;
 
@@ -108,17 +107,6 @@ impl EditorProblems {
         self.list_checked(path, |finding| !is_cross_stack(finding))
     }
 
-    /// Whether a finding of a file may come from the apply of commits that the clone has not fetched yet.
-    pub fn may_need_pull(&self, path: &Path, finding: &Finding) -> bool {
-        finding.may_undo_apply()
-            && self.bases.find(path).is_some_and(|base| base.is_remote)
-            && self
-                .review
-                .iter()
-                .flat_map(|review| review.list(path))
-                .any(|entry| !entry.is_new && ptr::eq(&entry.finding, finding))
-    }
-
     fn list_checked(&self, path: &Path, is_wanted: impl Fn(&Finding) -> bool) -> FileProblems<'_> {
         let links: BTreeSet<&Path> = self.snapshot.links_to(path).map(|link| &**link).collect();
         let mut seen = HashSet::new();
@@ -148,20 +136,11 @@ impl EditorProblems {
         self.with_doubts(FileProblems::with_edits(&review.snapshot, path, findings))
     }
 
-    /// Says where the code or a state may be older than what is deployed.
+    /// Says where a state may be older than what is deployed.
     fn with_doubts<'a>(&self, mut file: FileProblems<'a>) -> FileProblems<'a> {
         for problem in &mut file.problems {
             if let Some(note) = self.describe_old_states(file.snapshot, problem) {
                 problem.text.add_caveat(note);
-            }
-            if self.may_need_pull(&file.path, problem.main()) {
-                let pull =
-                    "pull first, because a colleague may have applied newer code. If this stays: ";
-                problem.text.help = problem
-                    .text
-                    .help
-                    .take()
-                    .map(|help| Phrase::from(pull).then(help));
             }
         }
         file

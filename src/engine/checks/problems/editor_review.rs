@@ -1,5 +1,6 @@
 //! Sorts the findings of a review into the files of an editor.
 
+use gantrycd_identity::ProviderRules;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::path::Path;
 use std::ptr;
@@ -215,7 +216,7 @@ fn deserves_warning(snapshot: &Snapshot, finding: &Finding) -> bool {
             .conflict
             .iter()
             .flat_map(|it| it.victims.iter())
-            .any(is_likely_reader)
+            .any(|victim| is_likely_reader(victim) && !logs_in_apart(snapshot, finding, victim))
             || rests_on_unscoped_search(snapshot, finding))
 }
 
@@ -227,4 +228,16 @@ fn is_likely_reader(victim: &Victim) -> bool {
             victim.grade,
             Grade::Possible(UnknownScope | OtherParent | UnknownValues)
         )
+}
+
+fn logs_in_apart(snapshot: &Snapshot, finding: &Finding, reader: &Victim) -> bool {
+    let Some(row) = finding.parties[0].row() else {
+        return false;
+    };
+    let provider = ProviderRules::for_type(&snapshot.address(row).resource_type).scope_name();
+    reader.grade == Grade::Possible(Uncertainty::UnknownScope)
+        && snapshot
+            .stacks
+            .get_lazy(reader.party.stack)
+            .is_some_and(|stack| stack.logs_in_apart(snapshot.stacks.lazy(row.stack), provider))
 }

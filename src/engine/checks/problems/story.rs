@@ -1,5 +1,7 @@
 //! Tells the findings of one cause in one text: what the edit does, to whom, and what to do.
 
+use crate::model::Remedy;
+use crate::remedies::kept_object::KEEP_SHARED_OBJECTS;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
@@ -346,20 +348,30 @@ impl<'a> Story<'a> {
     }
 
     fn help(&self) -> Phrase {
-        let (first, stacks) = (self.first(), self.effects.stacks());
-        let (who, is_one) = (name_stacks(&stacks), self.leaders.len() == 1);
-        // The help of a move fits each victim.
-        if self
+        let first = self.parts[0].0;
+        let is_kept_by_move = self
             .parts
             .iter()
-            .any(|(_, impact)| impact.own.is_kept_by_move)
-        {
-            return if is_one {
-                MOVE_REMEDY.into()
-            } else {
-                "keep them with `moved` blocks to their new addresses".into()
-            };
+            .any(|(_, impact)| impact.own.is_kept_by_move);
+        let usual = match self.effects.worst() {
+            // The help of a move fits each victim.
+            _ if is_kept_by_move && self.leaders.len() == 1 => MOVE_REMEDY.into(),
+            _ if is_kept_by_move => "keep them with `moved` blocks to their new addresses".into(),
+            Some(effect) => self.advise_on(effect),
+            // No other stack is harmed, so the help for one loss fits the others.
+            None => return first.text.help.clone().unwrap_or_default(),
+        };
+        for (finding, _) in &self.parts {
+            if let Remedy::Unproven(missing) = &finding.remedy {
+                return missing.advise(usual);
+            }
         }
+        usual
+    }
+
+    fn advise_on(&self, worst: Effect) -> Phrase {
+        let (first, stacks) = (self.first(), self.effects.stacks());
+        let (who, is_one) = (name_stacks(&stacks), self.leaders.len() == 1);
         let (noun, old) = (
             &first.noun,
             if is_one {
@@ -368,13 +380,12 @@ impl<'a> Story<'a> {
                 "them".to_owned()
             },
         );
-        let words = match (self.effects.worst(), first.verb) {
-            (Some(Effect::FindsEmpty), _) => {
+        let words = match (worst, first.verb) {
+            (Effect::FindsEmpty, _) => {
                 "undo the edit, or back up the data and restore it after the apply".to_owned()
             }
-            // No other stack is harmed, so the help for one loss fits the others.
-            (None, _) => return self.parts[0].0.text.help.clone().unwrap_or_default(),
-            (Some(Effect::ComesFirst), _) => {
+
+            (Effect::ComesFirst, _) => {
                 return Phrase::from(format!("apply {who}, and then ")).then(Step::fetch(""));
             }
             (_, ChangeVerb::Create) if self.effects.contains(Effect::AlsoManages) => {
@@ -384,9 +395,7 @@ impl<'a> Story<'a> {
                 "give the new resources other names, or read the objects with data sources"
                     .to_owned()
             }
-            (Some(Effect::Loses), _) if self.has_shared_object() => {
-                "undo the edit, or first apply `removed` blocks with `lifecycle { destroy = false }`".to_owned()
-            }
+            (Effect::Loses, _) if self.has_shared_object() => KEEP_SHARED_OBJECTS.to_owned(),
             (_, ChangeVerb::Replace | ChangeVerb::Rename) if is_one => {
                 format!("undo the edit. Then you can add a second {noun} and move {who} to it")
             }
@@ -407,7 +416,8 @@ impl<'a> Story<'a> {
             (_, ChangeVerb::Destroy | ChangeVerb::Remove) => {
                 format!("keep {old}, or change {who} first")
             }
-            (_, ChangeVerb::Change) => format!("undo the edit, or change {who} first"), };
+            (_, ChangeVerb::Change) => format!("undo the edit, or change {who} first"),
+        };
         words.into()
     }
 

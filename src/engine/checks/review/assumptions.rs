@@ -1,5 +1,7 @@
 //! Limits the findings that rest on the assumption that an older revision was applied.
 
+use crate::model::Remedy;
+use gantrycd_claims::Victim;
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::Snapshot;
@@ -43,14 +45,15 @@ pub(super) fn limit_to_revision(snapshot: &Snapshot, finding: &mut Finding) -> b
         }
         finding.severity = finding.severity.min(Severity::Information);
         finding.text.title = format!(
-            "Several stacks create one object at {revision}, but only the first apply can succeed"
+            "Several resources create one object at {revision}, but only the first apply can succeed"
         );
         finding.text.label = None;
         finding.text.notes.clear();
         // No story may state the destruction as a fact.
         finding.causes = Causes::default();
+        finding.remedy = Remedy::default();
         finding.text.add_caveat(
-            "this change destroys the object only if the stack that drops it has created it"
+            "this change destroys the object only if the resource that drops it has created it"
                 .to_owned(),
         );
         finding.text.help = Some(Phrase::from(Step::fetch("")).then(" to see which state has it"));
@@ -81,6 +84,26 @@ pub(super) fn limit_to_revision(snapshot: &Snapshot, finding: &mut Finding) -> b
         finding.text.add_caveat(describe_assumed_scope());
     }
     true
+}
+
+/// Lowers a finding whose victims the change may have adapted, in code that cannot be read.
+pub(super) fn limit_to_read_code(snapshot: &Snapshot, finding: &mut Finding) {
+    let Some(conflict) = &finding.conflict else {
+        return;
+    };
+    let is_unread = |victim: &Victim| {
+        snapshot.has_newly_unread_code(victim.party.stack)
+            && match victim.party.row() {
+                Some(row) => snapshot.row(row).resource_id.is_none(),
+                None => victim.doubt.is_some(),
+            }
+    };
+    if !finding.has_custom_severity
+        && !conflict.victims.is_empty()
+        && conflict.victims.iter().all(is_unread)
+    {
+        finding.severity = finding.severity.min(Severity::Information);
+    }
 }
 
 /// Whether each victim is a search that may ask in another scope. Tags say less than a name.

@@ -65,7 +65,7 @@ fn restore_own_findings(
         .map(|(finding, _)| (finding.code, &finding.location))
         .collect();
     proofs.retain(|proof| {
-        !is_cross_stack(proof)
+        (!is_cross_stack(proof) || proof.asks_for_scope())
             && proof.parties.iter().any(is_assumed)
             && !found.contains(&(proof.code, &proof.location))
             && !is_accepted(snapshot, proof)

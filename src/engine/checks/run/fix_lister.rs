@@ -3,6 +3,7 @@
 //! Many findings can have one fix that concerns them all: the instances of a block, the resources of a
 //! file, or the readers of an output. Such a fix is computed once.
 
+use crate::remedies;
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::path::Path;
 use std::sync::Arc;
@@ -202,11 +203,12 @@ fn list_untried(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
         redirect_edits(snapshot, &mut fixes, &finding.location.path);
         return fixes;
     }
-    let mut fixes = match &finding.fix_data {
-        FixData::Prepared(fix) => vec![fix.clone()],
-        FixData::Choices(fixes) => fixes.clone(),
-        _ => Vec::new(),
-    };
+    let mut fixes = remedies::list_fixes(snapshot, finding);
+    match &finding.fix_data {
+        FixData::Prepared(fix) => fixes.push(fix.clone()),
+        FixData::Choices(choices) => fixes.extend_from_slice(choices),
+        _ => {}
+    }
     if let Some(check) = Check::by_code(finding.code) {
         fixes.extend((check.fixes)(snapshot, finding));
     }

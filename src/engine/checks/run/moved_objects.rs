@@ -23,6 +23,7 @@ pub(super) fn share_help_of_moves(findings: &mut [Finding]) {
     for finding in others {
         if let Some(unfinished) = moves.iter().find(|it| ends_with_move(finding, it)) {
             finding.text.help.clone_from(&unfinished.text.help);
+            finding.remedy.clone_from(&unfinished.remedy);
         }
     }
 }

@@ -166,7 +166,7 @@ impl Stack {
     }
 
     /// The signs of the objects that the next apply creates or imports.
-    pub(super) fn arriving_signs(&self) -> Vec<(MoveSign, &Address)> {
+    pub fn arriving_signs(&self) -> Vec<(MoveSign, &Address)> {
         let mut signs = Vec::new();
         for id in self.arriving_rows() {
             let row = &self.rows[id];

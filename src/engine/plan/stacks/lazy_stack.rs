@@ -282,6 +282,20 @@ impl LazyStack {
         other.logins().is_empty() || candidates.any(|login| login.digest == own.digest)
     }
 
+    /// Whether both stacks have a provider for which they share no login. Another profile or role mostly
+    /// means another account.
+    pub fn logs_in_apart(&self, other: &Self, provider: &str) -> bool {
+        let has_provider = |login: &&ProviderLogin| login.key.provider() == provider;
+        [self, other]
+            .iter()
+            .all(|stack| stack.logins().iter().any(|it| has_provider(&it)))
+            && !self
+                .logins()
+                .iter()
+                .filter(has_provider)
+                .any(|login| self.has_same_login(&login.key, other, None))
+    }
+
     /// `None` if a result that depends on this stack must not be cached.
     pub fn cacheable_digest(&self) -> Option<Digest> {
         if self.has_read_further_files() {

@@ -262,9 +262,8 @@ impl ReferenceSearch<'_> {
             return None;
         };
         let mut inputs = self.stack.unit.as_ref()?.dependent_inputs.iter();
-        let input = inputs
-            .find(|it| root == "var" && *it.name == **variable)?
-            .location();
+        let expression = inputs.find(|it| root == "var" && *it.name == **variable)?;
+        let input = expression.location();
         let mut found = Vec::new();
         for read in &self.stack.output_reads {
             if read.location.path != input.path || !input.span.contains(read.reference) {
@@ -274,7 +273,12 @@ impl ReferenceSearch<'_> {
             if read.reference == input.span {
                 path.extend_from_slice(keys);
             } else {
-                // The expression around the output is not followed.
+                path.extend(
+                    expression
+                        .find_selected_key(read.reference)
+                        .map(|key| InstanceKey::Name(key.into())),
+                );
+                // The rest of the expression is not followed.
                 flow.is_uncertain |= !keys.is_empty();
                 flow.selection.get_or_insert_default();
             }

@@ -55,9 +55,8 @@ impl Review {
                 .flat_map(|(_, it)| it.change.filtered.clone()),
         );
         let own = findings.by_file().clone();
-        let is_remote = self.bases.iter().any(|(_, it)| it.is_remote);
-        let may_need_pull = is_remote && own.all().any(Finding::may_undo_apply);
-        if older.is_empty() && newer.is_empty() && filtered.is_empty() && !may_need_pull {
+        let needs_proof = own.all().any(Finding::may_undo_apply);
+        if older.is_empty() && newer.is_empty() && filtered.is_empty() && !needs_proof {
             return None;
         }
 

@@ -103,7 +103,7 @@ fn a_finished_move_is_never_moved_back() {
 
 #[test]
 fn the_own_move_leaves_the_one_of_the_tip_alone() {
-    let repository = behind(&[("a", BUCKET), ("z", "")], |it| {
+    let repository = behind(&[("a", BUCKET), ("z", REPORTS)], |it| {
         it.rename("a/main.tf", "z/logs.tf")
     });
     repository.import_state("a", &[]);
@@ -112,6 +112,7 @@ fn the_own_move_leaves_the_one_of_the_tip_alone() {
         ("aws_s3_bucket.reports", bucket("reports")),
     ];
     repository.import_state("z", &rows);
+    repository.write("z/main.tf", "\n");
     repository.write("a/reports.tf", REPORTS);
     assert!(
         check(&repository, "--format=text")
@@ -282,18 +283,11 @@ fn a_state_can_be_ahead_of_the_tip() {
     repository.import_state("c", &rows);
     let shown = TestEditor::start(repository.root()).all_problems();
     assert!(
-        shown.len() == 1 && shown[0].contains("help: pull first"),
+        shown.len() == 1 && shown[0].contains("help: do not apply"),
         "{shown:?}"
     );
 
-    let fixes = TestEditor::start(repository.root()).code_actions("c/setup.tf", [0, 0, 9, 0], None);
-    assert!(
-        fixes[0]["title"]
-            .as_str()
-            .unwrap()
-            .ends_with("(pull first)"),
-        "{fixes:?}"
-    );
+    assert!(!repository.actions("c/setup.tf").contains("Keep the object"));
 
     repository.import_state("c", &rows[..1]);
     repository.write("c/main.tf", "\n");
@@ -304,7 +298,7 @@ fn a_state_can_be_ahead_of_the_tip() {
     );
     let shown = TestEditor::start(repository.root()).all_problems().concat();
     assert!(
-        shown.contains("only the state of b has") && !shown.contains("pull first"),
+        shown.contains("only the state of b has") && !shown.contains("do not apply"),
         "{shown}"
     );
 }

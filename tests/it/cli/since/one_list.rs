@@ -8,12 +8,12 @@ use super::*;
 
 const BUCKET_READER: &str = "data \"aws_s3_bucket\" \"logs\" {\n  bucket = \"shop-logs\"\n}\n";
 
-fn move_bucket(repository: &Repository) {
+pub(super) fn move_bucket(repository: &Repository) {
     repository.write("a/main.tf", "\n");
     repository.write("b/main.tf", BUCKET);
 }
 
-fn apply_bucket(repository: &Repository) {
+pub(super) fn apply_bucket(repository: &Repository) {
     let mut attributes = bucket("logs");
     attributes["id"] = "shop-logs".into();
     repository.import_state("a", &[("aws_s3_bucket.logs", attributes)]);

@@ -1,5 +1,6 @@
 //! One move between two stacks, and how much is known about it.
 
+use crate::Snapshot;
 use gantrycd_claims::RowRef;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::moves::{Arrival, MoveEvidence, MovedObject, PlacementMatch};
@@ -25,9 +26,37 @@ pub struct StackMove {
     pub is_merge: bool,
     /// A third stack that fits one of the objects equally well.
     pub rival: Option<StackId>,
+    /// Whether the base has the move too. A colleague may then have applied the opposite one.
+    pub is_in_base: bool,
 }
 
 impl StackMove {
+    /// Drops the objects whose "new" resource is deployed already, as that of another environment is.
+    pub(super) fn compare_with_base(&mut self, snapshot: &Snapshot) {
+        let Some(revision) = &snapshot.revision else {
+            return;
+        };
+        if self.objects.is_empty() {
+            // This spares the plan of the new stack.
+            return;
+        }
+        let new = snapshot.stacks.lazy(self.to);
+        let objects = std::mem::take(&mut self.objects);
+        let older = revision.select_older_resources(new, objects.iter().map(|it| &it.new_address));
+        for object in &objects {
+            let is_older = older.contains(&object.new_address);
+            let is_awaited = object.has_import()
+                || new.knows_all_rows()
+                    && (object.is_certain() || object.placement == PlacementMatch::Same);
+            if snapshot.is_removed_in_base(self.old_row(object)) {
+                self.is_in_base |= object.is_destroyed || is_older && !object.has_import();
+            } else if is_older && !is_awaited {
+                continue;
+            }
+            self.objects.push(object.clone());
+        }
+    }
+
     pub fn old_row(&self, object: &MovedObject) -> RowRef {
         RowRef {
             stack: self.from,

@@ -22,6 +22,7 @@
 //! }
 //! ```
 
+use gantrycd_inputs::project::LikelyRole;
 use std::cell::LazyCell;
 use std::path::Path;
 use std::sync::Arc;
@@ -62,6 +63,9 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
             finding = finding.with_severity(Severity::Hint).with_note(
                 "Terraform 0.11 may accept it, but gantrycd-ls reads only the later syntax",
             );
+        } else if is_unused(snapshot, path) {
+            // Such a file is often a template, and breaks no apply.
+            finding.severity = Severity::Information;
         }
         finding
     });
@@ -80,4 +84,11 @@ fn has_old_syntax(snapshot: &Snapshot, file: &ConfigFile) -> bool {
     users
         .iter()
         .all(|it| snapshot.stacks.lazy(*it).uses_old_syntax())
+}
+
+fn is_unused(snapshot: &Snapshot, path: &Path) -> bool {
+    snapshot
+        .unused_directories
+        .iter()
+        .any(|it| it.role() == LikelyRole::Module && path.parent() == Some(&it.module.directory))
 }

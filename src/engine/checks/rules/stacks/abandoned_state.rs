@@ -28,7 +28,14 @@
 //!
 //! # Fixed
 //!
-//! [Move the state](../guide/states.md#move-a-state) before the next apply. If you rename a
+//! First check that the old state fits the stack:
+//!
+//! - The new address is empty. `state list` with the new backend shows no resource.
+//! - It is the same deployment, with the same account and the same names. A new one needs no copy, so
+//!   [accept the finding](../checks.md#accept-a-finding).
+//! - The stack still declares each resource. Move or delete blocks in a change of their own.
+//!
+//! Then [move the state](../guide/states.md#move-a-state) before the next apply. If you rename a
 //! workspace of `cloud` or `remote`, rename it in the service too. To retire a stack, destroy or
 //! move its objects before you remove its backend.
 //!
@@ -45,6 +52,8 @@
 //! resource "aws_sqs_queue" "jobs" {}
 //! ```
 
+use crate::model::codes;
+use crate::remedies::state_copy::StateCopy;
 use std::collections::BTreeMap;
 
 use gantrycd_analysis::{
@@ -62,16 +71,14 @@ use crate::model::notes::describe_assumed_apply;
 use crate::model::{Check, CheckScope, Finding, Severity, no_fixes};
 
 pub(crate) const CHECK: Check = Check {
-    code: "abandoned-state",
+    code: codes::ABANDONED_STATE,
     page: include_str!("../../../../../docs/checks/abandoned-state.md"),
     severity: Severity::Warning,
     scope: CheckScope::Workspace(check),
     fixes: no_fixes,
 };
 
-/// `init -migrate-state` is no advice: in a fresh clone, it succeeds and moves nothing.
-const COPY_STEPS: &str = "to copy a state, run `init -reconfigure` and `state pull` with the old backend, and \
-                          then `init -reconfigure` and `state push` with the new one. Then run `gantrycd-ls refresh --all`";
+const RESTORE_BACKEND: &str = "restore the backend. To retire the stack, destroy its objects or move them to another stack first";
 
 /// The start of a described address in `cloud` or in the `remote` backend.
 const SERVICE_PREFIX: &str = "remote:";
@@ -81,8 +88,7 @@ const SERVICE_PREFIX: &str = "remote:";
 enum AddressChange<'a> {
     /// Another key, bucket, server or type of backend.
     Move,
-    /// Several stacks have the configuration now.
-    Split,
+
     /// The workspace has another name in the same organization of a service such as HCP Terraform.
     WorkspaceName { old: &'a str, new: &'a str },
     /// The stack has no backend any more, so it is probably retired.
@@ -92,7 +98,7 @@ enum AddressChange<'a> {
 impl<'a> AddressChange<'a> {
     fn new(snapshot: &Snapshot, state: &'a AbandonedState, new_address: &'a str) -> Self {
         if state.heirs.len() > 1 {
-            return Self::Split;
+            return Self::Move;
         }
         if state.has_lost_backend(snapshot) {
             return Self::LostBackend;
@@ -112,43 +118,12 @@ impl<'a> AddressChange<'a> {
     fn is_usually_intended(self) -> bool {
         matches!(self, Self::WorkspaceName { .. } | Self::LostBackend)
     }
-
-    fn help(self) -> String {
-        match self {
-            Self::Move => {
-                "copy the state to the new address before the next apply, or restore the old address".into()
-            }
-            Self::Split => "give each stack its own part of the state before the next apply, or restore the old address".into(),
-            Self::WorkspaceName { old, new } => format!(
-                "rename the workspace {old} to {new} before the next `init`, or restore the old name"
-            ),
-            Self::LostBackend => "restore the backend. To retire the stack, destroy its objects or move them to another stack first".into(),
-        }
-    }
-
-    /// The steps behind the help, for a full report.
-    fn details(self) -> &'static [&'static str] {
-        match self {
-            Self::Move => &[
-                COPY_STEPS,
-                "read the next plan, because Terraform destroys each resource that is in the copied state but not in the code",
-            ],
-            Self::Split => &[
-                COPY_STEPS,
-                "divide the pulled state with `state mv -state=OLD -state-out=PART`, because Terraform destroys each resource of a state that has no block",
-            ],
-            Self::WorkspaceName { .. } => &[
-                "a renamed workspace keeps its state. After the rename, run `gantrycd-ls refresh --all`",
-                "if `init` has created an empty workspace with the new name, delete that one first",
-            ],
-            Self::LostBackend => &["an apply without the backend would create the resources again"],
-        }
-    }
 }
 
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut findings = Vec::new();
-    for state in find_abandoned_states(snapshot) {
+    let all = find_abandoned_states(snapshot);
+    for state in &all {
         if takes_other_state(snapshot, &state.heirs) {
             // `shared-state` reports this edit. A copy would overwrite the state of the other stack.
             continue;
@@ -161,7 +136,7 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
             }
         }
         for (location, heirs) in by_location {
-            findings.push(describe(snapshot, &state, location, &heirs));
+            findings.push(describe(snapshot, state, &all, location, &heirs));
         }
     }
     findings
@@ -186,6 +161,7 @@ pub(super) fn takes_other_state(snapshot: &Snapshot, heirs: &[StackId]) -> bool 
 fn describe(
     snapshot: &Snapshot,
     state: &AbandonedState,
+    all: &[AbandonedState],
     location: Location,
     heirs: &[StackId],
 ) -> Finding {
@@ -214,8 +190,7 @@ fn describe(
     };
     let mut finding = CHECK
         .finding(location, title)
-        .with_label(describe_addresses(state, change, &addresses, is_empty))
-        .with_help(change.help());
+        .with_label(describe_addresses(state, change, &addresses, is_empty));
     if change.is_usually_intended() && !is_empty && state.resource_count.is_none() {
         finding = finding.with_severity(Severity::Information);
     }
@@ -225,7 +200,16 @@ fn describe(
     } else if let Some(revision) = snapshot.base_of(state.former) {
         finding = finding.with_caveats([describe_assumed_apply(revision)]);
     }
-    finding = finding.with_details(change.details().iter().copied());
+    finding = match (change, StateCopy::prove(snapshot, state, all)) {
+        (AddressChange::LostBackend, _) => finding
+            .with_help(RESTORE_BACKEND)
+            .with_detail("an apply without the backend would create the resources again"),
+        (_, Err(help)) => finding.with_help(help),
+        (AddressChange::WorkspaceName { old, new }, Ok(copy)) => {
+            copy.advise_rename(finding, old, new)
+        }
+        (AddressChange::Move, Ok(copy)) => copy.advise(finding),
+    };
     if state.is_for_workspaces {
         finding = finding.with_detail(
             "if you have moved the states already, run `gantrycd-ls refresh --all-workspaces`",

@@ -16,7 +16,14 @@
 //!
 //! # Fixed
 //!
-//! Run `git merge origin/main` before you apply:
+//! First run `git fetch`. If a state still has objects that `origin/main` lacks, find out who has applied
+//! them:
+//!
+//! - A colleague has applied another branch. Do not apply this stack until that branch is merged.
+//! - `git log` shows a merged deletion or move. Revert it, [keep the object](../guide/next-apply.md), or
+//!   [finish the move](../guide/move-a-resource.md).
+//!
+//! If your branch is only behind, run `git merge origin/main` before you apply:
 //!
 //! ```hcl
 //! #- live/data/main.tf

@@ -44,10 +44,11 @@ use super::harm_wording::describe_change;
 use crate::evidence::sites::add_cause_sites;
 use crate::fixes::UnsoundState;
 use crate::fixes::forget_fix::takes_blocks;
-use crate::fixes::keep_fix::{describe_loss_remedy, keep_fix};
+use crate::fixes::keep_fix::keep_fix;
 use crate::fixes::restore_fix::{list_restorable_names, restore_fix};
 use crate::model::causes::ChangingParty;
 use crate::model::{Audience, Check, CheckScope, Finding, Fix, FixData, Severity, codes};
+use crate::remedies::kept_object::{describe_loss_remedy, offer_to_keep};
 
 pub(crate) const CHECK: Check = Check {
     code: codes::DATA_LOSS,
@@ -154,7 +155,10 @@ fn finding(snapshot: &Snapshot, row: RowRef) -> Option<Finding> {
         title: None,
     }];
     finding.further_sources = vec![row.stack];
-    if keep_fix(snapshot, row).is_none() && list_restorable_names(snapshot, row).is_empty() {
+    if keep_fix(snapshot, row).is_some() {
+        finding = offer_to_keep(snapshot, finding, [row]);
+    }
+    if list_restorable_names(snapshot, row).is_empty() {
         finding.fix_data = FixData::WithoutFix;
     }
     add_cause_sites(snapshot, &mut finding);
@@ -166,6 +170,7 @@ fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
         return Vec::new();
     }
     let row = finding.parties.first().and_then(|party| party.row());
-    let keep = row.and_then(|row| keep_fix(snapshot, row).or_else(|| restore_fix(snapshot, row)));
-    Vec::from_iter(keep)
+    row.and_then(|row| restore_fix(snapshot, row))
+        .into_iter()
+        .collect()
 }

@@ -4,6 +4,7 @@ pub(super) mod ignored_loss;
 pub(crate) mod realm_advice;
 mod wording;
 
+use crate::remedies::shared_object::offer_to_read;
 use std::collections::BTreeMap;
 
 use gantrycd_analysis::{ClaimedObjects, Snapshot};
@@ -17,12 +18,12 @@ use gantrycd_plan::{Action, ResolvedRow};
 use super::harm_wording::describe_change;
 use super::shared_object_help::SharedBlock;
 use crate::evidence::calls::locate_claim;
-use crate::fixes::keep_fix::keep_fix;
 use crate::fixes::opt_out::has_correct_caller;
 use crate::fixes::restore_fix::restore_fix;
 use crate::model::{Check, Finding, Fix, Phrase, RelatedLocation, Step, limit_related};
+use crate::remedies::kept_object::offer_to_keep;
 use realm_advice::RealmAdvice;
-use wording::{DuplicateWording, NamedRows, find_owners};
+use wording::{DuplicateWording, NamedRows, find_newcomer, find_owners};
 
 /// The words in which the checks for duplicates differ.
 pub struct DuplicateTexts {
@@ -64,6 +65,7 @@ pub(crate) fn findings(
     let objects = ClaimedObjects::find(snapshot, &group.key, rows);
     let shared_block = SharedBlock::find(snapshot, rows.iter().copied());
     let (claimants, owners) = (NamedRows::new(rows), find_owners(snapshot, group));
+    let newcomer = find_newcomer(snapshot, rows);
     let to_finding = |(location, own): (&Location, Vec<&Claim>)| {
         let claim = own[0];
         let others = || claims.iter().filter(|other| other.row != claim.row);
@@ -96,6 +98,7 @@ pub(crate) fn findings(
             objects,
             claimants: &claimants,
             owners: &owners,
+            newcomer,
             realm_advice: realm_advice.as_ref(),
             shared_block: shared_block.as_ref(),
         };
@@ -103,6 +106,13 @@ pub(crate) fn findings(
             .finding()
             .with_details(&settings)
             .with_notes(uninstalled.clone());
+        // With an object for each resource, a `removed` block would abandon one.
+        if group.is_loss() && objects != ClaimedObjects::OneEach {
+            let causes = group.conflicts.iter().flat_map(|it| it.causes.iter());
+            finding = offer_to_keep(snapshot, finding, causes.filter_map(|it| it.row()));
+        } else if !group.is_loss() && group.claimants().across_stacks {
+            finding = offer_to_read(finding);
+        }
         let declaration = related_block(snapshot, claim.row, location);
         let located = others().filter_map(|other| Some((other, other.location.as_ref()?)));
         let related = declaration
@@ -206,7 +216,7 @@ pub(crate) fn fixes(
         .as_deref()
         .and_then(ignored_loss::find_cause)
     {
-        return Vec::from_iter(keep_fix(snapshot, cause).or_else(|| restore_fix(snapshot, cause)));
+        return Vec::from_iter(restore_fix(snapshot, cause));
     }
     let group = finding.duplicate(snapshot);
     let Some(group) = group.filter(|group| group.is_loss()) else {
@@ -215,7 +225,7 @@ pub(crate) fn fixes(
         }
         return usual();
     };
-    // No other stack has this object, so a `removed` block would abandon it.
+    // The edit harms no other object.
     if ClaimedObjects::find(snapshot, &group.key, &group.claimants().rows)
         == ClaimedObjects::OneEach
     {
@@ -225,8 +235,7 @@ pub(crate) fn fixes(
     let rows = causes
         .filter_map(|it| it.row())
         .filter(|row| !row.stack.is_elsewhere());
-    let fixes =
-        rows.filter_map(|row| keep_fix(snapshot, row).or_else(|| restore_fix(snapshot, row)));
+    let fixes = rows.filter_map(|row| restore_fix(snapshot, row));
     let mut fixes = Vec::from_iter(fixes);
     fixes.dedup_by(|a, b| a.edits == b.edits);
     fixes

@@ -26,6 +26,8 @@
 //!
 //! # Fixed
 //!
+//! First [fetch the states](../guide/states.md). A resource that no state has only needs another name.
+//!
 //! If these are two objects with equal ids, as on two LocalStack emulators,
 //! [keep them apart with a tag](../guide/keep-emulators-apart.md).
 //!
@@ -48,16 +50,17 @@
 //! data.aws_s3_bucket.files arn=arn:aws:s3:::shop-uploads
 //! ```
 
+use crate::model::codes;
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::Conflict;
 
 use super::duplicate;
-use crate::fixes::{self, read_fix, tag_fix};
+use crate::fixes::{self, tag_fix};
 use crate::model::{Check, CheckScope, Finding, Fix, FixData, Severity};
 use crate::rules::tags::declaration_does_not_reach::ignore_all_fix;
 
 pub(crate) const CHECK: Check = Check {
-    code: "duplicate-identity",
+    code: codes::DUPLICATE_IDENTITY,
     page: include_str!("../../../../../docs/checks/duplicate-identity.md"),
     severity: Severity::Error,
     scope: CheckScope::Several(&[
@@ -82,8 +85,7 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
 
 fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
     duplicate::fixes(snapshot, finding, || {
-        let mut fixes = read_fix::read_fixes(snapshot, finding);
-        fixes.extend(fixes::ignore_fixes(snapshot, finding));
+        let mut fixes = fixes::ignore_fixes(snapshot, finding);
         fixes.extend(tag_fix::own_realm_fix(snapshot, finding));
         fixes.extend(tag_fix::opt_out_fix(snapshot, finding));
         if matches!(

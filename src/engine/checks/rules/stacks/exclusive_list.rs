@@ -64,8 +64,8 @@ use gantrycd_plan::object_noun;
 
 use super::overlap::{self, OverlapWording};
 use crate::fixes::conflict_fixes;
-use crate::fixes::keep_fix::{FORGET, describe_loss_remedy};
 use crate::model::{Check, CheckScope, Finding, Severity};
+use crate::remedies::kept_object::describe_loss_remedy;
 
 pub(crate) const CHECK: Check = Check {
     code: "exclusive-list",
@@ -104,7 +104,7 @@ fn child_finding(snapshot: &Snapshot, conflict: &Conflict, child: RowRef) -> Opt
             snapshot.describe_party(list)
         ))
         .with_help(format!(
-            "add the {noun} to that list, and replace this block by {FORGET}"
+            "add the {noun} to that list. Keep this block, because deleting it removes the {noun}"
         ));
     Some(finding.with_conflict(snapshot, conflict, vec![child.into()]))
 }

@@ -1,19 +1,11 @@
 //! Phrases for all checks that report the harm of an apply.
 
+use crate::remedies::shared_object::is_one_of_instances;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::name_stacks;
 use gantrycd_claims::RowRef;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Action;
-
-/// Whether `count` or `for_each` gives the block of a row further rows in its stack.
-pub(super) fn is_one_of_instances(snapshot: &Snapshot, row: RowRef) -> bool {
-    let block = snapshot.row(row).resource_id;
-    let mut rows = block
-        .into_iter()
-        .flat_map(|id| snapshot.stack(row).rows_of_resource(id));
-    rows.any(|other| snapshot.stack(row).address(other) != snapshot.address(row))
-}
 
 /// `this topic`, or `the topic aws_sns_topic.all["news"]` if its block has several.
 pub(super) fn name_object(snapshot: &Snapshot, row: RowRef, noun: &str) -> String {
@@ -46,7 +38,7 @@ pub(super) fn describe_collision_remedy(
     };
     match stack.rows[cause.row].change.action {
         Action::Replace | Action::Rename => format!("undo the edit that renames the {noun}{place}"),
-        _ if snapshot.knows_all_rows(cause.stack) => {
+        _ if snapshot.knows_all_rows(cause.stack) || snapshot.is_added_by_change(cause) => {
             format!("rename the new {noun}{place}, or read the existing one with a data source")
         }
         _ => describe_rename_remedy(noun),

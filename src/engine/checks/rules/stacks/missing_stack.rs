@@ -236,7 +236,7 @@ fn object_findings(snapshot: &Snapshot) -> Vec<Finding> {
             .with_caveats(snapshot.base_of(owner).map(describe_assumed_apply))
             .with_caveats(used.is_scope_assumed.then(describe_assumed_scope))
             .with_caveats(doubt.map(|it| FindingNote::from(format!("it is unknown whether {user} still needs it")).because(it)))
-            .with_help(format!("stop {action} the object, or import it into another stack and remove it from the state of {owner} before any `destroy`"));
+            .with_help(format!("stop {action} the object, or restore {owner} and first move its block to another stack"));
         finding.parties.push(user.into());
         finding.address = Some(used.address.clone());
         finding

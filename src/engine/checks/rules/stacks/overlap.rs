@@ -11,8 +11,9 @@ use gantrycd_language::eval::Location;
 use gantrycd_plan::{Action, OverlapUse, object_noun};
 
 use super::harm_wording::{describe_change, describe_removal_remedy};
-use crate::fixes::keep_fix::{MOVE_REMEDY, is_kept_by_move, keep_fix};
+use crate::fixes::keep_fix::{MOVE_REMEDY, is_kept_by_move};
 use crate::model::{Audience, Check, Finding};
+use crate::remedies::kept_object::offer_to_keep;
 
 /// The phrases that the three checks share.
 pub(super) struct OverlapWording<'a> {
@@ -151,9 +152,7 @@ impl<'a> OverlapWording<'a> {
             };
             format!("{stack} {verb} {address}, because an argument changes")
         };
-        finding
-            .with_label(label)
-            .with_fix(keep_fix(snapshot, cause))
+        offer_to_keep(snapshot, finding.with_label(label), [cause])
     }
 
     /// The help if the victims need an object that the cause removes.

@@ -57,10 +57,13 @@ use gantrycd_plan::Action;
 
 use super::harm_wording::name_object;
 use super::overlap::{self, OverlapWording};
-use super::shared_object_help::{self, SharedBlock, describe_move, takes_removed_block};
+use super::shared_object_help::SharedBlock;
 use crate::fixes::conflict_fixes;
-use crate::fixes::keep_fix::{FORGET, describe_loss_remedy};
+use crate::model::Phrase;
 use crate::model::{Check, CheckScope, Finding, Severity};
+use crate::remedies::kept_object::describe_loss_remedy;
+use crate::remedies::moves::describe_move;
+use crate::remedies::shared_object::Release;
 
 pub(crate) const CHECK: Check = Check {
     code: "same-slot",
@@ -115,18 +118,16 @@ fn list_rows(wording: &OverlapWording) -> impl Iterator<Item = RowRef> {
     once(wording.cause).chain(wording.conflict.victim_rows())
 }
 
-fn describe_ending(wording: &OverlapWording) -> String {
-    SharedBlock::find(wording.snapshot, list_rows(wording))
-        .and_then(|block| block.describe_ending())
-        .unwrap_or_else(|| {
-            // The block that stays overwrites the settings of the other.
-            let ending = shared_object_help::describe_ending(
-                wording.snapshot,
-                wording.cause,
-                list_rows(wording),
-            );
-            format!("{ending}. Before the next apply, merge its settings into the block that stays")
-        })
+fn describe_ending(wording: &OverlapWording) -> Phrase {
+    match Release::prove(wording.snapshot, wording.cause, list_rows(wording)) {
+        Ok(release) if SharedBlock::find(wording.snapshot, list_rows(wording)).is_some() => {
+            release.help(true).into()
+        }
+        // The block that stays overwrites the settings of the other.
+        Ok(release) => Phrase::from(release.help(false))
+            .then(". Before the next apply, merge its settings into the block that stays"),
+        Err(help) => help,
+    }
 }
 
 /// `None` unless one block fills the slot in all stacks.
@@ -168,10 +169,10 @@ fn describe_slot_remedy(wording: &OverlapWording) -> String {
         format!(
             "remove this new block and edit the {noun} in {stacks}, or use another name or target"
         )
-    } else if takes_removed_block(wording.snapshot, wording.cause) {
-        format!(
-            "merge these settings into the block of {stacks}. Delete this block only if it was never applied; otherwise replace it by {FORGET}"
-        )
+    } else if let Ok(release) = Release::prove(wording.snapshot, wording.cause, list_rows(wording))
+        && let Some(ending) = release.describe_if_applied()
+    {
+        format!("merge these settings into the block of {stacks}. {ending}")
     } else {
         format!(
             "manage the {noun} in one stack, and turn off or change the resource that is not applied yet"

@@ -3,23 +3,15 @@
 //! An edit of a block reaches all its instances in all its stacks. So the help depends on whether a
 //! resource has its block to itself.
 
+use crate::remedies::shared_object::find_block;
 use std::collections::BTreeSet;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{join_briefly, join_with};
 use gantrycd_claims::RowRef;
-use gantrycd_identity::InstanceKey;
 use gantrycd_identity::overlap::{OverlapRole, OverlapType};
 use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::is_editable;
-
-use crate::fixes::forget_obstacle::state_rm_command;
-use crate::fixes::keep_fix::FORGET;
-
-use super::harm_wording::is_one_of_instances;
-
-/// Each resource of a group has a finding, so a longer search would take quadratic time.
-const MAX_OTHER_BLOCKS: usize = 16;
 
 /// One block that gives several stacks the same object.
 pub(super) struct SharedBlock<'a> {
@@ -127,86 +119,4 @@ impl<'a> SharedBlock<'a> {
         }
         names
     }
-
-    /// The help if the states have the object. A `removed` block would make all of them forget it.
-    /// `None` if their addresses differ.
-    pub(super) fn describe_ending(&self) -> Option<String> {
-        let (snapshot, first) = (self.snapshot, self.rows[0]);
-        let has_one_address = self
-            .rows
-            .iter()
-            .all(|row| snapshot.address(*row) == snapshot.address(first));
-        has_one_address.then(|| {
-            format!(
-                "these stacks share one block. Run `{}` in all but one of them, and give the resource \
-                 another name or turn it off only there",
-                forget_command(snapshot, first)
-            )
-        })
-    }
-}
-
-/// The help that takes the recorded object of `row` out of one state. `all` are its managers.
-pub(super) fn describe_ending(
-    snapshot: &Snapshot,
-    row: RowRef,
-    all: impl Iterator<Item = RowRef>,
-) -> String {
-    if !takes_removed_block(snapshot, row) {
-        if snapshot.stack(row).record(row.row).is_none() && snapshot.knows_all_rows(row.stack) {
-            return format!(
-                "turn off the new {} in {}",
-                snapshot.address(row),
-                row.stack
-            );
-        }
-        // Terraform would replace each later instance with the object of its successor.
-        let address = snapshot.address(row);
-        let module_keys = address.module.steps().iter().map(|(_, key)| key);
-        let mut keys = module_keys.chain([&address.key]).flatten();
-        let is_counted = keys.any(|key| matches!(key, InstanceKey::Index(_)));
-        let indexes = if is_counted {
-            ", with `moved` blocks if indexes shift"
-        } else {
-            ""
-        };
-        return format!(
-            "first run `{}` in {}, so that the object stays. Then remove only that instance from the code{indexes}",
-            forget_command(snapshot, row),
-            row.stack
-        );
-    }
-    let fits_all = all.enumerate().all(|(position, other)| {
-        position < MAX_OTHER_BLOCKS && takes_removed_block(snapshot, other)
-    });
-    let block = if fits_all {
-        "one block".to_owned()
-    } else {
-        format!("the block in {}", row.stack)
-    };
-    format!("replace {block} by {FORGET}, because a plain deletion would destroy the object")
-}
-
-/// The help for the import of an object that another resource has.
-pub(super) fn describe_move() -> String {
-    format!("to move the object, replace its old block by {FORGET}")
-}
-
-/// Whether a `removed` block can replace the block of a row, and forgets no other object.
-pub(super) fn takes_removed_block(snapshot: &Snapshot, row: RowRef) -> bool {
-    find_block(snapshot, row).is_none_or(|block| {
-        let file = &block.base().file;
-        is_editable(&file.path)
-            && snapshot.nodes_of_file(file).len() <= 1
-            && !is_one_of_instances(snapshot, row)
-    })
-}
-
-fn find_block(snapshot: &Snapshot, row: RowRef) -> Option<&MergedBlock> {
-    let stack = snapshot.stacks.get(row.stack)?;
-    Some(stack.resource(stack.rows[row.row].resource_id?))
-}
-
-fn forget_command(snapshot: &Snapshot, row: RowRef) -> String {
-    state_rm_command(snapshot.stack(row), &snapshot.address(row).to_string())
 }

@@ -33,7 +33,10 @@
 //!
 //! # Fixed
 //!
-//! Give the copy its own state, and run `terraform init -reconfigure` or `tofu init -reconfigure` in
+//! First check whose state it is: `state list` shows its resources, and `git log` the newer backend. If an
+//! applied stack has got this key by an edit, restore its old key.
+//!
+//! Give a new copy its own state, and run `terraform init -reconfigure` or `tofu init -reconfigure` in
 //! it. Do not use `-migrate-state`: it copies the state, so the next apply still destroys the resources
 //! of the original. If the copy was applied already,
 //! [move its resources](../guide/states.md#move-a-state) into its own state and out of the shared one.
@@ -52,20 +55,22 @@
 
 mod elsewhere;
 
+use crate::model::codes;
+use crate::remedies::own_state::Departure;
 use std::cell::LazyCell;
 use std::collections::HashMap;
 
 use gantrycd_analysis::{AbandonedState, Snapshot, find_abandoned_states};
 use gantrycd_base::text::{count_noun, join_first};
 use gantrycd_claims::{Conflict, ConflictSubject};
-use gantrycd_inputs::project::{StackId, StackInput, locating_arguments};
+use gantrycd_inputs::project::{StackId, StackInput};
 use gantrycd_language::eval::Location;
 
 use crate::fixes::conflict_fixes;
 use crate::model::{Check, CheckScope, Finding, Severity};
 
 pub(crate) const CHECK: Check = Check {
-    code: "shared-state",
+    code: codes::SHARED_STATE,
     page: include_str!("../../../../../docs/checks/shared-state.md"),
     severity: Severity::Error,
     scope: CheckScope::Conflicts(check),
@@ -92,7 +97,8 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
         let conflict = worst.get(&id).unwrap_or(own);
         let count = overwrites.len();
         let total = (own.victims.len() > 1).then(|| format!("{count} stacks write it in total"));
-        let finding = describe(snapshot, id, conflict, &abandoned)?.with_notes(total);
+        let finding =
+            describe(snapshot, id, conflict, &destructions, &abandoned)?.with_notes(total);
         Some(finding.with_conflict(snapshot, conflict, vec![id.into()]))
     });
     let others = between_repositories.into_iter();
@@ -105,6 +111,7 @@ fn describe(
     snapshot: &Snapshot,
     id: StackId,
     conflict: &Conflict,
+    destructions: &[&Conflict],
     abandoned: &[AbandonedState],
 ) -> Option<Finding> {
     let cause = conflict.causes[0].stack;
@@ -144,9 +151,14 @@ fn describe(
     let other_location = locate_address(snapshot.stacks.lazy(other))?;
     let [own, others] = [id, other].map(|it| prefix_in_use(snapshot.stacks.lazy(it)));
     let is_prefix = own.is_some() && own == others;
-    let intruder = [id, other]
-        .into_iter()
-        .find(|stack| abandoned.iter().any(|state| state.heirs == [*stack]));
+    let is_one_sided =
+        !conflict.is_mutual() && destructions.iter().all(|it| it.causes[0].stack != victim);
+    let departure = Departure::prove(
+        snapshot,
+        &[id, other],
+        is_one_sided.then_some(cause),
+        abandoned,
+    );
     let prefix_note =
         "both have one `workspace_key_prefix`, so each workspace name has one state for both";
     let finding = finding
@@ -154,15 +166,16 @@ fn describe(
         .with_label(format!("`{id}` and `{other}` write the same state"))
         .with_related(format!("{other} has the same state"), other_location)
         .with_details(describe_backend_files(snapshot, stack))
-        .with_help(describe_remedy(stack, is_prefix, intruder));
+        .with_help(departure.help(stack, is_prefix));
     Some(finding)
 }
 
 /// The `workspace_key_prefix` of a stack, unless a state shows that it uses `default`.
 fn prefix_in_use(stack: &StackInput) -> Option<&str> {
-    stack
-        .workspace_key_prefix()
-        .filter(|_| stack.record_count() == 0)
+    if stack.real_state().is_some() && stack.record_count() > 0 {
+        return None;
+    }
+    stack.workspace_key_prefix()
 }
 
 /// The `remote_state` of a unit, or else the backend block.
@@ -182,35 +195,4 @@ fn describe_backend_files(snapshot: &Snapshot, stack: &StackInput) -> Vec<String
         .chain(setting)
         .map(|source| format!("{source} completes the backend"))
         .collect()
-}
-
-/// Names the argument but not its value, which can contain credentials. `intruder` is the stack that
-/// has left its own state for this one.
-fn describe_remedy(stack: &StackInput, is_prefix: bool, intruder: Option<StackId>) -> String {
-    let argument = stack
-        .backend
-        .as_deref()
-        .and_then(|it| locating_arguments(&it.kind).last());
-    let argument = if is_prefix {
-        "workspace_key_prefix"
-    } else {
-        argument.copied().unwrap_or("path")
-    };
-    if let Some(intruder) = intruder {
-        return format!(
-            "restore the `{argument}` of {intruder}, because its own state is still at the old address"
-        );
-    }
-    let change = match stack.unit {
-        Some(_) => format!("give the newer unit its own `{argument}`"),
-        None if stack.backend_arguments.contains_key(argument) => {
-            format!(
-                "give the newer stack its own `{argument}` in the pipeline and in `backend_config`"
-            )
-        }
-        None => format!("give the newer of the two stacks its own `{argument}`"),
-    };
-    format!(
-        "{change}, and run `init -reconfigure` there. If that stack has created resources, move them to its new state before any apply"
-    )
 }

@@ -59,6 +59,7 @@ mod import_harm;
 mod merged_stacks;
 mod problem;
 
+use crate::remedies::moves::Handover;
 use std::cmp::Reverse;
 
 use gantrycd_analysis::{Snapshot, StackMove, UNFINISHED_MOVE, declaration_locations};
@@ -69,9 +70,7 @@ use gantrycd_plan::Action;
 use gantrycd_plan::moves::{Arrival, MovedObject};
 
 use super::harm_wording::describe_change;
-use crate::fixes::keep_fix::describe_loss_remedy;
-use crate::fixes::move_fix::{DirectoryMove, MoveRefusal};
-use crate::model::{Check, CheckScope, Finding, Fix, Phrase, Severity, Step};
+use crate::model::{Check, CheckScope, Finding, Fix, Severity};
 use problem::MoveProblem;
 
 pub(crate) const CHECK: Check = Check {
@@ -96,12 +95,12 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
         let Some(worst) = problems.first() else {
             continue;
         };
-        let refusal = DirectoryMove::new(snapshot, found).draft().err();
+
         let report = MoveReport {
             snapshot,
             found,
             problems: &problems,
-            refusal,
+            handover: Handover::new(snapshot, found),
         };
         // The gate of the old stack must see its destruction, also if the new stack has a worse problem.
         let destruction = problems.iter().find(|it| it.object.is_destroyed);
@@ -117,15 +116,12 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
 }
 
 fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
-    let (from, to) = match finding.conflict.as_ref().map(|it| &it.subject) {
-        Some(&ConflictSubject::Move { from, to, .. }) => (from, to),
-        Some(ConflictSubject::ReplacedImport) => {
-            return Vec::from_iter(harmful_imports::fix(snapshot, finding));
-        }
-        _ => return Vec::new(),
-    };
-    let found = DirectoryMove::between(snapshot, [from, to]);
-    Vec::from_iter(found.and_then(|it| it.draft().ok()))
+    match finding.conflict.as_ref().map(|it| &it.subject) {
+        Some(ConflictSubject::ReplacedImport) => harmful_imports::fix(snapshot, finding)
+            .into_iter()
+            .collect(),
+        _ => Vec::new(),
+    }
 }
 
 /// Whether a check for duplicates or slots says that the old stack destroys the imported object.
@@ -144,8 +140,7 @@ struct MoveReport<'a> {
     snapshot: &'a Snapshot,
     found: &'a StackMove,
     problems: &'a [MoveProblem<'a>],
-    /// The reason why the move has no fix.
-    refusal: Option<MoveRefusal>,
+    handover: Handover<'a>,
 }
 
 impl MoveReport<'_> {
@@ -199,8 +194,13 @@ impl MoveReport<'_> {
             .with_essentials(main.describe_harm(snapshot))
             .with_caveats(main.describe_doubts())
             .with_notes(others);
+        let finding = match main.import_harm() {
+            Some(harm) if !main.object.is_destroyed => finding.with_help(harm.help()),
+            _ => self.handover.advise(finding, main.object),
+        };
         let mut finding =
-            self.advise(finding, main)
+            self.handover
+                .offer(finding)
                 .with_conflict(snapshot, &self.conflict(main), vec![party]);
         finding.address.get_or_insert_with(|| address.to_string());
         // A mere guess must not replace the help of other findings.
@@ -213,50 +213,6 @@ impl MoveReport<'_> {
                 .collect();
         }
         Some(finding)
-    }
-
-    fn advise(&self, finding: Finding, main: &MoveProblem) -> Finding {
-        if let Some(harm) = main.import_harm().filter(|_| !main.object.is_destroyed) {
-            return finding.with_help(harm.help());
-        }
-        match &self.refusal {
-            None => finding.with_help(self.describe_fix()),
-            Some(refusal) if self.found.is_merge => finding
-                .with_note("no fix can finish the move yet")
-                .with_help(refusal.describe().then(format!(
-                    ". For a step in {}, first restore its directory",
-                    self.found.from
-                ))),
-            // The user has written the import, and the other half needs no id.
-            Some(MoveRefusal::NoState(_)) if main.object.arrival == Arrival::Imported => {
-                let row = self.found.old_row(main.object);
-                let remedy = describe_loss_remedy(self.snapshot, row);
-                finding.with_help(format!("in {}, {remedy}", row.stack))
-            }
-            // An import that the user writes could do the harm that the fix refuses.
-            Some(refusal) => finding
-                .with_note("no fix can finish the move yet")
-                .with_help(
-                    refusal
-                        .describe()
-                        .then(". Otherwise, undo the move before any apply"),
-                ),
-        }
-    }
-
-    /// Names no blocks, because a `removed` block without its `lifecycle` would destroy the object.
-    fn describe_fix(&self) -> Phrase {
-        let &StackMove { from, to, .. } = self.found;
-        let mut help = Phrase::from("to keep the object, ");
-        // Before the merge, the command would also undo the moves of colleagues.
-        if let Some(tip) = [from, to]
-            .into_iter()
-            .find_map(|stack| self.snapshot.unmerged_base_of(stack))
-        {
-            help = help.then(format!("merge {tip}, and "));
-        }
-        let since = self.snapshot.base_of(from).map(String::from);
-        help.then(Step::FinishMove { since })
     }
 
     /// Has each object with the harm of `main`, so that a baseline accepts no further one.

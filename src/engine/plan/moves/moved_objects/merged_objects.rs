@@ -1,5 +1,6 @@
 //! Pairs the resources of a deleted stack that has no state with those of another stack.
 
+use crate::moves::deployment::KnownTexts;
 use gantrycd_identity::mention::OwnName;
 use gantrycd_identity::{Address, ProviderRules};
 
@@ -52,7 +53,12 @@ fn pair_resources(
                 && let Some((place, names)) = describe(new, &new_guesses, address)
                 && place.compare(old_place) != PlaceMatch::Apart
             {
-                let is_named = compare_names(&old_names, &names);
+                let is_named = match read_partial_names(old, &old_address)
+                    .find_difference(&read_partial_names(new, address))
+                {
+                    Some(_) => None,
+                    None => compare_names(&old_names, &names),
+                };
                 has_other_name |= is_named.is_none();
                 objects.extend(is_named.map(|is_named| MergedObject {
                     old_address,
@@ -100,4 +106,12 @@ fn describe(
             .for_own_names(address),
         names,
     ))
+}
+
+fn read_partial_names(evaluations: &Evaluations, address: &Address) -> KnownTexts {
+    let evaluation = evaluations.without_defaults;
+    evaluation
+        .resource_at(address)
+        .map(|resource| KnownTexts::for_names(evaluation, &resource))
+        .unwrap_or_default()
 }

@@ -69,10 +69,16 @@ fn neither_a_reader_nor_its_owner_is_offered_an_opt_out() {
 }
 
 #[test]
-fn only_an_emulator_is_offered_an_opt_out_for_an_apply_that_fails() {
+fn an_apply_that_fails_gets_the_ignore_comment_but_no_tag() {
     let new = format!("$0{}", bucket("bucket = 'shop-files'"));
     let offered = actions(&workspace(&new, "output.x", SHARES_BUCKET));
-    assert_eq!(offered, ["Read it here, manage it in b"]);
+    assert_eq!(
+        offered,
+        [
+            "Read it here, manage it in b",
+            "Ignore aws_s3_bucket.b with a comment"
+        ]
+    );
 
     let in_owner =
         SHARES_BUCKET.replace("resource", "$0resource") + "#- b/provider.tf\n" + EMULATOR;

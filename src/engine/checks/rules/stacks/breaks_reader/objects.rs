@@ -8,8 +8,9 @@ use gantrycd_plan::Action;
 
 use super::CHECK;
 use super::searches::{describe_search, is_search};
-use crate::fixes::keep_fix::{MOVE_REMEDY, is_kept_by_move, keep_fix};
+use crate::fixes::keep_fix::{MOVE_REMEDY, is_kept_by_move};
 use crate::model::{Audience, Finding, Severity};
+use crate::remedies::kept_object::offer_to_keep;
 use crate::rules::stacks::harm_wording::{describe_change, describe_removal_remedy};
 
 /// The maximum number of stacks whose use gets its own note.
@@ -145,8 +146,12 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
         .with_notes(consequence)
         .with_details(way_out)
         .with_help(help)
-        .with_fix(keep_fix(snapshot, owner).filter(|_| is_moved || !is_created_again))
         .with_victims(conflict, describe);
+    let finding = offer_to_keep(
+        snapshot,
+        finding,
+        (is_moved || !is_created_again).then_some(owner),
+    );
     Some(finding.with_conflict(snapshot, conflict, vec![owner.into()]))
 }
 

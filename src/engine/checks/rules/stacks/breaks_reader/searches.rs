@@ -8,8 +8,8 @@ use gantrycd_identity::search::{FILTER_BLOCK, SearchType, TAG_FILTER};
 use gantrycd_plan::object_noun;
 
 use super::CHECK;
-use crate::fixes::keep_fix::keep_fix;
 use crate::model::{Finding, Severity};
+use crate::remedies::kept_object::offer_to_keep;
 use crate::rules::stacks::harm_wording::describe_change;
 
 pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Finding> {
@@ -70,8 +70,12 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
             "{remedy}, or change the search in {} too",
             name_stacks(&stacks)
         ))
-        .with_fix(keep_fix(snapshot, owner).filter(|_| conflict.causes.len() == 1))
         .with_victims(conflict, describe);
+    let finding = offer_to_keep(
+        snapshot,
+        finding,
+        (conflict.causes.len() == 1).then_some(owner),
+    );
     Some(finding.with_conflict(snapshot, conflict, vec![owner.into()]))
 }
 

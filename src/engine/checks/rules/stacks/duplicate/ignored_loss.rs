@@ -5,8 +5,8 @@ use gantrycd_base::text::{join_briefly, with_article};
 use gantrycd_claims::{Conflict, ConflictSubject, RowRef};
 use gantrycd_plan::object_noun;
 
-use crate::fixes::keep_fix::describe_loss_remedy;
 use crate::model::Finding;
+use crate::remedies::kept_object::{describe_loss_remedy, offer_to_keep};
 use crate::rules::stacks::harm_wording::describe_change;
 use crate::rules::stacks::{duplicate_identity, duplicate_in_stack};
 
@@ -75,5 +75,9 @@ fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Finding> {
                 snapshot.describe_party(victim.party)
             )
         });
-    Some(finding.with_conflict(snapshot, conflict, vec![cause.into()]))
+    Some(offer_to_keep(snapshot, finding, [cause]).with_conflict(
+        snapshot,
+        conflict,
+        vec![cause.into()],
+    ))
 }

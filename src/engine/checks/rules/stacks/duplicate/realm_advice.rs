@@ -2,20 +2,20 @@
 //!
 //! It replaces the usual help, because a `removed` block would leave one of two objects in no state.
 
+use crate::model::{Phrase, Step, codes};
 use std::collections::BTreeSet;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::{Duplicate, RowRef};
 
 use crate::fixes::download_calls::is_downloaded;
-use crate::fixes::keep_fix::FORGET;
 use crate::fixes::tag_reach::{find_missed_declaration, find_separating_declaration};
 use crate::model::{Finding, FixData};
 
 pub(super) struct RealmAdvice {
     /// The reason why the objects may only look the same.
     reason: String,
-    pub(super) help: String,
+    pub(super) help: Phrase,
     /// Whether the user has kept the stacks apart, with tags that this type does not take.
     pub(super) needs_comment: bool,
 }
@@ -40,7 +40,10 @@ impl RealmAdvice {
             group.key.realm.is_some() || declarations.len() == 1 && !declarations.contains(&None);
         (group.claimants().across_stacks && !has_one_realm).then(|| Self {
             reason: format!("{stack} uses an emulator, so the objects may only look the same"),
-            help: format!("if they are separate objects, give them different realms. If not, replace one block by {FORGET}"),
+            help: Phrase::from(
+                "if they are separate objects, give them different realms. If not, ",
+            )
+            .then(Step::manual(codes::DUPLICATE_IDENTITY)),
             needs_comment: false,
         })
     }
@@ -62,7 +65,8 @@ impl RealmAdvice {
         };
         Self {
             reason: format!("{subject} does not reach {resource_type}"),
-            help: format!("if each {owner} has its own object, add an ignore comment{place}"),
+            help: format!("if each {owner} has its own object, add an ignore comment{place}")
+                .into(),
             needs_comment: true,
         }
     }
@@ -71,6 +75,6 @@ impl RealmAdvice {
         if self.needs_comment {
             finding.fix_data = FixData::UnreachedTag;
         }
-        finding.with_note(&self.reason).with_help(&self.help)
+        finding.with_note(&self.reason).with_help(self.help.clone())
     }
 }

@@ -1,5 +1,9 @@
 //! Puts the harm of a duplicate into words: title, label, notes and help.
 
+use crate::model::{Phrase, Step};
+use crate::remedies::moves::describe_move;
+use crate::remedies::shared_object::Release;
+use gantrycd_analysis::UNFINISHED_MOVE;
 use gantrycd_analysis::{ClaimedObjects, Snapshot};
 use gantrycd_base::text::{join_briefly, with_article};
 use gantrycd_claims::{Conflict, Duplicate, Harm, RowRef, Timing};
@@ -11,12 +15,12 @@ use gantrycd_plan::{Action, ChangeEvidence, OnConflict, PlanReason, ResolvedRow,
 
 use super::realm_advice::RealmAdvice;
 use super::{DuplicateTexts, describe_object, have_one_identity};
-use crate::fixes::keep_fix::{FORGET, describe_loss_remedy};
 use crate::model::{Audience, Check, Finding, Severity};
+use crate::remedies::kept_object::describe_loss_remedy;
 use crate::rules::stacks::harm_wording::{
     describe_change, describe_collision_remedy, describe_rename_remedy, name_object,
 };
-use crate::rules::stacks::shared_object_help::{SharedBlock, describe_ending, describe_move};
+use crate::rules::stacks::shared_object_help::SharedBlock;
 
 /// The finding of one row of a duplicate, before it has words.
 pub(super) struct DuplicateWording<'a> {
@@ -33,6 +37,8 @@ pub(super) struct DuplicateWording<'a> {
     pub(super) claimants: &'a NamedRows<'a>,
     /// See [`find_owners`].
     pub(super) owners: &'a [RowRef],
+    /// See [`find_newcomer`].
+    pub(super) newcomer: Option<RowRef>,
     pub(super) realm_advice: Option<&'a RealmAdvice>,
     pub(super) shared_block: Option<&'a SharedBlock<'a>>,
 }
@@ -70,6 +76,18 @@ pub(super) fn find_owners(snapshot: &Snapshot, group: &Duplicate) -> Vec<RowRef>
     owners
 }
 
+/// The only resource that the change adds to a duplicate. The base has all others.
+pub(super) fn find_newcomer(snapshot: &Snapshot, rows: &[RowRef]) -> Option<RowRef> {
+    let mut added = rows
+        .iter()
+        .copied()
+        .filter(|row| snapshot.is_added_by_change(*row));
+    match (added.next(), added.next()) {
+        (Some(row), None) if snapshot.row(row).change.action == Action::Create => Some(row),
+        _ => None,
+    }
+}
+
 impl DuplicateWording<'_> {
     pub(super) fn finding(&self) -> Finding {
         let own = self.group.caused_by(self.row).map(|_| self.row);
@@ -78,7 +96,7 @@ impl DuplicateWording<'_> {
             Some(harm) if self.objects == ClaimedObjects::OneEach => self.copied_tag(harm),
             Some(Harm::Overwrites) => self.overwriting(),
             Some(harm) if harm.is_loss() => self.loss(cause, harm),
-            Some(harm) => self.collision(cause, harm),
+            Some(harm) => self.collision(self.newcomer.unwrap_or(cause), harm),
             None if !self.group.separate_servers.is_empty() => self.separate(),
             None => self.ending().with_severity(Severity::Information),
         }
@@ -124,7 +142,12 @@ impl DuplicateWording<'_> {
     /// An apply creates or imports an object that another resource has or creates.
     fn collision(&self, cause: RowRef, harm: Harm) -> Finding {
         let (noun, apply, fails) = (self.noun(), self.apply_of(cause), harm == Harm::Fails);
-        let owner = self.owners.iter().find(|row| **row != cause);
+        let older = if self.newcomer.is_some() {
+            self.claimants.rows
+        } else {
+            &[]
+        };
+        let owner = self.owners.iter().chain(older).find(|row| **row != cause);
         let object = self.object();
         let title = match owner.map(|owner| self.name(*owner, cause)) {
             Some(owner) if fails => format!("{apply} fails, because {owner} has {object}"),
@@ -158,9 +181,11 @@ impl DuplicateWording<'_> {
                 && self.snapshot.row(*it).change.action == Action::Unknown
         }) {
             // The owner may be giving the object up, and another name would then hide its loss.
-            finding.with_help(format!(
-                "to move the {noun}, import it, and give its old stack {FORGET}. Otherwise {remedy}"
-            ))
+            finding.with_help(
+                Phrase::from(format!("to move the {noun}, "))
+                    .then(Step::manual(UNFINISHED_MOVE))
+                    .then(format!(". Otherwise {remedy}")),
+            )
         } else {
             finding.with_help(remedy)
         }
@@ -185,10 +210,9 @@ impl DuplicateWording<'_> {
             // An equal tag usually comes from a copy or from `count`.
             None if self.objects == ClaimedObjects::Unknown => finding
                 .with_note("their identity tags are equal, so gantrycd treats them as one object")
-                .with_detail(format!(
-                    "if they are one object, {}",
-                    self.describe_remedy()
-                ))
+                .with_details([
+                    Phrase::from("if they are one object, ").then(self.describe_remedy())
+                ])
                 .with_help(format!(
                     "if the objects differ, {}",
                     self.describe_own_tags()
@@ -200,16 +224,19 @@ impl DuplicateWording<'_> {
     }
 
     /// The help if the rows have one object, and no apply does more than to overwrite it.
-    fn describe_remedy(&self) -> String {
+    fn describe_remedy(&self) -> Phrase {
         let rows = &self.group.claimants().rows;
         let is_new = |row: &RowRef| self.snapshot.row(*row).change.action == Action::Create;
-        let for_shared_block = match self.shared_block {
-            Some(block) if rows.iter().any(is_new) => Some(self.describe_separation(block)),
-            Some(block) => block.describe_ending(),
-            None => None,
-        };
-        for_shared_block
-            .unwrap_or_else(|| describe_ending(self.snapshot, self.row, rows.iter().copied()))
+        if let Some(block) = self.shared_block
+            && rows.iter().any(is_new)
+        {
+            return self.describe_separation(block).into();
+        }
+        match Release::prove(self.snapshot, self.row, rows.iter().copied()) {
+            Ok(release) => release.help(self.shared_block.is_some()).into(),
+            Err(_) if rows.iter().any(is_new) => describe_rename_remedy(self.noun()).into(),
+            Err(help) => help,
+        }
     }
 
     fn has_identity_tag(&self) -> bool {

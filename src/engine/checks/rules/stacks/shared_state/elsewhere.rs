@@ -1,10 +1,11 @@
 //! The finding for a state that a stack of another repository writes too.
 
+use crate::remedies::own_state::Departure;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{count_noun, join_first};
 use gantrycd_claims::Conflict;
 
-use super::{CHECK, describe_backend_files, describe_remedy, locate_address};
+use super::{CHECK, describe_backend_files, locate_address};
 use crate::model::Finding;
 
 pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Finding> {
@@ -14,6 +15,7 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
     );
     let stack = &snapshot.stacks[id];
     let destroyed = Vec::from_iter(conflict.victims.iter().filter_map(|it| it.part.as_ref()));
+    let departure = Departure::prove(snapshot, &[id], (!destroyed.is_empty()).then_some(id), &[]);
     let (title, note) = match destroyed.len() {
         0 => (
             format!("Each apply overwrites the state of {other}"),
@@ -38,6 +40,6 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
         .with_note(note)
         .with_details(describe_backend_files(snapshot, stack))
         .with_notes(old_name)
-        .with_help(describe_remedy(stack, false, None));
+        .with_help(departure.help(stack, false));
     Some(finding.with_conflict(snapshot, conflict, vec![id.into()]))
 }

@@ -1,5 +1,6 @@
 //! The blocks of a deleted stack whose state is not known, in the stack that now has them.
 
+use crate::remedies::moves::advise_on_merged_stack;
 use gantrycd_analysis::{MergedStack, Snapshot, declaration_locations, find_merged_stacks};
 use gantrycd_base::text::join_briefly;
 use gantrycd_claims::{Conflict, ConflictSubject, Harm, Timing, Victim};
@@ -37,7 +38,7 @@ fn finding(snapshot: &Snapshot, merged: &MergedStack) -> Option<Finding> {
         .with_caveats([
             describe_assumed_apply(revision).because(format!("no state of {from} is known"))
         ])
-        .with_help(merged.describe_remedy(snapshot));
+        .with_help(advise_on_merged_stack(snapshot, merged));
     let victims = created.iter().map(|address| Victim {
         part: Some(address.to_string().into()),
         ..Victim::new(*to, true)

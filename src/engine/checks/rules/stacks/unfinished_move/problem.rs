@@ -269,10 +269,7 @@ impl<'a> MoveProblem<'a> {
             }
         }
         if self.is_removal_open {
-            notes.push(
-                "without a `removed` block with `lifecycle { destroy = false }`, the tool or the provider decides whether the object stays"
-                    .into(),
-            );
+            notes.push("the tool or the provider decides whether the object stays".into());
         }
         if !self.found.is_new {
             notes.push(

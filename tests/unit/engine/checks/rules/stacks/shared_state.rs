@@ -458,7 +458,10 @@ fn a_copied_workspace_key_prefix_is_a_shared_state() {
     check(&[&copied, &other], WARNINGS);
     check(&[&pair(&backend("teams/a"))], WARNINGS);
     let help = findings(&[&*copied, &other].concat())[0].message();
-    assert!(help.contains("its own `workspace_key_prefix`"), "{help}");
+    assert!(
+        help.contains("both have one `workspace_key_prefix`"),
+        "{help}"
+    );
 
     check(&[&stack("a", &backend("teams/orders"), AUDIT), &other], "");
     // Most directories share the prefix, so the names of their workspaces keep them apart.

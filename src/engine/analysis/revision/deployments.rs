@@ -1,0 +1,40 @@
+//! Finds the reason why a stack may not fit the state of its predecessor.
+
+use gantrycd_identity::CLOUDS;
+use gantrycd_plan::LazyStack;
+use gantrycd_plan::moves::Deployment;
+
+use super::equal_blocks::find_deleted_block;
+
+/// With a copy of the old state, the new stack could change or destroy objects.
+#[derive(Clone, PartialEq, Eq)]
+pub enum DeploymentDifference {
+    /// The accounts or the regions differ.
+    Place,
+    /// Has the name of a variable or an argument.
+    Input(String),
+    /// The profiles or the roles differ.
+    Login,
+    /// Has a resource or a module call that the new stack lacks.
+    MissingBlock(String),
+}
+
+impl DeploymentDifference {
+    pub(super) fn find(old: &LazyStack, new: &LazyStack) -> Option<Self> {
+        let before = Deployment::new(old.force());
+        let after = Deployment::new(new.force());
+        if before.has_other_place(&after) {
+            return Some(Self::Place);
+        }
+        if let Some(input) = before.find_other_input(&after) {
+            return Some(Self::Input(input.to_owned()));
+        }
+        if CLOUDS
+            .iter()
+            .any(|cloud| new.logs_in_apart(old, cloud.name))
+        {
+            return Some(Self::Login);
+        }
+        find_deleted_block(old, new).map(Self::MissingBlock)
+    }
+}

@@ -1,0 +1,115 @@
+//! Does the change do something, or does its base do that already?
+//!
+//! A state has a table, and the code lacks it. If the base lacks it too, the user has not deleted it: a
+//! colleague may have applied another branch.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use gantrycd_claims::RowRef;
+use gantrycd_identity::Address;
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::moves::select_declared;
+use gantrycd_plan::{Action, LazyStack};
+
+use super::Revision;
+use super::missing_modules::loses_module;
+use crate::Snapshot;
+
+/// The actions with which a stack gives up its recorded objects.
+struct Removals(BTreeMap<Address, Action>);
+
+impl Removals {
+    fn list(stack: &LazyStack) -> Self {
+        if !stack.outline.removes_objects && stack.outline.move_signs.leaving.is_empty() {
+            // This spares the plan of the older version.
+            return Self(BTreeMap::new());
+        }
+        let rows = stack.force().rows.unpack_all().iter();
+        Self(
+            rows.filter(|row| !row.keeps_object())
+                .map(|row| (row.address.clone(), row.change.action))
+                .collect(),
+        )
+    }
+}
+
+impl Snapshot {
+    /// Whether the base gives up the object of a row in the same way as today's code.
+    pub fn is_removed_in_base(&self, row: RowRef) -> bool {
+        let Some(revision) = &self.revision else {
+            return false;
+        };
+        let stack = self.stacks.lazy(row.stack);
+        match revision.edited.get(&row.stack) {
+            Some(old) => {
+                let Removals(removals) = old.answers.get_or_init(|| Removals::list(old));
+                removals.get(self.address(row)) == Some(&self.row(row).change.action)
+            }
+            None if stack.has_only_state() => !revision.successors.contains_key(&row.stack),
+            None => stack.real_state().is_some() && !revision.is_new_stack(row.stack),
+        }
+    }
+
+    /// Whether the change adds the resource of a row, or gives it its name.
+    pub fn is_added_by_change(&self, row: RowRef) -> bool {
+        let (Some(revision), Some(stack)) = (&self.revision, self.stacks.get_lazy(row.stack))
+        else {
+            return false;
+        };
+        revision
+            .select_older_resources(stack, [self.planned_address(row)].into_iter())
+            .is_empty()
+    }
+
+    /// Whether the change makes a file or a module of a stack unreadable.
+    pub fn has_newly_unread_code(&self, stack: StackId) -> bool {
+        let Some(old) = self.revision.as_ref().and_then(|it| it.edited.get(&stack)) else {
+            return false;
+        };
+        let new = self.stacks.lazy(stack);
+        let lacks_files = |stack: &LazyStack| {
+            stack
+                .tree
+                .iter()
+                .flat_map(|tree| tree.distinct_modules())
+                .any(|module| module.missing_files.is_some())
+        };
+        loses_module([old, new]) || lacks_files(new) && !lacks_files(old)
+    }
+}
+
+impl Revision {
+    /// Whether the change adds a stack that is no older one under another name.
+    pub fn is_new_stack(&self, stack: StackId) -> bool {
+        self.added_stacks.contains(&stack) && !self.successors.values().any(|it| *it == Some(stack))
+    }
+
+    /// Whether the change gives an older stack another state.
+    pub fn edits_address(&self, stack: &LazyStack) -> bool {
+        self.edited.get(&stack.id).is_some_and(|old| {
+            old.find_state_address() != stack.find_state_address()
+                || old.workspace_pattern() != stack.workspace_pattern()
+        })
+    }
+
+    /// Keeps the resources that the base declares too, with the same name and the same import.
+    pub(crate) fn select_older_resources<'a>(
+        &self,
+        stack: &LazyStack,
+        addresses: impl Iterator<Item = &'a Address>,
+    ) -> BTreeSet<&'a Address> {
+        if self.is_new_stack(stack.id) {
+            return BTreeSet::new();
+        }
+        let Some(old) = self.edited.get(&stack.id) else {
+            return addresses.collect();
+        };
+        let mut older = select_declared(&old.evaluation_context(), addresses);
+        for (sign, address) in stack.force().arriving_signs() {
+            if self.adds(stack.id, &sign) {
+                older.remove(address);
+            }
+        }
+        older
+    }
+}

@@ -1,0 +1,109 @@
+//! The remedy for a state that stays at its old address: the user takes it to the new one.
+
+use gantrycd_analysis::{AbandonedState, DeploymentDifference, Snapshot, StateContent};
+use gantrycd_inputs::project::StackId;
+
+use crate::model::{Finding, Phrase, Step, codes};
+
+/// `init -migrate-state` is no advice: in a fresh clone, it succeeds and moves nothing.
+const COPY_STEPS: [&str; 2] = [
+    "to copy a state, run `init -reconfigure` and `state pull` with the old backend. With the new one, run \
+     `init -reconfigure`, and `state push` only if `state list` shows no resource. Then run `gantrycd-ls refresh --all`",
+    "read the next plan, because Terraform destroys each resource that is in the copied state but not in the code",
+];
+
+const RENAME_STEPS: [&str; 2] = [
+    "a renamed workspace keeps its state. After the rename, run `gantrycd-ls refresh --all`",
+    "if `init` has created an empty workspace with the new name, delete that one first",
+];
+
+/// One state fits one new address, which no other stack has.
+pub(crate) struct StateCopy {
+    heir: StackId,
+    /// The fetch that must first show that the new address is empty.
+    check: Option<Step>,
+}
+
+impl StateCopy {
+    /// `all` are the abandoned states of the workspace. The error is the help without a proof.
+    pub(crate) fn prove(
+        snapshot: &Snapshot,
+        state: &AbandonedState,
+        all: &[AbandonedState],
+    ) -> Result<Self, Phrase> {
+        if let Some(doubt) = find_doubt(snapshot, state, all) {
+            return Err(Phrase::from("restore the old address, or ")
+                .then(Step::manual(codes::ABANDONED_STATE))
+                .then(format!(". The old state may not fit, because {doubt}")));
+        }
+        let heir = state.heirs[0];
+        let check = if state.is_for_workspaces {
+            Some(Step::fetch(format!("{} --all-workspaces", heir.name())))
+        } else if StateContent::new(snapshot.stacks.lazy(heir)) == StateContent::Empty {
+            None
+        } else {
+            Some(Step::fetch(heir.name()))
+        };
+        Ok(Self { heir, check })
+    }
+
+    pub(crate) fn advise(self, finding: Finding) -> Finding {
+        let condition = match self.check {
+            Some(fetch) => {
+                Phrase::from(fetch).then(format!(". Only if {} has no state, ", self.heir))
+            }
+            None => Phrase::default(),
+        };
+        finding.with_help(condition.then("copy the state to the new address before the next apply, or restore the old address")).with_details(COPY_STEPS)
+    }
+
+    /// The same in a service such as HCP Terraform, which refuses a name that exists.
+    pub(crate) fn advise_rename(self, finding: Finding, old: &str, new: &str) -> Finding {
+        finding.with_help(format!("rename the workspace {old} to {new} before the next `init`, or restore the old name")).with_details(RENAME_STEPS)
+    }
+}
+
+/// A clause after "because".
+fn find_doubt(
+    snapshot: &Snapshot,
+    state: &AbandonedState,
+    all: &[AbandonedState],
+) -> Option<String> {
+    let [heir] = state.heirs[..] else {
+        return Some("several stacks have its code now".to_owned());
+    };
+    if let Some(other) = all
+        .iter()
+        .find(|it| it.former != state.former && it.heirs.contains(&heir))
+    {
+        return Some(format!("{heir} also has the code of {}", other.former));
+    }
+    if !state.is_for_workspaces
+        && let Some(other) = find_other_owner(snapshot, heir)
+    {
+        return Some(format!("the new address is also that of {other}"));
+    }
+    Some(match state.difference.as_ref()? {
+        DeploymentDifference::Place => format!("{heir} uses another account or region"),
+        DeploymentDifference::Login => format!("{heir} uses another login"),
+        DeploymentDifference::Input(name) => format!("{name} has another value"),
+        DeploymentDifference::MissingBlock(address) => {
+            format!("{heir} lacks {address}, and would destroy it")
+        }
+    })
+}
+
+/// Another stack that has the address of `heir`, or had it before the change.
+fn find_other_owner(snapshot: &Snapshot, heir: StackId) -> Option<StackId> {
+    let address = snapshot.stacks.lazy(heir).find_state_address()?;
+    let former = snapshot
+        .revision
+        .as_ref()
+        .and_then(|it| it.former_owner(&address));
+    snapshot
+        .claim_indexes()
+        .flat_map(|claims| claims.states.owners(&address))
+        .copied()
+        .chain(former)
+        .find(|owner| *owner != heir)
+}

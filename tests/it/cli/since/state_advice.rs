@@ -1,0 +1,123 @@
+//! The advice to copy or to leave a state needs its proof.
+
+use super::behind::bucket;
+use super::*;
+
+const COPY: &str = "copy the state";
+
+fn replace_directory(old: &str, new: &str) -> Repository {
+    let repository = Repository::new(&[("old", old)]);
+    repository.delete_directory("old");
+    repository.add_stack("new", new);
+    repository
+}
+
+#[test]
+fn a_directory_with_other_inputs_is_another_deployment() {
+    for code in [
+        "module \"db\" {\n  source     = \"shop/rds/aws\"\n  identifier = \"acme\"\n}\n",
+        "variable \"env\" {}\nresource \"aws_s3_bucket\" \"b\" {\n  bucket = \"acme-${var.env}\"\n}\n",
+    ] {
+        assert_eq!(
+            replace_directory(code, &code.replace("acme", "globex")).new_findings(),
+            NOTHING
+        );
+        for text in replace_directory(code, code).advice() {
+            assert_says(
+                &text,
+                "Only if new has no state, copy the state",
+                "may not fit",
+            );
+        }
+    }
+}
+
+#[test]
+fn no_state_is_copied_to_another_account_or_login() {
+    let repository = replace_directory(TOPIC, TOPIC);
+    repository.edit("new/setup.tf", "111122223333", "444455556666");
+    assert_eq!(repository.new_findings(), NOTHING);
+
+    let repository = replace_directory(TOPIC, TOPIC);
+    repository.use_profile("new", "prod");
+    assert_says(
+        &repository.advice().concat(),
+        "new uses another login",
+        COPY,
+    );
+}
+
+#[test]
+fn no_state_is_copied_to_a_stack_that_would_destroy_a_part() {
+    let repository = replace_directory(&format!("{TOPIC}{BUCKET}"), TOPIC);
+    assert_says(
+        &repository.advice().concat(),
+        "new lacks aws_s3_bucket.logs",
+        COPY,
+    );
+}
+
+#[test]
+fn no_state_is_copied_over_that_of_a_stack_which_moves_too() {
+    let repository = Repository::new(&[("a", TOPIC), ("b", BUCKET)]);
+    repository.edit("a/setup.tf", "\"a\"", "\"b\"");
+    repository.edit("b/setup.tf", "\"b\"", "\"c\"");
+    assert!(!repository.advice().concat().contains("Only if a has"));
+}
+
+#[test]
+fn merged_stacks_get_imports_and_no_copies() {
+    for has_states in [false, true] {
+        let blocks = ["a", "b", "c"].map(|name| BUCKET.replace("logs", name));
+        let repository =
+            Repository::new(&[("a", &blocks[0]), ("b", &blocks[1]), ("c", &blocks[2])]);
+        for name in ["a", "b", "c"] {
+            if has_states {
+                repository.import_state(name, &[(&format!("aws_s3_bucket.{name}"), bucket(name))]);
+            }
+            repository.delete_directory(name);
+        }
+        repository.add_stack("all", &blocks.concat());
+        let findings = repository.new_findings();
+        assert!(
+            findings.len() == 3
+                && findings
+                    .iter()
+                    .all(|it| it.ends_with("unfinished-move all")),
+            "{findings:?}"
+        );
+    }
+}
+
+#[test]
+fn only_a_new_stack_is_given_another_key() {
+    let repository = Repository::new(&[("a", TOPIC)]);
+    repository.add_stack("b", BUCKET);
+    repository.edit("b/setup.tf", "\"b\"", "\"a\"");
+    for text in repository.advice() {
+        assert_says(&text, "give b its own `key`", "give a its");
+    }
+    repository.commit();
+    assert_says(
+        &repository.advice().concat(),
+        "apply neither stack",
+        "reconfigure",
+    );
+}
+
+#[test]
+fn an_assumed_state_proves_no_apply_in_the_default_workspace() {
+    let repository = Repository::new(&[]);
+    for name in ["shop", "blog"] {
+        repository.add_stack(name, &format!("resource \"aws_sqs_queue\" \"{name}\" {{\n  name = \"{name}-${{terraform.workspace}}\"\n}}\n"));
+        repository.edit(
+            &format!("{name}/setup.tf"),
+            "key    =",
+            "key = \"terraform.tfstate\"\n    workspace_key_prefix =",
+        );
+    }
+    repository.write("shop/topic.tf", TOPIC);
+    repository.commit();
+    repository.write("shop/topic.tf", "\n");
+    assert_eq!(repository.new_findings(), NOTHING);
+}

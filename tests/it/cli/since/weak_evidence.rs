@@ -1,0 +1,99 @@
+//! What is assumed or unread proves nothing.
+
+use super::*;
+
+#[test]
+fn the_editor_does_not_warn_across_two_profiles() {
+    for (profile, is_warning) in [("prod", false), ("dev", true)] {
+        let repository = Repository::new(&[("dev", TOPIC), ("prod", TOPIC), ("reader", READER)]);
+        repository.use_profile("dev", "dev");
+        repository.use_profile("prod", "prod");
+        repository.use_profile("reader", profile);
+        repository.commit();
+        repository.write("dev/main.tf", "\n");
+        let shown = TestEditor::start(repository.root())
+            .problems("dev/main.tf")
+            .concat();
+        assert_eq!(shown.contains("warning"), is_warning, "{shown}");
+    }
+}
+
+#[test]
+fn a_unit_is_deleted_only_if_its_stack_file_is_read() {
+    let unit = "unit \"files\" {\n  source = \"../units/store\"\n  path   = \"files\"\n}\n";
+    let repository = Repository::new(&[("units/store", TOPIC), ("b", READER)]);
+    repository.edit("units/store/main.tf", "= \"sales\"", "= var.name");
+    repository.write("units/store/variables.tf", "variable \"name\" {}\n");
+    repository.write(
+        "units/store/terragrunt.hcl",
+        "inputs = { name = values.name }\n",
+    );
+    let unit = unit.replace('}', "  values = { name = \"sales\" }\n}");
+    repository.write("live/terragrunt.stack.hcl", &unit);
+    repository.write("shared/units.hcl", &unit);
+    repository.commit();
+    for unread in [
+        format!("{unit}uni\n"),
+        format!("{unit}unit \"more\" {{\n  expansion {{ for_each = toset([\"x\"]) }}\n}}\n"),
+        "include \"more\" { path = \"../shared/units.hcl\" }\n".to_owned(),
+        unit.replace("= \"files\"", "= get_env(\"P\", \"files\")"),
+    ] {
+        repository.write("live/terragrunt.stack.hcl", unread);
+        let report = repository.run("check --since=HEAD --exclude=syntax");
+        assert!(
+            report.code == Some(0) && report.out.contains("live/terragrunt.stack.hcl"),
+            "{report:?}"
+        );
+    }
+    repository.write("live/terragrunt.stack.hcl", "\n");
+    repository.delete_directory("units");
+    assert_eq!(repository.new_findings(), ["warning missing-stack b"]);
+}
+
+#[test]
+fn the_known_part_of_a_name_refutes_a_move() {
+    let parameter = |name: &str| {
+        format!(
+            "variable \"env\" {{}}\nresource \"aws_ssm_parameter\" \"token\" {{\n  name = \"{name}\"\n}}\n"
+        )
+    };
+    for (name, count) in [("/new/${var.env}/token", 0), ("/${var.env}/token", 1)] {
+        let repository = Repository::new(&[(
+            "old",
+            &format!("{TOPIC}{BUCKET}{}", parameter("/old/token")),
+        )]);
+        repository.delete_directory("old");
+        repository.add_stack("new", &parameter(name));
+        assert_eq!(repository.new_findings().len(), count, "{name}");
+    }
+}
+
+#[test]
+fn a_certificate_needs_no_address_record() {
+    let record = "resource \"aws_route53_record\" \"api\" {\n  name = \"api.shop.example\"\n  type = \"A\"\n}\n";
+    for (user, argument, count) in [
+        ("aws_acm_certificate", "domain_name", 0),
+        ("aws_route53_health_check", "fqdn", 1),
+    ] {
+        let user =
+            format!("resource \"{user}\" \"api\" {{\n  {argument} = \"api.shop.example\"\n}}\n");
+        let repository = Repository::new(&[("a", record), ("b", &user)]);
+        repository.write("a/main.tf", "\n");
+        assert_eq!(repository.new_findings().len(), count, "{user}");
+    }
+}
+
+#[test]
+fn a_syntax_error_fails_only_if_a_stack_reads_it() {
+    let repository = Repository::new(&[("a", TOPIC)]);
+    repository.write(
+        "templates/new/main.tf",
+        "module \"m\" {\n  source = {{ source }}\n}\n",
+    );
+    assert_eq!(repository.new_findings(), ["information syntax"]);
+    repository.write(
+        "a/call.tf",
+        "module \"m\" {\n  source = \"../templates/new\"\n}\n",
+    );
+    assert_eq!(repository.new_findings(), ["warning syntax"]);
+}
