@@ -67,6 +67,11 @@ pub enum GitError {
     #[error("this clone is partial, and lacks files of {0}. Fetch them with `git diff --stat {0}`")]
     MissingFiles(String),
     #[error(
+        "this clone is partial, and lacks files of {commit}. Fetch them and those of the newer commits \
+         with `git diff --stat {commit} && git diff --stat {commit}..{tip}`"
+    )]
+    MissingFilesBehind { commit: String, tip: String },
+    #[error(
         "this clone has no default branch of {0}. Fetch it with `git remote set-branches --add {0} '*' \
          && git fetch {0} && git remote set-head {0} --auto`, or set `since`"
     )]
@@ -91,8 +96,15 @@ impl GitChange {
         let tip = repository.find_tip(revision)?;
         let commit = repository.find_merge_base(revision, &tip)?;
         let mut filtered = BTreeSet::new();
+        let files = match repository.read_older_files(Some(&commit), &mut filtered) {
+            // With only the files of the merge base, the next run would pass without the tip.
+            Err(GitError::MissingFiles(missing)) if missing == commit && tip != commit => {
+                return Err(GitError::MissingFilesBehind { commit, tip });
+            }
+            files => files?,
+        };
         let mut change = Self {
-            files: repository.read_older_files(Some(&commit), &mut filtered)?,
+            files,
             commit,
             tip,
             commits_behind: 0,
