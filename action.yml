@@ -30,7 +30,7 @@ inputs:
   baseline:
     description: A file of `check --write-baseline`. Only new findings and new harm are reported
   since:
-    description: A commit or branch, such as HEAD^ in a pull request or after its merge. Only new findings and new harm are reported, also for stacks without a state
+    description: A commit or branch, such as HEAD^ in a pull request or after its merge, and github.event.merge_group.base_sha in a merge queue. Only new findings and new harm are reported, also for stacks without a state
   paths:
     description: Reports only problems in these paths, one on each line
   fail-on:

@@ -179,8 +179,7 @@ fn a_merge_request_starts_with_the_cache_of_the_default_branch() {
     for keep in [true, false] {
         let mut job = next_job(&repository, keep);
         saved.copy_to(&directory);
-        let base = "CI_MERGE_REQUEST_DIFF_BASE_SHA".to_owned();
-        job.environment.insert(base, "HEAD^".to_owned());
+        crate::packaging::recipes::open_merge_request(&mut job);
         assert_eq!(job.run_script(&step), i32::from(!keep), "{}", job.log);
         assert_start(&job, true);
     }

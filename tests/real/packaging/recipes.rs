@@ -6,7 +6,7 @@ use std::process::Command;
 use gantrycd_support::example::Example;
 use gantrycd_support::mock::{StateBucket, state};
 use gantrycd_support::programs::{self, Tool};
-use gantrycd_support::{manual, tools};
+use gantrycd_support::{git, manual, tools};
 use serde_json::{Value, json};
 
 use crate::packaging::release::serve;
@@ -16,6 +16,7 @@ use crate::packaging::{in_repository, read};
 
 const FINDING: &str = "The next apply breaks live/reader: it removes the output queue";
 pub const FIRST_WORKFLOW: &str = "Protect your pull requests";
+const TARGET_BRANCH: &str = "CI_MERGE_REQUEST_TARGET_BRANCH_NAME";
 const FIRST_WORKFLOW_PAGE: &str = "docs/guide/protect-pull-requests.md";
 
 fn yaml_blocks(page: &str) -> impl Iterator<Item = &str> {
@@ -309,14 +310,98 @@ fn the_job_for_gitlab_fails_only_for_a_harmful_plan() {
     let script = Vec::from_iter(items(&recipe["script"]).iter().map(text)).join("\n");
     for keep in [true, false] {
         let mut job = repository.job_with_binary(keep);
-        let base = "CI_MERGE_REQUEST_DIFF_BASE_SHA".to_owned();
-        job.environment.insert(base, "origin/main".to_owned());
+        open_merge_request(&mut job);
         let code = job.run_script(&json!({ "run": script, "env": recipe["variables"] }));
         assert_gate(&job, code, keep);
         let report = repository
             .files
             .read(text(&recipe["artifacts"]["reports"]["codequality"]));
         assert_eq!(report.contains("blocker"), !keep);
+    }
+}
+
+/// Makes the last commit a merge request. The repository is its own remote.
+pub fn open_merge_request(job: &mut Job) {
+    let script = "git config remote.origin.url . && git branch -f target HEAD^";
+    assert_eq!(job.run_script(&json!({ "run": script })), 0, "{}", job.log);
+    job.environment
+        .insert(TARGET_BRANCH.to_owned(), "target".to_owned());
+}
+
+/// The first of two commits of `change` edits `live/web`. Meanwhile, `target` starts to read its output.
+fn with_branch_behind(is_harmless: bool) -> Repository {
+    let repository = Repository::new();
+    let files = &repository.files;
+    let commit = |file: &str, text: &str| {
+        files.write(file, text);
+        git::commit_all(files.root());
+    };
+    let reader = files.read("live/reader/main.tf");
+    commit("live/reader/main.tf", "");
+    git::run(files.root(), "checkout -b target");
+    commit("live/reader/main.tf", &reader);
+    git::run(files.root(), "checkout -b change HEAD^");
+    let output = if is_harmless { "queue" } else { "jobs" };
+    commit(
+        "live/web/main.tf",
+        &format!("output \"{output}\" {{ value = \"orders\" }}\n"),
+    );
+    commit("README.md", "harmless");
+    repository
+}
+
+/// Both services fetch into an empty repository. This one gets no other branch than `change`.
+fn check_out(clone: &Example, origin: &Example, depth: &str) {
+    let mut fetch = "fetch origin change".to_owned();
+    if depth != "0" {
+        fetch += &format!(" --depth={depth}");
+    }
+    let add_remote = format!("remote add origin file://{}", origin.root().display());
+    for arguments in ["init", &add_remote, &fetch, "checkout --detach FETCH_HEAD"] {
+        git::run(clone.root(), arguments);
+    }
+}
+
+#[test]
+#[ignore = "needs OpenTofu, binutils, curl and jq"]
+fn the_job_for_gitlab_sees_a_new_reader_in_the_target_branch() {
+    let recipe = &recipe("GitLab")["gantrycd"];
+    let script: Vec<_> = items(&recipe["script"]).iter().map(text).collect();
+    for is_harmless in [true, false] {
+        let origin = with_branch_behind(is_harmless);
+        let clone = Example::empty();
+        check_out(
+            &clone,
+            &origin.files,
+            text(&recipe["variables"]["GIT_DEPTH"]),
+        );
+        let mut job = Job::new(&clone);
+        job.skip_installation();
+        job.environment
+            .insert(TARGET_BRANCH.to_owned(), "target".to_owned());
+        let code = job.run_script(&json!({ "run": script.join("\n"), "env": recipe["variables"] }));
+        assert_gate(&job, code, is_harmless);
+    }
+}
+
+#[test]
+#[ignore = "needs OpenTofu, binutils, curl and jq"]
+fn a_merge_queue_that_rebases_checks_all_commits() {
+    let workflow = recipe(FIRST_WORKFLOW);
+    assert!(workflow["on"].get("merge_group").is_some());
+    let steps = &workflow["jobs"]["check"]["steps"];
+    for is_harmless in [true, false] {
+        let origin = with_branch_behind(is_harmless);
+        git::run(origin.files.root(), "rebase target");
+        let base = git::run(origin.files.root(), "rev-parse target");
+        let clone = Example::empty();
+        let mut job = Job::new(&clone);
+        job.skip_installation();
+        job.context["github"]["event"]["merge_group"]["base_sha"] = base.trim().into();
+        let depth = job.expand(text(&steps[0]["with"]["fetch-depth"]));
+        check_out(&clone, &origin.files, &depth);
+        let code = job.run_steps(steps);
+        assert_gate(&job, code, is_harmless);
     }
 }
 

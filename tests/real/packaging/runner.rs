@@ -196,13 +196,18 @@ impl<'a> Job<'a> {
         self.scratch.read("summary")
     }
 
-    /// Replaces each `${{ a.b }}` and `${{ toJSON(a.b) }}`.
+    /// Replaces each `${{ a.b }}`, `${{ toJSON(a.b) }}` and `${{ a.b && 'c' || 'd' }}`.
     pub fn expand(&self, template: &str) -> String {
-        let expression = Regex::new(r"\$\{\{ (toJSON\()?([\w.-]+)\)? \}\}").unwrap();
+        let expression =
+            Regex::new(r"\$\{\{ (toJSON\()?([\w.-]+)\)?(?: && '(.+?)')?(?: \|\| '(.+?)')? \}\}")
+                .unwrap();
         let evaluate = |found: &Captures| {
             let value = found[2]
                 .split('.')
                 .fold(&self.context, |value, key| &value[key]);
+            if let Some(literal) = found.get(if value.is_null() { 4 } else { 3 }) {
+                return literal.as_str().to_owned();
+            }
             match found.get(1) {
                 Some(_) => format!("{value:#}"),
                 None => value.as_str().unwrap_or_default().to_owned(),

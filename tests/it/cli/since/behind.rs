@@ -271,6 +271,32 @@ fn a_partial_clone_without_the_files_of_the_tip_still_passes() {
 }
 
 #[test]
+fn the_first_message_and_the_recipe_complete_a_partial_clone() {
+    let origin = Repository::new(&[("a", TOPIC)]);
+    origin.git("config uploadpack.allowFilter true");
+    origin.git("checkout -b change");
+    origin.write("a/main.tf", "\n");
+    origin.commit();
+    origin.git("checkout main");
+    origin.add_stack("b", READER);
+    origin.commit();
+    let page = include_str!("../../../../docs/guide/ci.md");
+    let mut blocks = gantrycd_support::manual::code_blocks(page);
+    let recipe = blocks
+        .find(|block| block.code.starts_with("git diff"))
+        .unwrap();
+    for filter in ["blob:none", "tree:0"] {
+        for advice in [None, Some(format!("`{}`", recipe.code))] {
+            let repository = git::clone(&origin, &format!("--filter={filter} --branch=change"));
+            let report = check(&repository, "--quiet");
+            assert_eq!(report.code, Some(2));
+            bases::follow_advice(&repository, &advice.unwrap_or(report.err));
+            assert_eq!(check(&repository, "--quiet").code, Some(1), "{filter}");
+        }
+    }
+}
+
+#[test]
 fn a_state_can_be_ahead_of_the_tip() {
     let repository = behind(&[("a", TOPIC), ("b", ""), ("c", BUCKET)], |it| {
         it.write("README", "")
