@@ -16,6 +16,10 @@ pub(crate) struct ClientCapabilities {
     /// Diagnostics can link to a help page.
     pub(crate) code_descriptions: bool,
     pub(crate) unnecessary_tag: bool,
+    pub(crate) needs_plain_hovers: bool,
+    pub(crate) needs_plain_completions: bool,
+    /// The client describes its rename, and leaves out `prepareSupport`.
+    pub(crate) lacks_prepare_rename: bool,
     pub(crate) snippets: bool,
     pub(crate) insert_replace_edits: bool,
     /// The client requests the edit of a code action when the user selects the action.
@@ -59,6 +63,8 @@ impl ClientCapabilities {
             let items = capabilities.pointer(path).and_then(Value::as_array);
             items.is_some_and(|items| items.contains(&item))
         };
+        // A client that names no format has always got Markdown, and may show it.
+        let lacks_markdown = |path: &str| declares(path) && !lists(path, json!("markdown"));
         // offsets are bytes everywhere in this crate, so UTF-8 is the cheapest
         let encoding = if lists("/general/positionEncodings", json!("utf-8")) {
             Encoding::Utf8
@@ -88,6 +94,12 @@ impl ClientCapabilities {
                 &format!("{diagnostics}/tagSupport/valueSet"),
                 json!(lsp::DiagnosticTag::UNNECESSARY),
             ),
+            needs_plain_hovers: lacks_markdown("/textDocument/hover/contentFormat"),
+            needs_plain_completions: lacks_markdown(
+                "/textDocument/completion/completionItem/documentationFormat",
+            ),
+            lacks_prepare_rename: declares("/textDocument/rename")
+                && !has("/textDocument/rename/prepareSupport"),
             snippets: has("/textDocument/completion/completionItem/snippetSupport"),
             insert_replace_edits: has(
                 "/textDocument/completion/completionItem/insertReplaceSupport",

@@ -38,10 +38,14 @@ pub(crate) fn server_capabilities(client: ClientCapabilities) -> lsp::ServerCapa
         hover_provider: Some(lsp::HoverProviderCapability::Simple(true)),
         definition_provider: Some(lsp::OneOf::Left(true)),
         references_provider: Some(lsp::OneOf::Left(true)),
-        rename_provider: Some(lsp::OneOf::Right(lsp::RenameOptions {
-            prepare_provider: Some(true),
-            work_done_progress_options: Default::default(),
-        })),
+        rename_provider: Some(if client.lacks_prepare_rename {
+            lsp::OneOf::Left(true)
+        } else {
+            lsp::OneOf::Right(lsp::RenameOptions {
+                prepare_provider: Some(true),
+                work_done_progress_options: Default::default(),
+            })
+        }),
         document_link_provider: Some(lsp::DocumentLinkOptions {
             resolve_provider: None,
             work_done_progress_options: Default::default(),

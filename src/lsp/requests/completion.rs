@@ -5,7 +5,7 @@ use std::sync::Arc;
 use gantrycd_views::ide::{self, Completion, CompletionKind};
 use tower_lsp::ls_types as lsp;
 
-use super::hover::markdown;
+use super::hover::to_markup;
 use super::{OpenFile, Server};
 
 /// The answer of a draft. `None` if only the analysis can answer.
@@ -70,7 +70,8 @@ pub(crate) fn completion(file: &OpenFile, offset: u32) -> Option<lsp::Completion
             }),
             detail: completion.detail,
             documentation: documentation
-                .map(|text| lsp::Documentation::MarkupContent(markdown(text))),
+                .map(|text| to_markup(text, capabilities.needs_plain_completions))
+                .map(lsp::Documentation::MarkupContent),
             // keeps the order of `completions`
             sort_text: Some(format!("{rank:04}")),
             filter_text: Some(completion.name.clone()),

@@ -8,6 +8,7 @@ use gantrycd_base::text::Span;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_language::eval::Location;
 use gantrycd_views::ide;
+use gantrycd_views::report::markdown::to_plain_text;
 use tower_lsp::ls_types as lsp;
 
 use super::state_hints::{describe_states, has_other_remedy};
@@ -31,9 +32,18 @@ pub(crate) async fn early_hover(
     answer.await
 }
 
-pub(super) fn markdown(value: String) -> lsp::MarkupContent {
-    let kind = lsp::MarkupKind::Markdown;
-    lsp::MarkupContent { kind, value }
+pub(super) fn to_markup(markdown: String, is_plain: bool) -> lsp::MarkupContent {
+    if is_plain {
+        lsp::MarkupContent {
+            kind: lsp::MarkupKind::PlainText,
+            value: to_plain_text(&markdown),
+        }
+    } else {
+        lsp::MarkupContent {
+            kind: lsp::MarkupKind::Markdown,
+            value: markdown,
+        }
+    }
 }
 
 pub(crate) fn hover(file: &OpenFile, offset: u32) -> Option<lsp::Hover> {
@@ -57,8 +67,9 @@ fn hover_with(
     {
         text += &format!("\n\n{states}");
     }
+    let is_plain = file.session.capabilities().needs_plain_hovers;
     Some(lsp::Hover {
-        contents: lsp::HoverContents::Markup(markdown(text)),
+        contents: lsp::HoverContents::Markup(to_markup(text, is_plain)),
         range: Some(file.range(hover.span)),
     })
 }

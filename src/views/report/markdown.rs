@@ -47,6 +47,14 @@ pub fn prose_with_names(sentence: &str) -> String {
     protect_words(sentence, |word| NAME.replace_all(word, "`$0`").into_owned())
 }
 
+/// Our own Markdown without its emphasis and the targets of its links. Code keeps its backticks.
+pub fn to_plain_text(markdown: &str) -> String {
+    static MARKUP: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r"(?<code>`+[^`]*`+)|\*\*|\[(?<label>(?:`[^`]*`|[^\]`])*)\]\([^)]*\)").unwrap()
+    });
+    MARKUP.replace_all(markdown, "$code$label").into_owned()
+}
+
 /// `write_plain` writes a word that has no markup.
 fn protect_words(sentence: &str, write_plain: impl Fn(&str) -> String) -> String {
     static WORD: LazyLock<Regex> = LazyLock::new(|| {

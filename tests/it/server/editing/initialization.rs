@@ -44,3 +44,34 @@ fn requests_before_initialize_are_refused() {
     assert_eq!(editor.problems(MAIN), ["6 error duplicate-identity"]);
     editor.finish();
 }
+
+#[test]
+fn a_client_can_decline_markdown_and_the_preparation_of_a_rename() {
+    let describe = |formats: &[&str], prepares: bool| {
+        json!({
+            "hover": { "contentFormat": formats },
+            "rename": { "prepareSupport": prepares },
+        })
+    };
+    let example = Example::copy();
+    for (features, format, rename) in [
+        (describe(&["plaintext"], false), "plaintext", json!(true)),
+        (
+            describe(&["plaintext", "markdown"], true),
+            "markdown",
+            json!({ "prepareProvider": true }),
+        ),
+        (json!({}), "markdown", json!({ "prepareProvider": true })),
+    ] {
+        let mut editor = TestEditor::builder(example.root())
+            .capabilities(json!({ "textDocument": features }))
+            .start();
+        assert_eq!(editor.server_capabilities["renameProvider"], rename);
+        editor.open(MAIN);
+        let hover = editor.request("textDocument/hover", editor.position_params(MAIN, 5, 12));
+        assert_eq!(hover["contents"]["kind"], format);
+        let text = hover["contents"]["value"].as_str().unwrap();
+        assert!(text.contains("of `emulators/bob`"), "{text}");
+        assert_eq!(text.contains("](file:"), format == "markdown", "{text}");
+    }
+}
