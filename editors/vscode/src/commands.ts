@@ -31,6 +31,7 @@ export function registerCommands(parts: Parts): vscode.Disposable[] {
       executeCommand('workbench.action.openWalkthrough', `${context.extension.id}#start`, false),
     'gantrycd.showFindings': () => executeCommand('workbench.actions.view.problems'),
     'gantrycd.refreshState': () => refresh(session, 'fetch the states', { workspaces: 'all' }),
+    'gantrycd.downloadModules': () => refresh(session, 'download the modules', { states: false }),
     'gantrycd.keepStatesCurrent': () => refresh(session, 'fetch the states', { workspaces: 'all', answer: 'keep' }),
     'gantrycd.stopFetching': () => refresh(session, 'stop fetching', { answer: 'never' }),
     'gantrycd.openGraph': () => parts.graph.show(),

@@ -20,6 +20,7 @@ export interface Status {
     compared: number;
     total: number;
     stacksWithoutState: number;
+    lacksModules?: boolean;
     /** The largest gaps in words, each with its remedy. */
     gaps: string[];
   };

@@ -167,6 +167,7 @@ function formatTooltip(state: ServerState, status: Status | undefined, now: numb
   }
   return appendLinks(page, {
     'Fetch the states': 'gantrycd.refreshState',
+    ...(status?.coverage?.lacksModules ? { 'Download the modules': 'gantrycd.downloadModules' } : {}),
     Problems: 'workbench.actions.view.problems',
     Stacks: 'gantrycd.stacks.focus',
     Graph: 'gantrycd.openGraph',

@@ -17,6 +17,7 @@ import { repositories } from './suite/repositories';
 import { server } from './suite/server';
 import { session } from './suite/session';
 import { terragrunt } from './suite/terragrunt';
+import { upgrade } from './suite/upgrade';
 import { views } from './suite/views';
 import type { Test } from './tools';
 
@@ -31,6 +32,7 @@ const SUITES: Record<string, Test[]> = {
   repositories,
   session,
   terragrunt,
+  upgrade,
 };
 const TESTS = SUITES[process.env['GANTRYCD_SUITE'] ?? 'one'] ?? [];
 

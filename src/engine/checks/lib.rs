@@ -26,7 +26,8 @@ pub use fixes::tag_reach::{UnreachedTag, unreached_tag};
 pub use fixes::trial::{Trial, try_edits};
 pub use fixes::{UnsoundState, align_edits, describe_old_state, ignore_comment_fix, scope_fix};
 pub use model::{
-    Check, Edit, FETCH_ACTION, Finding, Fix, FixKind, MAX_RELATED, Medium, Phrase, Severity, Text,
+    Check, DOWNLOAD_ACTION, Edit, FETCH_ACTION, Finding, Fix, FixKind, MAX_RELATED, Medium, Phrase,
+    Severity, Text,
 };
 pub use problems::{
     DiagnosticText, EditorProblems, EditorReview, FileProblems, Problem, ReportProblems,

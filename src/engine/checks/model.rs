@@ -18,7 +18,7 @@ pub(crate) use finding::FixData;
 pub use finding::{Finding, Severity};
 pub use fix::{Edit, Fix, FixKind};
 pub(crate) use notes::{Audience, FindingNote, MAX_NOTES};
-pub use phrase::{FETCH_ACTION, Medium, Phrase};
+pub use phrase::{DOWNLOAD_ACTION, FETCH_ACTION, Medium, Phrase};
 pub(crate) use phrase::{Step, advise_on_doubt};
 pub(crate) use remedy::{MissingProof, Remedy};
 pub(crate) use stack_findings::StackFindings;

@@ -12,13 +12,16 @@ use crate::remedies::require_proof;
 use assumptions::limit_to_read_code;
 use std::collections::{BTreeSet, HashSet};
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use gantrycd_analysis::{Analyzer, BaseRevisions, OlderSnapshot, Snapshot, SnapshotDiff};
 use gantrycd_claims::{ConflictSubject, Timing};
 use gantrycd_inputs::project::{FileVersions, WORKSPACE_FILE, Workspace};
 use gantrycd_inputs::settings::Settings;
+use gantrycd_plan::LazyStack;
 
 use crate::model::Finding;
+use crate::rules::inputs::unchecked_module::find_unchecked_modules;
 use crate::run::allow::is_accepted;
 use crate::run::{Findings, FindingsByFile};
 use baseline::OlderFindings;
@@ -50,6 +53,8 @@ pub struct Review {
     pub snapshot: Snapshot,
     pub findings: Vec<ReviewedFinding>,
     pub gaps: Vec<ComparisonGap>,
+    /// The stacks of the base that call a module which is not downloaded.
+    pub(crate) older_callers: Vec<Arc<LazyStack>>,
     /// See [`Reviewer::checkout`].
     pub(crate) checkout: FindingsByFile,
 }
@@ -114,11 +119,24 @@ impl Reviewer<'_> {
         for reviewed in &mut findings {
             require_proof(&snapshot, &mut reviewed.finding);
         }
+        for finding in all.apply_settings(&snapshot, find_unchecked_modules(&older, &snapshot)) {
+            if !is_accepted(&snapshot, &finding) {
+                findings.push(ReviewedFinding {
+                    finding,
+                    is_new: true,
+                    is_proven: false,
+                });
+            }
+        }
         self.analyzer.end_review();
         Review {
             gaps: ComparisonGap::list(&older, &snapshot, self.filtered),
             snapshot,
             findings,
+            older_callers: older
+                .stacks_with_missing_modules()
+                .filter_map(|id| older.snapshot.stacks.get_lazy(id).cloned())
+                .collect(),
             checkout: self.checkout.clone(),
         }
     }

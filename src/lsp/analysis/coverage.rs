@@ -1,12 +1,14 @@
 //! The share of the resources that are compared.
 
+use std::ops::Not;
 use std::sync::Arc;
 use std::time::SystemTime;
 
 use gantrycd_analysis::{Coverage, Snapshot, count_coverage};
+use gantrycd_checks::DOWNLOAD_ACTION;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_network::fetch::is_remote;
-use gantrycd_plan::LazyStack;
+use gantrycd_plan::{GapReason, LazyStack};
 use gantrycd_views::setup::{Advisor, CoverageReport};
 use serde::{Deserialize, Serialize};
 
@@ -17,6 +19,8 @@ pub(crate) struct CoverageStatus {
     compared: usize,
     total: usize,
     stacks_without_state: usize,
+    #[serde(default, skip_serializing_if = "Not::not")]
+    lacks_modules: bool,
     /// The largest gaps in words, each with its remedy.
     pub(crate) gaps: Vec<String>,
     #[serde(skip)]
@@ -32,9 +36,14 @@ impl CoverageStatus {
             return self;
         }
         let report = CoverageReport::from_coverage(&Advisor::quick(snapshot, settings), &counts);
+        let lacks_modules = report.gap(GapReason::ModuleNotInstalled).is_some();
         // A fetch closes most gaps of the set-up, so their own advice would mislead.
         let gaps = if snapshot.stacks.iter_lazy().any(|it| lacks_remote_state(it)) {
-            report.lines_above_step()
+            let mut lines = report.lines_above_step();
+            if lacks_modules {
+                lines.push(format!("Without a cloud login, run \"{DOWNLOAD_ACTION}\""));
+            }
+            lines
         } else {
             report.summary_lines()
         };
@@ -42,6 +51,7 @@ impl CoverageStatus {
             compared: report.compared,
             total: report.total,
             stacks_without_state: report.stacks_without_state(),
+            lacks_modules,
             gaps,
             counts: Some(counts),
         })
@@ -51,6 +61,7 @@ impl CoverageStatus {
         self.compared += other.compared;
         self.total += other.total;
         self.stacks_without_state += other.stacks_without_state;
+        self.lacks_modules |= other.lacks_modules;
         self.gaps.extend_from_slice(&other.gaps);
     }
 }

@@ -10,7 +10,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tower_lsp::ls_types::{self as lsp, CodeActionKind, Uri};
 
-use super::state_hints::{describe_states, fetch_commands, list_fetchable};
+use super::state_hints::{
+    Fetchable, describe_states, fetch_commands, is_at_missing_module, list_fetchable,
+};
 use super::web_links::open_command;
 use super::workspace_edit::{can_apply, workspace_edit};
 use super::{OpenFile, Server};
@@ -83,7 +85,7 @@ fn named_spans(file: &OpenFile, diagnostics: &[lsp::Diagnostic]) -> Vec<Span> {
     ours.map(|diagnostic| file.span(diagnostic.range)).collect()
 }
 
-/// The actions that edit nothing: they open the other repository of a finding, or fetch the states.
+/// The actions that edit nothing: they open the other repository of a finding, or start a fetch.
 fn command_actions(
     file: &OpenFile,
     shown: &[ShownProblem],
@@ -114,11 +116,14 @@ fn command_actions(
         wanted.extend(
             list_fetchable(file, finding)
                 .into_iter()
-                .map(|it| (it, Some(finding))),
+                .map(|(kind, path)| (kind, path, Some(finding))),
         );
     }
     if describe_states(file, span).is_some() {
-        wanted.push((&file.path, None));
+        wanted.push((Fetchable::States, &file.path, None));
+    }
+    if is_at_missing_module(file, span) {
+        wanted.push((Fetchable::Modules, &file.path, None));
     }
     for repository in file.view.repositories() {
         let is_own = |path| {
@@ -126,14 +131,18 @@ fn command_actions(
                 .find_repository(path)
                 .is_some_and(|it| it.root == repository.root)
         };
-        if file.session.is_trusted()
-            && let Some((_, finding)) = wanted.iter().find(|(path, _)| is_own(path))
-        {
-            commands.extend(
-                fetch_commands(file, repository)
-                    .into_iter()
-                    .map(|it| (it, *finding)),
-            );
+        for fetchable in [Fetchable::Modules, Fetchable::States] {
+            if file.session.is_trusted()
+                && let Some((.., finding)) = wanted
+                    .iter()
+                    .find(|(kind, path, _)| *kind == fetchable && is_own(path))
+            {
+                commands.extend(
+                    fetch_commands(file, repository, fetchable)
+                        .into_iter()
+                        .map(|it| (it, *finding)),
+                );
+            }
         }
     }
     let actions = commands

@@ -7,7 +7,9 @@ use std::time::SystemTime;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::file_name;
 use gantrycd_base::text::{Span, count_noun, end_sentence, join_briefly};
-use gantrycd_checks::{FETCH_ACTION, Finding, format_age, is_cross_stack, list_state_sources};
+use gantrycd_checks::{
+    DOWNLOAD_ACTION, FETCH_ACTION, Finding, format_age, is_cross_stack, list_state_sources,
+};
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::terragrunt::UnitGap;
 use gantrycd_network::fetch::{is_config_newer, is_remote};
@@ -23,8 +25,17 @@ use crate::protocol::uri::uri_of;
 use crate::sources::state_fetch::REFRESH_COMMAND;
 use crate::sources::state_fetch::wording::{REPLACE_TITLE, fetch_argument, list_outdated};
 
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Fetchable {
+    Modules,
+    States,
+}
+
 /// The directories of those stacks of a finding that have a remote state, or need a download.
-pub(super) fn list_fetchable<'a>(file: &OpenFile<'a>, finding: &Finding) -> Vec<&'a Path> {
+pub(super) fn list_fetchable<'a>(
+    file: &OpenFile<'a>,
+    finding: &Finding,
+) -> Vec<(Fetchable, &'a Path)> {
     let parties = finding
         .conflict
         .iter()
@@ -37,8 +48,30 @@ pub(super) fn list_fetchable<'a>(file: &OpenFile<'a>, finding: &Finding) -> Vec<
     };
     let stacks = list_state_sources(finding).chain(parties).chain(own);
     let stacks = stacks.filter_map(|id| file.snapshot.stacks.get_lazy(id));
-    let fetchable = stacks.filter(|it| is_remote(it) || lacks_modules(it));
-    fetchable.map(|it| &*it.directory).collect()
+    let mut fetchable = Vec::new();
+    for stack in stacks {
+        if lacks_modules(stack) || finding.is_unchecked_module() {
+            fetchable.push((Fetchable::Modules, &*stack.directory));
+        }
+        if is_remote(stack) && !finding.is_unchecked_module() {
+            fetchable.push((Fetchable::States, &*stack.directory));
+        }
+    }
+    fetchable
+}
+
+/// Whether a span is in a block that can name a module, and a stack of the file lacks one.
+pub(super) fn is_at_missing_module(file: &OpenFile, span: Span) -> bool {
+    let snapshot = file.snapshot;
+    let Some(config) = snapshot.file(snapshot.used_path(&file.path)) else {
+        return false;
+    };
+    let block = config.block_at(span.start);
+    block.is_some_and(|block| matches!(block.keyword, "module" | "terraform" | "include"))
+        && snapshot
+            .stacks_of(config)
+            .iter()
+            .any(|id| lacks_modules(snapshot.stacks.lazy(*id)))
 }
 
 fn lacks_modules(stack: &LazyStack) -> bool {
@@ -52,8 +85,12 @@ fn lacks_modules(stack: &LazyStack) -> bool {
     })
 }
 
-/// The quick fixes that fetch the states of one repository.
-pub(super) fn fetch_commands(file: &OpenFile, repository: &Snapshot) -> Vec<Command> {
+/// The quick fixes that fetch the states or the modules of one repository.
+pub(super) fn fetch_commands(
+    file: &OpenFile,
+    repository: &Snapshot,
+    kind: Fetchable,
+) -> Vec<Command> {
     let mut suffix = String::new();
     if !file.path.starts_with(&repository.root) {
         suffix = format!(" of {}", file_name(&repository.root));
@@ -65,6 +102,10 @@ pub(super) fn fetch_commands(file: &OpenFile, repository: &Snapshot) -> Vec<Comm
             Some(vec![argument]),
         )
     };
+    if kind == Fetchable::Modules {
+        let argument = json!({ "uri": uri_of(&repository.root), "states": false });
+        return vec![command(DOWNLOAD_ACTION, argument)];
+    }
     let mut commands = vec![command(FETCH_ACTION, fetch_argument(repository))];
     let outdated = list_outdated(repository);
     if !outdated.is_empty() {

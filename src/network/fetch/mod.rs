@@ -34,7 +34,7 @@ pub use direct::{Logins, Obstacle};
 pub use import::import_state;
 pub use packages::{
     PackageOutcome, PackageRequest, PackageResult, PackageRun, PackageSummary,
-    find_package_requests, find_stacks,
+    find_package_requests, find_stacks, list_package_requests,
 };
 pub use pull::{FailureKind, FetchFailure, FetchOutcome};
 pub use round::Round;

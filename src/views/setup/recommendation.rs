@@ -55,7 +55,12 @@ impl Recommendation {
         let mut steps = steps.into_iter();
         let best = steps.next()?;
         let mut without_credentials = None;
-        if best.needs_credentials {
+        let download = Some(discriminant(&Remedy::RefreshModules));
+        let is_download = |step: &SetupStep| step.remedy == download;
+        if best.needs_credentials && steps.as_slice().iter().any(is_download) {
+            // Without a state, the resources of a missing module cannot be counted, so its gain says nothing.
+            without_credentials = steps.find(is_download);
+        } else if best.needs_credentials {
             // Scopes and variables of a unit often come from its environment, so that goes first.
             let stacks = advisor
                 .snapshot

@@ -5,7 +5,7 @@ use std::fmt;
 
 use gantrycd_base::text::count_noun;
 use gantrycd_checks::scope_fix::format_key;
-use gantrycd_checks::{FETCH_ACTION, Medium};
+use gantrycd_checks::{DOWNLOAD_ACTION, FETCH_ACTION, Medium};
 use gantrycd_inputs::github::inputs::SiblingStacks;
 use gantrycd_inputs::project::StackDefinition;
 use gantrycd_language::syntax::string_literal;
@@ -202,6 +202,9 @@ impl Remedy {
 
     fn describe(&self, medium: Medium) -> String {
         match self.refresh_scope() {
+            Some(RefreshScope::Modules) if medium == Medium::Editor => {
+                format!("run \"{DOWNLOAD_ACTION}\"")
+            }
             Some(_) if medium == Medium::Editor => format!("run \"{FETCH_ACTION}\""),
             _ => self.to_string(),
         }
@@ -225,7 +228,8 @@ impl RefreshScope {
         match self {
             Self::All => json!({ "stacks": "all" }),
             Self::AllWorkspaces => json!({ "stacks": "all", "workspaces": "all" }),
-            Self::Changed | Self::Modules => json!({ "stacks": "changed" }),
+            Self::Changed => json!({ "stacks": "changed" }),
+            Self::Modules => json!({ "stacks": "changed", "states": false }),
         }
     }
 }

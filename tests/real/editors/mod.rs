@@ -12,6 +12,7 @@ mod helix;
 mod neovim;
 mod neovim_screen;
 mod session;
+mod upgrade;
 mod vim;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod vscode;

@@ -13,6 +13,7 @@ use gantrycd_support::terragrunt::AppliedUnits;
 use gantrycd_support::tools;
 
 use crate::editors::applied::with_applied_stacks;
+use crate::editors::upgrade::Upgrade;
 use crate::editors::{configuration, run_editor, script};
 
 const VERSION: &str = "0.11.4";
@@ -351,4 +352,14 @@ fn refresh_downloads_remote_states() {
         &configuration("lua"),
     );
     assert!(server.requests().iter().any(|it| it == "GET /remote/b"));
+}
+
+#[test]
+#[ignore = "needs Neovim"]
+fn a_new_version_of_a_module_is_checked_without_a_login() {
+    for neovim in neovims() {
+        let upgrade = Upgrade::new();
+        let add_tool = format!("let $PATH = '{}:' . $PATH", upgrade.tools);
+        run_with_plugin_in(&upgrade.workspace, "upgrade", &neovim, &[&add_tool]);
+    }
 }

@@ -20,6 +20,7 @@ use gantrycd_support::tools;
 use serde_json::{Value, json};
 
 use crate::editors::applied::with_applied_stacks;
+use crate::editors::upgrade::Upgrade;
 use crate::editors::with_stack_to_split;
 use crate::editors::working_day::{FIRST_FILE, Screen, WorkingDay};
 
@@ -293,6 +294,19 @@ fn github_settings_and_workflows_have_all_features() {
 fn a_backend_file_and_applied_stacks_are_checked_while_typing() {
     let workspace = with_applied_stacks(Example::with_backend_file());
     run_suite("backend", &workspace, "");
+}
+
+#[test]
+#[ignore = "installs VS Code"]
+fn a_new_version_of_a_module_is_checked_without_a_login() {
+    let upgrade = Upgrade::new();
+    let path = format!("{}:{}", upgrade.tools, EDITOR.path.display());
+    let environment = [
+        ("GANTRYCD_SUITE", "upgrade"),
+        ("GANTRYCD_OPENS", upgrade.workspace.root().to_str().unwrap()),
+        ("PATH", &path),
+    ];
+    EDITOR.run("inside", &upgrade.workspace, &environment);
 }
 
 #[test]

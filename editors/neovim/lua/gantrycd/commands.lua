@@ -162,6 +162,9 @@ function M.create()
     complete = function() return { 'all', 'changed' } end,
     desc = 'Fetch remote states',
   })
+  command('GantrycdModules', function() fetch_here({ states = false }) end, {
+    desc = 'Download the modules, without a cloud login',
+  })
   command('GantrycdGraph', function(call) M.graph(call.args) end, {
     nargs = '?',
     desc = 'Show dependencies and duplicates between stacks in a browser',

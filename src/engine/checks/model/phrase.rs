@@ -13,6 +13,9 @@ use serde::{Deserialize, Serialize};
 /// The title of the editor's action that runs `refresh`.
 pub const FETCH_ACTION: &str = "Fetch the states";
 
+/// The same for `refresh --modules`.
+pub const DOWNLOAD_ACTION: &str = "Download the modules";
+
 /// Where people read a text.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Medium {
@@ -24,6 +27,8 @@ pub enum Medium {
 pub(crate) enum Step {
     /// Has the arguments of `refresh`. They must lack `--force`, because the action never forces.
     Fetch(String),
+    /// Has the further arguments of `refresh --modules`.
+    Download(String),
     /// Without the revision, the command lacks the older text, and may not see the move.
     FinishMove { since: Option<String> },
     /// Has the code of a help page.
@@ -33,6 +38,10 @@ pub(crate) enum Step {
 impl Step {
     pub(crate) fn fetch(arguments: impl Into<String>) -> Self {
         Self::Fetch(arguments.into())
+    }
+
+    pub(crate) fn download(arguments: impl Into<String>) -> Self {
+        Self::Download(arguments.into())
     }
 
     pub(crate) fn manual(code: &str) -> Self {
@@ -47,6 +56,10 @@ impl Step {
             (Self::Fetch(arguments), Medium::Report) => {
                 let command = format!("gantrycd-ls refresh {arguments}");
                 format!("run `{}`", command.trim_end())
+            }
+            (Self::Download(_), Medium::Editor) => format!("run \"{DOWNLOAD_ACTION}\""),
+            (Self::Download(arguments), Medium::Report) => {
+                Self::fetch(format!("--modules {arguments}")).describe(medium)
             }
             (Self::Manual(code), Medium::Editor) => format!("see the help page of `{code}`"),
             (Self::Manual(code), Medium::Report) => format!("see `gantrycd-ls explain {code}`"),
@@ -117,7 +130,7 @@ pub(crate) fn advise_on_doubt(doubt: &Doubt, stack: StackId) -> Option<Phrase> {
         Doubt::ModuleNotInstalled(_)
         | Doubt::OutdatedModule(_)
         | Doubt::UnreadUnit(UnitGap::NotDownloaded | UnitGap::OutdatedDownload) => {
-            Step::fetch(format!("--modules {}", stack.name())).into()
+            Step::download(stack.name()).into()
         }
         Doubt::UnknownVariable(_) => format!("set it for {stack} in gantrycd.hcl").into(),
         Doubt::UnrecordedName => Step::fetch(stack.name()).into(),

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::{Grade, Uncertainty, Victim};
 use gantrycd_language::eval::Location;
+use gantrycd_plan::LazyStack;
 
 use crate::evidence::outdated_copies::awaits_fetch;
 use crate::model::{Finding, Phrase, Severity};
@@ -25,6 +26,8 @@ pub struct EditorReview {
     pub(super) checkout: FindingsByFile,
     by_file: BTreeMap<Arc<Path>, Vec<Arc<Entry>>>,
     pub gaps: Vec<ComparisonGap>,
+    /// The stacks of the base that call a module which is not downloaded.
+    pub older_callers: Vec<Arc<LazyStack>>,
 }
 
 #[derive(PartialEq, Eq)]
@@ -42,6 +45,7 @@ impl EditorReview {
             snapshot,
             findings,
             gaps,
+            older_callers,
             checkout,
         } = review;
         let new = findings.iter().filter(|it| it.is_new).map(|it| &it.finding);
@@ -78,6 +82,7 @@ impl EditorReview {
             checkout,
             by_file,
             gaps,
+            older_callers,
         }
     }
 

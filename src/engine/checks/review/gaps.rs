@@ -30,7 +30,7 @@ impl ComparisonGap {
                 hides_edits,
             })
         };
-        let download = |revision| Step::fetch(format!("--modules --since {revision}"));
+        let download = |revision| Step::download(format!("--since {revision}"));
         for (_, names) in name_used_files(snapshot, snapshot, filtered) {
             add(format!("git stores {names} through a filter, so an edit there is compared only with the states").into(), true);
         }

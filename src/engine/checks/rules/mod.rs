@@ -50,6 +50,7 @@ pub static ALL: &[Check] = &[
     stacks::dependency_cycle::CHECK,
     inputs::unreadable_state::CHECK,
     inputs::unreadable_file::CHECK,
+    inputs::unchecked_module::CHECK,
     inputs::analysis_limit::CHECK,
     inputs::syntax::CHECK,
     inputs::workspace_file::CHECK,

@@ -5,11 +5,11 @@ use std::path::{Path, PathBuf};
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_inputs::github::paths::find_repository_root;
-use gantrycd_inputs::project::{StackId, normalize};
+use gantrycd_inputs::project::{StackId, StackInput, normalize};
 use gantrycd_inputs::settings::StateSettings;
 use gantrycd_network::fetch::{
     FetchTarget, PackageRequest, StackFilter, TargetError, TargetSelection, WorkspaceFilter,
-    find_package_requests, select_targets,
+    find_package_requests, list_package_requests, select_targets,
 };
 use serde::Deserialize as _;
 use serde_json::Value;
@@ -28,6 +28,8 @@ pub(super) struct FetchRequest {
     stacks: RequestedStacks,
     /// `None` uses the workspace's setting.
     workspaces: Option<WorkspaceFilter>,
+    /// False if the user wants only the modules, which need no cloud login.
+    has_states: bool,
     pub(super) force: bool,
     /// The answer to the question whether to fetch the states.
     pub(super) answer: Option<Answer>,
@@ -56,6 +58,7 @@ impl FetchRequest {
             path: None,
             stacks: RequestedStacks::Matching(StackFilter::All),
             workspaces: None,
+            has_states: true,
             force: false,
             answer: None,
         }
@@ -130,6 +133,7 @@ impl FetchRequest {
             path,
             stacks,
             workspaces,
+            has_states: argument["states"] != false,
             force: argument["force"].as_bool().unwrap_or(false),
             answer: Option::deserialize(&argument["answer"])
                 .map_err(|_| CommandError::InvalidAnswer)?,
@@ -204,7 +208,7 @@ impl FetchRequest {
             let settings = snapshot.merged_settings(&view.editor_settings).states;
             match self
                 .with_own_names(view, &snapshot.root)
-                .targets_in(fetcher, snapshot, settings)
+                .targets_in(fetcher, view, snapshot, settings)
             {
                 Ok(targets) => workspace_targets.push(targets),
                 Err(error) => last_error = Some(error),
@@ -236,6 +240,7 @@ impl FetchRequest {
     fn targets_in(
         &self,
         fetcher: &StateFetcher,
+        view: &AnalysisView,
         snapshot: &Snapshot,
         settings: StateSettings,
     ) -> Result<WorkspaceTargets, TargetError> {
@@ -254,7 +259,7 @@ impl FetchRequest {
             targets.retain(|target| ids.contains(&StackId::new(&target.name)));
             Ok::<_, TargetError>(targets)
         };
-        let (states, callers) = match &self.stacks {
+        let (mut states, callers) = match &self.stacks {
             RequestedStacks::Matching(filter) => {
                 (select(filter.clone(), workspaces)?, filter.clone())
             }
@@ -271,13 +276,40 @@ impl FetchRequest {
                 (states, StackFilter::Named(Vec::new()))
             }
         };
+        if !self.has_states {
+            states.clear();
+        }
+        let mut modules = find_package_requests(snapshot, &settings, &callers);
+        if matches!(
+            self.stacks,
+            RequestedStacks::Matching(StackFilter::All | StackFilter::Changed)
+                | RequestedStacks::Failed
+        ) {
+            let older = list_older_callers(view, &snapshot.root);
+            modules.extend(list_package_requests(snapshot, &settings, older));
+        }
         Ok(WorkspaceTargets {
             snapshot: snapshot.clone(),
             states,
-            modules: find_package_requests(snapshot, &settings, &callers),
+            modules,
             settings,
         })
     }
+}
+
+/// The stacks in the base of a repository that call a module which is not downloaded.
+fn list_older_callers<'a>(view: &'a AnalysisView, root: &Path) -> Vec<&'a StackInput> {
+    let mut callers: Vec<&StackInput> = Vec::new();
+    if let Some(workspace) = view.find_workspace(root)
+        && let Some(review) = &workspace.problems.review
+    {
+        for stack in &review.older_callers {
+            if workspace.snapshot.top_of(&stack.directory) == root {
+                callers.push(stack);
+            }
+        }
+    }
+    callers
 }
 
 impl WorkspaceTargets {

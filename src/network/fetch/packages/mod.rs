@@ -22,7 +22,7 @@ use super::tool_errors::environment_secrets;
 use download::download;
 use requests::NestedSources;
 
-pub use requests::{PackageRequest, find_package_requests, find_stacks};
+pub use requests::{PackageRequest, find_package_requests, find_stacks, list_package_requests};
 pub use summary::{PackageOutcome, PackageResult, PackageSummary};
 
 /// The parameters of one run.

@@ -36,6 +36,15 @@ pub fn find_package_requests(
             found.flatten().collect()
         }
     };
+    list_package_requests(snapshot, settings, stacks)
+}
+
+/// The same for stacks that can be from another revision than the snapshot.
+pub fn list_package_requests(
+    snapshot: &Snapshot,
+    settings: &StateSettings,
+    stacks: Vec<&StackInput>,
+) -> Vec<PackageRequest> {
     let mut by_source = BTreeMap::new();
     for stack in stacks {
         let calls = stack.tree.iter().flat_map(|tree| &tree.remote_calls);

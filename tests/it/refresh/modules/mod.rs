@@ -7,6 +7,7 @@ mod safety;
 mod since;
 mod sources;
 mod units;
+mod upgrades;
 mod versions;
 
 use std::fs;

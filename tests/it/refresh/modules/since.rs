@@ -2,10 +2,11 @@
 
 use super::Shop;
 
-const TOPIC: &str = "variable \"name\" {}\nresource \"aws_sns_topic\" \"t\" { name = var.name }\n";
+pub(super) const TOPIC: &str =
+    "variable \"name\" {}\nresource \"aws_sns_topic\" \"t\" { name = var.name }\n";
 
 /// A fresh clone in which `billing` reads the topic of `orders`.
-fn clone() -> Shop {
+pub(super) fn clone() -> Shop {
     let shop = Shop::with_opentofu();
     shop.publish("topic", "v1", &[("main.tf", TOPIC)]);
     shop.workspace.remove("gantrycd.hcl");
@@ -33,7 +34,7 @@ fn clone() -> Shop {
     shop
 }
 
-fn edit_owner(shop: &Shop, old: &str, new: &str) {
+pub(super) fn edit_owner(shop: &Shop, old: &str, new: &str) {
     let text = shop.workspace.read("orders/main.tf").replace(old, new);
     shop.workspace.write("orders/main.tf", text);
 }

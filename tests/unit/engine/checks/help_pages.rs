@@ -79,18 +79,19 @@ impl CheckDoc {
     }
 
     fn find_all(&self, check: &Check, example: &Fixture) -> Vec<Finding> {
-        if check.code != "branch-behind" {
-            return gantrycd_checks::run(&example.snapshot(), &Default::default());
-        }
-        // The tip has the fixed files.
+        // The other revision has the fixed files.
         let files = self.fixed.files.iter();
-        let tip = files.map(|(path, text)| {
+        let other = files.map(|(path, text)| {
             (
                 example.path(path),
                 FileVersion::Content(text.as_bytes().into()),
             )
         });
-        review_branch(example, &Default::default(), &tip.collect())
+        match check.code {
+            "branch-behind" => review_branch(example, &Default::default(), &other.collect()),
+            "unchecked-module" => review_branch(example, &other.collect(), &Default::default()),
+            _ => gantrycd_checks::run(&example.snapshot(), &Default::default()),
+        }
     }
 
     fn example_fixture(&self) -> String {

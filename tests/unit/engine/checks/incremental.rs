@@ -394,8 +394,8 @@ fn incremental_findings_equal_a_full_run() {
     let unseen: Vec<_> = ALL
         .iter()
         .map(|it| it.code)
-        // Only a review reports this one.
-        .filter(|it| !seen.contains(it) && *it != "branch-behind")
+        // Only a review reports these.
+        .filter(|it| !seen.contains(it) && !["branch-behind", "unchecked-module"].contains(it))
         .collect();
     // The short form has too few edits to reach each check.
     assert!(unseen.is_empty() || !are_slow_tests_on(), "{unseen:?}");

@@ -124,9 +124,9 @@ impl MoveObstacle {
         match self {
             Self::NoImportId(refusal) => cause.then("; ").then(describe_import_remedy(refusal)),
             Self::Unknown(doubt, stack) => cause.then("; ").then(describe_remedy(doubt, *stack)),
-            Self::NotRemovable(ForgetObstacle::UnreadCall(stack)) => cause
-                .then(". ")
-                .then(Step::fetch(format!("--modules {}", stack.name()))),
+            Self::NotRemovable(ForgetObstacle::UnreadCall(stack)) => {
+                cause.then(". ").then(Step::download(stack.name()))
+            }
             _ => cause,
         }
     }

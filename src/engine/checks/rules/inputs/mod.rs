@@ -5,6 +5,7 @@ pub(crate) mod github_settings;
 pub(crate) mod hidden_settings;
 mod scope_contradictions;
 pub(crate) mod syntax;
+pub(crate) mod unchecked_module;
 pub(crate) mod unreadable_file;
 pub(crate) mod unreadable_state;
 mod unused_blocks;

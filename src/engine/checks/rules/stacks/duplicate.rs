@@ -312,7 +312,7 @@ fn describe_uninstalled_module(snapshot: &Snapshot, rows: &[RowRef]) -> Option<P
         tree.is_some_and(|tree| tree.needs_install(&snapshot.address(*row).module))
     });
     let note = "the module is not installed, so ignore comments in it were not read";
-    is_in_uninstalled.then(|| Phrase::from(note).then(". ").then(Step::fetch("--modules")))
+    is_in_uninstalled.then(|| Phrase::from(note).then(". ").then(Step::download("")))
 }
 
 /// A note with the settings of the object that are duplicates too.

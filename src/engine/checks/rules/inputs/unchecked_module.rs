@@ -1,0 +1,184 @@
+//! You have changed the `source` or `version` of a module, and the old or the new one is not downloaded.
+//!
+//! The new version can destroy an object that another stack needs. The editor and `check --since` find
+//! that only with the files of both versions.
+//!
+//! # Example
+//!
+//! Your branch changes the version from 1.0.0 to 2.0.0.
+//!
+//! ```hcl
+//! #- live/orders/main.tf
+//! provider "aws" {}
+//! module "topic" {
+//!   source  = "acme/topic/aws"
+//!   version = "2.0.0"
+//! }
+//! ```
+//!
+//! # Fixed
+//!
+//! Take the quick fix "Download the modules", or run `gantrycd-ls refresh --modules --since origin/main`.
+//! [The download](../reference/modules.md) needs no cloud login. If it fails because the version does not
+//! exist, correct that:
+//!
+//! ```hcl
+//! #- live/orders/main.tf
+//! provider "aws" {}
+//! module "topic" {
+//!   source  = "acme/topic/aws"
+//!   version = "1.0.0"
+//! }
+//! ```
+
+use std::collections::BTreeMap;
+
+use gantrycd_analysis::{OlderSnapshot, Snapshot, list_edits, locate_edit};
+use gantrycd_inputs::config::MergedBlock;
+use gantrycd_inputs::project::{StackInput, is_editable};
+use gantrycd_inputs::terragrunt::Unit;
+use gantrycd_language::eval::Location;
+use gantrycd_plan::GapReason;
+
+use crate::model::{Check, CheckScope, Finding, Severity, Step, no_fixes};
+
+pub(crate) const CHECK: Check = Check {
+    code: "unchecked-module",
+    page: include_str!("../../../../../docs/checks/unchecked-module.md"),
+    severity: Severity::Information,
+    // It needs two snapshots, so the review reports it.
+    scope: CheckScope::Workspace(|_| Vec::new()),
+    fixes: no_fixes,
+};
+
+impl Finding {
+    pub fn is_unchecked_module(&self) -> bool {
+        self.code == CHECK.code
+    }
+}
+
+struct Call<'a> {
+    caller: Caller<'a>,
+    source: &'a str,
+    version: Option<&'a str>,
+    needs_download: bool,
+}
+
+enum Caller<'a> {
+    Block(&'a MergedBlock),
+    Unit(&'a Unit),
+}
+
+/// One finding for each edited line, however many stacks use it.
+pub(crate) fn find_unchecked_modules(older: &OlderSnapshot, snapshot: &Snapshot) -> Vec<Finding> {
+    let mut findings = BTreeMap::new();
+    for &older_id in &older.diff.stacks {
+        // A new or a deleted stack has no edited call.
+        if let Some(old_stack) = older.snapshot.stacks.get_lazy(older_id)
+            && let Some(id) = older.revision.successor(older_id)
+            && let Some(new_stack) = snapshot.stacks.get_lazy(id)
+            && let Some(base) = snapshot.base_of(id)
+        {
+            let old_calls = list_calls(old_stack);
+            for (path, new) in list_calls(new_stack) {
+                if let Some(old) = old_calls.get(&path)
+                    && let Some(finding) = check_call(snapshot, base, old, &new)
+                {
+                    let key = (finding.location.path.clone(), finding.location.span);
+                    let parties = &mut findings.entry(key).or_insert(finding).parties;
+                    parties.push(id.into());
+                    parties.dedup();
+                }
+            }
+        }
+    }
+    findings.into_values().collect()
+}
+
+fn check_call(snapshot: &Snapshot, base: &str, old: &Call, new: &Call) -> Option<Finding> {
+    // The coverage already counts a missing module that the change leaves alone.
+    if old.source == new.source && old.version == new.version {
+        return None;
+    }
+    let label = match (old.needs_download, new.needs_download) {
+        (true, true) => format!("neither it nor the version of {base} is downloaded"),
+        (true, false) => format!("the version of {base} is not downloaded"),
+        (false, true) => "it is not downloaded".to_owned(),
+        (false, false) => return None,
+    };
+    let location = match new.caller {
+        Caller::Block(block) => {
+            let is_version = old.source == new.source && new.version.is_some();
+            let argument = block.attribute(if is_version { "version" } else { "source" })?;
+            Location::new(&argument.file.path, argument.value.span)
+        }
+        Caller::Unit(unit) => locate_unit_source(snapshot, unit, old.source, new.source),
+    };
+    let finding = CHECK
+        .finding(location, "This version of the module is not checked")
+        .with_label(label)
+        .with_help(Step::download(format!("--since {base}")));
+    Some(finding)
+}
+
+/// A unit can take its version from a local, or from a file that many units share.
+fn locate_unit_source(snapshot: &Snapshot, unit: &Unit, old: &str, new: &str) -> Location {
+    const SEPARATORS: [char; 4] = ['/', '?', '&', '='];
+    if locate_edit(snapshot, &unit.location).is_some() {
+        return unit.location.clone();
+    }
+    let new_words: Vec<_> = new
+        .split(SEPARATORS)
+        .filter(|word| !word.is_empty() && !old.split(SEPARATORS).any(|known| known == *word))
+        .collect();
+    for edit in list_edits(snapshot, |path| {
+        unit.read_files().any(|file| **file == *path)
+    }) {
+        if let Some(source) = snapshot.source(&edit.path)
+            && let Some(line) = source.text().get(edit.span.range())
+            && new_words.iter().any(|word| line.contains(word))
+        {
+            return edit;
+        }
+    }
+    unit.location.clone()
+}
+
+/// The calls in the user's own files, by their path from the root module. That of a unit is empty.
+fn list_calls(stack: &StackInput) -> BTreeMap<Vec<Box<str>>, Call<'_>> {
+    let mut calls = BTreeMap::new();
+    if let Some(unit) = &stack.unit
+        && let Some(source) = &unit.source
+    {
+        let call = Call {
+            caller: Caller::Unit(unit),
+            source,
+            version: None,
+            needs_download: unit.gap.map(GapReason::from) == Some(GapReason::ModuleNotInstalled),
+        };
+        calls.insert(Vec::new(), call);
+    }
+    let Some(tree) = &stack.tree else {
+        return calls;
+    };
+    for (id, node) in tree.current_nodes() {
+        for (name, block) in node.module.calls.iter() {
+            if let Some(source) = node.module.call_source(name)
+                && is_editable(&block.base().file.path)
+            {
+                let child = tree.child(id, name);
+                let is_read = child.is_some_and(|child| !tree.nodes()[child].is_outdated);
+                let call = Call {
+                    caller: Caller::Block(block),
+                    source,
+                    version: node.module.call_version(name).map(|it| it.as_str()),
+                    needs_download: !is_read && tree.is_remote_call(id, name),
+                };
+                let mut path = tree.call_path(id);
+                path.push(name.into());
+                calls.insert(path, call);
+            }
+        }
+    }
+    calls
+}
