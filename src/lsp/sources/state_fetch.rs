@@ -50,7 +50,15 @@ pub(crate) const STATUS_COMMAND: &str = "gantrycd.status";
 
 const REPORT_INTERVAL: Duration = Duration::from_millis(100);
 
-type RunningFetches = Vec<(ProgressToken, CancelToken)>;
+type RunningFetches = Vec<FetchHandle>;
+
+struct FetchHandle {
+    token: ProgressToken,
+    cancel: CancelToken,
+    /// The workspaces that it fetches.
+    roots: Vec<Arc<Path>>,
+    is_round: bool,
+}
 
 pub(crate) struct StateFetcher {
     session: Arc<Session>,
@@ -106,9 +114,13 @@ impl StateFetcher {
 
     /// Cancels the fetch whose progress the client shows under this token.
     pub(crate) fn cancel(&self, token: &ProgressToken) {
-        for (running, cancel) in &*self.running_fetches.borrow() {
-            if running == token {
-                cancel.cancel();
+        self.cancel_if(|fetch| fetch.token == *token);
+    }
+
+    fn cancel_if(&self, is_unwanted: impl Fn(&FetchHandle) -> bool) {
+        for fetch in &*self.running_fetches.borrow() {
+            if is_unwanted(fetch) {
+                fetch.cancel.cancel();
             }
         }
     }
@@ -128,11 +140,11 @@ struct RunningFetch<'a> {
 }
 
 impl<'a> RunningFetch<'a> {
-    fn new(fetcher: &'a StateFetcher, token: ProgressToken, cancel: &CancelToken) -> Self {
-        let entry = (token.clone(), cancel.clone());
+    fn new(fetcher: &'a StateFetcher, handle: FetchHandle) -> Self {
+        let token = handle.token.clone();
         fetcher
             .running_fetches
-            .send_modify(|running| running.push(entry));
+            .send_modify(|running| running.push(handle));
         Self { fetcher, token }
     }
 }
@@ -140,7 +152,7 @@ impl<'a> RunningFetch<'a> {
 impl Drop for RunningFetch<'_> {
     fn drop(&mut self) {
         let remove =
-            |running: &mut RunningFetches| running.retain(|running| running.0 != self.token);
+            |running: &mut RunningFetches| running.retain(|running| running.token != self.token);
         self.fetcher.running_fetches.send_modify(remove);
     }
 }
@@ -189,6 +201,9 @@ async fn store_answer(
     let stored = fetcher
         .consents
         .update(&repository, |consent| consent.answer = Some(answer));
+    if answer == Answer::Never {
+        fetcher.cancel_if(|fetch| fetch.roots.contains(root));
+    }
     // The problems of an earlier answer end with it, also in the status.
     *fetcher.history(root) = FetchHistory::default();
     fetcher.follow_answer(root);
@@ -211,11 +226,14 @@ async fn fetch_and_report(
     cancel: CancelToken,
     token: Option<ProgressToken>,
 ) -> Result<Value, CommandError> {
+    // A round may be waiting for a connection that is lost.
+    fetcher.cancel_if(|fetch| fetch.is_round);
     let _lock = fetcher.fetch_lock.lock().await;
     let view = fetcher.analysis.view().await;
     let mut targets = request.targets(&fetcher, &view)?;
-    // With one open workspace, a command of the user can only mean that one.
-    let is_overruled = view.repositories().count() == 1;
+    // With one open workspace, a command of the user can only mean that one. But an answer has replaced
+    // each older refusal, so it must yield to the one that is there now.
+    let is_overruled = view.repositories().count() == 1 && request.answer.is_none();
     let mut refused = BTreeSet::new();
     for workspace in &mut targets {
         refused.append(&mut workspace.remove_refused(&fetcher, is_overruled));
@@ -276,9 +294,32 @@ async fn fetch(
 ) -> RefreshSummary {
     let is_own_token = client_token.is_none();
     let token = client_token.unwrap_or_else(next_token);
-    let _running = RunningFetch::new(fetcher, token.clone(), cancel);
+    let handle = FetchHandle {
+        token: token.clone(),
+        cancel: cancel.clone(),
+        roots: workspace_targets
+            .iter()
+            .map(|workspace| workspace.snapshot.root.clone())
+            .collect(),
+        is_round: false,
+    };
+    let _running = RunningFetch::new(fetcher, handle);
+    let has_states = workspace_targets
+        .iter()
+        .any(|workspace| !workspace.states.is_empty());
+    let title = if has_states {
+        "gantrycd: refreshing states"
+    } else {
+        "gantrycd: downloading modules"
+    };
     let counts = watch::Sender::new((0, 0));
-    let progress = show_progress(fetcher.clone(), token, is_own_token, counts.subscribe());
+    let progress = show_progress(
+        fetcher.clone(),
+        title,
+        token,
+        is_own_token,
+        counts.subscribe(),
+    );
     let progress_task = tasks::spawn_with_result(progress);
     let mut summary = RefreshSummary::default();
     for workspace in workspace_targets {
@@ -293,7 +334,7 @@ async fn fetch(
             cancel: cancel.clone(),
         };
         let report = |progress: FetchProgress| {
-            if !progress.is_listing {
+            if has_states && !progress.is_listing {
                 counts.send_replace((done + progress.done, total + progress.total));
             }
         };
@@ -350,6 +391,7 @@ fn next_token() -> ProgressToken {
 /// Shows how many stacks are done until the sender of `counts` is dropped.
 async fn show_progress(
     fetcher: Arc<StateFetcher>,
+    title: &'static str,
     token: ProgressToken,
     is_own_token: bool,
     mut counts: watch::Receiver<(usize, usize)>,
@@ -364,7 +406,7 @@ async fn show_progress(
     {
         return;
     }
-    let progress = client.progress(token, "gantrycd: refreshing states");
+    let progress = client.progress(token, title);
     let progress = progress
         .with_percentage(0)
         .with_cancel_button()

@@ -17,7 +17,7 @@ use tokio::time::Instant;
 use super::consent::Answer;
 use super::history::FetchHistory;
 use super::messages::ask_at_start;
-use super::{RunningFetch, StateFetcher, next_token};
+use super::{FetchHandle, RunningFetch, StateFetcher, next_token};
 use crate::analysis::coverage::lacks_remote_state;
 use crate::analysis::view::AnalysisView;
 use crate::runtime::{clock, tasks};
@@ -84,9 +84,24 @@ pub(crate) async fn keep_current(fetcher: Arc<StateFetcher>) {
 }
 
 async fn run_round(fetcher: &StateFetcher, root: &Arc<Path>, is_for_all: bool) {
+    let cancel = fetcher.shutdown.child_token();
+    let handle = FetchHandle {
+        token: next_token(),
+        cancel: cancel.clone(),
+        roots: vec![root.clone()],
+        is_round: true,
+    };
+    let _running = RunningFetch::new(fetcher, handle);
     // During this wait, the user can fetch, close the workspace, or give another answer.
-    let _lock = fetcher.fetch_lock.lock().await;
-    let view = fetcher.analysis.view().await;
+    let turn = async {
+        (
+            fetcher.fetch_lock.lock().await,
+            fetcher.analysis.view().await,
+        )
+    };
+    let Some((_lock, view)) = cancel.run_until_cancelled(turn).await else {
+        return;
+    };
     let Some(snapshot) = view.repositories().find(|snapshot| snapshot.root == *root) else {
         return;
     };
@@ -122,9 +137,8 @@ async fn run_round(fetcher: &StateFetcher, root: &Arc<Path>, is_for_all: bool) {
         failed,
         settings: snapshot.merged_settings(&view.editor_settings).states,
         logins: fetcher.logins.clone(),
-        cancel: fetcher.shutdown.child_token(),
+        cancel,
     };
-    let _running = RunningFetch::new(fetcher, next_token(), &round.cancel);
     let summary = tasks::on_network(round.run()).await;
     fetcher.history(root).record(&summary);
     // This also sends the status.

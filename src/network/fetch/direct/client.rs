@@ -4,7 +4,7 @@
 //! each of them can contain a secret.
 
 use std::any::Any;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::path::Path;
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
@@ -14,7 +14,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
 use tokio::runtime::Runtime;
 use tokio::sync::Mutex;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 use ureq::http::{Method, Request, Response, StatusCode, Uri, request};
 use ureq::tls::{PemItem, RootCerts, parse_pem};
 use ureq::{Agent, Body};
@@ -35,6 +35,9 @@ const RETRY_PAUSES_MS: [u64; 4] = [250, 500, 1000, 2000];
 /// How long one run reuses a token or a list. The Azure CLI returns tokens that are valid for five
 /// minutes or more.
 const TOKEN_LIFETIME: Duration = Duration::from_secs(180);
+
+/// How long a round waits for the start of an answer. Meanwhile, the status shows no problem.
+const UNATTENDED_WAIT: Duration = Duration::from_secs(15);
 
 /// All characters that have a meaning in a URL.
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC
@@ -80,6 +83,8 @@ pub(in crate::fetch) struct ServiceClient {
     pub(super) is_unattended: bool,
     pub(super) logins: Logins,
     answers: Arc<parking_lot::Mutex<AnswerSlots>>,
+    /// The servers for which this round has waited in vain.
+    silent_hosts: Arc<parking_lot::Mutex<HashSet<String>>>,
 }
 
 impl ServiceClient {
@@ -91,6 +96,7 @@ impl ServiceClient {
             pools: ConnectionPools::new(timeout, &RootCerts::PlatformVerifier),
             timeout,
             answers: Arc::default(),
+            silent_hosts: Arc::default(),
         }
     }
 
@@ -205,8 +211,14 @@ impl ServiceClient {
         let mut pauses = RETRY_PAUSES_MS.into_iter();
         let mut is_first = true;
         loop {
-            let (agent, request) = (agent.clone(), request.clone());
-            let response = run_detached(move || request.run(&agent)).await?;
+            let response = self.send_once(agent.clone(), &url, request.clone()).await?;
+            if let Ok(response) = &response
+                && response.status() == StatusCode::UNAUTHORIZED
+                && let Some(token) = request.bearer_token()
+            {
+                // The next round must take the user's new login.
+                self.logins.remove_token(token);
+            }
             let is_temporary = match &response {
                 Ok(response) => matches!(response.status().as_u16(), 408 | 429 | 500 | 502..=504),
                 // The server may have closed a connection that was kept open.
@@ -219,6 +231,29 @@ impl ServiceClient {
             }
             is_first = false;
         }
+    }
+
+    /// Only the inner error is worth another try.
+    async fn send_once(
+        &self,
+        agent: Agent,
+        url: &Uri,
+        request: ServiceRequest,
+    ) -> DirectResult<Result<Response<Body>, ureq::Error>> {
+        let response = run_detached(move || request.run(&agent));
+        // The user sees a progress, and can cancel it.
+        if !self.is_unattended {
+            return response.await;
+        }
+        let host = url.authority().map_or("", |authority| authority.as_str());
+        let is_silent = self.silent_hosts.lock().contains(host);
+        if !is_silent && let Ok(response) = timeout(UNATTENDED_WAIT, response).await {
+            return response;
+        }
+        self.silent_hosts.lock().insert(host.to_owned());
+        let seconds = UNATTENDED_WAIT.as_secs();
+        let message = format!("{host} did not answer within {seconds} s: check the network");
+        Err(DirectError::failed(FailureKind::TimedOut, message))
     }
 
     /// Returns the JSON of a successful response.
@@ -297,6 +332,14 @@ impl ServiceRequest {
 
     pub(super) fn bearer(self, token: &str) -> Self {
         self.header("Authorization", format!("Bearer {}", token.trim()))
+    }
+
+    fn bearer_token(&self) -> Option<&str> {
+        let (_, value) = self
+            .headers
+            .iter()
+            .find(|(name, _)| name == "Authorization")?;
+        value.strip_prefix("Bearer ")
     }
 
     /// Asks for the status 304 if the object still has this ETag.

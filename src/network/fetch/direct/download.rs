@@ -110,13 +110,20 @@ pub(super) async fn read_body(
         let mut body = WatchedReader {
             inner: response.into_reader(),
             has_failed: false,
+            first_byte: None,
         };
         let mut buffer = buffers.0.lock().pop().unwrap_or_default();
         let parsed = parse_state(&mut body, length.unwrap_or(0), &mut buffer);
         buffers.0.lock().push(buffer);
-        (parsed, body.has_failed)
+        (parsed, body.has_failed, body.first_byte)
     });
-    let (parsed, has_failed) = read.await?;
+    let (parsed, has_failed, first_byte) = read.await?;
+    // The page of a proxy says nothing about the stored state.
+    if first_byte == Some(b'<') {
+        let message =
+            format!("{host} sent no state, but a web page: check the network and the proxy");
+        return Err(DirectError::failed(FailureKind::Unreadable, message));
+    }
     // A service sends a body only for a version that the copy lacks, so the copy is outdated.
     let damaged = |message| {
         DirectError::Failed(
@@ -191,11 +198,18 @@ fn read_start(
 struct WatchedReader<R> {
     inner: R,
     has_failed: bool,
+    /// The first visible character of ASCII.
+    first_byte: Option<u8>,
 }
 
 impl<R: Read> Read for WatchedReader<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let read = self.inner.read(buffer);
+        if self.first_byte.is_none()
+            && let Ok(count) = read
+        {
+            self.first_byte = buffer[..count].iter().copied().find(u8::is_ascii_graphic);
+        }
         read.inspect_err(|error| self.has_failed |= error.kind() != io::ErrorKind::Interrupted)
     }
 }

@@ -134,7 +134,10 @@ impl<'a> StorageBucket<'a> {
         known: Option<&str>,
     ) -> DirectResult<StateDownload> {
         let list = ListedVersions::recall(self.client, self.location()).await;
-        if list.is_some_and(|list| list.confirms(workspace, known)) {
+        if list
+            .as_ref()
+            .is_some_and(|list| list.confirms(workspace, known))
+        {
             return Ok(StateDownload::Unchanged);
         }
         let object = escape(&format!("{}{workspace}{STATE_SUFFIX}", self.prefix));
@@ -153,7 +156,10 @@ impl<'a> StorageBucket<'a> {
         let response = self.client.send(request.bearer(&self.token)).await?;
         if response.is_not_found() {
             // A missing bucket has the same status, but no list.
-            return self.read_list().await.map(|_| StateDownload::Missing);
+            if list.is_none() {
+                self.list_workspaces().await?;
+            }
+            return Ok(StateDownload::Missing);
         }
         StateDownload::from_response(response, "x-goog-generation").await
     }

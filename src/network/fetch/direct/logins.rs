@@ -76,6 +76,17 @@ impl Logins {
         self.0.lock().insert(key, kept);
     }
 
+    /// Removes the logins that have given this token: as text, or in the answer of the Azure CLI.
+    pub(super) fn remove_token(&self, refused: &str) {
+        self.0.lock().retain(|_, login| {
+            let token = match login.value.downcast_ref::<Json>() {
+                Some(answer) => answer["accessToken"].as_str(),
+                None => login.value.downcast_ref().map(String::as_str),
+            };
+            token.map(str::trim) != Some(refused)
+        });
+    }
+
     pub(super) fn remove(&self, key: &str) {
         self.0.lock().remove(key);
     }

@@ -215,7 +215,25 @@ impl<'a> StateService<'a> {
         })
     }
 
-    async fn list_workspaces(&self) -> DirectResult<Vec<String>> {
+    /// One list serves all workspaces of a directory.
+    async fn list_workspaces(
+        &self,
+        context: &FetchContext,
+        target: &FetchTarget,
+    ) -> DirectResult<Vec<String>> {
+        // This needs no request, and the answer can depend on the workspace of the target.
+        if !target.scheme.has_list() {
+            return self.read_workspaces().await;
+        }
+        let backend = digest_direct_backend(&target.stack)?;
+        let key = Digest::new(("workspaces", &target.directory, backend, self.location()));
+        context
+            .client
+            .cached(key.to_hex(), self.read_workspaces())
+            .await
+    }
+
+    async fn read_workspaces(&self) -> DirectResult<Vec<String>> {
         let mut names = match self {
             Self::Aws(bucket) => bucket.list_workspaces().await?,
             Self::Google(bucket) => bucket.list_workspaces().await?,
@@ -310,7 +328,7 @@ pub(super) async fn list_workspaces(
 ) -> DirectResult<Vec<String>> {
     let list = async {
         let service = StateService::connect(context, target).await?;
-        service.list_workspaces().await
+        service.list_workspaces(context, target).await
     };
     run_limited(context, target, list).await
 }
@@ -347,7 +365,7 @@ pub(super) async fn read_state(
         let service = StateService::connect(context, target).await?;
         let mut denial = None;
         if !target.is_default_workspace() && !target.workspace_exists {
-            match service.list_workspaces().await {
+            match service.list_workspaces(context, target).await {
                 Ok(names) if is_new_workspace(context, target, &names) => {
                     return Ok(DirectRead::Missing);
                 }

@@ -7,7 +7,9 @@ use gantrycd_support::mock::state;
 use serde_json::json;
 
 use super::FreshClone;
+use super::editor::keep_current;
 use super::gateway::{Gateway, Request, respond};
+use crate::refresh::editor_steps::ROUND;
 
 pub const CLOUD: (&str, &str) = ("ARM_METADATA_HOST", "manager.cloud.test");
 
@@ -226,4 +228,29 @@ fn a_repository_cannot_redirect_direct_reading_for_azure() {
     let text = text.replace("\"account\"", "\"other.cloud.test/\"");
     clone.files.write("a/main.tf", text);
     expect_refusal("`storage_account_name` is not valid");
+}
+
+#[test]
+fn a_round_forgets_only_a_refused_token() {
+    let gateway = Gateway::start(|request| {
+        if request.place().ends_with("r&d") {
+            return respond("200", state("other", 1));
+        }
+        answer(request)
+    });
+    let clone = FreshClone::new(&gateway);
+    add_stack(&clone, "a", "use_azuread_auth = true");
+    clone
+        .home
+        .write("bin/az", CLI.replace("${4#--scope=}", "revoked"));
+    fs::set_permissions(clone.home.path("bin/az"), fs::Permissions::from_mode(0o755)).unwrap();
+    let mut editor = clone.start_editor(&[""], &[CLOUD]);
+    editor.open("a/main.tf");
+    assert!(keep_current(&mut editor).contains("log in again"));
+    clone.take_calls();
+    clone.home.write("bin/az", CLI);
+    editor.advance(3 * ROUND);
+    assert!(clone.has_serial("a", 1));
+    assert!(editor.status()["fetchFailure"].is_null());
+    assert_eq!(clone.take_calls().len(), 1);
 }

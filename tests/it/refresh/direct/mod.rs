@@ -11,6 +11,7 @@ mod gateway;
 mod google;
 mod google_emulator;
 mod hcp;
+mod lost_network;
 mod not_found;
 mod rounds;
 mod s3;

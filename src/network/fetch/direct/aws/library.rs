@@ -13,7 +13,7 @@ use reqsign_core::{Context, Error, FileRead, HttpSend, ProvideCredential, Signer
 use ring::hmac;
 use sha1::Sha1;
 use sha2::{Digest as _, Sha256};
-use ureq::http::{Request, Response};
+use ureq::http::{Request, Response, StatusCode};
 
 use crate::fetch::direct::client::ServiceRequest;
 use crate::fetch::direct::logins::Login;
@@ -100,7 +100,10 @@ impl LoginTransport {
             return Ok(Login { value, expires_at });
         }
         let message = match self.error.get() {
-            Some(DirectError::Failed(cause)) => format!("{problem}: {cause}"),
+            Some(DirectError::Failed(cause)) if cause.kind == FailureKind::NoCredentials => {
+                format!("{problem}: {cause}")
+            }
+            // A new login does not help against a lost network or a broken server.
             Some(error) => return Err(error.clone()),
             // Without a valid token on disk, the provider sends no request.
             None if config_path.is_some() => {
@@ -126,7 +129,18 @@ impl HttpSend for LoginTransport {
             return Err(Error::unexpected("the address belongs to another service"));
         }
         let request = ServiceRequest::from_parts(&head, &body);
-        let answer = async { self.client.send(request).await?.text().await };
+        let answer = async {
+            let response = self.client.send(request).await?;
+            // STS refuses a token with this status.
+            if response.status() == StatusCode::BAD_REQUEST {
+                return Err(response.into_error(FailureKind::NoCredentials).await);
+            }
+            let malformed = response.malformed();
+            let text = response.text().await?;
+            // This counts only if the provider finds no keys in the text.
+            _ = self.error.set(malformed);
+            Ok(text)
+        };
         answer
             .await
             .map(|text| Response::new(text.into()))

@@ -1,0 +1,123 @@
+//! A connection breaks, or gets no answer.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use gantrycd_support::mock::state;
+use gantrycd_support::test_editor::{Hold, TestEditor};
+use gantrycd_support::tools::wait_until;
+use serde_json::json;
+use sha1::{Digest as _, Sha1};
+
+use super::FreshClone;
+use super::aws::{LOGGED_IN, SERVERS};
+use super::editor::keep_current;
+use super::gateway::{Gateway, respond};
+use crate::refresh::editor_steps::{UNWATCHED_ROUND, choose, refresh, take_message};
+
+/// A bucket that never answers a request which arrives while the flag is set.
+fn start_bucket() -> (Gateway, Arc<AtomicBool>) {
+    let flag = Arc::<AtomicBool>::default();
+    let is_silent = flag.clone();
+    let gateway = Gateway::start(move |request| {
+        if is_silent.load(Ordering::SeqCst) {
+            loop {
+                std::thread::park();
+            }
+        }
+        match request.place().split_once('/').unwrap() {
+            (_, "") => respond("200", "<ListBucketResult></ListBucketResult>"),
+            (_, key) => respond("200", state(key, 1)),
+        }
+    });
+    (gateway, flag)
+}
+
+fn start_editor(clone: &FreshClone) -> TestEditor {
+    clone.add_s3_stack("a", "");
+    clone.add_s3_stack("b", "");
+    clone.start_editor(&[""], LOGGED_IN)
+}
+
+#[test]
+fn a_fetch_of_the_user_cancels_a_waiting_round() {
+    let (gateway, is_silent) = start_bucket();
+    let clone = FreshClone::new(&gateway);
+    let mut editor = start_editor(&clone);
+    keep_current(&mut editor);
+    gateway.take_requests();
+    is_silent.store(true, Ordering::SeqCst);
+    editor.hold(Hold::Network);
+    editor.advance(UNWATCHED_ROUND);
+    wait_until("the round asks", || !gateway.take_requests().is_empty());
+    is_silent.store(false, Ordering::SeqCst);
+    let params = json!({ "command": "gantrycd.refresh", "arguments": [{ "stacks": ["a"] }] });
+    let id = editor.send_request("workspace/executeCommand", params);
+    editor.release(Hold::Network);
+    assert_eq!(editor.answer(id).unwrap()["refreshed"], 1);
+    // A round that had waited to its end would have left a failure of `b`.
+    assert!(editor.status()["fetchFailure"].is_null());
+}
+
+#[test]
+#[ignore = "waits for 15 seconds"]
+fn a_round_waits_only_once_for_a_silent_server() {
+    let (gateway, is_silent) = start_bucket();
+    let clone = FreshClone::new(&gateway);
+    keep_current(&mut start_editor(&clone));
+    gateway.take_requests();
+    is_silent.store(true, Ordering::SeqCst);
+    let status = start_editor(&clone).status().to_string();
+    assert!(status.contains("did not answer within 15 s"), "{status}");
+    assert_eq!(gateway.take_requests().len(), 1);
+}
+
+#[test]
+fn a_refusal_cancels_the_running_fetch() {
+    let (gateway, is_silent) = start_bucket();
+    let clone = FreshClone::new(&gateway);
+    let mut editor = start_editor(&clone);
+    is_silent.store(true, Ordering::SeqCst);
+    editor.hold(Hold::Network);
+    choose(&mut editor, "Fetch and keep current");
+    wait_until("the fetch asks", || !gateway.take_requests().is_empty());
+    refresh(&mut editor, json!({ "answer": "never" }));
+    editor.release(Hold::Network);
+    assert_eq!(
+        take_message(&mut editor),
+        "gantrycd: 0 of 2 stacks refreshed, 2 cancelled"
+    );
+    assert!(gateway.take_requests().is_empty());
+}
+
+#[test]
+fn only_a_refusal_of_sso_asks_for_a_login() {
+    for (response, cause, needs_login) in [
+        (Vec::new(), "the request to login.cloud.test failed", false),
+        (respond("503", ""), "answered 503", false),
+        (respond("200", "<html>"), "malformed answer", false),
+        (respond("401", ""), "answered 401", true),
+    ] {
+        let gateway = Gateway::start(move |_| response.clone());
+        let clone = FreshClone::new(&gateway);
+        clone.add_s3_stack("a", "");
+        clone.home.write(
+            ".aws/config",
+            "[default]\nsso_session = corp\nsso_account_id = 2\nsso_role_name = r\n\
+             [sso-session corp]\nsso_start_url = https://start.cloud.test\nsso_region = eu-west-1\n",
+        );
+        let name: String = Sha1::digest("corp")
+            .iter()
+            .map(|byte| format!("{byte:02x}"))
+            .collect();
+        let token = json!({ "accessToken": "portal", "expiresAt": "2099-01-01T00:00:00Z" });
+        clone
+            .home
+            .write(&format!(".aws/sso/cache/{name}.json"), token.to_string());
+        let message = keep_current(&mut clone.start_editor(&[""], &SERVERS));
+        assert!(message.contains(cause), "{message}");
+        for advice in ["Your AWS login", "aws sso login"] {
+            assert_eq!(message.contains(advice), needs_login, "{message}");
+        }
+    }
+}
