@@ -358,6 +358,9 @@ fn result_line(name: &str, outcome: &FetchOutcome) -> Option<String> {
             format!("{name}: {count}{}", serial.unwrap_or_default())
         }
         FetchOutcome::NoState => format!("{name}: no state yet"),
+        FetchOutcome::Deleted => {
+            format!("{name}: the workspace is deleted, so it no longer counts")
+        }
         FetchOutcome::Skipped => format!("{name}: skipped"),
         FetchOutcome::Failed(failure) => format!("{name}: {failure}"),
         FetchOutcome::Cancelled => return None,

@@ -6,6 +6,7 @@
 
 pub(crate) mod backend_copy;
 mod command;
+mod deleted_workspaces;
 mod direct;
 pub(crate) mod https;
 mod import;

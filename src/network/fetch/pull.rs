@@ -14,6 +14,7 @@ use tokio::sync::{OnceCell, Semaphore};
 use tokio::time::Instant;
 
 use super::command::{StdoutReader, ToolCall, ToolCommand, ToolExit, run_tool};
+use super::deleted_workspaces::accept_deletion;
 use super::direct::{
     self, DirectError, DirectRead, DirectResult, Obstacle, ServiceClient, SharedBuckets,
 };
@@ -95,6 +96,8 @@ pub enum FetchOutcome {
     },
     /// The stack has no state yet.
     NoState,
+    /// The backend no longer lists this undeclared workspace, so its stored state has stopped counting.
+    Deleted,
     /// The state was not read, because reading could have created it, or Terragrunt excludes the unit.
     /// The note says what to do. A round skips each state with an obstacle.
     Skipped,
@@ -232,6 +235,7 @@ impl From<FetchFailure> for FetchOutcome {
 /// Fetches and caches the state of a stack, and the schemas of its providers.
 pub(super) async fn fetch_stack(context: Arc<FetchContext>, target: FetchTarget) -> StackResult {
     let mut result = fetch_state(&context, &target).await;
+    accept_deletion(&context, &target, &mut result).await;
     match result.outcome {
         FetchOutcome::NoState if result.is_unlisted => {
             mark_outdated(&context, &target.name, &mut result);

@@ -12,6 +12,7 @@ use gantrycd_analysis::Snapshot;
 use gantrycd_inputs::project::{DEFAULT_WORKSPACE, StackId};
 use gantrycd_inputs::settings::StateSettings;
 
+use super::deleted_workspaces::accept_deletion;
 use super::direct::{self, DirectError, DirectResult, Logins, digest_direct_backend};
 use super::inventories::{mark_if_contradicted, record_absent_state};
 use super::overridden_address::refuse_overridden_address;
@@ -120,6 +121,7 @@ async fn update(context: Arc<FetchContext>, target: FetchTarget) -> StackResult 
         Ok(result) => result,
         Err(error) => describe_error(&target, error),
     };
+    accept_deletion(&context, &target, &mut result).await;
     mark_if_contradicted(&context, &mut result);
     result
 }

@@ -164,7 +164,7 @@ impl FetchRun {
             discard_missing_default(&context, default, &mut results);
         }
         for default in &with_all_workspaces {
-            discard_unlisted_workspaces(&context, default, &mut results);
+            discard_unlisted_workspaces(&context, default, &mut results).await;
         }
         FetchSummary { results }
     }
@@ -239,6 +239,10 @@ impl std::fmt::Display for FetchSummary {
         let stateless = self.count(|outcome| matches!(outcome, FetchOutcome::NoState));
         if stateless > 0 {
             write!(f, ", {stateless} without a state yet")?;
+        }
+        let deleted = self.count(|outcome| matches!(outcome, FetchOutcome::Deleted));
+        if deleted > 0 {
+            write!(f, ", {deleted} no longer in the backend")?;
         }
         let skipped = self.count(|outcome| matches!(outcome, FetchOutcome::Skipped));
         if skipped > 0 {

@@ -122,6 +122,13 @@ pub(super) fn mark_outdated(root: &Path, path: &Path) -> io::Result<bool> {
     Ok(true)
 }
 
+/// Keeps an inventory under a name that no command reads.
+pub(super) fn retire_inventory(root: &Path, path: &Path) -> io::Result<()> {
+    // This refuses links.
+    create_cache_directory(root, path.parent().unwrap_or(path))?;
+    fs::rename(path, path.with_extension("json.deleted"))
+}
+
 /// Writes a file in the cache and creates its directories. Replaces an old file in one step.
 ///
 /// # Errors

@@ -11,6 +11,7 @@ use gantrycd_inputs::state::StateFormat;
 use tokio::time::Instant;
 
 use super::command::ToolCommand;
+use super::deleted_workspaces::retire_if_deleted;
 use super::direct::{self, DirectError};
 use super::init::{initialise, initialise_unit_copy};
 use super::inventories::{discard_inventory, mark_outdated, record_absent_state};
@@ -123,7 +124,7 @@ pub(super) fn discard_missing_default(
 
 /// Handles the stored states of the workspaces that the backend no longer lists, after a run has
 /// fetched all workspaces of a directory.
-pub(super) fn discard_unlisted_workspaces(
+pub(super) async fn discard_unlisted_workspaces(
     context: &FetchContext,
     default: &FetchTarget,
     results: &mut [StackResult],
@@ -143,15 +144,23 @@ pub(super) fn discard_unlisted_workspaces(
     let Some(first) = own.into_iter().next() else {
         return;
     };
-    for stack in context.snapshot.stacks.iter_lazy() {
+    let stacks: Vec<_> = context.snapshot.stacks.iter_lazy().collect();
+    for stack in stacks {
         let is_named = *stack.workspace != *DEFAULT_WORKSPACE;
         if !is_named || stack.directory != default.directory || listed.contains(&stack.name) {
             continue;
         }
+        let target = default.with_workspace(&stack.workspace);
         if stack.is_declared && stack.local_state().is_none() {
-            record_absent_state(context, &default.with_workspace(&stack.workspace), first);
+            record_absent_state(context, &target, first);
             let note = format!(
                 "the declared workspace {} does not exist yet",
+                stack.workspace
+            );
+            first.add_note(Some(note));
+        } else if retire_if_deleted(context, &target, first).await {
+            let note = format!(
+                "the workspace {} is deleted, so it no longer counts",
                 stack.workspace
             );
             first.add_note(Some(note));

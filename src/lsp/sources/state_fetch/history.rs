@@ -77,7 +77,9 @@ impl FetchHistory {
                 FetchOutcome::Failed(failure) => Some(failure.clone()),
                 // A round cannot tell whether the tool would still fail.
                 FetchOutcome::Skipped => last.and_then(|last| last.failure.clone()),
-                FetchOutcome::Fetched { .. } | FetchOutcome::NoState => None,
+                FetchOutcome::Fetched { .. } | FetchOutcome::NoState | FetchOutcome::Deleted => {
+                    None
+                }
             };
             let wasted = last.filter(|last| last.has_wasted_request());
             let attempt = Attempt {

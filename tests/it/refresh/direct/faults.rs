@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use super::gateway::{Gateway, Request, respond};
 use super::{FreshClone, aws, azure};
 
-const LOGINS: [(&str, &str); 5] = [
+pub(super) const LOGINS: [(&str, &str); 5] = [
     (
         "GOOGLE_STORAGE_CUSTOM_ENDPOINT",
         "https://storage.cloud.test/",
@@ -63,14 +63,16 @@ struct Injection {
 }
 
 #[derive(Default)]
-struct Services {
+pub(super) struct Services {
     /// `b` gets its reader with serial 2.
-    serial: u64,
+    pub(super) serial: u64,
+    /// Whether `b` also has the workspace `pr-7`.
+    pub(super) has_preview: bool,
     injection: Option<Injection>,
     hits: usize,
 }
 
-fn name_request(request: &Request) -> String {
+pub(super) fn name_request(request: &Request) -> String {
     format!("{} {}", request.place(), request.field("prefix"))
 }
 
@@ -111,17 +113,22 @@ impl Services {
         }
     }
 
-    fn answer_correctly(&self, request: &Request) -> Vec<u8> {
+    pub(super) fn answer_correctly(&self, request: &Request) -> Vec<u8> {
         let prefix = request.field("prefix");
-        let list =
-            |names: [&'static str; 2]| names.into_iter().filter(|it| it.starts_with(&prefix));
+        let count = 2 + usize::from(self.has_preview);
+        let list = |names: [&'static str; 3]| {
+            names
+                .into_iter()
+                .take(count)
+                .filter(|it| it.starts_with(&prefix))
+        };
         let workspace = |name: &str| {
             let version = json!({ "current-state-version": { "data": { "id": "1" } } });
             json!({ "id": name, "attributes": { "name": name }, "relationships": version })
         };
         let body = match Vec::from_iter(request.place().split('/'))[..] {
             ["states.blob.cloud.test", ""] => {
-                let keys = list(["a", "env:/prod/b"]);
+                let keys = list(["a", "env:/prod/b", "env:/pr-7/b"]);
                 let keys = keys.map(|key| format!("<Contents><Key>{key}</Key></Contents>"));
                 format!(
                     "<ListBucketResult>{}</ListBucketResult>",
@@ -129,19 +136,22 @@ impl Services {
                 )
             }
             ["storage.cloud.test", .., "o"] => {
-                let names = list(["a/default.tfstate", "b/prod.tfstate"]);
+                let names = list(["a/default.tfstate", "b/prod.tfstate", "b/pr-7.tfstate"]);
                 let items = Vec::from_iter(names.map(|name| json!({ "name": name })));
                 json!({ "items": items }).to_string()
             }
             ["manager.cloud.test", ..] => return azure::describe_cloud(),
             ["account.blob.cloud.test", "states"] => {
-                let names = list(["a", "benv:prod"]);
+                let names = list(["a", "benv:prod", "benv:pr-7"]);
                 let blobs = names.map(|name| format!("<Blob><Name>{name}</Name></Blob>"));
                 let blobs = String::from_iter(blobs);
                 format!("<EnumerationResults><Blobs>{blobs}</Blobs></EnumerationResults>")
             }
             [.., "terraform.json"] => json!({ "tfe.v2": "/api/" }).to_string(),
-            [.., "workspaces"] => json!({ "data": [workspace("b-prod")] }).to_string(),
+            [.., "workspaces"] => {
+                let listed: Vec<_> = list(["a", "b-prod", "b-pr-7"]).map(workspace).collect();
+                json!({ "data": listed }).to_string()
+            }
             [.., "workspaces", name] => json!({ "data": workspace(name) }).to_string(),
             [.., name, "current-state-version"] => {
                 let attributes = json!({ "hosted-state-download-url": format!("/get/{name}") });
@@ -152,9 +162,16 @@ impl Services {
             [.., "prod", "b"] | [.., "prod.tfstate" | "benv:prod" | "b-prod"] => {
                 self.state("b", "data")
             }
+            _ if self.has_preview && request.place().contains("pr-7") => {
+                self.state("preview", "managed")
+            }
             _ => return not_found(request),
         };
-        respond("200", body)
+        let version = self.serial;
+        respond(
+            &format!("200\nETag: \"{version}\"\nx-goog-generation: {version}"),
+            body,
+        )
     }
 
     fn state(&self, lineage: &str, mode: &str) -> String {
@@ -235,7 +252,7 @@ fn inject_faults(backends: [String; 2]) {
             *services.lock() = Services {
                 serial: 2,
                 injection: Some(injection),
-                hits: 0,
+                ..Services::default()
             };
             let refreshed = clone.refresh(REFRESH, &variables);
             assert!(services.lock().hits > 0, "{case}");
@@ -266,27 +283,38 @@ fn inject_faults(backends: [String; 2]) {
     }
 }
 
+/// The backends of `a` and `b`.
+pub(super) fn list_backends(kind: &str) -> [String; 2] {
+    let container = "storage_account_name = \"account\";container_name = \"states\"";
+    let location = "hostname = \"app.cloud.test\";organization = \"acme\"";
+    ["a", "b"].map(|name| {
+        let arguments = match (kind, name) {
+            ("s3", _) => aws::arguments(name),
+            ("gcs", _) => format!("bucket = \"bk\";prefix = \"{name}\""),
+            ("azurerm", _) => format!("{container};key = \"{name}\""),
+            (_, "a") => format!("{location};workspaces {{;name = \"a\";}}"),
+            _ => format!("{location};workspaces {{;prefix = \"b-\";}}"),
+        };
+        format!("backend \"{kind}\" {{;{arguments};}}")
+    })
+}
+
 #[test]
 fn no_fault_of_s3_passes_the_gate_unnamed() {
-    inject_faults(["a", "b"].map(|key| aws::backend(key, "")));
+    inject_faults(list_backends("s3"));
 }
 
 #[test]
 fn no_fault_of_gcs_passes_the_gate() {
-    let backend = |name| format!("backend \"gcs\" {{;bucket = \"bk\";prefix = \"{name}\";}}");
-    inject_faults(["a", "b"].map(backend));
+    inject_faults(list_backends("gcs"));
 }
 
 #[test]
 fn no_fault_of_azurerm_passes_the_gate() {
-    let container = "storage_account_name = \"account\";container_name = \"states\"";
-    let backend = |key| format!("backend \"azurerm\" {{;{container};key = \"{key}\";}}");
-    inject_faults(["a", "b"].map(backend));
+    inject_faults(list_backends("azurerm"));
 }
 
 #[test]
 fn no_fault_of_hcp_terraform_passes_the_gate() {
-    let location = "hostname = \"app.cloud.test\";organization = \"acme\"";
-    let backend = |choice| format!("backend \"remote\" {{;{location};workspaces {{;{choice};}};}}");
-    inject_faults(["name = \"a\"", "prefix = \"b-\""].map(backend));
+    inject_faults(list_backends("remote"));
 }

@@ -1,5 +1,6 @@
 //! States that `refresh` reads without the tool.
 
+mod answers;
 mod aws;
 mod aws_logins;
 mod azure;

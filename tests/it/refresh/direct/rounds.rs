@@ -178,7 +178,7 @@ fn one_run_of_the_tool_renews_an_expired_token_of_sso() {
 }
 
 #[test]
-fn only_an_answer_of_the_backend_changes_a_stored_state() {
+fn a_failed_login_or_read_names_its_cause_and_changes_no_stored_state() {
     let (gateway, bucket) = aws::start(&["a", "env:/prod/a"]);
     let clone = FreshClone::new(&gateway);
     clone.add_s3_stack("a", "");
@@ -260,10 +260,7 @@ fn a_new_and_a_deleted_workspace_show_up_also_in_a_closed_stack() {
 
     bucket.lock().serials.remove("env:/blue/a");
     run_unwatched_round(&mut editor);
-    let status = editor.status().to_string();
-    assert!(status.contains("there is no workspace blue"), "{status}");
-    let result = refresh(&mut editor, json!({ "stacks": "outdated", "force": true }));
-    assert_eq!(result["failed"], json!([]));
+    assert!(editor.status()["fetchFailure"].is_null());
     assert_eq!(clone.stored("", "a@blue"), "");
 
     // A denied list is not repeated in each round.
