@@ -3,6 +3,9 @@
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
+use gix_index::decode::Options;
+use gix_index::hash::Kind;
+
 use super::{normalize, read_text};
 
 /// The directory in which git keeps the data of one checkout.
@@ -10,7 +13,8 @@ pub struct GitDirectory {
     path: PathBuf,
     /// Whether `.git` is a file that names the directory, as in a linked worktree or a submodule.
     is_linked: bool,
-    index: OnceLock<Vec<u8>>,
+    /// `None` if it is missing or damaged.
+    index: OnceLock<Option<gix_index::File>>,
 }
 
 impl GitDirectory {
@@ -87,24 +91,39 @@ impl GitDirectory {
         self.read_shared("info/exclude")
     }
 
-    /// Whether the index has a path. An entry ends with two bytes whose last twelve bits are the
-    /// length of its path, the path, and a zero. The rare version 4 shortens paths, so it has none.
+    /// Whether the index has a path.
     pub(super) fn is_tracked(&self, path: &str) -> bool {
-        let entry = [&(path.len() as u16).to_be_bytes(), path.as_bytes(), b"\0"].concat();
-        memchr::memmem::find(self.index(), &entry).is_some()
+        self.index()
+            .is_some_and(|index| index.entry_range(path.into()).is_some())
     }
 
-    /// Whether the index may have a path below a directory.
-    pub(super) fn may_track_below(&self, directory: &str) -> bool {
-        let (index, start) = (self.index(), format!("{directory}/"));
-        let mut matches = memchr::memmem::find_iter(index, start.as_bytes());
-        // No path has a zero, so one just before the match belongs to the length or to the flags.
-        index.starts_with(b"DIRC\0\0\0\x04")
-            || matches.any(|at| index[..at].iter().rev().take(2).any(|byte| *byte == 0))
+    /// Whether the index has a path below a directory.
+    pub(super) fn tracks_below(&self, directory: &str) -> bool {
+        let prefix = format!("{directory}/");
+        self.index()
+            .is_some_and(|index| index.prefixed_entries(prefix.as_str().into()).is_some())
     }
 
-    fn index(&self) -> &[u8] {
-        (self.index).get_or_init(|| super::read(&self.path.join("index")).unwrap_or_default())
+    fn index(&self) -> Option<&gix_index::File> {
+        self.index.get_or_init(|| self.read_index()).as_ref()
+    }
+
+    fn read_index(&self) -> Option<gix_index::File> {
+        let config = self.read_shared("config").unwrap_or_default();
+        let hash = match config_values(&config, "objectFormat").last() {
+            Some("sha256") => Kind::Sha256,
+            _ => Kind::Sha1,
+        };
+        let path = self.path.join("index");
+        // The library expects room for its checksum, and would wait for a pipe.
+        if path.metadata().ok()?.len() <= hash.len_in_bytes() as u64 {
+            return None;
+        }
+        let options = Options {
+            thread_limit: Some(1),
+            ..Options::default()
+        };
+        gix_index::File::at(path, hash, false, options).ok()
     }
 
     fn read(&self, name: &str) -> Option<String> {

@@ -88,7 +88,7 @@ impl<'a> IgnoreRules<'a> {
         // Below an ignored directory, the index needs no further search.
         self.is_ignored = !is_top
             && (self.is_excluded || is_match(&self.patterns, &directory.join("any.tf"), false))
-            && (self.is_ignored || !git.may_track_below(&relative(top, directory)));
+            && (self.is_ignored || !git.tracks_below(&relative(top, directory)));
     }
 }
 
