@@ -2,6 +2,7 @@
 
 mod separate;
 
+use super::state_selection::locating_arguments;
 use std::ffi::OsStr;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::path::Path;
@@ -73,13 +74,18 @@ pub struct StateIdentity {
 pub struct BackendDigest {
     hash: u64,
     has_remote_location: bool,
+    /// Whether each argument that locates the state is known. Otherwise a script may pass any.
+    has_whole_address: bool,
 }
 
 impl BackendDigest {
     fn new(backend: &BackendConfig) -> Self {
+        let is_known =
+            |name: &&str| matches!(backend.arguments.get(*name), Some(Some(value)) if value != "");
         Self {
             hash: BuildHasherDefault::<DefaultHasher>::default().hash_one(backend),
             has_remote_location: backend.has_remote_location(),
+            has_whole_address: locating_arguments(&backend.kind).iter().all(is_known),
         }
     }
 }
@@ -221,7 +227,13 @@ impl StateIdentity {
                 (own == other && has_one_address).then_some(SameStateReason::Address)
             }
             _ if has_one_address && !is_partial => Some(SameStateReason::Address),
-            _ => (has_one_address || has_one_backend).then_some(SameStateReason::Backend),
+            _ if has_one_address || has_one_backend => {
+                let is_whole = [self, other]
+                    .iter()
+                    .all(|it| it.backend.is_none_or(|backend| backend.has_whole_address));
+                (is_whole || self.directory == other.directory).then_some(SameStateReason::Backend)
+            }
+            _ => None,
         }
     }
 

@@ -45,7 +45,7 @@ fn an_address_and_a_lineage_prove_one_state() {
 fn a_backend_that_init_may_complete_proves_less_than_an_address() {
     let gcs = "backend \"gcs\" { bucket = \"states\" }";
     let (a, b) = (stack("a", gcs), stack("b", gcs));
-    check(&[&a, &b], ["b", "a"], MayBeSame(Backend));
+    check(&[&a, &b], ["b", "a"], Different);
     check(&[&a, &b.replace("states", "other")], ["b", "a"], Different);
     let (a, b) = (stack("a", PARTIAL), stack("b", PARTIAL));
     check(&[&a, &b], ["b", "a"], Different);

@@ -356,8 +356,8 @@ fn a_new_resource_with_an_uncertain_arn_is_not_compared() {
     let two_accounts = format!("{VPC}\naws_vpc.w arn=arn:aws:ec2:eu-west-1:444455556666:vpc/w");
     let alias = resource("aws_vpc.v", "") + "provider 'aws' {\n  alias = 'other'\n}\n";
     let default = bucket("bucket = var.v") + "variable 'v' {\n  default = 'shop'\n}\n";
-    let checkout =
-        bucket("bucket = 'new'") + "terraform {\n  backend 's3' {\n    key = 'k'\n  }\n}\n";
+    let checkout = bucket("bucket = 'new'")
+        + "terraform {\n  backend 's3' {\n    bucket = 'b'\n    key = 'k'\n  }\n}\n";
     for (main, rows) in [
         (bucket("bucket = 'shop'") + PROVIDER, ""),
         (
