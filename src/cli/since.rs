@@ -1,10 +1,9 @@
 //! The option `--since REV`: finds the change since the merge base, and judges it against `REV`.
 
-use gantrycd_analysis::BaseRevision;
 use std::path::Path;
 use std::thread::{self, JoinHandle};
 
-use gantrycd_analysis::{BaseRevisions, Branch, OlderSnapshot, Snapshot};
+use gantrycd_analysis::{BaseRevision, BaseRevisions, Branch, OlderSnapshot, Snapshot};
 use gantrycd_base::pool::RefusedThread;
 use gantrycd_checks::{Finding, Findings, Reviewer};
 use gantrycd_inputs::github::paths::find_repository_root;
@@ -149,10 +148,9 @@ impl ChangeSince {
         snapshots.collect()
     }
 
-    /// `None` if the checkout is judged as it is. A real plan is about to be applied without a merge.
+    /// `None` if the checkout is not behind.
     fn find_branch<'a>(&'a self, checkout: &'a Snapshot) -> Option<Branch<'a>> {
-        let has_plan = checkout.stacks.iter_lazy().any(|it| it.plan.is_some());
-        (!self.git.newer.is_empty() && !has_plan).then_some(Branch {
+        (!self.git.newer.is_empty()).then_some(Branch {
             checkout,
             bases: &self.bases,
             older: &self.git.files,

@@ -43,6 +43,8 @@ pub struct Merge {
     pub renamed: BTreeMap<Arc<Path>, Arc<Path>>,
     /// The files in which some edits of the tip are left out, because the user has edited the same text.
     pub conflicts: BTreeSet<PathBuf>,
+    /// Those in which the user edits a block that the tip no longer has there.
+    displaced: BTreeSet<PathBuf>,
     /// The files of the tip that are left out, because their stacks would lose an installed module.
     pub upgrades: BTreeSet<PathBuf>,
 }

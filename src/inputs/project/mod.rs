@@ -123,6 +123,8 @@ pub struct Workspace {
     pub overlay: Overlay,
     /// The files that a merge of the base's branch would change.
     merged_files: Arc<FileVersions>,
+    /// Whether `overlay` has more than the merged files.
+    shows_older_files: bool,
     assumptions: BTreeMap<StackId, Assumptions>,
     /// Values of root variables from the editor's settings.
     pub(crate) editor_variables: Arc<[ValueEntry]>,
@@ -226,6 +228,7 @@ impl Workspace {
             published_states: BTreeMap::new(),
             overlay: Overlay::default(),
             merged_files: Arc::default(),
+            shows_older_files: false,
             assumptions: BTreeMap::new(),
             editor_variables: Arc::default(),
             progress,

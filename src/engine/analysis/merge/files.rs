@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use gantrycd_base::files::{self, FileVersion, normalize};
 use gantrycd_base::text::with_unix_line_ends;
-use gantrycd_inputs::project::{FileVersions, Workspace};
+use gantrycd_inputs::project::{FileVersions, WORKSPACE_FILE, Workspace, is_module_file};
 
 use super::texts::merge_texts;
 use super::{Branch, Merge};
@@ -14,7 +14,30 @@ use super::{Branch, Merge};
 impl Merge {
     pub(super) fn new(workspace: &Workspace, branch: Branch, upgrades: BTreeSet<PathBuf>) -> Self {
         let mut newer = branch.newer.clone();
-        newer.retain(|path, _| !upgrades.contains(path));
+        let planned = list_planned_files(branch);
+        newer.retain(|path, _| !upgrades.contains(path) && !planned.contains(path));
+        let mut merge = Self::from_files(branch, &newer);
+        if !merge.displaced.is_empty() {
+            // The tip may have the edited block in another file, so that the merge would have it twice.
+            let displaced = std::mem::take(&mut merge.displaced);
+            let neighbours: BTreeSet<_> = newer
+                .keys()
+                .filter(|path| {
+                    is_module_file(path) && displaced.iter().any(|it| it.parent() == path.parent())
+                })
+                .cloned()
+                .collect();
+            newer.retain(|path, _| !neighbours.contains(path));
+            merge = Self::from_files(branch, &newer);
+            merge.conflicts.extend(neighbours);
+        }
+        merge.upgrades = upgrades;
+        merge.files = workspace.select_versions(merge.files);
+        merge
+    }
+
+    /// `newer` are the files of the tip that take part.
+    fn from_files(branch: Branch, newer: &FileVersions) -> Self {
         let mut merge = Self {
             bases: branch.bases.clone(),
             roots_behind: branch
@@ -28,14 +51,14 @@ impl Merge {
             older: branch.older.clone(),
             renamed: BTreeMap::new(),
             conflicts: BTreeSet::new(),
-            upgrades,
+            displaced: BTreeSet::new(),
+            upgrades: BTreeSet::new(),
         };
         for (path, base) in branch.older {
             if let Some(tip) = newer.get(path) {
                 merge.merge_file(path, base, tip);
             }
         }
-        merge.files = workspace.select_versions(merge.files);
         merge
     }
 
@@ -63,6 +86,9 @@ impl Merge {
             _ => None,
         };
         if merged.is_none() {
+            if *tip == FileVersion::Missing && is_module_file(path) {
+                self.displaced.insert(path.to_owned());
+            }
             self.conflicts.insert(path.to_owned());
         }
     }
@@ -100,6 +126,9 @@ impl Merge {
 
     fn insert(&mut self, [path, path_in_tip]: [&Path; 2], texts: [&str; 3]) {
         let result = merge_texts(path, texts);
+        if result.has_displaced_block {
+            self.displaced.insert(path.to_owned());
+        }
         if result.has_conflict {
             self.conflicts.insert(path.to_owned());
         }
@@ -120,6 +149,24 @@ impl Merge {
             }
         }
     }
+}
+
+/// The files of the tip that a stack with a real plan uses. That plan is applied without a merge.
+fn list_planned_files(branch: Branch) -> BTreeSet<PathBuf> {
+    let newer: BTreeSet<_> = branch
+        .newer
+        .keys()
+        .filter(|path| !path.ends_with(WORKSPACE_FILE))
+        .cloned()
+        .collect();
+    branch
+        .checkout
+        .stacks
+        .iter_lazy()
+        .filter(|stack| stack.plan.is_some())
+        .flat_map(|stack| stack.used_paths(&newer))
+        .cloned()
+        .collect()
 }
 
 /// As in git, a renamed file keeps at least half of its lines. Of equal ones, the longest common end of

@@ -17,6 +17,8 @@ pub(super) struct MergedText {
     /// The text of the tip. In a conflict, it has that of the base, so that the user undoes nothing.
     pub older: String,
     pub has_conflict: bool,
+    /// Whether the user edits a block that the tip has deleted, relabelled or moved away.
+    pub has_displaced_block: bool,
 }
 
 /// The name of a block, and the number of earlier blocks with that name.
@@ -69,7 +71,13 @@ impl MergedText {
             diffy::merge(base, own, tip).ok()
         };
         self.has_conflict |= merged.is_none();
-        self.older += if merged.is_some() { tip } else { base };
+        self.has_displaced_block |= merged.is_none() && bare_tip.is_empty();
+        // After a squash merge, both sides add a block. It is deployed as the tip has it.
+        self.older += if merged.is_some() || bare_base.is_empty() {
+            tip
+        } else {
+            base
+        };
         self.merged += merged.as_deref().unwrap_or(own);
     }
 }

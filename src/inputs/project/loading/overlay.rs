@@ -85,6 +85,7 @@ impl Workspace {
 
     /// Reads the files of an overlay in place of today's. An empty one returns to these.
     pub fn use_overlay(&mut self, overlay: &Overlay) {
+        self.shows_older_files = !overlay.is_empty();
         let overlay = overlay.with_versions(FileVersions::clone(&self.merged_files));
         let previous = std::mem::replace(&mut self.overlay, overlay);
         let paths = previous.paths().chain(self.overlay.paths());

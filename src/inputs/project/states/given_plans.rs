@@ -170,7 +170,7 @@ pub(crate) fn attach_plans(workspace: &Workspace, stacks: &mut [StackDefinition]
             file: given.prior_state.clone(),
             modified: None,
         });
-        if !workspace.overlay.is_empty() {
+        if workspace.shows_older_files {
             // An older revision has the same state, but another next apply.
             continue;
         }

@@ -198,9 +198,7 @@ fn the_harm_stays_in_a_directory_that_the_tip_moves() {
     );
 }
 
-#[test]
-fn a_real_plan_is_applied_without_the_merge() {
-    let repository = behind(&[("a", "")], |it| it.write("a/main.tf", BUCKET));
+fn check_plan_that_deletes_bucket(repository: &Repository) -> Run {
     let mut resource = json!({
         "address": "aws_s3_bucket.logs", "mode": "managed", "type": "aws_s3_bucket", "name": "logs",
         "provider_name": "registry.terraform.io/hashicorp/aws", "values": bucket("logs"),
@@ -209,8 +207,76 @@ fn a_real_plan_is_applied_without_the_merge() {
     resource["change"] = json!({ "actions": ["delete"], "before": bucket("logs"), "after": null });
     let plan = json!({ "format_version": "1.2", "planned_values": {}, "prior_state": state, "resource_changes": [resource] });
     repository.write("a/plan.json", plan.to_string());
-    let report = check(&repository, "--plan=a=a/plan.json");
+    check(repository, "--plan=a=a/plan.json")
+}
+
+#[test]
+fn a_real_plan_is_applied_without_the_merge() {
+    let repository = behind(&[("a", "")], |it| it.write("a/main.tf", BUCKET));
+    let report = check_plan_that_deletes_bucket(&repository);
     assert!(report.out.contains("[data-loss]"), "{report:?}");
+}
+
+#[test]
+fn a_real_plan_meets_the_readers_of_the_tip() {
+    let repository = behind(&[("a", BUCKET), ("b", "")], |it| {
+        it.write("b/main.tf", BUCKET.replace("resource", "data"))
+    });
+    repository.import_state("b", &[("data.aws_s3_bucket.logs", bucket("logs"))]);
+    repository.write("a/main.tf", "\n");
+    assert_says(
+        &check_plan_that_deletes_bucket(&repository).out,
+        "error[breaks-reader]",
+        "may need",
+    );
+}
+
+#[test]
+fn a_block_that_both_sides_add_is_deployed_as_the_tip_has_it() {
+    let add = |it: &Repository| {
+        it.write("a/main.tf", TOPIC);
+        it.write("b/main.tf", READER);
+    };
+    let repository = behind(&[("a", ""), ("b", "")], add);
+    add(&repository);
+    assert_eq!(repository.findings(SINCE), NOTHING);
+    repository.edit("a/main.tf", "= \"sales\"", "= \"orders\"");
+    assert_eq!(repository.findings(SINCE), ["warning breaks-reader a"]);
+}
+
+#[test]
+fn an_edit_counts_although_the_tip_moves_its_block() {
+    let moved = |to| format!("moved {{\n  from = aws_sns_topic.sales\n  to = {to}\n}}\n");
+    let relabelled = TOPIC.replace("\"sales\" {", "\"main\" {") + &moved("aws_sns_topic.main");
+    let call = "module \"m\" {\n  source = \"./m\"\n}\n".to_owned()
+        + &moved("module.m.aws_sns_topic.sales");
+    for (text, address) in [
+        (TOPIC, "aws_sns_topic.sales"),
+        (&relabelled, "aws_sns_topic.main"),
+        (&call, "module.m.aws_sns_topic.sales"),
+    ] {
+        let repository = behind(
+            &[("a", &format!("locals {{}}\n{TOPIC}")), ("b", READER)],
+            |it| {
+                it.write("a/main.tf", "locals {}\n");
+                it.write("a/events.tf", text);
+                if text == call {
+                    it.write("a/m/main.tf", TOPIC);
+                }
+            },
+        );
+        let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
+        repository.import_state("a", &[(address, topic.clone())]);
+        repository.import_state("b", &[("data.aws_sns_topic.sales", topic)]);
+        repository.edit("a/main.tf", "\"sales\"\n", "\"sales\" # Harmless\n");
+        assert_eq!(check(&repository, "--quiet").code, Some(0), "{address}");
+        repository.edit("a/main.tf", "= \"sales\"", "= \"orders\"");
+        assert_says(
+            &check(&repository, "--details").out,
+            "error[breaks-reader]",
+            "`removed`",
+        );
+    }
 }
 
 #[test]
