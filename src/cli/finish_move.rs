@@ -226,6 +226,12 @@ fn warn_of_old_states(snapshot: &Snapshot, moves: &DirectoryMove) {
 }
 
 fn warn_if_likely(found: &StackMove) {
+    if found.is_in_base {
+        print_message(format!(
+            "warning: the base has this code of {} too. If a colleague has applied the opposite move, these blocks undo it",
+            found.from
+        ));
+    }
     let likely = found.objects.iter().filter(|object| !object.is_certain());
     let addresses = Vec::from_iter(likely.map(|object| &object.new_address));
     if !addresses.is_empty() {

@@ -245,5 +245,13 @@ pub(super) fn not_initialised_message(
     } else if stack.backend.as_deref().is_some_and(lacks_location) {
         message += ", or set `backend_files` or `backend_config` in gantrycd.hcl";
     }
+    if target
+        .directory
+        .join(".terraform/terraform.tfstate")
+        .exists()
+    {
+        // The tool proposes a migration, which can overwrite the state at the new address.
+        message += ". If the backend has changed, give `init` the option `-reconfigure`, and migrate no state";
+    }
     message
 }

@@ -46,7 +46,7 @@ pub enum Remedy {
     )]
     DeclareDeployment(ScopeExample),
     #[error(
-        "if the stack is gone, delete its stored state with `gantrycd-ls refresh --force STACK`"
+        "if the stack is gone, and its objects are destroyed or imported, delete its stored state with `gantrycd-ls refresh --force STACK`"
     )]
     DeleteCopy,
     #[error("check a plan with `--plan`")]

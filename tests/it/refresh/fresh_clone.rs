@@ -163,7 +163,8 @@ fn an_initialised_directory_serves_only_its_own_backend_file() {
         [
             "a@dev: 2 resources, serial 1",
             "a@prod: not initialised: run `tofu init` in a with the backend file a/prod.tfbackend, \
-             or use `gantrycd-ls refresh --init`, which creates the state if it is missing",
+             or use `gantrycd-ls refresh --init`, which creates the state if it is missing. \
+             If the backend has changed, give `init` the option `-reconfigure`, and migrate no state",
             "a@secret: its backend file a/secret.tfbackend cannot be read",
         ]
     );

@@ -429,7 +429,9 @@ fn only_remedies_and_their_fixes_change_a_state() {
     for file in source_files() {
         let may_change = ["remedies", "fixes"]
             .iter()
-            .any(|folder| is_in(&file.module, &format!("engine/checks/{folder}")));
+            .any(|folder| is_in(&file.module, &format!("engine/checks/{folder}")))
+// It warns against the migration that the tool proposes.
+|| is_in(&file.module, "network/fetch/init");
         for line in file
             .text
             .lines()

@@ -6,14 +6,12 @@
 pub(crate) mod matching;
 mod stack_move;
 
-use super::abandoned_states::is_absorbed;
-use gantrycd_identity::ProviderRules;
 use std::collections::BTreeMap;
 use std::mem::take;
 
 use gantrycd_base::limits::Limit;
 use gantrycd_claims::RowRef;
-use gantrycd_identity::Address;
+use gantrycd_identity::{Address, ProviderRules};
 use gantrycd_inputs::project::{NodeId, OtherClaim, StackId, StateAddress, is_editable};
 use gantrycd_language::eval::Location;
 use gantrycd_plan::moves::{
@@ -21,12 +19,11 @@ use gantrycd_plan::moves::{
     PlacementMatch, moved_objects, new_addresses,
 };
 use gantrycd_plan::{LazyStack, Limited};
+use matching::{Candidate, Neighbours, choose_candidates};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::abandoned_states::find_abandoned_copy;
+use super::abandoned_states::{find_abandoned_copy, is_absorbed};
 use crate::{CutSearches, Snapshot};
-
-use matching::{Candidate, Neighbours, choose_candidates};
 
 pub use stack_move::StackMove;
 
@@ -232,6 +229,13 @@ fn compare_stacks(
         objects.clear();
     }
     let mut found = StackMove {
+        has_other_login: !snapshot.knows_all_rows(to)
+            && objects.iter().any(|it| {
+                !it.has_import()
+                    && it.placement == PlacementMatch::Unknown
+                    && has_other_login(old, new, it)
+            }),
+        other_origin: None,
         from,
         to,
         objects,

@@ -1,17 +1,16 @@
 //! Finds the stacks that have the configuration of an older stack, but another state address.
 
-use super::deployments::DeploymentDifference;
-use gantrycd_plan::LazyStack;
 use std::collections::{BTreeSet, HashSet};
 
 use gantrycd_identity::Mode;
 use gantrycd_inputs::project::{StackId, StackInput, StateAddress};
-
-use crate::harm::abandoned_states::{is_state_written, managed_ids_of, replacing_backend_files};
-use crate::{AbandonedState, Snapshot, StateContent};
+use gantrycd_plan::LazyStack;
 
 use super::Revision;
+use super::deployments::DeploymentDifference;
 use super::successors::has_configuration;
+use crate::harm::abandoned_states::{is_state_written, managed_ids_of, replacing_backend_files};
+use crate::{AbandonedState, Snapshot, StateContent};
 
 /// A stack that the older revision lacks.
 struct AddedStack<'a> {
@@ -47,7 +46,16 @@ pub(super) fn find_inherited_states(
             has_address_without_options(heir, address)
                 || resource_count.is_none() && has_applied_workspace(current, heir)
         });
-        if !heirs.is_empty() && !is_explained && !is_state_written(current, address) {
+        // After an exchange of two keys, each state has a writer, but the wrong one.
+        let is_swapped = heirs == [former]
+            && current
+                .claims
+                .states
+                .owners(address)
+                .iter()
+                .any(|id| revision.edits_address(current.stacks.lazy(*id)));
+        if !heirs.is_empty() && !is_explained && (is_swapped || !is_state_written(current, address))
+        {
             states.push(AbandonedState {
                 former,
                 address: address.describe(&older.root),

@@ -4,6 +4,7 @@
 //! colleague may have applied another branch.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use gantrycd_claims::RowRef;
 use gantrycd_identity::Address;
@@ -50,15 +51,39 @@ impl Snapshot {
         }
     }
 
+    /// Whether the change gives a stack another state, with a row that the base does not declare.
+    pub fn is_in_foreign_state(&self, row: RowRef) -> bool {
+        self.revision.as_ref().is_some_and(|revision| {
+            revision.edits_address(self.stacks.lazy(row.stack))
+                && select_declared(
+                    &revision.edited[&row.stack].evaluation_context(),
+                    [self.address(row)].into_iter(),
+                )
+                .is_empty()
+        })
+    }
+
     /// Whether the change adds the resource of a row, or gives it its name.
     pub fn is_added_by_change(&self, row: RowRef) -> bool {
         let (Some(revision), Some(stack)) = (&self.revision, self.stacks.get_lazy(row.stack))
         else {
             return false;
         };
+        let claim = self.row(row).planned_claim();
+        // A new label is no new object.
+        let had_object = |old: &Arc<LazyStack>| {
+            claim.is_some()
+                && old
+                    .force()
+                    .rows
+                    .unpack_all()
+                    .iter()
+                    .any(|it| it.planned_claim() == claim)
+        };
         revision
             .select_older_resources(stack, [self.planned_address(row)].into_iter())
             .is_empty()
+            && !revision.edited.get(&row.stack).is_some_and(had_object)
     }
 
     /// Whether the change makes a file or a module of a stack unreadable.

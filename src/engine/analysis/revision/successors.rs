@@ -41,6 +41,7 @@ pub(super) fn find_successors(
         successors: BTreeMap::new(),
     };
     pairs.join_equal(|it| Some((it.stack.id, it.address.clone())));
+    pairs.join_swapped();
     pairs.join_equal(|it| it.address.clone());
     pairs.join_equal(|it| Some(it.stack.id));
     // A stack that was not read is neither moved nor deleted.
@@ -73,6 +74,21 @@ impl StackPairs<'_> {
         let pairs = self.older.iter();
         let pairs = pairs.filter_map(|old| Some((old.stack.id, by_key.remove(&key(old)?)?)));
         self.join(pairs.collect());
+    }
+
+    /// Joins the stacks that keep their directories and their blocks, but exchange their addresses.
+    fn join_swapped(&mut self) {
+        // Equal blocks at the old address mean that the directory has moved.
+        self.join_equal(|it| Some((it.address.clone()?, hash_content(it.stack))));
+        let list = |stacks: &[UnpairedStack]| -> BTreeSet<_> {
+            stacks.iter().filter_map(|it| it.address.clone()).collect()
+        };
+        let exchanged = &list(&self.older) & &list(&self.current);
+        self.join_equal(|it| {
+            exchanged
+                .contains(it.address.as_ref()?)
+                .then(|| (it.stack.id, hash_content(it.stack)))
+        });
     }
 
     /// Joins the stacks that share at least half of their content, the most similar ones first.

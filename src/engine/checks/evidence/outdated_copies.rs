@@ -1,7 +1,6 @@
 //! Extends a finding that depends on a stored state which may be outdated. The added text names the
 //! command to run.
 
-use crate::remedies::moves::describe_merge;
 use std::collections::BTreeSet;
 
 use gantrycd_analysis::{Snapshot, UNFINISHED_MOVE};
@@ -11,6 +10,7 @@ use gantrycd_plan::LazyStack;
 
 use crate::fixes::UnsoundState;
 use crate::model::{Finding, FindingNote, Phrase, Step};
+use crate::remedies::moves::describe_merge;
 
 /// The maximum number of parties to search. In a large duplicate, each party has a finding that
 /// lists all others.
@@ -48,6 +48,8 @@ pub(crate) fn append_outdated_copies(snapshot: &Snapshot, finding: &mut Finding)
     }
     if let Some(help) = describe_merge(snapshot, finding) {
         finding.text.help = Some(help.into());
+        // Their help would be to undo an edit of the name.
+        finding.causes.changing_parties.clear();
     }
     if let Some(stack) = find_former_owner(snapshot, finding) {
         let advice = Phrase::from(format!("if {} has already given it up, ", stack.id))

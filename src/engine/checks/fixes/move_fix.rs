@@ -11,24 +11,22 @@ mod providers;
 mod refusal;
 mod removals;
 
-use gantrycd_identity::ProviderRules;
-use gantrycd_plan::moves::PlacementMatch;
 use std::collections::BTreeSet;
 use std::path::Path;
 
 use gantrycd_analysis::{Snapshot, StackMove, find_move_candidates};
 use gantrycd_base::text::{count_noun, join_briefly};
 use gantrycd_claims::RowRef;
+use gantrycd_identity::ProviderRules;
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::terragrunt::UNIT_FILES;
-use gantrycd_plan::moves::Arrival;
+use gantrycd_plan::moves::{Arrival, PlacementMatch};
 use gantrycd_plan::{Action, LazyStack, Stack};
+use refusal::{MoveObstacle, Obstacles};
 
 use super::forget_fix::{append_block, takes_blocks};
 use super::{Edit, Fix, FixKind, UnsoundState};
-
-use refusal::{MoveObstacle, Obstacles};
 
 pub use batch::finish_together;
 pub use refusal::MoveRefusal;
@@ -144,11 +142,17 @@ impl<'a> DirectoryMove<'a> {
             if found.may_mix_environments() {
                 return Err(MoveRefusal::OtherEnvironment(found.from, found.to));
             }
+            if let Some(origin) = found.other_origin {
+                return Err(MoveRefusal::OtherOrigin(origin));
+            }
             if let Some(rival) = found.rival {
                 return Err(MoveRefusal::Ambiguous(rival));
             }
             if old.assumed.is_some() || old.published.is_some() && old.plan.is_none() {
                 return Err(MoveRefusal::NoState(found.from));
+            }
+            if found.has_other_login {
+                return Err(MoveRefusal::OtherLogin(found.from, found.to));
             }
             self.add_parts_left_behind(found, &mut obstacles);
             providers::add_missing_providers(old, found, &mut obstacles);

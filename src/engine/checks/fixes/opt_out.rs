@@ -20,7 +20,7 @@ pub(crate) fn may_opt_out(snapshot: &Snapshot, block: &BlockRef) -> bool {
 pub(crate) fn may_ignore(snapshot: &Snapshot, block: &BlockRef) -> bool {
     lacks_harm(snapshot, block, |snapshot, row| {
         if is_duplicate(snapshot, row) {
-            has_loss(snapshot, row)
+            has_loss(snapshot, row) || has_unread_manager(snapshot, row)
         } else {
             has_harm(snapshot, row)
         }
@@ -133,4 +133,20 @@ fn is_removed_or_in_conflict(
                 .chain(claims.overlaps_with_keys_of(row))
                 .any(is_harm)
         })
+}
+
+/// Whether a new resource wants an object whose own block was not read. Its stack may destroy it.
+fn has_unread_manager(snapshot: &Snapshot, row: RowRef) -> bool {
+    snapshot.row(row).claim.is_none()
+        && snapshot
+            .claims
+            .duplicates_of_row(row)
+            .flat_map(|(duplicate, _)| duplicate.recorded.rows.iter())
+            .filter(|manager| {
+                snapshot
+                    .stacks
+                    .get_lazy(manager.stack)
+                    .is_some_and(|it| it.tree.is_some())
+            })
+            .any(|manager| snapshot.row(*manager).resource_id.is_none())
 }

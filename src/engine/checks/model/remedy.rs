@@ -30,13 +30,16 @@ pub(crate) enum MissingProof {
     InBase(Box<str>),
     /// The checkout of the submodule with this path is too old.
     OldSubmodule(Box<str>),
+    /// The change points the stack at another state.
+    OtherState,
 }
 
 impl MissingProof {
     /// The help in place of the `usual` one.
     pub(crate) fn advise(&self, usual: Phrase) -> Phrase {
         match self {
-            Self::NoBase => Phrase::from("if this edit is yours: ").then(usual).then(". If it is not, do not apply from here, because another branch may be applied"),
+            Self::NoBase => Phrase::from("do not apply unless this edit is yours, because another branch may be applied. If it is: ").then(usual),
+Self::OtherState => "restore the old address of the state, because the new one has objects that this stack never declared".into(),
             Self::InBase(base) => Phrase::from(format!(
                 "do not apply from here yet. {base} has this code too, so either a colleague has applied another branch, or a merged edit is not applied. "
             )).then(Step::manual(codes::BRANCH_BEHIND)),

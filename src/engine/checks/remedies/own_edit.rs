@@ -12,7 +12,7 @@ use gantrycd_plan::Action;
 
 use super::shared_object::{MAX_EXAMINED_ROWS, is_keeper};
 use crate::fixes::move_fix::DirectoryMove;
-use crate::model::{Finding, MissingProof, Remedy};
+use crate::model::{Finding, MissingProof, Remedy, Severity};
 
 pub(crate) fn require_proof(snapshot: &Snapshot, finding: &mut Finding) {
     if !finding.may_undo_apply() && finding.remedy == Remedy::Plain {
@@ -31,6 +31,13 @@ pub(crate) fn require_proof(snapshot: &Snapshot, finding: &mut Finding) {
         }
     } else if let Some(missing) = find_missing_proof(snapshot, finding) {
         finding.text.help = finding.text.help.take().map(|usual| missing.advise(usual));
+        if missing == MissingProof::OtherState
+            && finding.is_data_loss()
+            && !finding.has_custom_severity
+        {
+            // The data is not the stack's own.
+            finding.severity = finding.severity.max(Severity::Warning);
+        }
         finding.remedy = Remedy::Unproven(missing);
     }
 }
@@ -49,6 +56,18 @@ fn is_in_git(snapshot: &Snapshot, stack: StackId) -> bool {
 fn find_missing_proof(snapshot: &Snapshot, finding: &Finding) -> Option<MissingProof> {
     if let Remedy::FinishMove { from, to } = finding.remedy {
         let found = DirectoryMove::between(snapshot, [from, to])?;
+        if snapshot
+            .stack_moves()
+            .iter()
+            .filter(|it| it.from == from)
+            .any(|it| {
+                it.objects
+                    .iter()
+                    .any(|object| snapshot.is_in_foreign_state(it.old_row(object)))
+            })
+        {
+            return Some(MissingProof::OtherState);
+        }
         return explain(snapshot, from, found.is_in_base());
     }
     if let Some(output) = finding.conflict.as_ref().and_then(|it| it.missing_output()) {
@@ -58,7 +77,12 @@ fn find_missing_proof(snapshot: &Snapshot, finding: &Finding) -> Option<MissingP
     }
     list_removed_rows(snapshot, finding)
         .into_iter()
-        .find_map(|row| explain(snapshot, row.stack, snapshot.is_removed_in_base(row)))
+        .find_map(|row| {
+            if snapshot.is_in_foreign_state(row) {
+                return Some(MissingProof::OtherState);
+            }
+            explain(snapshot, row.stack, snapshot.is_removed_in_base(row))
+        })
 }
 
 fn explain(snapshot: &Snapshot, stack: StackId, is_in_base: bool) -> Option<MissingProof> {

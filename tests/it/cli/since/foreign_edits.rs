@@ -37,7 +37,7 @@ fn a_move_in_the_base_keeps_its_error_but_has_no_fix() {
     assert_eq!(repository.findings("")[0], "error unfinished-move a");
     assert_says(
         &repository.run("check --format=json").out,
-        "if this edit is yours",
+        "unless this edit is yours",
         "destroy = false",
     );
 
@@ -52,7 +52,7 @@ fn a_move_in_the_base_keeps_its_error_but_has_no_fix() {
     assert_says(
         &repository.run("check --format=json").out,
         "destroy = false",
-        "if this edit is yours",
+        "unless this edit is yours",
     );
 }
 

@@ -121,3 +121,62 @@ fn an_assumed_state_proves_no_apply_in_the_default_workspace() {
     repository.write("shop/topic.tf", "\n");
     assert_eq!(repository.new_findings(), NOTHING);
 }
+
+#[test]
+fn swapped_keys_are_restored() {
+    let repository = Repository::new(&[("a", TOPIC), ("b", BUCKET)]);
+    repository.edit("a/setup.tf", "= \"a\"", "= \"b\"");
+    repository.edit("b/setup.tf", "= \"b\"", "= \"a\"");
+    for text in repository.advice() {
+        assert_says(&text, "restore the old address", "the move");
+    }
+}
+
+#[test]
+fn a_stack_forgets_no_object_of_another_state() {
+    let repository = Repository::new(&[("a", TOPIC)]);
+    repository.edit("a/setup.tf", "= \"a\"", "= \"other\"");
+    repository.import_state("a", &[("aws_s3_bucket.logs", behind::bucket("logs"))]);
+    assert_says(
+        &repository.run("check --since=HEAD --details").out,
+        "restore the old address",
+        "`removed`",
+    );
+}
+
+#[test]
+fn an_old_state_is_not_the_origin_of_a_pasted_block() {
+    let forgotten = "removed {\n  from = aws_s3_bucket.logs\n  lifecycle { destroy = false }\n}\n";
+    let repository = Repository::new(&[("a", forgotten), ("b", BUCKET), ("c", "")]);
+    repository.import_state("a", &[("aws_s3_bucket.logs", behind::bucket("logs"))]);
+    repository.import_state("b", &[]);
+    repository.import_state("c", &[]);
+    repository.write("b/main.tf", "\n");
+    repository.write("c/main.tf", BUCKET);
+    assert_says(
+        &repository.run("finish-move --since=HEAD").err,
+        "the block comes from b",
+        "--write",
+    );
+}
+
+#[test]
+fn a_move_to_another_login_needs_its_account() {
+    for (profile, code) in [("dev", 0), ("prod", 1)] {
+        let repository = Repository::new(&[("a", TOPIC), ("b", "")]);
+        repository.use_profile("a", "dev");
+        repository.use_profile("b", profile);
+        repository.commit();
+        repository.import_state(
+            "a",
+            &[(
+                "aws_sns_topic.sales",
+                json!({ "arn": TOPIC_ARN, "id": TOPIC_ARN, "name": "sales" }),
+            )],
+        );
+        repository.write("a/main.tf", "\n");
+        repository.write("b/main.tf", TOPIC);
+        let result = repository.run("finish-move --since=HEAD");
+        assert_eq!(result.code, Some(code), "{result:?}");
+    }
+}

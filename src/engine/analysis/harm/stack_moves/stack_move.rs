@@ -1,9 +1,10 @@
 //! One move between two stacks, and how much is known about it.
 
-use crate::Snapshot;
 use gantrycd_claims::RowRef;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::moves::{Arrival, MoveEvidence, MovedObject, PlacementMatch};
+
+use crate::Snapshot;
 
 /// All objects that go from one stack to another.
 #[derive(Debug)]
@@ -28,6 +29,10 @@ pub struct StackMove {
     pub rival: Option<StackId>,
     /// Whether the base has the move too. A colleague may then have applied the opposite one.
     pub is_in_base: bool,
+    /// The stack from which the change really cuts blocks, if `from` has given its objects up before.
+    pub other_origin: Option<StackId>,
+    /// Whether the logins differ, and nothing shows that `to` reaches the objects.
+    pub has_other_login: bool,
 }
 
 impl StackMove {
@@ -50,6 +55,13 @@ impl StackMove {
                     && (object.is_certain() || object.placement == PlacementMatch::Same);
             if snapshot.is_removed_in_base(self.old_row(object)) {
                 self.is_in_base |= object.is_destroyed || is_older && !object.has_import();
+                if !is_older && !revision.pasted.contains_key(&(self.from, self.to)) {
+                    self.other_origin = revision
+                        .pasted
+                        .keys()
+                        .find(|(_, to)| *to == self.to)
+                        .map(|(from, _)| *from);
+                }
             } else if is_older && !is_awaited {
                 continue;
             }

@@ -24,6 +24,10 @@ pub enum MoveRefusal {
     Ambiguous(StackId),
     #[error("the import ids need the state of {0}")]
     NoState(StackId),
+    #[error("the block comes from {0}, whose stored state lacks the object")]
+    OtherOrigin(StackId),
+    #[error("{0} and {1} have different logins, so the import may reach another account")]
+    OtherLogin(StackId, StackId),
     #[error(transparent)]
     UnsoundState(#[from] UnsoundState),
     #[error("no workspace `{1}` of {0} is known")]
@@ -204,6 +208,10 @@ impl MoveRefusal {
             Self::Resources(obstacles) => obstacles.describe(),
             Self::UnsoundState(state) => state.to_note().whole(),
             Self::NoState(stack) => cause.then(". ").then(Step::fetch(stack.name())),
+            Self::OtherOrigin(_) => cause.then(". ").then(Step::fetch("--all")),
+            Self::OtherLogin(_, to) => cause
+                .then(". Name the accounts in gantrycd.hcl, or ")
+                .then(Step::fetch(to.name())),
             Self::NoWorkspace(stack, _) => cause
                 .then(". Create it, and ")
                 .then(Step::fetch(format!("{} --all-workspaces", stack.name()))),
