@@ -50,6 +50,7 @@ pub(super) use imported_objects::{
 };
 pub use known_parts::{KnownParts, MissingPart, find_known_parts};
 pub(super) use lookup_names::{asks_for_other_object, is_instantiated, searches};
+pub use object_names::is_plain_name;
 pub(super) use object_names::name_argument;
 pub(super) use removal::find_destroy_flag;
 pub(super) use successors::successors_in_unread_modules;

@@ -9,6 +9,7 @@ mod units;
 mod untaggable;
 mod values;
 
+use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
@@ -26,12 +27,11 @@ use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::BlockId;
 use gantrycd_plan::{OutputSource, ProviderConfig, Tag};
 
+use super::{elsewhere, settings};
 use crate::report::markdown::{self, code, prose, stack_name, stack_with_noun};
 use crate::report::uses::{end_name, locate_end};
 use crate::report::{RelatedRow, block_relations_elsewhere, related_to_block, used_by_block};
 use crate::setup::environment_advice;
-
-use super::{elsewhere, settings};
 
 /// A hover text.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -212,6 +212,8 @@ struct HoverPrinter<'a> {
     snapshot: &'a Snapshot,
     link: LinkBuilder<'a>,
     states: StateSettings,
+    /// The last sentence about a missing part of an identity. Most instances would repeat it.
+    last_missing_part: RefCell<String>,
 }
 
 impl<'a> HoverPrinter<'a> {
@@ -220,6 +222,7 @@ impl<'a> HoverPrinter<'a> {
             snapshot,
             link,
             states: snapshot.merged_settings_at(path, editor).states,
+            last_missing_part: RefCell::default(),
         }
     }
 

@@ -51,12 +51,12 @@ fn the_hover_has_the_known_part_the_missing_part_and_one_remedy() {
         (
             "aws_iam_role",
             "name = lower(join(\"-\", [var.open, \"CI\"]))",
-            "Role `*-ci`. Its identity needs values",
+            "Role `*-ci`. Its identity needs the value of `var.open`",
         ),
         (
             "aws_iam_role",
             "name = format(\"%s-ci\", var.secret)",
-            "Its identity needs values",
+            "Its identity needs ",
         ),
         (
             "fastly_service_vcl",
@@ -200,4 +200,68 @@ fn a_copy_of_a_slot_is_told_from_the_typed_side() {
     let shown = editor.all_problems().concat();
     let expected = "live/b/main.tf:1 error same-slot: The second apply fails: this launch template is also in live/a\n";
     assert!(shown.starts_with(expected), "{shown}");
+}
+
+#[test]
+fn the_hover_shows_no_secret_and_no_document() {
+    let clone = fresh_clone();
+    let queue = |name: &str| QUEUE.replace("orders", name);
+    clone.write(
+        "m/main.tf",
+        queue("jobs-${var.customer}") + "variable \"customer\" { sensitive = true }\n",
+    );
+    clone.write("live/b/main.tf", "variable \"customer\" {}\nvariable \"cdn_token\" {}\nmodule \"m\" {\n  source = \"../../m\"\n  customer = var.customer\n}\n");
+    clone.write(
+        "live/b/terraform.tfvars",
+        "customer = \"plumtree\"\ncdn_token = \"plumtree2\"\n",
+    );
+    clone.write("live/b/queue.tf", queue("jobs-${var.cdn_token}"));
+    clone.write("live/b/policy.tf", "resource \"aws_s3_bucket_policy\" \"p\" {\n  bucket = \"shop\"\n  policy = jsonencode({ Referer = var.customer })\n}\n");
+    let mut editor = TestEditor::start(clone.root());
+    for (file, has_name) in [
+        ("m/main.tf", true),
+        ("live/b/queue.tf", true),
+        ("live/b/policy.tf", false),
+    ] {
+        let (text, _) = editor.hover(file, 0, 12).unwrap();
+        assert!(
+            !text.contains("plumtree") && text.contains("`jobs-*`") == has_name,
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn the_hover_of_a_module_names_the_missing_part_once() {
+    let clone = fresh_clone();
+    clone.write("m/main.tf", QUEUE);
+    for file in ["live/b/main.tf", "live/c/main.tf"] {
+        clone.write(file, "module \"m\" {\n  source = \"../../m\"\n}\n");
+    }
+    let (text, _) = TestEditor::start(clone.root())
+        .hover("m/main.tf", 0, 12)
+        .unwrap();
+    assert_eq!(text.matches("Its identity needs").count(), 1, "{text}");
+}
+
+#[test]
+fn a_typed_copy_with_an_unknown_variable_is_marked() {
+    for (old, new, is_marked) in [
+        ("${var.env}-jobs", "${var.env}-jobs", true),
+        ("${var.env}-jobs", "${var.env}-mails", false),
+        ("${var.env}", "${var.env}", false),
+    ] {
+        let code = |name| QUEUE.replace("orders", name) + "variable \"env\" {}\n";
+        let clone = fresh_clone();
+        clone.write("live/a/main.tf", code(old));
+        git::commit_all(clone.root());
+        let mut editor = TestEditor::start(clone.root());
+        editor.open_with("live/b/main.tf", &code(new));
+        let shown = editor.all_problems().concat();
+        assert_eq!(
+            shown.contains("information unknown-scope") && shown.contains("var.env"),
+            is_marked,
+            "{shown}"
+        );
+    }
 }

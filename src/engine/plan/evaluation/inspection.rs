@@ -64,6 +64,14 @@ impl From<Value> for InspectedValue {
 }
 
 impl Evaluation<'_> {
+    /// An evaluation with the same inputs, whose values a hover may show unless they are sensitive.
+    pub(crate) fn for_inspection(&self) -> Self {
+        Self {
+            is_inspection: true,
+            ..self.with_inputs(self.inputs)
+        }
+    }
+
     /// The values in the first `limit` instances. Unknown instances count as one.
     pub(crate) fn inspect(
         mut self,

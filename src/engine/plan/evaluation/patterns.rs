@@ -59,9 +59,27 @@ impl Evaluation<'_> {
             .borrow_mut()
             .insert(key.clone(), TextPattern::unknown());
         let value = self.symbol_value(instance, key.1.clone());
-        let found = known_or(value.as_ref(), || self.definition_pattern(instance, &key.1));
+        let found = self.known_or(value.as_ref(), || self.definition_pattern(instance, &key.1));
         pattern.append(&found);
         self.symbol_patterns.borrow_mut().insert(key, found);
+    }
+
+    /// The text of a value, or else its known parts.
+    fn known_or(
+        &self,
+        value: Option<&Value>,
+        parts: impl FnOnce() -> Option<TextPattern>,
+    ) -> TextPattern {
+        if let Some(text) = value.and_then(Value::to_visible_text) {
+            return TextPattern::from(&*text);
+        }
+        if self.is_inspection && value.is_some_and(Value::is_sensitive) {
+            // Its definition can have the secret without a mark.
+            return TextPattern::unknown();
+        }
+        parts()
+            .filter(TextPattern::has_text)
+            .unwrap_or_else(TextPattern::unknown)
     }
 
     fn definition_pattern(
@@ -86,16 +104,6 @@ impl Evaluation<'_> {
 /// Whether the conversion to a type leaves every text as it is.
 fn keeps_text(constraint: &Expression) -> bool {
     matches!(&constraint.kind, ExpressionKind::Variable(name) if matches!(&**name, "string" | "any"))
-}
-
-/// The text of a value, or else its known parts.
-fn known_or(value: Option<&Value>, parts: impl FnOnce() -> Option<TextPattern>) -> TextPattern {
-    match value.and_then(Value::to_visible_text) {
-        Some(text) => TextPattern::from(&*text),
-        None => parts()
-            .filter(TextPattern::has_text)
-            .unwrap_or_else(TextPattern::unknown),
-    }
 }
 
 fn is_directive(part: &TemplatePart) -> bool {
@@ -133,9 +141,11 @@ impl EvaluationScope<'_> {
             self.evaluation.append_symbol(instance, symbol, pattern);
         } else {
             let value = self.evaluation.evaluate_in(self, expression);
-            pattern.append(&known_or(Some(&value), || {
-                self.known_parts(expression, &value)
-            }));
+            pattern.append(
+                &self
+                    .evaluation
+                    .known_or(Some(&value), || self.known_parts(expression, &value)),
+            );
         }
     }
 

@@ -11,7 +11,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use gantrycd_identity::naming::is_name_argument;
 use gantrycd_identity::{Address, CLOUDS, Mode};
 use gantrycd_inputs::config::MergedBlock;
 use gantrycd_language::eval::TextPattern;
@@ -19,7 +18,7 @@ use gantrycd_language::eval::TextPattern;
 use super::signs::first_unread_call;
 use crate::evaluation::{BlockInstance, Evaluation, Evaluations, InstanceId};
 use crate::model::{Place, PlaceMatch, Stack, StackContext};
-use crate::predict::with_evaluations;
+use crate::predict::{is_plain_name, with_evaluations};
 
 /// Texts, as far as they are known, by the name of their argument or variable.
 #[derive(Default)]
@@ -55,9 +54,7 @@ impl KnownTexts {
 /// A module may build a name from any of its inputs.
 fn selects_objects(block: &MergedBlock, argument: &str) -> bool {
     match block.base().resource() {
-        Some((_, resource_type, _)) => {
-            argument != "policy" && is_name_argument(resource_type, argument)
-        }
+        Some((_, resource_type, _)) => is_plain_name(resource_type, argument),
         None => !matches!(argument, "source" | "version"),
     }
 }

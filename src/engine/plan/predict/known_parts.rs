@@ -10,8 +10,11 @@ use gantrycd_inputs::project::ResourceId;
 use gantrycd_language::eval::TextPattern;
 
 use super::object_names::name_argument;
-use super::with_evaluations;
-use crate::evaluation::{BlockInstance, BlockInstances, Evaluation, Repetition, gets_identity};
+use super::written_names::list_key_arguments;
+use super::{is_plain_name, with_evaluations};
+use crate::evaluation::{
+    BlockInstance, BlockInstances, Evaluation, InstanceId, Repetition, gets_identity,
+};
 use crate::model::Stack;
 
 /// Of the instances of a block, only the first ones are evaluated.
@@ -31,7 +34,8 @@ pub enum MissingPart {
     Identity,
     /// The id does not follow from the arguments.
     RecordedId,
-    Arguments,
+    /// Has the unknown variables or arguments. It is empty if neither is known.
+    Arguments(Vec<String>),
     /// Has the nouns for its unknown parts, such as `account`.
     Placement(Vec<&'static str>),
 }
@@ -45,12 +49,14 @@ pub fn find_known_parts(
     with_evaluations(stack, |evaluations| {
         let evaluation = evaluations.with_defaults;
         let instances = list_instances(evaluation, stack, id, only);
-        let names = list_names(evaluation, &instances);
-        let certain = list_instances(evaluations.without_defaults, stack, id, only);
-        let (region, missing) = find_placement(evaluation, stack, &instances[0])
-            .unwrap_or((None, MissingPart::Arguments));
+        let names = list_names(evaluation, stack, id, only);
+        let (region, mut missing) = find_placement(evaluation, stack, &instances[0])
+            .unwrap_or((None, MissingPart::Arguments(Vec::new())));
+        if let MissingPart::Arguments(values) = &mut missing {
+            *values = list_unknown_values(evaluation, stack, id, only);
+        }
         KnownParts {
-            uses_default: names != list_names(evaluations.without_defaults, &certain),
+            uses_default: names != list_names(evaluations.without_defaults, stack, id, only),
             names,
             region,
             missing,
@@ -98,9 +104,50 @@ fn list_instances<'a>(
     instances
 }
 
-fn list_names(evaluation: &Evaluation, instances: &[BlockInstance]) -> Vec<TextPattern> {
+/// The unknown root variables that its id needs, or else the unknown arguments.
+fn list_unknown_values<'a>(
+    evaluation: &Evaluation<'a>,
+    stack: &'a Stack,
+    id: ResourceId,
+    only: Option<&Address>,
+) -> Vec<String> {
+    // A new evaluation has read only the variables of these arguments.
+    let evaluation = &evaluation.for_inspection();
+    let instance = &list_instances(evaluation, stack, id, only)[0];
+    let arguments = list_key_arguments(instance.block)
+        .into_iter()
+        .filter(|name| !evaluation.argument_at(instance, name).is_known())
+        .map(String::from)
+        .collect();
+    let variables: Vec<_> = evaluation
+        .tree
+        .root_module()
+        .variables
+        .names()
+        .filter(|name| {
+            evaluation.has_read_variable(name)
+                && evaluation
+                    .variable_value(InstanceId::ROOT, name)
+                    .is_some_and(|it| !it.is_known())
+        })
+        .map(|name| format!("var.{name}"))
+        .collect();
+    if variables.is_empty() {
+        arguments
+    } else {
+        variables
+    }
+}
+
+fn list_names<'a>(
+    evaluation: &Evaluation<'a>,
+    stack: &'a Stack,
+    id: ResourceId,
+    only: Option<&Address>,
+) -> Vec<TextPattern> {
+    let evaluation = &evaluation.for_inspection();
     let mut names = Vec::new();
-    for instance in instances {
+    for instance in &list_instances(evaluation, stack, id, only) {
         if let Some(name) = find_name(evaluation, instance)
             && name.has_text()
             && !names.contains(&name)
@@ -113,6 +160,9 @@ fn list_names(evaluation: &Evaluation, instances: &[BlockInstance]) -> Vec<TextP
 
 fn find_name(evaluation: &Evaluation, instance: &BlockInstance) -> Option<TextPattern> {
     if let Some((argument, _)) = name_argument(evaluation, instance) {
+        if !is_plain_name(instance.block.base().block().label()?, &argument) {
+            return None;
+        }
         return evaluation.argument_pattern(instance, &argument);
     }
     let name = evaluation.argument_at(instance, NAME_IN_METADATA);
@@ -175,7 +225,7 @@ fn find_placement(
         None
     };
     let missing = if id.is_none() || nouns.is_empty() {
-        MissingPart::Arguments
+        MissingPart::Arguments(Vec::new())
     } else {
         MissingPart::Placement(nouns)
     };

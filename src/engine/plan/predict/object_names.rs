@@ -13,6 +13,24 @@ use crate::model::Doubt;
 /// A name with more expressions than this gets no template. This also ends a cycle of locals.
 const MAX_TEMPLATE_EXPRESSIONS: usize = 64;
 
+/// The last word of a type is a name in `aws_s3_bucket`, but the content in `aws_s3_bucket_policy`.
+const CONTENT_NOUNS: [&str; 8] = [
+    "acl",
+    "certificate",
+    "configuration",
+    "definition",
+    "document",
+    "password",
+    "policy",
+    "secret",
+];
+
+/// Like [`is_name_argument`], but no document counts.
+pub fn is_plain_name(resource_type: &str, argument: &str) -> bool {
+    is_name_argument(resource_type, argument)
+        && !CONTENT_NOUNS.iter().any(|noun| argument.ends_with(noun))
+}
+
 /// The argument that names the object of a block, and its value. If there are several, `name` wins.
 pub(crate) fn name_argument(
     evaluation: &Evaluation,
@@ -47,24 +65,34 @@ pub(super) fn unknown_name(
     (resource, argument): (&str, &str),
 ) -> UnknownName {
     let evaluation = evaluations.without_defaults;
+    let (template, first_variable) = write_template(evaluation, instance, argument);
+    let pattern = evaluation.argument_pattern(instance, argument);
+    UnknownName {
+        pattern: pattern.unwrap_or_else(TextPattern::unknown),
+        template,
+        doubt: match first_variable {
+            Some(variable) => Doubt::UnknownVariable(variable),
+            None => Doubt::UnknownArgument(format!("{resource}.{argument}").into()),
+        },
+    }
+}
+
+/// See [`UnknownName::template`]. It also returns the first unknown root variable.
+pub(super) fn write_template(
+    evaluation: &Evaluation,
+    instance: &BlockInstance,
+    argument: &str,
+) -> (Option<ArcStr>, Option<ArcStr>) {
     let mut writer = TemplateWriter {
         text: String::new(),
         first_variable: None,
         expression_count: 0,
     };
-
-    let name = instance.block.attribute(argument);
-    let written =
-        name.and_then(|name| writer.write(&evaluation.scope(instance, name.file), &name.value));
-    let pattern = evaluation.argument_pattern(instance, argument);
-    UnknownName {
-        pattern: pattern.unwrap_or_else(TextPattern::unknown),
-        template: written.map(|()| writer.text.into()),
-        doubt: match writer.first_variable {
-            Some(variable) => Doubt::UnknownVariable(variable),
-            None => Doubt::UnknownArgument(format!("{resource}.{argument}").into()),
-        },
-    }
+    let written = instance
+        .block
+        .attribute(argument)
+        .and_then(|name| writer.write(&evaluation.scope(instance, name.file), &name.value));
+    (written.map(|()| writer.text.into()), writer.first_variable)
 }
 
 /// Writes a name with its known values in place, and follows locals and the inputs of modules.

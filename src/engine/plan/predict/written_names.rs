@@ -4,6 +4,7 @@
 
 use std::sync::Arc;
 
+use arcstr::ArcStr;
 use gantrycd_identity::naming::is_name_argument;
 use gantrycd_identity::overlap::{OverlapEffect, OverlapRole, OverlapRule, OverlapType};
 use gantrycd_identity::{
@@ -14,7 +15,8 @@ use gantrycd_inputs::project::ResourceId;
 
 use super::object_names::name_argument;
 use crate::evaluation::{Evaluation, Evaluations, Instance, PlannedObject as _, StackConfigReader};
-use crate::model::{Place, PlaceMatch, ScopeKey};
+use crate::model::{LookupName, Place, PlaceMatch, ScopeKey};
+use crate::predict::object_names::write_template;
 
 /// Of the instances of a block, only the first ones are evaluated.
 const MAX_INSTANCES: usize = 64;
@@ -23,6 +25,7 @@ const MAX_INSTANCES: usize = 64;
 pub struct WrittenName {
     pub block: ResourceId,
     pub address: Address,
+    /// Has `${var.env}` for an unknown root variable.
     name: Arc<str>,
     /// The other arguments that tell objects apart, such as the zone of a DNS record.
     qualifiers: Vec<(&'static str, Qualifier)>,
@@ -42,6 +45,8 @@ enum Qualifier {
     Known(Arc<str>),
     /// It comes from a resource or a module of the same stack.
     Own,
+    /// It needs this root variable.
+    Variable(ArcStr),
     Unknown,
 }
 
@@ -61,6 +66,19 @@ impl WrittenName {
             })
     }
 
+    /// Whether a data source of its type asks for it. `Apart` also if more than the name would decide.
+    pub fn compare_with_lookup(&self, wanted: &LookupName) -> PlaceMatch {
+        let parts = self
+            .qualifiers
+            .iter()
+            .filter(|(_, it)| !matches!(it, Qualifier::Unset))
+            .count();
+        if *self.name != *wanted.text || parts > 1 || self.tags != Some(RowTags::default()) {
+            return PlaceMatch::Apart;
+        }
+        self.place.compare(wanted.place)
+    }
+
     /// The words for each unknown value that could tell two objects with this name apart.
     pub fn list_unknown_parts(&self) -> Vec<String> {
         let resource_type = &self.address.resource_type;
@@ -76,8 +94,10 @@ impl WrittenName {
             parts.push("the region".to_owned());
         }
         for (argument, qualifier) in &self.qualifiers {
-            if matches!(qualifier, Qualifier::Own | Qualifier::Unknown) {
-                parts.push(format!("`{argument}`"));
+            match qualifier {
+                Qualifier::Own | Qualifier::Unknown => parts.push(format!("`{argument}`")),
+                Qualifier::Variable(name) => parts.push(format!("var.{name}")),
+                Qualifier::Unset | Qualifier::Known(_) => {}
             }
         }
         if self.tags.is_none() {
@@ -122,7 +142,7 @@ pub(crate) fn list_written_names<'a>(evaluations: &'a Evaluations<'a>) -> Vec<Wr
 }
 
 /// The arguments whose values together can exist only once. Empty if no rule says so.
-fn list_key_arguments(block: &MergedBlock) -> Vec<&'static str> {
+pub(super) fn list_key_arguments(block: &MergedBlock) -> Vec<&'static str> {
     let Some((Mode::Managed, resource_type, _)) = block.base().resource() else {
         return Vec::new();
     };
@@ -168,7 +188,18 @@ impl NameReader<'_> {
         let block = self.evaluations.resource(id);
         let instance = evaluation.instance_at(&address, block)?;
         let (argument, name) = name_argument(evaluation, &instance)?;
-        let name = name.to_visible_text()?;
+        let (name, mut variable) = match name.to_visible_text() {
+            Some(text) => (text, None),
+            None if evaluation
+                .argument_pattern(&instance, &argument)?
+                .has_text() =>
+            {
+                let (template, variable) = write_template(evaluation, &instance, &argument);
+                (template?.as_str().into(), variable)
+            }
+            // Unrelated blocks share a name such as `var.name`.
+            None => return None,
+        };
         let provider = evaluation.placed_provider(&instance)?;
         // Most stacks have their own cluster, server or emulator.
         let is_in_cloud = provider.endpoint.is_none() && !provider.may_be_emulated;
@@ -190,6 +221,9 @@ impl NameReader<'_> {
             let qualifier = match value.to_visible_text() {
                 Some(text) => Qualifier::Known(text),
                 None if value.is_null() => Qualifier::Unset,
+                None if *path == *argument => variable
+                    .take()
+                    .map_or(Qualifier::Unknown, Qualifier::Variable),
                 None if block
                     .attribute(path)
                     .is_some_and(|it| module.refers_to_resource_or_call(&it.value)) =>

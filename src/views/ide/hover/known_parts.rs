@@ -1,7 +1,6 @@
 //! The hover of a resource without a known identity: the known part, the missing part, and one remedy.
 
-use gantrycd_base::text::capitalize;
-use gantrycd_base::text::join_names;
+use gantrycd_base::text::{capitalize, join_names};
 use gantrycd_identity::Address;
 use gantrycd_inputs::config::{BlockHeader, ConfigFile};
 use gantrycd_inputs::project::{ResourceId, StackId};
@@ -59,16 +58,28 @@ impl HoverPrinter<'_> {
         let missing = match &known.missing {
             MissingPart::Identity => "Its provider gives this type no identity".to_owned(),
             MissingPart::RecordedId => "Its identity needs the id that an apply records".to_owned(),
-            MissingPart::Arguments => "Its identity needs values that are unknown here".to_owned(),
+            MissingPart::Arguments(values) if values.is_empty() => {
+                "Its identity needs values that are unknown here".to_owned()
+            }
+            MissingPart::Arguments(values) => format!(
+                "Its identity needs the value of {}",
+                join_names(values.iter().map(code), ", ")
+            ),
             MissingPart::Placement(nouns) => {
                 format!("Its identity needs the {}", nouns.join(" and the "))
             }
         };
+        let is_repeated = self.last_missing_part.replace(missing.clone()) == missing;
         let Some(names) = format_names(&known) else {
-            return Some(format!("{missing}."));
+            return (!is_repeated).then(|| format!("{missing}."));
         };
         let noun = object_noun(stack.resource(id).base().block().label()?);
-        Some(format!("{} {names}. {missing}.", prose(&capitalize(noun))))
+        let name = format!("{} {names}.", prose(&capitalize(noun)));
+        Some(if is_repeated {
+            name
+        } else {
+            format!("{name} {missing}.")
+        })
     }
 
     /// Why no state has a resource. `None` if a fetch is the remedy, because only the server knows whether
