@@ -58,6 +58,13 @@ impl CaseRun {
             .as_ref()
     }
 
+    pub fn part(&self, wanted: View) -> Option<&ReviewedEdit> {
+        self.parts()
+            .iter()
+            .find(|(view, _)| *view == wanted)
+            .map(|(_, part)| part)
+    }
+
     /// The edit in each view that applies to it.
     pub fn parts(&self) -> &[(View, ReviewedEdit)] {
         let review = |view: View| Some((view, ReviewedEdit::new(view.write(self, self.whole()?)?)));

@@ -1,6 +1,9 @@
 //! The verdict on an edit must not depend on the states, on the moment of the owner's apply, or on the
 //! commit at which its branch has started.
 
+use crate::edit::ReviewedEdit;
+use crate::predicted_plan::write_plan;
+use crate::views::View;
 use std::collections::BTreeSet;
 use std::fs;
 use std::iter::zip;
@@ -52,15 +55,28 @@ fn list_unnamed(findings: &[Finding], pairs: &BTreeSet<Pair>) -> BTreeSet<Pair> 
     unnamed
 }
 
-fn describe(pairs: BTreeSet<Pair>) -> Vec<String> {
+fn describe(view: impl std::fmt::Debug, pairs: BTreeSet<Pair>) -> Vec<String> {
     let pairs = pairs.into_iter();
     Vec::from_iter(
-        pairs.map(|(owner, victim)| format!("no finding says that {owner} harms {victim}")),
+        pairs.map(|(owner, victim)| {
+            format!("{view:?}: no finding says that {owner} harms {victim}")
+        }),
     )
 }
 
+/// The views that differ from the whole case only in their states.
+fn list_state_views(case: &CaseRun) -> impl Iterator<Item = &(View, ReviewedEdit)> {
+    case.parts().iter().filter(|(view, _)| {
+        matches!(
+            view,
+            View::WithoutOwner | View::WithoutVictim | View::WithoutStates
+        )
+    })
+}
+
 pub fn an_edit_that_warns_with_states_names_its_victim_without_them(case: &CaseRun) -> Violations {
-    let [with_states, without_states] = case.edits()?;
+    let with_states = case.whole()?;
+    let without_states = case.part(View::WithoutStates)?;
     let mut pairs = list_victims(&with_states.findings, |_| true);
     if case.base.is_none() && !pairs.is_empty() {
         // In many made-up cases, only the states have the link.
@@ -72,7 +88,52 @@ pub fn an_edit_that_warns_with_states_names_its_victim_without_them(case: &CaseR
                 .any(|it| (it.owner.stack(), it.user.stack()) == *pair)
         });
     }
-    (!pairs.is_empty()).then(|| describe(list_unnamed(&without_states.findings, &pairs)))
+    if pairs.is_empty() {
+        return None;
+    }
+    Some(
+        list_state_views(case)
+            .flat_map(|(view, part)| describe(view, list_unnamed(&part.findings, &pairs)))
+            .collect(),
+    )
+}
+
+fn list_unwarned(findings: &[Finding], pairs: &BTreeSet<Pair>) -> BTreeSet<Pair> {
+    let failures: Vec<_> = list_failures(findings).cloned().collect();
+    list_unnamed(&failures, pairs)
+}
+
+pub fn a_further_state_plan_or_module_ends_no_warning(case: &CaseRun) -> Violations {
+    let whole = case.whole()?;
+    // Otherwise the edit is harmless, and the law `stateless` decides.
+    list_failures(&whole.findings).next()?;
+    let mut violations = Vec::new();
+    let stateless = list_victims(&case.part(View::WithoutStates)?.findings, |_| true);
+    for (view, part) in list_state_views(case) {
+        violations.extend(describe(view, list_unwarned(&part.findings, &stateless)));
+    }
+    for part in list_state_views(case)
+        .map(|(_, part)| part)
+        .chain(case.part(View::MissingModule))
+    {
+        violations.extend(describe(
+            "whole",
+            list_unwarned(&whole.findings, &list_victims(&part.findings, |_| true)),
+        ));
+    }
+    let pairs = list_victims(&whole.findings, |_| true);
+    if let Some((owner, _)) = pairs.first()
+        && let Some(plan) = case
+            .plans
+            .get(owner.name())
+            .cloned()
+            .or_else(|| write_plan(&whole.snapshot, &whole.snapshot.stacks[*owner]))
+    {
+        let mut edit = Edit::new(case)?;
+        edit.fixture.add_plan(owner.name(), &plan);
+        violations.extend(describe("plan", list_unwarned(&edit.review(), &pairs)));
+    }
+    Some(violations)
 }
 
 fn to_verdict(findings: &[Finding]) -> BTreeSet<String> {
@@ -131,9 +192,55 @@ pub fn apply_destructions(stack: &Stack) -> bool {
     !destroyed.is_empty()
 }
 
+/// Copies the objects that a stack takes over into its state. Returns whether there are any.
+fn apply_takeovers(stack: &Stack, before: &ReviewedEdit) -> bool {
+    let Some(mut state) = read_state(stack) else {
+        return false;
+    };
+    let snapshot = &before.gate.snapshot;
+    let mut taken = Vec::new();
+    for finding in before
+        .findings
+        .iter()
+        .filter(|it| it.stack() == Some(stack.id) && it.caused_harm() == Some(Harm::TakesOver))
+    {
+        let rows = finding.parties[0]
+            .row()
+            .zip(finding.conflict.as_ref().unwrap().victim_rows().next());
+        let Some((own, other)) = rows else { continue };
+        let address = snapshot.address(own);
+        let of_victim = read_state(snapshot.stack(other)).unwrap_or_default();
+        for (recorded, resource, instance) in list_instances(&of_victim) {
+            if recorded == *snapshot.address(other)
+                && address.to_string() == format!("{}.{}", recorded.resource_type, address.name)
+            {
+                taken.push(serde_json::json!({
+"mode": "managed", "type": resource["type"], "name": address.name.as_str(),
+"provider": resource["provider"], "instances": [{ "attributes": instance["attributes"] }],
+}));
+            }
+        }
+    }
+    state["resources"]
+        .as_array_mut()
+        .unwrap()
+        .extend_from_slice(&taken);
+    fs::write(&stack.local_state().unwrap().path, state.to_string()).unwrap();
+    !taken.is_empty()
+}
+
 pub fn the_apply_of_the_owner_ends_no_finding(case: &CaseRun) -> Violations {
     let [with_states, without_states] = case.edits()?;
-    let mut pairs = list_victims(&with_states.findings, |harm| harm == Harm::Breaks);
+    // After the apply of the old stack, a half move has no victim: the new stack creates an empty object.
+    let harms: Vec<_> = with_states
+        .findings
+        .iter()
+        .filter(|it| it.code != "unfinished-move")
+        .cloned()
+        .collect();
+    let mut pairs = list_victims(&harms, |harm| {
+        matches!(harm, Harm::Breaks | Harm::Destroys | Harm::TakesOver)
+    });
     if pairs.is_empty() {
         return None;
     }
@@ -141,8 +248,14 @@ pub fn the_apply_of_the_owner_ends_no_finding(case: &CaseRun) -> Violations {
     pairs = &pairs - &list_unnamed(&without_states.findings, &pairs);
     let edit = Edit::new(case)?;
     let snapshot = edit.fixture.snapshot();
-    pairs.retain(|(owner, _)| apply_destructions(&snapshot.stacks[*owner]));
-    (!pairs.is_empty()).then(|| describe(list_unnamed(&edit.review(), &pairs)))
+    let mut owners: BTreeSet<_> = pairs.iter().map(|(owner, _)| *owner).collect();
+    owners.retain(|owner| {
+        let stack = &snapshot.stacks[*owner];
+        let has_destroyed = apply_destructions(stack);
+        apply_takeovers(stack, with_states) || has_destroyed
+    });
+    pairs.retain(|(owner, _)| owners.contains(owner));
+    (!pairs.is_empty()).then(|| describe("applied", list_unnamed(&edit.review(), &pairs)))
 }
 
 /// Whether the real shape has each part that the assumed one knows.

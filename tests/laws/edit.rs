@@ -121,8 +121,8 @@ impl Edit {
         review_for_editor(self.fixture.workspace(), &self.older, &OlderFiles::new())
     }
 
-    /// Takes two of three unedited blocks out of the checkout and its base. Returns the files of the tip,
-    /// which adds these blocks.
+    /// Gives the checkout and its base an older version of most unedited blocks. Returns the files of the tip,
+    /// which adds, deletes or edits these blocks.
     pub fn fall_behind(&mut self) -> OlderFiles {
         let (snapshot, mut newer, mut count) = (self.fixture.snapshot(), OlderFiles::new(), 0);
         let files = BTreeMap::from_iter(
@@ -148,8 +148,15 @@ impl Edit {
             {
                 let text = format!("{}\n", file.source().slice(block.span));
                 count += 1;
-                if count % 3 != 0 && base.contains(&text) {
-                    [base, own] = [base, own].map(|it| it.replacen(&text, "", 1));
+                let label = format!("\"{}\"", block.labels.last().unwrap().text);
+                let older = match count % 5 {
+                    1 | 4 => String::new(),
+                    2 => text.replacen("= \"", "= \"older-", 1),
+                    3 => text.replacen(&label, &format!("\"older_{count}\""), 1) + &text,
+                    _ => continue,
+                };
+                if base.contains(&text) {
+                    [base, own] = [base, own].map(|it| it.replacen(&text, &older, 1));
                 }
             }
             if base != tip {

@@ -5,7 +5,7 @@ use std::fs;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_checks::{Finding, Fix, Severity};
-use gantrycd_plan::Action;
+use gantrycd_plan::{Action, ResolvedRow, Stack};
 use gantrycd_views::ide;
 
 use crate::case_run::CaseRun;
@@ -197,18 +197,27 @@ fn list_destroyed(snapshot: &Snapshot) -> BTreeSet<String> {
 
 /// The forgotten objects that no stack keeps or imports.
 fn list_abandoned(snapshot: &Snapshot) -> BTreeSet<String> {
+    let recorded_id = |stack: &Stack, row: &ResolvedRow| {
+        stack
+            .records()
+            .find(|it| it.row.address == row.address)
+            .map(|it| {
+                (
+                    it.row.address.resource_type.clone(),
+                    it.row.attributes.full_id().map(ToString::to_string),
+                )
+            })
+    };
     let rows = || {
         snapshot
             .stacks
             .plan_all()
-            .flat_map(|stack| stack.rows.unpack_all().iter().map(|row| (stack.id, row)))
+            .flat_map(|stack| stack.rows.unpack_all().iter().map(move |row| (stack, row)))
     };
     let mut abandoned = BTreeSet::new();
     for (stack, row) in rows().filter(|(_, row)| row.change.action == Action::Forget) {
-        let is_kept = rows().any(|(_, other)| {
-            other.address.resource_type == row.address.resource_type
-                && other.keeps_object()
-                && other.recorded_claim() == row.recorded_claim()
+        let is_kept = rows().any(|(owner, other)| {
+            other.keeps_object() && recorded_id(owner, other) == recorded_id(stack, row)
         });
         let is_imported = snapshot
             .stacks
@@ -216,7 +225,7 @@ fn list_abandoned(snapshot: &Snapshot) -> BTreeSet<String> {
             .flat_map(|it| it.imports.by_address.keys())
             .any(|it| it.resource_type == row.address.resource_type);
         if !is_kept && !is_imported {
-            abandoned.insert(format!("{} of {stack}", row.address));
+            abandoned.insert(format!("{} of {}", row.address, stack.id));
         }
     }
     abandoned

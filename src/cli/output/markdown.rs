@@ -232,8 +232,12 @@ impl SummaryPage<'_> {
 
     fn not_compared(&self) -> String {
         let snapshot = self.report.snapshot;
-        let gaps = &self.report.gap_lines;
-        let mut lines = Vec::from_iter(gaps.iter().map(|line| self.prose(line)));
+        let gaps = self
+            .report
+            .unchecked_lines
+            .iter()
+            .chain(&self.report.gap_lines);
+        let mut lines: Vec<_> = gaps.map(|line| self.prose(line)).collect();
         if self.report.summary.index.has_failed() {
             lines.push("Other repositories: the organization index did not answer.".to_owned());
         }

@@ -72,7 +72,14 @@ pub(super) fn print(report: &CheckReport, options: &OutputOptions) -> Result<(),
     if matches!(options.format, CheckFormat::Github | CheckFormat::Gitlab) {
         let coverage = &report.summary.coverage;
         match report.summary.since {
-            Some(_) => super::print_gaps(coverage, report.gap_lines.iter().map(String::as_str)),
+            Some(_) => super::print_gaps(
+                coverage,
+                report
+                    .unchecked_lines
+                    .iter()
+                    .chain(&report.gap_lines)
+                    .map(String::as_str),
+            ),
             None => super::print_coverage(coverage),
         }
     } else if options.is_quiet

@@ -3,7 +3,7 @@
 use gantrycd_analysis::{ChangeReach, Snapshot, TouchedObject};
 use gantrycd_base::text::count_noun;
 use gantrycd_checks::{Finding, Fix, Problem, ReportProblems, list_fixes};
-use gantrycd_views::setup::{Advisor, CoverageReport, Recommendation};
+use gantrycd_views::setup::{Advisor, CoverageReport, Recommendation, describe_unchecked_edits};
 use serde::Serialize;
 
 use super::problem_counts::ProblemCounts;
@@ -20,6 +20,8 @@ pub(crate) struct CheckReport<'a> {
     /// The same findings, joined by cause.
     pub(super) problems: Vec<Problem<'a>>,
     pub(super) places: ReportProblems<'a>,
+    /// The edits of a change that were not compared.
+    pub(super) unchecked_lines: Vec<String>,
     /// The gaps for people. With `--since`, only those that concern the change have a line.
     pub(super) gap_lines: Vec<String>,
     /// Whether one of these gaps can hide a problem.
@@ -57,9 +59,13 @@ impl<'a> CheckReport<'a> {
             }
             _ => (coverage.summary_lines(), !coverage.gaps.is_empty()),
         };
+        let mut unchecked_lines = Vec::new();
         if let Some(review) = &workspace.review {
+            if let Some(change) = &change {
+                unchecked_lines = describe_unchecked_edits(&change.unchecked, has_details);
+            }
             gap_lines.splice(..0, review.summary.gaps.iter().cloned());
-            has_gaps |= !review.summary.gaps.is_empty();
+            has_gaps |= !review.summary.gaps.is_empty() || !unchecked_lines.is_empty();
         }
         let places = ReportProblems::new(snapshot, findings);
         Self {
@@ -68,6 +74,7 @@ impl<'a> CheckReport<'a> {
             findings,
             problems: places.list(),
             places,
+            unchecked_lines,
             gap_lines,
             has_gaps,
             has_details,

@@ -5,7 +5,7 @@ use gantrycd_base::text::{count_noun, escape_control_characters};
 use super::problem_counts::ProblemCounts;
 use super::report::CheckReport;
 
-/// The summary line, and its notes below it.
+/// The edits that were not compared, the summary line, and its notes below it.
 pub(super) fn render(report: &CheckReport, problems: ProblemCounts) -> String {
     let step = report.recommend().map(|step| step.to_string());
     let lines = match step {
@@ -19,7 +19,13 @@ pub(super) fn render(report: &CheckReport, problems: ProblemCounts) -> String {
         .map(|line| format!("  {}\n", escape_control_characters(line)));
     let omitted = describe_outside_paths(report).map(|note| note + "\n");
     let rest = gaps.chain(step.clone()).chain(omitted);
-    summary_line(report, problems) + &String::from_iter(rest)
+    report
+        .unchecked_lines
+        .iter()
+        .map(|line| format!("{}\n", escape_control_characters(line)))
+        .chain([summary_line(report, problems)])
+        .chain(rest)
+        .collect()
 }
 
 pub(super) fn summary_line(report: &CheckReport, problems: ProblemCounts) -> String {

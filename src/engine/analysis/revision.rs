@@ -23,32 +23,33 @@ mod searches;
 mod shared_objects;
 mod successors;
 pub(crate) mod touched;
+pub(crate) mod unchecked_edits;
 mod unwritten_readers;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use gantrycd_base::files::Overlay;
-use gantrycd_claims::{RowRef, SharedKey};
-use gantrycd_identity::Address;
-use gantrycd_inputs::project::{Assumptions, StackId, StackInput, StateAddress, Workspace};
-use gantrycd_plan::moves::MoveSign;
-use gantrycd_plan::{LazyStack, PendingImport};
-
-use crate::harm::outputs::{find_reviewed_reads, review_reads};
-use crate::snapshot::edited_texts::EditedTexts;
-use crate::snapshot::overview::Overview;
-use crate::{AbandonedState, Analyzer, CutSearches, Snapshot, SnapshotDiff};
 use assumptions::AssumedStacks;
 use bases::BaseRevisions;
 use defaults::confirm_older_defaults;
 use equal_blocks::{PastedBlocks, find_pasted_blocks};
 use former_objects::{FormerObject, find_former_objects};
+use gantrycd_base::files::Overlay;
+use gantrycd_claims::{RowRef, SharedKey};
+use gantrycd_identity::Address;
+use gantrycd_inputs::project::{Assumptions, StackId, StackInput, StateAddress, Workspace};
+use gantrycd_plan::moves::MoveSign;
+use gantrycd_plan::{Action, LazyStack, PendingImport};
 use heirs::find_inherited_states;
 use orphans::{OrphanedUse, find_orphaned_uses, find_stacks_without_ids};
 use pasted_blocks::{AddedSigns, find_added_signs};
 use retirements::find_retirements;
 use successors::{find_successors, has_configuration};
+
+use crate::harm::outputs::{find_reviewed_reads, review_reads};
+use crate::snapshot::edited_texts::EditedTexts;
+use crate::snapshot::overview::Overview;
+use crate::{AbandonedState, Analyzer, CutSearches, Snapshot, SnapshotDiff};
 
 pub use merges::{MergedStack, find_merged_stacks};
 
@@ -305,14 +306,23 @@ impl Snapshot {
 }
 
 impl OlderSnapshot {
-    /// Whether the change adds the block of a recorded row. The user has then applied the change
+    /// Whether only the change gives a recorded row its block or its object. The user has then applied it
     /// already, and the row does not belong to the older revision.
     pub fn is_applied_later(&self, row: RowRef) -> bool {
         let stacks = [&self.snapshot, &self.current].map(|it| it.stacks.get_lazy(row.stack));
         let [Some(old), Some(new)] = stacks else {
             return false;
         };
-        let has_block = |stack: &LazyStack| stack.force().rows[row.row].resource_id.is_some();
+        let fits_only_today = || {
+            let before = &old.force().rows[row.row];
+            let after = &new.force().rows[row.row];
+            after.resource_id.is_some()
+                && (before.resource_id.is_none()
+                    || matches!(
+                        before.change.action,
+                        Action::Destroy | Action::Replace | Action::Rename
+                    ) && matches!(after.change.action, Action::Keep | Action::Update))
+        };
         // A local state moves with its directory.
         let mut successors = self.revision.successors.values();
         let is_moved = !has_configuration(old) && successors.any(|it| *it == Some(row.stack));
@@ -321,8 +331,7 @@ impl OlderSnapshot {
             && old.has_same_state(new)
             && row.row.index() < old.record_count()
             && !old.has_same_changes(new)
-            && !has_block(old)
-            && has_block(new)
+            && fits_only_today()
     }
 }
 

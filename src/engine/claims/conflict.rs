@@ -126,6 +126,10 @@ pub enum WeakUse {
     InList,
     /// An output has the new id, so the next apply of the user gets it.
     NeedsApply,
+    /// The apply that destroys the object also creates one with its name.
+    Recreated,
+    /// The other manager of the object may have forgotten it, or may never have had it.
+    MayRemain,
     /// Neither the change nor its base has the block of the recorded data source.
     OnlyInState,
     /// The data source now asks for a name that no stack declares.

@@ -52,6 +52,7 @@ pub use names::{Grade, NameOwner, Uncertainty};
 pub use object_uses::IdentityMatches;
 pub use order::WaitReason;
 pub use outputs::MissingOutput;
+pub use readers::OwnerlessReader;
 
 pub use published::{
     IdRole, IndexSubject, OtherStack, OtherStacks, OtherUse, RecordedAs, RecordedId, RecordedUse,

@@ -23,6 +23,9 @@ pub struct Reader<'a> {
     pub name: Option<LookupName>,
 }
 
+/// A recorded data source, its type, and the name that it asks for.
+pub type OwnerlessReader<'a> = (RowRef, &'a str, &'a LookupName);
+
 /// Whether a new object gets the name of a removed one.
 #[derive(PartialEq, Eq)]
 pub(super) enum Succession {
@@ -98,6 +101,33 @@ impl ClaimIndex {
         };
         let conflict = self.broken_readers(owner, &self.readers_of(&self.object_of(owner), &key));
         conflict.is_some_and(|it| it.parties().any(|party| party == dependency.reader))
+    }
+
+    /// The recorded data sources whose object no row manages.
+    pub fn list_ownerless_readers(&self) -> Vec<OwnerlessReader<'_>> {
+        let mut readers = Vec::new();
+        for facts in self.all_facts() {
+            for used in facts
+                .objects
+                .select(|key| key.is_reader && key.timing.is_recorded())
+            {
+                if let UseRole::Reader(reader) = &used.role
+                    && let Some(name) = &reader.name
+                    && used.realm.is_none()
+                    && self.managers_of(&used.key()).is_empty()
+                {
+                    readers.push((
+                        RowRef {
+                            stack: facts.id,
+                            row: used.row,
+                        },
+                        &*used.address.resource_type,
+                        &**name,
+                    ));
+                }
+            }
+        }
+        readers
     }
 
     /// Whether a row destroys an object that holds data, and a new object certainly gets its id.

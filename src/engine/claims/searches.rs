@@ -257,7 +257,8 @@ impl ClaimIndex {
                 owner
                     .uses_of_row(row)
                     .first()
-                    .is_some_and(|it| it.realm == found.realm)
+                    // An assumed row with a generated id has no identity.
+                    .map_or(!owner.state.is_known(), |it| it.realm == found.realm)
                     && self.may_mean_object(reader.into(), owner, row, id)
             }
             None => self.can_use_id(reader.into(), owner, row, id),

@@ -4,6 +4,9 @@
 
 mod outputs;
 mod rows;
+mod values;
+
+pub use values::{ChangedValues, apply_with_values};
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -45,6 +48,7 @@ pub fn assume_applied([old, new]: [&LazyStack; 2], registry: &IdentityRegistry) 
         state: Some(AssumedState {
             applied: applied_configuration(old, registry).clone(),
             reads: BTreeMap::new(),
+            found_ids: BTreeMap::new(),
             collided: BTreeSet::new(),
             copy: None,
         }),

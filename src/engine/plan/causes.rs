@@ -17,4 +17,4 @@ pub use leaders::find_leader;
 pub use literals::{LiteralEdit, literal_edits};
 pub use output_sources::{find_leader_of_output, find_lost_keys, find_output_sources};
 pub use source_locator::{ChangeSource, Likelihood};
-pub use stack_edits::{EditInterest, OlderStack, ResourceEdit, StackEdits};
+pub use stack_edits::{OlderStack, ResourceEdit, StackEdits};

@@ -5,7 +5,7 @@ pub(crate) mod answers;
 mod change;
 mod configs;
 mod context;
-mod doubt;
+pub(crate) mod doubt;
 mod endpoint;
 mod footprint;
 mod gap;

@@ -68,12 +68,12 @@ pub(crate) fn name_missing_part(reason: GapReason) -> Option<&'static str> {
         | GapReason::UnreadableValues
         | GapReason::EncryptedFile
         | GapReason::UnreadFormat => "readable files",
-        GapReason::UnnamedStack | GapReason::StackOrModule => "stacks",
+        GapReason::UnnamedStack | GapReason::StackOrModule => "a backend or a caller",
         GapReason::UnknownScope | GapReason::UnknownScopeWithoutKey => "account ids",
         GapReason::UnknownRegion => "regions",
         GapReason::UnknownZone => "zones",
         GapReason::UnknownEndpoint => "server addresses",
-        GapReason::UnknownValue | GapReason::UnconfirmedDefault => "values",
+        GapReason::UnknownValue | GapReason::UnconfirmedDefault => "known values",
         GapReason::InvalidTag => "valid tags",
         GapReason::UnsupportedProvider | GapReason::NoRule => "support for types",
         GapReason::Limit => "a complete analysis",

@@ -1,11 +1,12 @@
 //! The coverage in words, with the remedy for each gap. All outputs print this.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::mem::{Discriminant, discriminant};
 use std::time::SystemTime;
 
 use gantrycd_analysis::{
-    ChangeReach, Coverage, Gap, Snapshot, count_reviewed_coverage, count_stack_coverage,
+    ChangeReach, Coverage, EditObstacle, Gap, Snapshot, UncheckedEdit, count_reviewed_coverage,
+    count_stack_coverage,
 };
 use gantrycd_base::text::{count_noun, join_briefly, join_first};
 use gantrycd_inputs::project::StackId;
@@ -51,9 +52,6 @@ pub struct GapReport {
     without_remedy: String,
     #[serde(skip)]
     only_remedy: Option<Discriminant<Remedy>>,
-    /// Its causes, or else its stacks.
-    #[serde(skip)]
-    subjects: Vec<String>,
 }
 
 fn serialize_reason<S: serde::Serializer>(reason: &GapReason, out: S) -> Result<S::Ok, S::Error> {
@@ -90,7 +88,6 @@ impl CoverageReport {
                 message: format!("Stacks are missing: {}", proposal.remedy()),
                 without_remedy: "Stacks are missing".to_owned(),
                 only_remedy: Some(discriminant(&proposal.remedy())),
-                subjects: Vec::new(),
             });
         }
         report
@@ -190,32 +187,62 @@ impl CoverageReport {
         lines
     }
 
-    /// The lines for a pull request. Its author does not set up the workspace, so all gaps of the
-    /// set-up share one line without remedies.
+    /// The lines for a pull request. Its author does not set up the workspace, so the usual gaps of the
+    /// set-up show only [at an edit](describe_unchecked_edits).
     pub fn lines_for_change(&self) -> Vec<String> {
-        let (mut lines, mut missing) = (Vec::new(), Vec::<(&str, BTreeSet<&String>)>::new());
-        for gap in &self.gaps {
-            let Some(noun) = name_missing_part(gap.reason) else {
-                lines.push(gap.message.clone());
-                continue;
-            };
-            match missing.iter_mut().find(|(known, _)| *known == noun) {
-                Some((_, subjects)) => subjects.extend(&gap.subjects),
-                None => missing.push((noun, gap.subjects.iter().collect())),
-            }
-        }
-        if !missing.is_empty() {
-            let parts = missing
-                .iter()
-                .map(|(noun, subjects)| match subjects.first() {
-                    Some(only) if subjects.len() == 1 => format!("{noun} ({only})"),
-                    _ => (*noun).to_owned(),
-                });
-            let parts = Vec::from_iter(parts).join(", ");
-            lines.push(format!("Missing: {parts}. See `gantrycd-ls status`"));
-        }
-        lines
+        self.gaps
+            .iter()
+            .filter_map(|gap| match gap.reason {
+                // These can hide the edit itself, or a whole reader.
+                GapReason::UnreadUnits
+                | GapReason::UnreadableFile
+                | GapReason::UnreadableValues
+                | GapReason::EncryptedFile
+                | GapReason::EmptySubmodule
+                | GapReason::SparseCheckout
+                | GapReason::OldState
+                | GapReason::UnknownUses
+                | GapReason::UnknownReplacements
+                | GapReason::Limit => Some(gap.without_remedy.clone()),
+                reason if name_missing_part(reason).is_none() => Some(gap.message.clone()),
+                _ => None,
+            })
+            .collect()
     }
+}
+
+/// One line for each obstacle.
+pub fn describe_unchecked_edits(edits: &[UncheckedEdit], names_all: bool) -> Vec<String> {
+    let mut groups: BTreeMap<String, (BTreeSet<&str>, BTreeSet<StackId>)> = BTreeMap::new();
+    for edit in edits {
+        let (reason, users) = match &edit.obstacle {
+            EditObstacle::Gap(gap) => match name_missing_part(*gap) {
+                Some(part) => (format!("for lack of {part}"), &[][..]),
+                // This gap has a line of its own.
+                None => continue,
+            },
+            EditObstacle::UnreadCode(users) => ("with the unread modules".to_owned(), &users[..]),
+            EditObstacle::UnknownOwner(users) => {
+                ("with an unknown dependency".to_owned(), &users[..])
+            }
+        };
+        let (subjects, stacks) = groups.entry(reason).or_default();
+        subjects.insert(&edit.subject);
+        stacks.extend(users);
+    }
+    groups
+        .into_iter()
+        .map(|(mut reason, (subjects, stacks))| {
+            if !stacks.is_empty() {
+                reason += &format!(" of {}", join_briefly(stacks.len(), stacks));
+            }
+            let shown = if names_all { subjects.len() } else { MAX_GAPS };
+            format!(
+                "Not compared {reason}: {}",
+                join_first(shown, subjects.len(), subjects)
+            )
+        })
+        .collect()
 }
 
 impl GapReport {
@@ -241,12 +268,6 @@ impl GapReport {
                 .as_ref()
                 .filter(|it| it.is_single())
                 .map(|it| discriminant(it.first())),
-            // The name of a limit tells less than its stack.
-            subjects: if gap.main_causes.is_empty() || gap.reason == GapReason::Limit {
-                gap.stacks.iter().map(ToString::to_string).collect()
-            } else {
-                gap.main_causes.iter().map(ToString::to_string).collect()
-            },
         }
     }
 }

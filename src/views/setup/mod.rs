@@ -32,20 +32,20 @@ mod workspaces;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use backend_config::ArgumentTexts;
+use backend_files::BackendChoice;
+use directory_placeholders::add_directory_placeholders;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{count_noun, join_names};
 use gantrycd_inputs::project::LikelyRole;
 use gantrycd_inputs::settings::Tool;
-
-use backend_config::ArgumentTexts;
-use backend_files::BackendChoice;
-use directory_placeholders::add_directory_placeholders;
 use gap_remedies::find_missing_var_file;
 use remedy::Remedy;
 use repository::{Repository, StackDirectory};
 
 pub use coverage_report::CoverageReport;
 pub(crate) use coverage_report::GapReport;
+pub use coverage_report::describe_unchecked_edits;
 pub use next_step::{Advisor, NextStep, environment_advice, find_first_scope};
 pub use outside_files::OutsideFile;
 pub use recommendation::Recommendation;

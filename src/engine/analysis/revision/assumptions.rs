@@ -3,14 +3,18 @@
 //! Planning all stacks with such a state would take too long. So an edited stack gets it if the planner
 //! finds a difference, and then the users of its changed objects get theirs.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use gantrycd_claims::{ObjectKey, RowRef, User};
 use gantrycd_identity::{Address, IdOrigin, Identity};
 use gantrycd_inputs::project::{
-    AssumedRead, AssumedState, Assumptions, FoundObjects, StackId, StackInput,
+    AssumedRead, AssumedState, Assumptions, FoundObjects, ReadableOutputs, StackId, StackInput,
 };
-use gantrycd_plan::assumed::{ChangeEffect, applied_configuration, assume_applied};
+use gantrycd_plan::assumed::{
+    ChangeEffect, ChangedValues, applied_configuration, apply_with_values, assume_applied,
+};
 use gantrycd_plan::{LazyStack, overlap_uses_of_row};
 use rayon::prelude::*;
 
@@ -19,12 +23,56 @@ use super::defaults::{find_confirmed_defaults, find_edited_values};
 use super::readers::{OlderObject, ReaderSearch};
 use super::searches::resolve_searches;
 use crate::harm::uses::users_of;
+use crate::revision::searches::ResolvedSearch;
 use crate::{CutSearches, Snapshot};
 
 /// The assumptions about all stacks, by today's id.
 pub(super) struct AssumedStacks<'a> {
     older: &'a OlderSnapshot,
     pub all: BTreeMap<StackId, Assumptions>,
+    /// The older version of each reader of a changed value, with the value that it has read.
+    value_readers: BTreeMap<StackId, StackInput>,
+}
+
+/// All that the change takes from the users of one stack.
+struct ChangedObjects {
+    owner: StackId,
+    /// The objects that end, lose a name, or get another value.
+    rows: Vec<RowRef>,
+    values: ChangedValues,
+}
+
+impl ChangedObjects {
+    fn list(older: &OlderSnapshot, planned: &Snapshot) -> Vec<Self> {
+        older
+            .revision
+            .edited
+            .par_iter()
+            // An edit with an effect has given its stack an assumed state.
+            .filter(|(id, _)| planned.stacks.lazy(**id).state.is_some())
+            .map(|(&owner, old)| {
+                let values = ChangedValues::find(old, older.current.stacks.lazy(owner));
+                let mut rows = older.list_harmful_rows(planned, owner);
+                if !values.parameters.is_empty() {
+                    let passed = planned
+                        .stacks
+                        .lazy(owner)
+                        .passed_values()
+                        .found
+                        .keys()
+                        .map(|&row| RowRef { stack: owner, row });
+                    rows.extend(
+                        passed.filter(|row| values.parameters.contains_key(planned.address(*row))),
+                    );
+                }
+                Self {
+                    owner,
+                    rows,
+                    values,
+                }
+            })
+            .collect()
+    }
 }
 
 impl<'a> AssumedStacks<'a> {
@@ -39,6 +87,7 @@ impl<'a> AssumedStacks<'a> {
         Self {
             older,
             all: all.collect(),
+            value_readers: BTreeMap::new(),
         }
     }
 
@@ -53,34 +102,95 @@ impl<'a> AssumedStacks<'a> {
         {
             return;
         }
-        let edited = older.revision.edited.keys();
-        let losses = Vec::from_iter(edited.flat_map(|id| older.list_harmful_rows(planned, *id)));
-        let users = losses.iter().flat_map(|row| list_users(planned, *row));
-        for user in BTreeSet::from_iter(users) {
-            self.assume(user);
-        }
-        if !losses.is_empty() {
-            let search = ReaderSearch::new([&older.snapshot, &older.current]);
-            for rows in losses.chunk_by(|a, b| a.stack == b.stack) {
-                self.add_readers(&search, planned, rows);
+        let changed = ChangedObjects::list(older, planned);
+        let search = LazyCell::new(|| ReaderSearch::new([&older.snapshot, &older.current]));
+        for objects in &changed {
+            for user in objects
+                .rows
+                .iter()
+                .flat_map(|row| list_users(planned, *row))
+            {
+                self.assume(user);
+            }
+            self.add_output_readers(objects);
+            if !objects.rows.is_empty() {
+                self.add_readers(&search, planned, objects);
             }
         }
-        let lost = losses.iter().map(|row| (row.stack, planned.address(*row)));
-        for search in resolve_searches(older, &lost.collect()) {
-            for owner in search.edited.into_iter().chain([search.owner]) {
-                self.assume(owner);
+        let lost = changed
+            .iter()
+            .flat_map(|it| &it.rows)
+            .map(|row| (row.stack, planned.address(*row)))
+            .collect();
+        for search in resolve_searches(older, &lost) {
+            self.add_search(search);
+        }
+        self.apply_value_readers();
+    }
+
+    fn add_search(&mut self, search: ResolvedSearch) {
+        for owner in search.edited.into_iter().chain([search.owner]) {
+            self.assume(owner);
+        }
+        self.add_read(search.reader, search.address, search.read);
+        if let Some(state) = self.assume(search.owner) {
+            for (address, id) in search.recorded_ids {
+                state
+                    .found_ids
+                    .entry(address.clone())
+                    .or_default()
+                    .insert(id);
             }
-            self.add_read(search.reader, search.address, search.read);
         }
     }
 
-    /// `rows` are of one stack.
-    fn add_readers(&mut self, search: &ReaderSearch, planned: &Snapshot, rows: &[RowRef]) {
+    fn add_output_readers(&mut self, ChangedObjects { owner, values, .. }: &ChangedObjects) {
+        let claims = &self.older.current.claims;
+        for state in claims.facts(*owner).state.addresses() {
+            for &reader in claims.states.readers(state) {
+                if values
+                    .output_names
+                    .iter()
+                    .any(|name| claims.facts(reader).may_use_output(state, name))
+                    && let Some(input) = self.add_value_reader(reader)
+                {
+                    input.readable_states.replace_outputs(
+                        state,
+                        *owner,
+                        ReadableOutputs::Planned(values.outputs.clone()),
+                    );
+                }
+            }
+        }
+    }
+
+    /// `None` if the reader needs no assumed state.
+    fn add_value_reader(&mut self, id: StackId) -> Option<&mut StackInput> {
+        self.assume(id)?;
+        let [old, _] = self.older.find_versions(id)?;
+        Some(
+            self.value_readers
+                .entry(id)
+                .or_insert_with(|| old.pinned_input()),
+        )
+    }
+
+    fn apply_value_readers(&mut self) {
         let older = self.older;
-        let old = &older.revision.edited[&rows[0].stack];
+        for (id, input) in std::mem::take(&mut self.value_readers) {
+            if let Some([old, _]) = older.find_versions(id)
+                && let Some(state) = self.assume(id)
+            {
+                state.applied = apply_with_values(old, input, &older.snapshot.registry);
+            }
+        }
+    }
+
+    fn add_readers(&mut self, search: &ReaderSearch, planned: &Snapshot, changed: &ChangedObjects) {
+        let old = &self.older.revision.edited[&changed.owner];
         let unscoped = OlderObject::list(old.force()).filter(|it| it.missing_scope.is_some());
         let mut unscoped = BTreeMap::from_iter(unscoped.map(|it| (it.address, it)));
-        for &row in rows {
+        for &row in &changed.rows {
             let Some(claim) = planned.row(row).recorded_claim() else {
                 continue;
             };
@@ -104,6 +214,12 @@ impl<'a> AssumedStacks<'a> {
                         is_scope_assumed: found.is_scope_assumed,
                     };
                     self.add_read(found.stack, &found.read.address, read);
+                    if let Some(value) = changed.values.parameters.get(address)
+                        && let Some(input) = self.add_value_reader(found.stack)
+                    {
+                        Arc::make_mut(input.read_values.get_or_insert_default())
+                            .insert(found.read.address.clone(), value.clone());
+                    }
                 }
             }
         }
@@ -229,10 +345,7 @@ impl OlderSnapshot {
             return Vec::new();
         }
         let mut rows = Vec::from_iter(new.force().losing_rows());
-        if new.assumed.is_some() {
-            // The readers of a parameter may lose its value.
-            rows.extend(new.passed_values().found.keys());
-        }
+
         if new.plan.is_none() && old.has_same_state(new) {
             let earlier = BTreeSet::from_iter(old.force().losing_rows());
             rows.retain(|row| !earlier.contains(row));

@@ -10,10 +10,9 @@ use gantrycd_plan::predict::{deciding_variables, is_default_in_use, is_value_sho
 use gantrycd_plan::{Action, LazyStack, ResolvedRow, Stack};
 use rayon::prelude::*;
 
-use crate::Snapshot;
-
 use super::searches::list_retagged;
 use super::{OlderSnapshot, Revision};
+use crate::Snapshot;
 
 /// After an early apply, the state agrees with today's version, and the older one is like an edit of that.
 pub(super) fn confirm_older_defaults(
@@ -120,7 +119,10 @@ fn confirm(
     }
     let [old, new] = [old, new].map(|stack| stack.force().temporary());
     names.extend(find_doubted_variables([&old, &new], is_open, &edits));
-    names.retain(|name| is_default_in_use(&old, name));
+    names.retain(|name| {
+        new.input_variables.needs_confirmation(name)
+            && (is_new_in_unit(&old, name) || is_default_in_use(&old, name))
+    });
     names
 }
 
@@ -137,8 +139,18 @@ fn find_doubted_variables(
     });
     let mut names = deciding_variables(new, &doubtful, &edits.outputs);
     // The edited block may tell values apart that gave the same state before.
-    names.retain(|name| is_value_shown(old, name));
+    names.retain(|name| is_new_in_unit(old, name) || is_value_shown(old, name));
     names
+}
+
+/// A unit has its values in `inputs`, so no pipeline sets a variable that its module has just got.
+fn is_new_in_unit(old: &Stack, name: &str) -> bool {
+    old.unit.is_some()
+        && old.has_all_files()
+        && !old.completeness.inputs.is_partial()
+        && old
+            .module()
+            .is_some_and(|root| !root.variables.contains(name))
 }
 
 /// The variables with another default, or with another value that a further file may override.

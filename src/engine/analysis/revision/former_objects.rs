@@ -2,8 +2,13 @@
 //!
 //! Either the owner has applied the change already, or its module or its instances are unknown.
 
+mod new_labels;
+mod new_values;
 mod old_ids;
+mod recorded_users;
+mod searches;
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use arcstr::ArcStr;
@@ -15,14 +20,13 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 use gantrycd_plan::assumed::{ChangeEffect, applied_configuration};
 use gantrycd_plan::causes::{find_change_sources, find_leader, locate_replacing_argument};
-use gantrycd_plan::uses::{DeclaredName, IdArgument, ObjectProperties};
-use gantrycd_plan::{Action, LazyStack, PlaceMatch, overlap_uses_of_row};
+use gantrycd_plan::uses::{DeclaredName, IdArgument};
+use gantrycd_plan::{Action, LazyStack, overlap_uses_of_row};
 
 use super::OlderSnapshot;
 use super::former_outputs::find_former_outputs;
 use super::orphans::find_uses;
 use super::readers::{OlderObject, ReaderSearch};
-use super::searches::{list_candidates, list_own_objects, list_searches};
 use super::unwritten_readers::add_unwritten_readers;
 use crate::Snapshot;
 use crate::harm::uses::configured_uses;
@@ -31,12 +35,25 @@ pub struct FormerObject {
     pub owner: StackId,
     /// That of a resource, a module call, or an output as `output.NAME`.
     pub address: ArcStr,
-    /// Whether the state of the owner no longer has it.
-    pub is_gone: bool,
+    pub fate: Fate,
     /// Never empty. Each is a whole stack, because assumptions give its rows other numbers.
     pub victims: Vec<Victim>,
     /// The texts whose edit may have removed an object that is gone.
     pub causes: Vec<Location>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Fate {
+    /// The next apply takes it away.
+    Leaving,
+    /// The state of the owner no longer has it.
+    Gone,
+    /// It is the second result of a search.
+    SecondMatch,
+    /// With its new value, the victims lose their objects.
+    NewValue,
+    /// The next apply destroys this row, and creates its object under another address.
+    Relabelled(RowRef),
 }
 
 /// The victims by the address of their object.
@@ -45,6 +62,7 @@ pub(super) type VictimsByAddress = BTreeMap<ArcStr, Vec<Victim>>;
 /// `reviewed` is today's snapshot with all assumptions.
 pub(super) fn find_former_objects(older: &OlderSnapshot, reviewed: &Snapshot) -> Vec<FormerObject> {
     let mut found = Vec::new();
+    let ownerless = LazyCell::new(|| reviewed.claims.list_ownerless_readers());
     for (&owner, old) in &older.revision.edited {
         let new = older.current.stacks.lazy(owner);
         let edit = StackEdit {
@@ -57,31 +75,49 @@ pub(super) fn find_former_objects(older: &OlderSnapshot, reviewed: &Snapshot) ->
             VictimsByAddress::new(),
             find_former_outputs(older, reviewed, owner),
         );
+        let mut second = VictimsByAddress::new();
+        let mut values = VictimsByAddress::new();
         if new.state.is_none() && older.lacks_state([old, new]) {
             edit.add_unplanned_users(&mut leaving);
+            edit.add_recorded_readers(&ownerless, &mut leaving);
+            edit.add_unlinked_parameters(reviewed, &ownerless, &mut values);
+            edit.add_searches(&mut leaving);
+            edit.add_second_matches(&mut second);
         } else if reviewed.stacks.lazy(owner).local_state().is_some() && old.has_same_state(new) {
             edit.add_users_of_names(&mut gone);
             edit.add_users_of_keys(&mut gone);
-            edit.add_searches(&mut gone);
+            edit.add_recorded_readers(&ownerless, &mut gone);
+            edit.add_other_managers(&mut gone);
+            edit.add_applied_outputs(reviewed, &mut values);
+            if edit.has_applied_tags() {
+                edit.add_searches(&mut gone);
+                edit.add_second_matches(&mut second);
+            }
             edit.add_readers_of_old_ids(&mut gone);
         }
         add_unwritten_readers(older, reviewed, owner, &mut leaving);
-        for (objects, is_gone) in [(gone, true), (leaving, false)] {
+        for (objects, fate) in [
+            (gone, Fate::Gone),
+            (leaving, Fate::Leaving),
+            (second, Fate::SecondMatch),
+            (values, Fate::NewValue),
+        ] {
             for (address, victims) in objects.into_iter().filter(|(_, it)| !it.is_empty()) {
                 found.push(FormerObject {
                     owner,
-                    causes: if is_gone {
+                    causes: if fate == Fate::Gone {
                         edit.locate_causes(&address)
                     } else {
                         Vec::new()
                     },
                     address,
-                    is_gone,
+                    fate,
                     victims,
                 });
             }
         }
         found.extend(find_misnamed_objects(older, reviewed, owner));
+        found.extend(new_labels::find_relabelled_objects(older, reviewed, owner));
     }
     found
 }
@@ -105,7 +141,7 @@ fn find_misnamed_objects(
             found.push(FormerObject {
                 owner: owner.stack,
                 address: reviewed.planned_address(owner).to_string().into(),
-                is_gone: false,
+                fate: Fate::Leaving,
                 causes: Vec::new(),
                 victims: vec![weaken(victim, WeakUse::OtherName)],
             });
@@ -350,57 +386,6 @@ impl<'a> StackEdit<'a> {
                         victims.push(Victim {
                             doubt,
                             ..self.for_row(row)
-                        });
-                    }
-                }
-            }
-        }
-    }
-
-    /// The searches that find an object of the older revision, and none now.
-    fn add_searches(&self, found: &mut VictimsByAddress) {
-        // If the older revision agrees with the state, its apply gives no object other tags.
-        let [undone, pending] = [self.old, self.new].map(|stack| {
-            let changes = stack.search_changes();
-            let gained = changes.gained.found.iter().map(|it| &it.block.address);
-            (
-                BTreeSet::from_iter(gained),
-                BTreeSet::from_iter(changes.leaving.found.iter()),
-            )
-        });
-        if undone.0.is_subset(&pending.0) && undone.1.is_subset(&pending.1) {
-            return;
-        }
-        let records = self.new.temporary_records();
-        for object in list_own_objects(self.old, self.new) {
-            let types = BTreeSet::from([object.object_type]);
-            let rows = records.unpack_all().iter().map(|record| &record.row);
-            let rows = rows.filter(|it| it.address.resource_type == object.address.resource_type);
-            for reader in self
-                .current
-                .stacks
-                .iter_lazy()
-                .filter(|it| it.id != self.new.id)
-            {
-                for search in list_searches(reader, &types) {
-                    if search.finds(object)
-                        && search.place.compare(object.place) == PlaceMatch::Same
-                        && !rows
-                            .clone()
-                            .any(|it| search.may_match(&ObjectProperties::recorded(it)))
-                        && list_candidates(self.current, search).is_empty()
-                        && (rows.clone().any(|it| it.address == object.address)
-                            || self.is_lost(&object.address))
-                    {
-                        let victim = to_victim(
-                            reader.id,
-                            search.address.to_string(),
-                            search.location.clone(),
-                        );
-                        let victims = found.entry(object.address.to_string().into()).or_default();
-                        victims.push(Victim {
-                            is_read: true,
-                            ..victim
                         });
                     }
                 }

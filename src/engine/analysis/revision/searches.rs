@@ -1,4 +1,4 @@
-//! Finds the objects that a search by tags or filters means, if no state has its result.
+//! Finds the objects that a search by tags or filters means, if the state of one side is unknown.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,10 +10,9 @@ use gantrycd_inputs::project::{AssumedRead, FoundObjects, StackId};
 use gantrycd_plan::uses::{WrittenObject, WrittenSearch};
 use gantrycd_plan::{LazyStack, PlaceMatch};
 
+use super::OlderSnapshot;
 use crate::Snapshot;
 use crate::harm::uses::has_blocks_of_type;
-
-use super::OlderSnapshot;
 
 /// A search of the older revision. Both stacks have today's ids.
 pub(super) struct ResolvedSearch<'a> {
@@ -21,11 +20,13 @@ pub(super) struct ResolvedSearch<'a> {
     pub address: &'a Address,
     pub owner: StackId,
     pub read: AssumedRead,
+    /// The result in the state of the reader, each id with its object. Empty without that state.
+    pub recorded_ids: Vec<(&'a Address, IdHash)>,
     /// The stacks whose change concerns the search.
     pub edited: BTreeSet<StackId>,
 }
 
-/// The searches of stacks without a state that find an object before or after its edit, or a `lost` one.
+/// The searches that find an object before or after its edit, or a `lost` one.
 pub(super) fn resolve_searches<'a>(
     older: &'a OlderSnapshot,
     lost: &BTreeSet<(StackId, &Address)>,
@@ -42,32 +43,95 @@ pub(super) fn resolve_searches<'a>(
     }
     let types = BTreeSet::from_iter(changed.iter().map(|(_, it)| it.object_type));
     let mut resolved = Vec::new();
-    for reader in older
-        .snapshot
-        .stacks
-        .iter_lazy()
-        .filter(|it| it.state.is_none())
-    {
+    for reader in older.snapshot.stacks.iter_lazy() {
         for search in list_searches(reader, &types) {
-            let edits = changed.iter().filter(|(_, object)| search.finds(object));
-            let edited = BTreeSet::from_iter(edits.map(|(stack, _)| *stack));
-            if !edited.is_empty()
-                && let Some((owner, read)) = resolve(&older.snapshot, search)
-                && owner != reader.id
-                && let [Some(reader), Some(owner)] =
-                    [reader.id, owner].map(|id| older.revision.successor(id))
+            let edits: Vec<_> = changed
+                .iter()
+                .filter(|(_, object)| search.finds(object))
+                .collect();
+            if !edits.is_empty()
+                && let Some(result) = resolve(&older.snapshot, search)
+                && result.owner != reader.id
+                && let Some(reader_today) = older.revision.successor(reader.id)
+                && let Some(owner) = older.revision.successor(result.owner)
             {
+                // It is unknown which id of a list belongs to which object. That matters unless all change.
+                let has_clear_ids = !search.search_type.is_list
+                    || result
+                        .objects
+                        .iter()
+                        .all(|address| edits.iter().any(|(_, it)| it.address == **address));
+                let recorded_ids = if has_clear_ids {
+                    result.pair_recorded_ids(&older.snapshot, reader, search)
+                } else {
+                    Vec::new()
+                };
                 resolved.push(ResolvedSearch {
-                    reader,
+                    reader: reader_today,
                     address: &search.address,
                     owner,
-                    read,
-                    edited,
+                    read: result.read,
+                    recorded_ids,
+                    edited: edits.iter().map(|(stack, _)| *stack).collect(),
                 });
             }
         }
     }
     resolved
+}
+
+/// The objects that a search finds by the configurations.
+struct WrittenResult<'a> {
+    owner: StackId,
+    objects: Vec<&'a Address>,
+    read: AssumedRead,
+}
+
+impl<'a> WrittenResult<'a> {
+    /// Empty unless the reader has recorded a result that fits, and that no state owns.
+    fn pair_recorded_ids(
+        &self,
+        snapshot: &Snapshot,
+        reader: &LazyStack,
+        search: &WrittenSearch,
+    ) -> Vec<(&'a Address, IdHash)> {
+        if self.read.is_scope_assumed || reader.state.is_none() {
+            return Vec::new();
+        }
+        let records = reader.temporary_records();
+        let Some((row, record)) = records
+            .unpack_all()
+            .iter()
+            .enumerate()
+            .find(|(_, it)| it.row.address == search.address)
+        else {
+            return Vec::new();
+        };
+        let ids: Vec<_> = record
+            .row
+            .attributes
+            .mentioned_ids()
+            .map(|it| it.id)
+            .collect();
+        // A single object can have several ids.
+        let count = if search.search_type.is_list {
+            ids.len()
+        } else {
+            1
+        };
+        if count != self.objects.len()
+            || !snapshot
+                .claims
+                .owners_found_by(RowRef {
+                    stack: reader.id,
+                    row: row.into(),
+                })
+                .is_empty()
+        {
+            return Vec::new();
+        }
+        self.objects.iter().copied().cycle().zip(ids).collect()
+    }
 }
 
 /// The objects that the other version of a stack lacks, or has with other properties.
@@ -89,9 +153,10 @@ pub(super) fn list_retagged(snapshot: &Snapshot, [old, new]: [&LazyStack; 2]) ->
         row: row.into(),
     });
     // No search has found an object of most stacks, and the evaluation of their tags is slow.
-    if !snapshot.claims.has_stack(new.id)
-        || !rows.any(|row| snapshot.claims.searches_of(row).next().is_some())
-    {
+    let may_be_found = snapshot.stacks.iter_lazy().any(|it| it.state.is_none())
+        || snapshot.claims.has_stack(new.id)
+            && rows.any(|row| snapshot.claims.searches_of(row).next().is_some());
+    if !may_be_found {
         return BTreeSet::new();
     }
     let edited = BTreeMap::from_iter(list_own_objects(new, old).map(|it| (&it.address, it)));
@@ -148,7 +213,7 @@ pub(super) fn list_candidates<'a>(
 }
 
 /// `None` unless one stack has the whole result. Environments repeat their tags.
-fn resolve(snapshot: &Snapshot, search: &WrittenSearch) -> Option<(StackId, AssumedRead)> {
+fn resolve<'a>(snapshot: &'a Snapshot, search: &WrittenSearch) -> Option<WrittenResult<'a>> {
     let (mut found, undecided): (Vec<_>, Vec<_>) = list_candidates(snapshot, search)
         .into_iter()
         .partition(|(_, object)| search.finds(object));
@@ -168,13 +233,14 @@ fn resolve(snapshot: &Snapshot, search: &WrittenSearch) -> Option<(StackId, Assu
         .iter()
         .map(|(_, it)| find_id(snapshot.stacks.lazy(owner), &it.address));
     let attributes = search.to_attributes(ids.collect::<Option<_>>()?);
-    Some((
+    Some(WrittenResult {
         owner,
-        AssumedRead {
+        objects: found.iter().map(|(_, it)| &it.address).collect(),
+        read: AssumedRead {
             found: FoundObjects::BySearch(attributes.into()),
             is_scope_assumed,
         },
-    ))
+    })
 }
 
 fn find_id(owner: &LazyStack, address: &Address) -> Option<IdHash> {

@@ -13,21 +13,22 @@ use gantrycd_identity::overlap::{
 use gantrycd_identity::{Address, ResourceType, TagScheme};
 use gantrycd_inputs::project::{RowId, StackId};
 use gantrycd_language::eval::Location;
-use gantrycd_plan::causes::{EditInterest, OlderStack, ResourceEdit, StackEdits};
+use gantrycd_plan::causes::{OlderStack, ResourceEdit, StackEdits};
 use gantrycd_plan::uses::{find_search, searchable_objects};
 use gantrycd_plan::{Action, GapReason, LazyStack, Stack, overlap_uses_of_row};
 use rayon::prelude::*;
 
-use crate::Snapshot;
-use crate::harm::uses::{configured_uses, row_coverage, users_of};
-
 use super::has_other_inputs;
+use super::unchecked_edits::{UncheckedEdit, UnreadUsers, find_gap};
+use crate::Snapshot;
+use crate::harm::uses::{configured_uses, users_of};
 
 /// Everything that a change may affect.
 #[derive(Default)]
 pub struct ChangeReach {
     /// The object with the most users comes first.
     pub touched: Vec<TouchedObject>,
+    pub unchecked: Vec<UncheckedEdit>,
     /// Whether it may edit or remove an object or an output. Otherwise no stack can lose one.
     changes_objects: bool,
     stacks: BTreeSet<StackId>,
@@ -59,16 +60,19 @@ impl ChangeReach {
         if changed.is_empty() && revision.is_none() {
             return None;
         }
+        let unread = UnreadUsers::list(snapshot);
         let parts: Vec<_> = changed
             .par_iter()
-            .map(|it| Self::for_stack(snapshot, it))
+            .map(|it| Self::for_stack(snapshot, it, &unread))
             .collect();
         let mut reach = Self {
+            unchecked: UncheckedEdit::list_outside_stacks(snapshot),
             changes_objects: revision.is_some_and(|it| it.deleted_stacks().next().is_some()),
             ..Self::default()
         };
         for part in parts {
             reach.touched.extend(part.touched);
+            reach.unchecked.extend(part.unchecked);
             reach.changes_objects |= part.changes_objects;
             reach.stacks.extend(part.stacks);
             reach.own_gaps.extend(part.own_gaps);
@@ -79,7 +83,7 @@ impl ChangeReach {
         Some(reach)
     }
 
-    fn for_stack(snapshot: &Snapshot, lazy: &LazyStack) -> Self {
+    fn for_stack(snapshot: &Snapshot, lazy: &LazyStack, unread: &UnreadUsers) -> Self {
         let old = snapshot
             .revision
             .as_ref()
@@ -102,8 +106,14 @@ impl ChangeReach {
             edits
                 .resources
                 .iter()
-                .filter_map(|edit| search.find_gap(edit)),
+                .filter_map(|edit| find_gap(snapshot, stack, edit)),
         );
+        let mut unchecked = UncheckedEdit::list(snapshot, stack, &edits, unread);
+        match old {
+            Some(old) => unchecked.extend(UncheckedEdit::list_lost_values(old, lazy)),
+            None if stack.plan.is_none() => unchecked = UncheckedEdit::list_in_new_stack(lazy),
+            None => {}
+        }
         let has_unread_code = old.is_some() && gaps.keys().any(|reason| reason.hides_code());
         Self {
             changes_objects: has_unread_code
@@ -113,6 +123,7 @@ impl ChangeReach {
                     .iter()
                     .any(|edit| edit.action != Action::Create),
             touched: search.find_touched(&edits),
+            unchecked,
             stacks: BTreeSet::from([stack.id]),
             own_gaps: reasons
                 .into_iter()
@@ -209,7 +220,7 @@ impl<'a> UserSearch<'a> {
                 && old.scopes == new.scopes
                 && !has_other_inputs([old, new], &old.overlay),
         };
-        let mut edits = StackEdits::between(&older, self.stack, |edit| self.find_interest(edit));
+        let mut edits = StackEdits::between(&older, self.stack, |edit| self.is_wanted(edit));
         if self.snapshot.has_newly_unread_code(new.id) {
             // Any value may only seem to differ, and any block may only seem to be gone.
             edits
@@ -306,33 +317,14 @@ impl<'a> UserSearch<'a> {
         })
     }
 
-    fn find_interest(&self, edit: &ResourceEdit) -> EditInterest {
+    /// Whether a resource has a gap or a user.
+    fn is_wanted(&self, edit: &ResourceEdit) -> bool {
         let parents = self
             .list_parents(edit)
             .map(|row| (self.stack.rows[*row].planned_address(), Some(*row)));
         let mut objects = parents.chain([(&edit.address, edit.row)]);
-        if objects.all(|(address, row)| self.find_users(address, row, false).is_empty()) {
-            EditInterest::OneOf(self.find_gap(edit))
-        } else {
-            EditInterest::Always
-        }
-    }
-
-    fn find_gap(&self, edit: &ResourceEdit) -> Option<GapReason> {
-        match edit.row {
-            Some(row) => row_coverage(
-                self.snapshot,
-                RowRef {
-                    stack: self.stack.id,
-                    row,
-                },
-            )
-            .gap(),
-            None => self
-                .stack
-                .block_coverage(edit.block?, &self.snapshot.registry)
-                .gap(),
-        }
+        find_gap(self.snapshot, self.stack, edit).is_some()
+            || objects.any(|(address, row)| !self.find_users(address, row, false).is_empty())
     }
 
     fn new_object(

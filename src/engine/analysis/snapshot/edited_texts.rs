@@ -20,7 +20,7 @@ const KEYWORDS: [&str; 5] = ["resource", "module", "output", "removed", "moved"]
 pub(crate) struct EditedTexts(pub(super) OrdMap<Arc<Path>, Arc<EditedText>>);
 
 /// Two versions of a file. A new file lacks the first, and a deleted one the second.
-pub(super) struct EditedText {
+pub(crate) struct EditedText {
     pub(super) old: Option<Arc<ConfigFile>>,
     new: Option<Arc<ConfigFile>>,
     hunks: OnceLock<Vec<Hunk>>,
@@ -56,7 +56,7 @@ impl EditedTexts {
         self.0.insert(path.clone(), edited.into());
     }
 
-    pub(super) fn in_directory(
+    pub(crate) fn in_directory(
         &self,
         directory: &Path,
     ) -> impl Iterator<Item = (&Arc<Path>, &Arc<EditedText>)> {

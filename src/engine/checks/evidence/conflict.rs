@@ -293,6 +293,12 @@ fn describe_weak_use(weak: WeakUse, stack: StackId) -> Option<String> {
                 "this change gives the argument in {stack} another source, which may end the use"
             )
         }
+        WeakUse::Recreated => {
+            format!("{stack} finds the new object, but only if the destruction runs first")
+        }
+        WeakUse::MayRemain => format!(
+            "the object of {stack} still exists if the deleted block was forgotten or never applied"
+        ),
         WeakUse::NeedsApply => format!("the next apply of {stack} gets the new id"),
         WeakUse::OnlyInState => format!(
             "only the state of {stack} has this data source, so another branch may have its block"

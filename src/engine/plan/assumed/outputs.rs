@@ -49,7 +49,7 @@ pub(super) fn digest_outputs(evaluations: &Evaluations) -> Digest {
     digest.build()
 }
 
-fn list_values(evaluations: &Evaluations) -> Vec<(ArcStr, Value)> {
+pub(super) fn list_values(evaluations: &Evaluations) -> Vec<(ArcStr, Value)> {
     let mut values = Vec::new();
     for name in evaluations.tree.root_module().outputs.names() {
         let value = evaluations.likely().root_output(name);

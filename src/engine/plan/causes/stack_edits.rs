@@ -11,17 +11,19 @@ use gantrycd_inputs::project::{InputVariables, ResourceId, RowId};
 use gantrycd_inputs::state::saved_plan::{ResourceAction, SavedPlan};
 use gantrycd_language::eval::Value;
 
-use crate::evaluation::{BlockInstance, Evaluation, Instance, InstanceId, Repetition};
-use crate::model::{Action, GapReason, Stack, StackContext};
-
 use super::argument_digests::{ArgumentDigests, Digester};
 use super::edit_reach::find_reached_nodes;
+use crate::evaluation::{BlockInstance, Evaluation, Instance, InstanceId, Repetition};
+use crate::model::doubt::module_address;
+use crate::model::{Action, Doubt, GapReason, Stack, StackContext};
 
 #[derive(Default)]
 pub struct StackEdits {
     pub resources: Vec<ResourceEdit>,
     /// The outputs that get another value, or that are removed.
     pub outputs: Vec<(ArcStr, Action)>,
+    /// The added, edited and deleted calls whose module was not read, by their address.
+    pub unread_calls: BTreeMap<String, GapReason>,
 }
 
 pub struct ResourceEdit {
@@ -41,13 +43,6 @@ pub struct OlderStack<'a> {
     pub plan: &'a Stack,
     /// Whether only the code of its modules differs.
     pub has_same_inputs: bool,
-}
-
-/// Says whether the caller needs the edit of a resource. Comparing its arguments is slow.
-pub enum EditInterest {
-    Always,
-    /// One edited resource with this gap is enough. Without a gap, any edited one is.
-    OneOf(Option<GapReason>),
 }
 
 impl StackEdits {
@@ -84,13 +79,15 @@ impl StackEdits {
         Self {
             resources: resources.collect(),
             outputs: outputs.collect(),
+            unread_calls: BTreeMap::new(),
         }
     }
 
+    /// Comparing arguments is slow. So after the first edited resource, only the wanted ones follow.
     pub fn between(
         old: &OlderStack,
         new: &Stack,
-        find_interest: impl Fn(&ResourceEdit) -> EditInterest,
+        is_wanted: impl Fn(&ResourceEdit) -> bool,
     ) -> Self {
         let [old_inputs, new_inputs] = hide_lost_values(old.context, new);
         let (before, after) = (
@@ -102,7 +99,7 @@ impl StackEdits {
             (Some(before), Some(after)) if old.has_same_inputs => find_reached_nodes(before, after),
             _ => None,
         };
-        let mut edited_gaps = BTreeSet::new();
+        let mut has_edit = false;
         for (address, block) in after.list_resources() {
             let row = after.rows.get(&address).copied();
             let recorded = row.map_or(&address, |row| new.address(row));
@@ -123,11 +120,9 @@ impl StackEdits {
                 action: Action::Update,
                 arguments: Vec::new(),
             };
-            let gap = match find_interest(&edit) {
-                EditInterest::OneOf(gap) if edited_gaps.contains(&gap) => continue,
-                EditInterest::OneOf(gap) => gap,
-                EditInterest::Always => None,
-            };
+            if has_edit && !is_wanted(&edit) {
+                continue;
+            }
             if let Some((address, id)) = &older {
                 edit.arguments = list_differences(
                     &before.digest_resource(address, *id),
@@ -142,9 +137,7 @@ impl StackEdits {
                 _ if may_replace(new, &edit.address, row, &edit.arguments) => Action::Unknown,
                 _ => Action::Update,
             };
-            if edit.action != Action::Create {
-                edited_gaps.extend([gap, None]);
-            }
+            has_edit |= edit.action != Action::Create;
             edits.resources.push(edit);
         }
 
@@ -160,6 +153,13 @@ impl StackEdits {
             });
         }
         edits.outputs = compare_outputs(&before, &after);
+        let old_calls = before.list_unread_calls();
+        let new_calls = after.list_unread_calls();
+        for (address, (gap, _)) in old_calls.iter().chain(&new_calls) {
+            if old_calls.get(address) != new_calls.get(address) {
+                edits.unread_calls.insert(address.clone(), *gap);
+            }
+        }
         edits
     }
 }
@@ -306,10 +306,46 @@ impl<'a> Revision<'a> {
             return ArgumentDigests::new();
         };
         let resource = evaluation.instance_at(address, evaluation.stack.resource(id));
-        digester.digest_block(
-            &resource.unwrap_or_else(|| evaluation.any_resource_instance(id)),
-            0,
-        )
+        let resource = resource.unwrap_or_else(|| evaluation.any_resource_instance(id));
+        let mut digests = digester.digest_block(&resource, 0);
+        if address.key.is_none() {
+            // Its instances are unknown, so no address shows an edit of them.
+            digests.extend(digest_arguments(
+                digester,
+                &resource,
+                &["count", "for_each"],
+            ));
+        }
+        digests
+    }
+
+    fn list_unread_calls(&self) -> BTreeMap<String, (GapReason, ArgumentDigests)> {
+        let mut calls = BTreeMap::new();
+        let Some(digester @ Digester { evaluation, .. }) = &self.digester else {
+            return calls;
+        };
+        for (id, node) in evaluation.tree.current_nodes() {
+            for (name, block) in node.module.calls.iter() {
+                if let Some(doubt) = Doubt::for_call(evaluation.stack, id, name) {
+                    let call = BlockInstance {
+                        block,
+                        module_instance: evaluation.any_instance(id),
+                        repetition: Repetition::Unknown,
+                    };
+                    let mut digests = digester.digest_block(&call, 0);
+                    digests.extend(digest_arguments(
+                        digester,
+                        &call,
+                        &["count", "for_each", "source", "version"],
+                    ));
+                    calls.insert(
+                        module_address(evaluation.stack, id, Some(name)).to_string(),
+                        (doubt.gap(), digests),
+                    );
+                }
+            }
+        }
+        calls
     }
 
     fn digest_outputs(&self) -> BTreeMap<ArcStr, Option<u64>> {
@@ -333,4 +369,16 @@ fn output_block<'a>(stack: &'a StackContext, name: &str) -> Option<BlockInstance
         module_instance: InstanceId::ROOT,
         repetition: Repetition::Single,
     })
+}
+
+fn digest_arguments<'a>(
+    digester: &Digester<'a>,
+    block: &BlockInstance<'a>,
+    names: &[&str],
+) -> ArgumentDigests {
+    names
+        .iter()
+        .filter(|name| block.block.attribute(name).is_some())
+        .filter_map(|name| Some(((*name).into(), digester.digest_argument(block, name, 0)?)))
+        .collect()
 }

@@ -124,7 +124,7 @@ impl Doubt {
 }
 
 /// `module.net.module.dns` for a node, or for a call in it.
-fn module_address(stack: &StackInput, node: NodeId, call: Option<&str>) -> ArcStr {
+pub(crate) fn module_address(stack: &StackInput, node: NodeId, call: Option<&str>) -> ArcStr {
     let calls = stack.tree.iter().flat_map(|tree| tree.call_path(node));
     let path = Vec::from_iter(calls.chain(call.map(Box::from)));
     format!("module.{}", path.join(".module.")).into()

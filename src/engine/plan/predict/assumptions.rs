@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use arcstr::ArcStr;
 use gantrycd_identity::replacement::ArgumentChange;
+use gantrycd_identity::search::TextHash;
 use gantrycd_identity::stand_in::UNKNOWN_PART;
 use gantrycd_identity::{
     Address, IdentityRegistry, Mode, PlacementPart, ProviderRules, RowAttributes, StateRow,
@@ -11,13 +12,12 @@ use gantrycd_identity::{
 use gantrycd_inputs::project::RowId;
 use gantrycd_language::eval::{Type, Value};
 
-use crate::evaluation::{Evaluation, Evaluations, InstanceId, PlannedObject};
-use crate::model::{ScopeKey, Stack, StackPlan};
-use crate::overlaps::KeyNames;
-
 use super::ids::{IdComparison, NameProof, compare_id, has_other_id, predict_attributes};
 use super::lookup_names::is_instantiated;
 use super::{Planner, with_evaluations};
+use crate::evaluation::{Evaluation, Evaluations, InstanceId, PlannedObject};
+use crate::model::{ScopeKey, Stack, StackPlan};
+use crate::overlaps::KeyNames;
 
 /// The id of an object or of a data source, if only its scope is unknown, and the setting for that.
 pub fn unscoped_id(
@@ -57,7 +57,7 @@ pub fn is_value_shown(stack: &Stack, name: &str) -> bool {
     }) == Some(true)
 }
 
-/// Whether the state shows that a root variable has its default.
+/// Whether the state shows that no pipeline overrides the value or the default of a root variable.
 pub fn is_default_in_use(stack: &Stack, name: &str) -> bool {
     with_evaluations(stack, |it| confirms_default(it, stack, name)) == Some(true)
 }
@@ -167,11 +167,7 @@ fn has_other_facts_with_other_value(
 /// Whether the state shows that a root variable has its default: a name, an instance or a digest
 /// depends on the variable, and all those agree with the default.
 fn confirms_default(evaluations: &Evaluations, stack: &Stack, variable: &str) -> bool {
-    let inputs = &evaluations.stack.input_variables;
-    if !inputs.needs_confirmation(variable) {
-        return false;
-    }
-    let inputs = inputs.with_unknown(variable);
+    let inputs = evaluations.stack.input_variables.with_unknown(variable);
     let without = Evaluation::new(evaluations.tree, &inputs, evaluations.stack);
     let mut is_confirmed = false;
     for (id, row) in stack.rows.unpack_all().iter_enumerated() {
@@ -189,7 +185,7 @@ fn confirms_default(evaluations: &Evaluations, stack: &Stack, variable: &str) ->
     is_confirmed
 }
 
-/// The result of [`compare_row`], and then whether each argument agrees with its digests.
+/// The result of [`compare_row`], and then whether each argument and each tag agrees with its digest.
 fn compare_facts(
     evaluation: &Evaluation,
     address: &Address,
@@ -203,6 +199,27 @@ fn compare_facts(
             ArgumentChange::Replaces => Some(false),
             _ => None,
         }));
+        if address.mode == Mode::Managed
+            && let Some(recorded) = &row.attributes.properties
+        {
+            let tags = evaluation.argument(&resource, resource.block.tag_scheme().own);
+            let written: Vec<_> = tags
+                .entries()
+                .iter()
+                .filter_map(|tag| {
+                    Some((
+                        TextHash::for_tag(&tag.key),
+                        TextHash::new(&tag.value.to_visible_text()?),
+                    ))
+                })
+                .collect();
+            // People also edit tags in the console, so another one contradicts nothing.
+            facts.extend(
+                recorded
+                    .iter()
+                    .map(|it| written.contains(&(it.name, it.value)).then_some(true)),
+            );
+        }
     }
     facts
 }

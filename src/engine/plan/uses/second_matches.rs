@@ -6,13 +6,10 @@ use std::sync::Arc;
 use arcstr::ArcStr;
 use gantrycd_identity::search::{FILTER_BLOCK, SearchType};
 use gantrycd_identity::{Address, Mode, PlacementPart, ProviderRules};
+use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::{ResourceId, RowId};
 use rustc_hash::FxHashMap;
 use serde::{Deserialize, Serialize};
-
-use crate::evaluation::{BlockInstance, Evaluation, Evaluations, Instance, PlannedObject};
-use crate::model::{Action, IdentityAfter, Limited, ObjectScope, Stack};
-use crate::predict::search_stack;
 
 use super::declared_names::{LinkedBlock, link_block};
 use super::object_properties::{ObjectProperties, new_properties};
@@ -20,6 +17,9 @@ use super::search_criteria::{Criterion, MOST_RECENT, read_search};
 use super::searchable_objects::{
     SearchableObjects, configured_properties, find_searchable_objects,
 };
+use crate::evaluation::{BlockInstance, Evaluation, Evaluations, Instance, PlannedObject};
+use crate::model::{Action, IdentityAfter, Limited, ObjectScope, Stack};
+use crate::predict::search_stack;
 
 /// A recorded data source that fails with a second result, and whose criteria are all known.
 #[derive(Serialize, Deserialize)]
@@ -85,20 +85,7 @@ fn read_exact_search(evaluations: &Evaluations, stack: &Stack, at: RowId) -> Opt
         return None;
     }
     let block = evaluations.resource(row.resource_id?);
-    let behavior = ProviderRules::behavior_for(&record.row.provider);
-    let tags = search_type.tags_argument.unwrap_or(block.tag_scheme().own);
-    let is_compared = |name: &str| {
-        [FILTER_BLOCK, MOST_RECENT, tags].contains(&name)
-            || search_type.attributes().any(|it| it == name)
-            || search_type.switches.contains_key(name)
-            || behavior.placement_argument(PlacementPart::Region) == Some(name)
-    };
-    // A further argument, such as `default = true`, may exclude the second object.
-    if !block
-        .provider_arguments()
-        .iter()
-        .all(|name| is_compared(name))
-    {
+    if !has_only_compared_arguments(block, search_type) {
         return None;
     }
     let search = read_search(evaluations, row, record)?;
@@ -116,6 +103,22 @@ fn read_exact_search(evaluations: &Evaluations, stack: &Stack, at: RowId) -> Opt
         scope: object.scope(),
         criteria: search.criteria,
     })
+}
+
+/// A further argument, such as `default = true`, may exclude the second object.
+pub(super) fn has_only_compared_arguments(block: &MergedBlock, search_type: &SearchType) -> bool {
+    let behavior = ProviderRules::for_type(search_type.finds).behavior;
+    let tags = search_type.tags_argument.unwrap_or(block.tag_scheme().own);
+    let is_compared = |name: &str| {
+        [FILTER_BLOCK, MOST_RECENT, tags].contains(&name)
+            || search_type.attributes().any(|it| it == name)
+            || search_type.switches.contains_key(name)
+            || behavior.placement_argument(PlacementPart::Region) == Some(name)
+    };
+    block
+        .provider_arguments()
+        .iter()
+        .all(|name| is_compared(name))
 }
 
 /// The value that a data source has for each of [`SearchType::switches`].

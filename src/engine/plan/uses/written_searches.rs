@@ -4,14 +4,15 @@ use gantrycd_identity::search::{Property, SearchType};
 use gantrycd_identity::{Address, IdHash, Mention, MentionKind, Mode, RowAttributes};
 use gantrycd_language::eval::Location;
 
-use crate::evaluation::{BlockInstance, Evaluations, Instance};
-use crate::model::{Place, PlaceMatch};
-use crate::predict::searches;
-
 use super::object_properties::ObjectProperties;
 use super::search_criteria::{Criterion, read_written_search};
 use super::searchable_objects::configured_properties;
 use super::second_matches::{list_switches, read_switches};
+use crate::evaluation::{BlockInstance, Evaluations, Instance};
+use crate::model::{Place, PlaceMatch};
+use crate::predict::searches;
+use crate::uses::search_criteria::MOST_RECENT;
+use crate::uses::second_matches::has_only_compared_arguments;
 
 /// A data source that certainly exists, and whose wanted tags are all known.
 pub struct WrittenSearch {
@@ -19,6 +20,8 @@ pub struct WrittenSearch {
     pub location: Option<Location>,
     pub search_type: &'static SearchType,
     pub place: Place,
+    /// Whether it certainly fails with a second object that it [finds](Self::finds).
+    pub needs_one: bool,
     criteria: Vec<Criterion>,
     wanted: Vec<Property>,
     /// One for each of [`SearchType::switches`].
@@ -155,6 +158,10 @@ fn read_search(evaluations: &Evaluations, data: SearchBlock) -> Option<WrittenSe
     let node = evaluation.module_node(instance.module_instance);
     let header = instance.block.base().header_location();
     Some(WrittenSearch {
+        needs_one: !search_type.is_list
+            && instance.block.attribute(MOST_RECENT).is_none()
+            && criteria.iter().all(|it| it.values.is_some())
+            && has_only_compared_arguments(instance.block, search_type),
         location: evaluations.tree.editable_location(node, header),
         place: evaluations.find_place(&address, instance.block),
         switches: read_switches(evaluation, &instance, search_type)?,

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use arcstr::ArcStr;
 use gantrycd_base::cache::Digest;
+use gantrycd_identity::IdHash;
 use gantrycd_identity::overlap::OverlapKey;
 use gantrycd_identity::{Address, Identity, ProviderRules, RowAttributes, StateRow};
 
@@ -46,6 +47,8 @@ pub struct AssumedState {
     pub applied: Arc<AppliedConfiguration>,
     /// The data sources that mean a changed object of another stack.
     pub reads: BTreeMap<Address, AssumedRead>,
+    /// The generated ids of its objects, as the searches of other stacks have recorded them.
+    pub found_ids: BTreeMap<Address, BTreeSet<IdHash>>,
     /// The resources that it lacks if another stack has created their object first.
     pub collided: BTreeSet<Address>,
     /// A stored state that is older than the revision. Its rows and its outputs win.
@@ -71,6 +74,7 @@ impl PartialEq for AssumedState {
     fn eq(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.applied, &other.applied)
             && self.reads == other.reads
+            && self.found_ids == other.found_ids
             && self.collided == other.collided
             && self.copy.is_some() == other.copy.is_some()
     }
@@ -85,9 +89,21 @@ impl AssumedState {
             || self.applied.has_unread_code && !address.module.steps().is_empty()
     }
 
+    fn add_found_ids(&self, mut row: StateRow) -> RecordedRow {
+        if let Some(found) = self.found_ids.get(&row.address) {
+            let mut ids = found.clone();
+            ids.extend(row.attributes.further_ids.iter());
+            row.attributes.further_ids = ids.into_iter().collect();
+        }
+        row.into()
+    }
+
     fn to_state(&self) -> State {
         let applied = &self.applied;
-        let resources = applied.rows.values().cloned().map(RecordedRow::from);
+        let resources = applied
+            .rows
+            .values()
+            .map(|row| self.add_found_ids(row.clone()));
         let Some(copy) = &self.copy else {
             let reads = self.reads.iter().map(|(address, it)| it.to_row(address));
             return State {

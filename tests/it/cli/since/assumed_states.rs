@@ -52,7 +52,6 @@ fn changes_that_keep_the_topic_are_quiet() {
         "removed {\n  from = aws_sns_topic.sales\n  lifecycle {\n    destroy = false\n  }\n}\n";
     let repository = with_reader(TOPIC);
     for content in [
-        &other_address,
         &(other_address.clone() + moved),
         forgotten,
         &TOPIC.replace("= \"sales\"", "= data.external.name.result"),

@@ -44,7 +44,7 @@ fn a_cut_search_for_users_counts_while_an_object_is_removed() {
     repository.write("b/main.tf", "");
     let cached = run(FEW_STEPS, "check --since=HEAD");
     assert!(cached.contains("information[analysis-limit]"), "{cached}");
-    assert!(cached.contains("a complete analysis (a)"), "{cached}");
+    assert!(cached.contains("the analysis of a ends"), "{cached}");
     let details = run(FEW_STEPS, "check --since=HEAD --details");
     assert!(
         details.contains("a ends at 1 limit (500 steps in one stack)"),

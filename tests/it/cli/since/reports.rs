@@ -206,27 +206,20 @@ fn only_the_gaps_that_can_hide_an_effect_are_printed() {
     let repository = tables();
     let gap_lines = || {
         let report = repository.report("");
-        let lines = report
-            .lines()
-            .skip_while(|line| !line.contains(" Compared "));
-        Vec::from_iter(lines.skip(1)).join("\n")
+        let lines = report.lines().filter(|line| !line.contains(" Compared "));
+        Vec::from_iter(lines).join("\n")
     };
     assert_eq!(gap_lines(), "");
 
     repository.write("data/topic.tf", TOPIC);
-    assert_eq!(
-        gap_lines(),
-        "  Missing: states (data). See `gantrycd-ls status`"
-    );
-
     repository.edit("data/main.tf", "capacity = 7", "capacity = 8");
-    assert_eq!(gap_lines(), "  Missing: states. See `gantrycd-ls status`");
+    assert_eq!(gap_lines(), "");
 
     repository.edit("data/topic.tf", "= \"sales\"", "= var.name");
     repository.write("data/variables.tf", "variable \"name\" {}\n");
     assert_eq!(
         gap_lines(),
-        "  Missing: values (var.name), states. See `gantrycd-ls status`"
+        "Not compared for lack of known values: aws_sns_topic.sales in data"
     );
     assert_eq!(repository.report("").lines().count(), 2);
     let details = repository.report("--details");

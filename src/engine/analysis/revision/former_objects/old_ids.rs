@@ -6,10 +6,8 @@ use gantrycd_claims::{RowRef, WeakUse};
 use gantrycd_identity::{IdHash, MentionKind};
 use gantrycd_plan::PlaceMatch;
 
-use crate::harm::uses::configured_uses;
-use crate::revision::searches::list_searches;
-
 use super::{StackEdit, VictimsByAddress, to_victim, weaken};
+use crate::harm::uses::configured_uses;
 
 impl StackEdit<'_> {
     /// The resources whose output has a new object, while their own state has another one.
@@ -76,33 +74,24 @@ impl StackEdit<'_> {
         let Some(object) = objects.find(|it| it.address == *address) else {
             return;
         };
-        for reader in self
-            .current
-            .stacks
-            .iter_lazy()
-            .filter(|it| it.id != owner.stack)
-        {
-            for search in list_searches(reader, &BTreeSet::from([object.object_type])) {
-                if !search.finds(object) || search.place.compare(object.place) != PlaceMatch::Same {
-                    continue;
-                }
-                let records = reader.temporary_records();
-                let mut rows = records.unpack_all().iter().map(|record| &record.row);
-                if let Some(row) = rows.find(|it| it.address == search.address)
-                    && row
-                        .attributes
-                        .mentioned_ids()
-                        .all(|it| !own.contains(&it.id))
-                    && row.own_ids().all(|id| !own.contains(&id))
-                {
-                    let victim = to_victim(
-                        reader.id,
-                        search.address.to_string(),
-                        search.location.clone(),
-                    );
-                    let victims = found.entry(address.to_string().into()).or_default();
-                    victims.push(weaken(victim, WeakUse::NeedsApply));
-                }
+        for (reader, search) in self.list_searches_for(object) {
+            let records = reader.temporary_records();
+            let mut rows = records.unpack_all().iter().map(|record| &record.row);
+            if search.place.compare(object.place) == PlaceMatch::Same
+                && let Some(row) = rows.find(|it| it.address == search.address)
+                && row
+                    .attributes
+                    .mentioned_ids()
+                    .all(|it| !own.contains(&it.id))
+                && row.own_ids().all(|id| !own.contains(&id))
+            {
+                let victim = to_victim(
+                    reader.id,
+                    search.address.to_string(),
+                    search.location.clone(),
+                );
+                let victims = found.entry(address.to_string().into()).or_default();
+                victims.push(weaken(victim, WeakUse::NeedsApply));
             }
         }
     }

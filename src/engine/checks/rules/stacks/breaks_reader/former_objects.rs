@@ -1,6 +1,6 @@
 //! The change takes an object or an output away, but no plan shows that.
 
-use gantrycd_analysis::{FormerObject, Snapshot, locate_deletion};
+use gantrycd_analysis::{Fate, FormerObject, Snapshot, locate_deletion};
 use gantrycd_base::text::{join_briefly, name_stacks, with_article};
 use gantrycd_claims::{Conflict, ConflictSubject, HarmDoubt, Victim, WeakUse};
 use gantrycd_identity::{Address, Mode, ModulePath, object_noun};
@@ -10,8 +10,10 @@ use gantrycd_language::eval::Location;
 use gantrycd_plan::causes::Likelihood;
 
 use super::CHECK;
+use crate::evidence::places::Place;
 use crate::evidence::sites::add_known_site;
 use crate::model::{Finding, Severity};
+use crate::remedies::kept_object::{describe_loss_remedy, offer_to_keep};
 
 pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let objects = snapshot.former_objects().iter();
@@ -43,12 +45,34 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
         (None, Some(resource)) => with_article(object_noun(&resource.resource_type)),
         (None, None) => "a name".to_owned(),
     };
-    let (title, help) = match (former.is_gone, is_harmful) {
-        (true, true) => (
+    let (title, help) = match (former.fate, is_harmful) {
+        (Fate::Relabelled(row), _) => (
+            format!("The next apply destroys and recreates {object} that {names} read{ending}"),
+            describe_loss_remedy(snapshot, row),
+        ),
+        (Fate::SecondMatch, _) => (
+            format!(
+                "A search of {names} {}, because it now also finds {address}",
+                if is_harmful { "fails" } else { "may fail" }
+            ),
+            format!("give it other tags, or narrow the search in {users}"),
+        ),
+        (Fate::NewValue, _) => (
+            format!(
+                "The new value of {object} makes {names} destroy {}",
+                conflict.victims.first().part.as_deref()?
+            ),
+            format!("keep the old value, or change {users} before its next apply"),
+        ),
+        (Fate::Leaving, true) => (
+            format!("This change removes {object} that {names} read{ending}"),
+            format!("undo the edit, or change {users} first"),
+        ),
+        (Fate::Gone, true) => (
             format!("{owner} no longer has {object} that {names} need{ending}"),
             format!("change {users} in this change too, or undo the edit and apply {owner} again"),
         ),
-        (true, false) if conflict.victims.iter().all(needs_apply) => (
+        (Fate::Gone, false) if conflict.victims.iter().all(needs_apply) => (
             format!("{names} still use{ending} the old id of {object}"),
             format!("review the plan of {users}, and apply it"),
         ),
@@ -58,23 +82,36 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
         ),
     };
     let location = locate_block(snapshot, former).or_else(|| snapshot.target_location(*owner))?;
+    let is_applied = matches!(former.fate, Fate::Gone | Fate::SecondMatch | Fate::NewValue)
+        && snapshot.stacks.lazy(*owner).real_state().is_some();
     let mut finding = CHECK
         .finding(location, title)
         .with_severity(Severity::Warning)
         .with_notes(
-            former
-                .is_gone
+            is_applied
                 .then(|| format!("the state of {owner} has this change of {address} already")),
         )
         .with_help(help)
         .with_victims(&conflict, describe_use)
         .with_conflict(snapshot, &conflict, vec![(*owner).into()]);
     finding.address = Some(address.to_string());
-    for cause in &former.causes {
+    if let Fate::Relabelled(row) = former.fate {
+        finding = offer_to_keep(snapshot, finding, [row]);
+    }
+    let mut causes = former.causes.clone();
+    if causes.is_empty() {
+        causes.extend(
+            Place::own(&finding)
+                .list_edits(snapshot)
+                .into_iter()
+                .take(1),
+        );
+    }
+    for cause in causes {
         // No state points at these texts any more, so only an edit makes one of them the cause.
         add_known_site(
             &mut finding,
-            snapshot.written_location(cause.clone()),
+            snapshot.written_location(cause),
             Likelihood::Unlikely,
         );
     }
@@ -107,7 +144,11 @@ fn locate_block(snapshot: &Snapshot, former: &FormerObject) -> Option<Location> 
         snapshot.file(&line.path).is_some().then_some(line)
     };
     if let Some(name) = former.address.strip_prefix("output.") {
-        return locate(NodeId::ROOT, None, &["output", name]);
+        return locate(
+            NodeId::ROOT,
+            tree.root_module().outputs.get(name),
+            &["output", name],
+        );
     }
     let resource = Address::parse(&former.address);
     let path =

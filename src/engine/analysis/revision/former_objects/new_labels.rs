@@ -1,0 +1,74 @@
+//! Finds the readers of an object whose block gets another address, but no `moved` block.
+//!
+//! ```hcl
+//! resource "aws_sns_topic" "returns_v1" {  # It was "returns".
+//!   name = "returns"
+//! }
+//! ```
+//!
+//! The apply destroys and creates the topic at the same time. Only luck leaves it to its readers.
+
+use gantrycd_claims::{RowRef, User, Victim, WeakUse};
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::moves::{NewAddress, new_addresses};
+
+use super::{Fate, FormerObject, to_victim, weaken};
+use crate::Snapshot;
+use crate::harm::uses::users_of;
+use crate::revision::OlderSnapshot;
+
+pub(super) fn find_relabelled_objects(
+    older: &OlderSnapshot,
+    reviewed: &Snapshot,
+    owner: StackId,
+) -> Vec<FormerObject> {
+    let mut found = Vec::new();
+    for row in older.list_harmful_rows(reviewed, owner) {
+        let victims = list_victims(reviewed, row);
+        if !victims.is_empty()
+            && matches!(
+                new_addresses(reviewed.stack(row)).get(&row.row),
+                Some(NewAddress::Evident(_))
+            )
+        {
+            found.push(FormerObject {
+                owner,
+                address: reviewed.address(row).to_string().into(),
+                fate: Fate::Relabelled(row),
+                victims,
+                causes: Vec::new(),
+            });
+        }
+    }
+    found
+}
+
+/// Empty if the destruction harms a stack in any order, because that has its own finding and fix.
+fn list_victims(snapshot: &Snapshot, owner: RowRef) -> Vec<Victim> {
+    let mut readers = Vec::new();
+    for user in users_of(snapshot, owner) {
+        match user {
+            User::Manager(row) | User::Content(row, _) if row.stack != owner.stack => {
+                return Vec::new();
+            }
+            User::Reader(reader) if reader.name.is_some() => readers.push(reader),
+            _ => {}
+        }
+    }
+    if snapshot.claims.broken_readers(owner, &readers).is_some() {
+        return Vec::new();
+    }
+    readers
+        .iter()
+        .filter_map(|reader| reader.party.row())
+        .filter(|row| row.stack != owner.stack && !row.stack.is_elsewhere())
+        .map(|row| {
+            let victim = to_victim(
+                row.stack,
+                snapshot.address(row).to_string(),
+                snapshot.target_location(row),
+            );
+            weaken(victim, WeakUse::Recreated)
+        })
+        .collect()
+}

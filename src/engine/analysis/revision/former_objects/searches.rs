@@ -1,0 +1,153 @@
+//! Finds the searches by tags that the change breaks, if no plan of the owner shows that.
+//!
+//! ```hcl
+//! data "aws_vpc" "main" {  # In b. It fails unless exactly one VPC has this tag.
+//!   tags = { Name = "shop" }
+//! }
+//! ```
+
+use std::collections::BTreeSet;
+
+use gantrycd_claims::{Uncertainty, Victim, WeakUse};
+use gantrycd_identity::ProviderRules;
+use gantrycd_plan::uses::{ObjectProperties, WrittenObject, WrittenSearch};
+use gantrycd_plan::{LazyStack, PlaceMatch};
+
+use super::{StackEdit, VictimsByAddress, to_victim, weaken};
+use crate::revision::searches::{list_candidates, list_own_objects, list_searches};
+
+impl<'a> StackEdit<'a> {
+    /// Whether the state has other tags or objects than the older revision, because of the change.
+    pub(super) fn has_applied_tags(&self) -> bool {
+        let undone = self.old.search_changes();
+        let pending = self.new.search_changes();
+        let gained: BTreeSet<_> = pending
+            .gained
+            .found
+            .iter()
+            .map(|it| &it.block.address)
+            .collect();
+        undone
+            .gained
+            .found
+            .iter()
+            .any(|it| !gained.contains(&it.block.address))
+            || undone
+                .leaving
+                .found
+                .iter()
+                .any(|row| pending.leaving.found.binary_search(row).is_err())
+    }
+
+    /// The searches that find an object of the older revision, and none now.
+    pub(super) fn add_searches(&self, found: &mut VictimsByAddress) {
+        let records = self.new.temporary_records();
+        for object in list_own_objects(self.old, self.new) {
+            let rows: Vec<_> = records
+                .unpack_all()
+                .iter()
+                .map(|record| &record.row)
+                .filter(|it| it.address.resource_type == object.address.resource_type)
+                .collect();
+            for (reader, search) in self.list_searches_for(object) {
+                if !rows
+                    .iter()
+                    .any(|it| search.may_match(&ObjectProperties::recorded(it)))
+                    && list_candidates(self.current, search).is_empty()
+                    && (self
+                        .new
+                        .written_objects()
+                        .iter()
+                        .any(|it| it.address == object.address)
+                        || self.is_lost(&object.address))
+                {
+                    add_reader(found, object, reader, search);
+                }
+            }
+        }
+    }
+
+    /// The searches that find one object in the older revision, and a second one now.
+    pub(super) fn add_second_matches(&self, found: &mut VictimsByAddress) {
+        let records = self.new.temporary_records();
+        for object in list_own_objects(self.new, self.old) {
+            let record = records
+                .unpack_all()
+                .iter()
+                .find(|it| it.row.address == object.address);
+            for (reader, search) in self.list_searches_for(object) {
+                // Before the apply, a plan with a state shows the new object.
+                let is_applied =
+                    record.is_some_and(|it| search.matches(&ObjectProperties::recorded(&it.row)));
+                if search.needs_one
+                    && (is_applied || self.new.state.is_none())
+                    && let [(owner, first)] = list_candidates(&self.older.snapshot, search)[..]
+                    && (owner != self.old.id || first.address != object.address)
+                    && list_candidates(self.current, search)
+                        .iter()
+                        .filter(|(_, it)| search.finds(it) && it.place.scope == object.place.scope)
+                        .count()
+                        > 1
+                {
+                    add_reader(found, object, reader, search);
+                }
+            }
+        }
+    }
+
+    /// The searches of other stacks that find an object, or would if both had one scope.
+    pub(super) fn list_searches_for(
+        &self,
+        object: &WrittenObject,
+    ) -> Vec<(&'a LazyStack, &'a WrittenSearch)> {
+        let types = BTreeSet::from([object.object_type]);
+        self.current
+            .stacks
+            .iter_lazy()
+            // Two assumed states are linked anyway.
+            .filter(|reader| {
+                reader.id != self.new.id && (reader.state.is_some() || self.new.state.is_some())
+            })
+            .flat_map(|reader| {
+                list_searches(reader, &types)
+                    .iter()
+                    .map(move |search| (&**reader, search))
+            })
+            .filter(|(reader, search)| {
+                search.finds(object)
+                    && match search.place.compare(object.place) {
+                        // An assumed state has got the id that the reader has found.
+                        PlaceMatch::Same => self.new.state.is_some(),
+                        PlaceMatch::Unknown => !reader.logs_in_apart(
+                            self.old,
+                            ProviderRules::for_type(object.object_type).scope_name(),
+                        ),
+                        PlaceMatch::Apart => false,
+                    }
+            })
+            .collect()
+    }
+}
+
+fn add_reader(
+    found: &mut VictimsByAddress,
+    object: &WrittenObject,
+    reader: &LazyStack,
+    search: &WrittenSearch,
+) {
+    let mut victim = to_victim(
+        reader.id,
+        search.address.to_string(),
+        search.location.clone(),
+    );
+    if search.place.compare(object.place) != PlaceMatch::Same {
+        victim = weaken(victim, WeakUse::Possible(Uncertainty::UnknownScope));
+    }
+    found
+        .entry(object.address.to_string().into())
+        .or_default()
+        .push(Victim {
+            is_read: true,
+            ..victim
+        });
+}

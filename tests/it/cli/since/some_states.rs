@@ -1,0 +1,353 @@
+//! An edit of `a` harms `b`, whichever states are known, and also after the apply of `a`.
+
+use super::*;
+
+type Rows = Vec<(&'static str, Value)>;
+
+struct States {
+    owner: Rows,
+    applied: Rows,
+    victim: Rows,
+}
+
+#[track_caller]
+fn assert_exit_codes(repository: &Repository, states: &States, code: i32) {
+    for owner in [None, Some(&states.owner), Some(&states.applied)] {
+        _ = fs::remove_dir_all(repository.path(".gantrycd"));
+        if let Some(rows) = owner {
+            repository.import_state("a", rows);
+        }
+        for has_victim in [false, true] {
+            if has_victim {
+                repository.import_state("b", &states.victim);
+            }
+            let report = repository.run("check --since=HEAD");
+            assert_eq!(report.code, Some(code), "{owner:?} {has_victim} {report:?}");
+        }
+    }
+}
+
+fn block(header: &str, body: &str) -> String {
+    format!("{header} {{\n{body}\n}}\n")
+}
+
+fn named(service: &str, prefix: &str, name: &str) -> Value {
+    json!({ "arn": format!("arn:aws:{service}:eu-west-1:111122223333:{prefix}{name}"), "id": name, "name": name })
+}
+
+fn table(prefix: &str) -> String {
+    block(
+        "resource \"aws_dynamodb_table\" \"t\"",
+        &format!("name = \"${{{prefix}}}-orders\""),
+    )
+}
+
+fn table_row() -> (&'static str, Value) {
+    (
+        "aws_dynamodb_table.t",
+        named("dynamodb", "table/", "shop-orders"),
+    )
+}
+
+fn vpc(label: &str, tags: &str) -> String {
+    block(
+        &format!("resource \"aws_vpc\" \"{label}\""),
+        &format!("tags = {tags}"),
+    )
+}
+
+fn vpc_row(number: u8, name: &str) -> Value {
+    let id = format!("vpc-0123456789abcdef{number}");
+    json!({ "arn": format!("arn:aws:ec2:eu-west-1:111122223333:vpc/{id}"), "id": id, "tags": { "Name": name }, "tags_all": { "Name": name } })
+}
+
+fn vpc_states(applied: Rows) -> States {
+    States {
+        owner: vec![("aws_vpc.m", vpc_row(0, "shop"))],
+        applied,
+        victim: vec![("data.aws_vpc.m", vpc_row(0, "shop"))],
+    }
+}
+
+const TAGS: &str = "{ Name = \"shop\" }";
+const SEARCH: &str = "data \"aws_vpc\" \"m\" {\n  tags = { Name = \"shop\" }\n}\n";
+
+fn with_unit(module: &str, victim: &str, old: &str, new: &str) -> Repository {
+    let repository = Repository::new(&[("a", module), ("b", victim)]);
+    repository.write("a/terragrunt.hcl", block("inputs =", old));
+    repository.commit();
+    repository.write("a/terragrunt.hcl", block("inputs =", new));
+    repository
+}
+
+#[test]
+fn an_output_names_a_table() {
+    let reader = remote_state("a") + &table("lower(data.terraform_remote_state.other.outputs.id)");
+    for (value, code) in [("store", 1), ("SHOP", 0)] {
+        let repository = Repository::new(&[
+            ("a", "output \"id\" { value = \"shop\" }\n"),
+            ("b", &reader),
+        ]);
+        repository.edit("a/main.tf", "shop", value);
+        let states = States {
+            owner: vec![("output.id", json!("shop"))],
+            applied: vec![("output.id", json!(value))],
+            victim: vec![table_row()],
+        };
+        assert_exit_codes(&repository, &states, code);
+    }
+}
+
+#[test]
+fn an_output_gets_the_name_of_another_object() {
+    let owner = format!("{TOPIC}{}", TOPIC.replace("sales", "shop"))
+        + &block("output \"id\"", "value = aws_sns_topic.shop.name");
+    let reader = remote_state("a") + &table("data.terraform_remote_state.other.outputs.id");
+    let repository = Repository::new(&[("a", &owner), ("b", &reader)]);
+    repository.edit("a/main.tf", ".shop.", ".sales.");
+    let rows = |value| {
+        vec![
+            ("aws_sns_topic.sales", named("sns", "", "sales")),
+            ("aws_sns_topic.shop", named("sns", "", "shop")),
+            ("output.id", json!(value)),
+        ]
+    };
+    assert_exit_codes(
+        &repository,
+        &States {
+            owner: rows("shop"),
+            applied: rows("sales"),
+            victim: vec![table_row()],
+        },
+        1,
+    );
+}
+
+#[test]
+fn a_search_in_an_unknown_account_keeps_its_note() {
+    for (profile, count) in [("dev", 1), ("prod", 0)] {
+        let repository = Repository::new(&[("a", &vpc("m", TAGS)), ("b", SEARCH)]);
+        repository.use_profile("a", "dev");
+        repository.use_profile("b", profile);
+        repository.commit();
+        repository.edit("a/main.tf", "shop", "store");
+        repository.import_state("b", &[("data.aws_vpc.m", vpc_row(0, "shop"))]);
+        assert_eq!(
+            repository.new_findings(),
+            vec!["information breaks-reader a"; count]
+        );
+    }
+}
+
+#[test]
+fn a_parameter_names_a_table() {
+    let owner = block(
+        "resource \"aws_ssm_parameter\" \"p\"",
+        "name = \"/prefix\"\nvalue = \"shop\"",
+    );
+    let reader = block("data \"aws_ssm_parameter\" \"p\"", "name = \"/prefix\"")
+        + &table("data.aws_ssm_parameter.p.value");
+    let repository = Repository::new(&[("a", &owner), ("b", &reader)]);
+    repository.use_profile("a", "dev");
+    repository.use_profile("b", "dev");
+    repository.commit();
+    repository.edit("a/main.tf", "shop", "store");
+    let row = named("ssm", "parameter", "/prefix");
+    let owner = vec![("aws_ssm_parameter.p", row.clone())];
+    let states = States {
+        applied: owner.clone(),
+        owner,
+        victim: vec![table_row(), ("data.aws_ssm_parameter.p", row)],
+    };
+    assert_exit_codes(&repository, &states, 1);
+}
+
+#[test]
+fn a_second_object_gets_the_searched_tag() {
+    for (name, code) in [("shop", 1), ("other", 0)] {
+        let repository = Repository::new(&[("a", &vpc("m", TAGS)), ("b", SEARCH)]);
+        repository.write("a/more.tf", vpc("n", &TAGS.replace("shop", name)));
+        let states = vpc_states(vec![
+            ("aws_vpc.m", vpc_row(0, "shop")),
+            ("aws_vpc.n", vpc_row(1, name)),
+        ]);
+        assert_exit_codes(&repository, &states, code);
+    }
+}
+
+#[test]
+fn a_searched_tag_is_merged_with_a_default() {
+    let module = "variable \"own\" { type = map(string) }\nvariable \"tags\" { default = {} }\n"
+        .to_owned()
+        + &vpc("m", "merge(var.own, var.tags)");
+    let repository = with_unit(
+        &module,
+        SEARCH,
+        &format!("own = {TAGS}"),
+        "own = { Name = \"x\" }",
+    );
+    assert_exit_codes(
+        &repository,
+        &vpc_states(vec![("aws_vpc.m", vpc_row(0, "x"))]),
+        1,
+    );
+}
+
+#[test]
+fn a_default_takes_the_place_of_an_input() {
+    let module = "variable \"title\" { default = \"app\" }\n".to_owned()
+        + &TOPIC.replace("= \"sales\"", "= var.title");
+    let topic = |address, name| vec![(address, named("sns", "", name))];
+    let states = States {
+        owner: topic("aws_sns_topic.sales", "sales"),
+        applied: topic("aws_sns_topic.sales", "app"),
+        victim: topic("data.aws_sns_topic.sales", "sales"),
+    };
+    let repository = with_unit(&module, READER, "title = \"sales\"", "");
+    assert_exit_codes(&repository, &states, 1);
+
+    repository.git("checkout .");
+    repository.edit("a/main.tf", "title", "label");
+    assert_exit_codes(&repository, &states, 1);
+}
+
+#[test]
+fn a_secret_gets_another_name() {
+    let secret = |keyword| {
+        block(
+            &format!("{keyword} \"aws_secretsmanager_secret\" \"s\""),
+            "name = \"shop/key\"",
+        )
+    };
+    let row = |address, name: &str| {
+        let arn = format!("arn:aws:secretsmanager:eu-west-1:111122223333:secret:{name}-AbCdEf");
+        vec![(address, json!({ "arn": arn, "id": arn, "name": name }))]
+    };
+    let repository = Repository::new(&[("a", &secret("resource")), ("b", &secret("data"))]);
+    repository.edit("a/main.tf", "shop/key", "shop/token");
+    let states = States {
+        owner: row("aws_secretsmanager_secret.s", "shop/key"),
+        applied: row("aws_secretsmanager_secret.s", "shop/token"),
+        victim: row("data.aws_secretsmanager_secret.s", "shop/key"),
+    };
+    assert_exit_codes(&repository, &states, 1);
+
+    let elsewhere = Repository::new(&[("a", &secret("resource")), ("b", &secret("data"))]);
+    elsewhere.edit("a/setup.tf", "111122223333", "444455556666");
+    elsewhere.commit();
+    elsewhere.edit("a/main.tf", "shop/key", "shop/token");
+    elsewhere.import_state("b", &states.victim);
+    assert_eq!(elsewhere.new_findings(), NOTHING);
+}
+
+#[test]
+fn an_input_turns_on_a_second_policy() {
+    let policy = |count| {
+        block(
+            "resource \"aws_s3_bucket_policy\" \"p\"",
+            &format!("{count}bucket = \"shop-logs\""),
+        )
+    };
+    let module = format!(
+        "variable \"attach\" {{ type = bool }}\n{BUCKET}{}",
+        policy("count = var.attach ? 1 : 0\n")
+    );
+    let repository = with_unit(&module, &policy(""), "attach = false", "attach = true");
+    let bucket = ("aws_s3_bucket.logs", behind::bucket("logs"));
+    let row = json!({ "id": "shop-logs", "bucket": "shop-logs" });
+    let states = States {
+        owner: vec![bucket.clone()],
+        applied: vec![bucket, ("aws_s3_bucket_policy.p[0]", row.clone())],
+        victim: vec![("aws_s3_bucket_policy.p", row)],
+    };
+    assert_exit_codes(&repository, &states, 1);
+}
+
+#[test]
+fn a_deleted_duplicate_may_have_taken_its_object_along() {
+    let repository = Repository::new(&[("a", TOPIC), ("b", TOPIC)]);
+    repository.import_state("a", &[]);
+    repository.import_state("b", &[("aws_sns_topic.sales", named("sns", "", "sales"))]);
+    repository.write("a/main.tf", "\n");
+    assert_eq!(repository.new_findings(), ["information breaks-reader a"]);
+    repository.write(
+        "a/main.tf",
+        block(
+            "removed",
+            "from = aws_sns_topic.sales\nlifecycle { destroy = false }",
+        ),
+    );
+    assert_eq!(repository.new_findings(), NOTHING);
+}
+
+#[test]
+fn a_new_label_gets_a_note_and_the_moved_block() {
+    let repository = Repository::new(&[("a", TOPIC), ("b", READER)]);
+    repository.edit("a/main.tf", "\"sales\" {", "\"sales_v1\" {");
+    assert_eq!(repository.new_findings(), ["information breaks-reader a"]);
+    repository.import_state("a", &[("aws_sns_topic.sales", named("sns", "", "sales"))]);
+    repository.import_state(
+        "b",
+        &[("data.aws_sns_topic.sales", named("sns", "", "sales"))],
+    );
+    for text in repository.advice() {
+        assert_says(&text, "`moved`", "`removed`");
+    }
+    assert_says(
+        &repository.actions("a/main.tf"),
+        "Keep the object: move",
+        "removed",
+    );
+    repository.write(
+        "a/moved.tf",
+        block(
+            "moved",
+            "from = aws_sns_topic.sales\nto = aws_sns_topic.sales_v1",
+        ),
+    );
+    assert_eq!(repository.new_findings(), NOTHING);
+}
+
+#[test]
+fn equal_partial_backends_hide_no_duplicate() {
+    for arguments in ["encrypt = true", "bucket = \"states\"", "key = \"state\""] {
+        let repository = Repository::new(&[("a", BUCKET), ("b", BUCKET)]);
+        for file in ["a/setup.tf", "b/setup.tf"] {
+            repository.write(
+                file,
+                block("terraform", &block("backend \"s3\"", arguments))
+                    + &block("provider \"aws\"", "region = \"eu-west-1\""),
+            );
+        }
+        assert_says(
+            &repository.run("check").out,
+            "[duplicate-identity]",
+            "shared-state",
+        );
+    }
+}
+
+#[test]
+fn an_ignored_copy_is_no_stack_in_any_index() {
+    let repository = Repository::new(&[("a", BUCKET)]);
+    repository.write(".gitignore", "/backup/\n/a/\n");
+    for file in ["main.tf", "setup.tf"] {
+        repository.write(
+            &format!("backup/{file}"),
+            repository.read(&format!("a/{file}")),
+        );
+    }
+    for option in ["--index-version=2", "--index-version=4", "--split-index"] {
+        repository.git(&format!("update-index {option}"));
+        assert_says(&repository.run("check").out, " in 1 stack", "shared-state");
+    }
+    let index = fs::read(repository.path(".git/index")).unwrap();
+    for length in [0, 12, 21, 40, index.len() - 1] {
+        repository.write(".git/index", &index[..length]);
+        let report = repository.run("check");
+        assert!(
+            !report.err.contains("panic") && report.code.is_some_and(|it| it <= 2),
+            "{report:?}"
+        );
+    }
+}
