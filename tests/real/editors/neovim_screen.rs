@@ -111,6 +111,7 @@ const NEW: &str = "split/new/main.tf";
 /// Takes "Finish the move" in 80 columns. Neovim then logs each write in the file `writes`.
 fn finish_move(neovim: &Path, [workspace, home]: [&Example; 2]) -> Terminal {
     let table = "resource \"aws_dynamodb_table\" \"carts\" { name = \"carts\" }\n";
+    workspace.write("gantrycd.hcl", "");
     workspace.write(OLD, workspace.read(OLD).replace(table, ""));
     workspace.write(NEW, [table, &workspace.read(NEW)].concat());
     let log = "autocmd BufWritePost * call writefile([expand('%:.')], 'writes', 'a')";
