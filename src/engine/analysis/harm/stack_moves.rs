@@ -222,10 +222,8 @@ fn compare_stacks(
     let loses_data = objects
         .iter()
         .any(|it| it.is_destroyed && it.is_irreplaceable());
-    if !is_added
-        && !(is_new && !had_blocks && loses_data)
-        && objects.iter().all(|it| has_other_login(old, new, it))
-    {
+    let outweighs_login = is_added || is_new && !had_blocks && loses_data;
+    if !outweighs_login && objects.iter().all(|it| has_other_login(old, new, it)) {
         objects.clear();
     }
     let mut found = StackMove {

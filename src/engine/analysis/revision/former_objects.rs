@@ -1,6 +1,6 @@
 //! Finds the users of an object that only the older revision has, if no plan shows its loss.
 //!
-//! Either the owner has applied the change already, or its module or its instances are unknown.
+//! Either the owner has applied the change already, or its ids, its module or its instances are unknown.
 
 mod new_labels;
 mod new_values;

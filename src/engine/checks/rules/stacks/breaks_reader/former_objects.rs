@@ -2,7 +2,7 @@
 
 use gantrycd_analysis::{Fate, FormerObject, Snapshot, locate_deletion};
 use gantrycd_base::text::{join_briefly, name_stacks, with_article};
-use gantrycd_claims::{Conflict, ConflictSubject, HarmDoubt, Victim, WeakUse};
+use gantrycd_claims::{Conflict, ConflictSubject, HarmDoubt, Uncertainty, Victim, WeakUse};
 use gantrycd_identity::{Address, Mode, ModulePath, object_noun};
 use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::NodeId;
@@ -76,6 +76,10 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
             format!("{names} still use{ending} the old id of {object}"),
             format!("review the plan of {users}, and apply it"),
         ),
+        _ if conflict.victims.iter().all(may_ask_elsewhere) => (
+            format!("After this change, {names} may not find {object}"),
+            format!("undo the edit, or check the plan of {users}"),
+        ),
         _ => (
             format!("This change removes {object} that {names} may need"),
             format!("undo the edit, or check the plan of {users}"),
@@ -126,6 +130,15 @@ fn describe_use(victim: &Victim) -> String {
         }
         _ => format!("{stack} refers to it"),
     }
+}
+
+/// The object of such a reader may only get other tags.
+fn may_ask_elsewhere(victim: &Victim) -> bool {
+    victim.is_read
+        && victim.doubt
+            == Some(HarmDoubt::Weak(WeakUse::Possible(
+                Uncertainty::UnknownScope,
+            )))
 }
 
 fn needs_apply(victim: &Victim) -> bool {
