@@ -206,13 +206,15 @@ fn refresh_states(arguments: &RefreshArgs, snapshot: Snapshot) -> Result<Refresh
         },
     )
     .map_err(|it| it.to_string())?;
-    let mention_copies = || {
-        if names.is_empty() {
+    let mentions_copies = names.is_empty()
+        && snapshot
+            .stacks
+            .iter_lazy()
+            .any(|it| it.orphaned_copy().is_some());
+    if targets.is_empty() {
+        if mentions_copies {
             mention_orphaned_copies(&snapshot);
         }
-    };
-    if targets.is_empty() {
-        mention_copies();
         super::print(if is_only_changed {
             "nothing to refresh: the stored states of all remote stacks are newer than their \
              configuration\n"
@@ -246,7 +248,10 @@ fn refresh_states(arguments: &RefreshArgs, snapshot: Snapshot) -> Result<Refresh
             super::print_message(format!("note: {}: {note}", result.name));
         }
     }
-    mention_copies();
+    if mentions_copies {
+        // A copy no longer counts once its state is stored under a new name.
+        mention_orphaned_copies(&super::load_workspace(&snapshot.root)?.snapshot);
+    }
     super::print(&format!("{summary}\n"))?;
     let has_failure = summary.failures().next().is_some();
     Ok(RefreshEnd::new(summary.is_cancelled(), has_failure))
@@ -271,9 +276,7 @@ fn delete_orphaned_copies(snapshot: &Snapshot, names: Vec<String>) -> Result<Vec
 
 fn mention_orphaned_copies(snapshot: &Snapshot) {
     let stacks = snapshot.stacks.iter_lazy();
-    // A fetch deletes the copy of a state that it finds under a new name.
-    for stack in stacks.filter(|stack| stack.orphaned_copy().is_some_and(|copy| copy.path.exists()))
-    {
+    for stack in stacks.filter(|stack| stack.orphaned_copy().is_some()) {
         let step = NextStep::DeleteCopy;
         let (cause, command) = (step.describe_cause(stack), step.command(stack));
         super::print_message(format!("note: {}: {cause}: run `{command}`", stack.name));

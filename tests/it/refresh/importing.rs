@@ -224,3 +224,31 @@ fn a_renamed_stack_is_no_duplicate_of_its_old_name() {
         ""
     );
 }
+
+#[test]
+fn an_old_copy_is_mentioned_only_while_it_counts() {
+    for (lineage, is_mentioned) in [("first", false), ("second", true)] {
+        let world = World::new(&["old"]);
+        let mut state = bucket("arn:aws:s3:::shop", 1);
+        state["lineage"] = "first".into();
+        world.state("old", &state);
+        assert_eq!(world.run(&["refresh", "--all"]).code, Some(0));
+        std::fs::rename(world.workspace.path("old"), world.workspace.path("new")).unwrap();
+        let mut state = bucket(
+            if is_mentioned {
+                "arn:aws:s3:::blog"
+            } else {
+                "arn:aws:s3:::shop"
+            },
+            1,
+        );
+        state["lineage"] = lineage.into();
+        world.state("new", &state);
+        let notes = world.run(&["refresh", "--all"]).err;
+        assert_eq!(
+            notes.contains("refresh --force old"),
+            is_mentioned,
+            "{notes}"
+        );
+    }
+}
