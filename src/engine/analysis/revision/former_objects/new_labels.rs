@@ -51,7 +51,10 @@ fn list_victims(snapshot: &Snapshot, owner: RowRef) -> Vec<Victim> {
             User::Manager(row) | User::Content(row, _) if row.stack != owner.stack => {
                 return Vec::new();
             }
-            User::Reader(reader) if reader.name.is_some() => readers.push(reader),
+            // The readers of other repositories are in an index of their own.
+            User::Reader(reader) if reader.name.is_some() && !reader.party.stack.is_elsewhere() => {
+                readers.push(reader)
+            }
             _ => {}
         }
     }
@@ -61,7 +64,7 @@ fn list_victims(snapshot: &Snapshot, owner: RowRef) -> Vec<Victim> {
     readers
         .iter()
         .filter_map(|reader| reader.party.row())
-        .filter(|row| row.stack != owner.stack && !row.stack.is_elsewhere())
+        .filter(|row| row.stack != owner.stack)
         .map(|row| {
             let victim = to_victim(
                 row.stack,
