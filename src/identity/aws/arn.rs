@@ -39,7 +39,7 @@ impl<'a> Arn<'a> {
     /// # Errors
     /// The reason why it is refused.
     pub fn parse(text: &'a str) -> Result<Self, &'static str> {
-        crate::shared_rules::check_literal(text)?;
+        crate::contract::shared_rules::check_literal(text)?;
         let arn = Self::split(text).ok_or("it does not have the six fields of an ARN")?;
         let Arn {
             partition,

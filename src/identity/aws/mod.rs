@@ -7,11 +7,11 @@ pub(crate) mod parents;
 mod placement;
 mod terraform_identity;
 
-use super::shared_rules::{DECLARED_ID, DEFAULT_TAGS_ID, OPT_OUT_TAG, REALM};
 use super::{
     ConsultedSection, IdSource, IdentityResult, IdentityRule, NoIdentity, ProviderRules, RuleInput,
     TagRules, TagScheme,
 };
+use crate::contract::shared_rules::{DECLARED_ID, DEFAULT_TAGS_ID, OPT_OUT_TAG, REALM};
 use arn::{is_account, partition_of_region};
 
 pub use arn::Arn;

@@ -6,9 +6,9 @@ mod ids;
 use arcstr::ArcStr;
 
 use self::behavior::AzureBehavior;
-use super::shared_rules::{DECLARED_ID, FOREIGN_ID, OPT_OUT_TAG, REALM};
 use super::stand_in::is_stand_in;
 use super::{DefaultTagsSyntax, IdentityRule, ProviderRules, TagRules, TagScheme};
+use crate::contract::shared_rules::{DECLARED_ID, FOREIGN_ID, OPT_OUT_TAG, REALM};
 
 pub(super) const PROVIDER: ProviderRules = ProviderRules {
     name: "azurerm",

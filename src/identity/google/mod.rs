@@ -5,9 +5,9 @@ pub(crate) mod ids;
 
 use self::behavior::GoogleBehavior;
 use super::endpoint::{host, is_in_domain};
-use super::shared_rules::{DECLARED_ID, DEFAULT_TAGS_ID, FOREIGN_ID, OPT_OUT_TAG, REALM};
 use super::stand_in::is_stand_in;
 use super::{DefaultTagsSyntax, IdentityRule, NoIdentity, ProviderRules, TagRules, TagScheme};
+use crate::contract::shared_rules::{DECLARED_ID, DEFAULT_TAGS_ID, FOREIGN_ID, OPT_OUT_TAG, REALM};
 
 pub(super) const PROVIDER: ProviderRules = ProviderRules {
     name: "google",

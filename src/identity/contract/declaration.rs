@@ -1,6 +1,6 @@
 //! The two tags that declare an identity, and which of their values counts.
 
-use super::{NoIdentity, Realm, RowTags, TagScheme};
+use crate::{NoIdentity, Realm, RowTags, TagScheme};
 
 /// The tag that declares the id of a resource, or opts it out.
 pub const IDENTITY_TAG: &str = "gantrycd:resource-identity";
@@ -46,7 +46,7 @@ impl LookalikeKey {
 }
 
 /// A key in lower case and with `-` as the only separator.
-pub(super) fn normalize_key(key: &str) -> String {
+pub(crate) fn normalize_key(key: &str) -> String {
     key.to_lowercase().replace([':', '.', '_', '/'], "-")
 }
 

@@ -1,7 +1,7 @@
 //! Runs identity rules in order, and records each step for `explain`. So an explanation can never
 //! differ from the decision.
 
-use super::{IdSource, Identity, NoIdentity, ResourceType, StateRow, TagScheme};
+use crate::{IdSource, Identity, NoIdentity, ResourceType, StateRow, TagScheme};
 
 /// The identity of a row, or the reason why it has none.
 pub type IdentityResult = Result<Identity, NoIdentity>;
@@ -54,13 +54,13 @@ pub struct RuleInput<'a> {
     /// Whether the block of the row has an ignore comment.
     pub(crate) is_ignored: bool,
     /// Why there are no rules for the provider.
-    pub(super) provider_refusal: Option<NoIdentity>,
-    pub(super) known_type: &'static ResourceType,
-    pub(super) scheme: &'static TagScheme,
-    pub(super) id_source: IdSource,
-    pub(super) inventory_verdict: Option<InventoryVerdict<'a>>,
+    pub(crate) provider_refusal: Option<NoIdentity>,
+    pub(crate) known_type: &'static ResourceType,
+    pub(crate) scheme: &'static TagScheme,
+    pub(crate) id_source: IdSource,
+    pub(crate) inventory_verdict: Option<InventoryVerdict<'a>>,
     /// The common rules, then those of the provider.
-    pub(super) rules: [&'static [IdentityRule]; 2],
+    pub(crate) rules: [&'static [IdentityRule]; 2],
 }
 
 /// The steps that led to a result.
@@ -179,7 +179,7 @@ impl SectionValue {
 }
 
 /// The rules that come before those of a provider.
-pub(super) const COMMON_RULES: &[IdentityRule] = &[PROVIDER_RULE, COMMENT_RULE];
+pub(crate) const COMMON_RULES: &[IdentityRule] = &[PROVIDER_RULE, COMMENT_RULE];
 
 /// The rules for a row of an inventory.
 const INVENTORY_RULES: &[IdentityRule] = &[COMMENT_RULE, INVENTORY_RULE];
@@ -200,7 +200,9 @@ const COMMENT_RULE: IdentityRule = IdentityRule {
     question: |_| "Does an ignore comment opt its block out?".into(),
     answer_if_passed: "no",
     consulted_sections: |input| {
-        let comment = input.is_ignored.then_some(super::comment::IGNORE_TRUE);
+        let comment = input
+            .is_ignored
+            .then_some(crate::contract::comment::IGNORE_TRUE);
         vec![ConsultedSection::new(
             "comment",
             comment,

@@ -1,7 +1,7 @@
 //! How a provider spells tags. The code says "tag" for Google's labels, too; texts for users do not.
 
-use super::realm::RealmError;
-use super::{IDENTITY_TAG, REALM_TAG, Realm, ResourceType};
+use crate::contract::realm::RealmError;
+use crate::{IDENTITY_TAG, REALM_TAG, Realm, ResourceType};
 
 /// The names and limits of the tags that declare an identity.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -48,7 +48,7 @@ const MAX_STRICT_LENGTH: usize = 63;
 impl TagScheme {
     /// The spelling in most providers. For a provider without tags, it lets a check find the
     /// gantrycd tags that have no effect.
-    pub(super) const USUAL: Self = Self {
+    pub(crate) const USUAL: Self = Self {
         noun: "tag",
         identity_key: IDENTITY_TAG,
         realm_key: REALM_TAG,

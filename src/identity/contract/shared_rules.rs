@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use arcstr::ArcStr;
 
-use super::{
+use crate::{
     ConsultedSection, Declaration, IdOrigin, Identity, IdentityResult, IdentityRule, NoIdentity,
     RowAttributes, RowTags, RuleInput, SENSITIVE, Section, SectionValue,
 };
 
-pub(super) const OPT_OUT_TAG: IdentityRule = IdentityRule {
+pub(crate) const OPT_OUT_TAG: IdentityRule = IdentityRule {
     name: "opt-out-tag",
     question: |scheme| format!("Does its identity {} opt it out?", scheme.noun),
     answer_if_passed: "no",
@@ -20,7 +20,7 @@ pub(super) const OPT_OUT_TAG: IdentityRule = IdentityRule {
     },
 };
 
-pub(super) const DEFAULT_TAGS_ID: IdentityRule = IdentityRule {
+pub(crate) const DEFAULT_TAGS_ID: IdentityRule = IdentityRule {
     name: "default-tags-id",
     question: |scheme| format!("Is its id only in {}?", scheme.defaults_name()),
     answer_if_passed: "no",
@@ -31,7 +31,7 @@ pub(super) const DEFAULT_TAGS_ID: IdentityRule = IdentityRule {
     },
 };
 
-pub(super) const REALM: IdentityRule = IdentityRule {
+pub(crate) const REALM: IdentityRule = IdentityRule {
     name: "realm",
     question: |_| "Is its realm malformed?".into(),
     answer_if_passed: "no",
@@ -39,7 +39,7 @@ pub(super) const REALM: IdentityRule = IdentityRule {
     apply: |input| Some(Err(input.declaration().realm(input.scheme).err()?)),
 };
 
-pub(super) const DECLARED_ID: IdentityRule = IdentityRule {
+pub(crate) const DECLARED_ID: IdentityRule = IdentityRule {
     name: "declared-id",
     question: |scheme| format!("Does its own {} declare an id?", scheme.noun),
     answer_if_passed: "no",
@@ -50,7 +50,7 @@ pub(super) const DECLARED_ID: IdentityRule = IdentityRule {
     },
 };
 
-pub(super) const FOREIGN_ID: IdentityRule = IdentityRule {
+pub(crate) const FOREIGN_ID: IdentityRule = IdentityRule {
     name: "foreign-id",
     question: |_| "Can other resources have the same id?".into(),
     answer_if_passed: "no",
@@ -63,7 +63,7 @@ pub(super) const FOREIGN_ID: IdentityRule = IdentityRule {
 };
 
 /// Refuses values that name no single object in any cloud.
-pub(super) fn check_literal(text: &str) -> Result<(), &'static str> {
+pub(crate) fn check_literal(text: &str) -> Result<(), &'static str> {
     // Most ids end here. Unlike `all`, `fold` lets the compiler test many bytes at once.
     let is_usual =
         |byte: u8| byte.is_ascii_alphanumeric() | matches!(byte, b':' | b'/' | b'-' | b'_');
@@ -83,17 +83,17 @@ pub(super) fn check_literal(text: &str) -> Result<(), &'static str> {
 }
 
 impl RuleInput<'_> {
-    pub(super) fn resource_type(&self) -> &str {
+    pub(crate) fn resource_type(&self) -> &str {
         &self.row.address.resource_type
     }
 
     /// An attribute, unless it is absent, null or empty.
-    pub(super) fn attribute(&self, name: &str) -> Option<&ArcStr> {
+    pub(crate) fn attribute(&self, name: &str) -> Option<&ArcStr> {
         self.row.attributes.text(name).filter(|it| !it.is_empty())
     }
 
     /// The identity in an attribute. `parse` turns its value into the id, or refuses it.
-    pub(super) fn identity_from_id(
+    pub(crate) fn identity_from_id(
         &self,
         attribute: &str,
         parse: impl Fn(&ArcStr) -> Result<ArcStr, &'static str>,
@@ -104,15 +104,15 @@ impl RuleInput<'_> {
     }
 
     /// An id that the provider recorded, with the realm that the row declares.
-    pub(super) fn discovered(&self, id: ArcStr) -> IdentityResult {
+    pub(crate) fn discovered(&self, id: ArcStr) -> IdentityResult {
         self.identity_with_realm(id, IdOrigin::Discovered)
     }
 
-    pub(super) fn consulted_type(&self) -> ConsultedSection {
+    pub(crate) fn consulted_type(&self) -> ConsultedSection {
         ConsultedSection::new("type", Some(self.resource_type()), "")
     }
 
-    pub(super) fn consulted_attribute(&self, name: &'static str) -> ConsultedSection {
+    pub(crate) fn consulted_attribute(&self, name: &'static str) -> ConsultedSection {
         let value = self.attribute(name).map(ArcStr::as_str);
         ConsultedSection::new(name, value, "absent, null or empty")
     }

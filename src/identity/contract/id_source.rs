@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
-use super::template::ValueTemplate;
-use super::{Mode, ResourceType, StateRow};
+use crate::template::ValueTemplate;
+use crate::{Mode, ResourceType, StateRow};
 
 /// The part of a row that contains its id.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -21,15 +21,15 @@ pub enum IdSource {
 #[derive(Default, PartialEq, Eq, Debug, Deserialize)]
 #[serde(default, deny_unknown_fields, bound(deserialize = "'de: 'static"))]
 pub struct IdentityKeys {
-    pub(super) required: Vec<&'static str>,
-    pub(super) optional: Vec<&'static str>,
+    pub(crate) required: Vec<&'static str>,
+    pub(crate) optional: Vec<&'static str>,
     /// The attribute with the id of a row that has no Terraform identity. It never wins, because
     /// inventories and baselines have ids from the identity.
     fallback: Vec<&'static str>,
     /// The arguments that the keys repeat.
-    pub(super) names: Vec<ValueTemplate>,
+    pub(crate) names: Vec<ValueTemplate>,
     /// The attributes that have another name than their key.
-    pub(super) attributes: BTreeMap<&'static str, &'static str>,
+    pub(crate) attributes: BTreeMap<&'static str, &'static str>,
 }
 
 impl IdentityKeys {
@@ -67,7 +67,7 @@ impl IdSource {
     }
 
     /// The fallback for a row that needs it and has it, or else this source.
-    pub(super) fn choose(self, row: &StateRow) -> Self {
+    pub(crate) fn choose(self, row: &StateRow) -> Self {
         let (attributes, names) = (&row.attributes, self.attributes());
         match self {
             IdSource::TerraformIdentity(_)

@@ -5,8 +5,8 @@ use std::sync::LazyLock;
 use gantrycd_base::text::Span;
 use regex::{Captures, Regex};
 
-use super::IDENTITY_TAG;
-use super::declaration::normalize_key;
+use crate::IDENTITY_TAG;
+use crate::contract::declaration::normalize_key;
 
 /// An instruction for gantrycd in a comment.
 #[derive(Clone, PartialEq, Eq, Debug)]

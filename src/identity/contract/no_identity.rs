@@ -1,0 +1,166 @@
+//! The reasons why a resource has no identity, with their names and their words.
+
+use arcstr::ArcStr;
+
+use crate::TagScheme;
+
+/// Why a row has no identity.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum NoIdentity {
+    /// There are no identity rules for the provider.
+    UnsupportedProvider,
+    /// `gantrycd.hcl` turns the provider off. Has its name.
+    ProviderOff(ArcStr),
+    /// The identity tag is empty or `"null"`.
+    OptedOutByTag(&'static TagScheme),
+    /// The block has the comment `gantrycd:resource-identity: ignore=true`.
+    OptedOutByComment,
+    /// The id is in `default_tags`, where it would apply to all resources.
+    IdentityInDefaultTags(&'static TagScheme),
+    /// The realm is invalid. Has the error.
+    MalformedRealm(ArcStr),
+    /// The ARN of this resource type belongs to another object. Has a description of that object.
+    ForeignArn(ArcStr),
+    /// The object is in the catalog of another account. Has that catalog.
+    OtherCatalog(ArcStr),
+    /// A data source reads an object, but never claims it.
+    DataSource,
+    /// The row has no ARN.
+    NoArn,
+    /// The ARN does not identify one object in one account. Has the reason.
+    UnanchoredArn(ArcStr),
+    /// The type needs a Terraform identity, and the row has none.
+    NoRecordedIdentity,
+    /// The Terraform identity does not identify one object in one account. Has the reason.
+    UnanchoredIdentity(ArcStr),
+    /// The row has no id.
+    NoId,
+    /// The inventory is from a release that did not store the id of this type.
+    OlderInventory,
+    /// The id does not identify one object. Has the reason.
+    UnanchoredId(ArcStr),
+    /// Several resources of this type can have the same id. Has the reason.
+    ForeignId(ArcStr),
+    /// The object is in an emulator of Google Cloud, or in another universe.
+    OtherUniverse,
+}
+
+impl NoIdentity {
+    /// The name of the reason in all output formats. It must never change.
+    pub fn name(&self) -> &'static str {
+        match self {
+            NoIdentity::UnsupportedProvider | NoIdentity::ProviderOff(_) => "unsupported-provider",
+            NoIdentity::OptedOutByTag(_) => "opted-out-by-tag",
+            NoIdentity::OptedOutByComment => "opted-out-by-comment",
+            NoIdentity::IdentityInDefaultTags(_) => "identity-in-default-tags",
+            NoIdentity::MalformedRealm(_) => "malformed-realm",
+            NoIdentity::ForeignArn(_) => "foreign-arn",
+            NoIdentity::OtherCatalog(_) => "other-catalog",
+            NoIdentity::DataSource => "data-source",
+            NoIdentity::NoArn => "no-arn",
+            NoIdentity::UnanchoredArn(_) => "unanchored-arn",
+            NoIdentity::NoRecordedIdentity => "no-recorded-identity",
+            NoIdentity::UnanchoredIdentity(_) => "unanchored-identity",
+            NoIdentity::NoId => "no-id",
+            NoIdentity::OlderInventory => "older-inventory",
+            NoIdentity::UnanchoredId(_) => "unanchored-id",
+            NoIdentity::ForeignId(_) => "foreign-id",
+            NoIdentity::OtherUniverse => "other-universe",
+        }
+    }
+
+    /// The detail that some reasons have.
+    pub fn detail(&self) -> Option<&str> {
+        match self {
+            NoIdentity::MalformedRealm(detail)
+            | NoIdentity::ForeignArn(detail)
+            | NoIdentity::OtherCatalog(detail)
+            | NoIdentity::UnanchoredArn(detail)
+            | NoIdentity::UnanchoredIdentity(detail)
+            | NoIdentity::UnanchoredId(detail)
+            | NoIdentity::ForeignId(detail)
+            | NoIdentity::ProviderOff(detail) => Some(detail),
+            _ => None,
+        }
+    }
+
+    /// The reason with this name, as in an inventory. `None` for an unknown name, perhaps of a
+    /// later version.
+    pub fn from_name(name: &str, detail: Option<&str>, scheme: &'static TagScheme) -> Option<Self> {
+        let unsupported = detail.map_or(NoIdentity::UnsupportedProvider, |provider| {
+            NoIdentity::ProviderOff(provider.into())
+        });
+        let detail = ArcStr::from(detail.unwrap_or_default());
+        let reasons = [
+            unsupported,
+            NoIdentity::OptedOutByTag(scheme),
+            NoIdentity::OptedOutByComment,
+            NoIdentity::IdentityInDefaultTags(scheme),
+            NoIdentity::MalformedRealm(detail.clone()),
+            NoIdentity::ForeignArn(detail.clone()),
+            NoIdentity::OtherCatalog(detail.clone()),
+            NoIdentity::DataSource,
+            NoIdentity::NoArn,
+            NoIdentity::UnanchoredArn(detail.clone()),
+            NoIdentity::NoRecordedIdentity,
+            NoIdentity::UnanchoredIdentity(detail.clone()),
+            NoIdentity::NoId,
+            NoIdentity::OlderInventory,
+            NoIdentity::UnanchoredId(detail.clone()),
+            NoIdentity::ForeignId(detail),
+            NoIdentity::OtherUniverse,
+        ];
+        reasons.into_iter().find(|reason| reason.name() == name)
+    }
+}
+
+impl std::fmt::Display for NoIdentity {
+    /// Writes a sentence without its full stop.
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(match self {
+            NoIdentity::UnsupportedProvider => "gantrycd has no identity rules for this provider",
+            NoIdentity::ProviderOff(name) => {
+                return write!(f, "gantrycd.hcl sets identity.{name} to \"off\"");
+            }
+            NoIdentity::OptedOutByTag(TagScheme {
+                noun, identity_key, ..
+            }) => {
+                return write!(f, "the {noun} {identity_key} opts this resource out");
+            }
+            NoIdentity::OptedOutByComment => "an ignore comment opts this resource out",
+            NoIdentity::IdentityInDefaultTags(scheme) => {
+                let defaults = scheme.defaults_name();
+                return write!(
+                    f,
+                    "its id is in {defaults}, and one id cannot identify all resources"
+                );
+            }
+            NoIdentity::MalformedRealm(_) => "the realm is malformed",
+            NoIdentity::ForeignArn(_) => "the arn of this resource type belongs to another object",
+            NoIdentity::OtherCatalog(_) => "the object is in another catalog",
+            NoIdentity::DataSource => "a data source reads an object, but does not manage it",
+            NoIdentity::NoArn => "the state records no arn",
+            NoIdentity::UnanchoredArn(_) => "the arn does not identify one object",
+            NoIdentity::NoRecordedIdentity => {
+                "the state has no Terraform identity for it. Apply once with Terraform or OpenTofu \
+                 1.12 or later and a current provider"
+            }
+            NoIdentity::UnanchoredIdentity(_) => {
+                "the Terraform identity does not identify one object"
+            }
+            NoIdentity::NoId => "the state records no id",
+            NoIdentity::OlderInventory => {
+                "an older gantrycd-ls stored this state without the id. Run `gantrycd-ls refresh`"
+            }
+            NoIdentity::UnanchoredId(_) => "the id does not identify one object",
+            NoIdentity::ForeignId(_) => "several resources of this type can have the same id",
+            NoIdentity::OtherUniverse => {
+                "the object is outside googleapis.com, where another project can have the same name"
+            }
+        })?;
+        match self.detail() {
+            Some(detail) => write!(f, ": {detail}"),
+            None => Ok(()),
+        }
+    }
+}
