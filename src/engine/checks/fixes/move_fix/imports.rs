@@ -13,7 +13,7 @@ use gantrycd_plan::{Doubt, Stack};
 
 use super::refusal::{MoveObstacle, MoveRefusal, Obstacles};
 use super::{BlockTarget, DirectoryMove};
-use crate::fixes::ignore_fix::IgnoredArguments;
+use crate::fixes::ignore_changes_fix::IgnoredArguments;
 use crate::model::Edit;
 
 /// The first versions of both tools with `import` blocks, and with `for_each` in them.

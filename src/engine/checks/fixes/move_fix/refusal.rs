@@ -9,7 +9,7 @@ use gantrycd_plan::Doubt;
 
 use crate::fixes::UnsoundState;
 use crate::fixes::forget_obstacle::ForgetObstacle;
-use crate::fixes::ignore_fix::IgnoreRefusal;
+use crate::fixes::ignore_changes_fix::IgnoreRefusal;
 use crate::fixes::trial::TrialFailure;
 use crate::model::{Phrase, Step, advise_on_doubt};
 

@@ -12,7 +12,7 @@ use gantrycd_plan::{PendingImport, object_noun};
 
 use super::CHECK;
 use super::import_harm::ImportHarm;
-use crate::fixes::ignore_fix::{IgnoredArguments, list_entries};
+use crate::fixes::ignore_changes_fix::{IgnoredArguments, list_entries};
 use crate::model::{Finding, Fix, Severity};
 
 pub(super) fn findings(snapshot: &Snapshot) -> Vec<Finding> {

@@ -5,7 +5,7 @@ use gantrycd_identity::{Address, ImportEffect};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::UnreadUse;
 
-use crate::fixes::ignore_fix::{describe_paths, list_entries};
+use crate::fixes::ignore_changes_fix::{describe_paths, list_entries};
 use crate::model::Severity;
 
 #[derive(Clone, Copy)]
