@@ -3,6 +3,14 @@
 //! New facts of a stack update only the objects whose uses differ. Cloning the index is cheap, so
 //! each snapshot has its own.
 
+pub(crate) mod facts;
+pub(crate) mod managed_ids;
+pub(crate) mod object_uses;
+pub(crate) mod packed_uses;
+pub(crate) mod short_ids;
+pub(crate) mod state_owners;
+pub(crate) mod table;
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -13,15 +21,15 @@ use imbl::{GenericHashMap, OrdMap, OrdSet};
 use rayon::prelude::*;
 use rustc_hash::FxBuildHasher;
 
-use super::common_names::PointingMentions;
-use super::facts::ObjectUse;
-use super::families::Families;
-use super::object_uses::ObjectUses;
-use super::packed_uses::UseKey;
-use super::searches::SearchedStacks;
-use super::state_owners::StateUsers;
-use super::table::{ClaimEntry, ClaimTable, SortedEntries};
 use super::{Conflict, Duplicate, ObjectKey, SharedKey, StackDependency, StackFacts};
+use crate::index::facts::ObjectUse;
+use crate::index::object_uses::ObjectUses;
+use crate::index::packed_uses::UseKey;
+use crate::index::state_owners::StateUsers;
+use crate::index::table::{ClaimEntry, ClaimTable, SortedEntries};
+use crate::managers::families::Families;
+use crate::reads::searches::SearchedStacks;
+use crate::uses::common_names::PointingMentions;
 
 /// Fewer objects are not worth another thread.
 const OBJECTS_PER_TASK: usize = 64;

@@ -3,72 +3,53 @@
 //! [`StackFacts`] has everything that this comparison knows about one stack. [`ClaimIndex`] joins
 //! the facts of all stacks by object, by key and by state. [`harm()`] decides the result of one stack's
 //! change for another stack's use. Each search returns a [`Conflict`] for each harm that it finds.
+//!
+//! | module | question |
+//! |---|---|
+//! | `model` | What does a search return? |
+//! | `index` | Which stacks use this object, key or state? |
+//! | `managers` | Do two stacks manage the same object, or the same part of it? |
+//! | `reads` | Which data sources read another stack, and do they still find it? |
+//! | `uses` | Which resources have the id or the name of another stack's object? |
+//! | `order` | Which apply must wait for another one? |
+//! | `published` | Which facts do other repositories see? |
 
-mod aliases;
-mod common_names;
-mod configured;
-mod conflict;
-mod dependencies;
-mod duplicates;
-mod facts;
-mod families;
-mod harm;
-mod ignored_managers;
 mod index;
-mod keys;
-mod links;
-mod managed_ids;
-mod mentions;
-mod names;
-mod new_readers;
-mod object_uses;
+mod managers;
+mod model;
 mod order;
-mod outputs;
-mod overlap_queries;
-mod overlaps;
-mod packed_uses;
 mod published;
-mod readers;
-mod references;
-mod searches;
-mod short_ids;
-mod state_owners;
-mod table;
-mod timing;
-mod unknown_scopes;
-mod users;
-mod victims;
+mod reads;
+mod uses;
 
-pub use configured::ConfiguredUses;
-pub use conflict::{Conflict, ConflictSubject, HarmDoubt, Victim, WeakUse};
-pub use dependencies::StackDependency;
-pub use duplicates::Duplicate;
-pub use facts::StackFacts;
-pub use harm::{Harm, Usage, harm};
 pub use index::ClaimIndex;
-pub use keys::{ObjectKey, RowOrStack, RowRef, SharedKey};
-pub use links::{Link, LinkEnd};
-pub use names::{Grade, NameOwner, Uncertainty};
-pub use object_uses::IdentityMatches;
+pub use index::facts::StackFacts;
+pub use index::managed_ids::ManagedId;
+pub use index::object_uses::IdentityMatches;
+pub use managers::duplicates::Duplicate;
+pub use managers::unknown_scopes::{OtherScope, PossibleCollision, UnscopedNames};
+pub use model::conflict::{Conflict, ConflictSubject, HarmDoubt, Victim, WeakUse};
+pub use model::harm::{Harm, Usage, harm};
+pub use model::keys::{ObjectKey, RowOrStack, RowRef, SharedKey};
+pub use model::timing::Timing;
+pub use model::victims::Victims;
 pub use order::WaitReason;
-pub use outputs::MissingOutput;
-pub use readers::OwnerlessReader;
-
 pub use published::{
     IdRole, IndexSubject, OtherStack, OtherStacks, OtherUse, RecordedAs, RecordedId, RecordedUse,
     ScopedId,
 };
-
-pub use managed_ids::ManagedId;
-pub use readers::Reader;
-pub use timing::Timing;
-pub use unknown_scopes::{OtherScope, PossibleCollision, UnscopedNames};
-pub(crate) use users::OwnedObject;
-pub use users::User;
-pub use victims::Victims;
+pub use reads::dependencies::StackDependency;
+pub use reads::outputs::MissingOutput;
+pub use reads::readers::OwnerlessReader;
+pub use reads::readers::Reader;
+pub use uses::configured::ConfiguredUses;
+pub use uses::links::{Link, LinkEnd};
+pub use uses::names::{Grade, NameOwner, Uncertainty};
+pub(crate) use uses::users::OwnedObject;
+pub use uses::users::User;
 
 /// Items that only `tests/unit` uses.
 #[doc(hidden)]
 pub mod internals {
-    pub use crate::table::{ClaimEntry, ClaimTable, SortedEntries};
+    pub use crate::index::table::{ClaimEntry, ClaimTable, SortedEntries};
 }

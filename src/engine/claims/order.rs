@@ -12,13 +12,13 @@ use gantrycd_inputs::project::{StackId, StateAddress};
 use gantrycd_plan::{Action, LookupName, NewRead, OverlapUse, overlap_uses_of_row};
 use serde::{Deserialize, Serialize};
 
-use super::facts::UseRole;
-use super::object_uses::Claimant;
-use super::overlaps::KeyUser;
 use super::{
     ClaimIndex, Conflict, ConflictSubject, ObjectKey, RowOrStack, RowRef, StackDependency,
     StackFacts, Timing, Victim,
 };
+use crate::index::facts::UseRole;
+use crate::index::object_uses::Claimant;
+use crate::managers::overlaps::KeyUser;
 
 /// The reason why the cause of a conflict must wait.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]

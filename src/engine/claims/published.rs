@@ -16,8 +16,8 @@ use gantrycd_inputs::published::{
 };
 use gantrycd_plan::OverlapUse;
 
-use super::facts::{ObjectUse, UseRole};
 use super::{ObjectKey, StackFacts};
+use crate::index::facts::{ObjectUse, UseRole};
 
 pub use ids::{IdRole, RecordedAs, RecordedId, ScopedId};
 pub use other_stack::{OtherStack, OtherStacks, OtherUse};

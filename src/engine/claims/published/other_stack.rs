@@ -12,11 +12,11 @@ use gantrycd_inputs::project::{RowId, StackId, StateAddress, StateIdentity};
 use gantrycd_inputs::published::{IndexKey, IndexRow, IndexUsage, PublishedOverlap, ReadBy};
 use gantrycd_plan::{Action, LookupName, OverlapUse, RowServers, StackOutputs};
 
-use crate::facts::{Manager, ObjectReader, ObjectUse, StatePresence, StateRead, UseRole};
-use crate::outputs::OutputUse;
-use crate::packed_uses::PackedUses;
-use crate::searches::SearchFacts;
-use crate::short_ids::ShortIds;
+use crate::index::facts::{Manager, ObjectReader, ObjectUse, StatePresence, StateRead, UseRole};
+use crate::index::packed_uses::PackedUses;
+use crate::index::short_ids::ShortIds;
+use crate::reads::outputs::OutputUse;
+use crate::reads::searches::SearchFacts;
 use crate::{ObjectKey, StackFacts, Timing};
 
 use super::IndexSubject;

@@ -1,0 +1,336 @@
+//! The uses and changes of one stack, as other stacks see them.
+
+use std::sync::Arc;
+
+use arcstr::ArcStr;
+use gantrycd_identity::{Address, IdOrigin, Identity, Mode, Realm};
+use gantrycd_inputs::project::{RowId, StackId, StackState, StateAddress, StateIdentity};
+use gantrycd_plan::uses::StackIds;
+use gantrycd_plan::{
+    Action, Doubt, IdentityAfter, LookupName, NewRead, OnConflict, OverlapUse, PossibleRead,
+    RowServers, Stack, StackOutputs, Successors,
+};
+use serde::{Deserialize, Serialize};
+
+use crate::index::packed_uses::PackedUses;
+use crate::index::short_ids::ShortIds;
+use crate::managers::unknown_scopes::{ScopedNames, UnscopedName};
+use crate::reads::outputs::{OutputUse, output_uses, possible_reads};
+use crate::reads::searches::SearchFacts;
+use crate::{HarmDoubt, ObjectKey, Timing};
+
+/// The uses and changes of one stack. They have no spans, so most edits leave them equal.
+#[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct StackFacts {
+    pub id: StackId,
+    /// The state that the stack writes.
+    pub state: StateIdentity,
+    /// Whether its state exists and is empty, as after `destroy`.
+    pub has_empty_state: bool,
+    pub(crate) objects: PackedUses,
+    /// Sorted by row.
+    pub overlap_uses: Arc<[OverlapUse]>,
+    /// The objects that the stack keeps under an ignore comment.
+    pub(crate) ignored_objects: PackedUses,
+    /// See [`Stack::ignored_overlap_uses`].
+    pub(crate) ignored_overlap_uses: Arc<[OverlapUse]>,
+    pub(crate) unscoped_names: Box<[UnscopedName]>,
+    pub(crate) scoped_names: ScopedNames,
+    pub ids: StackIds,
+    pub(crate) searches: SearchFacts,
+    pub(crate) short_ids: ShortIds,
+    pub(crate) successors: Successors,
+    pub(crate) servers: RowServers,
+    pub new_reads: Box<[NewRead]>,
+    pub(crate) state_reads: Box<[StateRead]>,
+    /// The units that a Terragrunt unit declares as dependencies.
+    pub(crate) declared_dependencies: Box<[StateAddress]>,
+    pub outputs: StackOutputs,
+    pub(crate) output_uses: Box<[OutputUse]>,
+    pub(crate) possible_reads: Box<[PossibleRead]>,
+}
+
+/// One row manages or reads one object.
+#[derive(PartialEq, Eq, Debug)]
+pub(crate) struct ObjectUse {
+    pub(crate) row: RowId,
+    pub(crate) address: Address,
+    pub(crate) id: ArcStr,
+    pub(crate) realm: Option<Realm>,
+    pub(crate) timing: Timing,
+    pub(crate) role: UseRole,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(crate) enum UseRole {
+    Manager(Manager),
+    Reader(ObjectReader),
+}
+
+/// A resource that manages the object, or that the next apply creates or imports.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Manager {
+    /// The action on this object. For the successor of a replaced object, it is a creation.
+    pub(crate) action: Action,
+    pub(crate) on_conflict: Option<OnConflict>,
+    pub(crate) presence: StatePresence,
+    /// Whether the id is the provider's, and not from a tag or an inventory.
+    pub(crate) has_provider_id: bool,
+    /// Whether the stack still needs the object after its next apply.
+    pub(crate) needs_object: bool,
+    /// Whether the next apply gives the row another known identity.
+    pub(crate) changes_identity: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(crate) enum StatePresence {
+    Current,
+    Deposed,
+    /// The row is in no state yet.
+    New,
+}
+
+/// A data source that reads the object.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(crate) struct ObjectReader {
+    /// Whether it records the tags of the object, so that its identity follows them.
+    pub(crate) records_tags: bool,
+    /// The name or id by which it asks for the object after its next apply.
+    pub(crate) name: Option<Arc<LookupName>>,
+}
+
+/// A data source reads the state of another stack.
+#[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(crate) struct StateRead {
+    pub(crate) row: RowId,
+    pub(crate) address: Address,
+    pub(crate) state: StateAddress,
+    pub(crate) timing: Timing,
+}
+
+impl StackFacts {
+    pub fn new(stack: &Stack) -> Self {
+        let mut objects = Vec::with_capacity(stack.rows.len());
+        let mut ignored = Vec::new();
+        for row in stack.rows.indices() {
+            ignored.extend(find_ignored_use(stack, row));
+            add_object_uses(stack, row, &mut objects);
+        }
+        Self {
+            id: stack.id,
+            state: StateIdentity::new(stack, stack.state_address.clone()),
+            has_empty_state: has_empty_state(stack),
+            scoped_names: ScopedNames::new(&objects, &stack.overlap_uses),
+            objects: PackedUses::new(&objects),
+            overlap_uses: stack.overlap_uses.clone(),
+            ignored_objects: PackedUses::new(&ignored),
+            ignored_overlap_uses: stack.ignored_overlap_uses.clone(),
+            unscoped_names: UnscopedName::list(stack),
+            ids: StackIds::new(stack),
+            searches: SearchFacts::new(stack),
+            short_ids: ShortIds::new(stack),
+            successors: stack.successors.clone(),
+            servers: stack.servers.clone(),
+            new_reads: stack.new_reads.clone(),
+            state_reads: state_reads(stack).collect(),
+            declared_dependencies: declared_dependencies(stack).collect(),
+            outputs: stack.outputs.clone(),
+            output_uses: output_uses(stack),
+            possible_reads: possible_reads(stack),
+        }
+    }
+
+    pub(crate) fn uses_of_row(&self, row: RowId) -> &[ObjectUse] {
+        self.objects.of_row(row)
+    }
+
+    /// Whether two versions of a stack write the same state and use the same servers. Otherwise, all
+    /// their uses count as changed.
+    pub(crate) fn has_same_state_and_servers(&self, other: &Self) -> bool {
+        self.state == other.state && self.servers == other.servers
+    }
+
+    /// The reason why the stack may survive the removal of an object or an output that it reads.
+    pub fn reader_doubt(&self, doubt: Option<&Doubt>) -> Option<HarmDoubt> {
+        if self.has_empty_state {
+            return Some(HarmDoubt::EmptyState);
+        }
+        doubt.cloned().map(HarmDoubt::Use)
+    }
+
+    /// Whether a row certainly uses another server than a row of another stack.
+    pub(crate) fn is_apart(&self, row: RowId, other: &Self, other_row: RowId) -> bool {
+        self.servers
+            .get(row)
+            .is_apart_from(other.servers.get(other_row))
+    }
+
+    /// The states that the stack reads.
+    pub fn read_states(&self) -> impl Iterator<Item = &StateAddress> {
+        // A data source without a certain instance has no row, but its outputs can be referenced.
+        let by_state = self.output_uses.chunk_by(|a, b| a.state == b.state);
+        let with_rows = self.state_reads.iter().map(|read| &read.state);
+        let with_outputs = by_state.map(|uses| &*uses[0].state);
+        with_rows
+            .chain(with_outputs)
+            .chain(self.escaping_states())
+            .chain(&self.declared_dependencies)
+    }
+}
+
+impl ObjectUse {
+    /// Whether the next apply can take the object away from a reader.
+    pub(crate) fn removes_object(&self) -> bool {
+        matches!(self.role, UseRole::Manager(manager) if manager.action.removes_object())
+    }
+
+    pub(crate) fn key(&self) -> ObjectKey {
+        ObjectKey {
+            id: self.id.clone(),
+            realm: self.realm.clone(),
+            resource_type: self.address.resource_type.clone(),
+        }
+    }
+}
+
+/// A stack that was never applied has no state. Published rows leave out many resources, and a plan
+/// with changes fills the state again.
+fn has_empty_state(stack: &Stack) -> bool {
+    let is_empty = |state: &StackState| {
+        state.file.rows.is_empty() && state.file.outputs.as_deref().is_none_or(<[_]>::is_empty)
+    };
+    stack.local_state().is_some_and(is_empty)
+        && stack.unreadable.is_empty()
+        && stack.saved_plan().is_none_or(|plan| {
+            let mut records = stack.records();
+            plan.changes.is_empty() && records.all(|record| record.row.address.mode == Mode::Data)
+        })
+}
+
+fn add_object_uses(stack: &Stack, row: RowId, uses: &mut Vec<ObjectUse>) {
+    let resolved = &stack.rows[row];
+    let mut add = |identity: &Identity, timing, role| {
+        uses.push(ObjectUse {
+            row,
+            address: stack.address(row).clone(),
+            id: identity.id.clone(),
+            realm: identity.realm.clone(),
+            timing,
+            role,
+        });
+    };
+    for (identity, timing) in with_timing(resolved.recorded_claim(), resolved.planned_claim()) {
+        add(
+            identity,
+            timing,
+            UseRole::Manager(Manager::new(stack, row, identity, timing)),
+        );
+    }
+    for (identity, timing) in with_timing(resolved.lookup.as_deref(), resolved.planned_lookup()) {
+        add(
+            identity,
+            timing,
+            UseRole::Reader(ObjectReader::new(stack, row, timing)),
+        );
+    }
+}
+
+fn find_ignored_use(stack: &Stack, row: RowId) -> Option<ObjectUse> {
+    let identity = stack.rows[row].kept_ignored_claim()?;
+    let timing = Timing::new(stack.record(row).is_some(), true);
+    Some(ObjectUse {
+        row,
+        address: stack.address(row).clone(),
+        id: identity.id.clone(),
+        realm: identity.realm.clone(),
+        timing,
+        role: UseRole::Manager(Manager::new(stack, row, identity, timing)),
+    })
+}
+
+/// Joins a recorded and a planned identity if they are equal.
+fn with_timing<'a>(
+    recorded: Option<&'a Identity>,
+    planned: Option<&'a Identity>,
+) -> impl Iterator<Item = (&'a Identity, Timing)> {
+    let identities = match (recorded, planned) {
+        (Some(a), Some(b)) if (&a.id, &a.realm) == (&b.id, &b.realm) => {
+            [Some((a, Timing::Always)), None]
+        }
+        _ => [
+            recorded.zip(Some(Timing::UntilApply)),
+            planned.zip(Some(Timing::AfterApply)),
+        ],
+    };
+    identities.into_iter().flatten()
+}
+
+impl Manager {
+    fn new(stack: &Stack, row: RowId, identity: &Identity, timing: Timing) -> Self {
+        let resolved = &stack.rows[row];
+        let has_provider_id = identity.origin == IdOrigin::Discovered;
+        let has_id_already = resolved
+            .recorded_claim()
+            .is_some_and(|claim| claim.id == identity.id);
+        let action = match resolved.change.action {
+            Action::Replace | Action::Rename | Action::Forget if !timing.is_recorded() => {
+                Action::Create
+            }
+            action => action,
+        };
+        Self {
+            action,
+            // Equal ids in tags cause no conflict in the cloud.
+            on_conflict: resolved
+                .change
+                .on_conflict
+                .filter(|_| has_provider_id && !has_id_already),
+            presence: match stack.record(row) {
+                Some(record) if record.row.deposed.is_some() => StatePresence::Deposed,
+                Some(_) => StatePresence::Current,
+                None => StatePresence::New,
+            },
+            has_provider_id,
+            needs_object: timing.is_planned() || resolved.keeps_object(),
+            changes_identity: timing == Timing::UntilApply && resolved.planned_claim().is_some(),
+        }
+    }
+}
+
+impl ObjectReader {
+    fn new(stack: &Stack, row: RowId, timing: Timing) -> Self {
+        Self {
+            name: stack.rows[row]
+                .extras
+                .lookup_name
+                .clone()
+                .filter(|_| timing.is_planned()),
+            records_tags: stack.record(row).is_some_and(|record| {
+                record.row.attributes.tags.is_some() || record.inventory_verdict.is_some()
+            }),
+        }
+    }
+}
+
+fn declared_dependencies(stack: &Stack) -> impl Iterator<Item = StateAddress> {
+    let declared = stack.unit.iter().flat_map(|unit| &unit.dependencies);
+    let foreign = declared.filter(|it| it.directory != stack.directory);
+    foreign.map(|it| StateAddress::Unit(it.directory.to_path_buf()))
+}
+
+fn state_reads(stack: &Stack) -> impl Iterator<Item = StateRead> {
+    stack.remote_states.iter().filter_map(|read| {
+        let is_own_state = stack.state_address.as_ref() == Some(&read.address);
+        let row = read.row.filter(|_| !is_own_state)?;
+        // Only a state can show that the data source is new.
+        let has_state = stack.state.is_some() && stack.assumed.is_none();
+        let is_recorded = !has_state || stack.record(row).is_some();
+        let is_planned = stack.rows[row].change.identity_after != IdentityAfter::Gone;
+        Some(StateRead {
+            row,
+            address: stack.address(row).clone(),
+            state: read.address.clone(),
+            timing: Timing::new(is_recorded, is_planned),
+        })
+    })
+}

@@ -1,0 +1,61 @@
+//! Lists the ids and the rows of all stacks, for the comparison with an older revision.
+
+use gantrycd_identity::Address;
+use gantrycd_identity::overlap::OverlapKey;
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::{NewRead, ScopeKey, UniqueName};
+
+use crate::{ClaimIndex, ObjectKey, RowRef, StackFacts};
+
+/// The id of an object that a stack manages, now or after its next apply.
+pub struct ManagedId<'a> {
+    pub stack: StackId,
+    pub address: &'a Address,
+    pub id: &'a str,
+    /// The setting that would give the unknown part of the id.
+    pub missing_scope: Option<&'a ScopeKey>,
+}
+
+impl StackFacts {
+    pub fn managed_ids(&self) -> impl Iterator<Item = ManagedId<'_>> {
+        let objects = self.objects.select(|key| !key.is_reader);
+        let known = objects.map(|object| (&object.address, &object.id, None));
+        let unscoped = self.unscoped_names.iter().filter_map(|it| match &it.name {
+            UniqueName::Id { id, .. } => Some((&it.address, id, Some(&it.key))),
+            UniqueName::Slot(_) => None,
+        });
+        (known.chain(unscoped)).map(|(address, id, missing_scope)| ManagedId {
+            stack: self.id,
+            address,
+            id,
+            missing_scope,
+        })
+    }
+}
+
+impl ClaimIndex {
+    pub fn managed_ids(&self) -> impl Iterator<Item = ManagedId<'_>> {
+        self.all_facts().flat_map(StackFacts::managed_ids)
+    }
+
+    /// The rows that manage or read an object.
+    pub fn rows_with_object(&self, key: &ObjectKey) -> Vec<RowRef> {
+        let uses = self.object_uses(key);
+        let managers = uses.managers.iter().map(|manager| manager.row());
+        let readers = uses.readers.iter().map(|reader| reader.row());
+        managers.chain(readers).collect()
+    }
+
+    /// The rows that have a role in a slot, a list or a parent, also under an ignore comment.
+    pub fn rows_with_key(&self, key: OverlapKey) -> impl Iterator<Item = RowRef> {
+        self.key_users(key)
+            .chain(self.ignored_key_users(key))
+            .map(|user| user.row())
+    }
+
+    /// The data sources that ask for an object which they have not read before.
+    pub fn new_reads(&self) -> impl Iterator<Item = (StackId, &NewRead)> {
+        self.all_facts()
+            .flat_map(|facts| facts.new_reads.iter().map(|read| (facts.id, read)))
+    }
+}

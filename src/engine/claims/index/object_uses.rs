@@ -1,0 +1,167 @@
+//! Collects the uses of one object from the facts of all stacks.
+
+use gantrycd_identity::{Address, Server};
+
+use crate::index::facts::{Manager, ObjectReader, ObjectUse, UseRole};
+use crate::index::table::{ClaimEntry, object_hash};
+use crate::{ClaimIndex, Duplicate, Harm, ObjectKey, RowRef, StackFacts, Timing, Usage, harm};
+
+/// The rows that use one object, each list sorted by stack and row.
+#[derive(Default)]
+pub(crate) struct ObjectUses<'a> {
+    /// Includes the rows that the next apply creates or imports.
+    pub(crate) managers: Vec<ObjectUser<'a, &'a Manager>>,
+    pub(crate) readers: Vec<ObjectUser<'a, &'a ObjectReader>>,
+}
+
+/// One use of an object, with its stack.
+#[derive(Clone, Copy)]
+pub struct ObjectUser<'a, Role> {
+    pub(crate) stack: &'a StackFacts,
+    pub(crate) object: &'a ObjectUse,
+    pub(crate) role: Role,
+}
+
+pub(crate) type Claimant<'a> = ObjectUser<'a, &'a Manager>;
+
+impl<Role> ObjectUser<'_, Role> {
+    pub fn row(&self) -> RowRef {
+        RowRef {
+            stack: self.stack.id,
+            row: self.object.row,
+        }
+    }
+}
+
+impl<'a> Claimant<'a> {
+    /// The server that has its object. An id from a tag names one object on all servers.
+    pub(crate) fn server(&self) -> &'a Server {
+        if self.role.has_provider_id {
+            self.stack.servers.get(self.object.row)
+        } else {
+            &Server::Unknown
+        }
+    }
+
+    /// The harm of its next apply for another manager of the object.
+    pub(crate) fn harm_for_managers(&self) -> Option<Harm> {
+        let on_conflict = self.role.on_conflict;
+        harm(self.role.action, Usage::Manages { on_conflict })
+    }
+}
+
+/// All rows that claim or read an id, in any realm and of any type. Sorted by stack and row.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct IdentityMatches {
+    /// Rows that claim it now.
+    pub recorded: Vec<RowRef>,
+    /// Rows that claim it only after the next apply.
+    pub planned: Vec<RowRef>,
+    /// Data sources that read it.
+    pub readers: Vec<RowRef>,
+}
+
+impl ClaimIndex {
+    /// The uses of an id in some rows.
+    fn uses_of_id(
+        &self,
+        id: &str,
+        entries: impl IntoIterator<Item = ClaimEntry>,
+    ) -> impl Iterator<Item = (&StackFacts, &ObjectUse)> {
+        let entries = entries.into_iter();
+        let uses = entries.flat_map(|entry| {
+            let stack = self.facts(entry.stack);
+            stack
+                .uses_of_row(entry.row)
+                .iter()
+                .map(move |object| (stack, object))
+        });
+        uses.filter(move |(_, object)| object.id == id)
+    }
+
+    pub(crate) fn object_uses(&self, key: &ObjectKey) -> ObjectUses<'_> {
+        self.collect_uses(key, self.entries_of(key))
+    }
+
+    /// The managers of [`Self::object_uses`]. The time does not depend on the number of readers.
+    pub fn managers_of(&self, key: &ObjectKey) -> Vec<Claimant<'_>> {
+        let entries = self.entries_of(key);
+        let managers = &entries[..entries.partition_point(|entry| !entry.is_reader)];
+        self.collect_uses(key, managers).managers
+    }
+
+    pub(crate) fn entries_of(&self, key: &ObjectKey) -> &[ClaimEntry] {
+        let hash = object_hash(&key.id, key.realm.as_ref(), &key.resource_type);
+        self.entries.with_hash(hash)
+    }
+
+    fn collect_uses(&self, key: &ObjectKey, entries: &[ClaimEntry]) -> ObjectUses<'_> {
+        let mut uses = ObjectUses::default();
+        for (stack, object) in self.uses_of_id(&key.id, entries.iter().copied()) {
+            if object.realm != key.realm || object.address.resource_type != key.resource_type {
+                continue;
+            }
+            match &object.role {
+                UseRole::Manager(role) => uses.managers.push(ObjectUser {
+                    stack,
+                    object,
+                    role,
+                }),
+                UseRole::Reader(role) => uses.readers.push(ObjectUser {
+                    stack,
+                    object,
+                    role,
+                }),
+            }
+        }
+        uses
+    }
+
+    /// Finds the rows that claim or read an id.
+    pub fn identity_matches(&self, id: &str) -> IdentityMatches {
+        let mut matches = IdentityMatches::default();
+        let mut previous = None;
+        let mut entries = self.entries.with_id(id).to_vec();
+        entries.sort_by_key(|entry| (entry.stack, entry.row));
+        entries.dedup_by_key(|entry| (entry.stack, entry.row));
+        for (stack, object) in self.uses_of_id(id, entries) {
+            let row = RowRef {
+                stack: stack.id,
+                row: object.row,
+            };
+            // A row that only changes its realm has two uses. The recorded one is the first.
+            if previous.replace(row) == Some(row) {
+                continue;
+            }
+            match object.role {
+                UseRole::Manager(_) if object.timing.is_recorded() => matches.recorded.push(row),
+                UseRole::Manager(_) => matches.planned.push(row),
+                UseRole::Reader(_) => matches.readers.push(row),
+            }
+        }
+        matches
+    }
+
+    /// The address of a row. `None` if the row uses no object.
+    pub fn address(&self, row: RowRef) -> Option<&Address> {
+        Some(&self.facts(row.stack).uses_of_row(row.row).first()?.address)
+    }
+
+    /// The duplicates of the objects that a row manages, each with the time at which it does.
+    pub fn duplicates_of_row(&self, row: RowRef) -> impl Iterator<Item = (&Duplicate, Timing)> {
+        let objects = &self.facts(row.stack).objects;
+        let claims = objects.keys_of(row.row).iter().filter(|key| !key.is_reader);
+        claims.filter_map(|key| {
+            Some((
+                &**self.duplicates.get(&objects.unpack(key).key())?,
+                key.timing,
+            ))
+        })
+    }
+
+    /// The objects that a row uses, recorded and planned.
+    pub fn object_keys(&self, row: RowRef) -> impl Iterator<Item = ObjectKey> {
+        let objects = &self.facts(row.stack).objects;
+        (objects.keys_of(row.row).iter()).map(|key| objects.unpack(key).key())
+    }
+}

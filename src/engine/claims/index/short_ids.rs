@@ -1,0 +1,111 @@
+//! Finds the objects that imports and data sources name by a short id, such as `subnet-…`.
+//!
+//! A short id lacks the account, so it is no identity. The row gets the identity of the row that
+//! owns this id, and is then compared like any other.
+
+use std::sync::Arc;
+
+use gantrycd_identity::{IdHash, Mode};
+use gantrycd_inputs::project::{RowId, StackId};
+use gantrycd_plan::{Action, LookupName, Stack};
+use serde::{Deserialize, Serialize};
+
+use crate::index::FactsChange;
+use crate::index::facts::{Manager, ObjectReader, ObjectUse, StatePresence, UseRole};
+use crate::index::packed_uses::PackedUses;
+use crate::{ClaimIndex, ObjectKey, RowRef, StackFacts, Timing};
+
+/// The short ids of one stack, each list sorted by row.
+#[derive(Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(crate) struct ShortIds {
+    named: Box<[(RowId, IdHash)]>,
+    /// The object of each of these rows, as the facts of the stack have it now.
+    resolved: Vec<(RowId, ObjectKey)>,
+}
+
+impl ShortIds {
+    pub(crate) fn new(stack: &Stack) -> Self {
+        let rows = stack.rows.unpack_all().iter_enumerated();
+        Self {
+            named: (rows.filter_map(|(id, row)| Some((id, row.extras.short_id?)))).collect(),
+            resolved: Vec::new(),
+        }
+    }
+}
+
+impl ClaimIndex {
+    pub(crate) fn update_short_ids(&mut self, changes: &[FactsChange]) {
+        for change in changes {
+            change.update_set(&mut self.stacks_with_short_ids, |facts| {
+                !facts.short_ids.named.is_empty()
+            });
+        }
+    }
+
+    /// Builds new facts for each stack in which a short id now names another object.
+    pub fn resolve_short_ids<'a>(
+        &self,
+        plan_stack: impl Fn(StackId) -> &'a Stack,
+    ) -> Vec<(StackId, Option<Arc<StackFacts>>)> {
+        let outdated = self.stacks_with_short_ids.iter().filter_map(|&stack| {
+            let short_ids = &self.facts(stack).short_ids;
+            let resolved = short_ids.named.iter().filter_map(|&(row, id)| {
+                let mut owners = self.rows_with_id(id, false);
+                let owner = owners.find(|it| {
+                    self.may_mean_object(
+                        RowRef { stack, row }.into(),
+                        self.facts(it.stack),
+                        it.row,
+                        id,
+                    )
+                })?;
+                Some((row, self.object_keys(owner).next()?))
+            });
+            let resolved = Vec::from_iter(resolved);
+            (resolved != short_ids.resolved).then(|| {
+                let facts = StackFacts::with_short_ids(plan_stack(stack), resolved);
+                (stack, Some(facts.into()))
+            })
+        });
+        outdated.collect()
+    }
+}
+
+impl StackFacts {
+    fn with_short_ids(stack: &Stack, resolved: Vec<(RowId, ObjectKey)>) -> Self {
+        let mut facts = Self::new(&stack.temporary());
+        let mut objects = Vec::from_iter(facts.objects.unpack_all());
+        let named = resolved.iter();
+        let named =
+            named.filter(|(row, key)| stack.address(*row).resource_type == key.resource_type);
+        objects.extend(named.map(|(row, key)| ObjectUse {
+            row: *row,
+            address: stack.address(*row).clone(),
+            id: key.id.clone(),
+            realm: key.realm.clone(),
+            timing: Timing::AfterApply,
+            role: new_role(stack.address(*row).mode, key),
+        }));
+        objects.sort_by_key(|object| object.row);
+        facts.objects = PackedUses::new(&objects);
+        facts.short_ids.resolved = resolved;
+        facts
+    }
+}
+
+fn new_role(mode: Mode, object: &ObjectKey) -> UseRole {
+    match mode {
+        Mode::Data => UseRole::Reader(ObjectReader {
+            records_tags: false,
+            name: Some(LookupName::certain(object.id.clone()).into()),
+        }),
+        Mode::Managed => UseRole::Manager(Manager {
+            action: Action::Import,
+            on_conflict: None,
+            presence: StatePresence::New,
+            has_provider_id: true,
+            needs_object: true,
+            changes_identity: false,
+        }),
+    }
+}

@@ -1,0 +1,379 @@
+//! Finds objects that are claimed at more than one address.
+
+use std::cell::LazyCell;
+use std::cmp::Reverse;
+use std::collections::{BTreeSet, HashMap, HashSet};
+
+use gantrycd_identity::Server;
+use gantrycd_inputs::project::{OtherClaim, StateIdentity};
+use gantrycd_plan::Action;
+use rustc_hash::FxHashSet;
+
+use crate::index::facts::StatePresence;
+use crate::index::object_uses::Claimant;
+use crate::{Conflict, ConflictSubject, Harm, ObjectKey, RowRef, Timing, Victim};
+
+/// An object that is claimed at more than one address, recorded or planned.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub struct Duplicate {
+    pub key: ObjectKey,
+    /// The claims in the states.
+    pub recorded: Claimants,
+    /// The claims after the next apply of all stacks.
+    pub planned: Claimants,
+    /// The claims on the object that exists now: the recorded ones, and those of `import` blocks.
+    existing: Claimants,
+    /// The claims that are parties of the conflicts. Set only if the claims are on several servers.
+    named: Option<Claimants>,
+    /// The servers, if each claim has its own. Then the objects only have the same id.
+    pub separate_servers: Vec<Server>,
+    /// One for each harm and server, the worst first. Never empty.
+    pub conflicts: Vec<Conflict>,
+}
+
+/// The claims on one object at one time.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+pub struct Claimants {
+    /// One row for each address, sorted by stack and address.
+    pub rows: Vec<RowRef>,
+    /// Whether the rows belong to several stacks.
+    pub across_stacks: bool,
+}
+
+impl Duplicate {
+    /// `None` if the claims never overlap, unless an apply destroys the object while another row
+    /// keeps or imports it.
+    pub(crate) fn new(key: &ObjectKey, managers: &[Claimant]) -> Option<Self> {
+        let mut group = Self::on_one_server(key, managers)?;
+        let servers = managers.iter().map(Claimant::server);
+        let servers = BTreeSet::from_iter(servers.filter(|it| **it != Server::Unknown));
+        if servers.len() > 1 {
+            group.separate(managers, &servers);
+        }
+        Some(group)
+    }
+
+    /// Keeps only the harm between claims that may be on one server.
+    fn separate(&mut self, managers: &[Claimant], servers: &BTreeSet<&Server>) {
+        let parts = Vec::from_iter(servers.iter().filter_map(|server| {
+            let claims = managers
+                .iter()
+                .filter(|it| !it.server().is_apart_from(server));
+            Self::on_one_server(&self.key, &Vec::from_iter(claims.copied()))
+        }));
+        if parts.is_empty() {
+            let claims = self.claimants().clone();
+            self.conflicts = vec![Conflict {
+                causes: claims.rows.iter().map(|row| (*row).into()).collect(),
+                victims: claims
+                    .rows
+                    .iter()
+                    .map(|row| Victim::new(*row, false))
+                    .collect(),
+                harm: None,
+                ..self.conflicts.swap_remove(0)
+            }];
+            self.named = Some(claims);
+            self.separate_servers = servers.iter().copied().cloned().collect();
+            return;
+        }
+        let claims = || parts.iter().map(Self::claimants);
+        let rows = BTreeSet::from_iter(claims().flat_map(|it| &it.rows).copied());
+        self.named = Some(Claimants {
+            rows: Vec::from_iter(rows),
+            across_stacks: claims().any(|it| it.across_stacks),
+        });
+        self.conflicts = parts.into_iter().flat_map(|it| it.conflicts).collect();
+        self.conflicts
+            .sort_by_key(|conflict| Reverse(conflict.harm));
+    }
+
+    fn on_one_server(key: &ObjectKey, managers: &[Claimant]) -> Option<Self> {
+        if managers.len() < 2 {
+            return None;
+        }
+        let recorded = distinct_claims(managers, |claim| claim.object.timing.is_recorded());
+        let planned = distinct_claims(managers, |claim| claim.object.timing.is_planned());
+        let existing = distinct_claims(managers, |claim| {
+            claim.object.timing.is_recorded() || claim.role.action == Action::Import
+        });
+        let mut causes = find_losses(&existing);
+        if causes.is_empty() && recorded.len() < 2 && planned.len() < 2 {
+            return None;
+        }
+        if causes.is_empty() && planned.len() > 1 {
+            // An import shows that the object exists. A stack with an unknown state may have it already.
+            let is_imported = recorded.is_empty() && !existing.is_empty();
+            let mut newcomers = planned.clone();
+            newcomers.retain(|it| {
+                !is_imported || it.role.action == Action::Import || it.stack.state.is_known()
+            });
+            causes.extend(
+                find_harm(&newcomers)
+                    .filter(|(_, harm)| matches!(harm, Harm::Fails | Harm::TakesOver)),
+            );
+        }
+        causes.sort_by_key(|(_, harm)| Reverse(*harm));
+        // An object that one stack imports and another destroys has two claims between the applies.
+        let is_recorded = recorded.len() > 1;
+        let timing = Timing::new(is_recorded, planned.len() > 1 || !is_recorded);
+        let search = DuplicateSearch {
+            key,
+            timing,
+            recorded: &recorded,
+            planned: &planned,
+            keepers: existing.iter().copied().filter(needs_object).collect(),
+            causes,
+        };
+        Some(Self {
+            key: key.clone(),
+            conflicts: search.conflicts(),
+            recorded: Claimants::new(&recorded),
+            planned: Claimants::new(&planned),
+            existing: Claimants::new(&existing),
+            named: None,
+            separate_servers: Vec::new(),
+        })
+    }
+
+    /// The worst harm of any next apply. `None` if the applies certainly end the duplicate, or if
+    /// each claim has its own server.
+    pub fn harm(&self) -> Option<Harm> {
+        self.conflicts[0].harm
+    }
+
+    /// Whether some of the claims are certainly about different objects.
+    pub fn has_several_servers(&self) -> bool {
+        self.named.is_some()
+    }
+
+    /// Whether an apply destroys or renames the object, although another row needs it.
+    pub fn is_loss(&self) -> bool {
+        self.harm().is_some_and(Harm::is_loss)
+    }
+
+    /// Whether the next applies end the duplicate, and no stack loses the object.
+    pub fn is_resolved(&self) -> bool {
+        self.conflicts[0].is_resolved()
+    }
+
+    /// The conflicts in which a row does more than to overwrite settings.
+    pub fn one_sided_conflicts(&self) -> impl Iterator<Item = &Conflict> {
+        self.conflicts.iter().filter(|it| !it.is_mutual())
+    }
+
+    /// The one-sided conflict that a row causes.
+    pub fn caused_by(&self, row: RowRef) -> Option<&Conflict> {
+        let mut conflicts = self.one_sided_conflicts();
+        conflicts.find(|conflict| conflict.causes.contains(&row.into()))
+    }
+
+    /// The conflict that concerns a row most.
+    pub fn conflict_of(&self, row: RowRef) -> &Conflict {
+        if self.has_several_servers() {
+            let mut conflicts = self.conflicts.iter();
+            let own = conflicts.find(|it| it.parties().any(|party| party == row.into()));
+            return self.caused_by(row).or(own).unwrap_or(&self.conflicts[0]);
+        }
+        let mutual = || self.conflicts.last().filter(|it| it.is_mutual());
+        let conflict = self.caused_by(row).or_else(mutual);
+        conflict.unwrap_or(&self.conflicts[0])
+    }
+
+    /// When the object has several claims. A destruction ends them too: see [`Self::is_resolved`].
+    pub fn timing(&self) -> Timing {
+        self.conflicts[0].timing
+    }
+
+    /// The timing for users, who would take "until the next apply" for the end of the problem.
+    pub fn shown_timing(&self) -> Timing {
+        self.timing().unless_harmful(!self.is_resolved())
+    }
+
+    /// The claims that a finding names.
+    pub fn claimants(&self) -> &Claimants {
+        if let Some(named) = &self.named {
+            return named;
+        }
+        match self.timing() {
+            _ if self.is_loss() => &self.existing,
+            Timing::UntilApply => &self.recorded,
+            Timing::Always | Timing::AfterApply => &self.planned,
+        }
+    }
+}
+
+/// The claims on one object, from which its conflicts follow.
+struct DuplicateSearch<'a> {
+    key: &'a ObjectKey,
+    timing: Timing,
+    recorded: &'a [Claimant<'a>],
+    planned: &'a [Claimant<'a>],
+    /// The rows that have or import the existing object, and still need it after their next apply.
+    keepers: Vec<Claimant<'a>>,
+    /// The rows whose next apply does more harm than to overwrite settings, the worst first.
+    causes: Vec<(RowRef, Harm)>,
+}
+
+impl DuplicateSearch<'_> {
+    fn conflicts(&self) -> Vec<Conflict> {
+        let blamed: HashSet<_> = self.causes.iter().map(|(row, _)| *row).collect();
+        let is_blameless = |claim: &Claimant| !blamed.contains(&claim.row());
+        let claims = match self.timing {
+            Timing::UntilApply => self.recorded,
+            Timing::Always | Timing::AfterApply => self.planned,
+        };
+        let by_harm = self.causes.chunk_by(|a, b| a.1 == b.1);
+        let mut conflicts = Vec::from_iter(by_harm.map(|causes| {
+            let (harm, keepers) = (causes[0].1, self.keepers.iter().copied());
+            let victims = match causes {
+                [(only, _)] if harm.is_loss() => keepers.filter(|it| it.row() != *only).collect(),
+                _ if harm.is_loss() => keepers.collect(),
+                _ => keepers.filter(is_blameless).collect(),
+            };
+            self.conflict(causes.iter().map(|it| it.0), Some(harm), victims, claims)
+        }));
+        // A further stack that creates the object changes nothing for those that share it already.
+        let concerns_all = (self.causes.first())
+            .is_some_and(|(_, harm)| harm.is_loss() || self.timing == Timing::AfterApply);
+        let others: Vec<_> = claims.iter().copied().filter(is_blameless).collect();
+        if !concerns_all && !others.is_empty() {
+            let harm = self.is_unresolved().then_some(Harm::Overwrites);
+            let victims = others.iter().copied().filter(needs_object).collect();
+            conflicts.push(self.conflict(others.iter().map(Claimant::row), harm, victims, claims));
+        }
+        conflicts
+    }
+
+    fn is_unresolved(&self) -> bool {
+        // A row that leaves with an unknown action may destroy the object. That resolves nothing.
+        let may_destroy = self.recorded.iter().any(|claim| {
+            claim.role.action == Action::Unknown
+                && !claim.object.timing.is_planned()
+                && !claim.role.changes_identity
+        });
+        self.planned.len() > 1 || may_destroy && !self.keepers.is_empty()
+    }
+
+    /// Without `victims`, all claims are harmed.
+    fn conflict(
+        &self,
+        causes: impl Iterator<Item = RowRef>,
+        harm: Option<Harm>,
+        victims: Vec<Claimant>,
+        all: &[Claimant],
+    ) -> Conflict {
+        let victim = |it: &Claimant| Victim::new(it.row(), !it.object.timing.is_recorded());
+        let victims = if victims.is_empty() { all } else { &victims };
+        Conflict {
+            subject: ConflictSubject::Duplicate(self.key.clone()),
+            causes: causes.map(Into::into).collect(),
+            harm,
+            victims: victims.iter().map(victim).collect(),
+            timing: self.timing,
+        }
+    }
+}
+
+fn needs_object(claim: &Claimant) -> bool {
+    claim.role.needs_object
+}
+
+impl Claimants {
+    fn new(claims: &[Claimant]) -> Self {
+        Self {
+            rows: claims.iter().map(Claimant::row).collect(),
+            across_stacks: claims
+                .iter()
+                .any(|claim| !claim.stack.state.is_same(&claims[0].stack.state)),
+        }
+    }
+
+    pub fn are_several(&self) -> bool {
+        self.rows.len() > 1
+    }
+}
+
+/// The claims whose next apply takes the object away from another one of them, with that harm.
+fn find_losses(existing: &[Claimant]) -> Vec<(RowRef, Harm)> {
+    let keepers: Vec<_> = existing
+        .iter()
+        .filter(|claim| claim.role.needs_object)
+        .map(Claimant::row)
+        .collect();
+    find_harm(existing)
+        .filter(|(row, harm)| harm.is_loss() && keepers.iter().any(|keeper| keeper != row))
+        .collect()
+}
+
+fn find_harm(claims: &[Claimant]) -> impl Iterator<Item = (RowRef, Harm)> {
+    claims
+        .iter()
+        .filter_map(|claim| Some((claim.row(), claim.harm_for_managers()?)))
+}
+
+/// The managers that `is_included` selects, without those that may be one resource twice.
+fn distinct_claims<'a>(
+    managers: &[Claimant<'a>],
+    is_included: fn(&Claimant) -> bool,
+) -> Vec<Claimant<'a>> {
+    let all: Vec<_> = managers.iter().copied().filter(is_included).collect();
+    let mut claims = dedup_by_address(all.clone());
+    let separate = LazyCell::new(|| {
+        let flags = StateIdentity::find_separate(all.iter().map(|it| &it.stack.state));
+        let claims = all.iter().zip(flags);
+        FxHashSet::from_iter(
+            claims.filter_map(|(claim, is_separate)| is_separate.then_some(claim.stack.id)),
+        )
+    });
+    claims.retain(|claim| {
+        claim.role.presence != StatePresence::New
+            || separate.contains(&claim.stack.id)
+            || !all.iter().any(|other| may_repeat(claim, other))
+    });
+    claims
+}
+
+/// Whether a resource that is in no state yet may be the other one.
+fn may_repeat(new: &Claimant, other: &Claimant) -> bool {
+    if other.stack.id == new.stack.id {
+        // The apply may move the recorded row to the new address, or destroy it.
+        return other.role.action == Action::Unknown;
+    }
+    let claim = OtherClaim {
+        has_same_address: new.object.address == other.object.address,
+        is_recorded: other.role.presence != StatePresence::New,
+        is_declared: !new.role.has_provider_id,
+    };
+    new.stack.state.may_repeat(&other.stack.state, claim)
+}
+
+/// One claim for each address. A deposed and a current object at one address count once.
+///
+/// Of stacks that share a state, only one counts, because the others may have the same rows at renamed
+/// addresses. It is the one with the most addresses, and then the one that does the worst harm.
+fn dedup_by_address(mut claims: Vec<Claimant>) -> Vec<Claimant> {
+    claims.sort_by_cached_key(|claim| {
+        let is_deposed = claim.role.presence == StatePresence::Deposed;
+        (claim.stack.id, claim.object.address.to_string(), is_deposed)
+    });
+    claims.dedup_by_key(|claim| (claim.stack.id, &claim.object.address));
+    let rank = |claims: &[Claimant]| {
+        (
+            claims.len(),
+            find_harm(claims).any(|(_, harm)| harm.is_loss()),
+        )
+    };
+    let mut by_state = HashMap::new();
+    for of_stack in claims.chunk_by(|a, b| a.stack.id == b.stack.id) {
+        let chosen = by_state
+            .entry(of_stack[0].stack.state.key())
+            .or_insert(of_stack);
+        if rank(of_stack) > rank(chosen) {
+            *chosen = of_stack;
+        }
+    }
+    let mut claims: Vec<_> = by_state.into_values().flatten().copied().collect();
+    claims.sort_by_key(|claim| claim.stack.id);
+    claims
+}

@@ -1,0 +1,81 @@
+//! Finds the resources with an ignore comment that lose their object to another resource.
+//!
+//! The comment ends a duplicate, so these rows are no claims. But the object is still in both states.
+
+use gantrycd_plan::Action;
+
+use crate::index::facts::UseRole;
+use crate::index::object_uses::Claimant;
+use crate::{ClaimIndex, Conflict, ConflictSubject, HarmDoubt, ObjectKey, RowRef, Timing, Victim};
+
+impl ClaimIndex {
+    pub(crate) fn ignored_managers(&self, key: &ObjectKey) -> impl Iterator<Item = Claimant<'_>> {
+        let entries = self.entries_of(key).iter();
+        entries
+            .take_while(|entry| !entry.is_reader)
+            .filter_map(move |entry| {
+                let stack = self.facts(entry.stack);
+                let object = stack.ignored_objects.of_row(entry.row).first()?;
+                match &object.role {
+                    UseRole::Manager(role) if object.key() == *key => Some(Claimant {
+                        stack,
+                        object,
+                        role,
+                    }),
+                    _ => None,
+                }
+            })
+    }
+
+    /// One conflict for each row that destroys or renames an object of ignored resources. `are_separate`
+    /// says whether a cause and a victim may only have the same id.
+    pub fn ignored_losses(
+        &self,
+        key: &ObjectKey,
+        are_separate: impl Fn([RowRef; 2]) -> bool,
+    ) -> Vec<Conflict> {
+        let keepers = Vec::from_iter(
+            self.ignored_managers(key)
+                .filter(|keeper| keeper.role.action != Action::Create),
+        );
+        // A duplicate reports the same loss as an error.
+        if keepers.is_empty()
+            || self
+                .duplicates
+                .get(key)
+                .is_some_and(|group| group.is_loss())
+        {
+            return Vec::new();
+        }
+        let to_conflict = |cause: &Claimant| {
+            let harm = cause.harm_for_managers().filter(|harm| harm.is_loss())?;
+            let harmed = keepers.iter().filter(|keeper| {
+                self.is_other_resource(cause, keeper) && !are_separate([cause.row(), keeper.row()])
+            });
+            let victims = Vec::from_iter(harmed.map(|keeper| Victim {
+                doubt: Some(HarmDoubt::Ignored),
+                ..Victim::new(keeper.row(), !keeper.object.timing.is_recorded())
+            }));
+            (!victims.is_empty()).then(|| Conflict {
+                subject: ConflictSubject::IgnoredObject(key.clone()),
+                causes: [cause.row().into()].into(),
+                harm: Some(harm),
+                victims: victims.into(),
+                timing: Timing::AfterApply,
+            })
+        };
+        self.managers_of(key)
+            .iter()
+            .filter_map(to_conflict)
+            .collect()
+    }
+
+    fn is_other_resource(&self, cause: &Claimant, keeper: &Claimant) -> bool {
+        if cause.stack.id == keeper.stack.id {
+            // A deposed object has the address of its successor.
+            return cause.object.address != keeper.object.address
+                && !cause.server().is_apart_from(keeper.server());
+        }
+        self.can_reach(keeper.row().into(), cause.stack, cause.object.row)
+    }
+}

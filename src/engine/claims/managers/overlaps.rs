@@ -1,0 +1,582 @@
+//! Finds the resources of different stacks that fight over a slot, a list or a parent.
+
+use std::cell::{LazyCell, OnceCell};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use gantrycd_identity::overlap::{OverlapEffect, OverlapKey, OverlapRole};
+use gantrycd_inputs::project::{OtherClaim, StackId, StateIdentity};
+use gantrycd_plan::{Action, OnConflict, OverlapUse, overlap_uses_of_row};
+use rayon::prelude::*;
+
+use crate::index::facts::{ObjectUse, UseRole};
+use crate::index::packed_uses::UseKey;
+use crate::index::table::{ClaimEntry, SortedEntries};
+use crate::index::{FactsChange, OptionalFacts};
+use crate::{
+    ClaimIndex, Conflict, ConflictSubject, Harm, HarmDoubt, RowRef, StackFacts, Timing, Usage,
+    Victim, Victims, harm,
+};
+
+/// Up to this number of users of a key, comparing their states in pairs is fastest.
+const MAX_PAIRED_USERS: usize = 16;
+
+/// One use of a key, with its stack.
+#[derive(Clone, Copy)]
+pub(crate) struct KeyUser<'a> {
+    pub(crate) stack: &'a StackFacts,
+    pub(crate) used: &'a OverlapUse,
+    /// The objects of its row.
+    objects: &'a [UseKey],
+    /// Whether this stack certainly shares its state with no other user of the key.
+    has_own_state: bool,
+    /// Whether its block has an ignore comment.
+    is_ignored: bool,
+}
+
+/// All uses of one key, sorted by stack and row. The search names them by their positions.
+struct KeyUsers<'a> {
+    all: Vec<KeyUser<'a>>,
+    /// The uses that a stack may have after its next apply.
+    staying: Vec<usize>,
+    /// The same for data sources, which are not in `staying`.
+    readers: Vec<usize>,
+    /// Each use as a victim: without its doubt, and with it.
+    victims: [OnceCell<Arc<[Victim]>>; 2],
+}
+
+impl<'a> KeyUsers<'a> {
+    fn new(mut all: Vec<KeyUser<'a>>) -> Self {
+        if all.len() > MAX_PAIRED_USERS {
+            let by_stack = all.chunk_by(|a, b| a.stack.id == b.stack.id);
+            let states = Vec::from_iter(by_stack.map(|users| &users[0].stack.state));
+            let separate = StateIdentity::find_separate(states.into_iter());
+            for (users, is_separate) in all
+                .chunk_by_mut(|a, b| a.stack.id == b.stack.id)
+                .zip(separate)
+            {
+                for user in users {
+                    user.has_own_state = is_separate;
+                }
+            }
+        }
+        let staying = (0..all.len()).filter(|at| all[*at].used.stays());
+        let (readers, staying) =
+            staying.partition(|at| all[*at].used.role() == OverlapRole::Reader);
+        Self {
+            staying,
+            readers,
+            victims: Default::default(),
+            all,
+        }
+    }
+
+    /// Those of the `candidates` that a cause can meet, and that it harms.
+    fn find_harmed(
+        &self,
+        cause: &KeyUser<'a>,
+        candidates: &[usize],
+        is_harmed: impl Fn(&KeyUser<'a>) -> bool,
+    ) -> Vec<usize> {
+        let mut harmed = candidates.to_vec();
+        harmed.retain(|at| is_harmed(&self.all[*at]) && cause.can_meet(&self.all[*at]));
+        harmed
+    }
+
+    /// One victim for each row. It is new only if all its harmed uses are.
+    fn select_victims(&self, harm: Harm, mut harmed: Vec<usize>) -> Victims {
+        harmed.dedup_by(|next, kept| {
+            let is_same_row = self.all[*next].row() == self.all[*kept].row();
+            if is_same_row && self.all[*kept].used.is_new() {
+                *kept = *next;
+            }
+            is_same_row
+        });
+        // If both states have a slot, a victim that drops it destroys the object of the cause.
+        let has_doubts = harm != Harm::Overwrites;
+        let to_victim = |user: &KeyUser| {
+            let doubt = user.used.doubt.as_deref().filter(|_| has_doubts);
+            Victim {
+                doubt: match user.used.role() {
+                    _ if user.is_ignored => Some(HarmDoubt::Ignored),
+                    OverlapRole::Content => user.stack.reader_doubt(doubt),
+                    _ => doubt.cloned().map(HarmDoubt::Use),
+                },
+                ..Victim::new(user.row(), user.used.is_new())
+            }
+        };
+        let list = self.victims[usize::from(has_doubts)]
+            .get_or_init(|| self.all.iter().map(to_victim).collect());
+        Victims::select(list, &harmed)
+    }
+}
+
+impl ClaimIndex {
+    /// Updates the table of keys and the overlaps. The facts must be the new ones already. Returns
+    /// the keys whose overlaps changed.
+    pub(crate) fn update_overlaps(&mut self, changes: &[FactsChange]) -> Vec<OverlapKey> {
+        let old = changes
+            .iter()
+            .flat_map(|it| differing_entries(&it.old, &it.new));
+        let new = changes
+            .par_iter()
+            .map(|it| Vec::from_iter(differing_entries(&it.new, &it.old)));
+        let old_entries = SortedEntries::new(old.clone().collect());
+        let new_entries = SortedEntries::new(new.collect::<Vec<_>>().concat());
+        self.key_entries.replace(&old_entries, &new_entries);
+
+        let old_keys = old.map(|entry| entry.hash.into());
+        let shared = [old_entries, new_entries].map(|it| self.key_entries.filter_shared(&it));
+        let shared = shared
+            .iter()
+            .flat_map(|it| it.chunk_by(|a, b| a.hash == b.hash));
+        let shared = shared.map(|entries| entries[0].hash.into());
+        let keys: BTreeSet<_> = shared
+            .filter(|key| self.has_several_stacks(*key))
+            .chain(old_keys.filter(|key| self.overlaps.contains_key(key)))
+            .collect();
+        let changed: Vec<_> = keys
+            .into_par_iter()
+            .map(|key| (key, self.find_overlaps(key)))
+            .filter(|(key, overlaps)| self.overlaps_of_key(*key) != overlaps)
+            .collect();
+        let mut keys = Vec::new();
+        for (key, overlaps) in changed {
+            if overlaps.is_empty() {
+                self.overlaps.remove(&key);
+            } else {
+                self.overlaps.insert(key, overlaps.into());
+            }
+            keys.push(key);
+        }
+        keys
+    }
+
+    /// The keys of a stack that have an overlap, also one between other stacks.
+    pub(crate) fn overlapping_keys(&self, facts: &StackFacts) -> impl Iterator<Item = OverlapKey> {
+        let keys = facts
+            .overlap_uses
+            .iter()
+            .chain(&*facts.ignored_overlap_uses)
+            .map(|used| used.key);
+        keys.filter(|key| self.overlaps.contains_key(key))
+    }
+
+    pub(crate) fn has_several_stacks(&self, key: OverlapKey) -> bool {
+        let entries = self.key_entries.with_hash(key.into());
+        entries.first().map(|it| it.stack) != entries.last().map(|it| it.stack)
+    }
+
+    pub fn overlaps_of_key(&self, key: OverlapKey) -> &[Conflict] {
+        self.overlaps.get(&key).map_or(&[], |overlaps| overlaps)
+    }
+
+    /// Sorted by stack and row.
+    pub(crate) fn key_users(&self, key: OverlapKey) -> impl Iterator<Item = KeyUser<'_>> {
+        self.users_of_entries(key, self.key_entries.with_hash(key.into()))
+    }
+
+    /// The [users of a key](Self::key_users) in one stack.
+    pub(crate) fn key_users_in(
+        &self,
+        key: OverlapKey,
+        stack: StackId,
+    ) -> impl Iterator<Item = KeyUser<'_>> {
+        let all = self.key_entries.with_hash(key.into());
+        let rest = &all[all.partition_point(|entry| entry.stack < stack)..];
+        self.users_of_entries(
+            key,
+            &rest[..rest.partition_point(|entry| entry.stack == stack)],
+        )
+    }
+
+    /// The further users of a key, which have an ignore comment.
+    pub(crate) fn ignored_key_users(&self, key: OverlapKey) -> impl Iterator<Item = KeyUser<'_>> {
+        self.key_entries
+            .with_hash(key.into())
+            .iter()
+            .flat_map(move |entry| {
+                let stack = self.facts(entry.stack);
+                let uses = overlap_uses_of_row(&stack.ignored_overlap_uses, entry.row).iter();
+                uses.filter(move |used| used.key == key)
+                    .map(move |used| KeyUser {
+                        objects: stack.ignored_objects.keys_of(used.row),
+                        is_ignored: true,
+                        ..KeyUser::new(stack, used)
+                    })
+            })
+    }
+
+    /// All users of a key, if an apply removes it and some of them have an ignore comment.
+    fn users_with_ignored<'a>(
+        &'a self,
+        key: OverlapKey,
+        users: &[KeyUser<'a>],
+    ) -> Option<KeyUsers<'a>> {
+        users.iter().find(|user| user.used.is_removal())?;
+        let ignored = self.ignored_key_users(key);
+        let mut all = Vec::from_iter(ignored.filter(|user| user.used.action != Action::Create));
+        if all.is_empty() {
+            return None;
+        }
+        all.extend(users);
+        all.sort_by_key(KeyUser::row);
+        Some(KeyUsers::new(all))
+    }
+
+    fn users_of_entries<'a>(
+        &'a self,
+        key: OverlapKey,
+        entries: &'a [ClaimEntry],
+    ) -> impl Iterator<Item = KeyUser<'a>> {
+        entries.iter().flat_map(move |entry| {
+            let stack = self.facts(entry.stack);
+            let uses = overlap_uses_of_row(&stack.overlap_uses, entry.row).iter();
+            uses.filter(move |used| used.key == key)
+                .map(move |used| KeyUser::new(stack, used))
+        })
+    }
+
+    fn find_overlaps(&self, key: OverlapKey) -> Vec<Conflict> {
+        let users: Vec<_> = self.key_users(key).collect();
+        let with_ignored = self.users_with_ignored(key, &users);
+        if with_ignored.is_none()
+            && users
+                .iter()
+                .all(|user| user.has_only_identity_of(&users[0]))
+        {
+            return Vec::new();
+        }
+        // Thousands of subnets can share a slot, because they have one VPC.
+        if with_ignored.is_none()
+            && users
+                .iter()
+                .all(|user| user.used.has_entry_of(users[0].used))
+        {
+            return Vec::new();
+        }
+        let users = KeyUsers::new(users);
+        // Hundreds of stacks can share a slot without harm. They need no comparison in pairs.
+        let unsettled = users
+            .staying
+            .iter()
+            .filter(|at| !users.all[**at].keeps_unique_name());
+        let unsettled = LazyCell::new(|| Vec::from_iter(unsettled.copied()));
+        let conflicts = users.all.iter().flat_map(|cause| {
+            let conflict = match cause.used.role() {
+                OverlapRole::Slot if cause.keeps_unique_name() => {
+                    cause.slot_overlap(&users, &unsettled)
+                }
+                OverlapRole::Slot => cause.slot_overlap(&users, &users.staying),
+                OverlapRole::List => cause.list_overlap(&users),
+                OverlapRole::Parent => cause.parent_overlap(&users),
+                OverlapRole::Child | OverlapRole::Content | OverlapRole::Reader => None,
+            };
+            let conflict = conflict.or_else(|| cause.ignored_loss(with_ignored.as_ref()?));
+            conflict.into_iter().chain(cause.read_overlap(&users))
+        });
+        conflicts.collect()
+    }
+}
+
+/// The entries of the rows whose overlaps may differ between two versions of a stack.
+fn differing_entries<'a>(
+    facts: &'a OptionalFacts,
+    other: &'a OptionalFacts,
+) -> impl Iterator<Item = ClaimEntry> + Clone {
+    facts.iter().flat_map(move |facts| {
+        let other = other
+            .as_ref()
+            .filter(|it| it.has_same_state_and_servers(facts));
+        // The identity of a row decides too, so equal uses can have other results.
+        let is_same = move |row| {
+            other.is_some_and(|other| {
+                let has_same =
+                    |own, others| overlap_uses_of_row(own, row) == overlap_uses_of_row(others, row);
+                has_same(&facts.overlap_uses, &other.overlap_uses)
+                    && has_same(&facts.ignored_overlap_uses, &other.ignored_overlap_uses)
+                    && other.objects.has_same_uses(&facts.objects, row)
+                    && other
+                        .ignored_objects
+                        .has_same_uses(&facts.ignored_objects, row)
+            })
+        };
+        let lists = [&facts.overlap_uses, &facts.ignored_overlap_uses].into_iter();
+        let rows = lists.flat_map(|uses| uses.chunk_by(|a, b| a.row == b.row));
+        rows.filter(move |uses| !is_same(uses[0].row))
+            .flatten()
+            .map(|used| ClaimEntry {
+                hash: used.key.into(),
+                is_reader: false,
+                stack: facts.id,
+                row: used.row,
+            })
+    })
+}
+
+impl<'a> KeyUser<'a> {
+    pub(crate) fn new(stack: &'a StackFacts, used: &'a OverlapUse) -> Self {
+        let objects = stack.objects.keys_of(used.row);
+        Self {
+            stack,
+            used,
+            objects,
+            has_own_state: false,
+            is_ignored: false,
+        }
+    }
+
+    pub(crate) fn row(&self) -> RowRef {
+        RowRef {
+            stack: self.stack.id,
+            row: self.used.row,
+        }
+    }
+
+    fn slot_overlap(&self, users: &KeyUsers<'a>, candidates: &[usize]) -> Option<Conflict> {
+        let (action, effect) = (self.used.action, self.used.effect);
+        let is_loss = action == Action::Destroy;
+        // A stack that fills the slot again has no certain order for the two steps.
+        if is_loss && (self.used.is_renamed() || self.starts_again(&users.all))
+            || !is_loss && effect == OverlapEffect::Shares
+        {
+            return None;
+        }
+        let on_conflict = Some(match effect {
+            OverlapEffect::Fails => OnConflict::Fails,
+            _ => OnConflict::Adopts,
+        });
+        let action = if action == Action::Replace {
+            Action::Update
+        } else {
+            action
+        };
+        let harm = harm(action, Usage::Manages { on_conflict })?;
+        let others = users.find_harmed(self, candidates, |other| match action {
+            Action::Create | Action::Import => true,
+            _ if other.used.action == Action::Import => is_loss,
+            // Two objects cannot have one unique name, so one of the states is outdated.
+            _ if effect == OverlapEffect::Fails && self.has_id() && other.has_id() => false,
+            _ => !other.used.is_new(),
+        });
+        self.overlap(users, harm, others)
+    }
+
+    /// An ignore comment hides each overlap but the destruction of its object.
+    fn ignored_loss(&self, users: &KeyUsers<'a>) -> Option<Conflict> {
+        let conflict = match self.used.role() {
+            _ if !self.used.is_removal() => None,
+            OverlapRole::Slot => self.slot_overlap(users, &users.staying),
+            OverlapRole::Parent => self.parent_overlap(users),
+            OverlapRole::List => self.list_overlap(users),
+            OverlapRole::Child | OverlapRole::Content | OverlapRole::Reader => None,
+        };
+        conflict.filter(|conflict| conflict.harm == Some(Harm::Destroys))
+    }
+
+    fn read_overlap(&self, users: &KeyUsers<'a>) -> Option<Conflict> {
+        let is_emptied =
+            self.used.action == Action::Destroy && self.used.role() == OverlapRole::Slot;
+        let is_filled_again = || {
+            users
+                .staying
+                .iter()
+                .any(|at| users.all[*at].used.action == Action::Create)
+        };
+        if !is_emptied || users.readers.is_empty() || is_filled_again() {
+            return None;
+        }
+        let readers = users
+            .readers
+            .iter()
+            .map(|at| &users.all[*at])
+            .filter(|it| self.can_meet(it));
+        let doubt = |user: &Self| user.used.doubt.as_deref().cloned();
+        let victims = Vec::from_iter(readers.clone().map(|reader| {
+            Victim {
+                doubt: (reader
+                    .stack
+                    .has_empty_state
+                    .then_some(HarmDoubt::EmptyState))
+                .or_else(|| doubt(reader).map(HarmDoubt::Use))
+                .or_else(|| doubt(self).map(HarmDoubt::Successor)),
+                ..Victim::new(reader.row(), reader.used.is_new())
+            }
+        }));
+        let effects = readers.map(|reader| reader.used.effect);
+        let effect = effects.max_by_key(|effect| *effect == OverlapEffect::Fails)?;
+        Some(Conflict {
+            subject: ConflictSubject::Overlap(OverlapUse {
+                effect,
+                ..self.used.clone()
+            }),
+            causes: [self.row().into()].into(),
+            harm: Some(Harm::Breaks),
+            victims: victims.into(),
+            timing: Timing::AfterApply,
+        })
+    }
+
+    fn list_overlap(&self, users: &KeyUsers<'a>) -> Option<Conflict> {
+        if self.used.action == Action::Destroy && self.starts_again(&users.all) {
+            return None;
+        }
+        let listed = self.used.entries();
+        let others = users.find_harmed(self, &users.staying, |other| {
+            let mut entries = other.used.entries().iter();
+            (self.used.stays() || !other.used.is_new())
+                && entries.any(|entry| !listed.iter().any(|it| it.may_equal(entry)))
+        });
+        self.overlap(users, Harm::Destroys, others)
+    }
+
+    fn parent_overlap(&self, users: &KeyUsers<'a>) -> Option<Conflict> {
+        if !matches!(self.used.action, Action::Destroy | Action::Replace) {
+            return None;
+        }
+        // The finding of a duplicate says that these stacks lose the parent itself.
+        let managers = users
+            .all
+            .iter()
+            .filter(|user| user.used.role() == OverlapRole::Parent);
+        let managers = managers.filter(|user| user.used.stays() && user.has_identity_of(self));
+        let managers: BTreeSet<_> = managers.map(|user| user.stack.id).collect();
+        // A new content can go into a successor of the parent.
+        let has_successor = users
+            .staying
+            .iter()
+            .any(|at| users.all[*at].used.role() == OverlapRole::Parent);
+        let mut contents = users.find_harmed(self, &users.staying, |other| {
+            other.used.role() == OverlapRole::Content
+                // An imported object exists already.
+                && (other.used.action != Action::Create
+                    || !has_successor && other.used.doubt.is_none())
+                && (other.used.effect != OverlapEffect::Breaks || !has_successor)
+                && !managers.contains(&other.stack.id)
+        });
+        // A stack with an empty state may never be applied again, so it only gets a note.
+        let is_in_use = |at: &usize| !users.all[*at].stack.has_empty_state;
+        if contents.iter().any(is_in_use) {
+            contents.retain(is_in_use);
+        }
+        let has_content = |effect| {
+            contents
+                .iter()
+                .any(|at| users.all[*at].used.effect == effect)
+        };
+        let may_refuse = has_content(OverlapEffect::DeletesOrFails);
+        let is_refused = has_content(OverlapEffect::Fails)
+            || may_refuse && self.used.effect == OverlapEffect::Fails;
+        let is_user = |at: &usize| users.all[*at].used.effect == OverlapEffect::Breaks;
+        if self.used.is_renamed() || contents.iter().all(is_user) {
+            return self.overlap(users, Harm::Breaks, contents);
+        }
+        let harm = if is_refused {
+            Harm::Fails
+        } else {
+            Harm::Destroys
+        };
+        let mut conflict = self.overlap(users, harm, contents)?;
+        if may_refuse && self.used.rule().protected_by.is_none() {
+            conflict.subject = ConflictSubject::Overlap(OverlapUse {
+                effect: OverlapEffect::DeletesOrFails,
+                ..self.used.clone()
+            });
+        }
+        Some(conflict)
+    }
+
+    fn overlap(&self, users: &KeyUsers, harm: Harm, harmed: Vec<usize>) -> Option<Conflict> {
+        let is_recorded =
+            !self.used.is_new() && harmed.iter().any(|at| !users.all[*at].used.is_new());
+        (!harmed.is_empty()).then(|| Conflict {
+            subject: ConflictSubject::Overlap(self.used.clone()),
+            causes: [self.row().into()].into(),
+            harm: Some(harm),
+            victims: users.select_victims(harm, harmed),
+            timing: Timing::new(is_recorded, true),
+        })
+    }
+
+    /// Whether a use belongs to another stack on the same server, and to no duplicate of this
+    /// resource.
+    pub(crate) fn can_meet(&self, other: &Self) -> bool {
+        let has_other_state = if self.has_own_state && other.has_own_state {
+            !std::ptr::eq(self.stack, other.stack)
+        } else {
+            !other.stack.state.is_same(&self.stack.state)
+                && !self.may_repeat(other)
+                && !other.may_repeat(self)
+        };
+        // If both are new or both are recorded, their usual keys meet.
+        let is_repeated = self.used.is_further_key()
+            && other.used.is_further_key()
+            && self.used.is_new() == other.used.is_new();
+        has_other_state
+            && !is_repeated
+            && !self
+                .stack
+                .is_apart(self.used.row, other.stack, other.used.row)
+            && !self.has_identity_of(other)
+            && !self.used.has_entry_of(other.used)
+    }
+
+    /// Whether another resource of this stack starts the same use.
+    pub(crate) fn starts_again(&self, users: &[Self]) -> bool {
+        users.iter().any(|user| {
+            user.stack.id == self.stack.id
+                && user.used.is_new()
+                && user.used.role() == self.used.role()
+        })
+    }
+
+    /// Whether this is a new resource of a stack that may be the other stack under another name.
+    fn may_repeat(&self, other: &Self) -> bool {
+        let claim = OtherClaim {
+            // Facts have no address for a use, so this assumes the case without a finding.
+            has_same_address: true,
+            is_recorded: !other.used.is_new(),
+            is_declared: false,
+        };
+        self.used.is_new() && self.stack.state.may_repeat(&other.stack.state, claim)
+    }
+
+    /// Whether it is a recorded object that keeps a unique name. Two of these never harm each other.
+    fn keeps_unique_name(&self) -> bool {
+        let used = self.used;
+        used.effect == OverlapEffect::Fails && used.stays() && !used.is_new() && self.has_id()
+    }
+
+    /// Whether `other` has exactly one identity, and this row has it too.
+    fn has_only_identity_of(&self, other: &Self) -> bool {
+        other.objects.len() == 1 && self.has_identity_of(other)
+    }
+
+    fn has_id(&self) -> bool {
+        !self.objects.is_empty()
+    }
+
+    /// Whether both rows claim one object, or ask for it by name, so that another check reports them.
+    pub(crate) fn has_identity_of(&self, other: &Self) -> bool {
+        let is_named = |object: &&ObjectUse| match &object.role {
+            UseRole::Manager(_) => true,
+            UseRole::Reader(reader) => reader.name.is_some(),
+        };
+        let has_hash = |own: &UseKey| other.objects.iter().any(|it| it.hash == own.hash);
+        // Only rows with one hash are unpacked.
+        if !self.objects.iter().any(has_hash) {
+            return false;
+        }
+        let [own, others] = [self, other].map(|user| {
+            if user.is_ignored {
+                user.stack.ignored_objects.of_row(user.used.row)
+            } else {
+                user.stack.uses_of_row(user.used.row)
+            }
+        });
+        own.iter().filter(is_named).any(|own| {
+            let mut others = others.iter().filter(is_named);
+            others.any(|it| it.id == own.id && it.key() == own.key())
+        })
+    }
+}

@@ -1,0 +1,264 @@
+//! Finds the new resources that would collide with another stack if both stacks had one scope.
+
+use std::collections::BTreeMap;
+use std::hash::{BuildHasher, Hash};
+
+use gantrycd_identity::Address;
+use gantrycd_identity::stand_in::{find_unknown_part, last_name};
+use gantrycd_inputs::project::{OtherClaim, StackId};
+use gantrycd_plan::{OverlapUse, ScopeKey, Stack, UniqueName};
+use rayon::prelude::*;
+use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
+use serde::{Deserialize, Serialize};
+
+use crate::index::facts::{ObjectUse, UseRole};
+use crate::{ClaimIndex, StackFacts};
+
+/// Of the stacks with one name, only this many are examined. A name can be in thousands of stacks.
+const MAX_CANDIDATES: usize = 4;
+
+/// A name of a new resource that lacks only its scope.
+#[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(crate) struct UnscopedName {
+    pub(crate) name: UniqueName,
+    pub(crate) address: Address,
+    pub(crate) key: ScopeKey,
+}
+
+/// The scope of the other stack in a possible collision.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum OtherScope<'a> {
+    /// Has the setting that it lacks.
+    Unknown(&'a ScopeKey),
+    /// An id, or the stand-in for a label.
+    Known(&'a str),
+}
+
+/// The resources of one provider configuration that may collide with another stack.
+pub struct PossibleCollision<'a> {
+    pub stack: StackId,
+    pub key: &'a ScopeKey,
+    pub other: StackId,
+    pub other_scope: OtherScope<'a>,
+    /// Sorted, and never empty.
+    pub addresses: Vec<&'a Address>,
+}
+
+/// A stack that has a name in some scope.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct NameUser<'a> {
+    /// Sorts first, because a known scope makes the better fix.
+    is_unknown: bool,
+    stack: StackId,
+    scope: OtherScope<'a>,
+}
+
+/// The sorted users of each name.
+type NameUsers<'a> = FxHashMap<&'a UniqueName, Vec<NameUser<'a>>>;
+
+/// The ids among the names, by their type and their last part.
+type IdsByEnd<'a> = FxHashMap<(&'a str, &'a str), Vec<&'a UniqueName>>;
+
+/// The hashes of the names that a stack has in a known scope. They are much faster to search than
+/// its rows, which matters after each pause in typing.
+#[derive(Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(crate) struct ScopedNames(Box<[u32]>);
+
+impl ScopedNames {
+    pub(crate) fn new(objects: &[ObjectUse], uses: &[OverlapUse]) -> Self {
+        let ids = objects
+            .iter()
+            .map(|object| short_hash(last_name(&object.id)));
+        let slots = uses.iter().filter_map(|used| used.scope()?.unscoped_key);
+        Self(ids.chain(slots.map(short_hash)).collect())
+    }
+}
+
+fn short_hash(name: impl Hash) -> u32 {
+    FxBuildHasher.hash_one(name) as u32
+}
+
+impl UnscopedName {
+    pub(crate) fn list(stack: &Stack) -> Box<[Self]> {
+        let names = stack.new_names.iter().filter(|new| new.lacks_only_scope);
+        let names = names.filter_map(|new| {
+            Some(Self {
+                key: new.missing_scope.clone()?,
+                name: new.name.clone(),
+                address: new.address.clone(),
+            })
+        });
+        names.collect()
+    }
+}
+
+impl StackFacts {
+    /// Whether an identity or a key of the stack contains the id of a scope.
+    pub fn may_use_scope(&self, id: &str) -> bool {
+        let id = id.to_ascii_lowercase();
+        let mut keys = self.overlap_uses.iter().filter_map(|used| used.scope());
+        let mut ids = self.objects.keys().iter().map(|key| self.objects.id(key));
+        ids.any(|own| own.contains(&id)) || keys.any(|it| it.scope == id)
+    }
+}
+
+/// The names that lack only their scope, each with all stacks that have it.
+pub struct UnscopedNames<'a> {
+    claims: &'a ClaimIndex,
+    users: NameUsers<'a>,
+}
+
+impl<'a> UnscopedNames<'a> {
+    pub fn new(claims: &'a ClaimIndex) -> Self {
+        Self {
+            claims,
+            users: claims.find_name_users(),
+        }
+    }
+
+    /// The largest possible collision of the wanted resources of a stack. `may_share` decides whether one
+    /// of its provider configurations may have the scope of another stack.
+    pub fn find_collision(
+        &self,
+        stack: StackId,
+        is_wanted: impl Fn(&Address) -> bool,
+        may_share: impl Fn(&ScopeKey, StackId, OtherScope) -> bool,
+    ) -> Option<PossibleCollision<'a>> {
+        let facts = self.claims.facts(stack);
+        largest_collision(facts, &self.users, is_wanted, |key, user| {
+            !may_be_one_stack(facts, self.claims.facts(user.stack))
+                && may_share(key, user.stack, user.scope)
+        })
+    }
+}
+
+impl ClaimIndex {
+    fn find_name_users(&self) -> NameUsers<'_> {
+        let mut users = NameUsers::default();
+        for facts in self.all_facts() {
+            for unscoped in &facts.unscoped_names {
+                users.entry(&unscoped.name).or_default().push(NameUser {
+                    is_unknown: true,
+                    stack: facts.id,
+                    scope: OtherScope::Unknown(&unscoped.key),
+                });
+            }
+        }
+        let mut ids = IdsByEnd::default();
+        for &name in users.keys() {
+            if let UniqueName::Id {
+                id, resource_type, ..
+            } = name
+            {
+                let end = (resource_type.as_str(), last_name(id));
+                ids.entry(end).or_default().push(name);
+            }
+        }
+        let hashes = FxHashSet::from_iter(users.keys().map(|name| match name {
+            UniqueName::Id { id, .. } => short_hash(last_name(id)),
+            UniqueName::Slot(key) => short_hash(key),
+        }));
+        let known = self
+            .all_facts()
+            .filter(|facts| facts.scoped_names.0.iter().any(|it| hashes.contains(it)));
+        let known = Vec::from_iter(known).into_par_iter();
+        let known = known.flat_map_iter(|facts| {
+            let names = scoped_ids(facts, &ids, &hashes).chain(scoped_slots(facts, &users));
+            Vec::from_iter(names.map(|(name, scope)| (name, facts.id, scope)))
+        });
+        for (name, stack, scope) in known.collect::<Vec<_>>() {
+            users.entry(name).or_default().push(NameUser {
+                is_unknown: false,
+                stack,
+                scope: OtherScope::Known(scope),
+            });
+        }
+        users.values_mut().for_each(|users| users.sort_unstable());
+        users
+    }
+}
+
+/// The wanted ids that a stack has after its next apply, each with its scope.
+fn scoped_ids<'a>(
+    facts: &'a StackFacts,
+    wanted: &IdsByEnd<'a>,
+    hashes: &FxHashSet<u32>,
+) -> impl Iterator<Item = (&'a UniqueName, &'a str)> {
+    let objects = facts.objects.select(|key| {
+        key.timing.is_planned() && hashes.contains(&short_hash(last_name(facts.objects.id(key))))
+    });
+    let objects =
+        objects.filter(|it| matches!(it.role, UseRole::Manager(role) if role.has_provider_id));
+    objects.flat_map(|object| {
+        let end = (object.address.resource_type.as_str(), last_name(&object.id));
+        let names = wanted.get(&end).into_iter().flatten();
+        names.filter_map(move |&name| match name {
+            UniqueName::Id { id, realm, .. } if *realm == object.realm => {
+                Some((name, find_unknown_part(id, &object.id)?))
+            }
+            _ => None,
+        })
+    })
+}
+
+/// The same for slots.
+fn scoped_slots<'a>(
+    facts: &'a StackFacts,
+    wanted: &NameUsers<'a>,
+) -> impl Iterator<Item = (&'a UniqueName, &'a str)> {
+    let uses = facts.overlap_uses.iter().filter(|used| used.stays());
+    uses.filter_map(|used| {
+        let scope = used.scope()?;
+        let (name, _) = wanted.get_key_value(&UniqueName::Slot(scope.unscoped_key?))?;
+        Some((*name, &*scope.scope))
+    })
+}
+
+fn largest_collision<'a>(
+    facts: &'a StackFacts,
+    users: &NameUsers<'a>,
+    is_wanted: impl Fn(&Address) -> bool,
+    may_collide: impl Fn(&ScopeKey, &NameUser) -> bool,
+) -> Option<PossibleCollision<'a>> {
+    let mut verdicts = BTreeMap::new();
+    let wanted = facts
+        .unscoped_names
+        .iter()
+        .filter(|it| is_wanted(&it.address));
+    for unscoped in wanted.clone() {
+        let others = users[&unscoped.name].iter().filter(|user| {
+            let verdict = verdicts.entry((&unscoped.key, **user));
+            *verdict.or_insert_with(|| may_collide(&unscoped.key, user))
+        });
+        others.take(MAX_CANDIDATES).for_each(drop);
+    }
+    verdicts.retain(|_, may_collide| *may_collide);
+    let collisions = verdicts.into_keys().rev().map(|(key, user)| {
+        let names = wanted.clone();
+        let names =
+            names.filter(|it| it.key == *key && users[&it.name].binary_search(&user).is_ok());
+        let mut addresses = Vec::from_iter(names.map(|unscoped| &unscoped.address));
+        addresses.sort_unstable();
+        addresses.dedup();
+        PossibleCollision {
+            stack: facts.id,
+            key,
+            other: user.stack,
+            other_scope: user.scope,
+            addresses,
+        }
+    });
+    collisions.max_by_key(|collision| collision.addresses.len())
+}
+
+/// Whether a new resource of one stack may be the same resource as that of the other.
+fn may_be_one_stack(one: &StackFacts, other: &StackFacts) -> bool {
+    let claim = OtherClaim {
+        has_same_address: true,
+        is_recorded: true,
+        is_declared: false,
+    };
+    one.state.is_same(&other.state)
+        || one.state.may_repeat(&other.state, claim)
+        || other.state.may_repeat(&one.state, claim)
+}

@@ -1,0 +1,149 @@
+//! The victims of one conflict.
+//!
+//! If a thousand stacks fill one slot, each of them harms all others. Their conflicts share one list,
+//! and each selects a part of it.
+
+use std::hash::{Hash, Hasher};
+use std::ops::Range;
+use std::sync::Arc;
+
+use rustc_hash::FxHashMap;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use smallvec::SmallVec;
+
+use crate::{RowOrStack, Victim};
+
+/// A smaller selection gets its own list, so that no work is spent on the victims outside of it.
+const MIN_SHARED: usize = 32;
+
+/// A list of victims that is cheap to clone.
+#[derive(Clone, Debug)]
+pub struct Victims {
+    list: Arc<[Victim]>,
+    /// The selected positions of `list`, in order.
+    ranges: SmallVec<[Range<usize>; 2]>,
+}
+
+impl Victims {
+    /// The victims at some ascending positions of a list.
+    pub(crate) fn select(list: &Arc<[Victim]>, positions: &[usize]) -> Self {
+        if positions.len() < MIN_SHARED {
+            return positions.iter().map(|at| list[*at].clone()).collect();
+        }
+        let runs = positions.chunk_by(|a, b| a + 1 == *b);
+        Self {
+            list: list.clone(),
+            ranges: runs.map(|run| run[0]..run[0] + run.len()).collect(),
+        }
+    }
+
+    fn slices(&self) -> impl Iterator<Item = &[Victim]> + Clone {
+        self.ranges.iter().map(|range| &self.list[range.clone()])
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = &Victim> + Clone {
+        self.slices().flatten()
+    }
+
+    /// Copies the victims if they are shared.
+    pub fn to_mut(&mut self) -> &mut [Victim] {
+        if self.len() < self.list.len() {
+            *self = self.iter().cloned().collect();
+        }
+        Arc::make_mut(&mut self.list)
+    }
+
+    /// Changes the victims of several conflicts. A shared list is changed once, and stays shared.
+    pub fn update_all<'a>(all: impl Iterator<Item = &'a mut Self>, update: impl Fn(&mut Victim)) {
+        // Each entry keeps the old list alive, so that no other list gets its address.
+        let mut updated = FxHashMap::default();
+        for victims in all {
+            let (_, list) = updated.entry(victims.list.as_ptr()).or_insert_with(|| {
+                let mut list = victims.list.clone();
+                Arc::make_mut(&mut list).iter_mut().for_each(&update);
+                (victims.list.clone(), list)
+            });
+            victims.list = list.clone();
+        }
+    }
+
+    pub fn len(&self) -> usize {
+        self.ranges.iter().map(Range::len).sum()
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.len() == 0
+    }
+
+    /// # Panics
+    /// If the list is empty. That of a conflict never is.
+    pub fn first(&self) -> &Victim {
+        &self.list[self.ranges[0].start]
+    }
+
+    /// Only for sorted victims.
+    pub(crate) fn contains(&self, party: RowOrStack) -> bool {
+        let mut slices = self.slices();
+        slices.any(|slice| slice.binary_search_by_key(&party, |it| it.party).is_ok())
+    }
+
+    /// The parties that `other` lacks. Only for sorted victims.
+    pub fn difference<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = RowOrStack> {
+        let is_shared = Arc::ptr_eq(&self.list, &other.list);
+        let is_common =
+            move |at: &usize| is_shared && other.ranges.iter().any(|it| it.contains(at));
+        let positions = self.ranges.iter().cloned().flatten();
+        let parties = positions
+            .filter(move |at| !is_common(at))
+            .map(|at| self.list[at].party);
+        parties.filter(|party| !other.contains(*party))
+    }
+}
+
+impl FromIterator<Victim> for Victims {
+    fn from_iter<T: IntoIterator<Item = Victim>>(victims: T) -> Self {
+        let list = Arc::<[_]>::from_iter(victims);
+        let ranges = std::iter::once(0..list.len()).collect();
+        Self { list, ranges }
+    }
+}
+
+impl From<Vec<Victim>> for Victims {
+    fn from(victims: Vec<Victim>) -> Self {
+        Self::from_iter(victims)
+    }
+}
+
+impl From<Victim> for Victims {
+    fn from(victim: Victim) -> Self {
+        Self::from_iter([victim])
+    }
+}
+
+impl PartialEq for Victims {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.list, &other.list) && self.ranges == other.ranges
+            || self.iter().eq(other.iter())
+    }
+}
+
+impl Eq for Victims {}
+
+impl Hash for Victims {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.len().hash(hasher);
+        self.iter().for_each(|victim| victim.hash(hasher));
+    }
+}
+
+impl Serialize for Victims {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        Vec::from_iter(self.iter()).serialize(serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for Victims {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        Vec::deserialize(deserializer).map(Self::from)
+    }
+}

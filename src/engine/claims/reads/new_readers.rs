@@ -1,0 +1,116 @@
+//! Joins removed objects with the readers that only a configuration has.
+
+use std::collections::BTreeSet;
+
+use gantrycd_identity::ResourceType;
+use gantrycd_inputs::project::{RowId, StackId};
+use gantrycd_plan::{LookupName, NewRead};
+
+use crate::index::FactsChange;
+use crate::index::facts::ObjectReader;
+use crate::index::object_uses::ObjectUser;
+use crate::index::table::{ClaimEntry, SortedEntries, object_hash};
+use crate::{ClaimIndex, ObjectKey, Reader, SharedKey, StackFacts, Victim};
+
+impl ClaimIndex {
+    pub(crate) fn update_new_reads(&mut self, changes: &[FactsChange]) {
+        let old = changes.iter().filter_map(|change| change.old.as_deref());
+        let new = changes.iter().filter_map(|change| change.new.as_deref());
+        self.read_entries.replace(
+            &SortedEntries::new(old.flat_map(read_entries).collect()),
+            &SortedEntries::new(new.flat_map(read_entries).collect()),
+        );
+    }
+
+    /// The removed objects that the new reads of some stacks ask for.
+    pub(crate) fn objects_of_new_reads(&self, stacks: &BTreeSet<StackId>) -> Vec<SharedKey> {
+        // Few stacks have a new read, but there can be thousands of removed objects.
+        let mut known = stacks.iter().filter(|stack| self.has_stack(**stack));
+        if known.all(|stack| self.facts(*stack).new_reads.is_empty()) {
+            return Vec::new();
+        }
+        let objects = self.removed_objects.iter().filter(|key| {
+            self.new_reads_of(key)
+                .any(|(stack, _)| stacks.contains(&stack.id))
+        });
+        objects.cloned().map(SharedKey::Object).collect()
+    }
+
+    /// The readers of an object that are not among its `rows`.
+    pub(crate) fn new_readers(
+        &self,
+        key: &ObjectKey,
+        rows: &[ObjectUser<&ObjectReader>],
+    ) -> Vec<Reader<'_>> {
+        let with_rows = BTreeSet::from_iter(
+            rows.iter()
+                .filter(|it| it.role.name.is_some())
+                .map(|it| (it.stack.id, &it.object.address)),
+        );
+        let reads = self
+            .new_reads_of(key)
+            .filter(|(stack, read)| !with_rows.contains(&(stack.id, &read.address)));
+        let readers = reads.map(|(stack, read)| Reader {
+            party: stack.id.into(),
+            is_new: true,
+            new_read: Some(read),
+            name: Some(LookupName {
+                doubt: read.doubt.clone(),
+                ..LookupName::certain(read.name.clone())
+            }),
+        });
+        readers.collect()
+    }
+
+    /// The read behind a victim of [`Self::new_readers`].
+    pub fn find_new_read(&self, victim: &Victim) -> Option<&NewRead> {
+        let (None, Some(part), true) = (
+            victim.party.row,
+            &victim.part,
+            self.has_stack(victim.party.stack),
+        ) else {
+            return None;
+        };
+        let mut reads = self.facts(victim.party.stack).new_reads.iter();
+        reads.find(|read| {
+            part.contains(read.address.name.as_str()) && read.to_string() == part.as_str()
+        })
+    }
+
+    fn new_reads_of(&self, key: &ObjectKey) -> impl Iterator<Item = (&StackFacts, &NewRead)> {
+        let entries = self
+            .read_entries
+            .with_hash(lookup_hash(&key.resource_type, &key.id));
+        let reads = entries.iter().map(|entry| {
+            let stack = self.facts(entry.stack);
+            (stack, &stack.new_reads[entry.row.index()])
+        });
+        reads.filter(|(stack, read)| {
+            read.asks_for(&key.resource_type, &key.id) && stack.has_realm(key.realm.as_ref())
+        })
+    }
+}
+
+fn lookup_hash(resource_type: &str, id: &str) -> u64 {
+    object_hash(
+        &ResourceType::find(resource_type).to_lookup_id(id),
+        None,
+        resource_type,
+    )
+}
+
+/// In place of a row, each entry has the position of its read.
+fn read_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {
+    facts
+        .new_reads
+        .iter()
+        .enumerate()
+        .filter_map(|(position, read)| {
+            Some(ClaimEntry {
+                hash: lookup_hash(read.object_type(), read.id.as_ref()?),
+                is_reader: true,
+                stack: facts.id,
+                row: RowId::new(position),
+            })
+        })
+}

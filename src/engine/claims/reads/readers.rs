@@ -1,0 +1,243 @@
+//! Finds the stacks that no longer find an object after another stack's apply.
+
+use gantrycd_identity::ResourceType;
+use gantrycd_identity::stand_in::has_stand_in;
+use gantrycd_inputs::project::{RowId, StackId};
+use gantrycd_plan::{Action, LookupName, NewRead, Successor};
+
+use crate::index::facts::{ObjectUse, UseRole};
+use crate::index::object_uses::Claimant;
+use crate::{
+    ClaimIndex, Conflict, ConflictSubject, HarmDoubt, ObjectKey, OwnedObject, RowOrStack, RowRef,
+    StackDependency, StackFacts, Timing, Usage, Victim, harm,
+};
+
+/// A `data` or `ephemeral` block that has read an object, or that asks for it.
+pub struct Reader<'a> {
+    /// The stack, if no row has the object.
+    pub party: RowOrStack,
+    pub(crate) is_new: bool,
+    /// Set if no row has the object.
+    pub new_read: Option<&'a NewRead>,
+    /// `None` if it no longer asks for the object by name after its next apply.
+    pub name: Option<LookupName>,
+}
+
+/// A recorded data source, its type, and the name that it asks for.
+pub type OwnerlessReader<'a> = (RowRef, &'a str, &'a LookupName);
+
+/// Whether a new object gets the name of a removed one.
+#[derive(PartialEq, Eq)]
+pub(crate) enum Succession {
+    Certain,
+    Possible(HarmDoubt),
+    Impossible,
+}
+
+impl Succession {
+    pub(crate) fn into_doubt(self) -> Option<HarmDoubt> {
+        match self {
+            Self::Possible(doubt) => Some(doubt),
+            Self::Certain | Self::Impossible => None,
+        }
+    }
+}
+
+impl ClaimIndex {
+    /// The readers of one identity of an object in other stacks.
+    pub fn readers_of(&self, object: &OwnedObject, key: &ObjectKey) -> Vec<Reader<'_>> {
+        let rows = self.object_uses(key).readers;
+        let mut readers = Vec::from_iter(rows.iter().map(|reader| Reader {
+            party: reader.row().into(),
+            is_new: !reader.object.timing.is_recorded(),
+            new_read: None,
+            name: reader.role.name.as_deref().cloned(),
+        }));
+        readers.extend(self.alias_readers(key));
+        readers.extend(self.new_readers(key, &rows));
+        readers.retain(|reader| self.can_reach(reader.party, object.owner, object.row));
+        readers
+    }
+
+    /// The conflict of a row whose next apply takes its object away from its `readers`.
+    pub fn broken_readers(&self, owner: RowRef, readers: &[Reader]) -> Option<Conflict> {
+        let key = self.removed_object(owner)?;
+        let managers = self.managers_of(&key);
+        let claimant = managers.iter().find(|manager| manager.row() == owner)?;
+        if claimant.has_equal_successor(&managers) {
+            return None;
+        }
+        let victims = readers
+            .iter()
+            .filter_map(|reader| self.as_victim(claimant, reader));
+        Conflict::with_readers(
+            ConflictSubject::ReadObject(key),
+            owner.into(),
+            harm(claimant.role.action, Usage::Reads),
+            victims.collect(),
+        )
+    }
+
+    /// The data sources of a stack whose dependency [is broken](Self::is_broken).
+    pub fn broken_reads_of(&self, stack: StackId) -> impl Iterator<Item = RowOrStack> {
+        let dependencies = self
+            .dependencies
+            .get(&stack)
+            .into_iter()
+            .flat_map(|it| it.iter());
+        dependencies
+            .filter(|it| self.is_broken(it))
+            .map(|it| it.reader)
+    }
+
+    /// Whether the next apply of the owner ends a dependency by removing the object.
+    pub fn is_broken(&self, dependency: &StackDependency) -> bool {
+        let owner = dependency.owner.row();
+        let Some(owner) = owner.filter(|_| dependency.timing == Timing::UntilApply) else {
+            return false;
+        };
+        let Some(key) = self.removed_object(owner) else {
+            return false;
+        };
+        let conflict = self.broken_readers(owner, &self.readers_of(&self.object_of(owner), &key));
+        conflict.is_some_and(|it| it.parties().any(|party| party == dependency.reader))
+    }
+
+    /// The recorded data sources whose object no row manages.
+    pub fn list_ownerless_readers(&self) -> Vec<OwnerlessReader<'_>> {
+        let mut readers = Vec::new();
+        for facts in self.all_facts() {
+            for used in facts
+                .objects
+                .select(|key| key.is_reader && key.timing.is_recorded())
+            {
+                if let UseRole::Reader(reader) = &used.role
+                    && let Some(name) = &reader.name
+                    && used.realm.is_none()
+                    && self.managers_of(&used.key()).is_empty()
+                {
+                    readers.push((
+                        RowRef {
+                            stack: facts.id,
+                            row: used.row,
+                        },
+                        &*used.address.resource_type,
+                        &**name,
+                    ));
+                }
+            }
+        }
+        readers
+    }
+
+    /// Whether a row destroys an object that holds data, and a new object certainly gets its id.
+    pub fn empties_object(&self, owner: RowRef) -> bool {
+        let Some(key) = self.removed_object(owner) else {
+            return false;
+        };
+        let managers = self.managers_of(&key);
+        let claimant = managers.iter().find(|manager| manager.row() == owner);
+        claimant.is_some_and(|claimant| {
+            let id = LookupName::certain(key.id.clone());
+            claimant.loses_data()
+                && (claimant.is_created_again(&managers)
+                    || claimant.stack.succession(owner.row, &key, &id) == Succession::Certain)
+        })
+    }
+
+    /// A reader of a removed object, with its doubt. `None` if it no longer asks for the object, or
+    /// certainly finds a successor.
+    fn as_victim(&self, owner: &Claimant, reader: &Reader) -> Option<Victim> {
+        let (stack, wanted) = (self.facts(reader.party.stack), reader.name.as_ref()?);
+        let succession = if self.empties_object(owner.row()) {
+            Succession::Impossible
+        } else {
+            owner
+                .stack
+                .succession(owner.object.row, &owner.object.key(), wanted)
+        };
+        if succession == Succession::Certain {
+            return None;
+        }
+        let doubt = stack.reader_doubt(wanted.doubt.as_ref());
+        Some(Victim {
+            doubt: doubt.or(succession.into_doubt()),
+            part: reader.new_read.map(|read| read.to_string().into()),
+            ..Victim::new(reader.party, reader.is_new)
+        })
+    }
+}
+
+impl Claimant<'_> {
+    /// Whether a new object gets the id of its object, and serves the users as well as the old one.
+    pub(crate) fn has_equal_successor(&self, managers: &[Claimant]) -> bool {
+        !self.loses_data() && self.is_created_again(managers)
+    }
+
+    fn loses_data(&self) -> bool {
+        matches!(self.role.action, Action::Destroy | Action::Replace)
+            && ResourceType::find(&self.object.address.resource_type).holds_data
+    }
+
+    /// Whether one of the managers of its object creates a new object with the same id.
+    fn is_created_again(&self, managers: &[Claimant]) -> bool {
+        managers.iter().any(|manager| {
+            manager.object.timing.is_planned()
+                && manager.role.has_provider_id
+                && !manager.server().is_apart_from(self.server())
+                && matches!(manager.role.action, Action::Create | Action::Replace)
+        })
+    }
+}
+
+impl StackFacts {
+    /// Whether a reader finds a new object in place of the `old` one, which `row` removes.
+    pub(crate) fn succession(
+        &self,
+        row: RowId,
+        old: &ObjectKey,
+        wanted: &LookupName,
+    ) -> Succession {
+        let mut first_doubt = None;
+        for successor in self.successors.find(wanted) {
+            if successor.resource_type == old.resource_type
+                && self.is_in_reach(row, successor, wanted)
+            {
+                let Some(doubt) = &successor.doubt else {
+                    return Succession::Certain;
+                };
+                first_doubt.get_or_insert(doubt);
+            }
+        }
+        match first_doubt {
+            Some(doubt) => Succession::Possible(HarmDoubt::Successor(doubt.clone())),
+            None => Succession::Impossible,
+        }
+    }
+
+    /// Whether a successor with the right name may be where the reader looks.
+    fn is_in_reach(&self, row: RowId, successor: &Successor, wanted: &LookupName) -> bool {
+        let has_provider_id =
+            |it: &&ObjectUse| matches!(it.role, UseRole::Manager(role) if role.has_provider_id);
+        let mut old = self.uses_of_row(row).iter().filter(has_provider_id);
+        let mut new = self
+            .objects
+            .select(|key| !key.timing.is_recorded())
+            .filter(has_provider_id);
+        let old = old.find(|it| it.removes_object());
+        let new = new.find(|it| Some(&it.address) == successor.address.as_ref());
+        let other_ids = old.zip(new).filter(|(old, new)| old.id != new.id);
+        if other_ids.is_some_and(|(old, _)| wanted.text == old.id) {
+            return false;
+        }
+        let mut names = self.ids.names_of_row(row);
+        if let Some(name) = names.find(|name| name.is_apart_from(successor.place, successor.parent))
+        {
+            return wanted.place.follows(name.place, successor.place);
+        }
+        // The name of a role finds it below any path, and a label may stand for the old account.
+        let mut arguments = ResourceType::find(&successor.resource_type).used_arguments();
+        other_ids
+            .is_none_or(|(_, new)| arguments.any(|name| name == "path") || has_stand_in(&new.id))
+    }
+}

@@ -1,0 +1,129 @@
+//! The ids and names that only the configurations of all stacks have.
+//!
+//! The facts lack them, because finding them is slow. The caller lists them when it first needs them.
+
+use std::sync::Arc;
+
+use gantrycd_identity::IdHash;
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::uses::{ArgumentIds, CarriedObject, DeclaredName, IdArgument, Reference};
+use rustc_hash::FxHashMap;
+
+use crate::RowOrStack;
+use crate::uses::common_names::KnownMeanings;
+use crate::uses::references::{CarriedUse, join_references};
+
+#[derive(Default)]
+pub struct ConfiguredUses {
+    arguments: HashIndex<IdArgument>,
+    names: HashIndex<DeclaredName>,
+    /// Sorted by owner.
+    pub carried: Vec<CarriedUse>,
+    pub(crate) meanings: KnownMeanings,
+}
+
+/// Shares the lists of the stacks, so that it is cheap to build after each edit.
+struct HashIndex<T> {
+    lists: FxHashMap<StackId, Arc<[T]>>,
+    /// Sorted. The number is a position in the list of the stack.
+    entries: Vec<(IdHash, StackId, u32)>,
+}
+
+impl<T> Default for HashIndex<T> {
+    fn default() -> Self {
+        Self {
+            lists: FxHashMap::default(),
+            entries: Vec::new(),
+        }
+    }
+}
+
+impl<T> HashIndex<T> {
+    fn add(&mut self, stack: StackId, list: &Arc<[T]>, hash: fn(&T) -> IdHash) {
+        let entries = list.iter().zip(0..);
+        self.entries
+            .extend(entries.map(|(item, position)| (hash(item), stack, position)));
+        self.lists.insert(stack, list.clone());
+    }
+
+    fn with_hash(&self, id: IdHash) -> impl Iterator<Item = (StackId, &T)> {
+        let rest = &self.entries[self.entries.partition_point(|entry| entry.0 < id)..];
+        let entries = rest.iter().take_while(move |entry| entry.0 == id);
+        entries.map(|(_, stack, position)| (*stack, &self.lists[stack][*position as usize]))
+    }
+
+    fn in_stack(&self, stack: StackId, id: IdHash) -> impl Iterator<Item = &T> {
+        let rest = &self.entries[self
+            .entries
+            .partition_point(|it| (it.0, it.1) < (id, stack))..];
+        let entries = rest
+            .iter()
+            .take_while(move |it| (it.0, it.1) == (id, stack));
+        entries.map(|(_, stack, position)| &self.lists[stack][*position as usize])
+    }
+
+    fn of_stack(&self, stack: StackId) -> &[T] {
+        self.lists.get(&stack).map_or(&[], |list| list)
+    }
+}
+
+impl ConfiguredUses {
+    /// `is_applied` says whether the last apply of a stack had a reference. `former` has the objects that
+    /// only an older revision passes on.
+    pub fn new(
+        stacks: &[(StackId, &ArgumentIds)],
+        former: &[(StackId, CarriedObject)],
+        is_applied: impl Fn(StackId, &Reference) -> bool,
+    ) -> Self {
+        let mut all = Self {
+            carried: join_references(stacks, former, is_applied),
+            ..Self::default()
+        };
+        for &(stack, ids) in stacks {
+            all.arguments.add(stack, &ids.known, |it| it.mention.id);
+            all.names.add(stack, &ids.declared, |it| it.name.id);
+        }
+        all.arguments.entries.sort_unstable();
+        all.names.entries.sort_unstable();
+        all
+    }
+
+    /// The uses of the object of a row, or of all objects of a stack that no state has.
+    pub fn carried_from(&self, owner: RowOrStack) -> &[CarriedUse] {
+        let rest = &self.carried[self.carried.partition_point(|it| it.owner < owner)..];
+        &rest[..rest.partition_point(|it| it.owner == owner)]
+    }
+
+    pub(crate) fn arguments_with(
+        &self,
+        id: IdHash,
+    ) -> impl Iterator<Item = (StackId, &IdArgument)> {
+        self.arguments.with_hash(id)
+    }
+
+    pub fn names_with(&self, id: IdHash) -> impl Iterator<Item = (StackId, &DeclaredName)> {
+        self.names.with_hash(id)
+    }
+
+    pub(crate) fn arguments_of(&self, stack: StackId) -> &[IdArgument] {
+        self.arguments.of_stack(stack)
+    }
+
+    pub(crate) fn names_of(&self, stack: StackId) -> &[DeclaredName] {
+        self.names.of_stack(stack)
+    }
+
+    pub(crate) fn names_in(
+        &self,
+        stack: StackId,
+        id: IdHash,
+    ) -> impl Iterator<Item = &DeclaredName> {
+        self.names.in_stack(stack, id)
+    }
+
+    /// Whether a stack mentions or declares a name.
+    pub(crate) fn has_name(&self, stack: StackId, id: IdHash) -> bool {
+        self.arguments.in_stack(stack, id).next().is_some()
+            || self.names_in(stack, id).next().is_some()
+    }
+}

@@ -1,0 +1,352 @@
+//! Lists the links between stacks: a block has an id or a name of another stack's object.
+//!
+//! A link is no identity and no dependency. It only decides who hears of a change.
+
+use std::sync::Arc;
+
+use arcstr::ArcStr;
+use gantrycd_identity::{IdHash, MentionKind};
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::Action;
+use gantrycd_plan::uses::{IdArgument, LinkedBlock, RowMention};
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::uses::names::{NameOwner, NameUse};
+use crate::uses::users::{grade_id_argument, grade_id_mention};
+use crate::{ClaimIndex, ConfiguredUses, Grade, RowOrStack, RowRef, Timing, Uncertainty, User};
+
+/// An attribute has an id or a name of another stack's object.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct Link {
+    pub user: LinkEnd,
+    /// The top-level attribute of the user.
+    pub attribute: ArcStr,
+    pub owner: LinkEnd,
+    pub grade: Grade,
+    pub kind: MentionKind,
+    pub timing: Timing,
+    /// Whether the plan of the user fails without the object.
+    pub is_read: bool,
+    /// Whether the state of the owner lacks the name, or is not known.
+    pub is_declared: bool,
+}
+
+/// A row, or a block without one.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct LinkEnd {
+    pub party: RowOrStack,
+    /// `None` for a row.
+    pub block: Option<Arc<LinkedBlock>>,
+}
+
+impl LinkEnd {
+    pub fn new(party: RowOrStack, block: Option<&Arc<LinkedBlock>>) -> Self {
+        let block = match party.row {
+            Some(_) => None,
+            None => block.cloned(),
+        };
+        Self { party, block }
+    }
+
+    pub fn stack(&self) -> StackId {
+        self.party.stack
+    }
+
+    pub fn row(&self) -> Option<RowRef> {
+        self.party.row()
+    }
+}
+
+impl From<RowRef> for LinkEnd {
+    fn from(row: RowRef) -> Self {
+        Self::new(row.into(), None)
+    }
+}
+
+/// The user's side of a link.
+#[derive(Clone, Copy)]
+enum Source<'a> {
+    Row(&'a RowMention),
+    Argument(&'a IdArgument),
+}
+
+impl ClaimIndex {
+    /// The links to the object of a row, sorted by user.
+    pub fn links_to_row(&self, owner: RowRef, configured: &ConfiguredUses) -> Vec<Link> {
+        let users = self.users_of(&self.object_of(owner), configured);
+        let mut links = self.to_links(users, &owner.into(), false);
+        let declared = configured.names_of(owner.stack).iter();
+        for name in declared.filter(|name| name.row == Some(owner.row)) {
+            links.extend(self.links_to_name(
+                NameOwner::declared(self.facts(owner.stack), name),
+                configured,
+            ));
+        }
+        self.merge(links)
+    }
+
+    /// The links to all objects of a stack, sorted by user.
+    pub fn links_to_stack(&self, stack: StackId, configured: &ConfiguredUses) -> Vec<Link> {
+        let facts = self.facts(stack);
+        let ids = facts.ids.owned.ids.iter().map(|(row, _)| *row);
+        let names = facts.ids.owned.names.iter().map(|(row, _)| *row);
+        let mut links = Vec::new();
+        for row in FxHashSet::from_iter(ids.chain(names)) {
+            let owner = facts.row(row);
+            links.extend(self.to_links(
+                self.users_of(&self.object_of(owner), configured),
+                &owner.into(),
+                false,
+            ));
+        }
+        for name in configured.names_of(stack) {
+            links.extend(self.links_to_name(NameOwner::declared(facts, name), configured));
+        }
+        self.merge(links)
+    }
+
+    /// The links to the blocks of a stack that have no row, and that `is_wanted` accepts.
+    pub fn links_to_blocks(
+        &self,
+        stack: StackId,
+        configured: &ConfiguredUses,
+        is_wanted: impl Fn(&LinkedBlock) -> bool,
+    ) -> Vec<Link> {
+        let declared = configured.names_of(stack).iter();
+        let declared = declared.filter(|name| name.row.is_none() && is_wanted(&name.block));
+        let owners = declared.map(|name| NameOwner::declared(self.facts(stack), name));
+        let mut links = Vec::from_iter(owners.flat_map(|it| self.links_to_name(it, configured)));
+        for used in configured.carried_from(stack.into()) {
+            if is_wanted(&used.block) && self.may_share_objects(stack, used.user.stack) {
+                let owner = LinkEnd::new(used.owner, Some(&used.block));
+                let source = Source::Argument(&used.argument);
+                links.extend(self.to_link(used.user.stack, source, owner, (used.grade, true)));
+            }
+        }
+        self.merge(links)
+    }
+
+    fn links_to_name(&self, owner: NameOwner, configured: &ConfiguredUses) -> Vec<Link> {
+        self.to_links(self.users_of_name(owner, configured), &to_end(&owner), true)
+    }
+
+    #[deny(clippy::wildcard_enum_match_arm)]
+    fn to_links(&self, users: Vec<User>, owner: &LinkEnd, is_declared: bool) -> Vec<Link> {
+        let links = users.into_iter().filter_map(|user| {
+            let (stack, source, grade) = match user {
+                User::Mention(row, used, grade) => (row.stack, Source::Row(used), grade),
+                User::Argument(party, it, grade) => (party.stack, Source::Argument(it), grade),
+                // These are duplicates, dependencies and overlaps.
+                User::Manager(_)
+                | User::IgnoredManager(_)
+                | User::Reader(_)
+                | User::Search(_)
+                | User::Content(..) => {
+                    return None;
+                }
+            };
+            self.to_link(stack, source, owner.clone(), (grade, is_declared))
+        });
+        links.collect()
+    }
+
+    /// All links of the workspace, sorted by user.
+    pub fn all_links(&self, configured: &ConfiguredUses) -> Vec<Link> {
+        self.links_from(
+            &Vec::from_iter(self.all_facts().map(|it| it.id)),
+            configured,
+        )
+    }
+
+    /// The links from some stacks to others, sorted by user. It visits all owned ids.
+    pub fn links_from(&self, stacks: &[StackId], configured: &ConfiguredUses) -> Vec<Link> {
+        self.find_links(stacks, configured, |_| true)
+    }
+
+    /// The links from some stacks to the wanted objects of others. It ranks the namesakes of no
+    /// further name.
+    pub fn links_between(
+        &self,
+        [users, owners]: [&[StackId]; 2],
+        configured: &ConfiguredUses,
+        is_wanted: impl Fn(&LinkEnd) -> bool,
+    ) -> Vec<Link> {
+        let mut wanted = FxHashSet::default();
+        for facts in owners.iter().map(|stack| self.facts(*stack)) {
+            let names = facts
+                .ids
+                .owned
+                .names
+                .iter()
+                .map(|(row, name)| (*row, name.id));
+            let recorded = names.chain(facts.ids.owned.ids.iter().copied());
+            let recorded = recorded.map(|(row, id)| (LinkEnd::from(facts.row(row)), id));
+            let declared = configured.names_of(facts.id).iter();
+            let declared = declared.map(|it| (to_end(&NameOwner::declared(facts, it)), it.name.id));
+            wanted.extend(
+                recorded
+                    .chain(declared)
+                    .filter_map(|(owner, id)| is_wanted(&owner).then_some(id)),
+            );
+        }
+        let mut links = self.find_links(users, configured, |id| wanted.contains(&id));
+        links.retain(|link| owners.contains(&link.owner.stack()) && is_wanted(&link.owner));
+        links
+    }
+
+    fn find_links(
+        &self,
+        stacks: &[StackId],
+        configured: &ConfiguredUses,
+        is_wanted: impl Fn(IdHash) -> bool,
+    ) -> Vec<Link> {
+        let (mut links, users) = (
+            self.links_by_ids(stacks, configured, is_wanted),
+            FxHashSet::from_iter(stacks),
+        );
+        for used in configured
+            .carried
+            .iter()
+            .filter(|it| users.contains(&it.user.stack))
+        {
+            if let Some(owner) = used.owner.row().filter(|it| self.has_stack(it.stack))
+                && let Some(user) = self.as_user(used, self.facts(owner.stack), owner.row)
+            {
+                links.extend(self.to_links(vec![user], &owner.into(), false));
+            }
+        }
+        self.merge(links)
+    }
+
+    /// The links from some stacks through the ids and names that `is_wanted` accepts, in any order. They
+    /// can repeat each other, or a dependency.
+    pub fn links_by_ids(
+        &self,
+        stacks: &[StackId],
+        configured: &ConfiguredUses,
+        is_wanted: impl Fn(IdHash) -> bool,
+    ) -> Vec<Link> {
+        let mut wanted: FxHashMap<IdHash, Vec<(NameUse, Source)>> = FxHashMap::default();
+        let mut links = Vec::new();
+        for &stack in stacks {
+            let rows = self.facts(stack).ids.mentions.iter();
+            let rows = rows.map(|used| (NameUse::in_row(stack, used), Source::Row(used)));
+            let arguments = configured.arguments_of(stack).iter();
+            let arguments =
+                arguments.map(|it| (NameUse::in_argument(stack, it), Source::Argument(it)));
+            for (used, source) in rows
+                .chain(arguments)
+                .filter(|(used, _)| is_wanted(used.mention.id))
+            {
+                for (owner, grade) in self.find_named_objects(&used, configured, None) {
+                    let evidence = (grade, owner.block.is_some());
+                    links.extend(self.to_link(stack, source, to_end(&owner), evidence));
+                }
+                if used.mention.is_id() {
+                    wanted
+                        .entry(used.mention.id)
+                        .or_default()
+                        .push((used, source));
+                }
+            }
+        }
+        for facts in self.all_facts().take_while(|_| !wanted.is_empty()) {
+            for &(row, id) in &facts.ids.owned.ids {
+                for (used, source) in wanted.get(&id).into_iter().flatten() {
+                    let grade = match source {
+                        Source::Row(used) => grade_id_mention(used),
+                        Source::Argument(argument) => grade_id_argument(argument),
+                    };
+                    if self.can_use_id(used.user, facts, row, id) {
+                        let owner = facts.row(row).into();
+                        links.extend(self.to_link(used.user.stack, *source, owner, (grade, false)));
+                    }
+                }
+            }
+        }
+        links
+    }
+
+    /// `None` for one of several values that an argument may get.
+    fn to_link(
+        &self,
+        stack: StackId,
+        source: Source,
+        owner: LinkEnd,
+        (grade, is_declared): (Grade, bool),
+    ) -> Option<Link> {
+        // Without a state, the code is the best evidence for the present.
+        let is_new = |stack| self.facts(stack).state.is_known();
+        let (user, mention, is_read, is_recorded, is_planned) = match source {
+            Source::Row(used) => (
+                self.facts(stack).row(used.row).into(),
+                &used.mention,
+                used.is_read,
+                used.action != Action::Create,
+                used.action != Action::Destroy,
+            ),
+            Source::Argument(argument) if argument.gap.is_some() => return None,
+            Source::Argument(it) => (
+                LinkEnd::new(RowOrStack { stack, row: it.row }, Some(&it.block)),
+                &it.mention,
+                it.is_read,
+                !is_new(stack) || it.is_carried || it.row.is_none() && !it.is_new,
+                true,
+            ),
+        };
+        let is_recorded = is_recorded && !(is_declared && is_new(owner.stack()));
+        (is_recorded || is_planned).then(|| Link {
+            user,
+            attribute: mention.attribute.clone(),
+            owner,
+            grade,
+            kind: mention.kind,
+            timing: Timing::new(is_recorded, is_planned),
+            is_read,
+            is_declared,
+        })
+    }
+
+    /// Sorts the links, and keeps the strongest one for each attribute and object.
+    fn merge(&self, mut links: Vec<Link>) -> Vec<Link> {
+        links.sort_unstable();
+        links.dedup_by(|a, b| {
+            (&a.user, &a.attribute, &a.owner) == (&b.user, &b.attribute, &b.owner)
+        });
+        // A guess adds nothing to an attribute whose object is known.
+        let known = links.iter().filter(|link| link.grade == Grade::Proven);
+        let known = FxHashSet::from_iter(known.map(|it| (it.user.clone(), it.attribute.clone())));
+        links.retain(|link| {
+            let is_needless = link.grade == Grade::Possible(Uncertainty::UnknownValues)
+                && known.contains(&(link.user.clone(), link.attribute.clone()));
+            !(is_needless || link.is_read && self.is_dependency(link))
+        });
+        links
+    }
+
+    /// Whether a rule shows the same read.
+    fn is_dependency(&self, link: &Link) -> bool {
+        let mut dependencies = self.dependencies_of(link.user.stack()).iter();
+        dependencies.any(|it| {
+            let has_address = |block: &Arc<LinkedBlock>| {
+                let address = it.reader.row().and_then(|row| self.address(row));
+                address.is_some_and(|address| address.to_string() == *block.address)
+            };
+            it.owner == link.owner.party
+                && it.owner.row.is_some()
+                && link
+                    .user
+                    .block
+                    .as_ref()
+                    .map_or(it.reader == link.user.party, has_address)
+        })
+    }
+}
+
+fn to_end(owner: &NameOwner) -> LinkEnd {
+    let party = RowOrStack {
+        stack: owner.facts.id,
+        row: owner.row,
+    };
+    LinkEnd::new(party, owner.block)
+}

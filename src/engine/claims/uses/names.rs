@@ -1,0 +1,584 @@
+//! Decides which object a name means, and how good the evidence is.
+//!
+//! Each object with the name is a candidate. The best one wins, and a tie is only possible. An own
+//! object of the user wins each tie.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use gantrycd_identity::mention::{Fit, Guess, NameForm, WordHash};
+use gantrycd_identity::{IdHash, Mention};
+use gantrycd_inputs::project::{RowId, StackId};
+use gantrycd_plan::uses::{DeclaredName, IdArgument, LinkedBlock, ObjectName, RowMention};
+use gantrycd_plan::{Action, Place, PlaceMatch};
+use serde::{Deserialize, Serialize};
+
+use crate::index::FactsChange;
+use crate::index::facts::ObjectUse;
+use crate::index::table::{ClaimEntry, SortedEntries};
+use crate::{ClaimIndex, ConfiguredUses, RowOrStack, StackDependency, StackFacts};
+
+/// A name of more recorded objects than this is no generated id, and an equal text says nothing.
+const MAX_NAMESAKES: usize = 64;
+
+/// The evidence that a stack needs an object.
+#[derive(
+    Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize,
+)]
+pub enum Grade {
+    /// It has the id of the object, or a rule shows the use.
+    #[default]
+    Proven,
+    /// It has the name of the object, in an attribute that points to its type.
+    Named,
+    Possible(Uncertainty),
+}
+
+/// The reason why an equal name may mean another object.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub enum Uncertainty {
+    UnknownScope,
+    /// The name is unique only within a parent, which the user does not name.
+    OtherParent,
+    SeveralObjects,
+    /// Both have the same expression of unknown values.
+    UnknownValues,
+    /// The attribute does not point to the type of the object.
+    OnlyText,
+}
+
+impl Grade {
+    /// The stable name in JSON output.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Proven => "proven",
+            Self::Named => "named",
+            Self::Possible(_) => "possible",
+        }
+    }
+
+    pub fn is_possible(self) -> bool {
+        matches!(self, Self::Possible(_))
+    }
+
+    /// Whether the text is equal, but its attribute or its parent does not fit the object.
+    fn is_only_equal(self) -> bool {
+        matches!(
+            self,
+            Self::Possible(Uncertainty::OnlyText | Uncertainty::OtherParent)
+        )
+    }
+
+    pub fn verb(self) -> &'static str {
+        if self.is_possible() {
+            "may use"
+        } else {
+            "uses"
+        }
+    }
+
+    /// The end of a sentence about a use, such as `in vpc_id`.
+    pub fn describe_place(self, attribute: &str) -> String {
+        match self {
+            Self::Named if attribute.trim_matches('`') == "name" => "by name".to_owned(),
+            Self::Named => format!("by name in {attribute}"),
+            Self::Proven | Self::Possible(_) => format!("in {attribute}"),
+        }
+    }
+}
+
+/// A block has a name or an id.
+#[derive(Clone, Copy)]
+pub(crate) struct NameUse<'a> {
+    pub user: RowOrStack,
+    pub mention: &'a Mention,
+    place: Place,
+    guess: Option<Guess>,
+    is_recorded: bool,
+    /// Whether it is a data source with a recorded result.
+    has_result: bool,
+    /// See [`IdArgument::is_input`].
+    is_input: bool,
+}
+
+impl<'a> NameUse<'a> {
+    pub(crate) fn in_row(stack: StackId, used: &'a RowMention) -> Self {
+        Self {
+            user: RowOrStack {
+                stack,
+                row: Some(used.row),
+            },
+            mention: &used.mention,
+            place: used.place,
+            guess: None,
+            is_recorded: used.action != Action::Create,
+            has_result: used.is_read,
+            is_input: false,
+        }
+    }
+
+    pub(crate) fn in_argument(stack: StackId, argument: &'a IdArgument) -> Self {
+        Self {
+            user: RowOrStack {
+                stack,
+                row: argument.row,
+            },
+            mention: &argument.mention,
+            place: argument.place,
+            guess: argument.guess,
+            is_recorded: false,
+            has_result: false,
+            is_input: argument.is_input,
+        }
+    }
+}
+
+/// An object has a name.
+#[derive(Clone, Copy)]
+pub struct NameOwner<'a> {
+    /// They can belong to an older revision.
+    pub(crate) facts: &'a StackFacts,
+    pub(crate) row: Option<RowId>,
+    pub(crate) name: ObjectName,
+    /// `None` if the state has the name.
+    pub(crate) block: Option<&'a Arc<LinkedBlock>>,
+}
+
+impl<'a> NameOwner<'a> {
+    pub fn declared(facts: &'a StackFacts, declared: &'a DeclaredName) -> Self {
+        Self {
+            facts,
+            row: declared.row,
+            name: declared.name,
+            block: Some(&declared.block),
+        }
+    }
+
+    pub(crate) fn recorded(facts: &'a StackFacts, row: RowId) -> impl Iterator<Item = Self> {
+        facts.ids.names_of_row(row).map(move |name| Self {
+            facts,
+            row: Some(row),
+            name,
+            block: None,
+        })
+    }
+
+    pub(crate) fn is_same(&self, other: &Self) -> bool {
+        self.facts.id == other.facts.id && self.block == other.block && self.row == other.row
+    }
+}
+
+/// A better candidate is greater.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    can_warn: bool,
+    fit: Fit,
+    has_parent: bool,
+    is_in_place: bool,
+}
+
+impl ClaimIndex {
+    /// Updates the table of the names that states own.
+    pub(crate) fn update_names(&mut self, changes: &[FactsChange]) {
+        let changes = Vec::from_iter(changes.iter().filter(|change| {
+            let [old, new] = [&change.old, &change.new].map(|it| Some(&it.as_ref()?.ids.owned));
+            old != new
+        }));
+        let old = changes.iter().filter_map(|change| change.old.as_deref());
+        let new = changes.iter().filter_map(|change| change.new.as_deref());
+        self.name_entries.replace(
+            &SortedEntries::new(old.flat_map(name_entries).collect()),
+            &SortedEntries::new(new.flat_map(name_entries).collect()),
+        );
+    }
+
+    /// The objects of other stacks that a mention means. `also` is a further candidate, which this
+    /// index may lack. For an id, only new objects count.
+    pub(crate) fn find_named_objects<'a>(
+        &'a self,
+        used: &NameUse,
+        configured: &'a ConfiguredUses,
+        also: Option<NameOwner<'a>>,
+    ) -> Vec<(NameOwner<'a>, Grade)> {
+        let (mut best, mut winners) = (None, Vec::new());
+        let known = self.list_candidates(used.mention.id, configured);
+        let others = known.filter(|owner| also.is_none_or(|also| !also.is_same(owner)));
+        let is_crowded = self.is_crowded(used.mention.id);
+        for owner in others
+            .chain(also)
+            .filter(|it| !is_crowded || it.name.form != NameForm::Generated)
+        {
+            let Some((rank, grade)) = self.rank(used, &owner, configured) else {
+                continue;
+            };
+            if Some(rank) > best {
+                (best, winners) = (Some(rank), Vec::new());
+            }
+            if Some(rank) == best {
+                winners.push((owner, grade));
+            }
+        }
+        if winners.iter().any(|(owner, _)| self.is_own(used, owner)) {
+            return Vec::new();
+        }
+        break_ties(used.user.stack, &mut winners);
+        winners.retain(|(owner, grade)| {
+            // The index shows too little of another repository to judge an equal text there.
+            let is_far = owner.facts.id.is_elsewhere() || used.user.stack.is_elsewhere();
+            self.compares(owner.facts.id, used.user.stack)
+                && !(is_far && grade.is_possible())
+                && !(is_crowded && grade.is_only_equal())
+        });
+        winners
+    }
+
+    /// Whether an object has a name or an id that one of `stack` had in an older revision.
+    pub fn has_heir(&self, stack: StackId, name: &ObjectName, configured: &ConfiguredUses) -> bool {
+        let mut ids = self.facts(stack).ids.owned.ids.iter();
+        let mut namesakes = self.list_candidates(name.id, configured);
+        ids.any(|(_, id)| *id == name.id)
+            || namesakes.any(|heir| {
+                // The objects of an unread module can have any type.
+                let may_have_type = !name.words.is_known() || !heir.name.words.is_known();
+                name.is_served_by(&heir.name) || heir.facts.id == stack && may_have_type
+            })
+    }
+
+    /// Whether the name is a generated id of too many objects to mean this one.
+    pub(crate) fn is_meaningless(&self, name: &ObjectName) -> bool {
+        name.form == NameForm::Generated && self.is_crowded(name.id)
+    }
+
+    pub(crate) fn is_crowded(&self, id: IdHash) -> bool {
+        self.name_entries.with_hash(id.into()).len() > MAX_NAMESAKES
+    }
+
+    /// The grade with which a mention means one object. Thousands of stacks can have one name, so it
+    /// compares all candidates only if neither the object itself nor the user's own ones decide.
+    pub(crate) fn find_grade_for(
+        &self,
+        used: &NameUse,
+        owner: NameOwner,
+        configured: &ConfiguredUses,
+    ) -> Option<Grade> {
+        let (id, user) = (used.mention.id, self.facts(used.user.stack));
+        let (rank, grade) = self.rank(used, &owner, configured)?;
+        if self.is_own(used, &owner) || grade.is_only_equal() && self.is_crowded(id) {
+            return None;
+        }
+        let rows = self.name_entries.of_stack(id.into(), false, user.id).iter();
+        let recorded = rows.flat_map(|entry| NameOwner::recorded(user, entry.row));
+        let declared = configured
+            .names_in(user.id, id)
+            .map(|name| NameOwner::declared(user, name));
+        let own = recorded
+            .chain(declared)
+            .filter(|it| it.name.id == id && !self.is_meaningless(&it.name));
+        if own
+            .filter_map(|it| self.rank(used, &it, configured))
+            .any(|(own, _)| own >= rank)
+        {
+            return None;
+        }
+        if self.has_many_namesakes(&owner, configured) {
+            return self.find_grade_among_many(used, &owner, configured);
+        }
+        let mut meant = self
+            .find_named_objects(used, configured, Some(owner))
+            .into_iter();
+        Some(meant.find(|(other, _)| other.is_same(&owner))?.1)
+    }
+
+    /// `None` if the mention does not mean this object, even if no other has the name.
+    fn rank(
+        &self,
+        used: &NameUse,
+        owner: &NameOwner,
+        configured: &ConfiguredUses,
+    ) -> Option<(Rank, Grade)> {
+        // This comes first, because it refuses most candidates without a search.
+        let (rank, grade) = self.judge(used, owner, configured)?;
+        // A machine with a public address may mean its reservation, but no machine.
+        let own_names = used
+            .user
+            .row
+            .into_iter()
+            .flat_map(|row| self.facts(used.user.stack).ids.names_of_row(row));
+        let mut generated = own_names.filter(|name| name.form == NameForm::Generated);
+        let own_type = generated
+            .find(|name| name.id == used.mention.id)
+            .map(|name| name.words);
+        let is_own = self.is_own(used, owner);
+        // A state cannot mean an object that its stack has not created yet.
+        if is_own && used.is_recorded && owner.block.is_some()
+            || Some(owner.name.words) == own_type
+            || !is_own && !self.can_mean(used, owner)
+        {
+            return None;
+        }
+        // The user knows its own object better than its account.
+        let rank = Rank {
+            can_warn: rank.can_warn || is_own && rank.fit > Fit::None && rank.has_parent,
+            is_in_place: rank.is_in_place || is_own,
+            ..rank
+        };
+        Some((rank, grade))
+    }
+
+    fn list_candidates<'a>(
+        &'a self,
+        id: IdHash,
+        configured: &'a ConfiguredUses,
+    ) -> impl Iterator<Item = NameOwner<'a>> {
+        let entries = self.name_entries.with_hash(id.into()).iter();
+        let recorded = entries.flat_map(|it| NameOwner::recorded(self.facts(it.stack), it.row));
+        let declared = configured
+            .names_with(id)
+            .filter(|(stack, _)| self.has_stack(*stack));
+        let declared = declared.map(|(stack, name)| NameOwner::declared(self.facts(stack), name));
+        recorded
+            .filter(move |owner| owner.name.id == id)
+            .chain(declared)
+    }
+
+    fn is_own(&self, used: &NameUse, owner: &NameOwner) -> bool {
+        owner.facts.id == used.user.stack
+            || self
+                .facts(used.user.stack)
+                .state
+                .is_same(&owner.facts.state)
+    }
+
+    /// Whether the servers, the realms and the result of a data source allow a link.
+    fn can_mean(&self, used: &NameUse, owner: &NameOwner) -> bool {
+        let user = self.facts(used.user.stack);
+        let rows = used.user.row.zip(owner.row);
+        let is_excluded = |(own, other)| {
+            user.is_apart(own, owner.facts, other)
+                || used.has_result
+                    && has_found_other_object(user.uses_of_row(own), owner.facts.uses_of_row(other))
+        };
+        !rows.is_some_and(is_excluded) && owner.facts.may_be_in_realm_of(owner.row, user)
+    }
+
+    /// `None` if the mention does not mean this object.
+    fn judge(
+        &self,
+        used: &NameUse,
+        owner: &NameOwner,
+        configured: &ConfiguredUses,
+    ) -> Option<(Rank, Grade)> {
+        let name = &owner.name;
+        let fit = used
+            .mention
+            .pointer
+            .map_or(Fit::Type, |it| it.fit(name.words));
+        let place = match used.place.compare(name.place) {
+            _ if name.is_global
+                && (used.place.provider == name.place.provider || fit == Fit::Type) =>
+            {
+                PlaceMatch::Same
+            }
+            place => place,
+        };
+        // The search for the parent is slow, and knowing it refuses no candidate.
+        find_grade(used, name, place, fit, true)?;
+        let has_parent = match name.parent {
+            None => true,
+            Some(parent) if used.place.parent.is_none() => {
+                self.is_own(used, owner) || self.knows_parent(used.user.stack, parent, configured)
+            }
+            Some(parent) if self.is_same_parent(used.place.parent, parent, configured) => true,
+            Some(_) => return None,
+        };
+        let grade = find_grade(used, name, place, fit, has_parent)?;
+        let rank = Rank {
+            can_warn: !grade.is_possible(),
+            // An object in an unread module may have the right type.
+            fit: if name.words.is_known() {
+                fit
+            } else {
+                Fit::LastWord
+            },
+            has_parent,
+            is_in_place: place == PlaceMatch::Same,
+        };
+        Some((rank, grade))
+    }
+
+    /// One block can know a parent by its name, and the other by its generated id.
+    fn is_same_parent(&self, asked: WordHash, parent: IdHash, configured: &ConfiguredUses) -> bool {
+        asked == parent.into()
+            || self.list_candidates(parent, configured).any(|owner| {
+                let mut names = owner
+                    .row
+                    .into_iter()
+                    .flat_map(|row| owner.facts.ids.names_of_row(row));
+                names.any(|name| asked == name.id.into())
+            })
+    }
+
+    /// Whether a stack has the name of a parent or its id, or reads it or the outputs of its stack.
+    fn knows_parent(&self, user: StackId, name: IdHash, configured: &ConfiguredUses) -> bool {
+        let is_known = |parent: NameOwner| {
+            let is_read = |it: &StackDependency| {
+                it.owner.stack == parent.facts.id
+                    && (it.owner.row.is_none() || it.owner.row == parent.row)
+            };
+            let rows = parent.row.into_iter();
+            let mut ids = rows.flat_map(|row| parent.facts.ids.owned.ids_of_row(row));
+            self.dependencies_of(user).iter().any(is_read)
+                || ids.any(|id| self.has_name(user, id, configured))
+        };
+        self.has_name(user, name, configured)
+            || self.list_candidates(name, configured).any(is_known)
+    }
+
+    /// Whether a stack mentions or owns a name.
+    fn has_name(&self, stack: StackId, id: IdHash, configured: &ConfiguredUses) -> bool {
+        self.id_entries.has(id.into(), true, stack)
+            || self.name_entries.has(id.into(), false, stack)
+            || configured.has_name(stack, id)
+    }
+}
+
+/// Whether a data source has found another object of the owner's type, such as the public zone with
+/// the name of a private one.
+fn has_found_other_object(found: &[ObjectUse], owned: &[ObjectUse]) -> bool {
+    let pairs = found
+        .iter()
+        .flat_map(|it| owned.iter().map(move |own| (it.key(), own.key())));
+    let mut alike = pairs
+        .filter(|(a, b)| a.resource_type == b.resource_type)
+        .peekable();
+    alike.peek().is_some() && alike.all(|(a, b)| a.id != b.id)
+}
+
+fn find_grade(
+    used: &NameUse,
+    name: &ObjectName,
+    place: PlaceMatch,
+    fit: Fit,
+    has_parent: bool,
+) -> Option<Grade> {
+    let possible = |reason| Some(Grade::Possible(reason));
+    let guesses = match name.form {
+        NameForm::Guessed(guess) => [used.guess, Some(guess)],
+        _ => [used.guess, None],
+    };
+    let Some(pointer) = used.mention.pointer else {
+        return match (guesses, place) {
+            ([None, None], _) => Some(Grade::Proven),
+            // The guess has put a stand-in in place of the account, so the id can be in any other.
+            ([_, Some(_)], PlaceMatch::Apart) if name.place.scope.is_some() => None,
+            _ => possible(Uncertainty::UnknownValues),
+        };
+    };
+    if name.form == NameForm::Generated {
+        // The accounts of a cloud share their objects, but two servers count their ids apart.
+        if place == PlaceMatch::Apart && !name.place.is_in_cloud() {
+            return None;
+        }
+        let is_meant = used.place.provider == name.place.provider || fit > Fit::None;
+        return if is_meant {
+            Some(Grade::Named)
+        } else {
+            possible(Uncertainty::OnlyText)
+        };
+    }
+    // A host has one address in all accounts. Among private zones, that of the same place ranks first.
+    if name.form == NameForm::Host && fit != Fit::Excluded {
+        return match used.guess {
+            None => Some(Grade::Named),
+            Some(_) => possible(Uncertainty::UnknownValues),
+        };
+    }
+    if fit == Fit::Excluded || place == PlaceMatch::Apart {
+        return None;
+    }
+    // Nothing confirms the type, the parent or the account.
+    let has_type = fit == Fit::Type && !used.is_input;
+    if !has_type && (!has_parent || name.has_unknown_parent) && place != PlaceMatch::Same {
+        return None;
+    }
+    let is_common = name.form == NameForm::Common;
+    if fit == Fit::None {
+        let says_enough = match name.form {
+            _ if !name.words.is_known() => pointer.is_complete(),
+            // An argument of a provider takes no object that its name does not show.
+            _ if !pointer.has_user_key() => false,
+            NameForm::Common => false,
+            NameForm::Word => place == PlaceMatch::Same,
+            _ => true,
+        };
+        return if says_enough {
+            possible(Uncertainty::OnlyText)
+        } else {
+            None
+        };
+    }
+    // A common name needs a second sign: its parent, or an attribute that takes only its type.
+    if is_common && (!has_parent || name.parent.is_none() && !pointer.is_complete()) {
+        return None;
+    }
+    if !has_parent {
+        return possible(Uncertainty::OtherParent);
+    }
+    match (guesses, place) {
+        // One expression in one Terraform workspace is meant to name one object.
+        ([Some(Guess::Workspace), Some(Guess::Workspace)], _) if fit == Fit::Type => {
+            Some(Grade::Named)
+        }
+        ([Some(Guess::OneTag), _], _) => possible(Uncertainty::SeveralObjects),
+        ([Some(_), _] | [_, Some(_)], _) => possible(Uncertainty::UnknownValues),
+        (_, PlaceMatch::Same) => Some(Grade::Named),
+        _ => possible(Uncertainty::UnknownScope),
+    }
+}
+
+/// Keeps the objects that are nearest to the user, and marks them as possible. A new object beside a
+/// recorded one is no tie, because it can be its successor.
+fn break_ties(user: StackId, winners: &mut Vec<(NameOwner, Grade)>) {
+    let (total, new_count) = (
+        winners.len(),
+        winners.iter().filter(|it| it.0.block.is_some()).count(),
+    );
+    let is_tie = |owner: &NameOwner| match owner.block {
+        Some(_) => new_count > 1,
+        None => total - new_count > 1,
+    };
+    if !winners.iter().any(|(owner, _)| is_tie(owner)) {
+        return;
+    }
+    let stacks = BTreeSet::from_iter(winners.iter().map(|it| it.0.facts.id));
+    let nearest = stacks.iter().map(|it| measure_nearness(user, *it)).max();
+    let is_nearest = |stack: StackId| Some(measure_nearness(user, stack)) == nearest;
+    // Only the paths of parallel directories, such as environments, can be compared.
+    let depths = BTreeSet::from_iter(stacks.iter().map(|it| it.name().matches('/').count()));
+    let is_decided = depths.len() == 1 && stacks.iter().filter(|it| is_nearest(**it)).count() == 1;
+    winners.retain_mut(|(owner, grade)| {
+        // Each block alone is a guess, and at most one of them is right.
+        if !is_decided && grade.is_possible() && owner.block.is_some() {
+            return false;
+        }
+        // Several stacks that create one id have a duplicate, and each of them is meant.
+        if is_tie(owner) && *grade == Grade::Named && owner.name.form != NameForm::Generated {
+            *grade = Grade::Possible(Uncertainty::SeveralObjects);
+        }
+        !grade.is_possible() || is_nearest(owner.facts.id)
+    });
+}
+
+/// The number of shared words, and of those at the start. `prod/web` is nearer to `prod/network` than
+/// to `dev/network`, or to `dev/web`.
+fn measure_nearness(user: StackId, owner: StackId) -> [usize; 2] {
+    let split = |stack: StackId| stack.name().split(|letter: char| !letter.is_alphanumeric());
+    let shared = split(owner).filter(|word| split(user).any(|own| own == *word));
+    let at_start = split(owner).zip(split(user)).take_while(|(a, b)| a == b);
+    [shared.count(), at_start.count()]
+}
+
+fn name_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {
+    let names = facts.ids.owned.names.iter();
+    names.map(|(row, name)| ClaimEntry::for_id(facts.id, *row, name.id, false))
+}

@@ -1,0 +1,163 @@
+//! Joins the arguments that read an output or a parameter with the objects that it carries.
+
+use std::sync::Arc;
+
+use gantrycd_identity::{IdHash, Mention, MentionKind};
+use gantrycd_inputs::project::{RowId, StackId};
+use gantrycd_plan::Place;
+use gantrycd_plan::uses::{ArgumentIds, CarriedObject, IdArgument, LinkedBlock, Reference};
+use rustc_hash::FxHashMap;
+
+use crate::{ClaimIndex, Grade, RowOrStack, StackFacts, Uncertainty, User};
+
+/// An argument gets the id or the name of an object through an output or a parameter.
+pub struct CarriedUse {
+    pub owner: RowOrStack,
+    /// The block of the object.
+    pub block: Arc<LinkedBlock>,
+    pub user: RowOrStack,
+    /// Its id means nothing unless the owner is a row.
+    pub argument: IdArgument,
+    pub grade: Grade,
+    /// Whether only an older revision passes the object on.
+    is_former: bool,
+}
+
+impl CarriedUse {
+    pub fn is_certain(&self) -> bool {
+        self.owner.row.is_some() && !self.grade.is_possible()
+    }
+}
+
+/// Sorted by owner. `is_applied` says whether the last apply of a stack had a reference.
+pub(crate) fn join_references(
+    stacks: &[(StackId, &ArgumentIds)],
+    former: &[(StackId, CarriedObject)],
+    is_applied: impl Fn(StackId, &Reference) -> bool,
+) -> Vec<CarriedUse> {
+    let mut by_state = FxHashMap::<_, Vec<_>>::default();
+    let current = stacks
+        .iter()
+        .flat_map(|(owner, ids)| ids.carried.iter().map(|it| (*owner, it, false)));
+    for (owner, object, is_former) in
+        current.chain(former.iter().map(|(owner, it)| (*owner, it, true)))
+    {
+        by_state
+            .entry(&object.carrier.state)
+            .or_default()
+            .push((owner, object, is_former));
+    }
+    let mut uses = Vec::new();
+    for (user, ids) in stacks {
+        for reference in &ids.references {
+            let mut objects = by_state
+                .get(&reference.carrier.state)
+                .cloned()
+                .unwrap_or_default();
+            objects.retain(|(_, it, _)| it.carrier.overlaps(&reference.carrier));
+            if objects.is_empty() || !is_applied(*user, reference) {
+                continue;
+            }
+            let is_alone = objects
+                .iter()
+                .all(|(_, it, _)| it.block.address == objects[0].1.block.address);
+            for &(owner, object, is_former) in &objects {
+                let (argument, grade) = to_argument(reference, object, is_alone);
+                uses.push(CarriedUse {
+                    owner: RowOrStack {
+                        stack: owner,
+                        row: object.recorded.map(|(row, _)| row),
+                    },
+                    block: object.block.clone(),
+                    user: RowOrStack {
+                        stack: *user,
+                        row: reference.row,
+                    },
+                    argument,
+                    grade,
+                    is_former,
+                });
+            }
+        }
+    }
+    uses.sort_by_key(|used| used.owner);
+    uses
+}
+
+/// `is_alone` says whether the part that the reference reads has no other object.
+fn to_argument(
+    reference: &Reference,
+    object: &CarriedObject,
+    is_alone: bool,
+) -> (IdArgument, Grade) {
+    let carried = object.recorded.map(|(_, carried)| carried);
+    let (read, held) = (reference.carrier.path.len(), object.carrier.path.len());
+    let arrives = !reference.is_selection && read <= held || is_alone && read >= held;
+    let grade = if reference.is_uncertain || !arrives {
+        Grade::Possible(Uncertainty::SeveralObjects)
+    } else if carried.is_some_and(|it| it.is_name) {
+        Grade::Named
+    } else {
+        Grade::Proven
+    };
+    let argument = IdArgument {
+        mention: Mention {
+            id: carried.map_or(IdHash::from(0), |it| it.id),
+            attribute: reference.argument.clone(),
+            kind: reference.kind,
+            pointer: None,
+        },
+        row: reference.row,
+        block: reference.block.clone(),
+        place: Place::default(),
+        is_new: false,
+        is_read: false,
+        is_carried: true,
+        is_input: false,
+        doubt: reference.doubt.clone(),
+        guess: None,
+        location: reference.location.clone(),
+        gap: None,
+    };
+    (argument, grade)
+}
+
+impl ClaimIndex {
+    /// `None` also if the state of the user knows more than the reference.
+    pub(crate) fn as_user<'a>(
+        &self,
+        used: &'a CarriedUse,
+        owner: &StackFacts,
+        row: RowId,
+    ) -> Option<User<'a>> {
+        let CarriedUse {
+            argument, grade, ..
+        } = used;
+        let wanted = &argument.mention;
+        if !self.has_stack(used.user.stack) || !self.can_use_id(used.user, owner, row, wanted.id) {
+            return None;
+        }
+        let recorded = used.user.row.map_or(&[][..], |row| {
+            self.facts(used.user.stack).ids.mentions_of_row(row)
+        });
+        let mut ids = recorded
+            .iter()
+            .map(|it| &it.mention)
+            .filter(|it| it.is_id() && it.attribute == wanted.attribute);
+        // It shows which entry an argument has selected, and what a policy says of an id.
+        let is_decided = if used.is_former && owner.state.is_known() {
+            // The user may have got another value since.
+            recorded
+                .iter()
+                .any(|it| it.mention.attribute == wanted.attribute)
+        } else if grade.is_possible() || wanted.kind == MentionKind::Permission {
+            ids.next().is_some()
+        } else {
+            ids.any(|it| {
+                it.kind == MentionKind::Permission
+                    && owner.ids.owned.ids_of_row(row).any(|id| id == it.id)
+            })
+        };
+        (!is_decided).then_some(User::Argument(used.user, argument, *grade))
+    }
+}
