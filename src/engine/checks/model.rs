@@ -1,4 +1,6 @@
-//! What is a finding? Only data: no type here knows where or how a user reads it.
+//! The types that describe a finding: its check, its words, its causes and its fixes.
+//!
+//! They are only data: no type here knows where or how a user reads it.
 
 pub(crate) mod causes;
 mod check;

@@ -1,4 +1,5 @@
-//! Which advice may change a state? A false warning costs a minute, but false advice can cost a state.
+//! Which advice may change a state? A false warning costs a minute, but false advice can cost a
+//! state.
 //!
 //! | remedy | needs | module |
 //! |---|---|---|
@@ -8,8 +9,8 @@
 //! | forget any other object | a change that removes its block | [`kept_object`] |
 //! | import an object | the same, and a block that awaits it | [`moves`] |
 //!
-//! An assumed state proves nothing here. Only a review knows the change, so [`require_proof`] runs after
-//! the rules. No rule words such a command itself.
+//! An assumed state proves nothing here. Only a review knows the change, so [`require_proof`] runs
+//! after the rules. No rule words such a command itself.
 
 pub(crate) mod kept_object;
 pub(crate) mod moves;
@@ -27,7 +28,8 @@ use crate::model::{Finding, Fix, Remedy};
 
 pub(crate) use own_edit::require_proof;
 
-/// The words for the block that forgets an object. Both tools refuse `destroy` outside of `lifecycle`.
+/// The words for the block that forgets an object. Both tools refuse `destroy` outside of
+/// `lifecycle`.
 const FORGET: &str = "a `removed` block with `lifecycle { destroy = false }`";
 
 /// The fixes of a finding that change a state.

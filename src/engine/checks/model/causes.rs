@@ -1,6 +1,8 @@
 //! The changes and the texts that lead to a finding.
 //!
-//! An editor can show a finding that is older than its snapshot, so no later step can look them up.
+//! For example, a new `cidr` in `prod.tfvars` (the cause site) replaces a VPC (the leader), and
+//! with it a subnet that another stack uses. A finding stores these facts, because an editor can
+//! show a finding that is older than its snapshot, so no later step can look them up.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -64,8 +66,8 @@ impl CauseSite {
     }
 }
 
-/// The text that stands for a resource in its own stack: a module call, the source of a unit, or the
-/// backend if no code leads to the resource.
+/// The text that stands for a resource in its own stack: a module call, the source of a unit, or
+/// the backend if no code leads to the resource.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct CallSite {
     pub(crate) location: Location,

@@ -1,4 +1,4 @@
-//! A check: one kind of finding, and the functions that find and fix it.
+//! A check: one kind of finding, such as `data-loss`, and the functions that find and fix it.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -34,8 +34,8 @@ pub(crate) enum CheckScope {
         fn(&Snapshot, StackId, &mut StackFindings),
         fn(&Snapshot, &ConfigFile) -> Vec<Finding>,
     ),
-    /// The conflicts about one object, key or state. It runs again if one of their stacks was planned
-    /// again.
+    /// The conflicts about one object, key or state. It runs again if one of their stacks was
+    /// planned again.
     Conflicts(fn(&Snapshot, &[Conflict]) -> Vec<Finding>),
     /// All stacks together.
     Workspace(fn(&Snapshot) -> Vec<Finding>),
@@ -80,7 +80,7 @@ impl Check {
     }
 }
 
-/// For checks without quick fixes, and for those with a prepared fix.
+/// Returns no fixes. Checks without quick fixes use it, and so do those with a prepared fix.
 pub(crate) fn no_fixes(_: &Snapshot, _: &Finding) -> Vec<Fix> {
     Vec::new()
 }

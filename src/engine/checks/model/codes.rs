@@ -1,4 +1,6 @@
 //! The codes of the checks that other steps must recognise.
+//!
+//! Users write the same codes in `gantrycd.hcl`, and in `# gantrycd-ls: allow data-loss`.
 
 pub(crate) const ANALYSIS_LIMIT: &str = "analysis-limit";
 pub(crate) const APPLY_ORDER: &str = "apply-order";

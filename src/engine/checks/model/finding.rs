@@ -1,4 +1,7 @@
 //! A finding and its builder.
+//!
+//! A finding is one fault at one location, such as "The next apply destroys a topic that
+//! live/orders reads" at the header of a `resource` block.
 
 use super::Remedy;
 use std::collections::BTreeSet;
@@ -59,7 +62,8 @@ pub struct Finding {
     pub address: Option<String>,
     /// The sorted stacks that depend on each other. Text output joins the findings of one cycle.
     pub cycle: Option<Arc<[StackId]>>,
-    /// Equal for findings that say the same about several resources or stacks. Text output joins them.
+    /// Equal for findings that say the same about several resources or stacks. Text output joins
+    /// them.
     pub problem_id: Option<Digest>,
 
     /// The resources of other repositories that explain the problem.
@@ -139,7 +143,7 @@ impl Check {
 }
 
 impl Finding {
-    /// See [`Text::message`].
+    /// The title, label, notes and help on one line.
     pub fn message(&self) -> String {
         self.text.message()
     }

@@ -1,4 +1,4 @@
-//! A quick fix and its edits.
+//! A quick fix and its edits, such as a new `removed` block, or the quotes around `null`.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -55,7 +55,7 @@ impl Fix {
         Self { kind, ..self }
     }
 
-    /// Like [`Self::new`], with a single edit.
+    /// Creates a fix that replaces the text at one location.
     pub(crate) fn replacing(title: impl Into<String>, location: Location, text: &str) -> Self {
         Self::new(title, vec![Edit::new(location, text)])
     }
@@ -81,7 +81,8 @@ impl Fix {
             .safe_if(fix.is_safe)
     }
 
-    /// The same fix for the text that the user has. `None` if it edits text of the tip.
+    /// Translates the fix from the merged files to the text that the user has. Returns `None` if it
+    /// edits text that only the tip of the base's branch has.
     pub fn to_checkout(&self, snapshot: &Snapshot) -> Option<Self> {
         let mut fix = self.clone();
         for edit in fix

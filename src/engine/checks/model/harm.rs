@@ -1,4 +1,7 @@
 //! The questions that a finding answers about its harm and its stacks.
+//!
+//! If `network` destroys a VPC that `app` reads, the finding has a conflict with two parties:
+//! `network` is the cause, and `app` is the victim.
 
 use gantrycd_analysis::{Snapshot, UNFINISHED_MOVE};
 use gantrycd_claims::{
@@ -38,7 +41,8 @@ impl Finding {
         conflict.is_some_and(|it| !it.is_mutual() && it.causes.contains(&party))
     }
 
-    /// Whether it is about the move of one object. Of several, each needs its own comment in the new stack.
+    /// Whether the finding is about the move of one object. If several objects move, each needs its
+    /// own comment in the new stack.
     pub(crate) fn is_single_move(&self) -> bool {
         self.conflict.as_ref().is_some_and(|it| {
             matches!(it.subject, ConflictSubject::Move { .. }) && it.parties().count() == 2
@@ -63,8 +67,8 @@ impl Finding {
         self.harm().filter(|_| self.is_cause())
     }
 
-    /// The stacks that bring the problem about. A stack that adds an entry to another stack's list is
-    /// among them, because it has no finding of its own.
+    /// The stacks that bring the problem about. A stack that adds an entry to another stack's list
+    /// is among them, because it has no finding of its own.
     pub fn responsible_stacks(&self) -> impl Iterator<Item = StackId> {
         let list = self.conflict.iter();
         let list = list.filter(|conflict| conflict.relation() == Some(OverlapRelation::List));
@@ -128,7 +132,8 @@ impl Finding {
         duplicates.get(self.object()?).map(|duplicate| &**duplicate)
     }
 
-    /// The duplicate of an object in another repository is a problem of its own.
+    /// The key that groups the findings of one duplicate: the object, and whether the finding stays
+    /// within the workspace. A duplicate with another repository is a problem of its own.
     pub fn object_key(&self) -> Option<(&ObjectKey, bool)> {
         Some((self.object()?, self.elsewhere.is_empty()))
     }
@@ -148,7 +153,7 @@ impl Finding {
             || stack.and_then(|stack| stack.backend_location()).as_ref() == Some(&self.location)
     }
 
-    /// Whether a state that is ahead of the code can cause it.
+    /// Whether a state that is ahead of the code can cause the finding.
     pub fn may_undo_apply(&self) -> bool {
         self.is_cause() || self.is_data_loss() || self.code == UNFINISHED_MOVE
     }
@@ -161,12 +166,13 @@ impl Finding {
         self.code == codes::BRANCH_BEHIND
     }
 
-    /// Being behind is normal, and a colleague's merge must not fail a pipeline.
+    /// Whether the finding may make `check` fail. By default `branch-behind` may not, because being
+    /// behind is normal, and a colleague's merge must not fail a pipeline.
     pub fn may_fail_check(&self) -> bool {
         !self.is_merge_advice() || self.has_custom_severity
     }
 
-    /// Whether the setting `scopes` for its stack would decide it.
+    /// Whether the setting `scopes` for its stack would decide the finding.
     pub fn asks_for_scope(&self) -> bool {
         self.code == codes::UNKNOWN_SCOPE
     }

@@ -1,4 +1,7 @@
 //! The notes of a finding, and those that several steps add.
+//!
+//! A note follows the title, as in "note: the next plan of app then fails". An editor has less room
+//! than a report, so each note says which outputs show it.
 
 use std::fmt::Display;
 

@@ -1,7 +1,7 @@
 //! A help or a note that names steps of this tool.
 //!
-//! A terminal starts such a step with a command, and an editor with an action. So the step stays a value
-//! until the text is shown.
+//! A terminal starts such a step with a command, such as `gantrycd-ls refresh`, and an editor with
+//! an action, such as "Fetch the states". So the step stays a value until the text is shown.
 
 use std::fmt;
 
@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 /// The title of the editor's action that runs `refresh`.
 pub const FETCH_ACTION: &str = "Fetch the states";
 
-/// The same for `refresh --modules`.
+/// The title of the editor's action that runs `refresh --modules`.
 pub const DOWNLOAD_ACTION: &str = "Download the modules";
 
 /// Where people read a text.
@@ -48,7 +48,7 @@ impl Step {
         Self::Manual(code.to_owned())
     }
 
-    /// A clause that starts with its verb.
+    /// Words the step as a clause that starts with its verb.
     fn describe(&self, medium: Medium) -> String {
         const TAKE_FIX: &str = "take the quick fix \"Finish the move\"";
         match (self, medium) {
@@ -124,7 +124,8 @@ impl fmt::Display for Phrase {
     }
 }
 
-/// The step that resolves a doubt about a stack. `None` if the doubt implies it, or if no step helps.
+/// The step that resolves a doubt about a stack. `None` if the doubt implies it, or if no step
+/// helps.
 pub(crate) fn advise_on_doubt(doubt: &Doubt, stack: StackId) -> Option<Phrase> {
     Some(match doubt {
         Doubt::ModuleNotInstalled(_)

@@ -1,4 +1,5 @@
-//! The way out of a finding, if that changes a state. Only `remedies` builds these values.
+//! The way out of a finding, if that changes a state, as a `removed`, `moved` or `import` block
+//! does. Only `remedies` builds these values.
 
 use gantrycd_claims::RowRef;
 use gantrycd_inputs::project::StackId;

@@ -33,7 +33,8 @@ pub(crate) struct FindingKey {
 enum Verdict {
     /// A finding, and the number of resources that it was reported for.
     Problem(Box<Finding>, usize),
-    /// A finding that counts only if some stack has [`Verdict::Effective`] for the key of its cause.
+    /// A finding that counts only if some stack has [`Verdict::Effective`] for the key of its
+    /// cause.
     ProblemIfEffective(Box<Finding>, FindingKey),
     /// The code has an effect in this stack.
     Effective,
@@ -118,7 +119,8 @@ impl StackFindings {
         self.add(finding, subject, 0);
     }
 
-    /// Like [`Self::report_about`], but only if any stack marks the code at `cause` as effective.
+    /// Reports a finding like [`Self::report_about`], but it counts only if some stack marks the
+    /// code at `cause` as effective.
     pub(crate) fn report_if_effective(
         &mut self,
         finding: Finding,
@@ -205,7 +207,7 @@ impl Verdicts {
         self.0.binary_search_by(|(other, _)| other.cmp(reporter))
     }
 
-    /// Returns whether the verdict of the reporter has changed.
+    /// Stores the verdict of a reporter, and returns whether it has changed.
     fn set(&mut self, reporter: &Reporter, verdict: Verdict) -> bool {
         match self.find(reporter) {
             Ok(position) if self.0[position].1 == verdict => return false,

@@ -1,4 +1,7 @@
 //! The words of a finding or of a problem.
+//!
+//! They have the parts of a message of `rustc`: a title such as "The next apply destroys a bucket
+//! of live/account", a label at the underlined code, notes, and a help.
 
 use std::fmt::Display;
 use std::iter::once;

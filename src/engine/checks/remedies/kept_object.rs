@@ -1,4 +1,16 @@
-//! The remedy for an object that the next apply destroys: its stack forgets it, or gives it its new address.
+//! The remedy for an object that the next apply destroys: its stack forgets it, or gives it its new
+//! address.
+//!
+//! ```hcl
+//! # The user has deleted the block of the bucket. The fix adds:
+//! removed {
+//!   from = aws_s3_bucket.logs
+//!   lifecycle { destroy = false }
+//! }
+//! ```
+//!
+//! The bucket then leaves the state, but stays in the cloud. The help names `state rm` if no such
+//! block works, for example in an old version of Terraform.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::RowRef;

@@ -1,5 +1,21 @@
-//! The remedy for a block that goes to another stack: the old stack forgets its object, and the new one
-//! imports it.
+//! The remedy for a block that goes to another stack: the old stack forgets its object, and the new
+//! one imports it.
+//!
+//! ```hcl
+//! # shop: the user has cut the block of the bucket.
+//! removed {
+//!   from = aws_s3_bucket.invoices
+//!   lifecycle { destroy = false }
+//! }
+//! # files: the user has pasted it here.
+//! import {
+//!   to = aws_s3_bucket.invoices
+//!   id = "invoices"
+//! }
+//! ```
+//!
+//! The help points to the fix "Finish the move", which writes both blocks. If that fix is not
+//! possible, for example without a state that has the id, the help says why.
 
 use gantrycd_analysis::{MergedStack, Snapshot, StackMove};
 use gantrycd_plan::Action;
@@ -64,7 +80,8 @@ impl<'a> Handover<'a> {
         }
     }
 
-    /// Names no blocks, because a `removed` block without its `lifecycle` would destroy the object.
+    /// The help that points to the fix "Finish the move". It names no blocks, because a `removed`
+    /// block without its `lifecycle` would destroy the object.
     fn describe_fix(&self) -> Phrase {
         let &StackMove { from, to, .. } = self.found;
         let mut help = Phrase::from("to keep the object, ");

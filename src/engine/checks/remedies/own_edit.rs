@@ -1,7 +1,14 @@
 //! Withdraws a remedy unless the user's own change has caused its finding.
 //!
-//! A colleague applies a branch with a new table. For each other checkout, that looks like a deletion. A
-//! `removed` block would then take the table out of its state.
+//! ```hcl
+//! # Only the branch of a colleague has this block, and the colleague has applied it.
+//! resource "aws_dynamodb_table" "carts" {
+//!   name = "carts"
+//! }
+//! ```
+//!
+//! Each other checkout has the table in the state but not in the code, which looks like a deletion.
+//! A `removed` block would then take the colleague's table out of the state.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::GitDirectory;
@@ -14,6 +21,7 @@ use super::shared_object::{MAX_EXAMINED_ROWS, is_keeper};
 use crate::fixes::move_fix::DirectoryMove;
 use crate::model::{Finding, MissingProof, Remedy, Severity};
 
+/// Withdraws the remedy of a finding and adapts its help, if a colleague's apply may be the cause.
 pub(crate) fn require_proof(snapshot: &Snapshot, finding: &mut Finding) {
     if !finding.may_undo_apply() && finding.remedy == Remedy::Plain {
         return;
@@ -85,6 +93,7 @@ fn find_missing_proof(snapshot: &Snapshot, finding: &Finding) -> Option<MissingP
         })
 }
 
+/// The reason why a removal in a stack may not be the user's own edit, if there is one.
 fn explain(snapshot: &Snapshot, stack: StackId, is_in_base: bool) -> Option<MissingProof> {
     if snapshot.revision.is_none() {
         return Some(MissingProof::NoBase);

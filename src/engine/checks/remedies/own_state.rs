@@ -1,6 +1,17 @@
 //! The remedy for two stacks with one state: one of them gets another key.
 //!
-//! The wrong stack would start empty, and the other one would destroy its objects.
+//! ```hcl
+//! # In orders, and in its new copy search:
+//! terraform {
+//!   backend "s3" {
+//!     bucket = "shop-states"
+//!     key    = "orders.tfstate"
+//!   }
+//! }
+//! ```
+//!
+//! Here `search` must leave. With a new key, `orders` would start empty, and `search` would destroy
+//! its objects. So the help names a stack only if the change or a state shows which one.
 
 use gantrycd_analysis::{AbandonedState, Snapshot};
 use gantrycd_inputs::project::{StackId, StackInput, locating_arguments};
@@ -23,7 +34,8 @@ enum Leaver {
 }
 
 impl Departure {
-    /// `stranger` is the only one of the `stacks` whose apply destroys recorded resources of the other.
+    /// Decides which stack must leave the state. `stranger` is the only one of the `stacks` whose
+    /// apply destroys recorded resources of the other.
     pub(crate) fn prove(
         snapshot: &Snapshot,
         stacks: &[StackId],
@@ -50,7 +62,8 @@ impl Departure {
         })
     }
 
-    /// Names the argument but not its value, which can contain credentials.
+    /// The help that says which argument of the backend to change. It leaves out the value, which
+    /// can contain credentials.
     pub(crate) fn help(&self, stack: &StackInput, is_prefix: bool) -> Phrase {
         let key = stack
             .backend

@@ -1,4 +1,15 @@
 //! The remedy for an object in several states: all but one forget it.
+//!
+//! ```hcl
+//! # account
+//! resource "aws_s3_bucket" "uploads" { bucket = "shop-uploads" }
+//!
+//! # legacy
+//! resource "aws_s3_bucket" "files" { bucket = "shop-uploads" }
+//! ```
+//!
+//! A `removed` block in `legacy` is good advice only if `account` is a keeper: its real state has
+//! the bucket, and its next apply keeps it. Otherwise the bucket could end up in no state.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::RowRef;
@@ -23,7 +34,8 @@ pub(crate) struct Release<'a> {
 }
 
 impl<'a> Release<'a> {
-    /// The error is the help without a proof.
+    /// Proves that another one of the `managers` keeps the object of `row`. The error is the help
+    /// to show without that proof.
     pub(crate) fn prove(
         snapshot: &'a Snapshot,
         row: RowRef,
@@ -49,8 +61,9 @@ impl<'a> Release<'a> {
         Err(help.then(Step::manual(codes::DUPLICATE_IDENTITY)))
     }
 
-    /// `is_one_block` says whether all managers come from one block. A `removed` block would then make all
-    /// of them forget the object.
+    /// The help that says how to forget the object: with a `removed` block, or with `state rm`.
+    /// `is_one_block` says whether all managers come from one block. A `removed` block would then
+    /// make all of them forget the object.
     pub(crate) fn help(&self, is_one_block: bool) -> String {
         let &Self { snapshot, row, .. } = self;
         let are_all_keepers = self.managers.iter().all(|it| is_keeper(snapshot, *it));
@@ -112,7 +125,8 @@ impl<'a> Release<'a> {
         )
     }
 
-    /// The help if the state of the row is unknown. `None` if no `removed` block can take its place.
+    /// The help if the state of the row is unknown. `None` if no `removed` block can take its
+    /// place.
     pub(crate) fn describe_if_applied(&self) -> Option<String> {
         takes_removed_block(self.snapshot, self.row).then(|| {
             format!(

@@ -1,4 +1,17 @@
 //! The remedy for a state that stays at its old address: the user takes it to the new one.
+//!
+//! ```hcl
+//! terraform {
+//!   backend "s3" {
+//!     bucket = "shop-states"
+//!     key    = "live/jobs" # The state is still at "jobs".
+//!   }
+//! }
+//! ```
+//!
+//! The stack that has the code of the old state is its heir. The help advises a copy only if there
+//! is one heir, it is the same deployment, and no other stack has the new address. Otherwise the
+//! copy could overwrite another state, or make the heir destroy objects.
 
 use gantrycd_analysis::{AbandonedState, DeploymentDifference, Snapshot, StateContent};
 use gantrycd_inputs::project::StackId;
@@ -25,7 +38,8 @@ pub(crate) struct StateCopy {
 }
 
 impl StateCopy {
-    /// `all` are the abandoned states of the workspace. The error is the help without a proof.
+    /// Proves that an abandoned state may be copied to the address of its heir. `all` are the
+    /// abandoned states of the workspace. The error is the help to show without that proof.
     pub(crate) fn prove(
         snapshot: &Snapshot,
         state: &AbandonedState,
@@ -57,13 +71,14 @@ impl StateCopy {
         finding.with_help(condition.then("copy the state to the new address before the next apply, or restore the old address")).with_details(COPY_STEPS)
     }
 
-    /// The same in a service such as HCP Terraform, which refuses a name that exists.
+    /// Adds the help to rename the workspace in a service such as HCP Terraform. It asks for no
+    /// fetch first, because the service refuses a name that exists.
     pub(crate) fn advise_rename(self, finding: Finding, old: &str, new: &str) -> Finding {
         finding.with_help(format!("rename the workspace {old} to {new} before the next `init`, or restore the old name")).with_details(RENAME_STEPS)
     }
 }
 
-/// A clause after "because".
+/// Finds a reason why the state may not fit its heir, as a clause after "because".
 fn find_doubt(
     snapshot: &Snapshot,
     state: &AbandonedState,
