@@ -1,6 +1,6 @@
-//! What is wrong? One file for each check.
+//! The checks, such as `duplicate-identity`, with one file for each.
 //!
-//! The doc comment of a file becomes its help page in `docs/checks`.
+//! The doc comment of such a file becomes its help page in `docs/checks`.
 
 mod comments;
 pub(crate) mod inputs;
@@ -75,7 +75,8 @@ impl Check {
     }
 }
 
-/// Whether the check of a finding compares stacks or states, so that a colleague's work can cause it.
+/// Whether the check of a finding compares stacks or states, so that a colleague's work can cause
+/// it.
 pub fn is_cross_stack(finding: &Finding) -> bool {
     Check::by_code(finding.code).is_some_and(Check::is_cross_stack)
 }

@@ -1,4 +1,5 @@
-//! The help pages of the checks, for use outside of the manual.
+//! The help pages of the checks, for use outside of the manual, as in
+//! `gantrycd-ls explain data-loss`.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;

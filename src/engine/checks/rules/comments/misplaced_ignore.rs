@@ -64,7 +64,7 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
     findings.collect()
 }
 
-/// Why a valid comment has no effect in its place. `None` if it has one.
+/// The reason why a valid comment has no effect at its location, or `None` if it has an effect.
 fn misplaced_reason(
     snapshot: &Snapshot,
     file: &Arc<ConfigFile>,

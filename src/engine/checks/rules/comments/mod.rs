@@ -1,4 +1,5 @@
-//! Checks of `gantrycd:` comments.
+//! Checks of the comments that steer this tool: `# gantrycd:resource-identity: ignore=true` and
+//! `# gantrycd-ls: allow CODE`.
 
 pub(crate) mod malformed_allow;
 pub(crate) mod malformed_ignore;

@@ -81,6 +81,7 @@ fn error(path: &Arc<Path>, problem: &SettingsProblem) -> Finding {
     finding
 }
 
+/// Warns at the first variable of the repository that exceeds GitHub's limit for their total size.
 /// GitHub also counts the variables of the organisation, which are not known here.
 fn check_total_size(repository: &GithubRepository) -> Option<Finding> {
     let (max_bytes, limit) = match &repository.cache {

@@ -1,4 +1,13 @@
-//! The part of `workspace-file` that finds values which reach no stack, because another block counts.
+//! The part of `workspace-file` that finds values which reach no stack, because another block
+//! counts.
+//!
+//! ```hcl
+//! # gantrycd.hcl, in a repository with only the stacks live/a and live/b
+//! stack "live/*" { variables = { region = "eu-west-1" } }
+//! stack "live/{a,b}" { variables = { size = 3 } }
+//! ```
+//!
+//! The values of two blocks are not merged. Only the second one counts, so no stack gets `region`.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_inputs::config::ConfigFile;

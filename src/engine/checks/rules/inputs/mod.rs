@@ -1,4 +1,5 @@
-//! Checks of files that cannot be read, and of settings.
+//! Checks of the inputs of the analysis: files, modules and states that cannot be read, and
+//! settings such as `gantrycd.hcl`.
 
 pub(crate) mod analysis_limit;
 pub(crate) mod github_settings;

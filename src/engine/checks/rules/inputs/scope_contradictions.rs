@@ -1,4 +1,15 @@
 //! The part of `workspace-file` that compares `scopes` with provider blocks and states.
+//!
+//! ```hcl
+//! # gantrycd.hcl
+//! stack "live/prod" { scopes = { aws = "444455556666" } }
+//!
+//! # live/prod
+//! provider "aws" { allowed_account_ids = ["111122223333"] }
+//! ```
+//!
+//! The provider block shows another account, so the setting is ignored for this stack. A label such
+//! as `aws = "prod"` is reported too, if its stacks turn out to have different accounts.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +21,7 @@ use gantrycd_language::eval::Location;
 use super::workspace_file::CHECK;
 use crate::model::{Finding, Severity};
 
-/// One finding for each value in the file.
+/// Reports each contradicted value of `scopes` once, however many stacks contradict it.
 pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut by_value: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for contradiction in find_scope_contradictions(snapshot) {

@@ -69,7 +69,8 @@ enum Caller<'a> {
     Unit(&'a Unit),
 }
 
-/// One finding for each edited line, however many stacks use it.
+/// Reports the module calls with an edited `source` or `version` that lack a download. Each edited
+/// line gets one finding, however many stacks use it.
 pub(crate) fn find_unchecked_modules(older: &OlderSnapshot, snapshot: &Snapshot) -> Vec<Finding> {
     let mut findings = BTreeMap::new();
     for &older_id in &older.diff.stacks {
@@ -121,7 +122,8 @@ fn check_call(snapshot: &Snapshot, base: &str, old: &Call, new: &Call) -> Option
     Some(finding)
 }
 
-/// A unit can take its version from a local, or from a file that many units share.
+/// Finds the edited line that gives a Terragrunt unit its new source. A unit can take its version
+/// from a local, or from a file that many units share.
 fn locate_unit_source(snapshot: &Snapshot, unit: &Unit, old: &str, new: &str) -> Location {
     const SEPARATORS: [char; 4] = ['/', '?', '&', '='];
     if locate_edit(snapshot, &unit.location).is_some() {

@@ -1,4 +1,13 @@
 //! The part of `workspace-file` that finds the `stack` blocks without an effect.
+//!
+//! ```hcl
+//! # gantrycd.hcl
+//! stack "live/prod@default" {
+//!   variables = { size = 3 }
+//! }
+//! ```
+//!
+//! The stack of the default workspace is called `live/prod`, so this block matches no stack.
 
 use std::cell::LazyCell;
 
@@ -53,7 +62,8 @@ fn check_file(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding> {
     findings.collect()
 }
 
-/// Beside other characters, `**` is only a `*`.
+/// Reports a label such as `live/**@prod` that misses a stack in a deeper directory. Beside other
+/// characters, `**` is only a `*`.
 fn check_depth(
     snapshot: &Snapshot,
     settings: &Settings,
@@ -84,7 +94,8 @@ fn reaches(settings: &Settings, block: &StackSettings, stack: &StackDefinition) 
             && (is_for_directory || stack.origin.uses_directory_block(blocks))
 }
 
-/// Only a note, because the block may be for a workspace whose state is not fetched here.
+/// Reports a block that matches no stack. This is only a note, because the block may be for a
+/// workspace whose state is not fetched here.
 fn report_block(header: Location, block: &StackSettings) -> Finding {
     let is_glob = block.label.contains(['*', '?', '[', '{']);
     let help = if block.label.ends_with("@default") {

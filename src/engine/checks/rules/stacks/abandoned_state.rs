@@ -114,7 +114,8 @@ impl<'a> AddressChange<'a> {
         }
     }
 
-    /// Whether users usually mean it. The code cannot show that they have done their part elsewhere.
+    /// Whether users usually make this edit on purpose. The code cannot show that they have done
+    /// their part elsewhere.
     fn is_usually_intended(self) -> bool {
         matches!(self, Self::WorkspaceName { .. } | Self::LostBackend)
     }
@@ -125,7 +126,8 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let all = find_abandoned_states(snapshot);
     for state in &all {
         if takes_other_state(snapshot, &state.heirs) {
-            // `shared-state` reports this edit. A copy would overwrite the state of the other stack.
+            // `shared-state` reports this edit. A copy would overwrite the state of the other
+            // stack.
             continue;
         }
         // The backend files of a directory share one block.
@@ -158,6 +160,8 @@ pub(super) fn takes_other_state(snapshot: &Snapshot, heirs: &[StackId]) -> bool 
         })
 }
 
+/// Builds the finding at one backend. `heirs` are the stacks with that backend which have the code
+/// of the abandoned state.
 fn describe(
     snapshot: &Snapshot,
     state: &AbandonedState,

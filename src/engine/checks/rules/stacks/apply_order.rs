@@ -80,7 +80,7 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     findings
 }
 
-/// The advised apply may also be the one that destroys a moved object.
+/// Replaces the help of a finding if the apply that it advises would destroy a moved object.
 fn warn_of_move(finding: &mut Finding, StackMove { from, to, .. }: &StackMove) {
     if finding
         .conflict
@@ -94,8 +94,9 @@ fn warn_of_move(finding: &mut Finding, StackMove { from, to, .. }: &StackMove) {
     }
 }
 
-/// "Apply the old stack first" would destroy an object that the user wants to move. The findings of
-/// the move say so, and also make its stacks wait.
+/// Drops the conflicts that are only about objects of an unfinished move. "Apply the old stack
+/// first" would destroy an object that the user wants to move. The findings of the move say so, and
+/// also make its stacks wait.
 fn remove_unfinished_moves(snapshot: &Snapshot, conflicts: &mut Vec<Conflict>) {
     let mut moving = BTreeSet::<(RowOrStack, StackId)>::new();
     for found in snapshot.stack_moves().iter().filter(|it| !it.is_finished()) {
@@ -149,7 +150,8 @@ impl StackCycles {
         is_on_cycle.then(|| &*self.cycles[*cycle])
     }
 
-    /// `reason` follows the names of the stacks that come first, as in `uses this zone`.
+    /// Builds a title such as "Apply web first: it still uses this zone". `reason` follows the
+    /// names of the stacks that come first, as in `uses this zone`.
     fn title(&self, conflict: &Conflict, reason: &str) -> String {
         let stacks = conflict.victim_stacks();
         let first = join_briefly(stacks.len(), &stacks);

@@ -50,7 +50,8 @@ pub(crate) const CHECK: Check = Check {
     fixes: no_fixes,
 };
 
-/// One finding for each stack. `replaced` are findings of the checkout.
+/// Advises a merge, with one finding for each stack. `replaced` are the findings of the checkout
+/// that the merge ends.
 pub(crate) fn advise_merge<'a>(
     snapshot: &Snapshot,
     merge: &Merge,

@@ -67,7 +67,8 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
         .collect()
 }
 
-/// A pending change can replace objects in all stacks. So an unchanged stack must need no plan.
+/// Reports the losses of one stack, except for the `moving` rows. The result is cached, because a
+/// pending change can replace objects in all stacks, and an unchanged stack must need no plan.
 fn check_stack(snapshot: &Snapshot, stack: &LazyStack, moving: &BTreeSet<RowRef>) -> Vec<Finding> {
     let to_row = |row| RowRef {
         stack: stack.id,

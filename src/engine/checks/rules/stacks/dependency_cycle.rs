@@ -214,7 +214,7 @@ fn stack_pair(dependency: &StackDependency) -> StackPair {
     (dependency.reader.stack, dependency.owner.stack)
 }
 
-/// `an object of STACK` or `the state of STACK`.
+/// Names the target of a dependency: `an object of STACK` or `the state of STACK`.
 fn describe_owner(dependency: &StackDependency) -> String {
     let part = dependency.owner.row().map_or("the state", |_| "an object");
     format!("{part} of {}", dependency.owner.stack)
@@ -231,7 +231,8 @@ fn describe_path(reader: StackId, return_path: &[StackId]) -> String {
     names.join(" → ")
 }
 
-/// `timing` tells when the dependency is on a cycle.
+/// Builds the finding for one dependency, with the path that leads back to its reader. `timing`
+/// tells when the dependency is on a cycle.
 fn finding(
     snapshot: &Snapshot,
     dependency: &StackDependency,

@@ -1,4 +1,16 @@
-//! Reports a group of duplicates. Used by the checks for duplicates.
+//! Reports a duplicate: a group of resources that manage one object. All checks for duplicates use
+//! this module.
+//!
+//! ```hcl
+//! # orders
+//! resource "aws_sqs_queue" "jobs" { name = "jobs" }
+//!
+//! # billing, in the same account and region
+//! resource "aws_sqs_queue" "work" { name = "jobs" }
+//! ```
+//!
+//! Each resource instance (a row) has a claim on the queue. Each block gets one finding that points
+//! to the others, however many instances and stacks share that block.
 
 pub(super) mod ignored_loss;
 pub(crate) mod realm_advice;
@@ -40,8 +52,8 @@ pub(super) fn find<'a>(index: &'a ClaimIndex, conflicts: &[Conflict]) -> Option<
 
 /// Reports one finding at every block of the group. The other blocks are its related locations.
 ///
-/// A row without a block is shown at its call or state, but only has a finding there if no row of the
-/// group has a block. If the group has rows of other repositories, the texts name only these.
+/// A row without a block is shown at its call or state, but only has a finding there if no row of
+/// the group has a block. If the group has rows of other repositories, the texts name only these.
 pub(crate) fn findings(
     snapshot: &Snapshot,
     index: &ClaimIndex,

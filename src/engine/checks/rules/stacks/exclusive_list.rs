@@ -88,7 +88,7 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
     findings
 }
 
-/// The list is in another repository, so the finding is at the child.
+/// Builds the finding at the resource that a list removes, if that list is in another repository.
 fn child_finding(snapshot: &Snapshot, conflict: &Conflict, child: RowRef) -> Option<Finding> {
     let (list, rule) = (conflict.causes[0], conflict.overlap_use()?.rule());
     let address = snapshot.address(child);

@@ -1,4 +1,5 @@
-//! Phrases for all checks that report the harm of an apply.
+//! Phrases for all checks that report the harm of an apply, such as "keep the topic, or change
+//! live/orders first".
 
 use crate::remedies::shared_object::is_one_of_instances;
 use gantrycd_analysis::Snapshot;
@@ -7,7 +8,8 @@ use gantrycd_claims::RowRef;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Action;
 
-/// `this topic`, or `the topic aws_sns_topic.all["news"]` if its block has several.
+/// Names an object: `this topic`, or `the topic aws_sns_topic.all["news"]` if its block has
+/// several.
 pub(super) fn name_object(snapshot: &Snapshot, row: RowRef, noun: &str) -> String {
     let address = snapshot.address(row).to_string();
     // An address without a key says no more than the block does.
@@ -63,6 +65,7 @@ pub(super) fn describe_rename_remedy(noun: &str) -> String {
     )
 }
 
+/// Words the change of a resource, as in
 /// `live/legacy destroys aws_s3_bucket.files, because count is 0`.
 pub(super) fn describe_change(snapshot: &Snapshot, row: RowRef) -> String {
     let change = &snapshot.row(row).change;

@@ -141,6 +141,7 @@ fn reader_findings(
     findings.collect()
 }
 
+/// Reports the expressions whose names, keys or types do not fit the outputs that they read.
 fn misfit_findings(snapshot: &Snapshot, conflict: &Conflict) -> impl Iterator<Item = Finding> {
     let (owner, mut locations) = (conflict.causes[0].stack, BTreeMap::<_, Vec<_>>::new());
     for victim in conflict.victims.iter() {
@@ -177,8 +178,8 @@ fn describe_unread(owner: StackId, unread: &UnreadOutputs) -> FindingNote {
     }
 }
 
-/// Stacks that share a module read the output at the same location. Each location also has
-/// whether a reader needs the output without a condition.
+/// Groups the readers of an output by the location of the read, which stacks with one module share.
+/// The flag says whether a reader needs the output there without a condition.
 fn readers_by_location<'a>(
     snapshot: &'a Snapshot,
     conflict: &Conflict,

@@ -99,6 +99,7 @@ struct FormerOwner<'a> {
 }
 
 impl<'a> FormerOwner<'a> {
+    /// Finds the stack that had an address, from a stored state or else from the older revision.
     /// `stored` are the stacks with an abandoned state, by the digest of its address.
     fn find(
         snapshot: &'a Snapshot,
@@ -130,6 +131,7 @@ impl<'a> FormerOwner<'a> {
     }
 }
 
+/// Reports the Terragrunt dependencies on a directory that is not a unit.
 fn unit_findings(snapshot: &Snapshot, address: &StateAddress, directory: &Path) -> Vec<Finding> {
     if snapshot.may_be_unit(directory) {
         return Vec::new();
@@ -166,6 +168,7 @@ fn describe_failure(dependency: &DeclaredDependency) -> &'static str {
     }
 }
 
+/// Reports the data sources that read a state which its former owner no longer writes.
 fn state_findings(
     snapshot: &Snapshot,
     address: &StateAddress,
@@ -244,8 +247,8 @@ fn object_findings(snapshot: &Snapshot) -> Vec<Finding> {
     findings.collect()
 }
 
-/// Stacks that share a module or an included file get one finding. It describes the first stack
-/// that has resources.
+/// Merges the findings of stacks that share a module or an included file. The merged finding
+/// describes the first stack that has resources.
 fn merge_by_location(snapshot: &Snapshot, findings: Vec<Finding>) -> Vec<Finding> {
     let is_destroyed = |party: RowOrStack| snapshot.claims.facts(party.stack).has_empty_state;
     let mut groups: BTreeMap<Location, Vec<Finding>> = BTreeMap::new();

@@ -1,4 +1,5 @@
-//! Checks that compare stacks.
+//! Checks that compare stacks with each other and with their states, for example to find an apply
+//! that destroys a topic which another stack reads.
 
 pub(crate) mod abandoned_state;
 pub(crate) mod apply_order;

@@ -1,4 +1,12 @@
-//! The parts that the findings of the three checks for overlaps have in common.
+//! The parts that all findings about overlaps have in common.
+//!
+//! In an overlap, a resource harms a resource of another stack through one of these:
+//!
+//! - a slot, which can exist only once, such as the notification configuration of a bucket
+//! - a list that removes all other entries, such as the `members` of a Google IAM binding
+//! - a parent, such as a DNS zone that contains the records of another stack
+//!
+//! The key of an overlap comes from the arguments in which the resources meet, such as `bucket`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +23,7 @@ use crate::fixes::keep_fix::{MOVE_REMEDY, is_kept_by_move};
 use crate::model::{Audience, Check, Finding};
 use crate::remedies::kept_object::offer_to_keep;
 
-/// The phrases that the three checks share.
+/// The phrases that the checks for overlaps share.
 pub(super) struct OverlapWording<'a> {
     pub(super) snapshot: &'a Snapshot,
     pub(super) conflict: &'a Conflict,
@@ -26,7 +34,7 @@ pub(super) struct OverlapWording<'a> {
     causes: Vec<RowOrStack>,
 }
 
-/// One finding for each block that causes an overlap. `describe` has the words of the check.
+/// Builds one finding for each block that causes an overlap. `describe` has the words of the check.
 pub(super) fn findings(
     snapshot: &Snapshot,
     conflicts: &[Conflict],
@@ -78,7 +86,7 @@ fn join_by_block<'a>(all: impl Iterator<Item = OverlapWording<'a>>) -> Vec<Overl
 }
 
 impl<'a> OverlapWording<'a> {
-    /// `None` if the cause is in another repository.
+    /// Prepares the words for a conflict. Returns `None` if the cause is in another repository.
     fn new(snapshot: &'a Snapshot, conflict: &'a Conflict) -> Option<Self> {
         let cause = conflict.causing_row();
         let cause = cause.filter(|row| !row.stack.is_elsewhere())?;
@@ -184,7 +192,8 @@ impl<'a> OverlapWording<'a> {
         noun.unwrap_or_else(|| object_noun(resource_type))
     }
 
-    /// `word`, then the attributes of the key with their values. Empty if none can be shown.
+    /// Writes `word`, then the attributes of the key with their values, as in ` for bucket "logs"`.
+    /// The text is empty if no attribute can be shown.
     pub(super) fn key_after(&self, word: &str) -> String {
         let stack = self.snapshot.stack(self.cause);
         match stack.describe_overlap_use(self.used) {

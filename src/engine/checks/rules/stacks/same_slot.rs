@@ -130,7 +130,7 @@ fn describe_ending(wording: &OverlapWording) -> Phrase {
     }
 }
 
-/// `None` unless one block fills the slot in all stacks.
+/// The help if one block fills the slot in all stacks. Returns `None` for different blocks.
 fn describe_separation(wording: &OverlapWording) -> Option<String> {
     let block = SharedBlock::find(wording.snapshot, list_rows(wording))?;
     Some(block.describe_separation(wording.noun(), wording.used.rule().naming_arguments()))
@@ -162,7 +162,8 @@ fn with_lookup_doubt(finding: Finding) -> Finding {
         .with_caveats(["a data source gives both stacks the same value, unless its result has changed since the last apply"])
 }
 
-/// A slot can be a name or a setting, and a setting has no name to change.
+/// The help for a new resource whose slot another stack fills. A slot can be a name or a setting,
+/// and a setting has no name to change.
 fn describe_slot_remedy(wording: &OverlapWording) -> String {
     let (noun, (_, stacks)) = (wording.noun(), wording.stack_names());
     if wording.snapshot.knows_all_rows(wording.cause.stack) {
@@ -203,7 +204,8 @@ fn title(wording: &OverlapWording, harm: Harm) -> String {
     }
 }
 
-/// `only one policy can exist for bucket "logs", and aws_s3_bucket_policy.logs of live/a manages it too`
+/// Words the note about the slot, as in `only one policy can exist for bucket "logs", and
+/// aws_s3_bucket_policy.logs of live/a manages it too`.
 fn describe_slot(wording: &OverlapWording) -> String {
     let scope = match wording.used.rule().scope {
         Some("region") => " in an account and region",

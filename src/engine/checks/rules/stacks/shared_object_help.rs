@@ -1,7 +1,15 @@
-//! The help for resources that manage one object or fill one slot.
+//! The help for resources that manage one object, or fill one slot: a name or a setting that can
+//! exist only once.
 //!
-//! An edit of a block reaches all its instances in all its stacks. So the help depends on whether a
-//! resource has its block to itself.
+//! ```hcl
+//! # A module that the stacks dev and prod call, in one account
+//! resource "aws_iam_role" "deploy" {
+//!   name = "deploy"
+//! }
+//! ```
+//!
+//! An edit of a block reaches all its instances in all its stacks, so "rename one of them" would
+//! not work here. The help advises a `name` from a variable or from `terraform.workspace`.
 
 use crate::remedies::shared_object::find_block;
 use std::collections::BTreeSet;
@@ -22,7 +30,8 @@ pub(super) struct SharedBlock<'a> {
 }
 
 impl<'a> SharedBlock<'a> {
-    /// `None` if the rows have different blocks.
+    /// Finds the block that declares all the rows, each in another stack. Returns `None` if the
+    /// rows have different blocks.
     pub(super) fn find(
         snapshot: &'a Snapshot,
         mut others: impl Iterator<Item = RowRef>,
@@ -97,8 +106,8 @@ impl<'a> SharedBlock<'a> {
         )
     }
 
-    /// The written arguments that the user can choose freely. A setting has none: its arguments only
-    /// select its parent.
+    /// The written arguments that the user can choose freely. A setting has none: its arguments
+    /// only select its parent.
     fn select_names(
         &self,
         arguments: impl Iterator<Item = &'static str>,

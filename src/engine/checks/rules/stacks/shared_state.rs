@@ -77,7 +77,7 @@ pub(crate) const CHECK: Check = Check {
     fixes: conflict_fixes,
 };
 
-/// One finding for each stack, about the worst conflict that it causes or suffers.
+/// Builds one finding for each stack, about the worst conflict that it causes or suffers.
 fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
     let (between_repositories, local): (Vec<_>, Vec<_>) = (conflicts.iter())
         .filter(|conflict| conflict.subject == ConflictSubject::State)

@@ -102,7 +102,8 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
             problems: &problems,
             handover: Handover::new(snapshot, found),
         };
-        // The gate of the old stack must see its destruction, also if the new stack has a worse problem.
+        // The gate of the old stack must see its destruction, also if the new stack has a worse
+        // problem.
         let destruction = problems.iter().find(|it| it.object.is_destroyed);
         if !found.is_merge {
             findings.extend(report.finding(found.from, destruction.unwrap_or(worst)));
@@ -215,7 +216,8 @@ impl MoveReport<'_> {
         Some(finding)
     }
 
-    /// Has each object with the harm of `main`, so that a baseline accepts no further one.
+    /// Builds the conflict of the move. It has each object with the harm of `main`, so that a
+    /// baseline accepts no further one.
     fn conflict(&self, main: &MoveProblem) -> Conflict {
         let &StackMove { from, to, .. } = self.found;
         let alike = self.problems.iter().filter(|it| it.harm() == main.harm());

@@ -74,7 +74,8 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut findings = Vec::new();
     let mut marked = BTreeMap::<StackId, Vec<&TypedBlock>>::new();
     for block in &blocks {
-        // The claims also know states, and settings without a name. But they have only proven values.
+        // The claims also know states, and settings without a name. But they have only proven
+        // values.
         let finding = match find_typed_collision(snapshot, &names, block) {
             Some(collision) => ScopeWording::new(snapshot, &collision, &taken).finding_at(block),
             None => namesakes.check(block, &taken),
@@ -128,8 +129,8 @@ fn find_typed_collision<'a>(
     })
 }
 
-/// Equal for both ends of a collision, and for further copies of the same resources. `all` is sorted by
-/// stack.
+/// Computes an id that is equal for both ends of a collision, and for further copies of the same
+/// resources. `all` is sorted by stack.
 fn identify_problem(own: &PossibleCollision, all: &[PossibleCollision]) -> Digest {
     let position = all.binary_search_by_key(&own.other, |collision| collision.stack);
     let end = match position.map(|position| &all[position]) {
@@ -139,7 +140,8 @@ fn identify_problem(own: &PossibleCollision, all: &[PossibleCollision]) -> Diges
     Digest::new((end.other, &end.addresses))
 }
 
-/// If the other scope is known, any configuration of the other stack can have it.
+/// Whether the providers of two stacks log in the same way. If the other scope is known, any
+/// configuration of the other stack can have it.
 fn has_same_login(
     snapshot: &Snapshot,
     (stack, key): (StackId, &ScopeKey),

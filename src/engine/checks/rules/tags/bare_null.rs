@@ -77,7 +77,8 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     }
 }
 
-/// `None` if the value is another expression whose result is null.
+/// Reports a tag whose value is written as `null`. Returns `None` for another expression whose
+/// result is null.
 fn finding(
     snapshot: &Snapshot,
     scheme: &TagScheme,

@@ -101,7 +101,8 @@ fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
     }
 }
 
-/// Takes the findings of one file. Only a duplicate knows whether an ignore comment is the right advice.
+/// Drops the findings of this check at blocks that also have a harmful duplicate, because only the
+/// duplicate knows whether an ignore comment is the right advice. `findings` are those of one file.
 pub(crate) fn drop_notes_at_duplicates(findings: &mut Vec<&Arc<Finding>>) {
     if findings.iter().all(|finding| finding.code != CHECK.code) {
         return;

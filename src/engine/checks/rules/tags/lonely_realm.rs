@@ -94,8 +94,8 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     findings
 }
 
-/// Among the realms that differ in one letter, the one that most stacks use. Realms that differ in
-/// a digit, such as `emulator-1` and `emulator-2`, are different on purpose.
+/// Finds the realm that most stacks use among those that differ from `realm` in one letter. Realms
+/// that differ in a digit, such as `emulator-1` and `emulator-2`, are different on purpose.
 fn similar_realm<'a>(
     usages: &'a BTreeMap<&str, RealmUsage>,
     realm: &str,

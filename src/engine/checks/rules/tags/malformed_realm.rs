@@ -206,7 +206,8 @@ struct MalformedRealm {
 }
 
 impl MalformedRealm {
-    /// `realm` is `None` if the value is unknown.
+    /// Finds the error in a realm. `realm` is `None` if the value is unknown, and then only its
+    /// known parts are checked.
     fn find(scheme: &TagScheme, realm: Option<&str>, origin: &ValueOrigin) -> Option<Self> {
         let text = match realm {
             Some(realm) => realm.to_owned(),
@@ -252,7 +253,7 @@ pub fn describe_malformed_realm(
     })
 }
 
-/// `None` if the realm is unread.
+/// Builds the finding for a malformed realm. Returns `None` if gantrycd does not read the realm.
 fn finding(
     scheme: &TagScheme,
     MalformedRealm { text, title, error }: &MalformedRealm,

@@ -1,4 +1,5 @@
-//! Checks of the tags that steer identities.
+//! Checks of the tags that steer identities: `gantrycd:resource-identity` gives an object an id,
+//! and `gantrycd:resource-identity-realm` keeps equal ids apart.
 
 pub(crate) mod bare_null;
 pub(crate) mod declaration_does_not_reach;

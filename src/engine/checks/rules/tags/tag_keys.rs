@@ -1,5 +1,8 @@
 //! Helpers for checks of the two gantrycd tags: where to report a tag, and whether gantrycd reads
 //! it.
+//!
+//! With `tags = local.tags`, one written key can reach many resources, and work for only some of
+//! them. A section is the `tags` of a resource or the `default_tags` of a provider.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -22,7 +25,7 @@ fn declared_keys<'a>(
     tags.filter_map(|(key, tag)| Some((key, tag.key.as_ref().filter(|_| !tag.is_absent())?)))
 }
 
-/// Like [`known_keys`], and also the misspelt keys.
+/// The locations of the [`known_keys`] and of the misspelt keys in a section.
 fn all_keys(tags: &SectionTags) -> impl Iterator<Item = &Location> {
     known_keys(tags).chain(tags.unrecognized_keys.iter().map(|it| &it.location))
 }
@@ -74,8 +77,8 @@ pub(super) fn related_provider(provider: &ProviderConfig) -> RelatedLocation {
     RelatedLocation::new("the provider block", provider.block.header_location())
 }
 
-/// The key itself if it is in the block of the resource. Otherwise the `tags` argument, because
-/// other resources may need the key.
+/// Chooses where to report a key: at the key itself if it is in the block of the resource, and
+/// otherwise at the `tags` argument, because other resources may need the key.
 fn finding_location(stack: &Stack, configured: &ResourceConfig, key: &Location) -> Location {
     let resource = stack.resource(configured.resource_id);
     match resource.attribute(configured.scheme.own) {
@@ -144,7 +147,8 @@ pub(super) fn reaches_default_tags(snapshot: &Snapshot, key: &Location) -> bool 
     providers.any(|provider| all_keys(&provider.default_tags).any(|it| it == key))
 }
 
-/// `aws_kms_alias takes no tags`, with the evidence if it comes from the user's workspace.
+/// Words a label such as `aws_kms_alias takes no tags`, with the evidence if it comes from the
+/// user's workspace.
 pub(super) fn describe_support(
     resource_type: &str,
     support: TagSupport,

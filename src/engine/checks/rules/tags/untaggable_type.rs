@@ -130,8 +130,8 @@ fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
     fixes.flatten().collect()
 }
 
-/// Deletes an argument that Terraform refuses. Offers an ignore comment, unless all resources of the
-/// block lack an identity.
+/// Deletes an argument that Terraform refuses. Offers an ignore comment, unless all resources of
+/// the block lack an identity.
 fn block_fixes(snapshot: &Snapshot, block: &BlockRef) -> Option<Vec<Fix>> {
     let (_, resource_type, name) = block.resource()?;
     let rows = snapshot.rows_of(&block.file, block.id());
@@ -156,7 +156,8 @@ fn block_fixes(snapshot: &Snapshot, block: &BlockRef) -> Option<Vec<Fix>> {
     Some([delete].into_iter().chain(ignore).collect())
 }
 
-/// Whether the type of a block has no tags in any stack. Stacks can have different versions of a provider.
+/// Whether the type of a block has no tags in any stack. Stacks can have different versions of a
+/// provider.
 fn lacks_tags(snapshot: &Snapshot, block: &BlockRef, resource_type: &str) -> bool {
     let mut supports = snapshot.nodes_of_linked_file(&block.file).map(|at| {
         let module = &snapshot.module_node(*at).module;

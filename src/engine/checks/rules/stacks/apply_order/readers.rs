@@ -1,4 +1,14 @@
 //! A stack must wait until another stack has created an output or an object that it reads.
+//!
+//! ```hcl
+//! # network: this output is not applied yet.
+//! output "vpc_id" { value = aws_vpc.main.id }
+//!
+//! # app
+//! resource "aws_subnet" "a" { vpc_id = data.terraform_remote_state.network.outputs.vpc_id }
+//! ```
+//!
+//! The plan of `app` fails until `network` is applied. The finding is at the read.
 
 use std::collections::BTreeMap;
 
@@ -19,8 +29,8 @@ struct EarlyRead<'a> {
     subject: String,
 }
 
-/// One finding for each reader and owner, at the first read. Readers that share this read also share
-/// the finding.
+/// Builds one finding for each reader and owner, at the first read. Readers that share this read
+/// also share the finding.
 pub(super) fn findings(
     snapshot: &Snapshot,
     conflicts: &[&Conflict],

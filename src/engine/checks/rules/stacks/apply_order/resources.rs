@@ -1,4 +1,15 @@
 //! A resource must wait until other stacks no longer use its object, or have created it.
+//!
+//! ```hcl
+//! # network: the edit turns the zone off.
+//! resource "aws_route53_zone" "old" { count = 0 }
+//!
+//! # web: the code has another zone, but the applied record is still in the old one.
+//! resource "aws_route53_record" "www" { zone_id = "Z9876543210" }
+//! ```
+//!
+//! The finding at the zone says "Apply web first". A `removed` block waits in the same way for the
+//! stack that imports its object.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{join_briefly, with_article};
@@ -97,7 +108,8 @@ pub(super) fn finding(
     Some(finding.with_conflict(snapshot, &conflict, vec![cause.into()]))
 }
 
-/// The advised apply can end a use by destroying the user.
+/// A note that names the resources which the advised apply destroys or replaces. That apply can end
+/// a use by destroying the resource that has it.
 fn describe_destroyed_users(snapshot: &Snapshot, conflict: &Conflict) -> Option<String> {
     let destroyed = Vec::from_iter(conflict.victim_rows().filter(|row| {
         matches!(
@@ -115,7 +127,8 @@ fn describe_destroyed_users(snapshot: &Snapshot, conflict: &Conflict) -> Option<
     ))
 }
 
-/// The old stack of a finished move forgets `count` objects.
+/// Builds the finding for the old stack of a finished move, which must wait for the import before
+/// it forgets `count` objects.
 fn import_finding(
     snapshot: &Snapshot,
     conflict: &Conflict,

@@ -1,4 +1,15 @@
 //! The change takes an object or an output away, but no plan shows that.
+//!
+//! ```hcl
+//! # events: the branch changes the name from "sales", and the user has applied that already.
+//! resource "aws_sns_topic" "sales" { name = "orders" }
+//!
+//! # billing
+//! data "aws_sns_topic" "sales" { name = "sales" }
+//! ```
+//!
+//! The plan of `events` is empty, but that of `billing` fails. Only the older revision shows that
+//! `events` had the topic.
 
 use gantrycd_analysis::{Fate, FormerObject, Snapshot, locate_deletion};
 use gantrycd_base::text::{join_briefly, name_stacks, with_article};
@@ -132,7 +143,8 @@ fn describe_use(victim: &Victim) -> String {
     }
 }
 
-/// The object of such a reader may only get other tags.
+/// Whether a reader may search in another account, because a scope is unknown. The object of such a
+/// reader may only get other tags, and still exist.
 fn may_ask_elsewhere(victim: &Victim) -> bool {
     victim.is_read
         && victim.doubt

@@ -1,4 +1,17 @@
 //! The next apply removes an object that another stack reads or uses.
+//!
+//! ```hcl
+//! # events: the name was "alerts", so the apply replaces the topic.
+//! resource "aws_sns_topic" "alerts" { name = "alarms" }
+//!
+//! # app
+//! resource "aws_cloudwatch_metric_alarm" "cpu" {
+//!   alarm_actions = ["arn:aws:sns:eu-west-1:111122223333:alerts"]
+//! }
+//! ```
+//!
+//! The alarm then refers to a topic that is gone, which is a warning. If a data source reads the
+//! topic and certainly fails, the finding is an error.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{join_briefly, name_stacks, with_article};
@@ -173,7 +186,8 @@ fn worst_of_each_stack<'a>(snapshot: &Snapshot, conflict: &'a Conflict) -> Vec<&
     victims
 }
 
-/// `None` for a block that asks for the object by its name or id.
+/// The argument in which a victim has the id or name of the object. Returns `None` for a block that
+/// asks for the object by its name or id.
 fn harmed_argument<'a>(snapshot: &Snapshot, victim: &'a Victim) -> Option<&'a str> {
     match snapshot.claims.find_new_read(victim) {
         Some(_) => None,

@@ -1,4 +1,16 @@
 //! With the next value of an output, another stack destroys an object.
+//!
+//! ```hcl
+//! # base: the value was "shop".
+//! output "prefix" { value = "store" }
+//!
+//! # app
+//! resource "aws_dynamodb_table" "orders" {
+//!   name = "${data.terraform_remote_state.base.outputs.prefix}-orders"
+//! }
+//! ```
+//!
+//! No plan fails, but the next apply of `app` replaces the table by an empty one.
 
 use std::sync::Arc;
 

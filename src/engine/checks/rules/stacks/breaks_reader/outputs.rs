@@ -1,4 +1,15 @@
 //! The next apply removes a recorded output that another stack reads, or changes its shape.
+//!
+//! ```hcl
+//! # network: the state has this output under the name vpc_id.
+//! output "main_vpc_id" { value = aws_vpc.main.id }
+//!
+//! # app
+//! resource "aws_subnet" "a" { vpc_id = data.terraform_remote_state.network.outputs.vpc_id }
+//! ```
+//!
+//! After the apply of `network`, each plan of `app` fails. A new shape does the same, for example
+//! if a map loses a key that `app` reads.
 
 use std::collections::BTreeSet;
 

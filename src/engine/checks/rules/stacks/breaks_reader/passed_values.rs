@@ -1,4 +1,18 @@
 //! With the next value of a parameter, another stack fails, or destroys an object.
+//!
+//! ```hcl
+//! # database: the value was a JSON document.
+//! resource "aws_ssm_parameter" "db" {
+//!   name  = "/shop/db"
+//!   value = "db-1"
+//! }
+//!
+//! # app
+//! data "aws_ssm_parameter" "db" { name = "/shop/db" }
+//! locals { host = jsondecode(data.aws_ssm_parameter.db.value).host }
+//! ```
+//!
+//! `app` still finds the parameter, but `jsondecode` fails with the new value.
 
 use gantrycd_analysis::{Snapshot, ValueEffect, ValueHarm};
 use gantrycd_base::text::{join_briefly, name_stacks, with_article};

@@ -1,4 +1,15 @@
 //! The next apply removes or changes all objects that the search of another stack finds.
+//!
+//! ```hcl
+//! # network: the tag was "main".
+//! resource "aws_vpc" "main" { tags = { Name = "core" } }
+//!
+//! # app
+//! data "aws_vpc" "main" { tags = { Name = "main" } }
+//! ```
+//!
+//! The VPC stays, but the data source finds nothing, so the plan of `app` fails. A search for a
+//! list, such as `aws_subnets`, gets an empty one instead.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{join_briefly, name_stacks, with_article};
@@ -92,7 +103,7 @@ pub(super) fn describe_search(snapshot: &Snapshot, victim: &Victim) -> String {
     format!("{} {verb} it", snapshot.describe_party(victim.party))
 }
 
-/// The value of a tag is never printed.
+/// Names the tag or attribute by which a victim searches. The value of a tag is never printed.
 fn describe_property(victim: &Victim) -> String {
     let name = victim.part.as_deref().unwrap_or(FILTER_BLOCK);
     match name.strip_prefix(TAG_FILTER) {

@@ -1,4 +1,15 @@
 //! The next apply gives a second result to a search of another stack that needs exactly one.
+//!
+//! ```hcl
+//! # network: the second block is a new copy of the first.
+//! resource "aws_vpc" "main" { tags = { Name = "main" } }
+//! resource "aws_vpc" "next" { tags = { Name = "main" } }
+//!
+//! # app
+//! data "aws_vpc" "main" { tags = { Name = "main" } }
+//! ```
+//!
+//! The apply removes nothing, but the plan of `app` then fails, because two VPCs match.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{join_briefly, name_stacks};

@@ -1,4 +1,16 @@
-//! The finding for a slot or a parent that other stacks know by a name which the next apply ends.
+//! Reports an apply that ends the name by which other stacks know an object.
+//!
+//! ```hcl
+//! # platform: the name was "shop".
+//! resource "github_repository" "shop" { name = "store" }
+//!
+//! # deploy
+//! data "github_repository" "shop" { name = "shop" }
+//! ```
+//!
+//! The object is a slot (a name that can exist only once) or a parent (it contains other
+//! resources), so it needs no identity. GitHub redirects the old name, so this example is only
+//! information. A removal that makes the reader's plan fail is an error.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{name_stacks, with_article};

@@ -1,4 +1,14 @@
 //! Finds the `terraform_remote_state` blocks that are all that keeps a cycle closed.
+//!
+//! ```hcl
+//! # network: web reads this stack, and no expression refers to this block.
+//! data "terraform_remote_state" "web" {
+//!   backend = "local"
+//!   config  = { path = "../web/terraform.tfstate" }
+//! }
+//! ```
+//!
+//! Terraform reads the state even so. The help names the block, because deleting it ends the cycle.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::StackDependency;
@@ -8,8 +18,8 @@ use rustc_hash::FxHashMap;
 
 const DATA_TYPE: &str = "terraform_remote_state";
 
-/// For each stack that a reader depends on: the addresses of the data sources that cause this. `None`
-/// unless the user can delete all of them without a further edit.
+/// For each stack that a reader depends on: the addresses of the data sources that cause this.
+/// `None` unless the user can delete all of them without a further edit.
 pub(super) type UnusedReads = FxHashMap<StackId, Option<Vec<String>>>;
 
 pub(super) fn find_unused_reads(snapshot: &Snapshot, reader: StackId) -> UnusedReads {

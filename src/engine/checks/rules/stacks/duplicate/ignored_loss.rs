@@ -1,4 +1,15 @@
 //! Reports the removal of an object that another resource manages under an ignore comment.
+//!
+//! ```hcl
+//! # account: the name was "shop-logs", so the apply replaces the bucket.
+//! resource "aws_s3_bucket" "logs" { bucket = "shop-audit" }
+//!
+//! # legacy
+//! # gantrycd:resource-identity: ignore=true
+//! resource "aws_s3_bucket" "logs" { bucket = "shop-logs" }
+//! ```
+//!
+//! The comment hides the duplicate, but `legacy` still loses its bucket.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{join_briefly, with_article};
@@ -41,7 +52,8 @@ fn is_in_one_stack(conflict: &Conflict) -> bool {
         .all(|party| party.stack == conflict.causes[0].stack)
 }
 
-/// Only the cause has a finding, because the victims have opted out.
+/// Builds the finding at the resource that removes the object. The victims get none, because they
+/// have opted out.
 fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Finding> {
     let cause = find_cause(conflict)?;
     let (check, keepers) = if is_in_one_stack(conflict) {

@@ -1,6 +1,16 @@
 //! The help for a duplicate whose objects may only have the same id, as on two emulators.
 //!
-//! It replaces the usual help, because a `removed` block would leave one of two objects in no state.
+//! ```hcl
+//! # Two stacks have this code, and each runs against its own LocalStack.
+//! provider "aws" {
+//!   endpoints { sqs = "http://localhost:4566" }
+//! }
+//! resource "aws_sqs_queue" "jobs" { name = "jobs" }
+//! ```
+//!
+//! The help suggests a realm, which is a tag that keeps equal ids apart, or an ignore comment if
+//! the type takes no tags. It replaces the usual help, because a `removed` block would leave one of
+//! two objects in no state.
 
 use crate::model::{Phrase, Step, codes};
 use std::collections::BTreeSet;
@@ -21,7 +31,8 @@ pub(super) struct RealmAdvice {
 }
 
 impl RealmAdvice {
-    /// `None` if neither a tag nor an emulator suggests separate objects.
+    /// Finds the advice for a duplicate. Returns `None` if neither a tag nor an emulator suggests
+    /// separate objects.
     pub(super) fn find(snapshot: &Snapshot, group: &Duplicate, rows: &[RowRef]) -> Option<Self> {
         if let Some((row, declaration)) = find_separating_declaration(snapshot, rows) {
             return Some(Self::for_untaggable_type(snapshot, row, &declaration));
@@ -34,8 +45,8 @@ impl RealmAdvice {
             rows.iter()
                 .map(|row| find_missed_declaration(snapshot, *row)),
         );
-        // Endpoints decide nothing: `localhost` is another emulator on each machine, and one emulator
-        // can have several addresses.
+        // Endpoints decide nothing: `localhost` is another emulator on each machine, and one
+        // emulator can have several addresses.
         let has_one_realm =
             group.key.realm.is_some() || declarations.len() == 1 && !declarations.contains(&None);
         (group.claimants().across_stacks && !has_one_realm).then(|| Self {

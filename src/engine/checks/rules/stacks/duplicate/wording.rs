@@ -1,4 +1,7 @@
 //! Puts the harm of a duplicate into words: title, label, notes and help.
+//!
+//! The words depend on the next apply. Two applied buckets give "legacy also manages this bucket",
+//! and the deletion of one block gives "The next apply destroys a bucket of legacy".
 
 use crate::model::{Phrase, Step};
 use crate::remedies::moves::describe_move;
@@ -102,7 +105,7 @@ impl DuplicateWording<'_> {
         }
     }
 
-    /// Each resource has an object of its own.
+    /// The finding for resources that share an identity tag, although each has its own object.
     fn copied_tag(&self, harm: Harm) -> Finding {
         let remedy = self.describe_own_tags();
         let help = if harm.is_loss() {
@@ -120,7 +123,7 @@ impl DuplicateWording<'_> {
         format!("give each {} its own value of `{key}`", self.noun())
     }
 
-    /// An apply destroys or renames the object.
+    /// The finding for an apply that destroys or renames the object.
     fn loss(&self, cause: RowRef, harm: Harm) -> Finding {
         let (verb, noun) = (harm.as_str(), self.noun());
         let change = describe_change(self.snapshot, cause);
@@ -139,7 +142,8 @@ impl DuplicateWording<'_> {
         finding.with_help(describe_loss_remedy(self.snapshot, cause))
     }
 
-    /// An apply creates or imports an object that another resource has or creates.
+    /// The finding for an apply that creates or imports an object which another resource has or
+    /// creates.
     fn collision(&self, cause: RowRef, harm: Harm) -> Finding {
         let (noun, apply, fails) = (self.noun(), self.apply_of(cause), harm == Harm::Fails);
         let older = if self.newcomer.is_some() {
@@ -191,7 +195,7 @@ impl DuplicateWording<'_> {
         }
     }
 
-    /// The duplicate stays, starts with new tags, or ends in an unknown way.
+    /// The finding for a duplicate that stays, starts with new tags, or ends in an unknown way.
     fn overwriting(&self) -> Finding {
         let changes_only_realm =
             || have_one_identity(self.snapshot, self.group, ResolvedRow::recorded_claim);
@@ -258,7 +262,7 @@ impl DuplicateWording<'_> {
         )
     }
 
-    /// The configuration ends the duplicate, and no stack loses the object.
+    /// The finding for a duplicate that the configuration ends, while no stack loses the object.
     fn ending(&self) -> Finding {
         let protected = ChangeEvidence::Prediction(PlanReason::PreventDestroy);
         let rows = self.group.claimants().rows.iter();
@@ -280,7 +284,7 @@ impl DuplicateWording<'_> {
         }
     }
 
-    /// The objects only have the same id.
+    /// The finding for objects on different servers, which only have the same id.
     fn separate(&self) -> Finding {
         let (_, others) = self.names(self.claimants);
         let servers = &self.group.separate_servers;

@@ -1,5 +1,14 @@
 //! Finds the new resources that have the name of another one in their stack, although their ids are
 //! unknown.
+//!
+//! ```hcl
+//! # The account is unknown, and so are the ARNs.
+//! resource "aws_sqs_queue" "jobs" { name = "jobs" }
+//! resource "aws_sqs_queue" "retries" { name = "jobs" }
+//! ```
+//!
+//! Both use one provider configuration, so they collide in any account: the apply fails, or both
+//! manage one queue.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::cache::Digest;

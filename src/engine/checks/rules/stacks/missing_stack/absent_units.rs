@@ -1,4 +1,15 @@
-//! A unit reads the outputs of a unit that a stack file does not declare.
+//! A Terragrunt unit reads the outputs of a unit that a stack file does not declare.
+//!
+//! ```hcl
+//! # base/terragrunt.stack.hcl
+//! unit "vpc" { path = "network" }
+//!
+//! # app/terragrunt.hcl
+//! dependency "base" { config_path = "../base" }
+//! inputs = { subnet = dependency.base.outputs.subnets.id }
+//! ```
+//!
+//! The name after `outputs` selects a unit. `base` has no unit `subnets`, so `app` fails.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::describe_stack;

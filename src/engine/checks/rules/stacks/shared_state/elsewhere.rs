@@ -1,4 +1,16 @@
 //! The finding for a state that a stack of another repository writes too.
+//!
+//! ```hcl
+//! # The organization index shows the same bucket and key for a stack of acme/payments.
+//! terraform {
+//!   backend "s3" {
+//!     bucket = "acme-states"
+//!     key    = "prod.tfstate"
+//!   }
+//! }
+//! ```
+//!
+//! An apply here destroys each resource of the other team that this configuration does not declare.
 
 use crate::remedies::own_state::Departure;
 use gantrycd_analysis::Snapshot;

@@ -1,5 +1,17 @@
-//! An import whose apply replaces the object or overwrites its secret, and which belongs to no known
-//! move. For example, the old stack has forgotten the object already, or is in another repository.
+//! An import whose apply replaces the object or overwrites its secret, and which belongs to no
+//! known move. For example, the old stack has forgotten the object already, or is in another
+//! repository.
+//!
+//! ```hcl
+//! import {
+//!   to = aws_db_instance.shop
+//!   id = "shop"
+//! }
+//! resource "aws_db_instance" "shop" { snapshot_identifier = "shop-seed" }
+//! ```
+//!
+//! The import does not read `snapshot_identifier`, so Terraform sees a change and replaces the
+//! database. The fix adds the argument to `ignore_changes`.
 
 use std::collections::BTreeSet;
 

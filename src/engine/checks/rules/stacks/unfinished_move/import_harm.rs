@@ -1,4 +1,7 @@
 //! The words for an import whose apply harms the object, within a move or alone.
+//!
+//! For example, an import does not read the `password` of an `aws_db_instance`, so the title ends
+//! in "may then overwrite its secret".
 
 use gantrycd_base::text::secrets::is_secret_name;
 use gantrycd_identity::{Address, ImportEffect};

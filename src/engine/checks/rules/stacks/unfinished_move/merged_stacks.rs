@@ -1,4 +1,14 @@
-//! The blocks of a deleted stack whose state is not known, in the stack that now has them.
+//! Reports the blocks of a deleted stack whose state is not known, in the stack that has got them.
+//!
+//! ```hcl
+//! # shop: the change deletes the directory of the stack files, and pastes its block here.
+//! resource "aws_s3_bucket" "invoices" {
+//!   bucket = "invoices"
+//! }
+//! ```
+//!
+//! No apply destroys the old object. But without an `import` block, the apply of `shop` fails, or
+//! creates an empty object beside it.
 
 use crate::remedies::moves::advise_on_merged_stack;
 use gantrycd_analysis::{MergedStack, Snapshot, declaration_locations, find_merged_stacks};

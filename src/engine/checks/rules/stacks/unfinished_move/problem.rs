@@ -1,4 +1,18 @@
 //! The result of the next applies for one moved object, with its severity and its words.
+//!
+//! ```hcl
+//! # shop
+//! removed {
+//!   from = aws_dynamodb_table.orders
+//!   lifecycle { destroy = false }
+//! }
+//!
+//! # orders: the `import` block is missing.
+//! resource "aws_dynamodb_table" "orders" { name = "orders" }
+//! ```
+//!
+//! The old stack forgets or destroys the object, and the new stack imports or creates it. Here the
+//! creation fails, because the table still exists. Without the `removed` block, its data is lost.
 
 use gantrycd_analysis::{Snapshot, StackMove, find_holder, is_needed_by_others};
 use gantrycd_base::text::with_article;
@@ -41,7 +55,7 @@ pub(super) struct MoveProblem<'a> {
 }
 
 impl<'a> MoveProblem<'a> {
-    /// `None` if the move of the object is finished.
+    /// Decides the outcome for a moved object. Returns `None` if its move is finished.
     pub(super) fn new(
         snapshot: &Snapshot,
         found: &'a StackMove,
@@ -69,7 +83,8 @@ impl<'a> MoveProblem<'a> {
         })
     }
 
-    /// `None` unless the new stack has an import, and its apply harms the object.
+    /// The harm that the new stack does to the object after importing it. Returns `None` without an
+    /// import, and for a harmless one.
     pub(super) fn import_harm(&self) -> Option<ImportHarm<'a>> {
         match &self.object.arrival {
             Arrival::Replaced(cause) => Some(ImportHarm::OtherValues(cause)),
@@ -78,7 +93,8 @@ impl<'a> MoveProblem<'a> {
         }
     }
 
-    /// The problem with the highest rank stands for its move.
+    /// The key that orders problems from mild to severe. The problem with the highest rank stands
+    /// for its move.
     pub(super) fn rank(&self) -> impl Ord + use<> {
         (
             self.severity(),

@@ -1,4 +1,16 @@
-//! Marks a typed block with the name of another stack's resource, if more than its scope is unproven.
+//! Marks a block that the user has just typed with the name of another stack's resource, if more
+//! than its scope (such as the account) is unproven.
+//!
+//! ```hcl
+//! # The user adds this block to web. The stack shop has a record with the same name and type.
+//! resource "aws_route53_record" "www" {
+//!   zone_id = var.zone_id
+//!   name    = "www.shop.example"
+//!   type    = "A"
+//! }
+//! ```
+//!
+//! The zone is unknown, so the finding only says that the records may collide.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -35,7 +47,8 @@ impl<'a> Namesakes<'a> {
         }
     }
 
-    /// `taken` has the scopes in the settings.
+    /// Reports a typed block if a resource of another stack may have its name. `taken` has the
+    /// scopes in the settings.
     pub(super) fn check(&mut self, block: &TypedBlock, taken: &BTreeSet<&str>) -> Option<Finding> {
         let snapshot = self.snapshot;
         let stacks = block.stacks().map(|id| &**snapshot.stacks.lazy(id));
@@ -53,7 +66,8 @@ impl<'a> Namesakes<'a> {
         None
     }
 
-    /// Of several, the one with the fewest unknown parts wins.
+    /// Finds a resource of another stack that may have the same name. If there are several, the one
+    /// with the fewest unknown parts wins.
     fn find_other(&mut self, block: &TypedBlock, own: Namesake<'a>) -> Option<Namesake<'a>> {
         let snapshot = self.snapshot;
         let state = &snapshot.claims.facts(own.stack.id).state;
@@ -154,7 +168,8 @@ impl<'a> Namesake<'a> {
         }
     }
 
-    /// `None` if its scope is known, or if no setting can name both.
+    /// Builds the collision whose fixes declare the scope of this resource. Returns `None` if that
+    /// scope is known, or if no setting can name the scopes of both resources.
     fn ask_for_scope(self, other: Self) -> Option<PossibleCollision<'a>> {
         Some(PossibleCollision {
             stack: self.stack.id,
@@ -169,7 +184,7 @@ impl<'a> Namesake<'a> {
     }
 }
 
-/// It spares the evaluation of most stacks.
+/// Whether a stack has a block of this type. This test spares the evaluation of most stacks.
 fn has_type(stack: &LazyStack, wanted: &str) -> bool {
     let modules = stack.tree.iter().flat_map(|tree| tree.distinct_modules());
     let mut blocks = modules.flat_map(|module| module.resources());

@@ -1,4 +1,7 @@
 //! The blocks that the user of an editor has added, or has given another name.
+//!
+//! If the user pastes an `aws_iam_role` or edits its `name`, the note about a possible collision
+//! appears at that block instead of the backend. An edit of its `description` does not count.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

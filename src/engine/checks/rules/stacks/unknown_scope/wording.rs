@@ -1,4 +1,7 @@
 //! The words of a possible collision, and the fixes that declare the scopes.
+//!
+//! A fix adds blocks such as `stack "live/test" { scopes = { aws = "live_test" } }` to
+//! `gantrycd.hcl`. They say whether the two stacks use the same account.
 
 use std::collections::BTreeSet;
 
@@ -87,7 +90,8 @@ impl<'a> ScopeWording<'a> {
         Some(finding)
     }
 
-    /// A state shows the account of a cloud, but neither a cluster nor a server.
+    /// Advises a fetch of the states if that can show the scope, and otherwise the setting. A state
+    /// shows the account of a cloud, but neither a cluster nor a server.
     fn help(&self, has_fix: bool) -> Phrase {
         if self.behavior.endpoint_source().is_none()
             && awaits_fetch(self.snapshot.stacks.lazy(self.collision.stack))

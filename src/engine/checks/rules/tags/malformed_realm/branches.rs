@@ -1,6 +1,12 @@
 //! Finds malformed realms in the branches that the known values do not select.
 //!
-//! `var.local ? "local stack" : "real"` is a mistake also while `local` is false or unknown.
+//! ```hcl
+//! resource "aws_sqs_queue" "jobs" {
+//!   tags = { "gantrycd:resource-identity-realm" = var.local ? "local stack" : "real" }
+//! }
+//! ```
+//!
+//! A realm cannot contain a space, so this is a mistake also while `local` is false or unknown.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_identity::TagScheme;
@@ -14,7 +20,8 @@ use super::templates::find_module;
 use super::{MalformedRealm, RealmUse, finding};
 use crate::model::{Finding, FixData, StackFindings};
 
-/// The parts that can become the value of an expression. Without a choice, it is the expression itself.
+/// The parts that can become the value of an expression. Without a choice, it is the expression
+/// itself.
 pub(super) fn list_branches(expression: &Expression) -> Vec<&Expression> {
     let parts = match &expression.kind {
         ExpressionKind::Parenthesis(inner) => return list_branches(inner),

@@ -1,6 +1,15 @@
 //! Finds malformed realms in one file alone, for tags that no stack evaluates: those of an unused
 //! module, of a resource with `count = 0`, of a file for `-var-file`, or for a module that is not
 //! installed.
+//!
+//! ```hcl
+//! module "queue" {
+//!   source = "acme/queue/aws" # not installed
+//!   tags   = { "gantrycd:resource-identity-realm" = "team/bob" }
+//! }
+//! ```
+//!
+//! No known resource gets these tags, but the text alone shows the `/`, which no realm may have.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::file_name;
@@ -75,7 +84,8 @@ pub(super) fn mark_overridable(snapshot: &Snapshot, stack: &Stack, findings: &mu
     }
 }
 
-/// The tags of a data source are only a filter, and the default of a variable can be replaced.
+/// Whether the tags in a block may end up on a resource. The tags of a data source are only a
+/// filter, and the default of a variable can be replaced.
 fn may_set_tags(snapshot: &Snapshot, block: &BlockHeader) -> bool {
     match (block.keyword, block.labels.first()) {
         ("resource" | "provider", Some(label)) => {

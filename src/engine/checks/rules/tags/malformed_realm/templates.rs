@@ -1,6 +1,12 @@
 //! Corrects the written parts of a computed realm.
 //!
-//! `"team/${var.who}"` is malformed for each value of `who`, and the fix replaces only the `/`.
+//! ```hcl
+//! resource "aws_sqs_queue" "jobs" {
+//!   tags = { "gantrycd:resource-identity-realm" = "team/${var.who}" }
+//! }
+//! ```
+//!
+//! This realm is malformed for each value of `who`, and the fix replaces only the `/`.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::Span;
@@ -68,7 +74,8 @@ impl Search<'_> {
         }
     }
 
-    /// Any other function, such as `replace`, may remove the character.
+    /// Searches the arguments of `lower`, `join` and `format`. Any other function, such as
+    /// `replace`, may remove the character.
     fn visit_call(&mut self, file: &ConfigFile, call: &Call) {
         match (call.name.text.as_str(), &call.arguments[..]) {
             ("lower", [text]) => {
@@ -135,7 +142,8 @@ impl Search<'_> {
     }
 }
 
-/// Corrects the refused characters of an expression. If some come from elsewhere, the tag replaces them.
+/// Corrects the refused characters of an expression. If some come from elsewhere, the tag replaces
+/// them.
 pub(super) fn fix(snapshot: &Snapshot, scheme: &TagScheme, location: &Location) -> Option<Fix> {
     let refused = find_refused(snapshot, scheme, location);
     let tags = realm_tags(snapshot, &location.path);
