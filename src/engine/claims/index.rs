@@ -1,5 +1,8 @@
 //! Joins the facts of all stacks by object and by state.
 //!
+//! For the ARN of a bucket, the index has the resources and data sources of all stacks that use it.
+//! For the address of a state, it has the stacks that write or read that state.
+//!
 //! New facts of a stack update only the objects whose uses differ. Cloning the index is cheap, so
 //! each snapshot has its own.
 
@@ -91,7 +94,7 @@ impl ClaimIndex {
         &self.stacks[&stack]
     }
 
-    /// The order is unspecified.
+    /// The facts of all stacks, in an unspecified order.
     pub(super) fn all_facts(&self) -> impl Iterator<Item = &StackFacts> {
         self.stacks.values().map(|facts| &**facts)
     }
@@ -172,6 +175,8 @@ impl ClaimIndex {
         shared
     }
 
+    /// Stores the changed facts, and recomputes all results that depend on them. Adds the keys of
+    /// these results to `shared`.
     fn apply_changes(&mut self, changes: &[FactsChange], shared: &mut BTreeSet<SharedKey>) {
         let old = DifferingUses::new(changes, |change| (&change.old, &change.new));
         let new = DifferingUses::new(changes, |change| (&change.new, &change.old));
@@ -219,7 +224,8 @@ impl ClaimIndex {
         }
     }
 
-    /// Leaves out the objects that have only one use and stay. These are nearly all.
+    /// Lists the objects of some uses that must be examined again. It leaves out the objects that
+    /// have only one use and stay, which are nearly all.
     fn relevant_objects(&self, uses: DifferingUses) -> BTreeSet<ObjectKey> {
         let shared = self.entries.filter_shared(&uses.entries).into_par_iter();
         let shared = shared
@@ -269,6 +275,7 @@ impl ClaimIndex {
         }
     }
 
+    /// Whether an object can have a finding: it is a duplicate, or an apply removes it.
     fn is_watched(&self, key: &ObjectKey) -> bool {
         self.duplicates.contains_key(key) || self.removed_objects.contains(key)
     }
@@ -305,7 +312,8 @@ struct DifferingUses {
 }
 
 impl DifferingUses {
-    /// `select` returns the facts to collect uses from, then the facts to compare them with.
+    /// Collects the uses that one version of each stack has, and the other lacks. `select` returns
+    /// the facts to collect uses from, then the facts to compare them with.
     fn new(
         changes: &[FactsChange],
         select: fn(&FactsChange) -> (&OptionalFacts, &OptionalFacts),

@@ -1,6 +1,18 @@
 //! Finds the stacks whose apply is safe only after the apply of another stack.
 //!
-//! The causes of these conflicts must wait for the victims. That order harms no other stack.
+//! ```hcl
+//! # network: this output is new, so the state lacks it.
+//! output "vpc_id" { value = aws_vpc.main.id }
+//!
+//! # app: its plan fails until network is applied.
+//! locals { vpc_id = data.terraform_remote_state.network.outputs.vpc_id }
+//! ```
+//!
+//! Stacks also wait for each other at an object, a slot (a unique name or a setting), a list (such
+//! as the routes of a table) or a parent (such as a DNS zone).
+//!
+//! The causes of these conflicts must wait for the victims, so `app` is the cause here. That order
+//! harms no other stack.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -23,8 +35,9 @@ use crate::managers::overlaps::KeyUser;
 /// The reason why the cause of a conflict must wait.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum WaitReason {
-    /// It deletes a parent, writes a list or fills a slot that the victims are about to leave. Or it
-    /// reads a slot that they are about to fill, or goes into a parent that they are about to create.
+    /// It deletes a parent, writes a list or fills a slot that the victims are about to leave. Or
+    /// it reads a slot that they are about to fill, or goes into a parent that they are about to
+    /// create.
     Overlap(OverlapUse),
     /// It creates an object that the victim is about to destroy.
     SameObject(ObjectKey),
@@ -51,7 +64,8 @@ impl Conflict {
         victims.map(|victim| (self.causes[0].stack, victim.party.stack))
     }
 
-    /// `None` without victims.
+    /// Builds the conflict in which `cause` must wait for the victims. Returns `None` without
+    /// victims.
     pub fn waiting(
         reason: WaitReason,
         cause: RowOrStack,
@@ -68,8 +82,8 @@ impl Conflict {
 }
 
 impl ClaimIndex {
-    /// The resources that must wait until other stacks have left a parent, a list, a slot or a name,
-    /// or have created a slot or a parent.
+    /// The resources that must wait until other stacks have left a parent, a list, a slot or a
+    /// name, or have created a slot or a parent.
     pub fn waiting_resources(&self) -> Vec<Conflict> {
         let mut keys = BTreeSet::new();
         for facts in self.all_facts() {
@@ -87,6 +101,7 @@ impl ClaimIndex {
         by_key.chain(by_object).collect()
     }
 
+    /// Finds the rows that must wait for another stack in one slot, list or parent.
     fn waiting_for_key(&self, key: OverlapKey) -> Vec<Conflict> {
         if !self.has_several_stacks(key) {
             return Vec::new();
@@ -119,6 +134,8 @@ impl ClaimIndex {
         conflicts.collect()
     }
 
+    /// Finds the row that must wait because it creates an object that another stack has yet to
+    /// remove.
     fn waiting_for_object(&self, object: &ObjectKey) -> Vec<Conflict> {
         let mut managers = self.managers_of(object);
         managers.retain(|manager| manager.role.has_provider_id);
@@ -202,8 +219,9 @@ impl ClaimIndex {
         (is_created && !stack.state.is_same(&self.facts(user).state)).then_some(*creator)
     }
 
-    /// Finds the row that removes the object that a data source has read. Its stack must also create
-    /// an object with the name that the data source now asks for. This needs no predictable id.
+    /// Finds the row that removes the object that a data source has read. Its stack must also
+    /// create an object with the name that the data source now asks for. This needs no predictable
+    /// id.
     fn find_renaming_owner(&self, reader: &StackFacts, read: &NewRead) -> Option<RowRef> {
         let old = reader.uses_of_row(read.previous?).first()?;
         // The object exists already, so the read needs no apply.
@@ -225,7 +243,8 @@ impl ClaimIndex {
         Some(owner.row())
     }
 
-    /// The row that removes the object of an edited data source, if no stack has the one that it asks for now.
+    /// The row that removes the object of an edited data source, if no stack has the one that it
+    /// asks for now.
     pub fn find_unfollowed_owner(&self, reader: StackId, read: &NewRead) -> Option<RowRef> {
         let reader = self.facts(reader);
         let old = reader.uses_of_row(read.previous?).first()?;
@@ -238,8 +257,8 @@ impl ClaimIndex {
         (!is_served && owner.stack.id != reader.id).then(|| owner.row())
     }
 
-    /// Whether the owner removes the object of a dependency, and the reader certainly stops to ask for
-    /// it. No plan fails then, in either order.
+    /// Whether the owner removes the object of a dependency, and the reader certainly stops to ask
+    /// for it. No plan fails then, in either order.
     pub fn is_given_up(&self, dependency: &StackDependency) -> bool {
         let Some((reader, owner)) = dependency.reader.row().zip(dependency.owner.row()) else {
             return false;
@@ -263,7 +282,8 @@ fn find_creators<'u, 'a>(users: &'u [KeyUser<'a>], role: OverlapRole) -> Vec<&'u
 }
 
 impl StackFacts {
-    /// Whether a use certainly starts with the next apply. Without a state, an old resource looks new.
+    /// Whether a use certainly starts with the next apply. Without a state, an old resource looks
+    /// new.
     fn creates(&self, used: &OverlapUse) -> bool {
         used.action == Action::Create && self.state.is_known()
     }

@@ -1,4 +1,8 @@
 //! Translates between [`StackFacts`] and the rows of the organization index.
+//!
+//! The organization index is the database in which repositories publish what their states have. A
+//! stack with a bucket publishes that it manages this ARN, and asks which stacks of other
+//! repositories manage or read it.
 
 mod ids;
 mod other_stack;
@@ -26,7 +30,8 @@ pub use other_stack::{OtherStack, OtherStacks, OtherUse};
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum IndexSubject {
     Object(ObjectKey),
-    /// Each role has its own key. So one content does not fetch the thousands of others in its parent.
+    /// Each role has its own key. So one content does not fetch the thousands of others in its
+    /// parent.
     Overlap(OverlapKey, OverlapRole),
     Id(ScopedId, IdRole),
     /// The values of a [`StateAddress::Remote`]. Local paths are equal in many repositories.
@@ -164,7 +169,8 @@ impl StackFacts {
             .chain(self.read_outputs())
     }
 
-    /// Another repository can have the same label for another scope.
+    /// The uses of slots, lists and parents that are compared between repositories. A key with a
+    /// label is left out, because another repository can have the same label for another scope.
     fn shared_overlap_uses(&self) -> impl Iterator<Item = &OverlapUse> {
         self.overlap_uses
             .iter()
@@ -187,7 +193,8 @@ impl StackFacts {
         }
     }
 
-    /// Also the outputs that are only declared: a state lacks an output whose value is null.
+    /// Lists the outputs to publish. Those that are only declared count too, because a state lacks
+    /// an output whose value is null.
     fn declared_outputs(&self) -> impl Iterator<Item = RecordedUse> {
         self.outputs.actions.keys().filter_map(|name| {
             Some(RecordedUse {

@@ -1,4 +1,7 @@
 //! The uses and changes of one stack, as other stacks see them.
+//!
+//! For example: the stack manages the bucket `acme-logs`, its next apply destroys that bucket, and
+//! it reads the output `vpc_id` of another state. A row is one resource instance of the stack.
 
 use std::sync::Arc;
 
@@ -193,8 +196,8 @@ impl ObjectUse {
     }
 }
 
-/// A stack that was never applied has no state. Published rows leave out many resources, and a plan
-/// with changes fills the state again.
+/// Whether the state exists and is empty, as after `destroy`. A stack that was never applied has no
+/// state. Published rows leave out many resources, and a plan with changes fills the state again.
 fn has_empty_state(stack: &Stack) -> bool {
     let is_empty = |state: &StackState| {
         state.file.rows.is_empty() && state.file.outputs.as_deref().is_none_or(<[_]>::is_empty)

@@ -1,4 +1,7 @@
 //! Lists the ids and the rows of all stacks, for the comparison with an older revision.
+//!
+//! For example, `check --since` can ask here whether any stack still manages or reads the bucket of
+//! a deleted block. A row is one resource instance.
 
 use gantrycd_identity::Address;
 use gantrycd_identity::overlap::OverlapKey;

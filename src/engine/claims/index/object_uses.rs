@@ -1,4 +1,7 @@
 //! Collects the uses of one object from the facts of all stacks.
+//!
+//! For a bucket, the managers are the instances of `resource "aws_s3_bucket"` that have its
+//! identity, and the readers are those of `data "aws_s3_bucket"`.
 
 use gantrycd_identity::{Address, Server};
 

@@ -1,5 +1,8 @@
 //! The objects that one stack uses. The index joins their hashes, and unpacks only the rows that
 //! meet another one.
+//!
+//! For example, the ARN and the address of a bucket can stay bytes while no other resource or data
+//! source has that bucket. A row is one resource instance.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -15,7 +18,8 @@ use crate::Timing;
 use crate::index::facts::{ObjectUse, UseRole};
 use crate::index::table::object_hash;
 
-/// Sorted by row. A row has two uses if the next apply changes its identity.
+/// The object uses of one stack as bytes, sorted by row. A row has two uses if the next apply
+/// changes its identity.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct PackedUses {
     keys: Box<[UseKey]>,
@@ -185,7 +189,7 @@ impl fmt::Debug for PackedUses {
     }
 }
 
-/// Serde would otherwise visit each byte.
+/// Serializes a slice of bytes at once. Serde would otherwise visit each byte.
 mod as_bytes {
     use serde::{Deserialize as _, Deserializer, Serializer};
 

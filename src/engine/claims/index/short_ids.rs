@@ -1,7 +1,15 @@
 //! Finds the objects that imports and data sources name by a short id, such as `subnet-…`.
 //!
-//! A short id lacks the account, so it is no identity. The row gets the identity of the row that
-//! owns this id, and is then compared like any other.
+//! ```hcl
+//! # app: the state of network has this subnet too.
+//! import {
+//!   to = aws_subnet.a
+//!   id = "subnet-0a1b2c3d4e5f60718"
+//! }
+//! ```
+//!
+//! A short id lacks the account, so it is no identity. The resource gets the identity of the one
+//! that owns this id, and is then compared like any other. Here the result is a duplicate.
 
 use std::sync::Arc;
 

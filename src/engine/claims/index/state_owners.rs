@@ -1,4 +1,7 @@
 //! Finds the stacks that write or read a state.
+//!
+//! A stack owns the state that its `backend` block names, for example by `bucket` and `key`. A
+//! stack with the same values in the `config` of a `terraform_remote_state` reads that state.
 
 use gantrycd_inputs::project::{StackId, StateAddress};
 use imbl::HashMap;
@@ -24,8 +27,8 @@ impl StateUsers {
         self.owners.get(address).map_or(&[], Vec::as_slice)
     }
 
-    /// The only stack whose backend has this state in another Terraform workspace. That workspace is
-    /// no stack before its state is fetched.
+    /// The only stack whose backend has this state in another Terraform workspace. That workspace
+    /// is no stack before its state is fetched.
     pub fn workspace_owner(&self, address: &StateAddress) -> Option<StackId> {
         if self.owners.contains_key(address) {
             return None;

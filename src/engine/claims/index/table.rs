@@ -1,6 +1,7 @@
-//! Finds the rows that use an id. The table is small, cheap to clone and cheap to update.
+//! Finds the rows that use an id, such as all resource instances with the ARN of one bucket.
 //!
-//! It consists of sorted shards, and an update copies only the shards that change.
+//! The table is small, cheap to clone and cheap to update. It consists of sorted shards, and an
+//! update copies only the shards that change.
 
 use std::hash::BuildHasher;
 use std::sync::{Arc, LazyLock};
@@ -61,7 +62,7 @@ impl SortedEntries {
     }
 }
 
-/// Sorted by hash, role, stack and row.
+/// The entries of all stacks, sorted by hash, role, stack and row.
 #[derive(Clone, Debug)]
 pub struct ClaimTable(pub Vector<Arc<[ClaimEntry]>>);
 
@@ -100,14 +101,14 @@ impl ClaimTable {
         self.in_range(hash & !lower_half, hash | lower_half)
     }
 
-    /// Both hashes must be in one shard.
+    /// The entries with a hash from `first` to `last`. Both hashes must be in one shard.
     fn in_range(&self, first: u64, last: u64) -> &[ClaimEntry] {
         let shard = &self.0[shard_index(first)];
         let rest = &shard[shard.partition_point(|entry| entry.hash < first)..];
         &rest[..rest.partition_point(|entry| entry.hash <= last)]
     }
 
-    /// Those of the entries whose hash occurs several times in the table. These are few.
+    /// Selects the entries whose hash occurs several times in the table. These are few.
     pub fn filter_shared(&self, entries: &SortedEntries) -> Vec<ClaimEntry> {
         let mut shared = Vec::new();
         for (shard, wanted) in entries.by_shard() {

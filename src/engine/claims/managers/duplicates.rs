@@ -1,4 +1,16 @@
-//! Finds objects that are claimed at more than one address.
+//! Finds the objects that several resources manage, and the harm of each next apply.
+//!
+//! ```hcl
+//! # account
+//! resource "aws_s3_bucket" "logs" { bucket = "acme-logs" }
+//!
+//! # legacy
+//! resource "aws_s3_bucket" "old" { bucket = "acme-logs" }
+//! ```
+//!
+//! Each of these resources is a claim on the bucket. While both states have it, each apply
+//! overwrites the settings of the other. If `legacy` deletes its block, its apply destroys the
+//! bucket of `account`.
 
 use std::cell::LazyCell;
 use std::cmp::Reverse;
@@ -88,6 +100,7 @@ impl Duplicate {
             .sort_by_key(|conflict| Reverse(conflict.harm));
     }
 
+    /// Builds the duplicate on the assumption that all managers talk to one server.
     fn on_one_server(key: &ObjectKey, managers: &[Claimant]) -> Option<Self> {
         if managers.len() < 2 {
             return None;
@@ -102,7 +115,8 @@ impl Duplicate {
             return None;
         }
         if causes.is_empty() && planned.len() > 1 {
-            // An import shows that the object exists. A stack with an unknown state may have it already.
+            // An import shows that the object exists. A stack with an unknown state may have it
+            // already.
             let is_imported = recorded.is_empty() && !existing.is_empty();
             let mut newcomers = planned.clone();
             newcomers.retain(|it| {
@@ -180,7 +194,8 @@ impl Duplicate {
         conflict.unwrap_or(&self.conflicts[0])
     }
 
-    /// When the object has several claims. A destruction ends them too: see [`Self::is_resolved`].
+    /// The time at which the object has several claims. A destruction ends them too: see
+    /// [`Self::is_resolved`].
     pub fn timing(&self) -> Timing {
         self.conflicts[0].timing
     }
@@ -216,6 +231,7 @@ struct DuplicateSearch<'a> {
 }
 
 impl DuplicateSearch<'_> {
+    /// Builds one conflict for each harm of the causes. The other claims can get a mutual one.
     fn conflicts(&self) -> Vec<Conflict> {
         let blamed: HashSet<_> = self.causes.iter().map(|(row, _)| *row).collect();
         let is_blameless = |claim: &Claimant| !blamed.contains(&claim.row());
@@ -255,7 +271,7 @@ impl DuplicateSearch<'_> {
         self.planned.len() > 1 || may_destroy && !self.keepers.is_empty()
     }
 
-    /// Without `victims`, all claims are harmed.
+    /// Builds one conflict of the duplicate. If `victims` is empty, all claims are harmed.
     fn conflict(
         &self,
         causes: impl Iterator<Item = RowRef>,
@@ -350,8 +366,9 @@ fn may_repeat(new: &Claimant, other: &Claimant) -> bool {
 
 /// One claim for each address. A deposed and a current object at one address count once.
 ///
-/// Of stacks that share a state, only one counts, because the others may have the same rows at renamed
-/// addresses. It is the one with the most addresses, and then the one that does the worst harm.
+/// Of stacks that share a state, only one counts, because the others may have the same rows at
+/// renamed addresses. It is the one with the most addresses, and then the one that does the worst
+/// harm.
 fn dedup_by_address(mut claims: Vec<Claimant>) -> Vec<Claimant> {
     claims.sort_by_cached_key(|claim| {
         let is_deposed = claim.role.presence == StatePresence::Deposed;

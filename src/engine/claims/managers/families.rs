@@ -1,4 +1,13 @@
 //! Groups duplicates into families: an object and its settings, such as a bucket and its policy.
+//!
+//! ```hcl
+//! # Both account and legacy have applied these two blocks.
+//! resource "aws_s3_bucket" "logs" { bucket = "acme-logs" }
+//! resource "aws_s3_bucket_policy" "logs" { bucket = aws_s3_bucket.logs.id }
+//! ```
+//!
+//! These are two duplicates, but one mistake. So the finding of the bucket lists the policy, which
+//! gets no finding of its own.
 
 use std::collections::BTreeSet;
 
@@ -76,8 +85,9 @@ impl ClaimIndex {
     }
 }
 
-/// Whether the finding of an object can replace that of its setting: the same stacks manage both, and
-/// the next apply treats them alike. A setting that the apply destroys needs its own error and fix.
+/// Whether the finding of an object can replace that of its setting: the same stacks manage both,
+/// and the next apply treats them alike. A setting that the apply destroys needs its own error and
+/// fix.
 fn lists(parent: &Duplicate, setting: &Duplicate) -> bool {
     let stacks = |rows: &[RowRef]| BTreeSet::from_iter(rows.iter().map(|it| it.stack));
     parent.timing() == setting.timing()

@@ -1,6 +1,16 @@
 //! Finds the resources with an ignore comment that lose their object to another resource.
 //!
-//! The comment ends a duplicate, so these rows are no claims. But the object is still in both states.
+//! ```hcl
+//! # legacy: this block is deleted.
+//! resource "aws_s3_bucket" "old" { bucket = "acme-logs" }
+//!
+//! # account
+//! # gantrycd:resource-identity: ignore=true
+//! resource "aws_s3_bucket" "logs" { bucket = "acme-logs" }
+//! ```
+//!
+//! The comment ends the duplicate, because an ignored resource claims no object. But the bucket is
+//! still in both states, so the apply of `legacy` destroys it for `account` too.
 
 use gantrycd_plan::Action;
 
@@ -27,8 +37,8 @@ impl ClaimIndex {
             })
     }
 
-    /// One conflict for each row that destroys or renames an object of ignored resources. `are_separate`
-    /// says whether a cause and a victim may only have the same id.
+    /// Builds one conflict for each row that destroys or renames an object of ignored resources.
+    /// `are_separate` says whether a cause and a victim may only have the same id.
     pub fn ignored_losses(
         &self,
         key: &ObjectKey,

@@ -1,4 +1,16 @@
 //! Selects the overlaps that get a finding, and relates them to rows and duplicates.
+//!
+//! In an overlap, a row (a resource instance) harms one of another stack through a slot, a list or
+//! a parent. For example, the notifications of a bucket are a slot, because it has only one set of
+//! them.
+//!
+//! ```hcl
+//! # Both account and legacy have applied these two blocks. The notifications have no identity.
+//! resource "aws_s3_bucket" "logs" { bucket = "acme-logs" }
+//! resource "aws_s3_bucket_notification" "logs" { bucket = aws_s3_bucket.logs.id }
+//! ```
+//!
+//! This overlap gets no finding of its own, because the finding of the duplicate bucket lists it.
 
 use std::collections::BTreeSet;
 
@@ -113,8 +125,9 @@ impl ClaimIndex {
                 .any(has_shared_parent)
     }
 
-    /// Leaves out an overlap that the same rows also have through an earlier rule or a smaller key.
-    /// For example, two equal CNAME records share both their name and their id.
+    /// Lists the overlaps of a key, without those that the same rows also have through an earlier
+    /// rule or a smaller key. For example, two equal CNAME records share both their name and their
+    /// id.
     fn distinct_overlaps(&self, key: OverlapKey) -> impl Iterator<Item = &Conflict> {
         let rank = |overlap: &Conflict| overlap.overlap_use().map(|used| (used.rule, used.key));
         self.overlaps_of_key(key).iter().filter(move |overlap| {

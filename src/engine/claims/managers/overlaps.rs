@@ -1,4 +1,32 @@
-//! Finds the resources of different stacks that fight over a slot, a list or a parent.
+//! Finds the resources of different stacks that harm each other without having one identity.
+//!
+//! ```hcl
+//! # billing
+//! resource "aws_s3_bucket_notification" "invoices" { bucket = "acme-uploads" }
+//!
+//! # media
+//! resource "aws_s3_bucket_notification" "thumbnails" { bucket = "acme-uploads" }
+//! ```
+//!
+//! A bucket has one set of notifications, so each apply overwrites that of the other stack.
+//! If both states record one identity for these resources, they are a duplicate. Otherwise only
+//! `bucket` shows the harm. Such an overlap has one of three forms:
+//!
+//! - A **slot** holds one thing, such as these notifications or a unique name. A data source can be
+//!   its **reader**.
+//! - A **list** owns all **children** of an object. The `route` blocks of an `aws_route_table`
+//!   delete the `aws_route` of another stack.
+//! - A **parent** has **contents**. Deleting a DNS zone deletes the records of another stack, or
+//!   fails because of them.
+//!
+//! The plan of a stack gives a row (a resource instance) one use for each of these roles that it
+//! has. The use has a **key**: a hash of the attributes that name the slot, list or parent, here
+//! `bucket`. The search has three steps:
+//!
+//! 1. `update_overlaps` selects the keys that an update touches and that several stacks use.
+//! 2. `find_overlaps` collects all uses of one key, and tries each of them as the cause.
+//! 3. `slot_overlap`, `list_overlap`, `parent_overlap` and `read_overlap` choose the harm and the
+//!    victims of that cause.
 
 use std::cell::{LazyCell, OnceCell};
 use std::collections::BTreeSet;
@@ -21,7 +49,7 @@ use crate::{
 /// Up to this number of users of a key, comparing their states in pairs is fastest.
 const MAX_PAIRED_USERS: usize = 16;
 
-/// One use of a key, with its stack.
+/// One resource or data source in a slot, a list or a parent, with the facts of its stack.
 #[derive(Clone, Copy)]
 pub(crate) struct KeyUser<'a> {
     pub(crate) stack: &'a StackFacts,
@@ -34,14 +62,16 @@ pub(crate) struct KeyUser<'a> {
     is_ignored: bool,
 }
 
-/// All uses of one key, sorted by stack and row. The search names them by their positions.
+/// All uses of one key, such as a DNS zone and its records in all stacks. They are sorted by stack
+/// and row, and the search names them by their positions in `all`.
 struct KeyUsers<'a> {
     all: Vec<KeyUser<'a>>,
-    /// The uses that a stack may have after its next apply.
+    /// The uses by resources that a stack may still have after its next apply.
     staying: Vec<usize>,
-    /// The same for data sources, which are not in `staying`.
+    /// The uses by data sources that a stack may still have then.
     readers: Vec<usize>,
-    /// Each use as a victim: without its doubt, and with it.
+    /// Each use as a victim: first without its doubt, then with it. All conflicts of the key share
+    /// these two lists.
     victims: [OnceCell<Arc<[Victim]>>; 2],
 }
 
@@ -71,7 +101,7 @@ impl<'a> KeyUsers<'a> {
         }
     }
 
-    /// Those of the `candidates` that a cause can meet, and that it harms.
+    /// Selects the `candidates` that a cause can meet, and that `is_harmed` accepts.
     fn find_harmed(
         &self,
         cause: &KeyUser<'a>,
@@ -83,7 +113,8 @@ impl<'a> KeyUsers<'a> {
         harmed
     }
 
-    /// One victim for each row. It is new only if all its harmed uses are.
+    /// Turns the harmed uses into one victim for each row. A victim is new only if all its harmed
+    /// uses are.
     fn select_victims(&self, harm: Harm, mut harmed: Vec<usize>) -> Victims {
         harmed.dedup_by(|next, kept| {
             let is_same_row = self.all[*next].row() == self.all[*kept].row();
@@ -125,6 +156,7 @@ impl ClaimIndex {
         let new_entries = SortedEntries::new(new.collect::<Vec<_>>().concat());
         self.key_entries.replace(&old_entries, &new_entries);
 
+        // A changed key needs a search if several stacks use it, or if it had an overlap before.
         let old_keys = old.map(|entry| entry.hash.into());
         let shared = [old_entries, new_entries].map(|it| self.key_entries.filter_shared(&it));
         let shared = shared
@@ -237,9 +269,12 @@ impl ClaimIndex {
         })
     }
 
+    /// Finds all overlaps of one key, sorted by cause. Each use is tried as the cause, by the rule
+    /// for its role.
     fn find_overlaps(&self, key: OverlapKey) -> Vec<Conflict> {
         let users: Vec<_> = self.key_users(key).collect();
         let with_ignored = self.users_with_ignored(key, &users);
+        // If all rows have one identity, another check reports them.
         if with_ignored.is_none()
             && users
                 .iter()
@@ -333,6 +368,9 @@ impl<'a> KeyUser<'a> {
         }
     }
 
+    /// Finds the harm that this resource does to the `candidates` in its slot. A new resource fails
+    /// or takes the slot over, an applied one overwrites the others, and a deleted one empties the
+    /// slot for all.
     fn slot_overlap(&self, users: &KeyUsers<'a>, candidates: &[usize]) -> Option<Conflict> {
         let (action, effect) = (self.used.action, self.used.effect);
         let is_loss = action == Action::Destroy;
@@ -346,6 +384,7 @@ impl<'a> KeyUser<'a> {
             OverlapEffect::Fails => OnConflict::Fails,
             _ => OnConflict::Adopts,
         });
+        // A replacement fills the slot again, so the others are only overwritten.
         let action = if action == Action::Replace {
             Action::Update
         } else {
@@ -362,7 +401,8 @@ impl<'a> KeyUser<'a> {
         self.overlap(users, harm, others)
     }
 
-    /// An ignore comment hides each overlap but the destruction of its object.
+    /// Finds the resources with an ignore comment whose object this use destroys. The comment hides
+    /// every other overlap.
     fn ignored_loss(&self, users: &KeyUsers<'a>) -> Option<Conflict> {
         let conflict = match self.used.role() {
             _ if !self.used.is_removal() => None,
@@ -374,6 +414,8 @@ impl<'a> KeyUser<'a> {
         conflict.filter(|conflict| conflict.harm == Some(Harm::Destroys))
     }
 
+    /// Finds the data sources that read the slot which this resource empties. They are not harmed
+    /// if a new resource fills the slot again.
     fn read_overlap(&self, users: &KeyUsers<'a>) -> Option<Conflict> {
         let is_emptied =
             self.used.action == Action::Destroy && self.used.role() == OverlapRole::Slot;
@@ -417,6 +459,8 @@ impl<'a> KeyUser<'a> {
         })
     }
 
+    /// Finds the resources with an entry that this list lacks, and that its apply therefore
+    /// deletes. An example is an `aws_route` that is not among the `route` blocks of its table.
     fn list_overlap(&self, users: &KeyUsers<'a>) -> Option<Conflict> {
         if self.used.action == Action::Destroy && self.starts_again(&users.all) {
             return None;
@@ -430,6 +474,8 @@ impl<'a> KeyUser<'a> {
         self.overlap(users, Harm::Destroys, others)
     }
 
+    /// Finds the contents of other stacks in this parent, if the apply destroys or replaces it.
+    /// They are destroyed with it, make the apply fail, or stay and stop working.
     fn parent_overlap(&self, users: &KeyUsers<'a>) -> Option<Conflict> {
         if !matches!(self.used.action, Action::Destroy | Action::Replace) {
             return None;
@@ -459,6 +505,8 @@ impl<'a> KeyUser<'a> {
         if contents.iter().any(is_in_use) {
             contents.retain(is_in_use);
         }
+        // The effects of the contents decide the harm. One content is enough for the cloud to
+        // refuse.
         let has_content = |effect| {
             contents
                 .iter()
@@ -486,6 +534,7 @@ impl<'a> KeyUser<'a> {
         Some(conflict)
     }
 
+    /// Builds the conflict with this use as its cause. Returns `None` if no use is harmed.
     fn overlap(&self, users: &KeyUsers, harm: Harm, harmed: Vec<usize>) -> Option<Conflict> {
         let is_recorded =
             !self.used.is_new() && harmed.iter().any(|at| !users.all[*at].used.is_new());
@@ -541,7 +590,8 @@ impl<'a> KeyUser<'a> {
         self.used.is_new() && self.stack.state.may_repeat(&other.stack.state, claim)
     }
 
-    /// Whether it is a recorded object that keeps a unique name. Two of these never harm each other.
+    /// Whether it is a recorded object that keeps a unique name. Two of these never harm each
+    /// other.
     fn keeps_unique_name(&self) -> bool {
         let used = self.used;
         used.effect == OverlapEffect::Fails && used.stays() && !used.is_new() && self.has_id()

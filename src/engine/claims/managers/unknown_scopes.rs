@@ -1,4 +1,15 @@
 //! Finds the new resources that would collide with another stack if both stacks had one scope.
+//!
+//! ```hcl
+//! # billing: the block is new, and nothing shows the account of its provider.
+//! resource "aws_iam_role" "deploy" { name = "deploy" }
+//!
+//! # shop: applied in the account 111122223333.
+//! resource "aws_iam_role" "deploy" { name = "deploy" }
+//! ```
+//!
+//! A scope is the account, project, subscription or endpoint of a provider configuration. The apply
+//! of `billing` fails only if it uses the account of `shop`, so the collision is only possible.
 
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher, Hash};
@@ -116,8 +127,8 @@ impl<'a> UnscopedNames<'a> {
         }
     }
 
-    /// The largest possible collision of the wanted resources of a stack. `may_share` decides whether one
-    /// of its provider configurations may have the scope of another stack.
+    /// The largest possible collision of the wanted resources of a stack. `may_share` decides
+    /// whether one of its provider configurations may have the scope of another stack.
     pub fn find_collision(
         &self,
         stack: StackId,
@@ -201,7 +212,8 @@ fn scoped_ids<'a>(
     })
 }
 
-/// The same for slots.
+/// The wanted slots, such as unique names, that a stack fills after its next apply, each with its
+/// scope.
 fn scoped_slots<'a>(
     facts: &'a StackFacts,
     wanted: &NameUsers<'a>,

@@ -1,4 +1,8 @@
 //! The result of every search for harm between stacks.
+//!
+//! If `network` destroys a VPC that a data source of `app` reads, the VPC is the subject of the
+//! conflict, its resource is the cause, and the data source is a victim. Causes and victims are the
+//! parties. Each party is a row (one resource instance) or a whole stack.
 
 use std::sync::Arc;
 
@@ -54,7 +58,8 @@ pub enum ConflictSubject {
     PassedValue,
     /// An output that the victims read.
     Output(MissingOutput),
-    /// The outputs of the cause, with which an expression of each victim fails before and after its apply.
+    /// The outputs of the cause, with which an expression of each victim fails before and after its
+    /// apply.
     UnfitOutputs,
     /// A state that the causes and the victims write.
     State,
@@ -68,7 +73,8 @@ pub enum ConflictSubject {
     /// An object that a stack imports, and then replaces or overwrites. That stack is the cause and
     /// the victim.
     ReplacedImport,
-    /// The objects of a deleted stack that another stack creates. That stack is the cause and the victim.
+    /// The objects of a deleted stack that another stack creates. That stack is the cause and the
+    /// victim.
     MissingImport,
     /// The causes must be applied after the victims.
     Order(WaitReason),
@@ -234,7 +240,7 @@ impl Conflict {
         self.victims.iter().filter_map(|victim| victim.party.row())
     }
 
-    /// Only for an overlap, whose victims are sorted.
+    /// Whether a row is a victim. The conflict must be an overlap, whose victims are sorted.
     pub(crate) fn has_victim(&self, row: RowRef) -> bool {
         self.victims.contains(row.into())
     }

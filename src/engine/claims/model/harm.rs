@@ -1,4 +1,7 @@
 //! Decides the harm that a change of one stack does to another stack.
+//!
+//! For example, deleting the block of a bucket destroys the object of a stack that manages it too,
+//! and breaks a stack that reads it. A `removed` block with `destroy = false` harms neither.
 
 use gantrycd_plan::{Action, OnConflict};
 use serde::{Deserialize, Serialize};
@@ -49,7 +52,8 @@ pub enum Usage {
     Reads,
 }
 
-/// The harm of one stack's action for another stack's use. Predictions and real plans both end here.
+/// The harm of one stack's action for another stack's use. Predictions and real plans both end
+/// here.
 #[deny(clippy::wildcard_enum_match_arm)]
 pub fn harm(action: Action, usage: Usage) -> Option<Harm> {
     match usage {

@@ -1,4 +1,7 @@
 //! The keys of rows, objects and states.
+//!
+//! A row is one resource instance of a stack, such as `aws_s3_bucket.logs["eu"]`. Its object is the
+//! bucket in the cloud, which rows of other stacks can use too.
 
 use arcstr::ArcStr;
 use gantrycd_identity::overlap::OverlapKey;
@@ -22,7 +25,7 @@ pub struct RowOrStack {
 }
 
 impl RowOrStack {
-    /// `None` for a whole stack.
+    /// The row, or `None` for a whole stack.
     pub fn row(self) -> Option<RowRef> {
         let stack = self.stack;
         self.row.map(|row| RowRef { stack, row })

@@ -1,4 +1,7 @@
 //! The time at which a relation between stacks exists.
+//!
+//! For example, a new `data` block makes its stack depend on another one only after the next apply,
+//! and a deleted block only until then.
 
 use serde::{Deserialize, Serialize};
 
@@ -31,7 +34,8 @@ impl Timing {
         )
     }
 
-    /// A relation that ends with harm is not resolved, so users see it as lasting.
+    /// Turns `UntilApply` into `Always` if the apply does harm. A relation that ends with harm is
+    /// not resolved, so users see it as lasting.
     pub fn unless_harmful(self, is_harmful: bool) -> Self {
         match self {
             Timing::UntilApply if is_harmful => Timing::Always,

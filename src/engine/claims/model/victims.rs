@@ -1,7 +1,7 @@
-//! The victims of one conflict.
+//! The victims of one conflict: the resources or stacks that an apply harms.
 //!
-//! If a thousand stacks fill one slot, each of them harms all others. Their conflicts share one list,
-//! and each selects a part of it.
+//! If a thousand stacks set the notifications of one bucket, each of them harms all others. Their
+//! conflicts share one list, and each selects a part of it.
 
 use std::hash::{Hash, Hasher};
 use std::ops::Range;
@@ -45,7 +45,7 @@ impl Victims {
         self.slices().flatten()
     }
 
-    /// Copies the victims if they are shared.
+    /// Returns the victims for editing, and first copies them if they are shared.
     pub fn to_mut(&mut self) -> &mut [Victim] {
         if self.len() < self.list.len() {
             *self = self.iter().cloned().collect();
@@ -87,7 +87,7 @@ impl Victims {
         slices.any(|slice| slice.binary_search_by_key(&party, |it| it.party).is_ok())
     }
 
-    /// The parties that `other` lacks. Only for sorted victims.
+    /// The parties that `other` lacks. The victims must be sorted.
     pub fn difference<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = RowOrStack> {
         let is_shared = Arc::ptr_eq(&self.list, &other.list);
         let is_common =

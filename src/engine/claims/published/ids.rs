@@ -1,4 +1,7 @@
 //! The keys by which the owner of an id or a name and its users meet in the organization index.
+//!
+//! For example, one repository publishes that it owns a subnet, and another one that it mentions
+//! the subnet's id in `subnet_ids`. Each of them asks for the key of the other role.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,12 +24,13 @@ pub struct ScopedId {
     pub realm: Option<Realm>,
     /// The account and the region, only for an id that is unique within them.
     placement: Option<[ArcStr; 2]>,
-    /// Only for a name. It has no region, which either side may lack. It has no scope if the name can
-    /// be global.
+    /// Only for a name. It has no region, which either side may lack. It has no scope if the name
+    /// can be global.
     place: Option<Place>,
 }
 
-/// Each role has its own key in the index, so a user does not fetch thousands of other users.
+/// Whether a stack owns or mentions an id. Each role has its own key in the index, so a user does
+/// not fetch thousands of other users.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum IdRole {
     Owner,
@@ -173,8 +177,9 @@ impl StackFacts {
         ids
     }
 
-    /// The index gets no text that points to no type: it could be guessed, and would never warn. The
-    /// rules for readers publish the data sources that they know.
+    /// Lists the owned and mentioned ids and names to publish. The index gets no text that points
+    /// to no type: it could be guessed, and would never warn. The rules for readers publish the
+    /// data sources that they know.
     fn list_shared_hashes(&self) -> Vec<(RowId, IdHash, RecordedAs<'_>)> {
         let ids = &self.ids;
         let mut all = Vec::from_iter(

@@ -1,7 +1,10 @@
 //! Builds the facts of a stack of another repository from its published rows.
 //!
-//! They have only the uses that this checkout asked for, and no changes: nothing is known about the
-//! next apply elsewhere.
+//! For example, a row says that a data source there reads a bucket of this checkout. With these
+//! facts, the usual searches find that deleting the bucket breaks that stack.
+//!
+//! The facts have only the uses that this checkout asked for, and no changes: nothing is known
+//! about the next apply elsewhere.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -55,7 +58,8 @@ enum ResourceKey<'a> {
 }
 
 impl OtherStack {
-    /// `answered_outputs` lists the outputs of a state for which the index has answered, also without rows.
+    /// Builds a stack and its facts from its published rows. `answered_outputs` lists the outputs
+    /// of a state for which the index has answered, also without rows.
     pub fn new<'a>(
         state: StateIdentity,
         id: StackId,

@@ -1,6 +1,14 @@
-//! Finds the data sources that ask for an object by its alias, such as `alias/app` for a KMS key.
+//! Finds the data sources that ask for an object by an alias that another stack removes.
 //!
-//! Their identity is that of the object, but they fail without the alias.
+//! ```hcl
+//! # keys: this block is deleted, and the key stays.
+//! resource "aws_kms_alias" "app" { name = "alias/app" }
+//!
+//! # app
+//! data "aws_kms_key" "app" { key_id = "alias/app" }
+//! ```
+//!
+//! The identity of the data source is that of the key, but its plan fails without the alias.
 
 use gantrycd_identity::ResourceType;
 use gantrycd_plan::LookupName;

@@ -1,4 +1,16 @@
 //! Finds the data sources that read a resource or the state of another stack.
+//!
+//! ```hcl
+//! # storage
+//! resource "aws_s3_bucket" "logs" { bucket = "acme-logs" }
+//!
+//! # app
+//! data "aws_s3_bucket" "logs" { bucket = "acme-logs" }
+//! ```
+//!
+//! Here the reader `app` depends on the owner `storage`. A `terraform_remote_state` and
+//! Terragrunt's `dependency` make the reader depend on the owner's whole stack. A dependency is no
+//! harm by itself.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -29,12 +41,12 @@ pub struct StackDependency {
 }
 
 impl StackDependency {
-    /// Whether it comes from a Terragrunt block.
+    /// Whether the dependency comes from a Terragrunt block.
     pub fn is_declared(&self) -> bool {
         self.reader.row().is_none()
     }
 
-    /// Whether it can be part of a cycle.
+    /// Whether the dependency can be part of a cycle.
     pub fn forces_order(&self) -> bool {
         !self.reads_unfetched_workspace && !self.is_in_list
     }

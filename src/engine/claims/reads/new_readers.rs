@@ -1,4 +1,15 @@
 //! Joins removed objects with the readers that only a configuration has.
+//!
+//! ```hcl
+//! # storage: this block is deleted.
+//! resource "aws_s3_bucket" "logs" { bucket = "acme-logs" }
+//!
+//! # app: this block is new, so no state has its result.
+//! data "aws_s3_bucket" "logs" { bucket = "acme-logs" }
+//! ```
+//!
+//! The plan of `app` fails once `storage` is applied. Edited data sources and `ephemeral` blocks
+//! are such new reads too. They are found by the id that their arguments ask for.
 
 use std::collections::BTreeSet;
 
@@ -99,7 +110,8 @@ fn lookup_hash(resource_type: &str, id: &str) -> u64 {
     )
 }
 
-/// In place of a row, each entry has the position of its read.
+/// Lists the table entries for the new reads of a stack. In place of a row, each entry has the
+/// position of its read.
 fn read_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {
     facts
         .new_reads

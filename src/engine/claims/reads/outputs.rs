@@ -1,4 +1,16 @@
 //! Compares the outputs of a state with the outputs that other stacks read.
+//!
+//! ```hcl
+//! # network: this block is deleted.
+//! output "vpc_id" { value = aws_vpc.main.id }
+//!
+//! # app
+//! resource "aws_subnet" "a" { vpc_id = data.terraform_remote_state.network.outputs.vpc_id }
+//! ```
+//!
+//! The plan of `app` fails once `network` is applied. This module compares only the names of
+//! outputs. If they do not decide, the reader needs a rehearsal: an evaluation with the outputs
+//! that the owner has after its next apply.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -24,7 +36,8 @@ pub(crate) struct OutputUse {
     pub doubt: Option<Doubt>,
 }
 
-/// An output, or a part of it, that other stacks need and that its state lacks after the owner's next apply.
+/// An output, or a part of it, that other stacks need and that its state lacks after the owner's
+/// next apply.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct MissingOutput {
     pub state: Arc<StateAddress>,
@@ -215,7 +228,8 @@ impl ClaimIndex {
         output: MissingOutput,
         mut readers: Vec<Victim>,
     ) -> Option<Conflict> {
-        // The reader's empty state proves a teardown only if the owner's change may be a teardown too.
+        // The reader's empty state proves a teardown only if the owner's change may be a teardown
+        // too.
         let empty_state = if output.shape_change.is_none_or(ShapeChange::may_be_teardown) {
             HarmDoubt::EmptyState
         } else {
@@ -226,7 +240,8 @@ impl ClaimIndex {
         Conflict::with_readers(ConflictSubject::Output(output), owner, harm, readers)
     }
 
-    /// The conflict about readers that fail with the recorded outputs of `owner`, and with its next ones.
+    /// The conflict about readers that fail with the recorded outputs of `owner`, and with its next
+    /// ones.
     pub fn unfit_outputs(&self, owner: StackId, mut readers: Vec<Victim>) -> Option<Conflict> {
         self.doubt_empty_states(&mut readers, &HarmDoubt::EmptyState);
         Conflict::with_readers(ConflictSubject::UnfitOutputs, owner.into(), None, readers)
@@ -240,8 +255,8 @@ impl ClaimIndex {
         }
     }
 
-    /// The keys of the conflicts in which a reader of one of the `owners` takes part. Their severity
-    /// can depend on the outputs after an owner's next apply.
+    /// The keys of the conflicts in which a reader of one of the `owners` takes part. Their
+    /// severity can depend on the outputs after an owner's next apply.
     pub fn keys_of_readers(&self, owners: &BTreeSet<StackId>) -> Vec<SharedKey> {
         let existing = owners.iter().filter(|owner| self.has_stack(**owner));
         let states = existing.flat_map(|owner| self.facts(*owner).state.addresses());

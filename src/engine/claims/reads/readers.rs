@@ -1,4 +1,16 @@
 //! Finds the stacks that no longer find an object after another stack's apply.
+//!
+//! ```hcl
+//! # events: the name was "orders", so the apply replaces the topic.
+//! resource "aws_sns_topic" "orders" { name = "orders-v2" }
+//!
+//! # app
+//! data "aws_sns_topic" "orders" { name = "orders" }
+//! ```
+//!
+//! The plan of `app` then fails, unless it finds a successor: a new topic with the old name. A
+//! successor does not help the readers of an object with data, such as a bucket, because it is
+//! empty.
 
 use gantrycd_identity::ResourceType;
 use gantrycd_identity::stand_in::has_stand_in;

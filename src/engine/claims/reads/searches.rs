@@ -1,4 +1,16 @@
 //! Joins the objects that data sources have found with the rows that own them.
+//!
+//! ```hcl
+//! # network
+//! resource "aws_subnet" "a" { tags = { Tier = "private" } }
+//!
+//! # app: a search. Its state has the ids of the subnets that it has found.
+//! data "aws_subnets" "private" { tags = { Tier = "private" } }
+//! ```
+//!
+//! These ids lead to the rows (the resource instances) of `network`. The search is endangered if
+//! each found object is removed or loses a property, such as a tag. The caller then evaluates its
+//! criteria.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -21,7 +33,8 @@ pub(crate) struct SearchFacts {
     pub(crate) results: Box<[SearchResult]>,
 }
 
-/// The stacks in which a search has found an object. They are few, and only their tags are evaluated.
+/// The stacks in which a search has found an object. They are few, and only their tags are
+/// evaluated.
 #[derive(Clone, Default, Debug)]
 pub(crate) struct SearchedStacks {
     /// A stack stays here after its last search is gone.
@@ -156,8 +169,8 @@ impl ClaimIndex {
         self.searched_stacks.unexamined.iter().copied().collect()
     }
 
-    /// Sets the changed rows of the [unexamined stacks](Self::unexamined_searched_stacks). Returns all
-    /// [search keys](Self::search_keys).
+    /// Sets the changed rows of the [unexamined stacks](Self::unexamined_searched_stacks). Returns
+    /// all [search keys](Self::search_keys).
     pub fn examine_searched_stacks(
         &mut self,
         stacks: Vec<(StackId, Arc<[RowId]>)>,
@@ -211,8 +224,9 @@ impl ClaimIndex {
             .collect()
     }
 
-    /// Those `readers` of an owner whose found objects all change, with the sorted rows of these
-    /// objects. A reader is returned only for the first of these rows, so that a list has one finding.
+    /// Selects the `readers` of an owner whose found objects all change, each with the sorted rows
+    /// of these objects. A reader is returned only for the first of these rows, so that a list has
+    /// one finding.
     pub fn endangered_searches(
         &self,
         owner: RowRef,
@@ -236,6 +250,7 @@ impl ClaimIndex {
         endangered.collect()
     }
 
+    /// Lists the rows that own an id, or with `are_readers` the data sources that have found it.
     /// Owners sort before readers, so the time for them does not depend on the number of readers.
     pub(crate) fn rows_with_id(
         &self,
@@ -250,7 +265,8 @@ impl ClaimIndex {
             .map(|&ClaimEntry { stack, row, .. }| RowRef { stack, row })
     }
 
-    /// A data source for one object records its realm. A list can be in each realm of its stack.
+    /// Whether an id in the result of a data source can mean the object of a row. A data source for
+    /// one object records its realm. A list can be in each realm of its stack.
     fn can_find(&self, reader: RowRef, owner: &StackFacts, row: RowId, id: IdHash) -> bool {
         match self.facts(reader.stack).uses_of_row(reader.row).first() {
             Some(found) => {
@@ -276,8 +292,8 @@ fn has_same_object(versions: [Option<&StackFacts>; 2], row: RowId) -> bool {
         && old.objects.has_same_uses(&new.objects, row)
 }
 
-/// Only objects that a search or a short id can name get an entry. They need an identity, unless
-/// their row is assumed.
+/// Lists the table entries for the ids that a stack owns or has found. Only objects that a search
+/// or a short id can name get an entry. They need an identity, unless their row is assumed.
 fn search_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {
     let entry = |row, id, is_reader| ClaimEntry::for_id(facts.id, row, id, is_reader);
     let owned = facts.ids.owned.ids.iter().filter(|(row, _)| {

@@ -1,8 +1,11 @@
 //! Finds the mentions that can mean an object whose name many others have.
 //!
-//! An equal text then says nothing, so only an attribute that points to the type of the object counts.
-//! 100,000 rows can have such a text, and thousands of objects can lose it. So each name and type is
-//! searched once.
+//! A mention is an id or a name in an attribute. If hundreds of objects are called `worker`, an
+//! equal text says nothing. So only an attribute that points to the type of the object counts, as
+//! `role = "worker"` does for an IAM role.
+//!
+//! 100,000 rows can have such a text, and thousands of objects can lose it. So each name and type
+//! is searched once.
 
 use std::sync::Arc;
 

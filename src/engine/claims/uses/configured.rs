@@ -1,6 +1,8 @@
 //! The ids and names that only the configurations of all stacks have.
 //!
-//! The facts lack them, because finding them is slow. The caller lists them when it first needs them.
+//! Examples are a `vpc_id = "vpc-0a1b2c3d"` that is not applied yet, and the `name` of a new queue.
+//! The facts of a stack lack them, because finding them is slow. The caller lists them when it
+//! first needs them.
 
 use std::sync::Arc;
 
@@ -68,8 +70,9 @@ impl<T> HashIndex<T> {
 }
 
 impl ConfiguredUses {
-    /// `is_applied` says whether the last apply of a stack had a reference. `former` has the objects that
-    /// only an older revision passes on.
+    /// Indexes the ids and names in the arguments of `stacks`. `is_applied` says whether the last
+    /// apply of a stack had a reference. `former` has the objects that only an older revision
+    /// passes on.
     pub fn new(
         stacks: &[(StackId, &ArgumentIds)],
         former: &[(StackId, CarriedObject)],

@@ -1,6 +1,15 @@
 //! Lists the links between stacks: a block has an id or a name of another stack's object.
 //!
-//! A link is no identity and no dependency. It only decides who hears of a change.
+//! ```hcl
+//! # keys: the owner
+//! resource "aws_kms_alias" "data" { name = "alias/data" }
+//!
+//! # jobs: the user
+//! resource "aws_sqs_queue" "jobs" { kms_master_key_id = "alias/data" }
+//! ```
+//!
+//! The link exists whether or not an apply changes the alias. It is no identity and no dependency.
+//! It only decides who hears of a change.
 
 use std::sync::Arc;
 
@@ -218,8 +227,8 @@ impl ClaimIndex {
         self.merge(links)
     }
 
-    /// The links from some stacks through the ids and names that `is_wanted` accepts, in any order. They
-    /// can repeat each other, or a dependency.
+    /// The links from some stacks through the ids and names that `is_wanted` accepts, in any order.
+    /// They can repeat each other, or a dependency.
     pub fn links_by_ids(
         &self,
         stacks: &[StackId],
@@ -267,7 +276,8 @@ impl ClaimIndex {
         links
     }
 
-    /// `None` for one of several values that an argument may get.
+    /// Builds the link from a row or an argument to its owner. Returns `None` if the id is only one
+    /// of several values that the argument may get.
     fn to_link(
         &self,
         stack: StackId,

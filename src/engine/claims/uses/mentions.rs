@@ -1,4 +1,16 @@
 //! Joins the ids that rows mention with the rows that own them.
+//!
+//! ```hcl
+//! # network: the block is deleted, so its row loses the id sg-0a1b2c3d4e5f60718.
+//! resource "aws_security_group" "web" { name = "web" }
+//!
+//! # app: the state has that id in an attribute, which is a mention.
+//! resource "aws_lb" "web" { security_groups = ["sg-0a1b2c3d4e5f60718"] }
+//! ```
+//!
+//! A row is one resource instance. No data source ties `app` to `network`, so only the id shows
+//! that the load balancer needs the group. Most users suffer no harm if a new object, the
+//! successor, gets the same id.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -247,6 +259,7 @@ impl ClaimIndex {
         self.succession(owner) == Succession::Certain
     }
 
+    /// Decides whether a new object gets the id of a row's object.
     fn succession(&self, owner: RowRef) -> Succession {
         let (facts, key) = (self.facts(owner.stack), self.removed_object(owner));
         if (key.as_ref()).is_some_and(|key| self.has_equal_successor(owner, key)) {
@@ -303,8 +316,9 @@ fn has_other_mentions(change: &FactsChange) -> bool {
     !old.eq(new)
 }
 
-/// A lost id sorts before its mentions. The entry of a mention has its position in place of its row:
-/// 100,000 rows can have one text, and a search in each stack would take most of the time.
+/// Lists the table entries for the ids that a stack loses or mentions. A lost id sorts before its
+/// mentions. The entry of a mention has its position in place of its row: 100,000 rows can have one
+/// text, and a search in each stack would take most of the time.
 fn id_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {
     let entry = |row, id, is_reader| ClaimEntry::for_id(facts.id, row, id, is_reader);
     let lost = facts.ids.lost.iter();

@@ -1,7 +1,19 @@
 //! Decides which object a name means, and how good the evidence is.
 //!
-//! Each object with the name is a candidate. The best one wins, and a tie is only possible. An own
-//! object of the user wins each tie.
+//! ```hcl
+//! # iam
+//! resource "aws_iam_role" "orders" { name = "shop-orders" }
+//!
+//! # queues
+//! resource "aws_sqs_queue" "orders" { name = "shop-orders" }
+//!
+//! # app: `role` points to the type of the role, so the queue is not meant.
+//! resource "aws_iam_instance_profile" "app" { role = "shop-orders" }
+//! ```
+//!
+//! Each object with the name is a candidate. It is ranked by its type, its parent and its place:
+//! the provider, account and region. The best one wins, and a tie gives only a possible link. An
+//! object of the stack that has the mention (the name in an attribute) wins each tie.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -168,7 +180,7 @@ impl<'a> NameOwner<'a> {
     }
 }
 
-/// A better candidate is greater.
+/// How well an object fits a mention. A better candidate is greater.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Rank {
     can_warn: bool,
@@ -232,7 +244,8 @@ impl ClaimIndex {
         winners
     }
 
-    /// Whether an object has a name or an id that one of `stack` had in an older revision.
+    /// Whether an heir exists: an object with a name or an id that an object of `stack` had in an
+    /// older revision.
     pub fn has_heir(&self, stack: StackId, name: &ObjectName, configured: &ConfiguredUses) -> bool {
         let mut ids = self.facts(stack).ids.owned.ids.iter();
         let mut namesakes = self.list_candidates(name.id, configured);
@@ -289,7 +302,8 @@ impl ClaimIndex {
         Some(meant.find(|(other, _)| other.is_same(&owner))?.1)
     }
 
-    /// `None` if the mention does not mean this object, even if no other has the name.
+    /// Ranks an object as a candidate for a mention. Returns `None` if the mention does not mean
+    /// this object, even if no other has the name.
     fn rank(
         &self,
         used: &NameUse,
@@ -361,7 +375,8 @@ impl ClaimIndex {
         !rows.is_some_and(is_excluded) && owner.facts.may_be_in_realm_of(owner.row, user)
     }
 
-    /// `None` if the mention does not mean this object.
+    /// Compares the type, the place and the parent of an object with a mention. Returns `None` if
+    /// the mention does not mean this object.
     fn judge(
         &self,
         used: &NameUse,
@@ -406,7 +421,8 @@ impl ClaimIndex {
         Some((rank, grade))
     }
 
-    /// One block can know a parent by its name, and the other by its generated id.
+    /// Whether the parent in which a data source asks is the parent of an object. One block can
+    /// know a parent by its name, and the other by its generated id.
     fn is_same_parent(&self, asked: WordHash, parent: IdHash, configured: &ConfiguredUses) -> bool {
         asked == parent.into()
             || self.list_candidates(parent, configured).any(|owner| {
@@ -454,6 +470,8 @@ fn has_found_other_object(found: &[ObjectUse], owned: &[ObjectUse]) -> bool {
     alike.peek().is_some() && alike.all(|(a, b)| a.id != b.id)
 }
 
+/// Grades the evidence that a mention means the object with `name`. Returns `None` if it is too
+/// weak for a link.
 fn find_grade(
     used: &NameUse,
     name: &ObjectName,
@@ -486,7 +504,8 @@ fn find_grade(
             possible(Uncertainty::OnlyText)
         };
     }
-    // A host has one address in all accounts. Among private zones, that of the same place ranks first.
+    // A host has one address in all accounts. Among private zones, that of the same place ranks
+    // first.
     if name.form == NameForm::Host && fit != Fit::Excluded {
         return match used.guess {
             None => Some(Grade::Named),
@@ -517,7 +536,7 @@ fn find_grade(
             None
         };
     }
-    // A common name needs a second sign: its parent, or an attribute that takes only its type.
+    // A common name needs further evidence: its parent, or an attribute that takes only its type.
     if is_common && (!has_parent || name.parent.is_none() && !pointer.is_complete()) {
         return None;
     }
@@ -536,8 +555,8 @@ fn find_grade(
     }
 }
 
-/// Keeps the objects that are nearest to the user, and marks them as possible. A new object beside a
-/// recorded one is no tie, because it can be its successor.
+/// Keeps the objects that are nearest to the user, and marks them as possible. A new object beside
+/// a recorded one is no tie, because it can be its successor.
 fn break_ties(user: StackId, winners: &mut Vec<(NameOwner, Grade)>) {
     let (total, new_count) = (
         winners.len(),
@@ -569,8 +588,8 @@ fn break_ties(user: StackId, winners: &mut Vec<(NameOwner, Grade)>) {
     });
 }
 
-/// The number of shared words, and of those at the start. `prod/web` is nearer to `prod/network` than
-/// to `dev/network`, or to `dev/web`.
+/// The number of shared words, and of those at the start. `prod/web` is nearer to `prod/network`
+/// than to `dev/network`, or to `dev/web`.
 fn measure_nearness(user: StackId, owner: StackId) -> [usize; 2] {
     let split = |stack: StackId| stack.name().split(|letter: char| !letter.is_alphanumeric());
     let shared = split(owner).filter(|word| split(user).any(|own| own == *word));

@@ -1,4 +1,17 @@
 //! Joins the arguments that read an output or a parameter with the objects that it carries.
+//!
+//! ```hcl
+//! # jobs: the output carries the queue.
+//! output "queue_url" { value = aws_sqs_queue.jobs.url }
+//!
+//! # app
+//! resource "aws_instance" "worker" {
+//!   user_data = base64encode("QUEUE=${data.terraform_remote_state.jobs.outputs.queue_url}")
+//! }
+//! ```
+//!
+//! The state of `app` does not show the URL. Only the reference shows that the instance needs the
+//! queue.
 
 use std::sync::Arc;
 
@@ -84,6 +97,7 @@ pub(crate) fn join_references(
     uses
 }
 
+/// Describes a reference as an argument with the id of the carried object, and grades that use.
 /// `is_alone` says whether the part that the reference reads has no other object.
 fn to_argument(
     reference: &Reference,
@@ -144,7 +158,7 @@ impl ClaimIndex {
             .iter()
             .map(|it| &it.mention)
             .filter(|it| it.is_id() && it.attribute == wanted.attribute);
-        // It shows which entry an argument has selected, and what a policy says of an id.
+        // The state shows which entry an argument has selected, and what a policy says of an id.
         let is_decided = if used.is_former && owner.state.is_known() {
             // The user may have got another value since.
             recorded

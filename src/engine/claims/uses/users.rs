@@ -1,5 +1,13 @@
 //! Answers "who needs this object?", whether or not an apply harms these users.
 //!
+//! ```hcl
+//! # Each block is another kind of user of a VPC that network manages.
+//! data "aws_vpc" "reader" { id = "vpc-0a1b2c3d4e5f60718" }
+//! data "aws_vpcs" "search" { tags = { Name = "main" } }
+//! resource "aws_flow_log" "mention" { vpc_id = "vpc-0a1b2c3d4e5f60718" }
+//! resource "aws_subnet" "content" { vpc_id = "vpc-0a1b2c3d4e5f60718" }
+//! ```
+//!
 //! [`ClaimIndex::users_of`] is the only list of the kinds of users. A caller that treats them
 //! differently must `match` them without a wildcard, so that a new kind is a compile error there.
 
@@ -27,7 +35,8 @@ pub enum User<'a> {
     Search(RowRef),
     /// A resource or a data source whose state or real plan has an id or a name of the object.
     Mention(RowRef, &'a RowMention, Grade),
-    /// A block that has one only in its configuration, or gets one through an output or a parameter.
+    /// A block that has one only in its configuration, or gets one through an output or a
+    /// parameter.
     Argument(RowOrStack, &'a IdArgument, Grade),
     /// A resource that the object contains.
     Content(RowRef, &'a OverlapUse),
