@@ -1,4 +1,8 @@
 //! Searches a snapshot for harm between stacks, and counts what these searches could not compare.
+//!
+//! For example, `network` destroys a subnet whose id `app` still uses. The index of claims joins
+//! the two by that id. The searches here also have the configurations, so they can evaluate whether
+//! `app` keeps the id after its own apply.
 
 pub(crate) mod abandoned_states;
 pub(crate) mod address_arguments;

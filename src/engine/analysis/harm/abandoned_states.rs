@@ -1,4 +1,16 @@
 //! Finds the states that stay at their old address while their configuration gets a new one.
+//!
+//! ```hcl
+//! terraform {
+//!   backend "s3" {
+//!     bucket = "acme-states"
+//!     key    = "prod/shop.tfstate" # was "prod/app.tfstate"
+//!   }
+//! }
+//! ```
+//!
+//! Unless the user migrates the state, the next apply starts without one and creates every resource
+//! again. The stacks that have the configuration of the old state are its heirs.
 
 use crate::DeploymentDifference;
 use gantrycd_plan::moves::select_declared;
@@ -233,7 +245,8 @@ fn find_missing_block(copy: &StackState, heir: &LazyStack) -> Option<DeploymentD
     Some(DeploymentDifference::MissingBlock(missing.to_string()))
 }
 
-/// With an unknown address or a placeholder, the stack may still write the old state.
+/// Whether a stack has a known address whose state may be empty. With an unknown address or a
+/// placeholder, the stack may still write the old state.
 fn may_lack_state(stack: &StackInput) -> bool {
     stack.find_state_address().is_some()
         && !stack.is_template()

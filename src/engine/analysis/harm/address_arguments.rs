@@ -1,4 +1,7 @@
 //! Finds the text that gives a stack its state address, if that is not in its backend block.
+//!
+//! An example is the line `key = "prod/app.tfstate"` in a file for `-backend-config`, or in
+//! Terragrunt's `remote_state`.
 
 use std::path::Path;
 use std::sync::Arc;

@@ -1,4 +1,15 @@
 //! Tells an unedited copy of a stack from an edited one.
+//!
+//! ```hcl
+//! # app
+//! resource "aws_sqs_queue" "jobs" { name = "jobs" }
+//!
+//! # app-copy has the same backend block, but another value.
+//! resource "aws_sqs_queue" "jobs" { name = "jobs-test" }
+//! ```
+//!
+//! Both directories write one state, so each apply undoes the other. A copy that differs only in
+//! comments or formatting would apply the same resources.
 
 use std::hash::{BuildHasher, Hash};
 use std::sync::Arc;
@@ -58,7 +69,8 @@ impl ConfigurationDigest {
         digest
     }
 
-    /// Compares only what both know: one copy may lack the installed modules.
+    /// Whether the configurations differ in a part that both know. One copy may lack the installed
+    /// modules.
     pub(crate) fn differs_from(&self, other: &Self) -> bool {
         let mut parts = self.0.iter();
         parts.any(|(position, own)| other.0.get(position).is_some_and(|it| it != own))

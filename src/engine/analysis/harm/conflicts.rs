@@ -1,4 +1,7 @@
 //! Runs all searches for conflicts, and locates their victims.
+//!
+//! For a deleted bucket, the result has the stacks that manage it too, read it or have its ARN. The
+//! index has no spans, so this module adds the location of each victim, such as its `data` block.
 
 use gantrycd_claims::{
     Conflict, ConflictSubject, IndexSubject, MissingOutput, SharedKey, Victim, Victims,

@@ -1,5 +1,8 @@
 //! Counts the compared resources of a workspace, and gives a reason for the others. This is the
 //! only source of these numbers. It plans only the stacks that the searches for harm need.
+//!
+//! For example, the resources of a stack with an outdated state are not compared. All resources
+//! with one such reason form a gap.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -84,14 +87,16 @@ impl Coverage {
     }
 }
 
-/// Fast enough for each key press, because it leaves out the [cut searches](Snapshot::cut_searches).
+/// Counts the coverage of the workspace. This is fast enough for each key press, because it leaves
+/// out the [cut searches](Snapshot::cut_searches).
 pub fn count_coverage(snapshot: &Snapshot, settings: &StateSettings, now: SystemTime) -> Coverage {
     sum_workspace(snapshot, snapshot, None, settings, now).finish(snapshot)
 }
 
-/// `review` has the same stacks after the comparison with a revision. Its assumed states count
-/// for nothing, but it knows more removals and edits, and so more uses that are in doubt. With a
-/// `change`, only the gaps count that can hide one of its effects.
+/// Counts the coverage of the workspace, including the searches that ended at a limit. `review` has
+/// the same stacks after the comparison with a revision. Its assumed states count for nothing, but
+/// it knows more removals and edits, and so more uses that are in doubt. With a `change`, only the
+/// gaps count that can hide one of its effects.
 pub fn count_reviewed_coverage(
     snapshot: &Snapshot,
     review: &Snapshot,
@@ -215,6 +220,7 @@ impl CoverageSum<'_> {
         }
     }
 
+    /// Moves the resources that an apply may replace, and that other stacks need, into a gap.
     fn add_possible_replacements(&mut self, snapshot: &Snapshot, stack: &LazyStack) {
         for (row, address) in &stack.outline.coverage.doubtful_rows {
             let (stack, row) = (stack.id, *row);
@@ -227,6 +233,7 @@ impl CoverageSum<'_> {
         }
     }
 
+    /// Adds a gap for each resource whose unknown parent may be one that another stack removes.
     fn add_hidden_parents(&mut self, snapshot: &Snapshot, stack: &LazyStack) {
         for (content, address) in &stack.outline.coverage.hidden_parents {
             let removed =

@@ -1,5 +1,8 @@
 //! Lists the searches for harm that have ended at a limit.
 //!
+//! For example, the next value of an output is followed through only a few stacks that pass it on.
+//! The harm for a reader behind them would be missed, so that search counts as cut.
+//!
 //! Each result about a stack carries its limits, also in the cache. They count only while a search
 //! needs that result. So the list does not depend on earlier edits or runs.
 
@@ -25,7 +28,7 @@ pub struct CutSearch {
     pub is_for_move: bool,
 }
 
-/// Sorted by stack.
+/// The searches that a limit has ended, sorted by stack.
 #[derive(Clone, Default)]
 pub struct CutSearches(pub BTreeSet<CutSearch>);
 
@@ -69,7 +72,7 @@ impl CutSearches {
     }
 }
 
-/// Runs the searches that no check has run yet.
+/// Collects the cuts of all searches. It runs the searches that no check has run yet.
 pub(crate) fn find_cut_searches(snapshot: &Snapshot) -> CutSearches {
     let mut cuts = CutSearches::default();
     let mut owners = BTreeSet::from_iter(snapshot.claims.losses().map(|(owner, _)| owner.stack));

@@ -1,4 +1,11 @@
 //! Lists the objects with data that an apply destroys, and that no finding about a move names.
+//!
+//! ```hcl
+//! # This block is deleted, and no other stack gains one like it.
+//! resource "aws_dynamodb_table" "orders" { name = "orders" }
+//! ```
+//!
+//! The apply destroys the table with its items, whether or not another stack uses it.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +14,8 @@ use rayon::prelude::*;
 
 use crate::Snapshot;
 
-/// A deletion is mostly intended. But it can also be half of a move that nothing shows.
+/// Lists the rows that lose their data outside of a known move. A deletion is mostly intended. But
+/// it can also be half of a move that nothing shows.
 pub fn find_data_losses(snapshot: &Snapshot) -> Vec<RowRef> {
     let moving = list_named_moves(snapshot);
     let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();

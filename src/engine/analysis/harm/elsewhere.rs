@@ -1,7 +1,15 @@
 //! Compares the stacks of the workspace with those of other repositories.
 //!
-//! A second [`ClaimIndex`] has the facts of both. So the findings within the workspace never depend
-//! on the organization index.
+//! ```hcl
+//! # This repository: the block is deleted.
+//! resource "aws_sqs_queue" "jobs" { name = "jobs" }
+//!
+//! # Another repository has published this read to the organization index, a shared database.
+//! data "aws_sqs_queue" "jobs" { name = "jobs" }
+//! ```
+//!
+//! A second [`ClaimIndex`] has the facts of both, and finds the broken reader. So the findings
+//! within the workspace never depend on the organization index.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -75,13 +83,15 @@ impl Snapshot {
         elsewhere.unwrap_or(&self.claims)
     }
 
-    /// `None` for a row of the workspace.
+    /// The published form of a row of another repository. Returns `None` for a row of the
+    /// workspace.
     pub fn row_elsewhere(&self, row: RowRef) -> Option<&Arc<IndexRow>> {
         let stack = self.elsewhere.as_ref()?.others.stacks.get(&row.stack)?;
         Some(&stack.uses[row.row.index()].row)
     }
 
-    /// `None` for a stack of the workspace.
+    /// The first published row of a stack of another repository. Returns `None` for a stack of the
+    /// workspace.
     pub fn first_row_elsewhere(&self, stack: StackId) -> Option<&IndexRow> {
         self.row_elsewhere(RowRef {
             stack,
@@ -181,7 +191,8 @@ impl Snapshot {
         address.map_or("resource", |it| object_noun(&it.resource_type))
     }
 
-    /// `aws_s3_bucket.logs of live/web`, also for a row of another repository. A stack has its name.
+    /// Names a row as in `aws_s3_bucket.logs of live/web`, also one of another repository. A whole
+    /// stack gets only its name.
     pub fn describe_party(&self, party: impl Into<RowOrStack>) -> String {
         let party = party.into();
         let Some(row) = party.row() else {

@@ -1,4 +1,15 @@
 //! Runs all searches for applies that must wait for other applies.
+//!
+//! ```hcl
+//! # network: this block is deleted.
+//! resource "aws_security_group" "old" { name = "old" }
+//!
+//! # app: the edit takes the id of that group out of the list, but the state still has it.
+//! resource "aws_lb" "web" { security_groups = ["sg-0a1b2c3d4e5f60718"] }
+//! ```
+//!
+//! The change is safe only if `app` is applied first. In such a conflict, the stack that must wait
+//! is the cause, and the stacks that it waits for are the victims.
 
 use std::collections::BTreeSet;
 
@@ -40,7 +51,8 @@ pub fn find_order_conflicts(snapshot: &Snapshot) -> Vec<Conflict> {
     conflicts
 }
 
-/// A stack forgets an object only after its import, so that the object is always in a state.
+/// Makes the old stack of a move wait for the new one. A stack should forget an object only after
+/// its import, so that the object is always in a state.
 fn add_waits_for_imports(snapshot: &Snapshot, conflicts: &mut Vec<Conflict>) {
     let mut waits =
         DiGraphMap::<_, ()>::from_edges(conflicts.iter().flat_map(Conflict::stack_pairs));

@@ -1,6 +1,17 @@
 //! Finds the readers that do not fail with the next outputs of other stacks, but destroy an object.
 //!
-//! A state keeps no values of outputs, so only a second plan of the reader shows that.
+//! ```hcl
+//! # base: the value was "shop".
+//! output "prefix" { value = "store" }
+//!
+//! # app: the new name replaces the table, and its items are lost.
+//! resource "aws_dynamodb_table" "orders" {
+//!   name = "${data.terraform_remote_state.base.outputs.prefix}-orders"
+//! }
+//! ```
+//!
+//! A stored state keeps no values of outputs, so only a second plan of the reader shows that. A
+//! value is also followed through the stacks that pass it on in their own outputs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -54,6 +65,7 @@ struct GivenOutputs {
 }
 
 impl GivenOutputs {
+    /// Returns the outputs with each cause but `name` unknown, to try that output alone.
     fn hide_other_causes(&self, name: &ArcStr) -> Value {
         let others = self.causes.iter().filter(|(other, _)| other != name);
         let unknown = others.map(|(other, _)| ValueEntry::new(other, Value::unknown()));
@@ -80,7 +92,8 @@ struct LaterPlan {
     limits: ExceededLimits,
 }
 
-/// The part of a [`LaterPlan`] that the readers of its stack need first. It has no values, so it is cached.
+/// The part of a [`LaterPlan`] that the readers of its stack need first. It has no values, so it is
+/// cached.
 #[derive(Clone, Default, Hash, Serialize, Deserialize)]
 struct PassedOutputs {
     /// The outputs that only this plan knows, each with its origin.
@@ -89,7 +102,8 @@ struct PassedOutputs {
     limits: ExceededLimits,
 }
 
-/// Most edits of an owner leave its outputs as they are.
+/// The last later plan of a stack, with the outputs that it got. It can often be reused, because
+/// most edits of an owner leave its outputs as they are.
 type LastPlan = Mutex<Option<(Vec<GivenOutputs>, Arc<LaterPlan>)>>;
 
 /// The losses of objects that hold data, or that further stacks need, and all dropped instances.
@@ -206,7 +220,8 @@ fn may_lose_much(snapshot: &Snapshot, stack: &LazyStack) -> bool {
                 .any(|it| it.owner.row().is_some()))
 }
 
-/// The outputs that a stack passes on from others. `depth` counts it and the stacks before it that do so.
+/// The outputs that a stack passes on from others. `depth` counts it and the stacks before it that
+/// do so.
 fn find_passed_outputs(snapshot: &Snapshot, id: StackId, depth: usize) -> PassedOutputs {
     if depth == 0 || !snapshot.claims.has_stack(id) || list_owners(snapshot, id).is_empty() {
         return PassedOutputs::default();
@@ -251,6 +266,7 @@ fn digest_given_outputs(snapshot: &Snapshot, reader: StackId, depth: usize) -> D
     builder.build()
 }
 
+/// Plans a reader with the next outputs, and blames one output for each further removal.
 fn find_losses(snapshot: &Snapshot, stack: &LazyStack) -> Limited<Vec<OutputLoss>> {
     let (depth, mut limits) = (Limit::PassingStacks.maximum(), ExceededLimits::new());
     let given = list_given_outputs(snapshot, stack.id, depth, &mut limits);
@@ -300,6 +316,8 @@ fn blame(snapshot: &Snapshot, row: RowRef, given: &[GivenOutputs]) -> Option<Out
     cause.map(|(_, (_, origin))| origin.clone())
 }
 
+/// Lists the next outputs of each state from which a reader may get another value. It follows them
+/// through `depth` stacks that pass them on.
 fn list_given_outputs(
     snapshot: &Snapshot,
     reader: StackId,
@@ -348,6 +366,7 @@ fn list_given_outputs(
     given
 }
 
+/// Plans a stack with the `given` outputs, and compares the result with its usual plan.
 fn plan_later(snapshot: &Snapshot, stack: &LazyStack, given: &[GivenOutputs]) -> Arc<LaterPlan> {
     if given.is_empty() {
         return Arc::default();

@@ -1,7 +1,19 @@
 //! Finds the effects of a stack's next apply on the stacks that evaluate its outputs.
 //!
-//! A reader is planned with the recorded outputs. The owner's prediction counts only here, so an edit
-//! of the owner plans no reader again.
+//! ```hcl
+//! # db: the key was `host`.
+//! output "db" { value = { address = "db.internal" } }
+//!
+//! # app
+//! locals { host = data.terraform_remote_state.db.outputs.db.host }
+//! ```
+//!
+//! The output keeps its name, but `app` fails once `db` is applied. A rehearsal shows that: it
+//! evaluates the reader with the outputs that the owners have after their next applies. A misfit is
+//! a read that fails with the recorded outputs too.
+//!
+//! A reader is planned with the recorded outputs. The owner's prediction counts only here, so an
+//! edit of the owner plans no reader again.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -156,6 +168,7 @@ pub(crate) fn add_cut_reads(snapshot: &Snapshot, reader: StackId, cuts: &mut Cut
     }
 }
 
+/// Evaluates a reader with the next outputs of its owners, once for each snapshot.
 fn rehearse(snapshot: &Snapshot, reader: StackId) -> Arc<ReadVerdicts> {
     let known = &snapshot.outputs.verdicts;
     if let Some(verdicts) = known.get(&reader) {
@@ -250,9 +263,9 @@ pub(super) fn digest_read_outputs(
     outputs.digest(|name| may_read_any || facts.may_use_output(state, name))
 }
 
-/// An edited owner may be applied already, and an edited reader needs no change of its owner to
-/// fail. So these reads get a rehearsal even if no output differs from its state. `edited` has
-/// the older versions.
+/// Lists the reads of states whose reader or owner the change under review edits. An edited owner
+/// may be applied already, and an edited reader needs no change of its owner to fail. So these
+/// reads get a rehearsal even if no output differs from its state. `edited` has the older versions.
 pub(crate) fn find_reviewed_reads(
     snapshot: &Snapshot,
     edited: &BTreeMap<StackId, Arc<LazyStack>>,
@@ -307,7 +320,8 @@ fn is_reviewed(snapshot: &Snapshot, state: &StateAddress, reader: StackId) -> bo
         .is_some_and(|readers| readers.contains(&reader))
 }
 
-/// `None` also if several stacks write the state, because the last apply then decides.
+/// The stack whose outputs a state has. Returns `None` if there is none, or if several stacks write
+/// the state, because the last apply then decides.
 fn find_output_owner(snapshot: &Snapshot, state: &StateAddress) -> Option<StackId> {
     match snapshot.claims.states.owners(state) {
         [only] => Some(*only),

@@ -1,4 +1,18 @@
-//! Finds the readers that fail, or destroy an object, with the next value of another stack's parameter.
+//! Finds the readers that fail, or destroy an object, with the next value of another stack's
+//! parameter.
+//!
+//! ```hcl
+//! # base
+//! resource "aws_ssm_parameter" "table" {
+//!   name  = "/shop/table"
+//!   type  = "String"
+//!   value = "orders-v2" # was "orders"
+//! }
+//!
+//! # app: the new name replaces the table.
+//! data "aws_ssm_parameter" "table" { name = "/shop/table" }
+//! resource "aws_dynamodb_table" "orders" { name = data.aws_ssm_parameter.table.value }
+//! ```
 //!
 //! No state keeps such a value here, so only a second evaluation of the reader shows that.
 
@@ -41,7 +55,8 @@ struct ValueRead {
     value: Digest,
 }
 
-/// Sorted.
+/// Lists the failures and the great losses that the next values of parameters cause, sorted. A loss
+/// is great if the object holds data, or further stacks need it.
 pub(crate) fn find_value_harms(snapshot: &Snapshot, cuts: &mut CutSearches) -> Vec<ValueHarm> {
     let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
     let by_reader =
@@ -114,6 +129,7 @@ fn find_value(snapshot: &Snapshot, row: RowRef) -> Option<Value> {
     values.get(&row.row)?.clone()
 }
 
+/// Evaluates a reader with the next values, and blames one value for each effect.
 fn try_values(
     snapshot: &Snapshot,
     stack: &LazyStack,

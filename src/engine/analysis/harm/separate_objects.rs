@@ -1,5 +1,16 @@
-//! Decides whether equal identities are different objects: a copied block repeats its identity tag, and
-//! an ignore comment can stand for a realm.
+//! Decides whether equal identities are different objects: a copied block repeats its identity tag,
+//! and an ignore comment can stand for a realm.
+//!
+//! ```hcl
+//! # A copy of the block of "acme-logs". It has a new name, but the old tag.
+//! resource "aws_s3_bucket" "assets" {
+//!   bucket = "acme-assets"
+//!   tags   = { "gantrycd:resource-identity" = "logs" }
+//! }
+//! ```
+//!
+//! Both resources have one identity, but their ARNs differ. So destroying one bucket leaves the
+//! other.
 
 use std::collections::BTreeSet;
 
@@ -74,7 +85,8 @@ pub(super) fn may_be_separate(snapshot: &Snapshot, key: &ObjectKey, rows: [RowRe
     }
 }
 
-/// The realms that the types with tags have in a stack. `None` if they opt out, or if the realm is unknown.
+/// The realms that the types with tags have in a stack. `None` if they opt out, or if the realm is
+/// unknown.
 fn list_realms(stack: &Stack) -> Option<BTreeSet<&str>> {
     let mut realms = BTreeSet::from_iter(stack.realms.iter().map(Realm::as_str));
     for tags in stack

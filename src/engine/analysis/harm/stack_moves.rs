@@ -1,7 +1,16 @@
 //! Finds the objects that move from one stack to another.
 //!
-//! Common [signs](MoveSign) choose the pairs of stacks, and the planner pairs their resources. If an
-//! object fits several stacks, the best evidence wins.
+//! ```hcl
+//! # This block is cut from app, and pasted into db.
+//! resource "aws_dynamodb_table" "orders" { name = "orders" }
+//! ```
+//!
+//! Without a `removed` block, `app` destroys the table. Without an `import` block, `db` tries to
+//! create it again.
+//!
+//! A [sign](MoveSign) is a hash that the old and the new resource share, such as that of their id
+//! or address. Common signs choose the pairs of stacks, and the planner pairs their resources. If
+//! an object fits several stacks, the best evidence wins.
 
 pub(crate) mod matching;
 mod stack_move;
@@ -30,7 +39,7 @@ pub use stack_move::StackMove;
 /// The code of the finding, which a comment in the new stack can allow.
 pub const UNFINISHED_MOVE: &str = "unfinished-move";
 
-/// Sorted by the old and then by the new stack.
+/// Finds all moves, sorted by the old and then by the new stack.
 pub(crate) fn find_stack_moves(snapshot: &Snapshot, cuts: &mut CutSearches) -> Vec<StackMove> {
     let mut moves = compare_pairs(snapshot, |_| true, cuts);
     keep_best(snapshot, &mut moves);
@@ -55,7 +64,8 @@ pub(crate) fn find_stack_moves(snapshot: &Snapshot, cuts: &mut CutSearches) -> V
     moves
 }
 
-/// A limit hides nothing if another sign has shown where each object of the stack goes.
+/// Whether an object may leave a stack without a known destination. A limit hides nothing if
+/// another sign has shown where each object of the stack goes.
 fn has_unpaired_rows(snapshot: &Snapshot, stack: StackId, moves: &[StackMove]) -> bool {
     let own = moves[moves.partition_point(|it| it.from < stack)..].iter();
     let objects = own
@@ -88,7 +98,7 @@ fn compare_pairs(
     Vec::from_iter(pairs.into_iter().filter_map(compare))
 }
 
-/// By the old and the new stack.
+/// Finds the signs that leave one stack and arrive in another, by the old and the new stack.
 fn find_common_signs(
     snapshot: &Snapshot,
     cuts: &mut CutSearches,
@@ -170,6 +180,8 @@ fn may_gain(
         || 2 * blocks().filter(|it| is_leaving(it)).count() > blocks().count()
 }
 
+/// Finds the objects that go from one stack to another. Returns `None` if the evidence is too weak
+/// for a move.
 fn compare_stacks(
     snapshot: &Snapshot,
     from: StackId,
@@ -259,7 +271,8 @@ fn is_merged_into(snapshot: &Snapshot, old: &LazyStack, new: &LazyStack) -> bool
         && (new.local_state().is_some() || is_older_stack || is_absorbed(snapshot, old, new))
 }
 
-/// Without a revision, a state beside no configuration may belong to another tool or checkout.
+/// Whether the configuration of a stack was deleted. Without a revision, a state beside no
+/// configuration may belong to another tool or checkout.
 fn is_deleted(snapshot: &Snapshot, stack: &LazyStack) -> bool {
     match &snapshot.revision {
         Some(revision) if revision.successor(stack.id).is_none() => true,
@@ -322,8 +335,8 @@ fn has_other_login(old: &LazyStack, new: &LazyStack, object: &MovedObject) -> bo
         && new.logs_in_apart(old, provider)
 }
 
-/// One new bucket is compared with each stack that loses a bucket. So the cache remembers the pairs
-/// without a common object.
+/// Pairs the objects that leave `old` with the new resources of `new`. One new bucket is compared
+/// with each stack that loses a bucket. So the cache remembers the pairs without a common object.
 fn pair_objects(
     snapshot: &Snapshot,
     old: &LazyStack,
@@ -345,7 +358,8 @@ fn pair_objects(
     found.unwrap_or_else(find)
 }
 
-/// An import would then only add to a duplicate.
+/// Whether a further resource outside of `new` has the object, and keeps it. An import would then
+/// only add to a duplicate.
 fn stays_in_third_stack(snapshot: &Snapshot, old: RowRef, new: StackId) -> bool {
     snapshot
         .claims
@@ -412,7 +426,8 @@ pub fn declaration_locations(
     locations
 }
 
-/// `None` for a remote state.
+/// Whether the local state file of a stack exists. Returns `None` for a remote state or an unknown
+/// address.
 pub(crate) fn has_state_file(stack: &LazyStack) -> Option<bool> {
     let is_local = matches!(stack.find_state_address()?, StateAddress::File(_));
     is_local.then(|| stack.local_state().is_some())

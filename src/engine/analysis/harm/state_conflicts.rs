@@ -1,4 +1,17 @@
 //! Finds different configurations that write one state, and what the apply of each destroys.
+//!
+//! ```hcl
+//! # billing has copied this block from shop, and kept the key.
+//! terraform {
+//!   backend "s3" {
+//!     bucket = "acme-states"
+//!     key    = "shop.tfstate"
+//!   }
+//! }
+//! ```
+//!
+//! The apply of `billing` finds the resources of `shop` in its state. It has no blocks for them, so
+//! it destroys them.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -55,7 +68,8 @@ pub(crate) fn find_state_conflicts(snapshot: &Snapshot, address: &StateAddress) 
     conflicts
 }
 
-/// Sorted by cause, and then the worst first.
+/// Finds the conflicts between the stacks of the workspace that write one state. They are sorted by
+/// cause, and then the worst comes first.
 fn compare_owners(snapshot: &Snapshot, address: &StateAddress) -> Vec<Conflict> {
     let owners = snapshot.claims.states.owners(address);
     if owners.len() < 2 || matches!(address, StateAddress::Unit(_)) {
@@ -100,8 +114,9 @@ fn compare_owners(snapshot: &Snapshot, address: &StateAddress) -> Vec<Conflict> 
     conflicts.collect()
 }
 
-/// Twins have no conflict, so their pairs need no comparison. A template with an unfinished backend
-/// can have thousands of copies.
+/// Whether two writers have equal configurations and state versions, and remove no object. Twins
+/// have no conflict, so their pairs need no comparison. A template with an unfinished backend can
+/// have thousands of copies.
 fn are_twins(first: &StateWriter, second: &StateWriter) -> bool {
     // Stacks for Terraform workspaces are quick to compare, and need no digest.
     !first.addresses(second).is_empty()
@@ -191,14 +206,16 @@ impl<'a> StateWriter<'a> {
         }
     }
 
-    /// It has hashes of secrets, so it is not cached.
+    /// The digest of the stack's configuration. It has hashes of secrets, so it stays out of the
+    /// cache on disk.
     fn digest(&self) -> &ConfigurationDigest {
         self.stack
             .answers
             .get_or_init(|| ConfigurationDigest::new(&self.stack.evaluation_context()))
     }
 
-    /// The states that it writes. If either stack was applied in `default`, assume that both use it.
+    /// The states that it writes. If either stack was applied in `default`, assume that both use
+    /// it.
     fn addresses(&self, other: &Self) -> &[StateAddress] {
         match &self.written {
             WrittenStates::Selected(addresses) => addresses,
@@ -223,7 +240,8 @@ impl<'a> StateWriter<'a> {
     }
 }
 
-/// A stack overwrites the state of all other writers, and may destroy resources of some.
+/// Builds the conflicts that one stack causes. It overwrites the state of all other writers, and
+/// may destroy resources of some.
 fn conflicts_of(stack: StackId, losses: &Losses) -> impl Iterator<Item = Conflict> + use<> {
     let destroyed = losses.iter().flat_map(|(other, addresses)| {
         addresses.iter().map(|address| Victim {
@@ -246,7 +264,8 @@ fn conflicts_of(stack: StackId, losses: &Losses) -> impl Iterator<Item = Conflic
     })
 }
 
-/// The index has no configuration, so only a planned change shows that the two stacks differ.
+/// Finds the conflict with a stack of another repository that writes the same state. The index has
+/// no configuration, so only a planned change shows that the two stacks differ.
 fn conflict_elsewhere(stack: &Stack, other: StackId, published: &[OtherUse]) -> Option<Conflict> {
     let managed =
         published

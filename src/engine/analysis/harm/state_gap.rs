@@ -1,5 +1,8 @@
 //! Decides whether a stack has a current state. It plans no stack, because each `check` asks this
 //! for all stacks.
+//!
+//! For example, a stack with an S3 backend has a gap if `refresh` has never fetched its state, or
+//! if its `key` has changed since.
 
 use std::time::SystemTime;
 
@@ -61,8 +64,8 @@ impl StateGap {
     }
 }
 
-/// `None` if the stack has a current state, or needs none: it was never applied, or it stands
-/// for a Terraform workspace that cannot exist.
+/// Finds the reason why a stack has no current state. Returns `None` if it has one, or needs none:
+/// it was never applied, or it stands for a Terraform workspace that cannot exist.
 pub fn find_state_gap(
     snapshot: &Snapshot,
     stack: &LazyStack,

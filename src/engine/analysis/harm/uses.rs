@@ -1,4 +1,7 @@
-//! Who needs an object, and who is harmed if an apply takes it away?
+//! Finds the stacks that need an object, and those that are harmed if an apply takes it away.
+//!
+//! Another stack can need a VPC through a data source, through a search by tags, or because it has
+//! the id in an argument such as `vpc_id`.
 
 pub(crate) mod configured_ids;
 mod harm;

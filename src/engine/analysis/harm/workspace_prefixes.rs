@@ -1,5 +1,16 @@
 //! Finds the directories that have copied the `workspace_key_prefix` of another.
 //!
+//! ```hcl
+//! # billing has copied this block from the directory shop.
+//! terraform {
+//!   backend "s3" {
+//!     bucket               = "acme-states"
+//!     key                  = "terraform.tfstate"
+//!     workspace_key_prefix = "shop"
+//!   }
+//! }
+//! ```
+//!
 //! Directories with one key can keep their states apart by their prefixes, or by the names of their
 //! Terraform workspaces. Only in the first case is an equal prefix a shared state.
 
@@ -13,7 +24,9 @@ use gantrycd_plan::LazyStack;
 pub(crate) struct CopiedPrefixes<'a>(BTreeSet<&'a str>);
 
 impl<'a> CopiedPrefixes<'a> {
-    /// `stacks` have one address in the `default` workspace.
+    /// Finds the copied prefixes among `stacks`, which have one address in the `default` workspace.
+    /// A shared prefix counts if it is named after one of its directories, or if there are at least
+    /// as many unique prefixes as copies of it.
     pub(crate) fn find(stacks: impl Iterator<Item = &'a LazyStack>) -> Self {
         let mut users: BTreeMap<&str, BTreeSet<&Path>> = BTreeMap::new();
         for stack in stacks {

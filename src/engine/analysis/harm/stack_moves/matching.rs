@@ -1,4 +1,12 @@
 //! Gives each old object at most one destination, and each new resource at most one origin.
+//!
+//! ```hcl
+//! # This block leaves dev/app and prod/app, and arrives in dev/network and prod/network.
+//! resource "aws_vpc" "main" { cidr_block = "10.0.0.0/16" }
+//! ```
+//!
+//! That gives four candidates. If their evidence is equal, the stacks whose names share the most
+//! words form a pair: `prod/app` and `prod/network`.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;

@@ -1,4 +1,7 @@
 //! One move between two stacks, and how much is known about it.
+//!
+//! For example, a bucket and its policy go from `app` to `storage`. The move is finished once `app`
+//! has `removed` blocks for both, and `storage` has `import` blocks.
 
 use gantrycd_claims::RowRef;
 use gantrycd_inputs::project::StackId;
@@ -29,14 +32,16 @@ pub struct StackMove {
     pub rival: Option<StackId>,
     /// Whether the base has the move too. A colleague may then have applied the opposite one.
     pub is_in_base: bool,
-    /// The stack from which the change really cuts blocks, if `from` has given its objects up before.
+    /// The stack from which the change really cuts blocks, if `from` has given its objects up
+    /// before.
     pub other_origin: Option<StackId>,
     /// Whether the logins differ, and nothing shows that `to` reaches the objects.
     pub has_other_login: bool,
 }
 
 impl StackMove {
-    /// Drops the objects whose "new" resource is deployed already, as that of another environment is.
+    /// Drops the objects whose "new" resource is deployed already, as that of another environment
+    /// is.
     pub(super) fn compare_with_base(&mut self, snapshot: &Snapshot) {
         let Some(revision) = &snapshot.revision else {
             return;
@@ -81,7 +86,8 @@ impl StackMove {
         (self.objects.iter()).all(|it| !it.is_destroyed && it.arrival == Arrival::Imported)
     }
 
-    /// Like [`Self::is_new`], but only certain enough for a warning.
+    /// Whether the resources of `to` seem not to be applied yet. Unlike [`Self::is_new`], this is
+    /// only certain enough for a warning.
     pub fn seems_new(&self) -> bool {
         self.is_new || self.lacks_state_file
     }
@@ -121,7 +127,8 @@ impl StackMove {
         self.keeps_environment() == Some(false) && self.best_evidence() < MoveEvidence::Name
     }
 
-    /// `None` unless the names of both stacks show their environment.
+    /// Whether both stacks have one environment, as `shop@prod` and `orders@prod` do. Returns
+    /// `None` unless both names show it.
     pub(super) fn keeps_environment(&self) -> Option<bool> {
         let [old, new] = [self.from, self.to].map(|it| it.name().rsplit_once('@'));
         Some(old?.1 == new?.1)

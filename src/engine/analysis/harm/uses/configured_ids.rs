@@ -1,4 +1,13 @@
 //! Lists the ids in the arguments of all stacks.
+//!
+//! ```hcl
+//! # app: this block is not applied yet, and network deletes the security group.
+//! resource "aws_lb" "web" { security_groups = ["sg-0a1b2c3d4e5f60718"] }
+//! ```
+//!
+//! No state shows this use, so the argument must be evaluated. This module also selects the losses
+//! (the resources whose apply ends an id) that must be checked again after an edit of such
+//! arguments.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +22,8 @@ use crate::{MAX_ACTIVE_STACKS, Snapshot};
 /// Up to this number of losses, each is checked again after any edit.
 const FEW_LOSSES: usize = 16;
 
-/// The first call waits for other threads, so the caller must hold no lock.
+/// Returns the ids and names in the configurations of all stacks. The first call waits for other
+/// threads, so the caller must hold no lock.
 pub fn configured_uses(snapshot: &Snapshot) -> &ConfiguredUses {
     get_or_compute(&snapshot.overview.configured_uses, || {
         let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
@@ -53,7 +63,8 @@ fn list_former_objects(snapshot: &Snapshot) -> Vec<(StackId, CarriedObject)> {
     found
 }
 
-/// A reference that the change under review adds gets the value after the owner's apply.
+/// Whether the last apply of a stack is taken to have had a reference. A reference that the change
+/// under review adds gets the value after the owner's apply.
 fn is_applied(snapshot: &Snapshot, stack: StackId, reference: &Reference) -> bool {
     let Some(revision) = snapshot.revision.as_ref().filter(|it| it.edits(stack)) else {
         return true;
@@ -68,7 +79,8 @@ fn is_applied(snapshot: &Snapshot, stack: StackId, reference: &Reference) -> boo
         .any(|old| old.carrier.overlaps(&reference.carrier))
 }
 
-/// Call this before you search some keys side by side. Otherwise each thread would list all uses.
+/// Lists the configured uses in advance, if a row loses ids under one of the keys. Call this before
+/// you search some keys side by side. Otherwise each thread would list all uses.
 pub fn prepare_users(snapshot: &Snapshot, keys: &[SharedKey]) {
     if keys
         .iter()

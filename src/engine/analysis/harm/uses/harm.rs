@@ -1,5 +1,18 @@
 //! Finds the users that an apply harms, because it takes away their object, its id or its tags.
 //!
+//! ```hcl
+//! # events: this block is deleted.
+//! resource "aws_sns_topic" "alerts" { name = "alerts" }
+//!
+//! # app reads the topic.
+//! data "aws_sns_topic" "alerts" { name = "alerts" }
+//!
+//! # monitoring mentions its id.
+//! resource "aws_cloudwatch_metric_alarm" "cpu" {
+//!   alarm_actions = ["arn:aws:sns:eu-west-1:111122223333:alerts"]
+//! }
+//! ```
+//!
 //! One conflict has the readers, the ids and the searches together, so that one finding names all
 //! stacks.
 
@@ -30,6 +43,8 @@ pub(crate) fn find_harmed_users(snapshot: &Snapshot, owner: RowRef) -> Vec<Confl
     Vec::from_iter(indexes.flat_map(|claims| find_in_index(snapshot, claims, owner)))
 }
 
+/// Finds the conflicts between a row and its users in one index. It sorts the users into readers,
+/// searches and users of an id, and decides the harm for each kind.
 #[deny(clippy::wildcard_enum_match_arm)]
 fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec<Conflict> {
     let object = claims
@@ -121,8 +136,8 @@ fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec
     conflicts
 }
 
-/// The ids and names that no longer serve the users of a row's object after its apply. The second list
-/// has the names that a new object gets, but without the data.
+/// The ids and names that no longer serve the users of a row's object after its apply. The second
+/// list has the names that a new object gets, but without the data.
 fn list_lost_hashes(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> [Vec<IdHash>; 2] {
     let Some(lost) = claims.lost_ids(owner) else {
         return Default::default();
@@ -217,7 +232,8 @@ fn find_harmed_ids(
     [staying, leaving]
 }
 
-/// A data source that takes its name from an output of the owner may follow it to a new object.
+/// Adds a doubt to each data source that takes its name from a changing output of the owner,
+/// because it may follow that output to a new object.
 fn doubt_names_from_outputs(snapshot: &Snapshot, conflict: &mut Conflict) {
     let owner = conflict.causes[0].stack;
     for victim in conflict.victims.to_mut() {

@@ -1,4 +1,16 @@
 //! Decides whether the users of an object's id still have it after their own next apply.
+//!
+//! ```hcl
+//! # The states of both stacks have sg-0a1b2c3d4e5f60718, which network deletes.
+//!
+//! # shop stays: it keeps the id, so it is harmed.
+//! resource "aws_lb" "web" { security_groups = ["sg-0a1b2c3d4e5f60718"] }
+//!
+//! # billing leaves: it has another id, so it only must be applied first.
+//! resource "aws_lb" "api" { security_groups = ["sg-0f9e8d7c6b5a40312"] }
+//! ```
+//!
+//! If the argument is unknown, the user counts as staying, with a doubt.
 
 use std::collections::BTreeMap;
 
@@ -45,6 +57,8 @@ impl<'a> IdUsers<'a> {
         }
     }
 
+    /// Adds a row whose state or real plan has the id, as staying or leaving. A row that does not
+    /// need the object is left out.
     pub(crate) fn add_mention(&mut self, row: RowRef, used: &RowMention, grade: Grade) {
         let snapshot = self.snapshot;
         let mut user = Victim {
@@ -93,7 +107,8 @@ impl<'a> IdUsers<'a> {
         self.add_staying(user);
     }
 
-    /// Whether an attribute of an unread block repeats a resource of the owner, which links both objects.
+    /// Whether an attribute of an unread block repeats a resource of the owner, which links both
+    /// objects.
     fn is_attached_by_owner(&self, row: RowRef, used: &RowMention) -> bool {
         let (claims, Some(owner)) = (&self.snapshot.claims, self.owner) else {
             return false;
@@ -140,6 +155,7 @@ impl<'a> IdUsers<'a> {
         }) && !selects_entry(self.snapshot.stack(row), row.row, self.full_id)
     }
 
+    /// Adds a block whose configuration has the id, as staying.
     pub(crate) fn add_argument(&mut self, party: RowOrStack, argument: &IdArgument, grade: Grade) {
         // `find_unknown_uses` names it in the coverage.
         if argument.gap.is_some() {
@@ -162,7 +178,7 @@ impl<'a> IdUsers<'a> {
         });
     }
 
-    /// Keeps the worse harm, if an attribute has the id twice.
+    /// Adds a user that keeps the id. If an attribute has the id twice, the worse harm counts.
     pub(crate) fn add_staying(&mut self, user: Victim) {
         let key = (user.party, user.part.clone());
         let known = self.staying.get(&key);
@@ -188,7 +204,7 @@ fn to_doubt(grade: Grade) -> Option<HarmDoubt> {
     }
 }
 
-/// Whether it is an entry of the list that a data source has found, such as `arns`.
+/// Whether a mention is an entry of the list that a data source has found, such as `arns`.
 fn is_list(used: &RowMention) -> bool {
     used.mention.attribute.ends_with('s')
 }
@@ -203,7 +219,8 @@ fn find_edit(snapshot: &Snapshot, row: RowRef, used: &RowMention) -> Option<UseE
     find_use_edit([old.force(), new.force()], used)
 }
 
-/// Also locates the argument of the user.
+/// Decides whether a row still has an id after its own next apply, and stores the location of the
+/// argument in `user`.
 fn find_future_use(
     snapshot: &Snapshot,
     row: RowRef,

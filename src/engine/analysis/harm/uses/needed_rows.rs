@@ -1,5 +1,15 @@
 //! Decides whether another stack needs the object of a row. Only then does it matter that the next
 //! apply may replace this object.
+//!
+//! ```hcl
+//! # network: the variable is unknown, and another range would replace the VPC.
+//! resource "aws_vpc" "main" { cidr_block = var.cidr }
+//!
+//! # app
+//! data "aws_vpc" "main" { id = "vpc-0a1b2c3d4e5f60718" }
+//! ```
+//!
+//! Because `app` needs the VPC, its row (the resource instance) counts as not compared.
 
 use gantrycd_claims::{RowRef, User};
 use gantrycd_plan::{GapReason, ResourceCoverage};

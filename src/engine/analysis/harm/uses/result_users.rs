@@ -1,6 +1,25 @@
 //! Finds the resources without a state that get the id of an object from a data source.
 //!
-//! After a replacement, the data source finds the new object. These resources still have the old one.
+//! ```hcl
+//! # network: the new range replaces the VPC.
+//! resource "aws_vpc" "main" {
+//!   cidr_block = "10.1.0.0/16"
+//!   tags       = { Name = "main" }
+//! }
+//!
+//! # app
+//! data "aws_vpc" "main" { tags = { Name = "main" } }
+//! resource "aws_flow_log" "all" { vpc_id = data.aws_vpc.main.id }
+//! ```
+//!
+//! Afterwards the data source finds the new VPC, but the flow log still has the id of the old one.
+//! A state of `app` would show that id. Without one, the comparison with an older revision follows
+//! the references, in three steps:
+//!
+//! 1. `to_read` selects the data sources among the users of the object: `data.aws_vpc.main`.
+//! 2. `list_result_users` finds the references to their results: `data.aws_vpc.main.id`. A
+//!    reference counts if its value is a lost id, and the older revision has it too.
+//! 3. `to_victim` names the argument with that reference: `vpc_id` of `aws_flow_log.all`.
 
 use gantrycd_claims::{Grade, HarmDoubt, RowOrStack, RowRef, Uncertainty, User, Victim, WeakUse};
 use gantrycd_identity::{IdHash, MentionKind};
@@ -9,14 +28,18 @@ use gantrycd_plan::uses::{FoundAttribute, Reference, find_search};
 
 use crate::Snapshot;
 
-/// A data source that has found an object, and still asks for it.
+/// A data source that has found an object, and still asks for it. `address` is a text such as
+/// `data.aws_vpc.main`, and `grade` is the evidence that it means this object.
 struct Read {
     stack: StackId,
     address: String,
     grade: Grade,
 }
 
-/// `users` and `lost` are those of the owner. Empty unless the change under review edits that.
+/// Lists the resources that keep a lost id, as in `vpc_id = data.aws_vpc.main.id`.
+///
+/// `users` need the object of `owner`, and `lost` has the ids and names that its next apply ends.
+/// The list is empty unless the change under review edits the owner's stack.
 pub(super) fn list_result_users(
     snapshot: &Snapshot,
     owner: RowRef,
@@ -41,6 +64,8 @@ pub(super) fn list_result_users(
                 .any(|old| old.carrier == new.carrier && old.block.address == new.block.address),
             None => !revision.edits(read.stack),
         };
+        // The carrier of a reference is the data source with the attribute that is read, such as
+        // `id`.
         for reference in snapshot.stacks.lazy(read.stack).result_references() {
             if reference.carrier.data_source.to_string() == read.address
                 && let Some(id) = reference
@@ -56,7 +81,11 @@ pub(super) fn list_result_users(
     victims
 }
 
+/// Returns the data source behind a user. Returns `None` for other kinds of users, and if a real
+/// state shows the ids of the user's stack.
 fn to_read(snapshot: &Snapshot, user: &User) -> Option<Read> {
+    // The row must come from an assumed state: the one that an apply of the older revision would
+    // write.
     let for_row = |row: RowRef| {
         let state = snapshot.stacks.get_lazy(row.stack)?.assumed.as_ref()?;
         let read = state.reads.get(snapshot.address(row))?;
@@ -88,6 +117,8 @@ fn to_read(snapshot: &Snapshot, user: &User) -> Option<Read> {
     }
 }
 
+/// Builds the victim for the argument that has a reference. A link that is only possible, and an id
+/// in a permission, are only worth a note.
 fn to_victim(snapshot: &Snapshot, read: &Read, reference: &Reference<FoundAttribute>) -> Victim {
     let grade = if reference.is_uncertain {
         Grade::Possible(Uncertainty::SeveralObjects)
@@ -95,6 +126,7 @@ fn to_victim(snapshot: &Snapshot, read: &Read, reference: &Reference<FoundAttrib
         read.grade
     };
     let is_permission = reference.kind == MentionKind::Permission;
+    // A block without a row is named by its stack, so the part must have its address.
     let (party, part): (RowOrStack, _) = match reference.row {
         Some(row) => (
             RowRef {

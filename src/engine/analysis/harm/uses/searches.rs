@@ -1,5 +1,13 @@
 //! Finds the data sources whose search no longer finds anything after another stack's apply.
 //!
+//! ```hcl
+//! # network: the tag was "main".
+//! resource "aws_vpc" "main" { tags = { Name = "core" } }
+//!
+//! # app: its plan fails once network is applied.
+//! data "aws_vpc" "main" { tags = { Name = "main" } }
+//! ```
+//!
 //! The index knows the objects that a search has found. The criteria are evaluated only if an apply
 //! changes all of these objects. They are then compared with the objects after the apply.
 
@@ -123,7 +131,8 @@ fn find_lost_part(snapshot: &Snapshot, question: &SearchQuestion) -> Option<ArcS
     Some(label.unwrap_or(FILTER_BLOCK).into())
 }
 
-/// `None` if the object may still match, or did not match before.
+/// Finds the reason why the object of a row stops meeting the criteria. Returns `None` if the
+/// object may still match, or did not match before.
 fn find_loss<'a>(
     snapshot: &Snapshot,
     owner: RowRef,
@@ -181,7 +190,8 @@ fn finds_other_object(snapshot: &Snapshot, question: &SearchQuestion) -> bool {
     owners.iter().any(has_match) || is_exact && others.any(|stack| any_object(stack, &matches))
 }
 
-/// A state has no text for a wildcard. But a tag that the search has not found before still does not match.
+/// Whether the last search did not find an object whose properties stay the same. A state has no
+/// text for a wildcard. But a tag that the search has not found before still does not match.
 fn was_passed_over(
     snapshot: &Snapshot,
     question: &SearchQuestion,
@@ -250,7 +260,8 @@ fn may_have_objects(stack: &LazyStack, object_type: &str, scope: &ObjectScope) -
             || rows().any(|it| !differs_in_scope(&recorded_scope(it), scope)))
 }
 
-/// A real plan can have resources whose blocks were not read.
+/// Whether a stack may have resources that a search for this type finds. That holds for each real
+/// plan, because it can have resources whose blocks were not read.
 pub(crate) fn has_blocks_of_type(stack: &LazyStack, object_type: &str) -> bool {
     let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
     let mut blocks = nodes.flat_map(|node| node.module.resources());

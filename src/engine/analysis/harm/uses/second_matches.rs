@@ -1,4 +1,15 @@
 //! Finds the searches that need exactly one object, and find two after another stack's apply.
+//!
+//! ```hcl
+//! # network: the second block is new.
+//! resource "aws_vpc" "main" { tags = { Env = "prod" } }
+//! resource "aws_vpc" "batch" { tags = { Env = "prod" } }
+//!
+//! # app
+//! data "aws_vpc" "prod" { tags = { Env = "prod" } }
+//! ```
+//!
+//! The apply of `network` removes nothing, but the plan of `app` then fails with two results.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +25,8 @@ use crate::{CutSearches, Snapshot};
 
 use super::searches::{differs_in_scope, has_blocks_of_type};
 
-/// One link from each such search to each object that starts to meet it. Sorted by that object.
+/// Finds the searches that get a second result. Returns one link from each of them to each object
+/// that starts to meet it, sorted by that object.
 pub fn find_second_matches(snapshot: &Snapshot, cuts: &mut CutSearches) -> Vec<Link> {
     let (readers, types): (BTreeSet<_>, BTreeSet<_>) = snapshot.claims.single_searches().unzip();
     let gained = list_gains(snapshot, &types, cuts);
@@ -38,6 +50,7 @@ pub fn find_second_matches(snapshot: &Snapshot, cuts: &mut CutSearches) -> Vec<L
     links
 }
 
+/// Lists the new or edited objects of some types, which may start to meet a search.
 fn list_gains<'a>(
     snapshot: &'a Snapshot,
     types: &BTreeSet<&str>,
@@ -104,7 +117,8 @@ fn link_search(
     found
 }
 
-/// An object without a known owner stays as it is.
+/// Whether the object that a search has found still matches after the next apply. An object without
+/// a known owner stays as it is.
 fn keeps_result(snapshot: &Snapshot, search: &ExactSearch, owners: &BTreeSet<RowRef>) -> bool {
     owners.iter().all(|owner| {
         let mut objects = searchable_objects(snapshot.stack(*owner)).all.iter();
