@@ -29,7 +29,7 @@ impl<T> From<Vec<T>> for LazyList<T> {
 }
 
 impl<T> LazyList<T> {
-    /// The position must be in the list.
+    /// Returns an item, and unpacks it at its first use. The position must be in the list.
     #[inline]
     pub fn get(&self, position: usize, unpack: impl FnOnce() -> T) -> &T {
         if let Some(all) = self.all.get() {

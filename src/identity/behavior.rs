@@ -132,12 +132,12 @@ pub trait ProviderBehavior: Sync {
         settings.map(|&(part, name)| (part, read(name))).collect()
     }
 
-    /// `None` if a provider block cannot choose its servers.
+    /// The rules by which a provider block chooses its servers, or `None` if it cannot choose them.
     fn endpoints(&self) -> Option<&'static EndpointRules> {
         None
     }
 
-    /// `None` unless its scope is a cluster or a server.
+    /// Where the provider gets its endpoint, or `None` unless its scope is a cluster or a server.
     fn endpoint_source(&self) -> Option<&EndpointSource> {
         None
     }

@@ -38,7 +38,8 @@ pub struct DnsRecordFields {
 }
 
 impl Deletion {
-    /// `None` if it is unknown. `state` has all rows of the stack.
+    /// Whether the object stays when Terraform destroys the resource, or `None` if that is unknown.
+    /// `state` has all rows of the stack.
     pub(super) fn keeps_object<'a>(
         &self,
         row: &StateRow,
@@ -59,7 +60,8 @@ impl Deletion {
 }
 
 impl DnsRecordFields {
-    /// `None` unless the state has the zone, as a resource or a data source.
+    /// Whether a DNS record has the domain of its zone as its name. Returns `None` unless the state
+    /// has the zone, as a resource or a data source.
     fn is_at_apex<'a>(
         &self,
         record: &StateRow,

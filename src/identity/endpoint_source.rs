@@ -134,7 +134,8 @@ impl EndpointObject {
             .filter(|it| !it.starts_with(ID_ENTRY))
     }
 
-    /// Equal for all URLs with one host. `None` for a text without a host.
+    /// Hashes the host of a URL, so all URLs with one host are equal. Returns `None` for a text
+    /// without a host.
     pub fn hash_address(text: &str) -> Option<String> {
         let host = host(text);
         host.contains('.').then(|| hash_name(&host))

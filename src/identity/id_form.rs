@@ -155,8 +155,9 @@ impl IdForm {
         Some(parts.collect::<String>() + self.end)
     }
 
-    /// Unlike [`Self::fill`], it takes any text as a value, and all elements of a list. `None` if a
-    /// template has no value, or an unknown one.
+    /// Joins the fixed texts and the values of the templates into an id. Unlike [`Self::fill`], it
+    /// takes any text as a value, and all elements of a list. Returns `None` if a template has no
+    /// value, or an unknown one.
     pub(super) fn concatenate(&self, source: KeySource) -> Option<String> {
         let mut id = String::new();
         for (prefix, template) in &self.parts {
@@ -295,7 +296,8 @@ fn is_id(text: &str, is_in_path: bool) -> bool {
     text.starts_with(ARN_PREFIX) || is_in_path && text.contains('/')
 }
 
-/// An id in place of a name is unknown, because providers shorten it in many ways.
+/// Evaluates the template for one part of an id. An id in place of a name is unknown, because
+/// providers shorten it in many ways.
 fn evaluate<'a>(
     template: &ValueTemplate,
     source: KeySource<'_, 'a>,
@@ -312,7 +314,8 @@ fn evaluate<'a>(
 }
 
 impl<'a> RecordedName<'a> {
-    /// `None` if the text cannot be compared with an argument. Of ids, only ARNs have one spelling.
+    /// Pairs a part of an id with the argument that its template reads. Returns `None` if the text
+    /// cannot be compared with an argument. Of ids, only ARNs have one spelling.
     pub(super) fn new(
         template: &'static ValueTemplate,
         text: &'a str,
@@ -360,7 +363,8 @@ impl<'a> RecordedName<'a> {
         (value.is_wholly_known() && !has_other_id && !has_other_secret).then_some(true)
     }
 
-    /// The same for the known parts of a value.
+    /// Whether the object keeps this name if the argument has these known parts, or `None` if that
+    /// is unknown.
     pub fn fits_pattern(&self, pattern: TextPattern) -> Option<bool> {
         match pattern.as_whole_text() {
             Some(text) if text == self.text => Some(true),

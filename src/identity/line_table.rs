@@ -28,7 +28,7 @@ impl<Line> CloudTables<Line> {
         }
     }
 
-    /// `None` for a type of no cloud.
+    /// Finds the table of the type's cloud. Returns `None` for a type of no cloud.
     pub(crate) fn for_type(&self, resource_type: &str) -> Option<&LineTable<Line>> {
         let position = CLOUDS.iter().position(|it| it.has_type(resource_type))?;
         let split = || LineTable::split((self.text)(&CLOUDS[position]));

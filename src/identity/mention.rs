@@ -49,12 +49,13 @@ pub use references::{ReferringType, is_found_object};
 pub struct IdHash(u64);
 
 impl IdHash {
-    /// SipHash-1-3 with a zero key. The lowest bit is replaced.
+    /// Hashes an id by SipHash-1-3 with a zero key. `is_regional` replaces the lowest bit.
     pub fn new(id: &str, is_regional: bool) -> Self {
         Self(SipHasher13::new().hash(id.as_bytes()) & !1 | u64::from(is_regional))
     }
 
-    /// The key of the hash differs, so a name never equals an id.
+    /// Hashes a plain name. The key of the hash differs from that for ids, so a name never equals
+    /// an id.
     fn for_name(name: &[u8]) -> Self {
         Self(SipHasher13::new_with_keys(0, 1).hash(name) & !1)
     }
@@ -243,7 +244,8 @@ fn hash_mentioned_id(text: &str) -> [Option<IdHash>; 2] {
     }
 }
 
-/// No suffix is cut: an object in a bucket does not own the id of the bucket.
+/// Hashes a text that is an id of any cloud. No suffix is cut: an object in a bucket does not own
+/// the id of the bucket.
 pub(super) fn hash_whole_id(text: &str) -> Option<IdHash> {
     let mut rules = CLOUDS.iter().filter_map(|provider| provider.ids.as_ref());
     rules.find_map(|rules| (rules.normalize)(text))?.hash()

@@ -53,7 +53,8 @@ const IRREGULAR_ARGUMENTS: [&str; 4] = [
 ];
 
 impl NamedObjects {
-    /// For an argument of a type, also in a nested block. `None` if its name does not show it.
+    /// Finds whether an argument of a type, also in a nested block, names one object or several.
+    /// Returns `None` if the name of the argument does not show that.
     pub fn find(resource_type: &str, argument: &str) -> Option<Self> {
         let (provider, _) = resource_type.split_once('_')?;
         let is_cloud = super::CLOUDS.iter().any(|cloud| cloud.name == provider);

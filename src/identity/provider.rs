@@ -121,7 +121,8 @@ impl ProviderRules {
         built_in.or_else(|| Some(UserFile::find(&is_wanted)?.provider()))
     }
 
-    /// `None` for a cloud, and for a provider whose keys are unique in the world.
+    /// Where the provider gets its endpoint. Returns `None` for a cloud, and for a provider whose
+    /// keys are unique in the world.
     pub fn endpoint(&self) -> Option<&'static EndpointSource> {
         self.behavior.endpoint_source()
     }

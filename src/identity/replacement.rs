@@ -199,7 +199,7 @@ static DIFFERENCES: CloudTables<ArgumentList> = CloudTables::new(|cloud| cloud.r
 pub struct ReplacementTable(&'static LineTable<ArgumentList>);
 
 impl ReplacementTable {
-    /// `None` for a type of no cloud.
+    /// Finds the replacement table of the type's cloud. Returns `None` for a type of no cloud.
     pub fn for_type(resource_type: &str) -> Option<Self> {
         TABLES.for_type(resource_type).map(Self)
     }

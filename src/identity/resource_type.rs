@@ -190,7 +190,7 @@ pub fn object_noun(resource_type: &str) -> &str {
 }
 
 impl ResourceType {
-    /// An unknown type has an empty row.
+    /// Finds the row of a type in the tables. An unknown type has an empty row.
     pub fn find(resource_type: &str) -> &'static Self {
         find_row(resource_type)
     }
@@ -438,7 +438,8 @@ impl ResourceType {
         self.short_id.is_some()
     }
 
-    /// `None` unless the text is a short id of this type.
+    /// Hashes a short id such as that of a VPC. Returns `None` unless the text is a short id of
+    /// this type.
     pub fn hash_short_id(&self, text: &str) -> Option<IdHash> {
         let mut found = None;
         if text.starts_with(self.short_id?) {
@@ -452,7 +453,8 @@ impl ResourceType {
         self.search.is_some() || self.has_short_id()
     }
 
-    /// `None` unless the provider computes the attribute from the arguments in `source`.
+    /// Computes the value of a derived attribute. Returns `None` unless the provider computes the
+    /// attribute from the arguments in `source`.
     pub fn derive<'a>(&self, attribute: &str, source: KeySource<'_, 'a>) -> Option<KeyValues<'a>> {
         Some(self.derived.get(attribute)?.evaluate(source, normalize))
     }
@@ -549,7 +551,8 @@ impl ResourceType {
         self.find_placement(self.recorded_id(row)?, part)
     }
 
-    /// The same for any id of this type.
+    /// Finds a part of the placement in any id of this type, unless the id of a parent can have
+    /// supplied it.
     pub fn find_placement<'a>(&self, id: &'a str, part: PlacementPart) -> Option<&'a str> {
         match &self.id[..] {
             [form] => form.placement_in(id, part),

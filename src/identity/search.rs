@@ -187,7 +187,7 @@ impl fmt::Display for Property {
     }
 }
 
-/// A search finds a domain with or without its final dot.
+/// Removes a final dot, because a search finds a domain with or without it.
 pub fn to_attribute_form(value: &str) -> &str {
     value.strip_suffix('.').unwrap_or(value)
 }

@@ -20,7 +20,8 @@ pub struct SensitiveAttributes {
 }
 
 impl SensitiveAttributes {
-    /// `label` is the first label of the block. `None` if no attribute is known to be sensitive.
+    /// Finds the sensitive attributes of a block by its first label. Returns `None` if no attribute
+    /// is known to be sensitive.
     pub fn find(label: &str) -> Option<&'static Self> {
         TABLE.find(label)
     }

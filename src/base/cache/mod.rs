@@ -157,7 +157,8 @@ impl Cache {
         stored.unwrap_or_else(|| bytes.into())
     }
 
-    /// After an error, the cache takes no further entries.
+    /// Calls `write` with the writer for new entries. After an error, the cache takes no further
+    /// entries.
     fn write<T>(&self, write: impl FnOnce(&mut PackWriter) -> io::Result<T>) -> Option<T> {
         let mut entries = self.new_entries.lock();
         let mut writer = match std::mem::replace(&mut *entries, NewEntries::Refused) {

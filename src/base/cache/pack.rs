@@ -73,7 +73,8 @@ pub(super) struct Pack {
 }
 
 impl Pack {
-    /// `None` if the file is missing, has a damaged index, or has another owner.
+    /// Opens a pack and reads its index. Returns `None` if the file is missing, has a damaged
+    /// index, or has another owner.
     pub(super) fn open(path: &Path, owner: Digest) -> Option<Self> {
         let file = files::open(path).ok()?;
         let index_end = file.metadata().ok()?.len().checked_sub(TRAILER_LENGTH)?;

@@ -33,7 +33,7 @@ impl GitDirectory {
         self.path.exists()
     }
 
-    /// The directory of a linked worktree is `…/worktrees/NAME`.
+    /// Whether this is the directory of a linked worktree, which is `…/worktrees/NAME`.
     pub(super) fn is_linked_worktree(&self) -> bool {
         let parent = self.path.parent();
         self.is_linked && parent.is_some_and(|it| it.ends_with("worktrees"))

@@ -152,7 +152,8 @@ fn is_match(patterns: &[Gitignore], path: &Path, is_directory: bool) -> bool {
         .is_some_and(|it| it.is_ignore())
 }
 
-/// Each fix asks again, and compiling takes much longer than reading.
+/// Compiles the patterns of an ignore file, once for each directory and text. Each fix asks again,
+/// and compiling takes much longer than reading.
 fn compile(directory: &Path, text: String) -> Gitignore {
     static COMPILED: LazyLock<DashMap<(PathBuf, String), Gitignore>> = LazyLock::new(DashMap::new);
     let key = (directory.to_owned(), text);

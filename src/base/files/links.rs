@@ -14,9 +14,10 @@ pub fn canonical_path(path: impl AsRef<Path>) -> io::Result<PathBuf> {
     Ok(plain.map_or(real, PathBuf::from))
 }
 
-/// Windows resolves a path to `\\?\C:\infra`. That equals no path from an editor or an expression, and
-/// `/` is no separator in it. A long path loses the prefix too, or it would not start with its
-/// workspace. `std::fs` adds the prefix again where it is needed.
+/// Removes the prefix `\\?\` from a path. Windows resolves a path to `\\?\C:\infra`. That equals no
+/// path from an editor or an expression, and `/` is no separator in it. A long path loses the
+/// prefix too, or it would not start with its workspace. `std::fs` adds the prefix again where it
+/// is needed.
 fn remove_verbatim_prefix(path: &str) -> Option<String> {
     let rest = path.strip_prefix(r"\\?\")?;
     match rest.strip_prefix(r"UNC\") {

@@ -38,12 +38,12 @@ enum FileSource<'a> {
 }
 
 impl Overlay {
-    /// The paths must be absolute and normalized.
+    /// Creates an overlay with these versions. The paths must be absolute and normalized.
     pub fn new(files: BTreeMap<PathBuf, FileVersion>) -> Self {
         Self((!files.is_empty()).then(|| files.into()))
     }
 
-    /// The same with versions of further files.
+    /// Returns a copy with versions of further files.
     pub fn with_versions(&self, mut files: BTreeMap<PathBuf, FileVersion>) -> Self {
         let own = self.0.iter().flat_map(|files| files.iter());
         files.extend(own.map(|(path, version)| (path.clone(), version.clone())));

@@ -16,7 +16,8 @@ type FileStamps = BTreeMap<Arc<Path>, Option<FileStamp>>;
 pub struct ReadLog(Arc<Mutex<FileStamps>>);
 
 impl ReadLog {
-    /// Call it before the read, so that a change during the read is noticed.
+    /// Records the stamp of a path, unless the log has one. Call it before the read, so that a
+    /// change during the read is noticed.
     pub fn record(&self, path: &Path) {
         let mut stamps = self.0.lock();
         if !stamps.contains_key(path) {

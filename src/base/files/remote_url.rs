@@ -10,7 +10,8 @@ pub struct RemoteUrl<'a> {
 }
 
 impl<'a> RemoteUrl<'a> {
-    /// Only splits the text. The caller decides which hosts and paths are valid.
+    /// Splits a URL into its scheme, host and path. The caller decides which hosts and paths are
+    /// valid.
     pub fn parse(url: &'a str) -> Option<Self> {
         let (scheme, (authority, path)) = match url.split_once("://") {
             Some((scheme, rest)) => (scheme, rest.split_once('/')?),

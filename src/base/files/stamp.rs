@@ -23,7 +23,8 @@ impl FileStamp {
         metadata.map(Self::from_metadata)
     }
 
-    /// The stamp of a directory changes if an entry is added or removed.
+    /// Reads the stamp of a file or a directory. The stamp of a directory changes if an entry is
+    /// added or removed.
     pub fn from_file_or_directory(path: &Path) -> Option<Self> {
         fs::metadata(path).ok().map(Self::from_metadata)
     }

@@ -10,7 +10,7 @@ use siphasher::sip::SipHasher13;
 pub struct KeyHash(u64);
 
 impl KeyHash {
-    /// SipHash-1-3 with a zero key.
+    /// Hashes a text by SipHash-1-3 with a zero key.
     pub fn new(key: &str) -> Self {
         Self(SipHasher13::new().hash(key.as_bytes()))
     }

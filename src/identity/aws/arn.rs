@@ -129,7 +129,7 @@ pub(super) fn partition_of_region(region: &str) -> Option<&'static str> {
     Some(partition)
 }
 
-/// Twelve digits.
+/// Whether a text is an account id: twelve digits.
 pub(super) fn is_account(text: &str) -> bool {
     text.len() == 12 && text.bytes().all(|byte| byte.is_ascii_digit())
 }

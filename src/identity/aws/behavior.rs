@@ -140,8 +140,9 @@ impl ProviderBehavior for AwsBehavior {
         Some("arn")
     }
 
-    /// Some data sources accept a short form and record the whole ARN: a secret without its suffix,
-    /// or an image with `x.x.x` for the latest version.
+    /// Whether the argument is an ARN that `recorded` does not complete. Some data sources accept a
+    /// short form and record the whole ARN: a secret without its suffix, or an image with `x.x.x`
+    /// for the latest version.
     fn names_other_object(&self, argument: &str, recorded: &str) -> bool {
         let is_abbreviated = recorded.starts_with(argument) || argument.contains("x.x");
         !is_abbreviated && Arn::parse(argument).is_ok()

@@ -24,7 +24,8 @@ pub fn find_reference(resource_type: &str) -> Option<ParentReference> {
     }
 }
 
-/// A setting is a content whose id names its parent.
+/// Finds the parent type of a setting, and the argument that names the parent. A setting is a
+/// content whose id names its parent.
 pub fn find_parent(row: &'static ResourceType) -> Option<ParentReference> {
     let rules = row.keys.rules.iter().map(|id| id.rule());
     let mut references = rules

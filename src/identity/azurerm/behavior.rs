@@ -42,7 +42,8 @@ impl ProviderBehavior for AzureBehavior {
         &["client_id", "tenant_id"]
     }
 
-    /// A resource cannot choose its subscription, unless it names the id of a parent.
+    /// Reads the provider's subscription from the id of a row. A resource cannot choose its
+    /// subscription, unless it names the id of a parent.
     fn recorded_placement<'a>(&self, row: &'a StateRow, part: PlacementPart) -> Option<&'a str> {
         let read = || ResourceType::find(&row.address.resource_type).placement_in_id(row, part);
         let subscription = (part == PlacementPart::Account).then(read)?;

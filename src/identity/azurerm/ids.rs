@@ -23,8 +23,8 @@ fn find_resource_id(text: &str) -> Option<&str> {
     is_id.then_some(text)
 }
 
-/// The id of a key, a secret or a certificate is `https://VAULT/KIND/NAME`. Its version is cut: an
-/// update adds a version, and keeps the old ones.
+/// Finds the id of a key, a secret or a certificate: `https://VAULT/KIND/NAME`. Its version is cut:
+/// an update adds a version, and keeps the old ones.
 fn find_vault_item(text: &str) -> Option<&str> {
     let (host, path) = text.strip_prefix("https://")?.split_once('/')?;
     let (kind, item) = path.split_once('/')?;

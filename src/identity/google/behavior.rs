@@ -90,7 +90,8 @@ fn read_region(text: &str) -> Option<&str> {
     is_region.then(|| &text[..area.len() + 1 + part.len()])
 }
 
-/// Google refuses other names, such as the placeholders of a template.
+/// Whether a text can be the name of a bucket. Google refuses other names, such as the placeholders
+/// of a template.
 fn is_bucket_name(name: &str) -> bool {
     let is_allowed = |byte: u8| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_' | b'.');
     name.len() >= 3 && name.bytes().all(is_allowed) || has_stand_in(name)

@@ -124,7 +124,7 @@ fn check_id(resource_type: &str, id: &str) -> Result<(), &'static str> {
     }
 }
 
-/// `-` is Google's "any".
+/// Whether a segment names one object: it is neither empty nor `-`, which is Google's "any".
 fn is_name(segment: &str) -> bool {
     !matches!(segment, "" | "-")
 }

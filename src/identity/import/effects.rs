@@ -69,7 +69,8 @@ pub struct UnreadArgument {
 }
 
 impl ImportEffects {
-    /// `None` if nothing is known about the type.
+    /// Finds the effects of importing a resource of this type. Returns `None` if nothing is known
+    /// about the type.
     pub fn find(resource_type: &str) -> Option<&'static Self> {
         match TABLES.for_type(resource_type) {
             Some(table) => table.find(resource_type),

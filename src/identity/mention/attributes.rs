@@ -89,7 +89,8 @@ pub fn is_echo(resource_type: &str, attribute: &str) -> bool {
     known.echoes.contains(&attribute) || lists.any(|list| list == attribute)
 }
 
-/// The cache has few attributes in a million mentions, so each thread keeps one copy of each.
+/// Deserializes the name of an attribute. The cache has few attributes in a million mentions, so
+/// each thread keeps one copy of each.
 pub(super) fn deserialize_shared<'de, D: Deserializer<'de>>(source: D) -> Result<ArcStr, D::Error> {
     thread_local! {
         static KNOWN: RefCell<FxHashSet<ArcStr>> = RefCell::default();

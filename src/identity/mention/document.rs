@@ -81,7 +81,8 @@ impl FoundId {
         }
     }
 
-    /// `None` also for the host of a longer URL, which many objects share.
+    /// Returns the plain name, if the text is one. The host of a longer URL is none, because many
+    /// objects share it.
     pub(crate) fn as_name(&self) -> Option<PlainName> {
         let (id, shape) = (self.id, self.name_shape()?);
         (!self.is_part).then_some(PlainName { id, shape })
@@ -120,7 +121,8 @@ impl FoundId {
         })
     }
 
-    /// `outer_key` counts if the value has no key above the id.
+    /// Finds the kind of the mention from the key above it. `outer_key` counts if the value has no
+    /// key above the id.
     pub(super) fn kind_below(&self, outer_key: &str) -> Option<MentionKind> {
         match self.key.as_str() {
             "" => self.kind.below(outer_key),
@@ -255,7 +257,8 @@ impl<'a> IdFinder<'a> {
         }
     }
 
-    /// In `{ name = "TABLE", value = "orders" }`, the first text is the key of the second.
+    /// Makes a label the key of the values beside it. In `{ name = "TABLE", value = "orders" }`,
+    /// the first text is the key of the second.
     fn apply_label(&mut self, label: Label, values: Range<usize>) {
         let is_secret = KeyMeaning::find(&label.text).is_secret;
         for found in self.found[values].iter_mut().filter(|it| !it.is_id()) {

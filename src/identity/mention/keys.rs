@@ -110,7 +110,8 @@ pub struct KeyMeaning {
 }
 
 impl KeyMeaning {
-    /// States repeat few keys very often, so each thread remembers them.
+    /// Finds the meaning of a key. States repeat few keys very often, so each thread remembers
+    /// them.
     pub fn find(key: &str) -> Rc<Self> {
         thread_local! {
             static KNOWN: RefCell<FxHashMap<CompactString, Rc<KeyMeaning>>> = RefCell::default();
@@ -179,7 +180,8 @@ fn find_noun_starts(words: &str) -> [usize; 2] {
     }
 }
 
-/// The generator of `references.json` has the same rule.
+/// Turns a plural such as `policies` into its singular. The generator of `references.json` has the
+/// same rule.
 fn to_singular(word: &str) -> CompactString {
     match (word.strip_suffix("ies"), word.strip_suffix('s')) {
         (Some(stem), _) => [stem, "y"].concat().into(),

@@ -108,7 +108,8 @@ impl KindByKey {
 }
 
 impl Name {
-    /// `None` unless the whole text is a name, or a URL with one.
+    /// Recognises a GUID, a short form or a host that names an object. Returns `None` unless the
+    /// whole text is a name, or a URL with one.
     pub fn find(text: &str) -> Option<Self> {
         if is_guid(text) {
             return Some(Self {
@@ -248,7 +249,8 @@ impl HostPattern {
 }
 
 impl NamingPath {
-    /// The outer `None` means that the path is too short to name an object.
+    /// Selects the part of a URL's path that belongs to the name. The outer `None` means that the
+    /// path is too short to name an object.
     fn select(self, path: &str) -> Option<Option<&str>> {
         let selected = match self {
             Self::None => return Some(None),

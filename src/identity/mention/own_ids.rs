@@ -181,12 +181,14 @@ impl OwnerType {
         self.rules.own_attributes.iter().copied()
     }
 
-    /// No suffix is cut: an object in a bucket does not own the id of the bucket.
+    /// Hashes the normal form of an id. No suffix is cut: an object in a bucket does not own the id
+    /// of the bucket.
     fn hash(&self, text: &str) -> Option<IdHash> {
         (self.rules.normalize)(text)?.hash()
     }
 
-    /// The cloud also finds a secret by its id without the random suffix.
+    /// Hashes an id without its random suffix, if the type has one. The cloud also finds a secret
+    /// by its id without the random suffix.
     fn hash_without_suffix(&self, id: &str) -> Option<IdHash> {
         if !self.known.has_random_suffix() {
             return None;

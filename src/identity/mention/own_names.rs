@@ -175,7 +175,8 @@ impl RecordedTexts<'_> {
         ids.map(|(_, found)| found.id).collect()
     }
 
-    /// Sorted, each once. `mentions` are those of the same resource.
+    /// Lists the names of the resource's own object, sorted and each once. `mentions` are those of
+    /// the same resource.
     pub fn list_names(
         &self,
         mentions: &[Mention],

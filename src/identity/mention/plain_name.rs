@@ -39,8 +39,8 @@ pub struct PlainName {
 }
 
 impl PlainName {
-    /// `None` for a sentence, a pattern, a switch, a small number, a URL with a path, or the address
-    /// of a person.
+    /// Reads a text as a plain name. Returns `None` for a sentence, a pattern, a switch, a small
+    /// number, a URL with a path, or the address of a person.
     pub fn find(text: &str) -> Option<Self> {
         let name = normalize(text)?;
         let shape = find_shape(name)?;

@@ -70,7 +70,8 @@ pub fn is_found_object(attribute: &str) -> bool {
 }
 
 impl<'a> ReferringType<'a> {
-    /// For a block that is no resource, `resource_type` is the name of its provider.
+    /// Looks up the rules for the attributes of a type. For a block that is no resource,
+    /// `resource_type` is the name of its provider.
     pub fn new(mode: Mode, resource_type: &'a str) -> Self {
         let name = resource_type.strip_suffix("_v1").unwrap_or(resource_type);
         let (provider, _) = name.split_once('_').unwrap_or((name, ""));
@@ -319,7 +320,7 @@ pub(super) fn to_path(attribute: &str, found: &FoundId) -> CompactString {
     }
 }
 
-/// This is much faster than formatting.
+/// Joins two parts of a path with a dot. This is much faster than formatting.
 pub(super) fn join(start: &str, end: &str) -> CompactString {
     let mut path = CompactString::new(start);
     path.push('.');

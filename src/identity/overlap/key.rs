@@ -94,8 +94,8 @@ impl From<OverlapKey> for u64 {
     }
 }
 
-/// SipHash-1-3 with a zero key, over the eight little-endian bytes of `start` and then each text,
-/// followed by the byte 0xff.
+/// Computes SipHash-1-3 with a zero key, over the eight little-endian bytes of `start` and then
+/// each text, followed by the byte 0xff.
 ///
 /// The organization index stores the results, so they must be equal in all releases and on all
 /// machines. `std::hash::Hash` promises neither.
@@ -334,7 +334,8 @@ fn hash_value(text: &str) -> String {
     hashed
 }
 
-/// A list removes an entry that differs from its own, and the stand-in for a lookup cannot prove that.
+/// Normalizes a value of an entry, which is unknown if it has the stand-in for a lookup. A list
+/// removes an entry that differs from its own, and the stand-in for a lookup cannot prove that.
 fn entry_value<'a>(text: Cow<'a, str>, forms: &[NormalForm]) -> KeyValues<'a> {
     if has_lookup_stand_in(&text) {
         return smallvec![None];

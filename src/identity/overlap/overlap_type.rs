@@ -29,7 +29,8 @@ pub struct OverlapType {
 }
 
 impl OverlapType {
-    /// `None` if the type has no rules, and no key refers to its objects.
+    /// Finds the overlap rules of a type. Returns `None` if the type has no rules, and no key
+    /// refers to its objects.
     pub fn find(resource_type: &str) -> Option<&'static Self> {
         let known = &ResourceType::find(resource_type).keys;
         (!known.rules.is_empty() || !known.attributes.is_empty() || !known.references.is_empty())

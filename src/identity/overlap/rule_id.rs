@@ -70,7 +70,7 @@ impl RuleId {
         ) as u32
     }
 
-    /// `None` for a rule of another release.
+    /// Finds the rule with a stable id. Returns `None` for a rule of another release.
     pub fn from_stable_id(id: u32) -> Option<Self> {
         let mut of_users = user_tables().flat_map(TypeTable::load_rules);
         BY_STABLE_ID

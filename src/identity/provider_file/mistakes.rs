@@ -46,7 +46,8 @@ impl FileMistake {
         Self { span, message }
     }
 
-    /// The parser stops at the end of the wrong value or name.
+    /// Turns an error of the JSON parser into a mistake with a span. The parser stops at the end of
+    /// the wrong value or name.
     pub(super) fn from_json(text: &str, error: &serde_json::Error) -> Self {
         let mut lines = text.split_inclusive('\n');
         let offset: usize = lines
@@ -213,7 +214,8 @@ impl ProviderFile {
         Ok(())
     }
 
-    /// A state keeps one hash of each attribute.
+    /// Checks that a hashed attribute has the same forms in all rules, because a state keeps one
+    /// hash of each attribute.
     fn check_hashes(&self) -> FirstMistake {
         let mut uses: BTreeMap<_, Vec<(&str, &[NormalForm])>> = BTreeMap::new();
         for rule in &self.rules {
@@ -244,7 +246,8 @@ impl ProviderFile {
         Ok(())
     }
 
-    /// A pull request can add a file. It must neither change a built-in rule, nor print a state's values.
+    /// Refuses the features and names that only built-in providers may use. A pull request can add
+    /// a file. It must neither change a built-in rule, nor print a state's values.
     pub(super) fn check_limits_of_users(&self) -> FirstMistake {
         let is_taken = |name: &str| {
             ProviderRules::built_in().any(|it| it.name == name || it.scope_name() == name)

@@ -49,7 +49,8 @@ impl UserFile {
             .collect()
     }
 
-    /// `None` if the process has no number left for its table. The provider then has no rules.
+    /// Registers a user's provider file, or reuses the one with the same digest. Returns `None` if
+    /// the process has no number left for its table. The provider then has no rules.
     fn add(mut file: ProviderFile, digest: u64) -> Option<&'static Self> {
         let mut files = FILES.write();
         let added = match files.iter().position(|it| it.digest == digest) {

@@ -140,7 +140,7 @@ impl Comparison<'_> {
         ArgumentChange::Replaces
     }
 
-    /// For an argument without a new value.
+    /// Judges an argument that gets no new value, but may lose recorded ones.
     fn judge_lost_values(&self) -> ArgumentChange {
         let (argument, configured) = (self.argument, self.configured);
         let is_lost = |value: &ValueDigest| {
@@ -178,7 +178,8 @@ impl Comparison<'_> {
         }
     }
 
-    /// For a value of any type without a new part. Its state also has the names of its types.
+    /// Judges a value of any type that gets no new part, but may lose recorded ones. Its state also
+    /// has the names of its types.
     fn judge_lost_parts(&self) -> ArgumentChange {
         let is_type = |part| TYPE_NAMES.map(ValueDigest::from_text).contains(&part);
         let mut parts = self.recorded.iter().copied();
@@ -187,7 +188,8 @@ impl Comparison<'_> {
         choose(is_whole, ArgumentChange::Replaces)
     }
 
-    /// Providers also record blocks that the configuration never had, so a missing one proves nothing.
+    /// Judges an argument whose nested block is missing in the configuration. Providers also record
+    /// blocks that the configuration never had, so a missing one proves nothing.
     fn judge_removed_block(&self) -> ArgumentChange {
         let argument = self.argument;
         let was_written = argument.has(Trait::NewBlock)

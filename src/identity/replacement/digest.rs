@@ -132,7 +132,8 @@ fn is_ip_range(text: &str) -> bool {
     text.len() < 44 && text.parse::<ipnet::IpNet>().is_ok()
 }
 
-/// Terraform converts `"080"` if the argument takes a number.
+/// Parses a text that may stand for a number. Terraform converts `"080"` if the argument takes a
+/// number.
 fn parse_number(text: &str) -> Option<f64> {
     let may_be_number = matches!(text.as_bytes(), [b'0'..=b'9' | b'-', ..]);
     may_be_number.then(|| text.parse().ok())?

@@ -39,7 +39,8 @@ pub struct FoundValue {
 pub struct RecordedArguments(Box<[(u16, ValueDigest)]>);
 
 impl RecordedArguments {
-    /// `None` without arguments.
+    /// Selects the digests of the compared arguments among the values of a row. Returns `None`
+    /// without arguments.
     pub fn select(arguments: &[ComparedArgument], values: &[FoundValue]) -> Option<Self> {
         let mut digests = SmallVec::<[_; 32]>::new();
         for (position, argument) in (0..).zip(arguments) {
@@ -162,7 +163,8 @@ impl RecordedArguments {
     }
 }
 
-/// `None` if the provider has a say in them.
+/// Predicts the values that an apply records for an argument. Returns `None` if the provider can
+/// influence them.
 fn assume_values(
     argument: &ComparedArgument,
     written: ConfiguredArgument,
@@ -182,7 +184,7 @@ fn assume_values(
     Some(values)
 }
 
-/// The values of one top-level attribute are neighbours.
+/// Returns the values of one top-level attribute, which are neighbours in `values`.
 fn values_of_attribute(values: &[FoundValue], attribute: PathHash) -> &[FoundValue] {
     let start = values.iter().position(|it| it.attribute == attribute);
     let values = &values[start.unwrap_or(values.len())..];

@@ -10,7 +10,7 @@ use serde::Deserialize;
 pub struct ProviderVersion(pub [u64; 3]);
 
 impl ProviderVersion {
-    /// A pre-release counts as its release.
+    /// Parses a version such as `5.31.0`. A pre-release counts as its release.
     pub fn parse(text: &str) -> Option<Self> {
         let release = text.split(['-', '+']).next()?;
         let mut numbers = release.split('.').map(|number| number.parse().ok());
@@ -49,7 +49,8 @@ pub(super) enum VersionEffect {
 pub(super) struct VersionEffects(BTreeMap<ProviderVersion, VersionEffect>);
 
 impl VersionEffects {
-    /// Between two versions that disagree, the release with the change is not known.
+    /// Finds the effect in a version of the provider, from the nearest known versions. Between two
+    /// versions that disagree, the release with the change is not known.
     pub(super) fn find(&self, version: ProviderVersion) -> VersionEffect {
         // All patches of a release count as the one that was asked.
         let ProviderVersion([major, minor, _]) = version;

@@ -225,7 +225,8 @@ impl NormalForm {
     }
 }
 
-/// After the scope, each object adds two segments: `projects/P/locations/L/clusters/C/nodePools/N`.
+/// Lists the paths of the objects that contain the object at `path`. After the scope, each object
+/// adds two segments: `projects/P/locations/L/clusters/C/nodePools/N`.
 fn list_containers(path: &str) -> impl Iterator<Item = &str> {
     let scope_length = match path.split('/').nth(2) {
         Some("locations" | "regions" | "zones") => 4,
@@ -236,7 +237,8 @@ fn list_containers(path: &str) -> impl Iterator<Item = &str> {
     ends.map(|(end, _)| &path[..end])
 }
 
-/// An IPv6 subnet nearly always has one size, so equal ranges are enough for it.
+/// Lists the IPv4 ranges that contain a range, up to `/8`. An IPv6 subnet nearly always has one
+/// size, so equal ranges are enough for it.
 fn list_supernets(range: &str) -> impl Iterator<Item = Ipv4Net> {
     let first = range.parse::<Ipv4Net>().ok().and_then(|it| it.supernet());
     std::iter::successors(first, Ipv4Net::supernet).take_while(|it| it.prefix_len() >= 8)

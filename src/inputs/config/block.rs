@@ -37,7 +37,7 @@ pub struct HeaderLabel<'a> {
 }
 
 impl<'a> BlockHeader<'a> {
-    /// Mode, type and name of a `resource` or `data` block.
+    /// The mode, the type and the name of a `resource` or `data` block.
     pub fn resource(&self) -> Option<(Mode, &'a str, &'a str)> {
         match self.labels[..] {
             [resource_type, name] => as_resource([self.keyword, resource_type.text, name.text]),
@@ -121,7 +121,7 @@ impl BlockRef {
             .map(|comment| Location::new(&self.file.path, comment.span))
     }
 
-    /// Which block of the file it is.
+    /// The id of the block within its file.
     pub fn id(&self) -> BlockId {
         self.id
     }

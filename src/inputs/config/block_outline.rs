@@ -44,7 +44,7 @@ impl BlockOutline {
         Self(names.fold(IS_KNOWN | errors, |all, bit| all | bit))
     }
 
-    /// False if the body has neither an argument nor a nested block with this name.
+    /// Whether the body may have an argument or a nested block with this name.
     #[inline]
     pub(super) fn may_have(self, name: &str) -> bool {
         self.0 & name_bit(name) != 0
@@ -86,7 +86,8 @@ impl BlockOutlines {
         (bits != 0).then_some(BlockOutline(bits))
     }
 
-    /// `count` is the number of items in the file.
+    /// Computes and stores the outline of the block at `index`. `count` is the number of items in
+    /// the file.
     pub(super) fn insert(&self, index: usize, count: usize, body: &Body) -> BlockOutline {
         let empty = || (0..count).map(|_| AtomicU64::new(0)).collect();
         let outline = BlockOutline::new(body);

@@ -318,7 +318,7 @@ impl ConfigFile {
             .unwrap_or_else(|| find(&self.body(block)))
     }
 
-    /// The first call for a block parses its body.
+    /// Returns the outline of a block. The first call for a block parses its body.
     #[inline]
     pub(super) fn outline(&self, block: BlockId) -> BlockOutline {
         let known = self.outlines.get(block.index());

@@ -28,7 +28,8 @@ const NOTICE_STARTS: &str = "this file code is was has been an a auto automatica
 const NOTICE_ENDS: &str = "by from with via using on at file code automatically";
 
 impl Generator {
-    /// `None` if the file with this text is not generated.
+    /// Recognises the generator of a file by its first comments. Returns `None` if the file with
+    /// this text is not generated.
     pub fn detect(text: &str) -> Option<Self> {
         let mut rest = text;
         for _ in 0..MAX_HEADER_COMMENTS {

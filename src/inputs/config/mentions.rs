@@ -79,7 +79,7 @@ impl Module {
         self.may_use(Topic::DecodedData)
     }
 
-    /// Comments and unused locals do not count.
+    /// Whether the module may use a topic. Comments and unused locals do not count.
     fn may_use(&self, topic: Topic) -> bool {
         let mut locals = Vec::new();
         for file in self.files.iter().filter(|it| it.mentions.contains(topic)) {

@@ -155,7 +155,8 @@ impl MergedBlock {
         })
     }
 
-    /// The last part that has blocks with a keyword, dynamic or not, replaces those of the others:
+    /// Lists the dynamic or the plain nested blocks with a keyword, after overrides. The last part
+    /// that has blocks with a keyword, dynamic or not, replaces those of the others:
     /// <https://github.com/hashicorp/terraform/blob/v1.11.4/internal/configs/module_merge_body.go#L76>
     fn effective_blocks(
         &self,
@@ -221,7 +222,8 @@ impl MergedBlock {
         })
     }
 
-    /// The same for a path such as `metadata.name`, in any element of the lists on the way.
+    /// Whether Terraform may ignore an edit at a path such as `metadata.name`, in any element of
+    /// the lists on the way.
     pub fn may_ignore_path(&self, path: &str) -> bool {
         self.may_ignore(|entry| {
             ignored_names(entry)
@@ -290,12 +292,12 @@ impl MergedBlock {
             .any(|part| part.file.outline(part.id()).has_errors() && may_hide(part, name))
     }
 
-    /// The same for `count` and `for_each`.
+    /// Whether `count` or `for_each` may be in text with a syntax error.
     pub fn may_hide_repetition(&self) -> bool {
         self.may_hide("count") || self.may_hide("for_each")
     }
 
-    /// The same for an argument of the `lifecycle` block.
+    /// Whether an argument of the `lifecycle` block may be in text with a syntax error.
     pub fn may_hide_in_lifecycle(&self, name: &str) -> bool {
         self.parts().any(|part| {
             let outline = part.file.outline(part.id());

@@ -9,7 +9,8 @@ use super::MergedBlock;
 pub struct NamedBlocks(Box<[(CompactString, MergedBlock)]>);
 
 impl NamedBlocks {
-    /// Of several blocks with one name, the first counts. Terraform refuses the others.
+    /// Sorts the blocks by name. Of several blocks with one name, the first counts. Terraform
+    /// refuses the others.
     pub(super) fn new(mut blocks: Vec<(CompactString, MergedBlock)>) -> Self {
         blocks.sort_by(|a, b| a.0.cmp(&b.0));
         blocks.dedup_by(|a, b| a.0 == b.0);

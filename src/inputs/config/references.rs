@@ -131,7 +131,7 @@ impl Module {
         })
     }
 
-    /// The same, or to a module call.
+    /// Whether an expression of this module refers directly to a managed resource or a module call.
     pub fn refers_to_resource_or_call(&self, expression: &Expression) -> bool {
         self.refers_to_resource(expression)
             || has_reference(expression, &mut |root, name| {

@@ -88,7 +88,7 @@ impl StoredDirectory {
         })
     }
 
-    /// `None` if it has no configuration.
+    /// Returns the module in the directory, or `None` if the directory has no configuration.
     pub fn module(&self) -> Option<&Arc<Module>> {
         let build = || {
             let all = self.files().iter();

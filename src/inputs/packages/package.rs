@@ -31,7 +31,7 @@ pub enum Package {
 pub struct PackageKey(pub String);
 
 impl Package {
-    /// Equal for the spellings of one package, with any login.
+    /// Computes a key that is equal for the spellings of one package, with any login.
     pub fn key(&self) -> PackageKey {
         let version = match self {
             Self::Registry { version, .. } => {

@@ -48,7 +48,8 @@ impl PackageRecord {
         root.join(PACKAGE_DIRECTORY).join(format!("{}.json", key.0))
     }
 
-    /// `None` if the file is damaged or has another version.
+    /// Reads the record of a download. Returns `None` if the file is damaged or has another
+    /// version.
     pub(super) fn read(path: &Path) -> Option<Self> {
         read_json(path).filter(|record: &Self| record.version == FORMAT_VERSION)
     }

@@ -89,7 +89,8 @@ impl RemoteSource {
 }
 
 impl<'a> UnitSource<'a> {
-    /// A relative path starts at `directory`. Unlike in a module call, it needs no leading `./`.
+    /// Parses the `source` of a Terragrunt unit. A relative path starts at `directory`. Unlike in a
+    /// module call, it needs no leading `./`.
     pub fn parse(source: &'a str, directory: &Path) -> Self {
         let (path, query) = split_off_query(source);
         let first_name = path.split('/').next().unwrap_or_default();

@@ -200,7 +200,8 @@ impl Workspace {
         workspace
     }
 
-    /// Only lists the files. [`Self::read_configuration`] must follow.
+    /// Creates a workspace that has only listed its files. [`Self::read_configuration`] must
+    /// follow.
     pub fn list(
         root: &Path,
         extent: WorkspaceExtent,
@@ -246,7 +247,7 @@ impl Workspace {
         self.cache = Cache::open_default(&self.root).map(Arc::new);
     }
 
-    /// Stack names are relative to this directory.
+    /// The directory to which the names of stacks are relative.
     pub fn root(&self) -> &Arc<Path> {
         &self.root
     }

@@ -22,7 +22,8 @@ pub fn default_template(repository: &str) -> Option<String> {
     ))
 }
 
-/// `None` unless the result is a link to a web page.
+/// Fills the placeholders of a link template. Returns `None` unless the result is a link to a web
+/// page.
 pub fn fill(template: &str, commit: &str, path: &str, line: u32) -> Option<String> {
     let encode = |text| utf8_percent_encode(text, ENCODED_IN_PATH).to_string();
     let link = template

@@ -85,7 +85,8 @@ impl IndexStack {
         self.state_key == IndexKey::for_instance(repository, name, instance)
     }
 
-    /// Equal only for stacks that certainly have one state. A copy of a state keeps the lineage.
+    /// Computes a key that is equal only for stacks that certainly have one state. A copy of a
+    /// state keeps the lineage.
     pub fn located_state_key(&self) -> IndexKey {
         let location = self.backend_key.unwrap_or(self.stack_key);
         IndexKey::new([&*self.state_key.to_string(), &location.to_string()])

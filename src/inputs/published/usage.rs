@@ -174,7 +174,8 @@ impl RowDetails {
         usage.into()
     }
 
-    /// `None` for a use that only a later version knows.
+    /// Parses the column `details` of a row. Returns `None` for a use that only a later version
+    /// knows.
     pub fn from_column(text: Option<&str>, is_lookup: bool) -> Option<Self> {
         text.map_or(Some(Self::plain(is_lookup)), |text| {
             serde_json::from_str(text).ok()

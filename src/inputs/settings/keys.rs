@@ -296,7 +296,7 @@ impl SettingsKey {
         }
     }
 
-    /// The same, but the block or object that holds it needs it.
+    /// Marks the key as required in the block or object that holds it.
     pub(crate) const fn required(self) -> Self {
         Self {
             is_required: true,

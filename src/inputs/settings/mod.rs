@@ -86,7 +86,8 @@ pub struct Settings {
 }
 
 impl Settings {
-    /// These settings, and then those around them. The first that sets a key decides it.
+    /// Lists these settings, and then the settings around them. The first that sets a key decides
+    /// it.
     pub(crate) fn layers(&self) -> impl DoubleEndedIterator<Item = &Self> {
         Vec::from_iter(successors(Some(self), |layer| layer.outer.as_deref())).into_iter()
     }

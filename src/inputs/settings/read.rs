@@ -103,7 +103,7 @@ impl Settings {
         names.any(|name| nearest(name, keys.iter().map(|(known, _)| known)).is_some())
     }
 
-    /// These settings with those of an editor, which win key by key.
+    /// Merges in the settings of an editor, which win key by key.
     pub fn with_editor(mut self, editor: &Settings) -> Self {
         merge_settings(&mut self.values, editor.values.clone());
         self.locations.extend(editor.locations.clone());

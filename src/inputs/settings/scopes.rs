@@ -64,7 +64,8 @@ impl Settings {
         scopes
     }
 
-    /// Two repositories can use one label for different accounts.
+    /// Adds the directory of a nested repository to a label. Two repositories can use one label for
+    /// different accounts.
     pub fn qualify_label(&self, label: &str) -> String {
         match &self.stack.base {
             Some(base) => format!("{label} of {base}"),

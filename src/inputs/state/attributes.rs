@@ -103,7 +103,8 @@ impl From<FlatAttributes> for StateAttributes {
 }
 
 impl StateAttributes {
-    /// See [`CandidateAttributes::select`].
+    /// Selects the attributes that a row keeps, and hides the sensitive ones. See
+    /// [`CandidateAttributes::select`].
     pub(super) fn select(
         &self,
         address: &Address,

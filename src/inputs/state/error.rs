@@ -61,7 +61,8 @@ pub enum Problem {
 }
 
 impl ReadError {
-    /// `skipped_lines` is the number of lines before the JSON.
+    /// Converts an error of the JSON parser. `skipped_lines` is the number of lines before the
+    /// JSON.
     pub(super) fn from_json(error: serde_json::Error, skipped_lines: usize) -> Self {
         match error.classify() {
             Category::Io => io::Error::from(error).into(),

@@ -63,7 +63,8 @@ struct HeaderFields {
 }
 
 impl InventoryHeader {
-    /// `None` if an older release wrote the file, or if it has changed since.
+    /// Reads the header of an inventory. Returns `None` if an older release wrote the file, or if
+    /// it has changed since.
     pub fn read(inventory: &[u8]) -> Option<Self> {
         Self::identify(inventory)?;
         Self::parse(inventory)

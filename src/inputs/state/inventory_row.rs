@@ -113,7 +113,8 @@ fn to_texts(items: &[impl ToString]) -> Vec<String> {
     items.iter().map(ToString::to_string).collect()
 }
 
-/// If two attributes have one name, the first counts.
+/// Lists the attributes of a row by name, for its inventory. If two attributes have one name, the
+/// first counts.
 fn list_attributes(row: &StateRow) -> BTreeMap<&str, Value> {
     let scheme = TagScheme::for_type(&row.address.resource_type);
     let attributes = &row.attributes;

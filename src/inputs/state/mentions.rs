@@ -209,7 +209,8 @@ fn add_further_ids(address: &Address, attributes: &mut RowAttributes, mut ids: V
     attributes.further_ids = ids.into();
 }
 
-/// Many attributes repeat an id or a name of their own resource.
+/// Drops the mentions of the row's own object. Many attributes repeat an id or a name of their own
+/// resource.
 fn drop_own_ids(address: &Address, attributes: &RowAttributes, mentions: &mut MentionList) {
     if mentions.is_empty() {
         return;

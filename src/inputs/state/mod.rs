@@ -346,7 +346,8 @@ json_object! {
 }
 
 impl TopLevelKeys {
-    /// `None` for an inventory, whose rows have other keys.
+    /// Converts the parsed document to a state. Returns `None` for an inventory, whose rows have
+    /// other keys.
     fn into_state(mut self) -> Result<Option<State>, Problem> {
         let format = self.format()?;
         let outputs = match (format, &mut self.values) {

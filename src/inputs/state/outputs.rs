@@ -33,7 +33,8 @@ const MAX_VALUES: usize = 10_000;
 pub struct OutputShapes(Arc<[(ArcStr, OutputShape)]>);
 
 impl OutputShapes {
-    /// `outputs` has the name, the value and the type of each output that is not sensitive.
+    /// Finds the shapes of the outputs, as far as they fit into `MAX_VALUES`. `outputs` has the
+    /// name, the value and the type of each output that is not sensitive.
     pub(super) fn new<'a>(
         outputs: impl Iterator<Item = (&'a ArcStr, &'a RawValue, &'a RawValue)>,
         rows: &[RecordedRow],

@@ -20,6 +20,7 @@ pub(super) struct PropertySources<'a> {
 }
 
 impl PropertySources<'_> {
+    /// Selects the properties by which a data source searches, or can find the object. Returns
     /// `None` for a type without searches.
     pub(super) fn select(&self, address: &Address) -> Option<Arc<[Property]>> {
         let search = SearchType::find(&address.resource_type)?;

@@ -16,7 +16,7 @@ pub(super) struct ReadRows {
 }
 
 impl ReadRows {
-    /// `None` stands for a malformed entry.
+    /// Adds a row, or counts a malformed entry if `row` is `None`.
     pub(super) fn push(&mut self, row: Option<impl Into<RecordedRow>>) {
         match row {
             Some(row) => self.rows.push(row.into()),
@@ -29,7 +29,8 @@ impl ReadRows {
 pub trait RowSource: Send + Sync {
     fn read_all(&self) -> Option<Vec<RecordedRow>>;
 
-    /// `None` also if only all rows can be read.
+    /// Reads one row. Returns `None` if that fails, or if the source can only read all rows at
+    /// once.
     fn read_one(&self, _position: usize) -> Option<RecordedRow> {
         None
     }
@@ -96,8 +97,8 @@ impl RecordedRows {
         (position < self.count).then(|| self.unpacked.get(position, unpack))
     }
 
-    /// The rows then stay in memory, so work on all rows should use a [temporary](Self::temporary)
-    /// copy. It unwinds with [`LostRows`] if they can no longer be read.
+    /// Unpacks all rows. They then stay in memory, so work on all rows should use a
+    /// [temporary](Self::temporary) copy. Unwinds with [`LostRows`] if they can no longer be read.
     #[inline]
     pub fn unpack_all(&self) -> &[RecordedRow] {
         self.unpacked.all(

@@ -99,8 +99,8 @@ impl MarkedAttributes {
     }
 }
 
-/// Unlike an id, a plain name can be guessed from its hash. `secrets` are the names in the marked
-/// attributes.
+/// Drops the hashes of sensitive names from a row. Unlike an id, a plain name can be guessed from
+/// its hash. `secrets` are the names in the marked attributes.
 pub(super) fn hide_names(
     attributes: &mut RowAttributes,
     marked: &MarkedAttributes,

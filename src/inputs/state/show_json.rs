@@ -68,7 +68,7 @@ impl ShowValues {
         !matches!(self.root_module, Field::Absent)
     }
 
-    /// `None` if they are malformed.
+    /// Takes the outputs, or returns `None` if they are malformed.
     pub(crate) fn take_outputs(&mut self) -> Option<ListedOutputs> {
         std::mem::take(&mut self.outputs).or_default()
     }

@@ -11,7 +11,8 @@ static ESCAPES: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(pattern).expect("the pattern is valid")
 });
 
-/// `None` if the text has no lone half. All positions in it stay the same.
+/// Replaces each lone half of a surrogate pair by `\ufffd`. Returns `None` if the text has no lone
+/// half. All positions in it stay the same.
 pub(super) fn replace_lone_ones(json: &[u8]) -> Option<Vec<u8>> {
     let mended = ESCAPES.replace_all(json, |escape: &Captures| match escape.get(1) {
         Some(_) => br"\ufffd".to_vec(),

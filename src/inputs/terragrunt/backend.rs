@@ -16,7 +16,8 @@ use super::sections::{Sections, field};
 /// The type of a backend that an unknown value selects. No state address has it.
 const UNKNOWN_KIND: &str = "unknown";
 
-/// `None` for Terraform's default, a local state.
+/// Finds the backend of a unit, with the options that `init` gets. Returns `None` for Terraform's
+/// default, a local state.
 pub(super) fn find_backend(
     context: &UnitContext,
     sections: &Sections,
@@ -52,7 +53,8 @@ pub(super) fn locate_backend_arguments(sections: &Sections) -> BTreeMap<Box<str>
         .collect()
 }
 
-/// Without `generate`, Terragrunt passes `config` to `init`, where it completes the `block`.
+/// Reads the backend that `remote_state` configures. Without `generate`, Terragrunt passes `config`
+/// to `init`, where it completes the `block`.
 fn read_remote_state(remote_state: &Value, block: Option<&Arc<BackendConfig>>) -> BackendConfig {
     let kind = remote_state.entry_value("backend").and_then(Value::as_text);
     let mut backend = match (block, field(remote_state, "generate")) {
@@ -90,7 +92,7 @@ fn add_option(
     }
 }
 
-/// A relative path starts in Terragrunt's cache.
+/// Makes the relative paths of a `local` backend unknown, because they start in Terragrunt's cache.
 fn forget_relative_paths(backend: &mut BackendConfig) {
     for name in ["path", "workspace_dir"] {
         if backend

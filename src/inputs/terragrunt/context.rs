@@ -75,7 +75,8 @@ pub struct SharedContext<'a> {
 }
 
 impl<'a> SharedContext<'a> {
-    /// Units may read files above the directory `top`, but not outside of its repository.
+    /// Creates the context that the evaluations of units share. Units may read files above the
+    /// directory `top`, but not outside of its repository.
     pub fn new(
         [root, top]: [&'a Path; 2],
         settings: &'a WorkspaceFile,
@@ -195,7 +196,8 @@ impl<'a> UnitContext<'a> {
         self.hides_outputs.set(true);
     }
 
-    /// The same for a part whose outputs the caller accounts for.
+    /// Notes that the root module may have more than was found, in a part whose outputs the caller
+    /// accounts for.
     pub(super) fn add_resource_gap(&self, gap: UnitGap) {
         self.gap.set(self.gap.get().or(Some(gap)));
     }

@@ -100,7 +100,8 @@ impl UnitDependencies {
         found
     }
 
-    /// The path in the block starts at `start`.
+    /// Adds a `dependency` block, and the reads of its outputs. The path in the block starts at
+    /// `start`.
     fn add_block(
         &mut self,
         context: &UnitContext,
@@ -158,7 +159,8 @@ impl UnitDependencies {
         }
     }
 
-    /// The outputs of a stack file are its units, and the next name is the output of a unit.
+    /// Adds the reads of a dependency on a stack file. The outputs of a stack file are its units,
+    /// and the next name is the output of a unit.
     fn add_stack_reads(
         &mut self,
         members: &StackMembers,
@@ -280,7 +282,7 @@ fn select_references<'a>(
     own.collect()
 }
 
-/// A path can name the directory or its file.
+/// Returns the directory of a unit, from a path that names the directory or its file.
 fn unit_directory(path: &Path) -> Arc<Path> {
     let name = file_name(path);
     let is_file = UNIT_FILES.contains(&name) || name == STACK_FILE;

@@ -91,7 +91,8 @@ impl DependentInput {
         Location::new(&self.key.path, self.expression.span)
     }
 
-    /// `outputs` finds the outputs of the unit in a directory. See [`evaluate_with_doubt`].
+    /// Evaluates the input with the outputs of the unit's dependencies. `outputs` finds the outputs
+    /// of the unit in a directory. See [`evaluate_with_doubt`].
     pub fn evaluate(
         &self,
         unit: &Unit,
@@ -142,7 +143,7 @@ pub(super) fn find_dependent_inputs(scope: &FileScope, body: &Body) -> Vec<Depen
         .collect()
 }
 
-/// The same for the `generate` blocks of one file.
+/// Finds the pieces of one file's `generate` blocks that depend on outputs of other units.
 pub(super) fn find_dependent_pieces(scope: &FileScope, body: &Body) -> Vec<DependentInput> {
     let blocks = body
         .blocks("generate")
@@ -179,7 +180,8 @@ pub(super) fn take_dependent_pieces(sections: &mut Sections) -> Box<[DependentIn
     pieces.into()
 }
 
-/// Also resolves the references that an evaluation without outputs skips, as in a loop over them.
+/// Resolves and adds the references of an expression. That includes those which an evaluation
+/// without outputs skips, as in a loop over the outputs.
 fn add_references(
     scope: &FileScope,
     expression: &Expression,

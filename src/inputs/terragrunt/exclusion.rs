@@ -30,7 +30,8 @@ impl UnitExclusion {
         }
     }
 
-    /// An `exclude` block replaces that of the parent. A deep merge inherits missing actions.
+    /// Merges the exclusion of a file over that of its parent. An `exclude` block replaces that of
+    /// the parent. A deep merge inherits missing actions.
     pub(super) fn merged_over(self, parent: Self, is_deep: bool) -> Self {
         let inherits_actions = is_deep || self.may_exclude.is_none();
         let inherited = parent.may_list_apply.filter(|_| inherits_actions);

@@ -60,7 +60,8 @@ impl FileScope<'_> {
         None
     }
 
-    /// A unit also sees the features of the files that it includes.
+    /// Evaluates the `default` of a `feature` block. A unit also sees the features of the files
+    /// that it includes.
     fn feature_default(&self, name: &str) -> Option<Value> {
         let mut features = self.file.body.blocks("feature");
         let Some(feature) = features.find(|block| label(block) == name) else {
@@ -78,7 +79,8 @@ fn find_assignment<'a>(list: &'a str, name: &str) -> Option<&'a str> {
     assignments.find_map(|(key, value)| (key.trim() == name).then(|| value.trim()))
 }
 
-/// Terragrunt converts the text only for a feature whose default is a `bool`.
+/// Converts the text that the user passes for a feature to its value. Terragrunt converts the text
+/// only for a feature whose default is a `bool`.
 fn parse_feature(text: &str, default: Value) -> Option<Value> {
     let value = match (&default.data, text) {
         (ValueData::Bool(_), "1" | "t" | "T" | "true" | "True" | "TRUE") => Value::bool(true),

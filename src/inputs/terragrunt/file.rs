@@ -104,7 +104,8 @@ pub fn parse_body(file: &ConfigFile) -> Body {
     })
 }
 
-/// Terragrunt's JSON form has no label for `include`.
+/// Returns the number of labels that a block has in JSON. Terragrunt's JSON form has no label for
+/// `include`.
 fn json_label_count(keyword: &str) -> Option<usize> {
     match keyword {
         "locals" | "terraform" | "remote_state" | "dependencies" | "include" | "exclude" => Some(0),

@@ -87,7 +87,8 @@ impl PathEntry {
         *(self.is_inside).get_or_init(|| boundary.contains(&self.path, overlay))
     }
 
-    /// `None` if the file or the directory is too new.
+    /// Computes the digest of the path and its content. Returns `None` if the file or the directory
+    /// is too new.
     pub(super) fn digest(&self, cache: &Cache, overlay: &Overlay) -> Option<Digest> {
         let content = |file: &Option<Arc<ConfigFile>>| file.as_ref().map(|it| it.digest());
         let mut builder = DigestBuilder::default();
@@ -109,7 +110,8 @@ impl PathEntry {
         Some(builder.build())
     }
 
-    /// Both have the same path, and each was read through one of the overlays.
+    /// Whether two entries for one path have the same content. Each was read through one of the
+    /// overlays.
     pub(super) fn has_same_content(
         &self,
         other: &Self,

@@ -141,7 +141,8 @@ fn find_in_parent_folders(scope: &FileScope, arguments: &[Value]) -> EvalResult 
     with_text(arguments, search)
 }
 
-/// The default does not count, because the real environment may have the variable.
+/// Evaluates `get_env` with the variables that the settings give to the unit. The default does not
+/// count, because the real environment may have the variable.
 fn get_env(scope: &FileScope, arguments: &[Value]) -> EvalResult {
     with_text(arguments, |name| {
         let value = scope.context.environment_variable(name);
@@ -161,7 +162,8 @@ fn mark_as_read<'a>(scope: &FileScope, arguments: &'a [Value]) -> Result<&'a Val
     Ok(path)
 }
 
-/// The list of matches is unknown, like that of `fileset` in a unit.
+/// Records the globs that the unit marks as read. The list of matches is unknown, like that of
+/// `fileset` in a unit.
 fn mark_glob_as_read(scope: &FileScope, arguments: &[Value]) -> EvalResult {
     let texts = arguments.iter().filter_map(Value::as_text);
     for glob in texts.filter(|text| !text.starts_with("--terragrunt-")) {

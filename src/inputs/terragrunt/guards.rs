@@ -100,7 +100,7 @@ impl<'a> Guards<'a, '_> {
         }
     }
 
-    /// The variables of loops are unknown.
+    /// Evaluates an expression, which is unknown if it uses the variable of a loop.
     pub(super) fn evaluate(&self, expression: &Expression) -> Value {
         if self.uses_loop_variable(expression) {
             return Value::unknown();

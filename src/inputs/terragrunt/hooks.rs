@@ -56,7 +56,7 @@ pub(super) struct Hook {
 }
 
 impl Hook {
-    /// `None` for other blocks.
+    /// Reads a `before_hook` or an `after_hook`. Returns `None` for other blocks.
     pub(super) fn read(scope: &FileScope, block: &NestedBlock) -> Option<Self> {
         let is_before = match &*block.keyword.text {
             "before_hook" => true,
@@ -83,7 +83,8 @@ impl Hook {
     }
 }
 
-/// A pipeline can run other commands, such as `validate`, in the directory of the apply.
+/// Whether a hook for these commands may run before the apply. A pipeline can run other commands,
+/// such as `validate`, in the directory of the apply.
 fn may_precede_apply(commands: &Value, is_before: bool) -> bool {
     if !is_before {
         return may_mention(commands, "init") || may_mention(commands, "read-config");
@@ -103,7 +104,7 @@ fn find_hook_gap(command: &Value) -> Option<UnitGap> {
     }
 }
 
-/// `None` is an unknown word.
+/// Whether a command may download files of the module. `None` stands for an unknown word.
 fn may_download(words: &[Option<&str>]) -> bool {
     words.windows(2).any(|pair| match pair[1] {
         Some(word) => {
@@ -113,7 +114,8 @@ fn may_download(words: &[Option<&str>]) -> bool {
     })
 }
 
-/// The command is the first word after the program, or the second one, as in `state rm`.
+/// Whether a call of the tool may edit the state. The command is the first word after the program,
+/// or the second one, as in `state rm`.
 fn may_edit_state(words: &[Option<&str>]) -> bool {
     let is_option = |word: &Option<&str>| word.is_some_and(|it| it.starts_with('-'));
     let mut commands = words.iter().skip(1).filter(|it| !is_option(it));

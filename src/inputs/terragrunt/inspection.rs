@@ -119,7 +119,8 @@ fn collect_texts(value: &Value, texts: &mut BTreeSet<String>) {
 }
 
 impl Unit {
-    /// Terragrunt has no sensitive values, but the variables that get them are marked.
+    /// Whether the unit's module marks this variable as a secret. Terragrunt has no sensitive
+    /// values, but the variables that get them are marked.
     pub fn has_sensitive_variable(&self, name: &str) -> bool {
         let variable = self.module.variables.get(name);
         variable.is_some_and(|block| block.secret_mark().is_sensitive())

@@ -18,7 +18,8 @@ pub(super) enum MergeStrategy {
 }
 
 impl MergeStrategy {
-    /// `None` if the value is unknown or invalid.
+    /// Parses the `merge_strategy` of an `include` block. Returns `None` if the value is unknown or
+    /// invalid.
     pub(super) fn parse(value: Option<Value>) -> Option<Self> {
         match value.as_ref().map_or(Some("shallow"), Value::as_text)? {
             "shallow" | "" => Some(Self::Shallow),

@@ -125,7 +125,8 @@ fn list_module_outputs(context: &UnitContext, directory: &Path) -> Option<BTreeS
     Some(names)
 }
 
-/// `None` if a syntax error may hide an output.
+/// Lists the names of the outputs that a file declares. Returns `None` if a syntax error may hide
+/// an output.
 pub(super) fn list_outputs(file: &ConfigFile) -> Option<BTreeSet<Box<str>>> {
     let outputs = file.blocks().filter(|block| block.keyword == "output");
     let names = outputs.map(|block| block.label().map(Box::from));

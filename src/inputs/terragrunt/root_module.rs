@@ -300,7 +300,7 @@ impl RootFiles {
             .collect()
     }
 
-    /// Call it last, when all gaps are known.
+    /// Builds the root module from the files. Call it last, when all gaps are known.
     pub(super) fn to_module(&self, context: &UnitContext) -> Arc<Module> {
         let named = self
             .by_name

@@ -294,7 +294,8 @@ impl Scope for FileScope<'_> {
         }
     }
 
-    /// A file that is read may get the `values` of its reader.
+    /// Whether an unresolved reference is certainly an error, which holds only for `values`. A file
+    /// that is read may get the `values` of its reader.
     fn lacks_variable(&self, root: &str) -> bool {
         root == "values" && !self.context.is_in_read_file()
     }
@@ -311,7 +312,7 @@ impl Scope for FileScope<'_> {
         self.entry_beside(path).is_some_and(|it| it.is_file())
     }
 
-    /// Unlike in a module, no apply creates the file first.
+    /// Whether a file is certainly missing. Unlike in a module, no apply creates the file first.
     fn lacks_file(&self, path: &str) -> bool {
         self.entry_beside(path).is_some_and(|it| !it.exists())
     }

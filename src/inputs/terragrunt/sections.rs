@@ -62,7 +62,8 @@ pub struct Sections {
 }
 
 impl Sections {
-    /// `body` is the whole file of the scope, or an `autoinclude` block in it.
+    /// Evaluates the blocks and arguments of a Terragrunt file. `body` is the whole file of the
+    /// scope, or an `autoinclude` block in it.
     pub(super) fn read(scope: &FileScope, body: &Body) -> Self {
         let located = |body: &Body, name: &str| {
             let value = scope.attribute(body, name)?;

@@ -83,7 +83,8 @@ impl StackContents {
         contents
     }
 
-    /// `location` is the text that names the stack file.
+    /// Adds the units and the nested stacks of a stack file. `location` is the text that names the
+    /// stack file.
     fn add_stack(
         &mut self,
         shared: &SharedContext,

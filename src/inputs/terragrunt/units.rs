@@ -370,7 +370,7 @@ impl UnitFiles {
             .collect()
     }
 
-    /// The same with other versions of some files.
+    /// Returns a copy with other versions of some files.
     pub fn with_files<'a>(&self, edited: impl IntoIterator<Item = &'a Arc<ConfigFile>>) -> Self {
         let mut files = self.files.fork();
         for file in edited {

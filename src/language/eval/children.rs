@@ -47,7 +47,7 @@ pub(super) struct Contents {
 
 /// An element or an entry.
 pub trait Child: Clone {
-    /// The key of an element is empty.
+    /// Returns the key and the value of the child. The key of an element is empty.
     fn key_and_value(&self) -> (&str, &Value);
 
     fn value_mut(&mut self) -> &mut Value;

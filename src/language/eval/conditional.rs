@@ -28,8 +28,9 @@ struct Branch {
 }
 
 impl Branch {
-    /// A branch that fails in Terraform may have no type. Terraform then does not convert the
-    /// result. That makes no difference if the branch leaves the `taken` type as it is.
+    /// Makes the type of a branch unknown if the branch may fail. A branch that fails in Terraform
+    /// may have no type. Terraform then does not convert the result. That makes no difference if
+    /// the branch leaves the `taken` type as it is.
     fn doubt_type(&mut self, taken: Option<&Type>) {
         if self.possible_errors == 0 {
             return;
@@ -54,7 +55,8 @@ impl Branch {
     }
 }
 
-/// A branch makes the result sensitive even if it is not taken.
+/// Returns the sensitive mark of a branch. A branch makes the result sensitive even if it is not
+/// taken.
 pub(super) fn sensitive_mark(branch: &EvalResult) -> Marks {
     let value = branch.as_ref();
     value.map_or(Marks::default(), |value| value.marks.only_sensitive())

@@ -30,7 +30,8 @@ pub fn try_evaluate(expression: &Expression, scope: &dyn Scope, file: &Arc<Path>
     evaluate_with_doubt(expression, scope, file).0
 }
 
-/// Also returns whether Terraform may report an error, although the result is a value.
+/// Evaluates an expression, and also returns whether Terraform may report an error although the
+/// result is a value.
 pub fn evaluate_with_doubt(
     expression: &Expression,
     scope: &dyn Scope,
@@ -225,7 +226,8 @@ impl Evaluator<'_> {
         result.unwrap_or_else(|| Ok(self.unsupported()))
     }
 
-    /// Each arm is a single call, so that a level needs little stack.
+    /// Evaluates an expression by its kind. Each arm is a single call, so that a level needs little
+    /// stack.
     fn dispatch(&self, expression: &Expression, frame: Frame<'_>) -> EvalResult {
         let span = expression.span;
         match &expression.kind {

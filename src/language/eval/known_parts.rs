@@ -17,7 +17,7 @@ use super::value::{Value, ValueData, ValueOrigin};
 pub(super) const TEXT_FUNCTIONS: [&str; 4] = ["format", "join", "jsonencode", "lower"];
 
 impl ValueOrigin {
-    /// Only for the origin of an unknown value.
+    /// Returns the known parts of the text. Call it only for the origin of an unknown value.
     pub fn pattern(&self) -> Option<TextPattern> {
         match self.composition.as_deref()? {
             Composition::Pattern { pattern, .. } => Some(pattern.clone()),
@@ -37,7 +37,7 @@ impl ValueOrigin {
 }
 
 impl Value {
-    /// `None` unless it is an unknown text with known parts.
+    /// Returns the known parts of an unknown text, or `None` for any other value.
     pub fn pattern(&self) -> Option<TextPattern> {
         match self.data {
             ValueData::Unknown(_) => self.origin.as_ref()?.pattern(),
@@ -45,7 +45,7 @@ impl Value {
         }
     }
 
-    /// The same, but `None` if the known parts may have a secret.
+    /// Returns the known parts of an unknown text, unless they may have a secret.
     pub fn visible_pattern(&self) -> Option<TextPattern> {
         match self.origin.as_ref()?.composition.as_deref()? {
             Composition::Pattern {

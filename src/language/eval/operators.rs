@@ -51,7 +51,8 @@ impl Evaluator<'_> {
         left
     }
 
-    /// Terraform 1.11 fails if a side fails. Later versions do not, if the other side decides.
+    /// Applies `&&` or `||`. Terraform 1.11 fails if a side fails. Later versions do not, if the
+    /// other side decides.
     fn apply_logical(
         &self,
         operator: BinaryOperator,

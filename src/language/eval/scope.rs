@@ -143,7 +143,8 @@ pub struct ResolvedReference {
 }
 
 impl ResolvedReference {
-    /// `value` is the result of the first `names_used` names of the reference.
+    /// Creates a resolved reference. `value` is the result of the first `names_used` names of the
+    /// reference.
     pub fn new(value: Value, names_used: usize) -> Self {
         Self { value, names_used }
     }

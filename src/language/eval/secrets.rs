@@ -15,7 +15,8 @@ use super::types::Type;
 use super::value::{Marks, Value, ValueData};
 
 impl Evaluator<'_> {
-    /// For an expression that can create keys.
+    /// Marks the entries whose keys suggest a secret, but only in an inspection. Call it for each
+    /// expression that can create keys.
     pub(super) fn mark_secret_entries(&self, result: EvalResult) -> EvalResult {
         if !self.scope.is_inspection() {
             return result;

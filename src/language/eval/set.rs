@@ -61,7 +61,8 @@ pub(super) struct ValueSet {
 }
 
 impl ValueSet {
-    /// `None` if the comparisons take too many steps.
+    /// Whether the set has an element that certainly equals `value`. Returns `None` if the
+    /// comparisons take too many steps.
     pub(super) fn contains(&self, evaluator: &Evaluator<'_>, value: &Value) -> Option<bool> {
         for known in self.groups.get(&sort_key(value)).into_iter().flatten() {
             evaluator.spend_steps_for(known)?;

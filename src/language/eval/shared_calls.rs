@@ -44,7 +44,8 @@ impl Evaluator<'_> {
         functions::find(name)
     }
 
-    /// A repeated call takes no steps for its result, so it serves only [`Self::eval_source`].
+    /// Evaluates a call, or reuses its large result for the same arguments. A repeated call takes
+    /// no steps for its result, so it serves only [`Self::eval_source`].
     pub(super) fn eval_shared_call(
         &self,
         function: &Function,

@@ -52,7 +52,8 @@ impl Evaluator<'_> {
         Ok(self.fill_origins(value, span))
     }
 
-    /// The origin of the result has a [`Composition`] if `keeps_pieces`, or if a part has branches.
+    /// Evaluates the parts of a template, and joins them into a text. The origin of the result has
+    /// a [`Composition`] if `keeps_pieces`, or if a part has branches.
     fn eval_parts(
         &self,
         parts: &[TemplatePart],

@@ -88,7 +88,7 @@ impl TextPattern {
         &self.0
     }
 
-    /// None of them is empty.
+    /// Lists the texts between the gaps, without empty ones.
     pub fn known_parts(&self) -> impl Iterator<Item = &str> {
         self.0.split(GAP).filter(|part| !part.is_empty())
     }

@@ -130,7 +130,8 @@ impl Evaluator<'_> {
         Ok(value)
     }
 
-    /// An unknown element or attribute may not exist. One with known parts does.
+    /// Notes a possible error for an unknown element or attribute, because it may not exist. One
+    /// with known parts does exist.
     fn note_missing_part(&self, source: &Value, key: Option<&str>, part: &Value) {
         let has_entry = || {
             key.is_some_and(|key| {

@@ -45,7 +45,8 @@ impl Marks {
     /// The value depends on a root variable whose value is unknown.
     pub const UNKNOWN_INPUT: Self = Self(2);
 
-    /// The value depends on the unknown reference with this number. Only the first 62 have a mark.
+    /// Returns the mark of a value that depends on the unknown reference with this number. Only the
+    /// first 62 have a mark.
     pub fn unknown_reference(number: usize) -> Self {
         Self(4_u64.checked_shl(number as u32).unwrap_or(0))
     }
@@ -55,12 +56,12 @@ impl Marks {
         self.only_sensitive() != Self::default()
     }
 
-    /// Without the marks of unknown references and inputs.
+    /// Drops the marks of unknown references and inputs.
     pub(super) fn only_sensitive(self) -> Self {
         Self(self.0 & Self::SENSITIVE.0)
     }
 
-    /// Only the marks of unknown references and inputs.
+    /// Keeps only the marks of unknown references and inputs.
     pub(super) fn only_references(self) -> Self {
         Self(self.0 & !Self::SENSITIVE.0)
     }
@@ -178,8 +179,9 @@ pub struct Location {
     pub span: Span,
 }
 
-/// Consecutive locations in the cache mostly have one file. A copy of its path for each would take a
-/// twelfth of the memory.
+/// Deserializes a path, and shares it with the previous one if they are equal. Consecutive
+/// locations in the cache mostly have one file. A copy of its path for each would take a twelfth of
+/// the memory.
 fn read_shared_path<'de, D: Deserializer<'de>>(input: D) -> Result<Arc<Path>, D::Error> {
     thread_local!(static LAST: RefCell<Arc<Path>> = RefCell::new(Path::new("").into()));
     let path = Box::<Path>::deserialize(input)?;
@@ -718,7 +720,8 @@ fn sort_entries(mut entries: Vec<ValueEntry>) -> Children<ValueEntry> {
     entries.into()
 }
 
-/// See <https://github.com/zclconf/go-cty/blob/v1.16.0/cty/value_init.go#L99>.
+/// Normalizes a text to NFC, as Terraform does. See
+/// <https://github.com/zclconf/go-cty/blob/v1.16.0/cty/value_init.go#L99>.
 fn normalize_text(text: &str) -> Arc<str> {
     if text.is_ascii() || is_nfc_quick(text.chars()) == IsNormalized::Yes {
         return text.into();

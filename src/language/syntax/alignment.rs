@@ -70,7 +70,8 @@ fn find_misaligned_columns(text: &str) -> Vec<Vec<Cell<'_>>> {
     columns
 }
 
-/// `shifts` has the number of spaces that earlier columns add to each line.
+/// Groups the marks of consecutive lines into columns, with the gaps that align them. `shifts` has
+/// the number of spaces that earlier columns add to each line.
 fn list_columns<'a>(
     text: &'a str,
     lines: &[Line],

@@ -36,7 +36,8 @@ struct PlainHeader {
 }
 
 impl PlainHeader {
-    /// `None` if the header has another form.
+    /// Measures a header with at most two quoted labels, each after one space. Returns `None` if
+    /// the header has another form.
     fn new(block: &Block) -> Option<Self> {
         let length = |span: Span| NonZeroU8::new(span.len().try_into().ok()?);
         let (mut labels, mut end) = ([None; 2], block.keyword.end);

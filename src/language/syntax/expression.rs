@@ -322,7 +322,7 @@ impl KeyExpression {
         }
     }
 
-    /// With quotes or parentheses.
+    /// The span of the key, with its quotes or parentheses.
     pub fn span(&self) -> Span {
         match self {
             KeyExpression::Name(name) => name.span,
@@ -352,7 +352,7 @@ pub(super) fn unreadable(span: Span) -> Expression {
 }
 
 impl Expression {
-    /// See [`Body::entry_at`].
+    /// Finds the object entry whose key or value has exactly this span, like [`Body::entry_at`].
     pub fn entry_at(&self, span: Span) -> Option<EntryRef> {
         if !self.span.contains(span) {
             return None;

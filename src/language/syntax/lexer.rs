@@ -386,7 +386,7 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
         true
     }
 
-    /// Called when the open delimiters will never close. If a line of the outermost heredoc starts
+    /// Handles open delimiters that will never close. If a line of the outermost heredoc starts
     /// with its end marker, ends the heredoc there and continues. Otherwise stops.
     fn end_unclosed(&mut self) -> Option<StopReason> {
         let Some(heredoc) = self.heredocs.first() else {

@@ -302,7 +302,7 @@ impl HclFile {
         ])
     }
 
-    /// From the keyword of a block to its closing brace.
+    /// The span from the keyword of a block to its closing brace.
     pub fn block_span(&self, id: BlockId) -> Span {
         self.index.span(id.index())
     }

@@ -24,12 +24,13 @@ pub fn parse_yaml(source: &Source) -> (Expression, Option<SyntaxError>) {
     read_leniently(source.text(), Some(HashSet::new()))
 }
 
-/// The same, but `<<` stays a key. `yamldecode` has other rules for it than the standard.
+/// Reads a YAML text in which `<<` stays a key. `yamldecode` has other rules for it than the
+/// standard.
 pub(crate) fn parse_yaml_without_merging(source: &Source) -> (Expression, Option<SyntaxError>) {
     read_leniently(source.text(), None)
 }
 
-/// Also reads a text that only lacks spaces, as Terraform does.
+/// Reads a YAML text. Like Terraform, it accepts a text that only lacks spaces.
 fn read_leniently(
     text: &str,
     merge_keys: Option<HashSet<u32>>,
@@ -58,7 +59,7 @@ fn read_leniently(
     }
 }
 
-/// `input` is `text`, perhaps with further spaces.
+/// Reads the first YAML document of `input`. `input` is `text`, perhaps with further spaces.
 fn read_document(
     mut reader: YamlReader,
     text: &str,
@@ -299,8 +300,8 @@ impl YamlReader {
         });
     }
 
-    /// `end` is the closing bracket. Without brackets, it is empty, and the last value ends the
-    /// collection.
+    /// Ends the innermost open sequence or mapping. `end` is the closing bracket. Without brackets,
+    /// it is empty, and the last value ends the collection.
     fn close_collection(&mut self, end: Span) {
         let Some(OpenCollection {
             start,
@@ -441,7 +442,8 @@ fn depth(value: &Expression) -> usize {
     1 + value.children().into_iter().map(depth).max().unwrap_or(0)
 }
 
-/// A long text or key counts as the number of values that need the same memory.
+/// Counts a value and all values in it. A long text or key counts as the number of values that need
+/// the same memory.
 fn count_values(value: &Expression) -> usize {
     let text_length = match &value.kind {
         ExpressionKind::Tuple(_) => 0,
@@ -483,7 +485,7 @@ fn is_number(text: &str) -> bool {
     digits.starts_with(|first: char| first.is_ascii_digit()) && text.parse::<f64>().is_ok()
 }
 
-/// Any scalar is a name, as written.
+/// Converts an expression to the key of a mapping. Any scalar is a name, as written.
 fn read_key(key: Expression) -> KeyExpression {
     let (text, span) = match (&key.kind, key.literal()) {
         (ExpressionKind::Null, _) => ("null".into(), key.span),

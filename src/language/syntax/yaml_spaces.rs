@@ -18,7 +18,7 @@ pub(super) struct SpacedYaml {
 }
 
 impl SpacedYaml {
-    /// `None` if the text needs no space.
+    /// Inserts the spaces that the YAML parser requires. Returns `None` if the text needs no space.
     pub(super) fn new(original: &str) -> Option<Self> {
         let mut scanner = SpaceScanner {
             text: original.as_bytes(),

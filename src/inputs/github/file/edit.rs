@@ -31,7 +31,8 @@ impl<'a> SettingsEditor<'a> {
         }
     }
 
-    /// `None` if the edit would delete a comment.
+    /// Builds the edit that gives an entry another value. Returns `None` if the edit would delete a
+    /// comment.
     pub(super) fn replace_value(&self, entry: &EntryExpression, value: &Value) -> Option<SpanEdit> {
         let mut span = self.trimmed(entry.value.span);
         let mut text = self.format.inline(value);

@@ -147,7 +147,8 @@ impl EarlierSteps {
         }
     }
 
-    /// Some actions export a file, the variables that their inputs name, or a whole context.
+    /// Adds the variables that the action of a step may set. Some actions export a file, the
+    /// variables that their inputs name, or a whole context.
     pub(super) fn add_action(&mut self, step: &Expression, source: &Source) {
         let action = step.get("uses").and_then(Expression::literal);
         self.may_set_any |= action.is_some_and(|(name, _)| EXPORTING_ACTION.is_match(name));

@@ -46,7 +46,8 @@ pub(crate) struct MentionedInputs {
 
 pub(crate) type MentionsByDirectory = BTreeMap<CommandDirectory, MentionedInputs>;
 
-/// `reached_by_job` has the directories in which each job may run Terraform.
+/// Finds the inputs that a workflow mentions, for each directory. `reached_by_job` has the
+/// directories in which each job may run Terraform.
 pub(super) fn find_by_directory(
     workflow: &Expression,
     source: &Source,
@@ -150,7 +151,7 @@ impl MentionedInputs {
         self.add(option, value, names.collect());
     }
 
-    /// `names` are those that the value of the option assigns.
+    /// Adds the inputs of an option such as `-var`. `names` are the names that its value assigns.
     fn add(&mut self, option: &str, value: &str, names: Vec<Box<str>>) {
         match option {
             "var" if names.is_empty() => self.has_unknown_variable |= value.contains('$'),

@@ -50,7 +50,8 @@ pub(super) fn find_reached(
     reached
 }
 
-/// `None` if the call may leave the directory in an unknown way.
+/// Finds the directory in which a call runs after `-chdir`. Returns `None` if the call may leave
+/// the directory in an unknown way.
 fn follow_options(words: &[String], start: &CommandDirectory) -> Option<CommandDirectory> {
     // Terragrunt can also run the dependencies of its units, wherever they are.
     let is_open = |word: &String| {

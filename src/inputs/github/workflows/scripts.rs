@@ -179,7 +179,8 @@ impl<'a> ScriptReader<'a> {
         effects
     }
 
-    /// `None` if the directory has no composite action. `written` is its path on the runner.
+    /// Finds the effects of the steps of a composite action. Returns `None` if the directory has no
+    /// composite action. `written` is its path on the runner.
     fn follow_composite(
         &mut self,
         written: &str,

@@ -125,7 +125,8 @@ pub(super) fn read_directory_change(words: &[String]) -> Option<String> {
     })
 }
 
-/// `options` has the effects of the script around the call.
+/// Reads the words of a command as a call of `terraform` or `tofu`. `options` has the effects of
+/// the script around the call.
 fn read_call(
     words: &[String],
     directory_changes: &[String],
@@ -174,7 +175,8 @@ pub fn option_values<'a>(words: &'a [String], option: &'a str) -> impl Iterator<
     })
 }
 
-/// `None` if the call destroys the stack, or plans without a plan file.
+/// Reads the arguments of `plan` or `apply`. Returns `None` if the call destroys the stack, or
+/// plans without a plan file.
 fn read_plan_or_apply(
     command: &str,
     arguments: &[String],

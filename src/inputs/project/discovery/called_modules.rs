@@ -31,7 +31,8 @@ pub(super) struct CalledModule<'a> {
 }
 
 impl<'a> AvailableModules<'a> {
-    /// `call_path` gives the names of the calls from the root module, joined with dots.
+    /// Finds the local, installed or stored module for a call. `call_path` gives the names of the
+    /// calls from the root module, joined with dots.
     pub(super) fn find(
         &self,
         caller: &Module,

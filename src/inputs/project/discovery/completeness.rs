@@ -139,8 +139,9 @@ fn find_missing_inputs(
     (needs_var_files && stack.var_files.is_none()).then_some(InputsGap::MissingVarFiles)
 }
 
-/// A pattern such as `../backends/*.hcl` gives a directory each environment of the repository,
-/// although a script may apply it in only one.
+/// Whether only backend files outside of the stack's directory name its environment. A pattern such
+/// as `../backends/*.hcl` gives a directory each environment of the repository, although a script
+/// may apply it in only one.
 fn has_only_shared_file(stack: &StackDefinition) -> bool {
     let mut files = stack
         .backend_files

@@ -80,7 +80,8 @@ fn is_default_used(workspace: &Workspace, stack: &FoundStack) -> bool {
     blocks.listed_workspaces(&stack.name).is_none()
 }
 
-/// Some backends create an empty state in `default` during `init`.
+/// Whether the state of a stack has rows or outputs, or cannot be read. Some backends create an
+/// empty state in `default` during `init`.
 fn has_content(stack: &FoundStack) -> bool {
     let mut states = stack.state.iter().map(|it| &it.file);
     !stack.unreadable.is_empty()

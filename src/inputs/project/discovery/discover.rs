@@ -72,7 +72,8 @@ impl<'a> FoundStack<'a> {
         }
     }
 
-    /// `in_directory` is `None` for a stack without configuration.
+    /// Builds the definition of a found stack. `in_directory` is `None` for a stack without
+    /// configuration.
     fn define(
         self,
         workspace: &Workspace,

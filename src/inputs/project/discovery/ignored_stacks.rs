@@ -113,7 +113,8 @@ fn is_named(workspace: &Workspace, stack: &StackDefinition) -> bool {
         || has_block && tree.is_some_and(|it| blocks.has_label_in(&relative(&workspace.root, it)))
 }
 
-/// The strongest sign comes first.
+/// Lists the signs of which state a stack has, such as its address and its lineage. The strongest
+/// sign comes first.
 fn list_signs<'a>(
     workspace: &Workspace,
     modules: &HashMap<Arc<Path>, Arc<Module>>,

@@ -55,7 +55,8 @@ pub struct SourcePattern {
 }
 
 impl SourcePattern {
-    /// `None` if the source is certainly no path.
+    /// Builds the pattern of the directories that a computed `source` may name. Returns `None` if
+    /// the source is certainly no path.
     pub(crate) fn new(caller: &Module, ends: &SourceEnds) -> Option<Self> {
         let (parent, start) = match ends.start.rfind('/') {
             Some(slash) => {

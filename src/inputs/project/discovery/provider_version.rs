@@ -26,7 +26,8 @@ pub fn find_provider_version(
     choose_version(constraints, known)
 }
 
-/// A newer major version than `known` may not exist, so only a lower bound selects one.
+/// Chooses the newest provider version that the constraints allow. A newer major version than
+/// `known` may not exist, so only a lower bound selects one.
 pub fn choose_version<'a>(
     constraints: impl Iterator<Item = &'a str>,
     known: ProviderVersion,

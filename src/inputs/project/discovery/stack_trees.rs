@@ -112,7 +112,7 @@ impl<'a> StackTrees<'a> {
     }
 }
 
-/// `None` for a stack without configuration.
+/// Builds the module tree of a stack. Returns `None` for a stack without configuration.
 pub(super) fn build_tree(
     workspace: &Workspace,
     modules: &HashMap<Arc<Path>, Arc<Module>>,

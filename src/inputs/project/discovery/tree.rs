@@ -115,7 +115,8 @@ fn as_read_by(tool: Tool, module: &Arc<Module>) -> Arc<Module> {
 }
 
 impl ModuleTree {
-    /// Without an `evaluator`, calls with a computed source or version are left out.
+    /// Builds the tree by following the module calls from `root`. Without an `evaluator`, calls
+    /// with a computed source or version are left out.
     pub(super) fn new(
         root: &Arc<Module>,
         available: &AvailableModules,

@@ -37,7 +37,8 @@ pub enum LikelyRole {
 }
 
 impl UnusedDirectory {
-    /// `None` if the module has no resources, or if a module or a unit uses it.
+    /// Describes a directory with resources that no stack uses. Returns `None` if the module has no
+    /// resources, or if a module or a unit uses it.
     pub(super) fn new(
         workspace: &Workspace,
         root_modules: &RootModules,

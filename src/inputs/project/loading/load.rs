@@ -62,7 +62,8 @@ fn describe_failure(path: &Path, error: &io::Error) -> String {
     }
 }
 
-/// Terraform refuses UTF-16, so this encoding is accepted only for files that Terraform does not read.
+/// Decodes the bytes of a file. Terraform refuses UTF-16, so this encoding is accepted only for
+/// files that Terraform does not read.
 fn decode(path: &Path, bytes: &[u8]) -> Result<Source, DecodeError> {
     if path.ends_with(WORKSPACE_FILE) || owning_directory(path).is_some() {
         Source::from_any_encoding(bytes)
@@ -75,7 +76,8 @@ pub(crate) fn read_state(path: &Path) -> Result<State, ReadError> {
     state::read(&files::read(path)?)
 }
 
-/// A state that became unreadable keeps its `old` rows.
+/// Turns the result of a read into a state and its problem. A state that became unreadable keeps
+/// its `old` rows.
 pub fn load_state(read: Result<State, ReadError>, old: LoadedState) -> LoadedState {
     match read {
         Ok(state) => LoadedState {

@@ -79,8 +79,8 @@ impl Manifest {
     }
 }
 
-/// Each `init` writes the manifest again, but only a download creates the directory. An archive can set
-/// its time of modification.
+/// Finds the time at which `init` downloaded a module. Each `init` writes the manifest again, but
+/// only a download creates the directory. An archive can set its time of modification.
 fn find_download_time(directory: &Path) -> Option<SystemTime> {
     // Any other directory is the source itself, which is never out of date.
     if !directory.iter().any(|step| step == ".terraform") {

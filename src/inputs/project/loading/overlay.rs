@@ -37,7 +37,8 @@ impl Workspace {
         Overlay::new(files)
     }
 
-    /// States, installed modules and `.gantrycd` stay as they are. A link follows its target.
+    /// Selects the versions that may replace files of the workspace. States, installed modules and
+    /// `.gantrycd` stay as they are. A link follows its target.
     pub fn select_versions(&self, mut files: FileVersions) -> FileVersions {
         files.retain(|path, _| {
             let below = path.strip_prefix(self.top_of(path)).unwrap_or(path);
@@ -62,7 +63,7 @@ impl Workspace {
         files
     }
 
-    /// From now on, these versions take the place of the disk and of open documents.
+    /// Makes these versions take the place of the disk and of open documents.
     pub fn use_merged_files(&mut self, files: FileVersions) {
         self.merged_files = files.into();
         self.use_overlay(&Overlay::default());

@@ -41,7 +41,8 @@ impl Workspace {
     }
 }
 
-/// The checks report a file that cannot be read, or has a mistake.
+/// Loads the user's provider files, and returns their digests. The checks report a file that cannot
+/// be read, or has a mistake.
 fn add_files(paths: &BTreeSet<PathBuf>) -> Vec<u64> {
     let files = Vec::from_iter(paths.iter().filter_map(|path| read(path)));
     UserFile::add_all(files.iter().map(|file| file.source().text()))

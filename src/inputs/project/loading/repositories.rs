@@ -21,7 +21,8 @@ pub struct Repositories {
 }
 
 impl Repositories {
-    /// `markers` are the sorted paths of each `.git` and each `gantrycd.hcl`.
+    /// Finds the nested repositories and the second checkouts below `root`. `markers` are the
+    /// sorted paths of each `.git` and each `gantrycd.hcl`.
     pub(super) fn find(root: &Path, extent: WorkspaceExtent, markers: &[&Path]) -> Self {
         let tops = extent.tops(root);
         let with_marker = |name| {

@@ -81,7 +81,7 @@ fn find_or_read(
     })
 }
 
-/// A state without a binary form stays as it is.
+/// Replaces the rows of a state by their packed form. A state without a binary form stays as it is.
 fn pack(state: State, path: &Path, store: impl FnOnce(Vec<u8>) -> StoredBytes) -> State {
     let packed = binary::encode(&state).and_then(|it| State::packed(it, store, reader(path)));
     match packed {

@@ -59,7 +59,8 @@ impl Workspace {
         paths.collect()
     }
 
-    /// `None` if the file was read, or if no stack is known to need it.
+    /// Finds whether an unreadable file hides resources or values. Returns `None` if the file was
+    /// read, or if no stack is known to need it.
     pub fn find_unread_content(&self, path: &Path) -> Option<UnreadContent> {
         let tracked = self.config_files.get(path)?;
         let is_unread = tracked.file().is_none() && tracked.problem.is_some();
@@ -131,7 +132,7 @@ impl Workspace {
     }
 }
 
-/// A file that was removed while it was read is no problem.
+/// Whether a path may still exist. A file that was removed while it was read is no problem.
 fn still_exists(path: &Path) -> bool {
     let metadata = path.symlink_metadata();
     !metadata.is_err_and(|error| error.kind() == std::io::ErrorKind::NotFound)

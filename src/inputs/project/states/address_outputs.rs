@@ -14,7 +14,7 @@ pub enum AddressOutputs {
 }
 
 impl AddressOutputs {
-    /// `None` if the value has no such text.
+    /// Finds the opaque texts in a value. Returns `None` if the value has no such text.
     pub fn find(value: &Value) -> Option<Self> {
         match &value.data {
             ValueData::Text(text) => value.is_opaque().then(|| Self::Text((**text).into())),

@@ -155,7 +155,8 @@ impl Workspace {
 }
 
 impl StackInput {
-    /// The completeness stays that of a stack without these assumptions.
+    /// Gives the stack its assumed state, and confirms the defaults that it is assumed to use. The
+    /// completeness stays that of a stack without these assumptions.
     pub fn assume(&mut self, assumptions: &Assumptions) {
         let variables = Arc::make_mut(&mut self.input_variables);
         variables.confirm_defaults(&assumptions.used_defaults);

@@ -16,7 +16,8 @@ impl OutputShapes {
         Value::partial(entries.collect(), true)
     }
 
-    /// The same, with the value that `to_address` gives for the row behind each address.
+    /// Builds the object that a reader gets, with the value that `to_address` gives for the row
+    /// behind each address.
     pub(super) fn to_value_with_addresses(
         &self,
         rows: &RecordedRows,
@@ -75,7 +76,7 @@ impl PlannedShape {
 }
 
 impl<Key> OutputShape<Key> {
-    /// Null, or an unknown value of its type.
+    /// Converts the shape to null, or to an unknown value of its type.
     fn to_leaf(&self) -> Value {
         match self {
             Self::Null => Value::null(Type::Unknown),

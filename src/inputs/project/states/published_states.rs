@@ -83,7 +83,7 @@ pub(crate) fn attach_published_states(workspace: &Workspace, stacks: &mut [Stack
 }
 
 impl PublishedState {
-    /// `None` without rows.
+    /// Builds a state from the rows that a stack has published. Returns `None` without rows.
     fn new(root: &Path, name: &str, rows: &Arc<[IndexRow]>) -> Option<Self> {
         let stack = &rows.first()?.stack;
         let mut resources: BTreeMap<_, Vec<_>> = BTreeMap::new();
@@ -155,7 +155,8 @@ fn add_ids(attributes: &mut RowAttributes, uses: &[&IndexRow]) {
     attributes.names = names.into_iter().collect();
 }
 
-/// Like [`lacks_ids`]. A row without stored names may show one in its id.
+/// Whether an older release has published the rows without their names. A row without stored names
+/// may show one in its id.
 fn lacks_names(records: &[RecordedRow]) -> bool {
     let mut rows = records.iter().map(|record| &record.row);
     rows.clone().all(|row| row.attributes.names.is_empty())
@@ -178,7 +179,8 @@ fn overlaps(uses: &[&IndexRow]) -> Vec<PublishedOverlap> {
     overlaps.collect()
 }
 
-/// `None` if the publisher did not know the address of the state, so that it published no outputs.
+/// Lists the names of the published outputs, sorted. Returns `None` if the publisher did not know
+/// the address of the state, so that it published no outputs.
 fn output_names(rows: &[IndexRow]) -> Option<Box<[ArcStr]>> {
     let writes = |row: &IndexRow| matches!(row.details.usage, IndexUsage::WritesState { .. });
     let outputs = rows

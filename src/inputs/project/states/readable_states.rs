@@ -62,12 +62,12 @@ impl ReadableStates {
         self.0.as_ref()?.get(address)
     }
 
-    /// In no fixed order.
+    /// Iterates over the states in no fixed order.
     pub fn iter(&self) -> impl Iterator<Item = (&StateAddress, &ReadableState)> {
         self.0.iter().flat_map(|states| states.iter())
     }
 
-    /// Only the states with these addresses.
+    /// Returns a copy that has only the states with these addresses.
     pub fn select(&self, addresses: &[StateAddress]) -> Self {
         let states = addresses.iter();
         Self::from_entries(

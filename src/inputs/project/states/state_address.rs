@@ -27,8 +27,8 @@ pub enum StateAddress {
     Parameter(ArcStr),
 }
 
-/// The query of a URL can have a token. The error keeps each result with such an address out of the
-/// cache.
+/// Serializes the parts of an address, but fails for a URL with a query, which can have a token.
+/// The error keeps each result with such an address out of the cache.
 fn serialize_without_query<S: Serializer>(values: &[Box<str>], to: S) -> Result<S::Ok, S::Error> {
     if values.iter().any(|value| value.contains('?')) {
         return Err(serde::ser::Error::custom("the address has a query"));
@@ -52,8 +52,9 @@ pub enum AddressGap {
 }
 
 impl StateAddress {
-    /// `None` if a locating argument or the type of the backend is unknown. `directory` is where
-    /// Terraform runs.
+    /// Finds where a backend stores the state of a Terraform workspace. Returns `None` if a
+    /// locating argument or the type of the backend is unknown. `directory` is where Terraform
+    /// runs.
     pub fn new(backend: &BackendConfig, workspace: &str, directory: &Path) -> Option<Self> {
         Self::locate(backend, workspace, directory).ok()
     }

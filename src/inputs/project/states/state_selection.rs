@@ -106,7 +106,8 @@ impl StackInput {
         (*self.workspace == *DEFAULT_WORKSPACE).then(|| prefix.trim_end_matches('/'))
     }
 
-    /// Some backends have only one state.
+    /// Whether the backend has a state for each Terraform workspace. Some backends have only one
+    /// state.
     pub fn supports_workspaces(&self) -> bool {
         self.address_in("other") != self.address_in(DEFAULT_WORKSPACE)
     }

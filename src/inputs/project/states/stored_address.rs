@@ -46,7 +46,8 @@ impl StateAddress {
     }
 }
 
-/// A new token in the query of a URL leaves the state where it is.
+/// Whether a text is a parameter `NAME=VALUE` with a secret. A new token in the query of a URL
+/// leaves the state where it is.
 fn is_secret_parameter(text: &str) -> bool {
     let name = text.split_once('=').map(|(name, _)| name);
     name.is_some_and(|name| !name.contains('/') && is_secret_name(name))

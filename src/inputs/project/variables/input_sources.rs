@@ -74,7 +74,7 @@ impl InputSources {
         self.passed_files.contains_key(path)
     }
 
-    /// The same with another text of one `.tfvars` file.
+    /// Returns a copy with another text of one `.tfvars` file.
     pub fn with_file(&self, file: &Arc<ConfigFile>) -> Self {
         let mut other = self.clone();
         other.replace_file(file);
@@ -319,7 +319,7 @@ impl InputSources {
 }
 
 impl StackInput {
-    /// The same with the `scopes` of other settings.
+    /// Returns a copy with the `scopes` of other settings.
     pub fn with_scopes_of(&self, settings: &Settings) -> Self {
         let scopes = self.definition.scopes(settings);
         Self {

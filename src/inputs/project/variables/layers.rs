@@ -170,15 +170,15 @@ impl InputVariables {
         self.input(name).is_none() || self.is_complete && self.overridable.contains(name)
     }
 
-    /// The same with an unknown value for one variable.
+    /// Returns a copy with an unknown value for one variable.
     pub fn with_unknown(&self, name: &str) -> Self {
         let mut inputs = self.clone();
         inputs.add_layer(VariableLayer::Unknown(vec![name.into()]));
         inputs
     }
 
-    /// The same without defaults. A recorded tag may come from an environment variable that
-    /// overrode the default.
+    /// Returns a copy in which unconfirmed defaults are unknown. A recorded tag may come from an
+    /// environment variable that overrode the default.
     pub fn without_defaults(&self, root: &Module) -> Self {
         let names = root.variables.names();
         let unset = names.filter(|name| !self.values.contains_key(*name));

@@ -112,7 +112,8 @@ impl StackInput {
         Some(parse_input(variable, text, origin))
     }
 
-    /// `None` if the file cannot be read. `init` would fail then, so the option is for another stack.
+    /// Reads the file that an option names. Returns `None` if the file cannot be read. `init` would
+    /// fail then, so the option is for another stack.
     fn read_option_file(&self, path: &str) -> Option<ConfigFile> {
         let path = self.directory.join(path);
         let source = Source::from_bytes(&files::read(&path).ok()?).ok()?;

@@ -201,7 +201,8 @@ impl UnitLayers<'_> {
         self.hide_root(&parsed)
     }
 
-    /// The path of the workspace differs between machines, and no message may show it.
+    /// Makes each text unknown that contains the root of the workspace. The path of the workspace
+    /// differs between machines, and no message may show it.
     fn hide_root(&self, value: &Value) -> Value {
         let root = path_text(self.root);
         value.map_all(&mut |value| match value.as_text() {

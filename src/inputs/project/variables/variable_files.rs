@@ -141,7 +141,8 @@ impl VariableFiles {
             .take_while(move |file| file.path.starts_with(path))
     }
 
-    /// The user may pass the files beside a unit that Terragrunt does not read by itself.
+    /// Builds the layer that makes the variables in a unit's unused variable files unknown. The
+    /// user may pass the files beside a unit that Terragrunt does not read by itself.
     pub(super) fn manual_layer_of_unit(&self, unit: &Unit) -> VariableLayer {
         let beside = self
             .manual_below(&unit.directory)

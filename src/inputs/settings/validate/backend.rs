@@ -12,7 +12,8 @@ use crate::settings::problem::Quotes;
 use super::{SettingsItem, SettingsValidator};
 
 impl<'a> SettingsValidator<'a> {
-    /// One mistake disables all arguments, because the others could name the state of another stack.
+    /// Reads the object of `backend_config`. One mistake disables all arguments, because the others
+    /// could name the state of another stack.
     pub(super) fn read_backend_arguments(&mut self, object: &'a Expression) -> Option<Value> {
         let old_count = self.problems.len();
         let arguments = self.read_map(object, Self::read_argument);

@@ -219,7 +219,8 @@ impl<'a> SettingsValidator<'a> {
         });
     }
 
-    /// Two misspelt keys must not get the same name. `indexes` are those of their problems.
+    /// Drops the fixes that would give two misspelt keys the same name. `indexes` are the positions
+    /// of the keys' problems.
     fn drop_equal_fixes(&mut self, indexes: &[usize]) {
         let mut by_name = HashMap::new();
         for &index in indexes {
@@ -302,7 +303,7 @@ impl KeyHolder<'_> {
 }
 
 impl<'a> SettingsItem<'a> {
-    /// `None` if the item is no block.
+    /// The labels of the block, or `None` if the item is no block.
     fn labels(&self) -> Option<Vec<&'a str>> {
         match self.content {
             ItemContent::Value(_) => None,

@@ -112,8 +112,8 @@ impl<'a> SettingsValidator<'a> {
         self.spans.insert(self.path.join("."), value.span);
     }
 
-    /// `null` sets nothing. For GitHub, a user could also mean "remove the value", so it is a
-    /// mistake there, except where it is one of several forms.
+    /// Reads a `null`, which sets nothing. For GitHub, a user could also mean "remove the value",
+    /// so it is a mistake there, except where it is one of several forms.
     fn read_null(&mut self, key: &SettingsKey, null: &Expression) -> Option<Value> {
         match (self.source, &key.value) {
             (SettingsSource::File | SettingsSource::Editor, _) => None,
@@ -179,7 +179,8 @@ impl<'a> SettingsValidator<'a> {
         Value::from_iter(entries)
     }
 
-    /// `expected` is the type of `name`, which can be a list or an object around this text.
+    /// Reads a constant text, and reports any other value. `expected` is the type of `name`, which
+    /// can be a list or an object around this text.
     pub(super) fn read_text(
         &mut self,
         name: &str,
@@ -208,7 +209,8 @@ impl<'a> SettingsValidator<'a> {
         None
     }
 
-    /// A glob in a list must match paths below the workspace root.
+    /// Reads a glob, and reports an invalid one. A glob in a list must match paths below the
+    /// workspace root.
     fn read_glob(&mut self, glob: &Expression, is_in_list: bool) -> Option<Value> {
         let (title, label) = match glob.literal().map(|(text, _)| (text, parse_glob(text))) {
             None => ("A glob must be in quotes".to_owned(), None),

@@ -19,7 +19,8 @@ impl OutputShapes {
             .collect()
     }
 
-    /// A part that this version cannot read is unknown.
+    /// Reads the shapes of the outputs from an inventory. A part that this version cannot read is
+    /// unknown.
     pub fn from_json<'a>(json: &Json, rows: impl Iterator<Item = &'a StateRow>) -> Self {
         let positions = LazyCell::new(|| {
             let current = rows.enumerate().filter(|(_, row)| row.deposed.is_none());

@@ -108,7 +108,7 @@ impl RawValue {
         }
     }
 
-    /// `unknown` is `after_unknown` of the plan.
+    /// Converts a value of a plan to its shape. `unknown` is `after_unknown` of the plan.
     pub(in crate::state) fn to_planned_shape(&self, ty: &Self, unknown: &Self) -> PlannedShape {
         match self {
             _ if *unknown == Self::Bool(true) => PlannedShape::Unknown,

@@ -36,7 +36,8 @@ pub(super) enum RowPart {
 }
 
 impl RowReference {
-    /// `None` for an address, and if a damaged inventory refers to a text that its row lacks.
+    /// Looks up the text that the reference stands for. Returns `None` for an address, and if a
+    /// damaged inventory refers to a text that its row lacks.
     pub fn text<'a>(&'a self, rows: &'a RecordedRows) -> Option<&'a str> {
         match &self.part {
             RowPart::Attribute { position, start } => {

@@ -176,7 +176,8 @@ pub(super) fn read_change(
 }
 
 impl ResourceEntry {
-    /// `None` if the entry lacks an object that its action needs.
+    /// Converts an entry of the plan to the change of a resource. Returns `None` if the entry lacks
+    /// an object that its action needs.
     fn into_change(
         self,
         address: Address,
@@ -368,7 +369,8 @@ fn has_mark(marks: &Json) -> bool {
     }
 }
 
-/// The same for the values at a path, in all elements of the lists on the way.
+/// Whether a value at a path is marked as unknown or sensitive, in any element of the lists on the
+/// way.
 fn has_mark_at(marks: &Json, path: &str) -> bool {
     let (name, rest) = split_path(path);
     match marks {

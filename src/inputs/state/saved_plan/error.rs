@@ -50,7 +50,8 @@ impl PlanFileError {
         Self::Unexpected(line_start + error.column().saturating_sub(1))
     }
 
-    /// `part` must be borrowed from `json`.
+    /// Creates the error for a malformed part, with its offset. `part` must be borrowed from
+    /// `json`.
     pub(super) fn malformed(json: &[u8], part: &RawValue) -> Self {
         Self::Unexpected(part.get().as_ptr().addr() - json.as_ptr().addr())
     }

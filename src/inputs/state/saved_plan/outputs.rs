@@ -62,7 +62,8 @@ impl OutputEntry {
 }
 
 impl OutputReader {
-    /// An output of the prior state is kept, unless the plan has a change for it.
+    /// Lists the action of the plan on each output. An output of the prior state is kept, unless
+    /// the plan has a change for it.
     pub(super) fn actions(
         &self,
         prior: Vec<ArcStr>,

@@ -70,7 +70,8 @@ impl PriorState {
         Ok(())
     }
 
-    /// `None` if the resource is malformed.
+    /// Adds the row and the sensitive names of a resource. Returns `None` if the resource is
+    /// malformed.
     fn add_resource(&mut self, module: &ModulePath, text: &RawValue) -> Option<()> {
         let resource = Field::<ShowResource>::deserialize(text).ok()?.get()?;
         if resource.is_ephemeral() || resource.has_sensitive_attribute(secrets::may_be_name) {

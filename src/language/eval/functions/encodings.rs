@@ -93,7 +93,8 @@ fn csvdecode(evaluator: &Evaluator<'_>, text: &str) -> Option<Value> {
     Some(ValueData::List(objects[0].ty(), objects[1..].to_vec().into()).into())
 }
 
-/// `None` for a misplaced quote, which Go refuses. The CSV libraries of Rust accept it.
+/// Consumes one CSV record, and returns its fields. Returns `None` for a misplaced quote, which Go
+/// refuses. The CSV libraries of Rust accept it.
 fn read_record(rest: &mut &str) -> Option<Vec<String>> {
     let mut fields = Vec::new();
     loop {

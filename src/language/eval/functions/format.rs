@@ -12,7 +12,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
     variadic("formatlist", &[TEXT], NULLABLE, TEXTS, formatlist),
 ];
 
-/// The result is unknown if a verb is not supported.
+/// Fills the verbs of a template, as `format` does. The result is unknown if a verb is not
+/// supported.
 fn format_text(evaluator: &Evaluator<'_>, template: &str, args: &[Value]) -> EvalResult {
     let is_readable =
         |arg: &Value| evaluator.spend_steps_for(arg).is_some() && arg.is_wholly_known();

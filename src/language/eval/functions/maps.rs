@@ -85,8 +85,8 @@ fn lookup(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     Ok(found.with_marks(map.marks | key.marks))
 }
 
-/// The last argument with a key wins. An argument with unknown keys hides all entries before it
-/// that it could replace.
+/// Merges maps and objects. The last argument with a key wins. An argument with unknown keys hides
+/// all entries before it that it could replace.
 fn merge(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     let mut entries: BTreeMap<Arc<str>, ValueEntry> = BTreeMap::new();
     let mut possible_keys: BTreeSet<Arc<str>> = BTreeSet::new();

@@ -77,7 +77,7 @@ impl ValueSpec {
         Self { ty, allowed: 0 }
     }
 
-    /// Also allows these arguments.
+    /// Returns a copy that also allows these kinds of arguments.
     const fn allow(self, allowed: u8) -> Self {
         Self {
             ty: self.ty,
@@ -162,7 +162,8 @@ pub(super) fn find(name: &str) -> Option<&'static Function> {
     functions.find(|function| function.name == name)
 }
 
-/// `None` stands for a result that is not computed here, or for an error.
+/// Returns the result, or else an unknown value. `None` stands for a result that is not computed
+/// here, or for an error.
 fn or_unknown(evaluator: &Evaluator<'_>, result: Option<Value>) -> EvalResult {
     Ok(result.unwrap_or_else(|| evaluator.unsupported()))
 }

@@ -49,7 +49,8 @@ fn parse_network(text: &str) -> Option<IpNet> {
     Some(text.parse::<IpNet>().ok()?.trunc())
 }
 
-/// Go treats `::ffff:10.0.0.1` as an address of either version.
+/// Returns the address, unless it is an IPv4 address in the form of IPv6. Go treats
+/// `::ffff:10.0.0.1` as an address of either version.
 fn unambiguous(address: IpAddr) -> Option<IpAddr> {
     (address.to_canonical() == address).then_some(address)
 }
@@ -66,7 +67,8 @@ fn measure(network: IpNet, new_bits: i64) -> Option<(u128, u8)> {
     ))
 }
 
-/// `None` if the network has fewer addresses.
+/// Computes the address at an offset in a network. Returns `None` if the network has fewer
+/// addresses.
 fn address_at(network: IpNet, offset: u128) -> Option<IpAddr> {
     if offset >= measure(network, 0)?.0 {
         return None;

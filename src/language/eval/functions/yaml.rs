@@ -128,7 +128,7 @@ impl YamlDecoder<'_> {
         Some(Value { origin, ..value })
     }
 
-    /// `None` if a key is unknown.
+    /// Converts a YAML mapping to an object. Returns `None` if a key is unknown.
     fn object(&self, entries: &[EntryExpression]) -> Option<Value> {
         let mut found = Vec::new();
         for entry in entries {
@@ -161,7 +161,8 @@ impl YamlDecoder<'_> {
     }
 }
 
-/// `None` if the value is unknown.
+/// Converts a scalar without quotes as `yamldecode` does: `yes` is `true`. Returns `None` if the
+/// value is unknown.
 fn unquoted_scalar(text: &str) -> Option<Value> {
     Some(match text {
         "y" | "Y" | "yes" | "Yes" | "YES" | "on" | "On" | "ON" | "true" | "True" | "TRUE" => {

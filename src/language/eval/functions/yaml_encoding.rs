@@ -96,7 +96,8 @@ impl YamlWriter<'_> {
         Some(())
     }
 
-    /// Without an `indent`, the text stays in one line.
+    /// Writes a text in double quotes, and folds long lines. Without an `indent`, the text stays in
+    /// one line.
     fn write_quoted(&mut self, text: &str, indent: Option<usize>) -> Option<()> {
         self.push("\"");
         for (at, character) in text.char_indices() {

@@ -147,8 +147,8 @@ impl Parser<'_> {
         }
     }
 
-    /// Most strings consist of plain text and of references such as `${var.name}`. They need no
-    /// tokens. After `None`, the position is anywhere in the string.
+    /// Parses a string of plain text and of references such as `${var.name}`. Most strings have
+    /// this form, which needs no tokens. After `None`, the position is anywhere in the string.
     fn parse_plain_string(&mut self, quote: usize) -> Option<Expression> {
         let is_special = |byte: &u8| matches!(byte, b'"' | b'\\' | b'$' | b'%' | ..b' ');
         let (mut parts, mut height) = (Vec::new(), 0);

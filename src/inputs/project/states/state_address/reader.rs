@@ -16,7 +16,7 @@ use super::{AddressGap, StateAddress};
 const DEFAULT_KEY: &str = "terraform.tfstate";
 
 impl StateAddress {
-    /// The same as [`Self::new`], with the reason for an unknown address.
+    /// Finds the address like [`Self::new`], but returns the reason if it is unknown.
     pub fn locate(
         backend: &BackendConfig,
         workspace: &str,
@@ -52,8 +52,9 @@ struct AddressReader<'a> {
 }
 
 impl<'a> AddressReader<'a> {
-    /// `None` for an unsupported backend. Readers often write the whole name of a stored object in
-    /// place of a Terraform workspace, so an address has that name.
+    /// Reads the address from the arguments of the backend. Returns `None` for an unsupported
+    /// backend. Readers often write the whole name of a stored object in place of a Terraform
+    /// workspace, so an address has that name.
     fn read(&mut self) -> Option<StateAddress> {
         let workspace = self.workspace;
         let kind = if self.backend.is_cloud() {
