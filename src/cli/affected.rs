@@ -169,7 +169,8 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
     })
 }
 
-/// Planning one stack too many costs little, so a possible link counts too.
+/// Finds the stacks that read from `owner` or use its objects. Planning one stack too many costs
+/// little, so a possible link counts too.
 fn find_dependents(snapshot: &Snapshot, owner: StackId) -> Vec<StackId> {
     if !snapshot.claims.has_stack(owner) {
         return Vec::new();

@@ -92,7 +92,8 @@ fn recorded_duplicates(snapshot: &Snapshot) -> impl Iterator<Item = (&Duplicate,
     })
 }
 
-/// The checks also use an ignored row if the next apply removes its object. gantrycd does not.
+/// Whether a row is ignored, but the checks use it because the next apply removes its object.
+/// gantrycd does not use such a row.
 fn is_ignored(snapshot: &Snapshot, row: RowRef) -> bool {
     snapshot.row(row).extras.is_ignored_removal
 }

@@ -109,7 +109,8 @@ pub(super) fn run(arguments: &FinishMoveArgs) -> Result<ExitCode, String> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// `None` if a move is refused.
+/// Finishes the moves from or to the stacks below `path`, in a copy of the snapshot. Returns `None`
+/// if a move is refused.
 fn finish_all(before: &Snapshot, path: &Path) -> Option<FinishedMoves> {
     let directory = if path.is_dir() { path } else { path.parent()? };
     let (mut wanted, mut seen) = (Vec::new(), BTreeSet::new());
@@ -185,7 +186,8 @@ fn refuse_merges(snapshot: &Snapshot, path: &Path) -> bool {
     !merges.is_empty()
 }
 
-/// A block with a new name or a new address may be a move that nothing shows.
+/// Warns of each resource whose data the next apply still destroys. A block with a new name or a
+/// new address may be a move that nothing shows.
 fn warn_of_remaining_losses(snapshot: &Snapshot) {
     let losses = find_data_losses(snapshot);
     for row in &losses {

@@ -73,7 +73,8 @@ pub(super) fn run(arguments: &InitArgs) -> Result<ExitCode, String> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// An edit of a file with a syntax error, or with bytes that are no text, could lose a part of it.
+/// Refuses settings that `init` cannot edit safely. An edit of a file with a syntax error, or with
+/// bytes that are no text, could lose a part of it.
 fn require_readable_settings(snapshot: &Snapshot) -> Result<(), InitError> {
     if !snapshot.has_common_settings(&snapshot.root) && snapshot.workspace_file().is_none() {
         return Err(InitError::NestedSettings);
@@ -89,7 +90,8 @@ fn require_readable_settings(snapshot: &Snapshot) -> Result<(), InitError> {
     is_readable.then_some(()).ok_or(InitError::Unreadable)
 }
 
-/// The directories that become stacks can need further settings, such as variable files.
+/// Finds the settings to propose, as if the unnamed stacks were already added. The directories that
+/// become stacks can need further settings, such as variable files.
 fn find_proposal(before: &Snapshot) -> Result<Proposal, InitError> {
     let mut stacks = Proposal::default();
     stacks.add_unnamed_stacks(before);

@@ -148,7 +148,8 @@ fn load_snapshots(arguments: &RefreshArgs) -> Result<(Snapshot, Vec<Snapshot>), 
     Ok((loaded.snapshot, older))
 }
 
-/// `None` if no stack has a backend. Only the whole analysis can explain that.
+/// Loads the stacks without planning them. Returns `None` if no stack has a backend. Only the whole
+/// analysis can explain that.
 fn load_without_plans(directory: &Path) -> Result<Option<Snapshot>, String> {
     let root = super::workspace_root(&super::resolve(directory)?);
     let workspace = progress::with_progress_bar(|progress| {

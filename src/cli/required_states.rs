@@ -33,6 +33,8 @@ pub(super) enum MissingStates {
     UnnamedStacks(Vec<Box<str>>),
 }
 
+/// Requires a current state of each stack, for `--require-states`.
+///
 /// # Errors
 /// There is no stack, a stack has no current state, or stacks or the states of an `external` block
 /// may be missing.
@@ -73,6 +75,8 @@ pub(super) struct UnreadableInventories {
     reason: String,
 }
 
+/// Requires that all stored states can be found.
+///
 /// # Errors
 /// A directory with inventories cannot be listed.
 pub(super) fn require_inventories(snapshot: &Snapshot) -> Result<(), UnreadableInventories> {

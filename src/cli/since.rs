@@ -52,7 +52,8 @@ pub(super) struct Review {
 }
 
 impl RevisionLookup {
-    /// `path` is absolute, and in the workspace.
+    /// Starts to read the change since the revision `name`, in a thread. `path` is absolute, and in
+    /// the workspace.
     pub(super) fn start(path: &Path, name: &str) -> Self {
         let (root, revision) = (super::workspace_root(path), name.to_owned());
         Self {
@@ -94,8 +95,9 @@ impl RevisionLookup {
     }
 }
 
-/// The change may have chosen another version of a clone, such as one with modules. So its files stay
-/// unversioned, and it need not have the revision.
+/// Adds the edits of a nested clone to a change. The change may have chosen another version of a
+/// clone, such as one with modules. So the clone's files stay unversioned, and it need not have the
+/// revision.
 fn add_nested_clone(mut change: GitChange, clone: Result<GitChange, String>) -> GitChange {
     match clone {
         Ok(mut clone) => {
@@ -148,7 +150,8 @@ impl ChangeSince {
         snapshots.collect()
     }
 
-    /// `None` if the checkout is not behind.
+    /// Describes the checkout as a branch that lacks newer commits. Returns `None` if the checkout
+    /// is not behind.
     fn find_branch<'a>(&'a self, checkout: &'a Snapshot) -> Option<Branch<'a>> {
         (!self.git.newer.is_empty()).then_some(Branch {
             checkout,

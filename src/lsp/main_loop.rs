@@ -100,7 +100,7 @@ impl MainLoop<'_> {
         Ok(result)
     }
 
-    /// Meanwhile, it sends the diagnostics of drafts.
+    /// Runs one step of the analysis, and meanwhile sends the diagnostics of drafts.
     async fn analyse(
         &mut self,
         event: Event,

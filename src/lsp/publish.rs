@@ -49,7 +49,7 @@ struct PublishedList {
 }
 
 impl Publisher {
-    /// Must be called within tokio.
+    /// Creates a publisher that has sent nothing yet. It must be called within tokio.
     pub(crate) fn new(session: &Session, status: StatusReporter) -> Self {
         Self {
             published: HashMap::new(),

@@ -41,7 +41,7 @@ pub(crate) struct Server {
 }
 
 impl Server {
-    /// Must be called within tokio.
+    /// Creates the server for a client. It must be called within tokio.
     pub(crate) fn new(client: Client) -> Self {
         let session = Arc::new(Session::new(client));
         let analysis = Arc::new(Analysis::new(session.clone()));

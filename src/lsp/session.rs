@@ -91,7 +91,8 @@ pub(crate) struct SessionChanges {
 }
 
 impl Session {
-    /// Must be called within tokio.
+    /// Creates a session, and starts the task that sends its log to the client. It must be called
+    /// within tokio.
     pub(crate) fn new(client: Client) -> Self {
         let (log_lines, mut queue) = mpsc::channel(MAX_LOG_LINES);
         let log_client = client.clone();

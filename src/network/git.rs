@@ -44,8 +44,8 @@ impl Git {
         }
     }
 
-    /// For a call that compares files with the index. Git would pass a file through its filter, which is
-    /// a program that the repository can name.
+    /// Turns off all filters, for a call that compares files with the index. Git would pass a file
+    /// through its filter, which is a program that the repository can name.
     fn without_filters(&self) -> Result<Self, GitFailure> {
         let query = ["config", "-z", "--name-only", "--get-regexp", r"^filter\."];
         // The call fails if no name matches.

@@ -27,7 +27,8 @@ pub struct PathSelection<'a> {
 }
 
 impl<'a> PathSelection<'a> {
-    /// `paths` are absolute. Only the stacks and files of `findings` are examined.
+    /// Selects the stacks and files that the absolute `paths` concern. Only the stacks and files of
+    /// `findings` are examined.
     pub fn new(snapshot: &'a Snapshot, paths: &'a [PathBuf], findings: &[Finding]) -> Self {
         let stacks = snapshot.stacks.iter_lazy();
         let inside = Vec::from_iter(stacks.filter(|stack| is_in_paths(paths, &stack.directory)));
@@ -100,7 +101,8 @@ pub(crate) fn is_in_paths(paths: &[PathBuf], path: &Path) -> bool {
     paths.iter().any(|part| path.starts_with(part))
 }
 
-/// A stack that starts to use a removed object causes the harm too, but has no finding of its own.
+/// Lists the stacks that cause a finding. A stack that starts to use a removed object causes the
+/// harm too, but has no finding of its own.
 fn list_causing_stacks(finding: &Finding) -> impl Iterator<Item = StackId> {
     let is_removal = ["breaks-reader", "destroys-parent"].contains(&finding.code);
     let conflicts = finding.conflict.iter();

@@ -52,7 +52,8 @@ pub(crate) struct IndexLookup {
 }
 
 impl IndexLookup {
-    /// `None` if no index is configured. With `is_required`, a missing answer is an error.
+    /// Starts to connect to the index in the background. Returns `None` if no index is configured.
+    /// With `is_required`, a missing answer is an error.
     pub(crate) fn start(is_required: bool) -> Result<Option<Self>, String> {
         let server = if is_required {
             Some(require_server()?)

@@ -49,7 +49,7 @@ pub(crate) fn find_users(
     Ok(users)
 }
 
-/// Nothing if there are no relations.
+/// Renders a title and one line for each relation, or nothing if there are no relations.
 pub(crate) fn render_text(relations: &[RelationElsewhere]) -> String {
     let lines = relations.iter().map(|related| {
         let (phrase, row) = (related.relation.phrase(), describe_with_link(&related.row));

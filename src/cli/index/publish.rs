@@ -59,7 +59,8 @@ struct PublishReport {
 }
 
 impl PublishArgs {
-    /// `--prune` also works after the last stack is deleted.
+    /// Loads the workspace. With `--prune` it may be empty, so that pruning also works after the
+    /// last stack is deleted.
     fn load_workspace(&self) -> Result<LoadedWorkspace, String> {
         let directory = &self.workspace.directory;
         if self.prune {
@@ -70,7 +71,8 @@ impl PublishArgs {
     }
 }
 
-/// The exit code is 1 if a stack is refused, or if a stack that an argument selects has no state.
+/// Publishes the selected stacks to the organization index. The exit code is 1 if a stack is
+/// refused, or if a stack that an argument selects has no state.
 pub(crate) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
     let server = require_server()?;
     let snapshot = &arguments.load_workspace()?.snapshot;
@@ -200,8 +202,8 @@ fn find_publisher(
     })
 }
 
-/// An argument is the name of a stack, else a directory with stacks, else a glob of names. The flag
-/// of each stack is true if an argument is its name.
+/// Selects the stacks to publish. An argument is the name of a stack, else a directory with stacks,
+/// else a glob of names. The flag of each stack is true if an argument is its name.
 fn select_stacks(
     snapshot: &Snapshot,
     arguments: &PublishArgs,

@@ -70,6 +70,8 @@ pub(super) async fn find_outdated_states(
     Ok(outdated.collect())
 }
 
+/// Requires that the index has no newer state than the workspace.
+///
 /// # Errors
 /// There is an outdated state.
 pub(crate) fn require_published_serials(outdated: &[OutdatedState]) -> Result<(), String> {
@@ -89,6 +91,8 @@ pub(super) fn has_any_state(snapshot: &Snapshot) -> bool {
     stacks.any(|stack| !stack.origin.is_external() && stack.state.is_some())
 }
 
+/// Requires a stack whose recorded resources are known.
+///
 /// # Errors
 /// No stack has a state or published rows, so no deletion can be found.
 pub(crate) fn require_known_stack(snapshot: &Snapshot) -> Result<(), String> {

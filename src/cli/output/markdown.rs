@@ -150,7 +150,7 @@ impl SummaryPage<'_> {
         }
     }
 
-    /// Empty unless a stack must wait.
+    /// Renders the section "Order of applies", which is empty unless a stack must wait.
     fn order(&self) -> String {
         if !self.report.findings.iter().any(Finding::is_about_order) {
             return String::new();

@@ -89,7 +89,8 @@ impl<'a> CheckReport<'a> {
         }
     }
 
-    /// `None` for the report of a change, because its author does not set up the workspace.
+    /// Recommends the next step of the set-up. Returns `None` for the report of a change, because
+    /// its author does not set up the workspace.
     pub(super) fn recommend(&self) -> Option<Recommendation> {
         if self.is_review {
             return None;

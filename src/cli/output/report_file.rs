@@ -33,6 +33,8 @@ impl FromStr for ReportFile {
 }
 
 impl ReportFile {
+    /// Renders the report and writes it to the file.
+    ///
     /// # Errors
     /// The file cannot be written. An old report then stays as it was.
     pub(crate) fn write(

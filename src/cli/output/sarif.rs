@@ -104,12 +104,13 @@ fn escape_message(text: &str) -> String {
     }
 }
 
-/// `{0}` is a placeholder: section 3.11.5 of the standard.
+/// Doubles the braces, because `{0}` is a placeholder: section 3.11.5 of the standard.
 fn escape_braces(text: &str) -> String {
     text.replace('{', "{{").replace('}', "}}")
 }
 
-/// `[text](target)` is a link: section 3.11.6 of the standard.
+/// Escapes brackets and backslashes, because `[text](target)` is a link: section 3.11.6 of the
+/// standard.
 fn escape_brackets(text: &str) -> String {
     text.replace('\\', r"\\")
         .replace('[', r"\[")
@@ -124,7 +125,8 @@ fn level(severity: Severity) -> &'static str {
     }
 }
 
-/// A pull request shows only the alerts on its changed lines, so `shown` is at the edit.
+/// Builds the SARIF result for a finding. A pull request shows only the alerts on its changed
+/// lines, so `shown` is at the edit.
 fn result(paths: &RepositoryPaths, shown: &Place, fixes: &[Fix], fingerprint: &str) -> Value {
     let finding = shown.finding;
     let text = shown.text();

@@ -17,7 +17,8 @@ pub(super) struct SourceLinks<'a> {
 }
 
 impl<'a> SourceLinks<'a> {
-    /// `None` without a commit, or if the web pages of the repository are unknown.
+    /// Finds the template and the commit for links to source files. Returns `None` without a
+    /// commit, or if the web pages of the repository are unknown.
     pub(super) fn find(snapshot: &'a Snapshot) -> Option<Self> {
         let repository = find_repository_root(&snapshot.root)?;
         let git = GitDirectory::find(repository);
@@ -30,7 +31,8 @@ impl<'a> SourceLinks<'a> {
         })
     }
 
-    /// `None` for a state and for a downloaded module, which are not committed.
+    /// Builds the web link to a line of a file. Returns `None` for a state and for a downloaded
+    /// module, which are not committed.
     pub(super) fn url(&self, path: &Path, line: u32) -> Option<String> {
         let is_source = self.snapshot.source(path).is_some()
             && is_editable(path)

@@ -140,7 +140,8 @@ fn snippet_groups<'a>(snapshot: &'a Snapshot, problem: &Problem) -> Vec<Group<'a
     groups
 }
 
-/// The renderer passes control characters of a footer to the terminal, so they are escaped here.
+/// Builds a footer, such as a note. The renderer passes control characters of a footer to the
+/// terminal, so they are escaped here.
 fn footer<'a>(level: Level<'a>, text: &str) -> Element<'a> {
     level.message(escape_control_characters(text)).into()
 }

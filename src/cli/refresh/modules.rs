@@ -12,7 +12,8 @@ use crate::{print, print_message, progress};
 
 use super::{RefreshArgs, RefreshEnd, resolve_argument, run_until_interrupted};
 
-/// `older` is the workspace at other commits, whose modules are downloaded too.
+/// Downloads the remote modules of the selected stacks. `older` is the workspace at other commits,
+/// whose modules are downloaded too.
 pub(super) fn refresh_modules(
     arguments: &RefreshArgs,
     snapshot: Snapshot,

@@ -55,7 +55,8 @@ impl Bases {
         }
     }
 
-    /// `paths` have changed on disk. An earlier request ends, because its answer may lack them.
+    /// Requests a new read of each base that the changes of `paths` on disk may outdate. An earlier
+    /// request ends, because its answer may lack them.
     pub(super) fn note_changes(&mut self, mut paths: Vec<PathBuf>) {
         // A nested repository comes first.
         for (root, own) in self.by_root.iter_mut().rev() {
@@ -95,7 +96,7 @@ impl Bases {
         own.base()
     }
 
-    /// Those of one workspace.
+    /// Selects the bases of one workspace, by the roots of its repositories.
     pub(super) fn select(&self, roots: &[PathBuf]) -> Self {
         let mut selected = self.clone();
         selected.by_root.retain(|root, _| roots.contains(root));

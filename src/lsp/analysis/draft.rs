@@ -91,7 +91,8 @@ impl Analysis {
 }
 
 impl SharedDraft {
-    /// `view` has the documents and the settings of the draft.
+    /// Wraps a draft, so that requests can use it. `view` has the documents and the settings of the
+    /// draft.
     pub(super) fn new(draft: Draft, view: &AnalysisView) -> Self {
         Self {
             root: draft.workspace.root().clone(),
@@ -115,7 +116,8 @@ impl SharedDraft {
         self.loading_since.is_some()
     }
 
-    /// Most workspaces load so quickly that an answer without the other stacks would only mislead.
+    /// Waits a short time for the workspace to load. Most workspaces load so quickly that an answer
+    /// without the other stacks would only mislead.
     pub(crate) async fn wait_for_quick_load(&self) {
         self.wait_while_loading(PATIENCE).await;
     }
@@ -155,7 +157,8 @@ impl SharedDraft {
 }
 
 impl DraftContent {
-    /// The changes stay pending in the session, for the next step of the analysis.
+    /// Applies the changes of the session to the draft, and returns its view. The changes stay
+    /// pending in the session, for the next step of the analysis.
     fn update(&mut self, session: &Session) -> AnalysisView {
         let pending = session.pending_changes.lock();
         let has_new_files = pending.file_event_count > self.file_event_count;

@@ -132,7 +132,7 @@ impl OpenWorkspace {
         needed.filter(|it| is_editable(it)).collect()
     }
 
-    /// For each change that no diff of the snapshot shows.
+    /// Makes the review run again. Call it for each change that no diff of the snapshot shows.
     pub(super) fn outdate_review(&mut self) {
         self.kept_merge = KeptMerge::default();
         self.job = JobState::Due;
@@ -215,8 +215,9 @@ impl OpenWorkspace {
         has_changed
     }
 
-    /// After a key press in a widely shared module, it first waits for a pause. A further key press there
-    /// stops the plans, because it outdates all of them.
+    /// Plans the stacks that the pending changes concern. After a key press in a widely shared
+    /// module, it first waits for a pause. A further key press there stops the plans, because it
+    /// outdates all of them.
     fn plan(
         &mut self,
         session: &Arc<Session>,
@@ -271,7 +272,8 @@ impl OpenWorkspace {
         self.job = JobState::Running(job.start(session.clone()));
     }
 
-    /// Each change ends the job, so its outcomes belong to the latest snapshot.
+    /// Applies the outcomes that the background job has sent so far. Each change ends the job, so
+    /// its outcomes belong to the latest snapshot.
     pub(super) fn take_outcomes(&mut self, result: &mut AnalysisResult) {
         while let JobState::Running(job) = &self.job
             && let Ok(outcome) = job.outcomes.try_recv()

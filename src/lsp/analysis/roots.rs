@@ -169,8 +169,8 @@ impl RootChoice<'_> {
         })
     }
 
-    /// The tree must contain neither the home directory nor a chosen root, whose files would get each
-    /// finding twice.
+    /// Whether the directory tree at `root` may be searched for stacks. The tree must contain
+    /// neither the home directory nor a chosen root, whose files would get each finding twice.
     fn may_search(&self, root: &Path) -> bool {
         let has_home = std::env::home_dir()
             .is_some_and(|it| resolve_links(&it).starts_with(resolve_links(root)));
@@ -191,7 +191,8 @@ fn list(analysis: &Analysis, root: &Path, extent: WorkspaceExtent) -> Workspace 
     )
 }
 
-/// Two drives of Windows have no common directory.
+/// Whether two roots can be compared: they are separate repositories below a common directory. Two
+/// drives of Windows have no common directory.
 fn are_comparable(a: &Path, b: &Path) -> bool {
     a.components().next() == b.components().next()
         && !a.starts_with(b)
@@ -199,7 +200,8 @@ fn are_comparable(a: &Path, b: &Path) -> bool {
         && !are_checkouts_of_one([a, b])
 }
 
-/// Editors also send other files of the types JSON and YAML.
+/// Whether a file is configuration, a variable file, other HCL, or a file of `.github` that we
+/// read. Editors also send other files of the types JSON and YAML.
 fn is_infrastructure(path: &Path) -> bool {
     let name = file_name(path);
     is_module_file(path)

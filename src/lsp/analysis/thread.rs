@@ -35,7 +35,7 @@ pub(crate) struct AnalysisThread {
 }
 
 impl AnalysisThread {
-    /// Must be called within tokio.
+    /// Starts the thread that runs all steps of the analysis. It must be called within tokio.
     pub(crate) fn start(analysis: Arc<Analysis>) -> Self {
         let (events, mut queue) = mpsc::unbounded_channel::<(_, oneshot::Sender<_>)>();
         let runtime = Handle::current();

@@ -36,7 +36,7 @@ impl AnalysisView {
         self.workspaces.iter().map(|workspace| &workspace.snapshot)
     }
 
-    /// See [`WorkspaceView::repositories`].
+    /// Lists the shown repositories of all workspaces. See [`WorkspaceView::repositories`].
     pub(crate) fn repositories(&self) -> impl Iterator<Item = &Snapshot> {
         self.workspaces.iter().flat_map(|it| it.repositories())
     }

@@ -107,7 +107,7 @@ impl WorkspaceView {
         !self.is_compared && (self.problems.review.is_some() || self.may_be_behind)
     }
 
-    /// False for a path for which another workspace answers.
+    /// Whether this workspace answers for a path, and no other one.
     pub(crate) fn shows(&self, path: &Path) -> bool {
         let top = self.snapshot.top_of(path);
         *top == *self.snapshot.root || self.shown_roots.iter().any(|it| **it == *top)

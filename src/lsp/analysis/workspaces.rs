@@ -121,7 +121,7 @@ impl OpenWorkspaces {
         self.finish(session, result)
     }
 
-    /// The user has stopped typing.
+    /// Resumes the deferred work after the user has stopped typing.
     pub(super) fn pause(&mut self, session: &Arc<Session>) -> AnalysisResult {
         self.deferred_since = None;
         self.finish(session, AnalysisResult::default())

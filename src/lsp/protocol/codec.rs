@@ -110,6 +110,8 @@ impl<R: AsyncBufRead + Unpin> MessageReader<R> {
     }
 }
 
+/// Converts JSON to a request, a notification or a response.
+///
 /// # Errors
 /// If the JSON is no message.
 pub(crate) fn decode(mut json: Value) -> Result<Message, InvalidMessage> {

@@ -62,6 +62,8 @@ pub(crate) struct SessionLog {
 }
 
 impl SessionLog {
+    /// Creates the log and the recording that the options ask for.
+    ///
     /// # Errors
     /// If a file cannot be created.
     pub(crate) fn new(options: &LogOptions) -> io::Result<Self> {
@@ -187,7 +189,8 @@ impl SessionLog {
     }
 }
 
-/// Only the user can read a new file, because a recording has the texts of open documents.
+/// Creates or empties a file. Only the user can read a new file, because a recording has the texts
+/// of open documents.
 fn create_file(path: &Path) -> io::Result<Mutex<File>> {
     let mut options = File::options();
     #[cfg(unix)]

@@ -32,7 +32,7 @@ pub(crate) fn is_running(id: u32) -> bool {
     id.is_some_and(|id| test_kill_process(id) != Err(rustix::io::Errno::SRCH))
 }
 
-/// Not implemented on this system, so the parent process is not watched.
+/// Returns false, because the parent process is not watched on this system.
 #[cfg(not(unix))]
 pub(crate) fn is_running(_: u32) -> bool {
     false

@@ -86,7 +86,8 @@ struct NotKeptCurrent {
 }
 
 impl FetchStatus {
-    /// Each problem is that of the first workspace which has one, because a fetch is for one workspace.
+    /// Collects the problems of fetches for the status. Each problem is that of the first workspace
+    /// which has one, because a fetch is for one workspace.
     fn new(fetcher: &StateFetcher, view: &AnalysisView) -> Self {
         let mut status = Self::default();
         for snapshot in view.repositories() {

@@ -210,8 +210,8 @@ fn offered_actions<'a>(
     offered
 }
 
-/// The fix of a conflict comes from states. The user decides on its title, so that warns if a state
-/// may be old.
+/// Adds a warning to the title of a conflict's fix if a state may be old. Such a fix comes from
+/// states, and the user decides by its title.
 fn with_state_warning<'a>(file: &OpenFile, mut action: OfferedFix<'a>) -> OfferedFix<'a> {
     let Some(finding) = action.finding.filter(|it| it.conflict.is_some()) else {
         return action;

@@ -22,7 +22,7 @@ pub(crate) const ALL: &[&str] = &[
     web_links::COMMAND,
 ];
 
-/// Editors show the error of a command in a notification.
+/// Runs a command and escapes its error, which editors show in a notification.
 pub(crate) async fn execute(server: Arc<Server>, params: ExecuteCommandParams) -> Result<Value> {
     run_command(server, params).await.map_err(|error| Error {
         message: notice_text(&error.message).into(),

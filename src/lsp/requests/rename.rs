@@ -94,7 +94,8 @@ async fn respond<T: Send + 'static>(
     result.await.transpose()
 }
 
-/// The client would apply the edits of the file to the older text of its document.
+/// Refuses the rename if an open file has changed on disk. The client would apply the edits of the
+/// file to the older text of its document.
 fn check_current(view: &AnalysisView, path: &Path) -> Result<()> {
     if view.outdated_documents.contains(path) {
         return Err(refusal(format!(

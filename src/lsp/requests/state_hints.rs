@@ -226,7 +226,8 @@ fn describe_own_states(file: &OpenFile, own: &BTreeSet<StackId>) -> Vec<String> 
     lines
 }
 
-/// `None` if none of the stacks has a stored state.
+/// Describes the age of the oldest stored state of some stacks. Returns `None` if none of the
+/// stacks has a stored state.
 fn describe_age(snapshot: &Snapshot, stacks: &[StackId]) -> Option<String> {
     let dates = stacks
         .iter()

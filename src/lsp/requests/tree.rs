@@ -37,6 +37,8 @@ pub(crate) struct WorkspaceTreeNode {
     node: Option<TreeNode>,
 }
 
+/// Parses the id of the node that the client asks for.
+///
 /// # Errors
 /// If the id is invalid.
 pub(crate) fn parse_node(params: &TreeParams) -> Result<Option<WorkspaceTreeNode>> {

@@ -219,7 +219,8 @@ pub(crate) fn start_save(server: &Server, path: &Path) -> FilesToSave {
     to_save
 }
 
-/// The user has saved one file of an edit, so the others must follow.
+/// Handles the save of one file of an edit. The other files must follow, so it asks the client to
+/// save them, and warns of those that stay unsaved.
 pub(crate) fn note_save(server: &Arc<Server>, path: &Path) {
     let (mut to_save, mut is_concerned) = (FilesToSave::default(), false);
     let mut applied = server.unsaved_edits.applied.lock();

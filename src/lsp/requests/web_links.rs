@@ -24,7 +24,7 @@ pub(crate) fn open_command(title: String, url: &str) -> lsp::Command {
     lsp::Command::new(title, COMMAND.to_owned(), Some(vec![json!({ "url": url })]))
 }
 
-/// A client that cannot open the link gets it in a message.
+/// Asks the client to open a web link. A client that cannot open the link gets it in a message.
 pub(crate) fn execute(session: Arc<Session>, arguments: OpenLinkArguments) -> Result<Value> {
     let OpenLinkArguments { url } = arguments;
     let uri = url.parse::<Uri>().ok().filter(|_| is_web_link(&url));

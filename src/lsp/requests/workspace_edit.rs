@@ -19,7 +19,8 @@ pub(crate) fn can_apply(file: &OpenFile, edits: &[Edit]) -> bool {
     })
 }
 
-/// `None` unless the client [can apply](can_apply) the edits.
+/// Converts edits to the form of the protocol. Returns `None` unless the client [can
+/// apply](can_apply) the edits.
 pub(crate) fn workspace_edit(file: &OpenFile, edits: &[Edit]) -> Option<lsp::WorkspaceEdit> {
     if !can_apply(file, edits) {
         return None;
@@ -78,7 +79,8 @@ pub(crate) fn workspace_edit(file: &OpenFile, edits: &[Edit]) -> Option<lsp::Wor
     })
 }
 
-/// Without options, Neovim would empty a file that exists by now.
+/// Builds the operation that creates a file unless it exists. Without options, Neovim would empty a
+/// file that exists by now.
 fn create_file(uri: Uri) -> lsp::DocumentChangeOperation {
     lsp::DocumentChangeOperation::Op(lsp::ResourceOp::Create(lsp::CreateFile {
         uri,

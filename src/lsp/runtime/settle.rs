@@ -56,7 +56,7 @@ pub(crate) struct SettleParams {
 }
 
 impl SettleRequest {
-    /// `None` for other messages, and outside of tests.
+    /// Parses a `gantrycd/settle` message. Returns `None` for other messages, and outside of tests.
     pub(crate) fn parse(message: &serde_json::Value) -> Option<Self> {
         if *IS_TEST && message["method"] == "gantrycd/settle" {
             Self::deserialize(message).ok()

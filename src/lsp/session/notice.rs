@@ -61,8 +61,9 @@ pub(crate) async fn open_externally(session: Arc<Session>, uri: Option<Uri>, mes
     show_notice(&session.client, MessageType::INFO, &message).await;
 }
 
-/// VS Code turns `[label](address)` in a notification into a link, which can run any command of the
-/// editor. It has no escape for this, so a space separates the brackets.
+/// Makes a message safe for a notification. VS Code turns `[label](address)` in a notification into
+/// a link, which can run any command of the editor. It has no escape for this, so a space separates
+/// the brackets.
 pub(crate) fn notice_text(message: &str) -> String {
     escape_control_characters(message).replace("](", "] (")
 }

@@ -46,7 +46,8 @@ impl Spellings {
         spelled.unwrap_or(real)
     }
 
-    /// A link to a file keeps its name, because it belongs to the module of its own directory.
+    /// Converts a path of the client to the path by which the analysis knows the file. A link to a
+    /// file keeps its name, because it belongs to the module of its own directory.
     fn resolve(&self, written: PathBuf) -> PathBuf {
         match self.open.get(&written) {
             Some(known) => known.clone(),
@@ -63,7 +64,8 @@ impl Spellings {
     }
 }
 
-/// Clients escape the characters of one path in different ways.
+/// Whether two URIs have the same path. Clients escape the characters of one path in different
+/// ways.
 pub(crate) fn is_same_spelling(a: &Uri, b: &Uri) -> bool {
     a == b || path_of(a) == path_of(b)
 }
@@ -74,7 +76,7 @@ impl Session {
         Some(self.spellings.lock().resolve(path_of(uri)?))
     }
 
-    /// The same for a real path.
+    /// Converts a real path to the path by which the analysis knows the file.
     pub(crate) fn respell(&self, real: &Path) -> PathBuf {
         self.spellings.lock().respell(real.to_owned())
     }

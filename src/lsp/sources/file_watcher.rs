@@ -80,7 +80,8 @@ impl DirectoryWatcher {
         self.update();
     }
 
-    /// Expressions also read files in hidden directories, and outside of the workspace.
+    /// Watches the directories of the files that expressions read. Expressions also read files in
+    /// hidden directories, and outside of the workspace.
     pub(crate) fn watch_read_paths(&mut self, view: &AnalysisView) {
         let stacks = view.snapshots().flat_map(|it| it.stacks.iter_lazy());
         let paths = FxHashSet::from_iter(stacks.flat_map(|stack| stack.read_paths()));

@@ -188,7 +188,8 @@ async fn fetch_for_user(
     tasks::spawn_with_result(fetch_and_report(fetcher, request, cancel, token)).await?
 }
 
-/// Also limits the request to the repository that the answer is for.
+/// Stores whether the user allows fetches, and limits the request to the repository that the answer
+/// is for.
 async fn store_answer(
     fetcher: &StateFetcher,
     request: &mut FetchRequest,
@@ -369,8 +370,8 @@ async fn fetch(
     summary
 }
 
-/// `force` deletes the stored state of a Terraform workspace that is gone. The user has asked for that,
-/// so it is no failure.
+/// Turns the failure for a deleted state into the outcome "no state". `force` deletes the stored
+/// state of a Terraform workspace that is gone. The user has asked for that, so it is no failure.
 fn accept_deletions(states: &mut FetchSummary) {
     for result in &mut states.results {
         if let FetchOutcome::Failed(failure) = &result.outcome

@@ -107,7 +107,7 @@ impl IndexedCheckout {
         value.is_ok_and(|value| value == "true")
     }
 
-    /// False after `git clone --no-checkout`, which writes no index file.
+    /// Whether the files are checked out. `git clone --no-checkout` writes no index file.
     pub(super) fn has_working_tree(&self) -> bool {
         let index = self.git().read_line(&["rev-parse", "--git-path", "index"]);
         index.is_ok_and(|path| self.root.join(path).exists())

@@ -39,7 +39,8 @@ pub struct KeptReaders {
 }
 
 impl ReaderDoubts {
-    /// `None` if all readers of the stack were evaluated, or if it is destroyed.
+    /// Finds the reasons why a stack may read more than the analysis has found. Returns `None` if
+    /// all readers of the stack were evaluated, or if it is destroyed.
     pub fn find(snapshot: &Snapshot, stack: &Stack) -> Option<Self> {
         if snapshot.claims.facts(stack.id).has_empty_state {
             return None;
@@ -146,7 +147,8 @@ impl ReaderDoubts {
     }
 }
 
-/// A data source has one row. The address of an output lacks its state.
+/// Returns the key that distinguishes the readers of a stack. A data source has one row. The
+/// address of an output lacks its state.
 fn reader_key(row: &RowToPublish) -> (String, Option<IndexKey>) {
     let is_output = matches!(row.details.usage, IndexUsage::ReadsOutput { .. });
     (row.address.clone(), is_output.then_some(row.key))
@@ -169,7 +171,8 @@ fn find_unread_code(stack: &Stack) -> Option<Doubt> {
     })
 }
 
-/// The analysis records no read for `outputs[var.name]` if the name is unknown.
+/// Returns a doubt if the stack reads an output by an unknown name. The analysis records no read
+/// for `outputs[var.name]` if the name is unknown.
 fn find_unknown_output_name(stack: &Stack) -> Option<Doubt> {
     static COMPUTED_NAME: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r"\.outputs\s*\[").expect("the pattern is valid"));

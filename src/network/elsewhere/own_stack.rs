@@ -96,8 +96,8 @@ impl StatelessStack {
     }
 }
 
-/// Hidden rows have no addresses, and it is unknown which of several instances a checkout
-/// represents.
+/// Whether all rows belong to one state that is not hidden. Hidden rows have no addresses, and it
+/// is unknown which of several instances a checkout represents.
 fn is_one_visible_state(rows: &[IndexRow]) -> bool {
     let mut stacks = rows.iter().map(|row| &row.stack);
     stacks.next().is_some_and(|first| {

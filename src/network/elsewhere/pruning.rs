@@ -50,6 +50,8 @@ pub struct PruneRule<'a> {
 }
 
 impl<'a> PruneRule<'a> {
+    /// Creates the rule that decides which published stacks are gone.
+    ///
     /// # Errors
     /// The checkout may lack stacks that exist. The error gives the reason.
     pub fn new(
@@ -80,7 +82,8 @@ impl<'a> PruneRule<'a> {
         })
     }
 
-    /// A directory keeps all its Terraform workspaces, because a fresh checkout does not know them.
+    /// Whether a published stack of this workspace is deleted or excluded. A directory keeps all
+    /// its Terraform workspaces, because a fresh checkout does not know them.
     pub fn is_gone(&self, stack: &PrunableStack) -> bool {
         let origin = StackOrigin::parse(&stack.name, |it| self.directories.contains(it));
         let directory = origin.directory().unwrap_or(&stack.name);

@@ -36,6 +36,8 @@ impl UnpublishedReason {
     }
 }
 
+/// Collects the rows of a stack and the version of its state for the index.
+///
 /// # Errors
 /// The stack is not published.
 pub fn stack_to_publish(
@@ -140,8 +142,8 @@ fn rows_to_publish(
     rows.filter(|row| !has_nul(row)).collect()
 }
 
-/// A data source for the account has the id of its caller, which can end with the name of a person.
-/// A fresh clone needs only the account before it.
+/// Replaces the end of a caller's id by `caller`. A data source for the account has the id of its
+/// caller, which can end with the name of a person. A fresh clone needs only the account before it.
 fn hide_caller(mut object: PublishedObject) -> PublishedObject {
     if ResourceType::find(&object.resource_type)
         .placement
@@ -199,8 +201,8 @@ fn id_usage(stack: &Stack, recorded: &RecordedId) -> Option<(IndexUsage, Option<
     Some((usage, Some(used.mention.attribute.to_string())))
 }
 
-/// `None` if a pipeline may generate the file. Another checkout then lacks it, although the stack
-/// exists.
+/// Builds the row that marks a stack as defined by a committed backend file. Returns `None` if a
+/// pipeline may generate the file. Another checkout then lacks it, although the stack exists.
 fn backend_file_row(
     checkout: &IndexedCheckout,
     stack: &Stack,
@@ -220,7 +222,7 @@ fn backend_file_row(
     })
 }
 
-/// The order of rows in a state file and in an inventory differs.
+/// Sorts the rows, because their order differs between a state file and an inventory.
 pub(super) fn sort_rows(rows: &mut [RowToPublish]) {
     rows.sort_by(|a, b| order(a).cmp(&order(b)));
 }
@@ -271,7 +273,8 @@ fn lifecycle(row: &StateRow) -> PublishedLifecycle {
     }
 }
 
-/// `None` for a file that the repository does not have, such as one of a downloaded module.
+/// Converts a location to a path in the repository and a line. Returns `None` for a file that the
+/// repository does not have, such as one of a downloaded module.
 fn position(
     snapshot: &Snapshot,
     checkout: &IndexedCheckout,

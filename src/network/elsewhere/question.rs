@@ -207,7 +207,8 @@ impl IndexQuestion {
         known.map(|answer| answer.answered_at).min()
     }
 
-    /// `outdated_by` is the age of the answers in words, if the index no longer answers.
+    /// Turns the answers of the index into facts for the analysis. `outdated_by` is the age of the
+    /// answers in words, if the index no longer answers.
     pub fn facts(&self, answers: &IndexAnswers, outdated_by: Option<String>) -> IndexFacts {
         let own_rows = self
             .wanted_stacks(answers)
@@ -330,14 +331,15 @@ impl IndexQuestion {
         !root.join(label_directory(name)).exists()
     }
 
-    /// `None` unless an open repository has published the stack.
+    /// Finds the root of the open repository that has published the stack, if there is one.
     fn find_root(&self, stack: &IndexStack) -> Option<&PathBuf> {
         self.repositories
             .get(&Some(stack.repository.as_deref()?.to_owned()))
     }
 }
 
-/// A hidden stack and its copy have one description and one lineage, but need two ids.
+/// Chooses a free id for a stack of another repository. A hidden stack and its copy have one
+/// description and one lineage, but need two ids.
 fn unused_id(stacks: &BTreeMap<StackId, OtherStack>, stack: &IndexStack) -> StackId {
     let (name, mut number) = (stack.full_name(), stack.state_key.0.as_fields().0);
     while stacks.contains_key(&StackId::elsewhere(&name, number)) {

@@ -194,7 +194,8 @@ pub(super) fn is_same_value(recorded: &Json, written: &Json) -> bool {
     }
 }
 
-/// Only the user can enter it, because a backend or a module source can contain credentials.
+/// Creates a temporary directory. Only the user can enter it, because a backend or a module source
+/// can contain credentials.
 pub(super) fn private_temporary_directory() -> io::Result<TempDir> {
     let mut builder = tempfile::Builder::new();
     #[cfg(unix)]

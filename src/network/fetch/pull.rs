@@ -267,8 +267,9 @@ pub(super) async fn fetch_stack(context: Arc<FetchContext>, target: FetchTarget)
     result
 }
 
-/// `providers schema` reads the state for which the directory is initialised. If that is the state
-/// of another stack, it may be missing, and some backends would create it.
+/// Whether it is safe to ask the tool for the provider schemas of a target. `providers schema`
+/// reads the state for which the directory is initialised. If that is the state of another stack,
+/// it may be missing, and some backends would create it.
 fn may_read_schemas(target: &FetchTarget) -> bool {
     let is_own = target.scheme == WorkspaceScheme::Plain || owns_directory(&target.stack);
     // The providers of a unit are in Terragrunt's cache.
@@ -340,7 +341,8 @@ pub(super) async fn store_if_changed(
     })
 }
 
-/// For a unit, a copy of its backend gets the first try, and Terragrunt the second.
+/// Initialises a target if needed, and fetches its state with the tool. For a unit, a copy of its
+/// backend gets the first try, and Terragrunt the second.
 async fn initialise_and_fetch(context: &Arc<FetchContext>, target: &FetchTarget) -> StackResult {
     let _turn = context.tool_turns.acquire().await;
     if context.cancel.is_cancelled() {
@@ -360,7 +362,7 @@ async fn initialise_and_fetch(context: &Arc<FetchContext>, target: &FetchTarget)
     }
 }
 
-/// `target` must be initialised.
+/// Pulls a state with the tool, and stores it. `target` must be initialised.
 async fn fetch_with_tool(
     context: &Arc<FetchContext>,
     target: &FetchTarget,

@@ -36,7 +36,8 @@ pub struct Round {
 }
 
 impl Round {
-    /// Must be called within tokio.
+    /// Updates the stored states of the targets, without the tool and without input from the user.
+    /// It must be called within tokio.
     pub async fn run(self) -> FetchSummary {
         let mut context = FetchContext::new(
             self.snapshot,
@@ -149,7 +150,8 @@ async fn ask_backend(
     Ok(result)
 }
 
-/// A stack must not count as never applied while its resources may be in an unknown Terraform workspace.
+/// Fails for a target in `default` if its backend has a workspace that is not fetched. A stack must
+/// not count as never applied while its resources may be in an unknown Terraform workspace.
 async fn check_other_workspaces(context: &FetchContext, target: &FetchTarget) -> DirectResult<()> {
     if !target.is_default_workspace() || !target.scheme.has_list() {
         return Ok(());

@@ -18,7 +18,8 @@ const SPARE_THREADS: usize = 3;
 /// Ends the wait if another process has taken the last threads meanwhile.
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// `blocking` threads for blocking work start at once. Tokio adds further ones if the system allows.
+/// Starts a tokio runtime, or fails if the system refuses its threads. `blocking` threads for
+/// blocking work start at once. Tokio adds further ones if the system allows.
 pub fn start_runtime(workers: usize, blocking: usize) -> io::Result<Runtime> {
     require_threads(workers + blocking + SPARE_THREADS).map_err(io::Error::other)?;
     let runtime = Builder::new_multi_thread()

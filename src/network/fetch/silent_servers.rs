@@ -17,6 +17,7 @@ const STATE_ARGUMENTS: [&str; 3] = ["bucket", "key", "workspace_key_prefix"];
 pub(super) struct SilentServers(Mutex<HashSet<Digest>>);
 
 impl SilentServers {
+    /// Records the target's server as silent if both the direct read and the tool timed out.
     /// `outcome` is that of the tool, which ran because of `obstacle`.
     pub(super) fn record(
         &self,

@@ -60,7 +60,7 @@ pub(super) fn may_have_state(root: &Path, stack: &str) -> bool {
     path.exists() && read_inventory(&path).is_none_or(|cached| !cached.is_absent)
 }
 
-/// The result may lack its rows.
+/// Reads an inventory, and only its header if possible. The result may lack its rows.
 pub(super) fn read_inventory(path: &Path) -> Option<state::State> {
     let bytes = files::read(path).ok()?;
     let header = state::InventoryHeader::read(&bytes);

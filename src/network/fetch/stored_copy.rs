@@ -46,6 +46,7 @@ pub(super) struct ReusableCopy {
 }
 
 impl ReusableCopy {
+    /// Opens the stored state of a target, if it is complete and was fetched with the same inputs.
     /// `inputs` is the result of [`digest_inputs`].
     pub(super) fn open(snapshot: &Snapshot, target: &FetchTarget, inputs: &str) -> Option<Self> {
         let path = store::inventory_path(&snapshot.root, &target.name);

@@ -89,7 +89,8 @@ pub struct FetchTarget {
 }
 
 impl FetchTarget {
-    /// Equal for equal addresses and logins. `None` if only the tool can read the state.
+    /// Computes a digest of the backend that is equal for equal addresses and logins. Returns
+    /// `None` if only the tool can read the state.
     pub fn digest_backend(&self) -> Option<String> {
         digest_direct_backend(&self.stack).ok()
     }
@@ -219,7 +220,8 @@ pub fn select_targets(
     Ok(targets)
 }
 
-/// Beside declared workspaces, `default` is no stack until a state shows that it is in use.
+/// Finds the target for the workspace `default`, if that is no stack yet. Beside declared
+/// workspaces, `default` is no stack until a state shows that it is in use.
 fn find_hidden_default(snapshot: &Snapshot, declared: &FetchTarget) -> Option<FetchTarget> {
     is_default_hidden(snapshot, &declared.stack).then(|| declared.with_workspace(DEFAULT_WORKSPACE))
 }

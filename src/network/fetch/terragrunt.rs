@@ -117,8 +117,8 @@ async fn pull_once(
     Ok(state)
 }
 
-/// For an excluded unit, Terragrunt can succeed without running the tool. The tool would list at
-/// least `default`, or refuse to list.
+/// Whether Terragrunt may have skipped the unit. For an excluded unit, Terragrunt can succeed
+/// without running the tool. The tool would list at least `default`, or refuse to list.
 async fn may_be_skipped(context: &FetchContext, target: &FetchTarget, deadline: Instant) -> bool {
     target
         .stack
@@ -131,7 +131,8 @@ async fn may_be_skipped(context: &FetchContext, target: &FetchTarget, deadline: 
             .is_empty()
 }
 
-/// Terragrunt's message omits this cause.
+/// Explains a failure that a dependency without outputs may have caused. Terragrunt's message omits
+/// this cause.
 fn explain_mocks(mut outcome: FetchOutcome) -> FetchOutcome {
     if let FetchOutcome::Failed(failure) = &mut outcome
         && failure

@@ -105,8 +105,9 @@ fn search_directories(path: &OsStr) -> impl Iterator<Item = PathBuf> {
     std::env::split_paths(path).filter(|directory| directory.is_absolute())
 }
 
-/// The actions setup-terraform and setup-opentofu rename the tool to `NAME-bin`, and put a wrapper
-/// in its place. The wrapper copies states into the outputs of the step, so this function skips it.
+/// Finds the program of a tool in a directory. The actions setup-terraform and setup-opentofu
+/// rename the tool to `NAME-bin`, and put a wrapper in its place. The wrapper copies states into
+/// the outputs of the step, so this function skips it.
 fn find_tool_in(directory: &Path, tool: Tool) -> Option<PathBuf> {
     let name = tool.as_str();
     let wrapped = find_program_in(directory, &format!("{name}-bin"));

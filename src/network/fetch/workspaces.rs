@@ -344,7 +344,8 @@ impl WorkspaceResolver<'_> {
         }
     }
 
-    /// Without a list, `default` and the workspaces with a copy are all that a run can read.
+    /// Chooses the targets of a directory whose backend refuses to list its workspaces. Without a
+    /// list, `default` and the workspaces with a copy are all that a run can read.
     fn resolve_unlisted(&self, target: &FetchTarget, denial: &FetchFailure) -> ResolvedTargets {
         let mut default = FetchTarget {
             is_list_denied: true,
@@ -406,8 +407,9 @@ impl WorkspaceResolver<'_> {
         Ok(listed_targets(&ready, &names).into())
     }
 
-    /// If the backend has no other workspace, the user's `init` has created `default`. Otherwise
-    /// `default` may be missing.
+    /// Chooses the targets for a backend in which a read creates a missing state. If the backend
+    /// has no other workspace, the user's `init` has created `default`. Otherwise `default` may be
+    /// missing.
     async fn resolve_creating(
         &self,
         target: &FetchTarget,

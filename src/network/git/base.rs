@@ -34,7 +34,8 @@ pub struct Base {
 type Stamps = Vec<(PathBuf, Option<FileStamp>)>;
 
 impl Base {
-    /// `None` if the repository has no commit.
+    /// Finds the base with which the files of a repository are compared. Returns `None` if the
+    /// repository has no commit.
     pub fn find(directory: &Path, revision: Option<&str>) -> Result<Option<Self>, GitError> {
         if !may_have_commits(directory) {
             return Ok(None);
@@ -52,7 +53,7 @@ impl Base {
         Ok(base)
     }
 
-    /// Without a revision, it takes the nearest branch of the team.
+    /// Reads the base at a revision, or without one at the nearest branch of the team.
     fn read(directory: &Path, revision: Option<&str>) -> Result<Self, GitError> {
         let git = Git::new(directory);
         if let Some(revision) = revision {
@@ -76,7 +77,8 @@ impl Base {
         Self::read_revision(git, reference.map_or("HEAD", shorten), reference, stamps)
     }
 
-    /// The stamps come first, so that a move during the other calls is noticed.
+    /// Reads the base at the revision `name`. The caller takes the stamps first, so that a move
+    /// during the other calls is noticed.
     fn read_revision(
         git: &Git,
         name: &str,
@@ -110,7 +112,8 @@ impl Base {
     }
 }
 
-/// An empty `.git` can mark a root. That of a worktree is a file, and git must say what it lacks.
+/// Whether a directory is in a repository that may have commits. An empty `.git` can mark a root.
+/// That of a worktree is a file, and git must say what it lacks.
 fn may_have_commits(directory: &Path) -> bool {
     find_repository_root(directory).is_some_and(|root| {
         let git = root.join(".git");
@@ -142,7 +145,8 @@ fn find_reference(git: &Git, revision: &str) -> Option<String> {
     name.ok().filter(|name| name.starts_with("refs/"))
 }
 
-/// A colleague can push a commit long after its date, so the logs of this clone come first.
+/// Finds the time at which a commit arrived in this clone. A colleague can push a commit long after
+/// its date, so the logs of this clone come first.
 fn find_arrival(git: &Git, commit: &str, reference: Option<&str>) -> Option<SystemTime> {
     let names = reference.into_iter().chain(["HEAD"]);
     let logs = git
@@ -161,7 +165,8 @@ fn find_arrival(git: &Git, commit: &str, reference: Option<&str>) -> Option<Syst
     (time <= SystemTime::now()).then_some(time)
 }
 
-/// A line of a log is `OLD NEW NAME <MAIL> SECONDS ZONE`, a tab, and a message.
+/// Finds the time at which a reference first pointed to a commit. A line of a log is
+/// `OLD NEW NAME <MAIL> SECONDS ZONE`, a tab, and a message.
 fn find_in_log(log: &str, commit: &str) -> Option<u64> {
     let mut lines = log.lines();
     let line = lines.find(|line| line.split(' ').nth(1) == Some(commit))?;

@@ -45,7 +45,8 @@ pub(super) fn parse_diff(diff: &str) -> Vec<DiffEntry<'_>> {
 }
 
 impl Git {
-    /// `None` if the clone lacks one.
+    /// Reads the blobs with one call of git, and passes each to `insert`. Returns `None` if the
+    /// clone lacks one.
     pub(super) fn read_blobs(
         &self,
         blobs: &[Blob],

@@ -300,7 +300,8 @@ impl GitRepository {
         format!("git fetch{depth} {source}")
     }
 
-    /// Without a commit, all files are new.
+    /// Reads the version at `commit` of each file that differs from it. Without a commit, all files
+    /// are new.
     fn read_older_files(
         &self,
         commit: Option<&str>,
@@ -429,7 +430,8 @@ impl GitRepository {
         unwatched
     }
 
-    /// `git pull` and `git checkout` leave a submodule at its older commit.
+    /// Lists the submodules that are behind the commit which the repository records. `git pull` and
+    /// `git checkout` leave a submodule at its older commit.
     fn list_outdated_submodules(&self) -> Vec<PathBuf> {
         let mut paths = files::list_submodules(self.root());
         paths.retain(|path| {
@@ -470,7 +472,8 @@ impl GitRepository {
     }
 }
 
-/// Git also lists a file of which only the time or the line ends have changed.
+/// Whether the file on disk has this version. Git also lists a file of which only the time or the
+/// line ends have changed.
 fn is_on_disk(path: &Path, version: &FileVersion) -> bool {
     match version {
         FileVersion::Missing | FileVersion::Directory(_) => false,

@@ -84,7 +84,8 @@ impl IndexAnswers {
 pub struct AnswerFile(PathBuf);
 
 impl AnswerFile {
-    /// `None` if the user has no cache directory.
+    /// Locates the file with the stored answers of a server for a workspace. Returns `None` if the
+    /// user has no cache directory.
     pub fn new(server: &IndexServer, workspace: &Path) -> Option<Self> {
         let cache = etcetera::choose_base_strategy().ok()?.cache_dir();
         let workspace = IndexKey::new([&*workspace.to_string_lossy()]);
@@ -95,7 +96,8 @@ impl AnswerFile {
         path.is_absolute().then_some(Self(path))
     }
 
-    /// `None` if the file is missing, damaged, or from a version with another format.
+    /// Reads the stored answers. Returns `None` if the file is missing, damaged, or from a version
+    /// with another format.
     pub fn read(&self) -> Option<IndexAnswers> {
         serde_json::from_slice(&files::read(&self.0).ok()?).ok()
     }

@@ -22,7 +22,7 @@ pub struct ListedStack {
     pub published_at: SystemTime,
 }
 
-/// `stacks` is a table or a view.
+/// Builds the SQL that lists all stacks with their repositories. `stacks` is a table or a view.
 fn stacks_statement(stacks: &str) -> String {
     format!(
         "select r.name as repository, r.hidden, s.*
@@ -114,7 +114,7 @@ impl IndexConnection {
     }
 }
 
-/// If one publisher has hidden the id of an object, no claim shows it.
+/// Hides the id in all claims on an object if one publisher has hidden it.
 fn share_hidden_id(claims: &mut [IndexRow]) {
     let mut objects = claims.iter().filter_map(|claim| claim.object.as_ref());
     if let Some(hidden) = objects.find(|object| object.is_hidden()).cloned() {

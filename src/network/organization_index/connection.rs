@@ -102,7 +102,7 @@ fn choose_timeout(name: &str, default: Duration) -> Duration {
 }
 
 impl IndexConnection {
-    /// Connects. Each statement may then take `answer_timeout`.
+    /// Connects to the index and logs in. Each statement may then take `answer_timeout`.
     pub async fn open(server: &IndexServer, answer_timeout: Duration) -> Result<Self, IndexError> {
         let limit = choose_timeout("CONNECT", server.connect_timeout());
         let (client, task) = timeout(limit, log_in(server))

@@ -157,7 +157,8 @@ pub(super) fn decode_rows(rows: &[Row]) -> Result<Vec<IndexRow>, IndexError> {
     rows.map_err(|error| IndexError::Failed(error.to_string().into()))
 }
 
-/// `None` also for version 1 of the index, which lacks the column.
+/// Reads the column `backend_key`. Returns `None` if it is null, and for version 1 of the index,
+/// which lacks the column.
 pub(super) fn decode_backend_key(row: &Row) -> Option<IndexKey> {
     row.try_get("backend_key").ok().map(IndexKey)
 }

@@ -60,6 +60,8 @@ impl IndexConnection {
         Ok(self.schema_version().await? >= VERSION_WITH_BACKENDS)
     }
 
+    /// Requires a schema to which this release may write.
+    ///
     /// # Errors
     /// This program is too old to write to the index.
     pub(super) async fn require_writable_schema(&self) -> Result<(), IndexError> {

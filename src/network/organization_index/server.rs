@@ -77,7 +77,7 @@ impl IndexServer {
         }))
     }
 
-    /// `None` for an empty text, which turns the index off.
+    /// Parses a `postgres://` URL. Returns `None` for an empty text, which turns the index off.
     pub fn parse(url: &str) -> Result<Option<Self>, ServerUrlError> {
         let url = url.trim();
         if url.is_empty() {
@@ -235,7 +235,7 @@ impl<'a> UrlParts<'a> {
         })
     }
 
-    /// As in `psql`, zero or less means no limit.
+    /// Parses `connect_timeout`, which is in seconds. As in `psql`, zero or less means no limit.
     fn parse_connect_timeout(&self) -> Result<Option<Duration>, ServerUrlError> {
         if self.connect_timeout.is_empty() {
             return Ok(None);

@@ -98,8 +98,9 @@ pub(super) fn new_connector(
         .map_err(|error| IndexError::Untrusted(error.to_string().into()))
 }
 
-/// rustls trusts each root whatever its dates and constraints are, and ignores the key usage of an
-/// intermediate. So it gets only the certificates that may sign. One that only rustls can parse stays.
+/// Selects the certificates that may sign others at the time `now`. rustls trusts each root
+/// whatever its dates and constraints are, and ignores the key usage of an intermediate. So it gets
+/// only the certificates that may sign. One that only rustls can parse stays.
 fn current_authorities<'a>(
     certificates: &[CertificateDer<'a>],
     now: UnixTime,
@@ -135,7 +136,8 @@ impl ServerVerifier {
         verify_server_cert_signed_by_trust_anchor(&parsed, &roots, intermediates, now, algorithms)
     }
 
-    /// `None` if the certificate does not lead to one of `roots`.
+    /// Verifies the certificate of a server by the rules of `psql`. Returns `None` if the
+    /// certificate does not lead to one of `roots`.
     fn verify_as_psql(
         &self,
         end_entity: &CertificateDer<'_>,

@@ -18,7 +18,7 @@ pub struct UnownedReader {
 }
 
 impl Graph<'_> {
-    /// Sorted by stack.
+    /// Returns the readers without an owner, sorted by stack.
     pub fn unowned_readers(&self) -> &[UnownedReader] {
         self.unowned_readers
             .get_or_init(|| self.find_unowned_readers())

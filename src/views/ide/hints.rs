@@ -55,7 +55,8 @@ pub fn hints(snapshot: &Snapshot, path: &Path, span: Span) -> Vec<Hint> {
     hints.collect()
 }
 
-/// `None` if the resource has neither a recorded nor a planned identity.
+/// Builds the label and the tooltip of a resource's hint. Returns `None` if the resource has
+/// neither a recorded nor a planned identity.
 fn label_and_tooltip(snapshot: &Snapshot, row: RowRef) -> Option<(String, String)> {
     let report = ResourceReport::new(snapshot, row);
     let short = shorten_identity(snapshot, report.identity()?);

@@ -87,7 +87,8 @@ pub fn victims_at(file: &FileProblems, offset: u32) -> Vec<NavigationTarget> {
     )
 }
 
-/// The findings can be older than the snapshot, so their rows are not looked up.
+/// Lists the locations of the victims, if the finding is shown at their cause. The findings can be
+/// older than the snapshot, so their rows are not looked up.
 fn victim_locations(snapshot: &Snapshot, place: &Place) -> Vec<Location> {
     let Some(conflict) = &place.finding.conflict else {
         return Vec::new();

@@ -146,7 +146,7 @@ fn find_needed_objects(
     (certain, possible)
 }
 
-/// Those of `stacks` that a reader depends on through stacks which are not among them.
+/// Finds the members of `stacks` that a reader depends on through stacks which are not among them.
 fn find_indirect_owners(
     snapshot: &Snapshot,
     stacks: &BTreeSet<StackId>,
@@ -192,7 +192,7 @@ fn find_losses(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -> Vec<MoveLoss>
     losses.collect()
 }
 
-/// Sorted, each pair once.
+/// Finds the pairs of stacks in which one apply must wait for the other, sorted and each once.
 fn find_waits(snapshot: &Snapshot) -> Vec<LaterAndEarlier> {
     let conflicts = find_order_conflicts(snapshot);
     let pairs = BTreeSet::from_iter(conflicts.iter().flat_map(Conflict::stack_pairs));

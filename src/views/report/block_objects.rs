@@ -25,7 +25,8 @@ pub(crate) struct BlockObjects {
 }
 
 impl BlockObjects {
-    /// Empty if the block is no resource, data source or module call, and stands for no unit.
+    /// Finds the objects of a block. There are none if the block is no resource, data source or
+    /// module call, and stands for no unit.
     pub(crate) fn new(snapshot: &Snapshot, file: &ConfigFile, block: &BlockHeader) -> Self {
         if snapshot.is_terragrunt_file(&file.path) {
             return Self::for_units(snapshot, snapshot.units_of_block(file, block));
@@ -191,7 +192,8 @@ fn find_call<'a>(
     None
 }
 
-/// The call of an unread module stands for its resources, so it is its own module.
+/// Finds the module path in the address of a block. The call of an unread module stands for its
+/// resources, so it is its own module.
 fn parse_module_path(block: &LinkedBlock) -> Option<ModulePath> {
     ModulePath::parse(&block.address).or_else(|| Some(Address::parse(&block.address)?.module))
 }

@@ -14,7 +14,8 @@ pub(crate) struct EndpointReport {
 }
 
 impl EndpointReport {
-    /// `None` unless the scope of the resource is a cluster or a server.
+    /// Finds the endpoint of a resource. Returns `None` unless the scope of the resource is a
+    /// cluster or a server.
     pub(crate) fn new(snapshot: &Snapshot, stack: StackId, address: &Address) -> Option<Self> {
         Some(Self {
             source: ProviderRules::for_type(&address.resource_type).endpoint()?,
@@ -22,7 +23,8 @@ impl EndpointReport {
         })
     }
 
-    /// `quote` writes a value, or the name of a resource.
+    /// Describes the endpoint and its evidence, or the reason why it is unknown. `quote` writes a
+    /// value, or the name of a resource.
     pub(crate) fn describe(&self, quote: impl Fn(&str) -> String) -> String {
         let argument = format!(
             "`{}` of its provider",

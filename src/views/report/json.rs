@@ -37,7 +37,7 @@ struct JsonPosition {
 }
 
 impl JsonLocation {
-    /// The range of a state is its start.
+    /// Converts a location to a relative path and a range. The range of a state is its start.
     pub fn new(snapshot: &Snapshot, location: &Location) -> Self {
         let location = snapshot.written_location(location.clone());
         Self {

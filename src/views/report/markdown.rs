@@ -28,7 +28,8 @@ pub(crate) fn stack_name(name: &str) -> String {
     describe_root_stack(name).map_or_else(|| code(name), |words| prose(&words))
 }
 
-/// The same after a noun such as `stack`. The words for the root stack have their own noun.
+/// Writes the name of a stack after a noun such as `stack`. The words for the root stack have their
+/// own noun.
 pub(crate) fn stack_with_noun(noun: &str, name: &str) -> String {
     describe_root_stack(name)
         .map_or_else(|| format!("{noun} {}", code(name)), |words| prose(&words))
@@ -55,7 +56,8 @@ pub fn to_plain_text(markdown: &str) -> String {
     MARKUP.replace_all(markdown, "$code$label").into_owned()
 }
 
-/// `write_plain` writes a word that has no markup.
+/// Turns each word that Markdown could take as markup into inline code. `write_plain` writes a word
+/// that has no markup.
 fn protect_words(sentence: &str, write_plain: impl Fn(&str) -> String) -> String {
     static WORD: LazyLock<Regex> = LazyLock::new(|| {
         let word = r"(?:(?<open>\(?)`(?<code>[^`]+)`(?<close>\)?)|(?<word>[^ ]+?))";
@@ -75,7 +77,8 @@ fn protect_words(sentence: &str, write_plain: impl Fn(&str) -> String) -> String
     WORD.replace_all(&sentence, protect).into_owned()
 }
 
-/// A number starts a list if a full stop or a bracket follows it.
+/// Whether Markdown may take the first word of a line as the number of a list item. A number starts
+/// a list if a full stop or a bracket follows it.
 fn may_start_list(word: &str, end: &str) -> bool {
     let is_count = word.bytes().all(|it| it.is_ascii_digit()) && end == " ";
     word.starts_with(|it: char| it.is_ascii_digit()) && !is_count

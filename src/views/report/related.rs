@@ -322,7 +322,8 @@ pub(crate) fn group_by_phrase(related: &[RelatedRow]) -> Vec<(String, Vec<&Relat
 pub(crate) struct ReadStates(pub BTreeMap<RowOrStack, Timing>);
 
 impl ReadStates {
-    /// `None` if the rows read no state of this workspace.
+    /// Finds the owners of the states that some rows read. Returns `None` if the rows read no state
+    /// of this workspace.
     pub(crate) fn new(snapshot: &Snapshot, readers: &[RowRef]) -> Option<Self> {
         OutputSource::from_type(&snapshot.address(*readers.first()?).resource_type)?;
         let mut owners = BTreeMap::new();

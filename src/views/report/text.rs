@@ -235,7 +235,7 @@ impl ReportPrinter<'_> {
         self.write_field("realm", realm);
     }
 
-    /// Only a state shows that a resource is new.
+    /// Whether the stack of the resource has a state. Only a state shows that a resource is new.
     fn has_state(&self, explanation: &Explanation) -> bool {
         self.snapshot.stacks.lazy(explanation.stack).state.is_some()
     }

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 /// The kind of a dependency that is a link.
 const KIND: &str = "uses";
 
-/// `None` in a hidden repository.
+/// Returns the address at one end of a link. Returns `None` in a hidden repository.
 pub(crate) fn end_address(end: &LinkEnd, snapshot: &Snapshot) -> Option<String> {
     match &end.block {
         Some(block) => Some(block.address.to_string()),

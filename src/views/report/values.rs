@@ -359,7 +359,7 @@ impl<'a> ValueReport<'a> {
         Some(join_first(MAX_INPUTS, inputs.len(), inputs))
     }
 
-    /// For a terminal, in which a link is a path and a line.
+    /// Renders the values for a terminal, in which a link is a path and a line.
     pub fn to_text(&self) -> String {
         let link = |label, location: &Location| {
             format!("{label} ({})", self.snapshot.describe_line(location))

@@ -25,7 +25,8 @@ pub(super) struct ArgumentChoice {
     pub(super) question: Option<FileQuestion>,
 }
 
-/// Also adds the environments that the arguments define to `backend`.
+/// Chooses the `backend_config` of a directory from the arguments that pipelines pass. It also adds
+/// the environments that the arguments define to `backend`.
 pub(super) fn choose(
     repository: &Repository,
     directory: &StackDirectory,
@@ -100,7 +101,8 @@ fn is_also_applied_without_options(repository: &Repository, directory: &StackDir
             || steps.any(|(_, step)| step.is_directory_known && step.backend_options.is_empty()))
 }
 
-/// The known arguments are written only if the address stays incomplete without the others.
+/// Builds the question about the arguments whose values a pipeline computes. The known arguments
+/// are written only if the address stays incomplete without the others.
 fn ask_for_unknown_values(
     directory: &StackDirectory,
     runs: &[&PipelineRun],
@@ -193,7 +195,8 @@ fn differing_words<'a>(texts: &[&'a str]) -> Vec<&'a str> {
     names.collect()
 }
 
-/// An argument is set once for the directory if one text fits all environments.
+/// Divides the arguments between the block of the directory and those of its environments. An
+/// argument is set once for the directory if one text fits all environments.
 fn split_by_environment(
     by_name: &BTreeMap<String, PassedArguments>,
 ) -> BTreeMap<String, ArgumentTexts> {

@@ -34,7 +34,8 @@ pub(super) fn find_labels_in_use(snapshot: &Snapshot) -> HashSet<&str> {
 }
 
 impl BackendExample {
-    /// `None` unless `backend_config` can complete the backend.
+    /// Builds an example with the arguments that the backend of a stack lacks. Returns `None`
+    /// unless `backend_config` can complete the backend.
     pub(super) fn new(
         snapshot: &Snapshot,
         stack: &StackInput,

@@ -267,7 +267,8 @@ struct BackendSearch<'a> {
 }
 
 impl<'a> BackendSearch<'a> {
-    /// `None` if no pipeline passes a backend file.
+    /// Finds the sets of backend files that pipelines pass to `init`. Returns `None` if no pipeline
+    /// passes a backend file.
     fn follow_pipelines(&self) -> Result<Option<Vec<FileSet>>, FileQuestion> {
         let runs = self
             .directory
@@ -300,7 +301,7 @@ impl<'a> BackendSearch<'a> {
         sets.collect::<Result<_, _>>().map(Some)
     }
 
-    /// Files can also replace the arguments of a complete block.
+    /// Finds the backend files of the directory that can replace the arguments of a complete block.
     fn find_overrides(&self) -> Result<Vec<FileSet>, FileQuestion> {
         let files = self
             .files_at(self.directory.path)

@@ -64,8 +64,8 @@ impl CoverageReport {
         Self::for_review(advisor, advisor.snapshot, None)
     }
 
-    /// The same with the doubts of the snapshot from `--since`. With a `change`, it has only the
-    /// gaps that can hide one of its effects.
+    /// Builds the report with the doubts of the snapshot from `--since`. With a `change`, it has
+    /// only the gaps that can hide one of its effects.
     pub fn for_review(advisor: &Advisor, review: &Snapshot, change: Option<&ChangeReach>) -> Self {
         let coverage = count_reviewed_coverage(
             advisor.snapshot,
@@ -111,7 +111,7 @@ impl CoverageReport {
         }
     }
 
-    /// It may plan some stacks again.
+    /// Recommends the next step of the set-up. It may plan some stacks again.
     pub fn recommend(&self, advisor: &Advisor) -> Option<Recommendation> {
         Recommendation::find(advisor, &self.coverage)
     }
@@ -138,7 +138,7 @@ impl CoverageReport {
         self.gaps.iter().map(|gap| &*gap.message)
     }
 
-    /// The same without the remedies that a following `step` has.
+    /// Lists the messages of the gaps, without the remedies that a following `step` has.
     pub fn messages_above(&self, step: Option<&Recommendation>) -> impl Iterator<Item = &str> {
         self.gaps.iter().map(move |gap| {
             if step
@@ -158,7 +158,8 @@ impl CoverageReport {
         self.summarize(|gap| &gap.message)
     }
 
-    /// The same above a [`Recommendation`], which takes the place of the remedies for the set-up.
+    /// Lists the messages of the largest gaps above a [`Recommendation`], which takes the place of
+    /// the remedies for the set-up.
     pub fn lines_above_step(&self) -> Vec<String> {
         self.summarize(|gap| {
             if gap.reason.is_of_setup() {

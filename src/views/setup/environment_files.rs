@@ -32,7 +32,8 @@ const FILLER_WORDS: &[&str] = &[
     "vars",
 ];
 
-/// `None` unless the names of the files show environments, and each other file has a clear role too.
+/// Chooses the environments of a directory by its variable files. Returns `None` unless the names
+/// of the files show environments, and each other file has a clear role too.
 pub(super) fn choose(repository: &Repository, directory: &StackDirectory) -> Option<BackendChoice> {
     let block = directory.block(repository.snapshot);
     let is_open = matches!(
@@ -101,7 +102,7 @@ fn are_alternatives(repository: &Repository, one: &Path, other: &Path) -> bool {
     one != other && files.is_some_and(|(one, other)| !one.names.is_disjoint(&other.names))
 }
 
-/// The name of a file or of its folder can be that of an environment.
+/// Lists the possible names of an environment in the name of a file and of its folder.
 fn list_possible_names(file: &Path) -> impl Iterator<Item = &str> {
     let names = trim_fillers(file_name(file))
         .split('.')

@@ -14,7 +14,7 @@ use super::remedy::{Advice, Remedy, ScopeExample};
 use super::{Advisor, NextStep, Proposal, environment_advice};
 
 impl Advisor<'_> {
-    /// `None` if no step of the user closes the gap.
+    /// Finds the advice that closes a gap. Returns `None` if no step of the user closes the gap.
     pub(super) fn advise(&self, gap: &Gap) -> Option<Advice> {
         let remedy = match gap.reason {
             GapReason::NoState | GapReason::OldState => return self.advise_on_states(&gap.stacks),
@@ -122,7 +122,8 @@ impl Advisor<'_> {
         })
     }
 
-    /// `init` reads all small files of the repository, so it is tried only before its first run.
+    /// Whether `init` would propose variable files. `init` reads all small files of the repository,
+    /// so it is tried only before its first run.
     fn finds_variable_files(&self) -> bool {
         let Some(found) = &self.has_variable_files else {
             return false;
@@ -210,7 +211,8 @@ fn has_variable(gap: &Gap) -> bool {
         .any(|cause| cause.starts_with("var."))
 }
 
-/// One missing file makes all variables unknown, because it may set each.
+/// Finds the first of a stack's `var_files` that does not exist. One missing file makes all
+/// variables unknown, because it may set each.
 pub(super) fn find_missing_var_file(stack: &LazyStack) -> Option<&Path> {
     let mut paths = stack.var_files.iter().flatten().map(|path| &**path);
     paths.find(|path| path.symlink_metadata().is_err())

@@ -31,6 +31,7 @@ pub(super) struct HomeFiles {
 }
 
 impl HomeFiles {
+    /// Indexes the files of a home by their use, and by the stacks that their paths name.
     /// `stack_names` are the names of all directories with stacks.
     pub(super) fn new(home: &Path, mut all: Vec<ValueFile>, stack_names: &HashSet<String>) -> Self {
         all.sort_by(|a, b| a.path.cmp(&b.path));

@@ -10,7 +10,8 @@ const MAX_WILDCARDS: usize = 6;
 pub(super) struct LabelIndex<'a>(HashMap<String, Vec<&'a str>>);
 
 impl<'a> LabelIndex<'a> {
-    /// `directories` are all those for which a block has an effect.
+    /// Indexes directories by the globs that match them. `directories` are all those for which a
+    /// block has an effect.
     pub(super) fn new(directories: impl IntoIterator<Item = &'a str>) -> Self {
         let mut index: HashMap<_, Vec<_>> = HashMap::new();
         for directory in directories {

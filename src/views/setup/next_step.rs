@@ -87,7 +87,8 @@ impl<'a> Advisor<'a> {
         }
     }
 
-    /// `None` if the stack has a current state.
+    /// Finds the user's next step for the state of a stack. Returns `None` if the stack has a
+    /// current state.
     pub fn next_step(&self, stack: &LazyStack) -> Option<NextStep> {
         if stack.orphaned_copy().is_some() {
             return Some(NextStep::DeleteCopy);
@@ -175,7 +176,8 @@ impl<'a> Advisor<'a> {
         }
     }
 
-    /// `None` unless `backend_config` can complete the backend.
+    /// Builds an example with the arguments that the backend of a stack lacks. Returns `None`
+    /// unless `backend_config` can complete the backend.
     fn find_backend_example(&self, stack: &StackInput) -> Option<BackendExample> {
         BackendExample::new(self.snapshot, stack, |label| {
             let in_use = self
@@ -256,7 +258,8 @@ fn has_other_workspaces(stack: &StackInput, backend: &BackendConfig) -> bool {
     }
 }
 
-/// An unused local proves nothing, but it is a reason to look for other workspaces.
+/// Whether the code of a stack has `terraform.workspace` or `tofu.workspace`. An unused local
+/// proves nothing, but it is a reason to look for other workspaces.
 pub(super) fn names_workspace(stack: &StackInput) -> bool {
     let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
     let mut files = nodes.flat_map(|node| &node.module.files);

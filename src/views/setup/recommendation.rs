@@ -39,7 +39,8 @@ impl Recommendation {
         steps.any(|step| step.remedy == Some(remedy))
     }
 
-    /// `None` if only a plan can close a gap.
+    /// Finds the step of the set-up that adds the most compared resources. Returns `None` if only a
+    /// plan can close a gap.
     pub(super) fn find(advisor: &Advisor, coverage: &Coverage) -> Option<Self> {
         // `init` changes which stacks exist, so all other numbers change with it.
         if let Some(proposal) = &advisor.proposal {
@@ -120,7 +121,8 @@ const PASTE_SCOPES: &str = "add this to gantrycd.hcl, with the ids of your accou
 const PASTE_VARIABLES: &str =
     "give each stack the values of your pipeline in gantrycd.hcl, with `var_files` or like this";
 
-/// A state also has the ids that the configuration of its stack does not show.
+/// Counts the resources that would be compared after a fetch of the states in a gap. A state also
+/// has the ids that the configuration of its stack does not show.
 fn count_state_gain(advisor: &Advisor, coverage: &Coverage, states: &Gap) -> usize {
     if states.reason != GapReason::NoState {
         return states.extent.resources;

@@ -155,7 +155,8 @@ pub struct ScopeExample {
 pub(super) struct Advice(Vec<(Remedy, usize)>);
 
 impl Remedy {
-    /// `None` if no command closes the gap. The user replaces its upper-case words.
+    /// Returns the command that closes the gap, if there is one. The user replaces its upper-case
+    /// words.
     pub(super) fn command(&self) -> Option<String> {
         let command = match self {
             Self::RefreshAll => "gantrycd-ls refresh --all",
@@ -210,7 +211,7 @@ impl Remedy {
         }
     }
 
-    /// `Some` if an editor can run the command.
+    /// Returns the scope of the `refresh`, if an editor can run the command.
     pub(super) fn refresh_scope(&self) -> Option<RefreshScope> {
         match self {
             Self::RefreshAll => Some(RefreshScope::All),

@@ -263,7 +263,7 @@ fn is_template(path: &Path) -> bool {
 }
 
 impl ValueFile {
-    /// `None` for a file of any other kind.
+    /// Reads a variable file or a backend file. Returns `None` for a file of any other kind.
     pub(super) fn read(snapshot: &Snapshot, path: &Path) -> Option<Self> {
         if is_module_file(path) {
             return None;

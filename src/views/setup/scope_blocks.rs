@@ -191,7 +191,8 @@ impl<'a> Environment<'a> {
         }
     }
 
-    /// Such as `ID_OF_STATES_PROD`. An alias often has another account, so it gets its own.
+    /// Writes the placeholder for a scope, such as `ID_OF_STATES_PROD`. An alias often has another
+    /// account, so it gets its own.
     fn write_placeholder(&self, key: &str) -> String {
         let mut parts = Vec::from_iter(self.store);
         parts.extend(self.words.iter().filter(|word| self.suffix != Some(word)));

@@ -169,7 +169,8 @@ fn write_guesses(
 }
 
 impl<'a> ScopeEvidence<'a> {
-    /// With more than `max_states` states, none of them counts, because the others may disagree.
+    /// Collects the scopes that states and the roles of workflows show. With more than `max_states`
+    /// states, none of them counts, because the others may disagree.
     fn new(snapshot: &'a Snapshot, max_states: usize) -> Self {
         let mut shown: BTreeMap<_, Vec<_>> = BTreeMap::new();
         let applied = Vec::from_iter(snapshot.stacks.iter_lazy().filter(|it| it.state.is_some()));
@@ -221,7 +222,8 @@ impl<'a> ScopeEvidence<'a> {
         (!is_shared).then_some(profile)
     }
 
-    /// A workflow may give each environment of a directory another role.
+    /// Finds the account of the role with which a workflow applies a stack. A stack with `@NAME`
+    /// gets none, because a workflow may give each environment of a directory another role.
     fn role_account(&self, stack: &LazyStack, login: &ProviderLogin) -> Option<&'a str> {
         let applies = login.is_inherited
             && login.key.provider() == ROLE_INPUT.1

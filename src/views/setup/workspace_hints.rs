@@ -146,7 +146,8 @@ pub(super) fn read_selections(repository: &Repository) -> BTreeMap<PathBuf, BTre
     by_home
 }
 
-/// `None` unless the file is a script that selects a workspace.
+/// Reads the names of the Terraform workspaces that a script selects. Returns `None` unless the
+/// file is a script that selects a workspace.
 fn read_selected(path: &Path) -> Option<Vec<String>> {
     let name = file_name(path).to_lowercase();
     if !SCRIPT_ENDINGS.iter().any(|it| name.ends_with(it))

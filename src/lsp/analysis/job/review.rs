@@ -31,7 +31,8 @@ impl Review {
         older
     }
 
-    /// `None` if the bases add nothing to the findings of `check`.
+    /// Reviews the change since the bases, as `check --since` does. Returns `None` if the bases add
+    /// nothing to the findings of `check`.
     pub(super) fn run(
         mut self,
         mut findings: Findings,

@@ -91,7 +91,8 @@ impl<'a> IndexLink<'a> {
         }
     }
 
-    /// `None` if the index does not answer.
+    /// Asks the index, and records the success or the time of the next attempt. Returns `None` if
+    /// the index does not answer.
     pub(super) async fn ask(&mut self, query: &IndexQuery) -> Option<IndexAnswers> {
         let result = tasks::on_network(self.look_up(query)).await;
         let server = &self.server;
@@ -111,7 +112,8 @@ impl<'a> IndexLink<'a> {
         result.ok()
     }
 
-    /// After an error, the connection is dropped: it may still wait for an answer.
+    /// Sends a query over the open connection, or over a new one. After an error, the connection is
+    /// dropped: it may still wait for an answer.
     async fn look_up(&mut self, query: &IndexQuery) -> Result<IndexAnswers, IndexError> {
         let connection = match self.connection.take() {
             Some((connection, _)) if !connection.is_closed() => connection,
@@ -136,7 +138,8 @@ impl<'a> IndexLink<'a> {
         }
     }
 
-    /// Never returns without a connection.
+    /// Waits until the connection has been idle for `IDLE_TIMEOUT`, and closes it. Without a
+    /// connection, it never returns.
     pub(super) async fn close_when_idle(&mut self) {
         match &self.connection {
             Some((_, used_at)) => clock::sleep_until(*used_at + IDLE_TIMEOUT).await,

@@ -84,7 +84,7 @@ impl WorkspaceAnswers {
         .await
     }
 
-    /// Also stores all answers for the next session.
+    /// Adds new answers, and stores all answers for the next session.
     pub(super) async fn add(&mut self, answers: IndexAnswers) {
         Arc::make_mut(&mut self.answers).merge(answers);
         let (answers, file) = (self.answers.clone(), self.file.clone());

@@ -60,7 +60,8 @@ pub(super) struct Consents {
 }
 
 impl Consents {
-    /// A missing, damaged or newer file gives no consent.
+    /// Reads the user's consent to fetches for a repository. A missing, damaged or newer file gives
+    /// no consent.
     pub(super) fn read(&self, root: &Path) -> Consent {
         if let Some(unsaved) = self.unsaved.lock().get(root) {
             return unsaved.clone();

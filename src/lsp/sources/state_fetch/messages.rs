@@ -41,7 +41,8 @@ impl Button {
     }
 }
 
-/// A user who closes the question gets it again at the next start.
+/// Asks whether to fetch the remote states, unless the user has already chosen. A user who closes
+/// the question gets it again at the next start.
 pub(super) fn ask_at_start(fetcher: &Arc<StateFetcher>, view: &AnalysisView, snapshot: &Snapshot) {
     let settings = &view.editor_settings.states;
     let consents = &fetcher.consents;
@@ -77,7 +78,8 @@ pub(super) fn ask_at_start(fetcher: &Arc<StateFetcher>, view: &AnalysisView, sna
     }
 }
 
-/// For a user who asks for the states of a refused repository, maybe because its file has the focus.
+/// Repeats the question for a user who asks for the states of a refused repository, maybe because
+/// its file has the focus.
 pub(super) fn ask_again(fetcher: &Arc<StateFetcher>, root: &Path) {
     let message = format!("You have refused fetches for {}. {RISK}", file_name(root));
     ask_for_answer(fetcher, root, message);
@@ -89,7 +91,8 @@ fn ask_for_answer(fetcher: &Arc<StateFetcher>, root: &Path, message: String) {
     show_with_buttons(fetcher, MessageType::INFO, message, buttons.into());
 }
 
-/// A problem comes before the numbers, because an editor shows only the start of a long message.
+/// Shows the result of a fetch to the user. A problem comes before the numbers, because an editor
+/// shows only the start of a long message.
 pub(super) async fn report(
     fetcher: &Arc<StateFetcher>,
     request: &FetchRequest,
@@ -182,7 +185,8 @@ fn show_with_buttons(
     });
 }
 
-/// The protocol cannot open the client's own log.
+/// Writes the log of a fetch to a file, and shows that file. The protocol cannot open the client's
+/// own log.
 async fn show_log(fetcher: &StateFetcher, text: &str) {
     let path = cache_directory().and_then(|it| write_file(&it, "fetch.log", text).ok());
     let Some(uri) = path.as_deref().and_then(uri_of) else {

@@ -83,7 +83,8 @@ impl FetchRequest {
         }
     }
 
-    /// A button can be old, so it neither stores an answer again nor forces.
+    /// Returns the request for a button that repeats this fetch. A button can be old, so it neither
+    /// stores an answer again nor forces.
     pub(super) fn repeated(&self) -> Self {
         Self {
             answer: None,
@@ -220,7 +221,8 @@ impl FetchRequest {
         }
     }
 
-    /// In the messages of a window, the name of a stack starts with its repository.
+    /// Returns the request with the names that its stacks have in the repository at `root`. In the
+    /// messages of a window, the name of a stack starts with its repository.
     fn with_own_names(&self, view: &AnalysisView, root: &Path) -> Self {
         let mut request = self.clone();
         if let RequestedStacks::Matching(StackFilter::Named(names)) = &mut request.stacks

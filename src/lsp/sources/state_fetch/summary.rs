@@ -73,7 +73,8 @@ impl RefreshSummary {
         self.states.failures().chain(packages)
     }
 
-    /// `None` if a further try would change nothing.
+    /// Describes a failure that is worth another try. Returns `None` if a further try would change
+    /// nothing.
     pub(super) fn describe_failure(&self) -> Option<String> {
         let (name, failure) = self
             .failures()

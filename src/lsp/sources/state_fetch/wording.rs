@@ -34,7 +34,8 @@ pub(crate) fn describe_outdated(stacks: &[StackId]) -> String {
     )
 }
 
-/// `None` if there is no obstacle.
+/// Describes the stacks that cannot be kept current, with the first reason. Returns `None` if there
+/// is no obstacle.
 pub(crate) fn describe_obstacles(obstacles: &[(StackId, &Obstacle)]) -> Option<String> {
     let (name, first) = obstacles.first()?;
     Some(format!(

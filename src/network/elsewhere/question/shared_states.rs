@@ -45,7 +45,8 @@ impl IndexQuestion {
         writers.into_values().collect()
     }
 
-    /// False if it may be this repository, or the origin of this fork.
+    /// Whether a published stack certainly belongs neither to this repository nor to the origin of
+    /// this fork.
     fn is_foreign(&self, stack: &IndexStack) -> bool {
         let has_other_name = match stack.repository.as_deref() {
             Some(name) => {
@@ -59,8 +60,9 @@ impl IndexQuestion {
     }
 }
 
-/// False if the lineages differ. A pipeline often sets the address of an instance, so only the lineage
-/// proves that an instance has this state.
+/// Whether a published stack may have the state `own_state`, which different lineages rule out. A
+/// pipeline often sets the address of an instance, so only the lineage proves that an instance has
+/// this state.
 fn may_have_state(stack: &IndexStack, own_state: Option<IndexKey>) -> bool {
     let has_instance = stack.instance.as_deref().is_some_and(|it| !it.is_empty());
     own_state == Some(stack.state_key)

@@ -233,7 +233,8 @@ impl<'a> BlobContainer<'a> {
         }
     }
 
-    /// See <https://learn.microsoft.com/rest/api/storageservices/authorize-with-shared-key>.
+    /// Signs a `GET` with the key of the storage account. See
+    /// <https://learn.microsoft.com/rest/api/storageservices/authorize-with-shared-key>.
     fn sign(
         &self,
         key: &hmac::Key,

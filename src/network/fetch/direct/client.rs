@@ -88,7 +88,7 @@ pub(in crate::fetch) struct ServiceClient {
 }
 
 impl ServiceClient {
-    /// It trusts the certificates of the system.
+    /// Creates a client that trusts the certificates of the system.
     pub(in crate::fetch) fn new(timeout: Duration, logins: Logins) -> Self {
         Self {
             is_unattended: false,
@@ -100,7 +100,7 @@ impl ServiceClient {
         }
     }
 
-    /// From now on, it reuses the logins of earlier runs, and starts none that can ask for input.
+    /// Makes the client reuse the logins of earlier runs, and start none that can ask for input.
     pub(in crate::fetch) fn set_unattended(&mut self) {
         self.is_unattended = true;
     }
@@ -233,7 +233,7 @@ impl ServiceClient {
         }
     }
 
-    /// Only the inner error is worth another try.
+    /// Sends a request without repeating it. Only the inner error is worth another try.
     async fn send_once(
         &self,
         agent: Agent,

@@ -36,7 +36,8 @@ pub(super) enum StateDownload {
 }
 
 impl StateDownload {
-    /// `header` has the version.
+    /// Starts the download from a response, unless the state is unchanged. `header` names the
+    /// header with the version.
     pub(super) async fn from_response(
         response: ServiceResponse,
         header: &str,
@@ -52,7 +53,7 @@ impl StateDownload {
     }
 }
 
-/// `None` for an empty or a weak ETag.
+/// Reads a version without its quotes. Returns `None` for an empty or a weak ETag.
 fn parse_version(text: &str) -> Option<String> {
     let version = text.trim_matches('"');
     (!version.is_empty() && !version.contains('"')).then(|| version.to_owned())

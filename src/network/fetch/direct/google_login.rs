@@ -291,7 +291,8 @@ impl GoogleLogin<'_> {
     }
 }
 
-/// `None` also for another universe than Google's public cloud, which has its own addresses.
+/// Parses a file with credentials. Returns `None` if it is invalid, or for another universe than
+/// Google's public cloud, because that universe has its own addresses.
 fn parse_credentials(text: &str) -> Option<GoogleCredentials> {
     let file: Json = serde_json::from_str(text).ok()?;
     let universe = file.get("universe_domain").and_then(Json::as_str);

@@ -208,7 +208,8 @@ fn read_key(arguments: &BackendArguments) -> DirectResult<Option<Vec<u8>>> {
     key.map(Some).map_err(invalid)
 }
 
-/// A prefix that starts with a slash is relative too.
+/// Normalizes the `prefix` of a backend, so that it is empty or ends with a slash. A prefix that
+/// starts with a slash is relative too.
 fn clean_prefix(prefix: &str) -> String {
     match &*clean_path(prefix.trim_start_matches('/')) {
         "." => String::new(),

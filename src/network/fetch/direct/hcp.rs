@@ -60,7 +60,8 @@ struct HcpDocument<T> {
 }
 
 impl<'a> HcpOrganization<'a> {
-    /// `workspace` is the one that the user selected. It counts if the block selects none.
+    /// Connects to the organization that a `cloud` block or a `remote` backend names. `workspace`
+    /// is the one that the user selected. It counts if the block selects none.
     pub(super) async fn connect(
         client: &'a ServiceClient,
         arguments: &BackendArguments,

@@ -31,7 +31,7 @@ impl<T> Login<T> {
         }
     }
 
-    /// `answer` is the JSON that has the token.
+    /// Creates a login with the expiry in `answer`, which is the JSON that has the token.
     pub(super) fn from_answer(value: T, answer: &Json) -> Self {
         let now = SystemTime::now();
         let expires_at = read_expiry(answer, now).or(Some(now + ASSUMED_LIFETIME));

@@ -94,8 +94,8 @@ impl DirectError {
         Self::NeedsTool(FetchFailure::new(FailureKind::NoCredentials, reason))
     }
 
-    /// For an argument that could redirect the user's login. The tool has no such guard, so the
-    /// message must not sound like a protection. `effect` says what the tool does.
+    /// Creates the error for an argument that could redirect the user's login. The tool has no such
+    /// guard, so the message must not sound like a protection. `effect` says what the tool does.
     fn untrusted(kind: FailureKind, subject: &str, effect: &str, variable: &str) -> Self {
         let message = format!(
             "only the repository names {subject}. If the tool runs instead, it {effect}. If you \
@@ -130,7 +130,8 @@ impl DirectError {
         }
     }
 
-    /// `None` if the tool would not help.
+    /// Converts the error to the reason why only the tool can read the state. Returns `None` if the
+    /// tool would not help.
     pub(super) fn to_obstacle(&self) -> Option<Obstacle> {
         let reason = match self {
             Self::OtherBackend => "only OpenTofu or Terraform can read its backend",
@@ -215,7 +216,8 @@ impl<'a> StateService<'a> {
         })
     }
 
-    /// One list serves all workspaces of a directory.
+    /// Lists the Terraform workspaces of the target's backend. One list serves all workspaces of a
+    /// directory.
     async fn list_workspaces(
         &self,
         context: &FetchContext,
@@ -256,7 +258,8 @@ impl<'a> StateService<'a> {
         }
     }
 
-    /// `known` is the version of the stored copy.
+    /// Starts to download the state of a Terraform workspace, unless it is unchanged. `known` is
+    /// the version of the stored copy.
     async fn download(&self, workspace: &str, known: Option<&str>) -> DirectResult<StateDownload> {
         match self {
             Self::Aws(bucket) => bucket.download(workspace, known).await,

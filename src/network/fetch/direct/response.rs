@@ -60,7 +60,8 @@ impl ServiceResponse {
         quick_xml::de::from_str(&self.text().await?).map_err(|_| malformed)
     }
 
-    /// `None` for the status 404 with this error code. Other codes with that status are errors.
+    /// Returns the response, or `None` for the status 404 with this error code. Other codes with
+    /// that status are errors.
     pub(super) async fn unless_missing(self, missing_code: &str) -> DirectResult<Option<Self>> {
         if !self.is_not_found() {
             return Ok(Some(self));
@@ -123,7 +124,8 @@ impl ServiceResponse {
     }
 }
 
-/// AWS answers in XML, and the other services in JSON.
+/// Finds the error code in the body of a response. AWS answers in XML, and the other services in
+/// JSON.
 fn find_error_code(body: &str) -> Option<String> {
     let Ok(json) = serde_json::from_str::<Json>(body) else {
         return Some(

@@ -14,8 +14,10 @@ pub(super) fn is_intact(package: &Package, directory: &Path) -> bool {
         .is_ok_and(|hash| package.directory_name(&hash) == file_name(directory))
 }
 
+/// Hashes a directory with everything below it.
+///
 /// # Errors
-/// Also for an entry that is neither a directory nor a regular file.
+/// An entry cannot be read, or is neither a directory nor a regular file.
 pub(super) fn hash_directory(directory: &Path) -> io::Result<Vec<u8>> {
     let mut hash = Sha256::new();
     add_directory(&mut hash, directory)?;

@@ -88,14 +88,16 @@ async fn download_and_save(
     saved.map_err(not_written).map(PackageOutcome::Downloaded)
 }
 
-/// Version managers look for their files from this directory. That of a generated unit may not exist.
+/// Finds the directory in which the tool starts, and from which version managers look for their
+/// files. The directory of a generated unit may not exist, so the nearest existing one counts.
 fn find_start_directory(context: &DownloadContext, request: &PackageRequest) -> PathBuf {
     let directory = context.root.join(&*request.directory);
     let existing = directory.ancestors().find(|it| it.is_dir());
     existing.unwrap_or(&context.root).to_owned()
 }
 
-/// Both tools download the same files, so only a setting requires one of them.
+/// Selects the tool that downloads a package. Both tools download the same files, so only a setting
+/// requires one of them.
 fn select_tool<'a>(
     context: &'a DownloadContext,
     directory: &Path,

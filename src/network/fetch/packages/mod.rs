@@ -49,8 +49,8 @@ struct DownloadContext {
 }
 
 impl PackageRun {
-    /// Must be called within tokio. `on_result` gets each result and the number of packages that are
-    /// known so far.
+    /// Downloads the requested packages, and the packages that these call. It must be called within
+    /// tokio. `on_result` gets each result and the number of packages that are known so far.
     pub async fn run(self, on_result: impl Fn(&PackageResult, usize)) -> PackageSummary {
         let context = DownloadContext {
             root: self.snapshot.root.clone(),

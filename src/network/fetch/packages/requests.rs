@@ -39,7 +39,8 @@ pub fn find_package_requests(
     list_package_requests(snapshot, settings, stacks)
 }
 
-/// The same for stacks that can be from another revision than the snapshot.
+/// Lists the distinct remote sources of some stacks, which can be from another revision than the
+/// snapshot.
 pub fn list_package_requests(
     snapshot: &Snapshot,
     settings: &StateSettings,

@@ -69,7 +69,8 @@ struct RealSchema {
 }
 
 impl RealSchema {
-    /// Empty without `GANTRYCD_SCHEMAS`.
+    /// Reads the schema of each provider in the directory `GANTRYCD_SCHEMAS`. The result is empty
+    /// without this variable.
     fn read_all() -> BTreeMap<String, Self> {
         let Some(directory) = std::env::var_os("GANTRYCD_SCHEMAS").map(PathBuf::from) else {
             return BTreeMap::new();
@@ -162,7 +163,8 @@ fn has_path(block: &Json, path: &str) -> bool {
         || type_has_path(&attribute["type"], rest)
 }
 
-/// A type is a word, `["object", ATTRIBUTES]`, or a collection such as `["set", TYPE]`.
+/// Whether a type of a schema has the attribute at a path. A type is a word,
+/// `["object", ATTRIBUTES]`, or a collection such as `["set", TYPE]`.
 fn type_has_path(value_type: &Json, path: &str) -> bool {
     let (name, rest) = path.split_once('.').unwrap_or((path, ""));
     match value_type[0].as_str() {
@@ -193,7 +195,7 @@ fn tags_path(provider: &str) -> PathBuf {
     in_repository(&format!("src/identity/{provider}/tags.json"))
 }
 
-/// Null if the provider has no tags.
+/// Reads the table of a provider's tags, or returns null if the provider has no tags.
 fn read_tags(provider: &str) -> Json {
     let path = Some(tags_path(provider)).filter(|path| path.exists());
     path.map_or(Json::Null, |path| read_json(&path))

@@ -260,7 +260,7 @@ impl HttpClient {
         })
     }
 
-    /// Some gateways quote the request in their error message.
+    /// Hides the token in a text. Some gateways quote the request in their error message.
     fn hide_token(&self, text: String) -> String {
         let token = &self.connection.token;
         if token.len() < MIN_TOKEN_LENGTH {

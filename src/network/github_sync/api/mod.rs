@@ -35,7 +35,8 @@ pub struct GithubClient {
 }
 
 impl GithubClient {
-    /// `cache` is that of earlier commands. `on_rate_limit` is called before each wait.
+    /// Creates a client for one repository. `cache` is that of earlier commands. `on_rate_limit` is
+    /// called before each wait.
     pub fn new(
         connection: GithubConnection,
         cache: Option<GithubCache>,

@@ -61,7 +61,7 @@ impl ApiResponse {
         seconds("retry-after").or(until_reset).or(backoff)
     }
 
-    /// GitHub's message, and the permission that may be missing.
+    /// Builds an error with GitHub's message, and with the permission that may be missing.
     pub(super) fn error(&self) -> ApiError {
         // The header names the permissions that the endpoint needs, not those that the token lacks.
         let accepted = self.header("x-accepted-github-permissions");

@@ -59,7 +59,8 @@ impl SettingKind for VariablesKind {
     }
 }
 
-/// An environment that does not exist yet has no variables.
+/// Reads the variables of a scope from GitHub. An environment that does not exist yet has no
+/// variables.
 fn read_scope(api: &dyn SettingsApi, scope: &SettingScope) -> ApiResult<VariableValues> {
     let variables = api.list_variables(scope)?.into_iter().flatten();
     let entries = variables.map(|variable| (stored_variable_name(&variable.name), variable.value));

@@ -52,7 +52,8 @@ impl IndexConnection {
     }
 }
 
-/// `None` for another use.
+/// Decodes a row by which a stack reads an object, a state or an output. Returns `None` for another
+/// use.
 fn decode_reader(row: &Row) -> Result<Option<RowToPublish>, tokio_postgres::Error> {
     let text = |column: &str| row.try_get::<_, Option<&str>>(column);
     let details = RowDetails::from_column(text("details")?, true);

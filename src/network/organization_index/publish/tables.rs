@@ -124,7 +124,8 @@ impl ResourceTable {
         )
     }
 
-    /// The `where` of the `select` keeps `on conflict` from locking the rows that stay the same.
+    /// Builds the SQL that inserts or updates the rows of a stack. The `where` of the `select`
+    /// keeps `on conflict` from locking the rows that stay the same.
     fn insert(self) -> String {
         const COMMON: &str = "identity_key, ordinal, line, address, path, details";
         const OBJECT: &str = ", type, cloud_identity_id, cloud_identity_realm";

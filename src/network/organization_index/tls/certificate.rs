@@ -60,7 +60,8 @@ impl Certificate {
         may_sign && self.is_current(now)
     }
 
-    /// A root of version 1 has no extension that could mark it as an authority.
+    /// Whether this is a root of version 1, which has no extension that could mark it as an
+    /// authority.
     fn is_old_root(&self) -> bool {
         self.body().version == Version::V1 && self.is_self_issued()
     }
@@ -143,7 +144,8 @@ impl Certificate {
             && key.subject_public_key.as_bytes().is_some_and(verifies)
     }
 
-    /// As in `psql`, `CN` counts only without an alternative name of the host's kind.
+    /// Verifies that the certificate is for this host. As in `psql`, `CN` counts only without an
+    /// alternative name of the host's kind.
     pub(super) fn verify_name(&self, host: &ServerName<'_>) -> Result<(), CertificateError> {
         let alternatives = self.body().get::<SubjectAltName>();
         let alternatives = alternatives.map_err(|_| CertificateError::BadEncoding)?;
@@ -182,20 +184,21 @@ impl Certificate {
     }
 }
 
-/// rustls has an identifier without its outer tag and length.
+/// Whether an identifier names the algorithm that rustls writes as `contents`. rustls has an
+/// identifier without its outer tag and length.
 fn is_algorithm(identifier: &AlgorithmIdentifierOwned, contents: &[u8]) -> bool {
     let bytes = identifier.to_der().unwrap_or_default();
     AnyRef::from_der(&bytes).is_ok_and(|sequence| sequence.value() == contents)
 }
 
-/// Empty if the bytes are not an address.
+/// Formats an IP address. The text is empty if the bytes are not an address.
 fn format_address(bytes: &[u8]) -> String {
     let address = <[u8; 4]>::try_from(bytes).map(IpAddr::from);
     let address = address.or_else(|_| <[u8; 16]>::try_from(bytes).map(IpAddr::from));
     address.map(|it| it.to_string()).unwrap_or_default()
 }
 
-/// `*` stands for the whole first label of a name.
+/// Whether a name in a certificate matches a host. `*` stands for the whole first label of a name.
 fn matches_host(pattern: &str, host: &ServerName<'_>) -> bool {
     let name = host.to_str();
     match (pattern.strip_prefix("*."), name.split_once('.'), host) {

@@ -81,7 +81,7 @@ impl Layout {
     }
 }
 
-/// Stacks without a line come last.
+/// Sorts the stacks of each group by their column. Stacks without a line come last.
 fn sort_by_rank(groups: &mut NameGroups, parts: &[Ranks]) {
     let columns = parts
         .iter()

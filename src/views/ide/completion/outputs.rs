@@ -74,7 +74,8 @@ fn find_remote_states(
     Some(reads.map(|read| StateAddress::clone(&read.state)).collect())
 }
 
-/// The same for `dependency.NAME.outputs.` in a Terragrunt file.
+/// Finds the states whose output a name after `dependency.NAME.outputs.` in a Terragrunt file would
+/// read.
 fn find_dependency_states(
     snapshot: &Snapshot,
     file: &ConfigFile,

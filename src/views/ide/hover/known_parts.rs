@@ -37,7 +37,8 @@ impl HoverPrinter<'_> {
         lines
     }
 
-    /// For a provider without identities, whose types often have no known noun.
+    /// Describes a resource by its name alone. This is for a provider without identities, whose
+    /// types often have no known noun.
     pub(super) fn describe_name(&self, stack: StackId, id: ResourceId) -> Option<String> {
         let known = find_known_parts(&self.snapshot.stacks[stack], id, None)?;
         Some(format!(

@@ -168,7 +168,7 @@ impl HoverPrinter<'_> {
     }
 }
 
-/// `None` if there is no paragraph.
+/// Joins paragraphs with empty lines. Returns `None` if there is no paragraph.
 pub(super) fn join_paragraphs(
     paragraphs: impl IntoIterator<Item = Option<String>>,
 ) -> Option<String> {

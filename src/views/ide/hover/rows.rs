@@ -146,7 +146,8 @@ impl HoverPrinter<'_> {
             .collect()
     }
 
-    /// Empty unless a data source reads an object that no stack owns.
+    /// Builds the lines for a data source that reads an object which no stack owns. Other rows get
+    /// none.
     fn missing_owner_lines(&self, report: &ResourceReport) -> Vec<String> {
         let mut lines = Vec::new();
         let status = report.planned.unwrap_or(report.recorded);

@@ -9,8 +9,9 @@ use crate::report::markdown::prose;
 
 use super::Hover;
 
-/// `None` if no tag is at the cursor, or if it may have an effect in one of the stacks. The editor
-/// shows the finding beside this text, and only that gives advice.
+/// Explains that a tag has no effect on the type of its resource. Returns `None` if no tag is at
+/// the cursor, or if it may have an effect in one of the stacks. The editor shows the finding
+/// beside this text, and only that gives advice.
 pub(super) fn hover(
     snapshot: &Snapshot,
     stacks: &[StackId],

@@ -29,7 +29,8 @@ struct HoveredValue<'a> {
 }
 
 impl HoverPrinter<'_> {
-    /// `path` is the innermost expression at byte `offset`.
+    /// Builds the hover with the value of an argument or a reference. `path` is the innermost
+    /// expression at byte `offset`.
     pub(super) fn value(&self, file: &ConfigFile, path: &SyntaxPath, offset: u32) -> Option<Hover> {
         let hovered = HoveredValue::at_name(path, offset)
             .or_else(|| HoveredValue::at_reference(file, path))?;

@@ -64,7 +64,8 @@ impl CodeIndex<'_> {
         steps
     }
 
-    /// The call may also be in a file that Terragrunt joins with those of `caller`.
+    /// Finds the directory of the local module that the call `name` leads to. The call may also be
+    /// in a file that Terragrunt joins with those of `caller`.
     pub(super) fn called_directory(&self, caller: &Path, name: &str) -> Option<PathBuf> {
         let find = |directory| Some(self.find_call(directory, name)?.called);
         find(caller).or_else(|| self.joined_directories(caller).into_iter().find_map(find))

@@ -119,7 +119,8 @@ impl<'a> CodeIndex<'a> {
         ))
     }
 
-    /// The workspace lists a module only under its real path, but a `source` can lead through a link.
+    /// Resolves the symbolic links in the path of a module. The workspace lists a module only under
+    /// its real path, but a `source` can lead through a link.
     fn follow_links(&self, directory: PathBuf) -> PathBuf {
         if self.is_module(&directory) {
             return directory;
@@ -177,7 +178,8 @@ impl<'a> CodeIndex<'a> {
         Ok(self.readable_code(directory))
     }
 
-    /// The same, with the files that Terragrunt adds to the module.
+    /// Returns all code of a module and its tests, with the files that Terragrunt adds to the
+    /// module. Refuses a module that may have more.
     pub(crate) fn joined_code(&self, directory: &'a Path) -> Outcome<Vec<Code<'a>>> {
         let parts = self
             .joined_directories(directory)
@@ -225,7 +227,8 @@ impl<'a> CodeIndex<'a> {
         std::iter::successors(module, |module| module.without_tofu_files.as_deref())
     }
 
-    /// `None` if the source is remote or computed, or if it depends on the tool.
+    /// Finds a module call, and the local directory that it calls. Returns `None` if the source is
+    /// remote or computed, or if it depends on the tool.
     pub(crate) fn find_call<'s>(
         &'s self,
         caller: &'s Path,

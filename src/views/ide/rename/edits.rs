@@ -54,7 +54,8 @@ impl Renamer<'_> {
         Err(obstacle.at(location.clone()))
     }
 
-    /// Each module that links to a file needs the same edit, and must have seen the same text.
+    /// Refuses an edit of a linked file that does not fit all of its modules. Each module that
+    /// links to a file needs the same edit, and must have seen the same text.
     fn check_links(&self, real: &Location, edited: &BTreeSet<&Path>) -> Outcome {
         let text = |path| self.snapshot.source(path).map(|source| source.text());
         let other = self.index.names_of_file(&real.path).find(|&name| {
@@ -70,7 +71,8 @@ impl Renamer<'_> {
         })
     }
 
-    /// The blocks outside of `run` also apply to the runs of other modules.
+    /// Refuses an edit of a test block that another module may need. The blocks outside of `run`
+    /// also apply to the runs of other modules.
     fn check_shared_test_block(&self, location: &Location) -> Outcome {
         // A shared block names an output only together with its module.
         if !is_test_file(file_name(&location.path)) || *self.namespace == Namespace::Output {

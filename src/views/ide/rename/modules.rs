@@ -42,7 +42,8 @@ impl<'a> Renamer<'a> {
         self.check_linked_directories()
     }
 
-    /// A unit or an open document can have the same files under a second path, with its own users.
+    /// Refuses the rename if the module is also known through a symbolic link. A unit or an open
+    /// document can have the same files under a second path, with its own users.
     fn check_linked_directories(&self) -> Outcome {
         let resolve = |directory: &Path| real_path(&self.snapshot.root, directory);
         let own = Vec::from_iter(self.directories.iter().filter_map(|it| resolve(it)));
@@ -136,8 +137,8 @@ impl<'a> Renamer<'a> {
         Obstacle::UnknownCall.refuse_at(call.map(|it| it.base().header_location()))
     }
 
-    /// A syntax error can hide a whole call or reader. Refuses such a file if it has the old name
-    /// and a `hint` at the module.
+    /// Refuses a file with a syntax error if it has the old name and a `hint` at the module. The
+    /// error can hide a whole call or reader.
     pub(super) fn check_broken_files(&self, hint: &str) -> Outcome {
         let files = self.index.files.iter();
         let broken = files.filter(|file| !file.is_complete() && is_module_file(&file.path));
@@ -146,6 +147,7 @@ impl<'a> Renamer<'a> {
             .try_for_each(|file| check_syntax(file))
     }
 
+    /// Notes that other repositories keep the old name, unless the module is a root module.
     /// Variables and outputs are the interface of a module, which unknown callers can use.
     pub(super) fn note_unknown_callers(&mut self) {
         let mut roots = self.root_stacks().into_values();

@@ -15,7 +15,9 @@ use super::Renamer;
 use super::refusal::{Obstacle, Outcome};
 
 impl Renamer<'_> {
-    /// `is_reversed`: the new name is an earlier one. `has_moves`: a `moved` block has the old name.
+    /// Refuses the rename if a `moved` block would not work for the state or the tool of a stack.
+    /// `is_reversed` means that the new name is an earlier one, and `has_moves` that a `moved`
+    /// block has the old name.
     pub(super) fn check_state(
         &self,
         at: ModuleNodeRef,
@@ -70,7 +72,8 @@ impl Renamer<'_> {
         }
     }
 
-    /// Terraform downloads a module into a directory that is named after the calls above it.
+    /// Refuses to rename a call if a downloaded module below it may store `path.module`. Terraform
+    /// downloads a module into a directory that is named after the calls above it.
     pub(super) fn check_downloads(&mut self) -> Outcome {
         let (mut downloads, mut has_unread_module) = (BTreeMap::new(), false);
         for at in self.nodes() {

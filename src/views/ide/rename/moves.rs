@@ -121,8 +121,9 @@ impl Renamer<'_> {
         Ok(())
     }
 
-    /// A move into the old name stays, and runs before the new block. A move of a part out of it gets
-    /// the new name, and runs after the new block.
+    /// Updates the `moved` blocks that do more than rename a block. A move into the old name stays,
+    /// and runs before the new block. A move of a part out of it gets the new name, and runs after
+    /// the new block.
     fn update_partial_moves(&mut self, moves: &[WrittenMove]) -> Outcome {
         let (mut has_incoming, mut outgoing) = (false, None);
         for block in moves.iter().filter(|block| block.as_rename().is_none()) {

@@ -142,7 +142,7 @@ impl<'a> Renamer<'a> {
             .try_for_each(|key| self.visit_name(self.old, key))
     }
 
-    /// One of the `keys` must decide the value.
+    /// Refuses the rename unless one of the `keys` decides the value of the variable in this stack.
     fn check_stack_input(&self, stack: &StackInput, old: &InputKeys, keys: &[Location]) -> Outcome {
         if let Some(unit) = &stack.unit {
             self.check_unit_input(unit, old, keys)?;
@@ -183,7 +183,8 @@ impl<'a> Renamer<'a> {
         Ok(())
     }
 
-    /// No other stack may need an edited key, and each file with the name must have a known purpose.
+    /// Refuses the rename if another stack may need an edited key, or if a file with the name has
+    /// no known purpose.
     fn check_other_stacks(&self, old: &InputKeys<'a>, keys: &BTreeSet<Location>) -> Outcome {
         let real = |key: &Location| {
             Location::new(&self.snapshot.resolve_symlink(&key.path).into(), key.span)
@@ -223,7 +224,8 @@ impl<'a> Renamer<'a> {
         Obstacle::UnassignedFile.refuse_at(unassigned.pop_first().filter(|_| may_get_any_file))
     }
 
-    /// A variable file that Terraform loads by itself also reaches the runs of other modules.
+    /// Refuses an edit of a key that a test of another module may need. A variable file that
+    /// Terraform loads by itself also reaches the runs of other modules.
     fn check_tests_below(&self, key: &Location) -> Outcome {
         if !is_loaded_automatically(&key.path) {
             return Ok(());
@@ -236,7 +238,8 @@ impl<'a> Renamer<'a> {
         tests.try_for_each(|test| self.check_other_runs(test, key))
     }
 
-    /// Workflows and Terragrunt can also pass a value by `TF_VAR_` or `-var`, or read it from `inputs`.
+    /// Refuses the rename if the variable is passed or read indirectly. Workflows and Terragrunt
+    /// can also pass a value by `TF_VAR_` or `-var`, or read it from `inputs`.
     fn check_commands(&self) -> Outcome {
         let files = self
             .index

@@ -299,7 +299,8 @@ impl<'a> RouteFollower<'a> {
         RouteEffect::Ends
     }
 
-    /// A `key` that is `None` is computed.
+    /// Follows a route through an attribute or an index, and records a selection at its end. A
+    /// `key` that is `None` is computed.
     fn select(
         &mut self,
         path: &SyntaxPath,

@@ -120,7 +120,8 @@ impl<'a> Renamer<'a> {
         Ok(())
     }
 
-    /// The state of a data source inside a `check` block is not evaluated, so it may be any.
+    /// Checks the reads of outputs through data sources in `check` blocks. The state of a data
+    /// source inside a `check` block is not evaluated, so it may be any.
     fn check_scoped_readers(&mut self, directory: &Path) -> Outcome {
         let files = self.index.files_of(directory);
         for file in files.filter(|file| file.blocks().any(|it| it.keyword == "check")) {
@@ -145,7 +146,8 @@ impl<'a> Renamer<'a> {
         Ok(())
     }
 
-    /// Until the owner's apply, its state lacks the new name. A reader must then fail, and not go on.
+    /// Renames the reads of an output, but refuses one with a fallback. Until the owner's apply,
+    /// its state lacks the new name. A reader must then fail, and not go on.
     pub(super) fn visit_reads(&mut self, reads: Vec<AttributeSelection>) -> Outcome {
         let guarded = reads
             .iter()
@@ -193,6 +195,7 @@ impl<'a> Renamer<'a> {
         found
     }
 
+    /// Decides whether a data source in a module that no stack uses may read the renamed output.
     /// Without a stack, the state is unknown. The target of a symbolic link is checked in the
     /// modules that link to it.
     fn match_unused_module(&self, directory: &Path, block: &MergedBlock) -> StateMatch {

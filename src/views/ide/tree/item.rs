@@ -26,7 +26,8 @@ pub(super) fn line_of_harms(problems: &[Problem]) -> Option<TreeLine> {
     })
 }
 
-/// A side bar is narrow, and most titles start with the same words. So the resource comes first.
+/// Builds the line for one harmful edit. A side bar is narrow, and most titles start with the same
+/// words. So the resource comes first.
 pub(super) fn line_of_harm(problem: &Problem) -> TreeLine {
     let place = &problem.places[0];
     let mut label = place

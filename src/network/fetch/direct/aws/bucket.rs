@@ -141,7 +141,8 @@ impl<'a> S3Bucket<'a> {
         Digest::new((&self.address, &self.workspace_prefix, &self.key))
     }
 
-    /// Like the tool, it always lists `default`. One list serves all stacks of the bucket.
+    /// Lists the Terraform workspaces that have a state in the bucket. Like the tool, it always
+    /// lists `default`. One list serves all stacks of the bucket.
     pub(crate) async fn list_workspaces(&self) -> DirectResult<Vec<String>> {
         let list = self.list(&self.workspace_prefix, MAX_PAGES).await?;
         if !list.is_complete {
@@ -237,7 +238,8 @@ impl<'a> S3Bucket<'a> {
         self.client.cached(key.to_hex(), read).await
     }
 
-    /// `request` gets the address of the bucket. A redirect can change only the region in it.
+    /// Sends a request, and repeats it if S3 names another region. `request` gets the address of
+    /// the bucket. A redirect can change only the region in it.
     async fn send(
         &self,
         request: impl Fn(&str) -> ServiceRequest,
@@ -289,8 +291,8 @@ impl BucketAddress {
     }
 }
 
-/// Access points and directory buckets have their own hosts. The tools differ in how they clean a
-/// path.
+/// Refuses a bucket or a key that only the tool can read. Access points and directory buckets have
+/// their own hosts. The tools differ in how they clean a path.
 fn check_names(bucket: &str, path: &str) -> DirectResult<()> {
     let is_plain = bucket
         .chars()
@@ -310,7 +312,7 @@ fn check_names(bucket: &str, path: &str) -> DirectResult<()> {
     Ok(())
 }
 
-/// The tools ignore the key without `encrypt`.
+/// Reads and decodes `sse_customer_key`. The tools ignore the key without `encrypt`.
 fn read_customer_key(arguments: &BackendArguments) -> DirectResult<Option<Vec<u8>>> {
     if arguments.flag("encrypt", &[])? != Some(true) {
         return Ok(None);

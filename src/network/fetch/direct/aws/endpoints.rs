@@ -131,8 +131,9 @@ impl<'a> AwsEndpoints<'a> {
         ))
     }
 
-    /// While the tools log in with a profile or a web identity, they can ignore the address for all
-    /// services. That server must not get a token that the tool would send to AWS.
+    /// Refuses a login if only the address for all services names its server. While the tools log
+    /// in with a profile or a web identity, they can ignore the address for all services. That
+    /// server must not get a token that the tool would send to AWS.
     pub(super) fn refuse_general_url(&self, service: &AwsService) -> DirectResult<()> {
         if self.general_url.is_some()
             && variable(service.variables).is_none()

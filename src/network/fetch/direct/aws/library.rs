@@ -72,8 +72,8 @@ impl LoginTransport {
         }
     }
 
-    /// The provider sees no environment variable of the user. `problem` starts the error message.
-    /// Only SSO has a `config_path`.
+    /// Gets keys from a credential provider of the library. The provider sees no environment
+    /// variable of the user. `problem` starts the error message. Only SSO has a `config_path`.
     pub(super) async fn run(
         self,
         provider: impl ProvideCredential<Credential = Credential>,

@@ -92,7 +92,8 @@ impl AwsProfiles {
         Ok(name.unwrap_or_else(|| DEFAULT_PROFILE.to_owned()))
     }
 
-    /// Only `default` may be missing.
+    /// Reads an AWS profile from the configuration and the credentials. Only `default` may be
+    /// missing.
     pub(super) fn find(&self, name: &str) -> DirectResult<AwsProfile> {
         let refuse = |problem| {
             Err(DirectError::unsupported(format!(

@@ -110,7 +110,8 @@ fn session_name(role: &AwsRole) -> String {
         .to_owned()
 }
 
-/// Only the portal is asked. The tool renews an expired token, because it also stores the new one.
+/// Gets the keys of a profile from AWS SSO. Only the portal is asked. The tool renews an expired
+/// token, because it also stores the new one.
 async fn ask_sso(
     client: &ServiceClient,
     profile: &str,
@@ -126,7 +127,8 @@ async fn ask_sso(
     transport.run(provider, Some(config_path), &problem).await
 }
 
-/// The error does not quote the program, because its output can have keys.
+/// Gets keys by running the `credential_process` of a profile. The error does not quote the
+/// program, because its output can have keys.
 async fn run_process(client: &ServiceClient, command: &str) -> DirectResult<Login<AwsKeys>> {
     if client.is_unattended {
         // The program can open a login page.

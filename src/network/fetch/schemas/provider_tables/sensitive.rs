@@ -19,7 +19,8 @@ const UNMARKED: [(&str, &str); 5] = [
 
 type Paths<'a> = BTreeSet<Vec<&'a str>>;
 
-/// Only adds paths, because states keep the attributes of older versions.
+/// Adds the sensitive paths of the schemas to the table. It removes none, because states keep the
+/// attributes of older versions.
 pub(super) fn extend_table(schemas: &BTreeMap<String, RealSchema>) {
     let file = in_repository("src/identity/sensitive_attributes.json");
     let old = read_json(&file);
