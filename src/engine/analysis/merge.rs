@@ -1,7 +1,18 @@
 //! Analyses a branch that is behind as if it had merged the tip of its base.
 //!
-//! The states have the work of colleagues, so the checkout alone seems to undo it. With the merge as
-//! today's version and the tip as the older one, all rules see only the user's own change.
+//! ```hcl
+//! # events: the user's branch deletes this block.
+//! resource "aws_sns_topic" "orders" { name = "orders" }
+//!
+//! # billing: a colleague has added this block on main, after the branch started.
+//! data "aws_sns_topic" "orders" { name = "orders" }
+//! ```
+//!
+//! Only the merge has a reader without its topic. The tip is the newest commit of the base, here
+//! `main`.
+//!
+//! The states have the work of colleagues, so the checkout alone seems to undo it. With the merge
+//! as today's version and the tip as the older one, all rules see only the user's own change.
 
 mod files;
 mod locations;
@@ -41,17 +52,18 @@ pub struct Merge {
     pub older: FileVersions,
     /// The new path of each file that the user edits and the tip moves.
     pub renamed: BTreeMap<Arc<Path>, Arc<Path>>,
-    /// The files in which some edits of the tip are left out, because the user has edited the same text.
+    /// The files in which some edits of the tip are left out, because the user has edited the same
+    /// text.
     pub conflicts: BTreeSet<PathBuf>,
-    /// Those in which the user edits a block that the tip no longer has there.
+    /// The files in which the user edits a block that the tip no longer has there.
     displaced: BTreeSet<PathBuf>,
     /// The files of the tip that are left out, because their stacks would lose an installed module.
     pub upgrades: BTreeSet<PathBuf>,
 }
 
 impl Analyzer {
-    /// Gives the workspace the merged files. It is that of the checkout, or has an earlier merge of the
-    /// same commits. `on_update` gets each new snapshot.
+    /// Gives the workspace the merged files, and analyses it. The workspace is that of the
+    /// checkout, or has an earlier merge of the same commits. `on_update` gets each new snapshot.
     pub fn analyse_merge(
         &mut self,
         workspace: &mut Workspace,
@@ -102,6 +114,7 @@ fn use_files(workspace: &mut Workspace, previous: &Snapshot, merge: &Merge) {
     workspace.use_merged_files(merge.files.clone());
 }
 
+/// Lists the tip's files of each stack that the merge upgrades to a module which is not installed.
 /// Without its module, a stack would hide the harm of the user's own edit.
 fn find_upgrades(branch: Branch, merged: &Snapshot, diff: &SnapshotDiff) -> Vec<PathBuf> {
     let mut newer = BTreeSet::from_iter(branch.newer.keys().cloned());
@@ -118,7 +131,7 @@ fn find_upgrades(branch: Branch, merged: &Snapshot, diff: &SnapshotDiff) -> Vec<
 }
 
 impl Merge {
-    /// Those of some stacks of the checkout that the tip changes.
+    /// Selects the stacks of the checkout that the tip changes.
     pub fn select_changed(&self, stacks: impl Iterator<Item = StackId>) -> BTreeSet<StackId> {
         let paths = self
             .files

@@ -1,7 +1,19 @@
 //! Compares the workspace with an older revision of itself.
 //!
+//! ```hcl
+//! # events: the change deletes this block. No state is available.
+//! resource "aws_sqs_queue" "jobs" { name = "jobs" }
+//!
+//! # worker
+//! data "aws_sqs_queue" "jobs" { name = "jobs" }
+//! ```
+//!
+//! Today's files do not show that the queue ever belonged to `events`. So `check --since` and the
+//! editor assume that the older revision was applied, and find that `worker` loses its queue.
+//!
 //! The older revision is analysed like an edit, so only the stacks that differ are planned again.
-//! The current analysis stays as it is, until some of its stacks get assumptions in place of a state.
+//! The current analysis stays as it is, until some of its stacks get assumptions in place of a
+//! state.
 
 mod assumptions;
 pub(crate) mod bases;
@@ -58,7 +70,8 @@ pub struct Revision {
     pub bases: BaseRevisions,
     /// Today's id of each older stack that may differ. `None` if it was deleted.
     successors: BTreeMap<StackId, Option<StackId>>,
-    /// The older version of each stack whose configuration or variables have changed, by today's id.
+    /// The older version of each stack whose configuration or variables have changed, by today's
+    /// id.
     pub(super) edited: BTreeMap<StackId, Arc<LazyStack>>,
     /// The older stacks without a successor.
     deleted: BTreeMap<StackId, Arc<LazyStack>>,
@@ -90,8 +103,8 @@ pub struct OlderSnapshot {
 }
 
 impl Analyzer {
-    /// Analyses the workspace with the older versions of some files. The workspace keeps these until
-    /// [`Self::assume_applied`].
+    /// Analyses the workspace with the older versions of some files. The workspace keeps these
+    /// until [`Self::assume_applied`].
     pub fn analyse_revision(
         &mut self,
         workspace: &mut Workspace,
@@ -262,7 +275,7 @@ impl Revision {
         *self.successors.get(&StackId::new(name))?
     }
 
-    /// Whether the change adds a resource with this sign to a stack.
+    /// Whether the change adds a resource with this sign, such as the hash of its id, to a stack.
     pub(super) fn adds(&self, stack: StackId, sign: &MoveSign) -> bool {
         self.added.get(sign).is_some_and(|it| it.contains(&stack))
     }
@@ -274,7 +287,8 @@ impl Revision {
 }
 
 impl Snapshot {
-    /// A stack notices by itself only if the disk changes a file that it reads.
+    /// Marks the stacks that read a file of the overlay as changed. A stack notices by itself only
+    /// if the disk changes a file that it reads.
     pub(crate) fn outdate_readers(&self, workspace: &mut Workspace, overlay: &Overlay) {
         let readers = self.stacks.iter_lazy().filter(|it| it.reads_from(overlay));
         workspace
@@ -283,7 +297,8 @@ impl Snapshot {
             .extend(readers.map(|it| it.id));
     }
 
-    /// Empty without a revision.
+    /// The objects of the older revision whose users are harmed, although no plan shows it. The
+    /// list is empty without a revision.
     pub fn former_objects(&self) -> &[FormerObject] {
         self.overview
             .former_objects
@@ -306,8 +321,8 @@ impl Snapshot {
 }
 
 impl OlderSnapshot {
-    /// Whether only the change gives a recorded row its block or its object. The user has then applied it
-    /// already, and the row does not belong to the older revision.
+    /// Whether only the change gives a recorded row its block or its object. The user has then
+    /// applied it already, and the row does not belong to the older revision.
     pub fn is_applied_later(&self, row: RowRef) -> bool {
         let stacks = [&self.snapshot, &self.current].map(|it| it.stacks.get_lazy(row.stack));
         let [Some(old), Some(new)] = stacks else {
@@ -343,7 +358,7 @@ fn is_edited([old, new]: [&LazyStack; 2], overlay: &Overlay) -> bool {
     modules(old) != modules(new) || has_other_inputs([old, new], overlay)
 }
 
-/// Whether its unit, its variables or its data files differ.
+/// Whether the unit, the variables or the data files of a stack differ between its versions.
 fn has_other_inputs([old, new]: [&LazyStack; 2], overlay: &Overlay) -> bool {
     old.unit != new.unit || old.input_variables != new.input_variables || new.reads_from(overlay)
 }

@@ -1,4 +1,7 @@
 //! The result of one analysis, and its queries.
+//!
+//! Checks and views ask it which stacks use `modules/db/main.tf`, or which block declares
+//! `aws_s3_bucket.logs`. A row is one resource instance of a stack.
 
 mod cached_queries;
 pub(crate) mod diff;
@@ -60,7 +63,7 @@ use crate::snapshot::skipped_files::is_skipped;
 use crate::snapshot::units::UnitIndex;
 use crate::snapshot::unplanned::{unplanned_address, unplanned_location};
 
-/// Cheap to clone. Paths are slow to compare, so it has no order.
+/// A map by path that is cheap to clone. Paths are slow to compare, so it has no order.
 pub(super) type PathMap<T> = imbl::GenericHashMap<Arc<Path>, T, FxBuildHasher, DefaultSharedPtr>;
 
 /// A module node of a stack.
@@ -121,7 +124,7 @@ impl Snapshot {
             .filter_map(|it| self.file(it))
     }
 
-    /// The other files of `provider_files`.
+    /// The files of the setting `provider_files` that could not be read.
     pub fn unreadable_provider_files(&self) -> impl Iterator<Item = &Path> {
         let paths = self.sources.provider_files.iter().map(|it| &**it);
         paths.filter(|path| self.file(path).is_none() && !is_skipped(self, path))
@@ -231,7 +234,7 @@ impl Snapshot {
         relative(&self.root, path)
     }
 
-    /// `live/web/main.tf:12`, for the text that the user wrote.
+    /// Formats a location as `live/web/main.tf:12`, for the text that the user wrote.
     pub fn describe_line(&self, location: &Location) -> String {
         let Location { path, span } = self.written_location(location.clone());
         let position = self
@@ -430,7 +433,8 @@ impl Snapshot {
         self.rows_in_stacks(file, block, |_| true).collect()
     }
 
-    /// Like [`Self::rows_of`], but plans only the wanted stacks, one after the other.
+    /// Lists the rows of a resource block in the wanted stacks. It plans only these, one after the
+    /// other.
     pub fn rows_in_stacks(
         &self,
         file: &ConfigFile,
@@ -453,7 +457,8 @@ impl Snapshot {
             })
     }
 
-    /// The number of instances that a resource block declares in all stacks. `None` if it is unknown.
+    /// The number of instances that a resource block declares in all stacks. `None` if it is
+    /// unknown.
     pub fn instance_count(&self, block: &BlockRef) -> Option<usize> {
         let count = |at: &ModuleNodeRef| {
             let resource_id = self.resource_id(*at, &block.file, &block.block())?;
@@ -610,7 +615,7 @@ impl Snapshot {
         self.shown_location(stack, resource_id.module_node, location)
     }
 
-    /// The same for the block of a new read.
+    /// The location to show for a block that reads an object, and that no state has yet.
     pub fn read_location(&self, stack: StackId, read: &NewRead) -> Option<Location> {
         let stack = &self.stacks[stack];
         self.shown_location(
@@ -655,7 +660,7 @@ impl Snapshot {
         self.merged_settings_at(&self.root, editor)
     }
 
-    /// The same for the repository of a window that has a path.
+    /// The settings of the repository that has a path, with those of an editor on top.
     pub fn merged_settings_at(&self, path: &Path, editor: &Settings) -> Settings {
         let own = self.settings_files().at(self.top_of(path));
         match own.file {

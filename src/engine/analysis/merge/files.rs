@@ -1,4 +1,7 @@
 //! Decides which version of each file the merge has.
+//!
+//! The merge joins the user's files with the tip, the newest commit of the base branch. If the user
+//! edits `app/main.tf` and the tip moves that file to `web/main.tf`, the edit moves with it.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::fs;
@@ -18,7 +21,8 @@ impl Merge {
         newer.retain(|path, _| !upgrades.contains(path) && !planned.contains(path));
         let mut merge = Self::from_files(branch, &newer);
         if !merge.displaced.is_empty() {
-            // The tip may have the edited block in another file, so that the merge would have it twice.
+            // The tip may have the edited block in another file, so that the merge would have it
+            // twice.
             let displaced = std::mem::take(&mut merge.displaced);
             let neighbours: BTreeSet<_> = newer
                 .keys()
@@ -36,7 +40,8 @@ impl Merge {
         merge
     }
 
-    /// `newer` are the files of the tip that take part.
+    /// Merges the checkout and the tip, file by file. `newer` are the files of the tip that take
+    /// part.
     fn from_files(branch: Branch, newer: &FileVersions) -> Self {
         let mut merge = Self {
             bases: branch.bases.clone(),
@@ -62,7 +67,7 @@ impl Merge {
         merge
     }
 
-    /// Both sides have changed the file.
+    /// Merges a file that both sides have changed.
     fn merge_file(&mut self, path: &Path, base: &FileVersion, tip: &FileVersion) {
         let own = self.read_own(path);
         self.files.remove(path);
@@ -112,7 +117,8 @@ impl Merge {
         });
         let (renamed, tip) = find_most_similar(path, base, added)?;
         if renamed.parent() == path.parent() && path.extension() == Some("tf".as_ref()) {
-            // Terraform ignores this name. With the user's one, the findings stay in the edited file.
+            // Terraform ignores this name. With the user's one, the findings stay in the edited
+            // file.
             self.files.remove(&renamed);
             self.insert([path, path], [base, own, &tip]);
         } else {
@@ -169,8 +175,8 @@ fn list_planned_files(branch: Branch) -> BTreeSet<PathBuf> {
         .collect()
 }
 
-/// As in git, a renamed file keeps at least half of its lines. Of equal ones, the longest common end of
-/// the path wins.
+/// Finds the new path and the text of a renamed file. As in git, a renamed file keeps at least half
+/// of its lines. Of equal ones, the longest common end of the path wins.
 fn find_most_similar(
     path: &Path,
     old: &str,
@@ -189,7 +195,7 @@ fn find_most_similar(
     ranked.max().map(|(.., path, text)| (path, text))
 }
 
-/// Git can convert the line ends of a checkout.
+/// Decodes a file to text with Unix line ends, because git can convert those of a checkout.
 fn to_text(version: &FileVersion) -> Option<String> {
     let FileVersion::Content(bytes) = version else {
         return None;

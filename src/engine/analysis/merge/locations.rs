@@ -1,6 +1,7 @@
 //! Translates between the merged text of a file and the text that the user has.
 //!
-//! Without a merge, both are the same.
+//! If the tip of the base branch adds ten lines above a resource, its finding at line 30 of the
+//! merge belongs at line 20 in the editor. Without a merge, both texts are the same.
 
 use std::path::Path;
 
@@ -13,7 +14,7 @@ use crate::snapshot::line_diff::find_changed_lines;
 /// A span in another version of its file.
 struct MovedSpan {
     span: Span,
-    /// Otherwise that version lacks the text, and the span is on the nearest line.
+    /// Whether that version has the text. Otherwise the span is on the nearest line.
     is_exact: bool,
 }
 
@@ -30,25 +31,28 @@ impl Snapshot {
             .is_some_and(|it| it.files.contains_key(path))
     }
 
-    /// `None` if only the tip has this text.
+    /// Translates a location in the merge to the user's text. Returns `None` if only the tip has
+    /// this text.
     pub fn span_in_checkout(&self, location: &Location) -> Option<Span> {
         let moved = self.move_span([self, self.checkout()], location)?;
         moved.is_exact.then_some(moved.span)
     }
 
+    /// Translates a location in the merge to the user's text, or else to its nearest line. Returns
     /// `None` if only the tip has the file.
     pub fn nearest_span_in_checkout(&self, location: &Location) -> Option<Span> {
         Some(self.move_span([self, self.checkout()], location)?.span)
     }
 
-    /// The reverse of [`Self::span_in_checkout`].
+    /// Translates a location in the user's text to the merge. Returns `None` if the merge lacks
+    /// this text.
     pub fn span_in_merge(&self, location: &Location) -> Option<Span> {
         let moved = self.move_span([self.checkout(), self], location)?;
         moved.is_exact.then_some(moved.span)
     }
 
-    /// The start and the end of a location in the user's text. Without a text, as in a state, both are the
-    /// start of the file.
+    /// The start and the end of a location in the user's text. Without a text, as in a state, both
+    /// are the start of the file.
     pub fn positions(&self, location: &Location, encoding: Encoding) -> [Position; 2] {
         let (snapshot, span) = match self.nearest_span_in_checkout(location) {
             Some(span) => (self.checkout(), span),

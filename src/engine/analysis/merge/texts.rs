@@ -1,7 +1,15 @@
 //! Merges two edits of one file.
 //!
-//! Git stops at edits of neighbouring lines, as when both sides append a block. The order of blocks means
-//! nothing to Terraform, so such a file is merged block by block.
+//! ```hcl
+//! # The user appends this block to main.tf.
+//! resource "aws_sqs_queue" "jobs" { name = "jobs" }
+//!
+//! # The tip, the newest commit of the base branch, appends this one.
+//! resource "aws_sns_topic" "alerts" { name = "alerts" }
+//! ```
+//!
+//! Git stops at edits of neighbouring lines, as when both sides append a block. The order of blocks
+//! means nothing to Terraform, so such a file is merged block by block.
 
 use std::collections::{HashMap, HashSet};
 use std::path::Path;
@@ -12,9 +20,10 @@ use gantrycd_inputs::project::is_module_file;
 
 #[derive(Default)]
 pub(super) struct MergedText {
-    /// In a conflict, it has the user's text.
+    /// The text with both edits. In a conflict, it has the user's text.
     pub merged: String,
-    /// The text of the tip. In a conflict, it has that of the base, so that the user undoes nothing.
+    /// The text of the tip. In a conflict, it has that of the base, so that the user undoes
+    /// nothing.
     pub older: String,
     pub has_conflict: bool,
     /// Whether the user edits a block that the tip has deleted, relabelled or moved away.
@@ -24,7 +33,8 @@ pub(super) struct MergedText {
 /// The name of a block, and the number of earlier blocks with that name.
 type BlockKey<'a> = (&'a str, usize);
 
-/// `texts` are those of the base, of the user, and of the tip.
+/// Merges a file by lines, or by blocks if the lines conflict. `texts` are those of the base, of
+/// the user, and of the tip.
 pub(super) fn merge_texts(path: &Path, texts: [&str; 3]) -> MergedText {
     let mut by_lines = MergedText::default();
     by_lines.append(texts);
@@ -82,7 +92,8 @@ impl MergedText {
     }
 }
 
-/// Each block has the comments above it. The rest of the file follows with an empty name.
+/// Splits the text of a file into its blocks. Each block has the comments above it. The rest of the
+/// file follows with an empty name.
 fn split_blocks(file: &ConfigFile) -> Vec<(BlockKey<'_>, &str)> {
     let (text, mut start) = (file.source().text(), 0);
     let (mut blocks, mut counts) = (Vec::new(), HashMap::new());

@@ -1,7 +1,18 @@
 //! Gives a stack without a state the one that the older revision has written.
 //!
-//! Planning all stacks with such a state would take too long. So an edited stack gets it if the planner
-//! finds a difference, and then the users of its changed objects get theirs.
+//! ```hcl
+//! # storage: the name was "logs". Neither stack has a stored state.
+//! resource "aws_s3_bucket" "logs" { bucket = "audit-logs" }
+//!
+//! # app
+//! data "aws_s3_bucket" "logs" { bucket = "logs" }
+//! ```
+//!
+//! Without states, both blocks look new. With assumed states, `storage` replaces a bucket that
+//! `app` has found.
+//!
+//! Planning all stacks with such a state would take too long. So an edited stack gets it if the
+//! planner finds a difference, and then the users of its changed objects get theirs.
 
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -91,7 +102,8 @@ impl<'a> AssumedStacks<'a> {
         }
     }
 
-    /// `planned` has the assumptions so far. Without its own, a user looks new, and has found no object.
+    /// Gives assumed states to the users of the changed objects. Without one, a user looks new, and
+    /// has found no object. `planned` has the assumptions so far.
     pub(super) fn add_users(&mut self, planned: &Snapshot) {
         let older = self.older;
         if older
@@ -164,7 +176,8 @@ impl<'a> AssumedStacks<'a> {
         }
     }
 
-    /// `None` if the reader needs no assumed state.
+    /// Registers the reader of a changed value, and returns its older input, which must get the old
+    /// value. Returns `None` if the reader needs no assumed state.
     fn add_value_reader(&mut self, id: StackId) -> Option<&mut StackInput> {
         self.assume(id)?;
         let [old, _] = self.older.find_versions(id)?;
@@ -186,6 +199,7 @@ impl<'a> AssumedStacks<'a> {
         }
     }
 
+    /// Records in their assumed states that data sources have found the changed objects by name.
     fn add_readers(&mut self, search: &ReaderSearch, planned: &Snapshot, changed: &ChangedObjects) {
         let old = &self.older.revision.edited[&changed.owner];
         let unscoped = OlderObject::list(old.force()).filter(|it| it.missing_scope.is_some());
@@ -231,7 +245,8 @@ impl<'a> AssumedStacks<'a> {
         }
     }
 
-    /// `None` if the stack has a state, or if nothing can be assumed about it.
+    /// Returns the assumed state of a stack, and builds it at the first call. Returns `None` if the
+    /// stack has a state, or if nothing can be assumed about it.
     fn assume(&mut self, id: StackId) -> Option<&mut AssumedState> {
         let older = self.older;
         let stacks @ [_, new] = older.find_versions(id)?;
@@ -253,7 +268,8 @@ fn list_users(snapshot: &Snapshot, owner: RowRef) -> BTreeSet<StackId> {
                 Some(row.stack)
             }
             User::Reader(reader) => reader.party.row().map(|row| row.stack),
-            // A new object with the old id serves a new user, but not one that has data in the old object.
+            // A new object with the old id serves a new user, but not one that has data in the old
+            // object.
             User::Argument(party, argument, grade) => {
                 let is_open = argument.is_new && !grade.is_possible();
                 (is_open && snapshot.claims.empties_object(owner)).then_some(party.stack)
@@ -274,7 +290,8 @@ fn list_users(snapshot: &Snapshot, owner: RowRef) -> BTreeSet<StackId> {
 }
 
 impl OlderSnapshot {
-    /// `None` if the plan of the stack needs no assumption.
+    /// Decides which state and which defaults to assume for an edited stack. Returns `None` if its
+    /// plan needs no assumption.
     fn assume_edited(&self, stacks @ [_, new]: [&LazyStack; 2]) -> Option<Assumptions> {
         let used_defaults = find_confirmed_defaults(self, stacks);
         let mut state = None;
@@ -369,7 +386,8 @@ impl OlderSnapshot {
         ])
     }
 
-    /// Whether no state shows the apply of the older version, and both versions write the same state.
+    /// Whether no state shows the apply of the older version, and both versions write the same
+    /// state.
     pub(super) fn lacks_state(&self, [old, new]: [&LazyStack; 2]) -> bool {
         let may_lack_rows = |stack: &StackInput| {
             let is_unknown = stack.state.is_none() && !stack.is_never_applied();

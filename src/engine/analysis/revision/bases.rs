@@ -1,6 +1,7 @@
 //! The revision with which each repository is compared.
 //!
-//! One window of an editor can have a repository with `origin/main`, and another with `origin/master`.
+//! One window of an editor can have a repository with `origin/main`, and another with
+//! `origin/master`.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -16,7 +17,8 @@ pub struct BaseRevision {
     pub name: String,
     /// The submodules whose checkout is older than the commit that the repository records.
     pub outdated_submodules: Vec<PathBuf>,
-    /// When it has reached this clone. A state that was stored earlier may lack its objects.
+    /// The time at which the revision has reached this clone. A state that was stored earlier may
+    /// lack its objects.
     pub arrived_at: Option<SystemTime>,
 }
 

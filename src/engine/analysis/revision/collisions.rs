@@ -1,5 +1,13 @@
 //! Finds the resources of an older revision whose creation may have failed.
 //!
+//! ```hcl
+//! # platform
+//! resource "aws_iam_role" "deploy" { name = "deploy" }
+//!
+//! # app: the change deletes this block, whose apply may have failed with EntityAlreadyExists.
+//! resource "aws_iam_role" "deploy" { name = "deploy" }
+//! ```
+//!
 //! If two stacks create one object and the cloud refuses the second, only one state has it. The
 //! change that repairs such a collision then destroys nothing.
 

@@ -1,4 +1,14 @@
 //! Finds the defaults that a change concerns, and that the state of their stack confirms.
+//!
+//! ```hcl
+//! variable "env" { default = "live" }  # It was "prod".
+//!
+//! # The state has the bucket "prod-logs".
+//! resource "aws_s3_bucket" "logs" { bucket = "${var.env}-logs" }
+//! ```
+//!
+//! A pipeline may pass `-var`, so a default alone proves nothing. Here the state fits the old
+//! default. So the stack uses its default, and the edit replaces the bucket.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,7 +24,9 @@ use super::searches::list_retagged;
 use super::{OlderSnapshot, Revision};
 use crate::Snapshot;
 
-/// After an early apply, the state agrees with today's version, and the older one is like an edit of that.
+/// Finds the defaults that the older version of each edited stack may trust. If the user has
+/// applied the change before its merge, the state agrees with today's version, and the older one is
+/// like an edit of that.
 pub(super) fn confirm_older_defaults(
     revision: &Revision,
     current: &Snapshot,
@@ -34,6 +46,7 @@ pub(super) fn confirm_older_defaults(
     confirmed.collect()
 }
 
+/// Lists the variables whose defaults today's version of a stack may trust.
 pub(super) fn find_confirmed_defaults(
     older: &OlderSnapshot,
     versions @ [old, _]: [&LazyStack; 2],
@@ -100,6 +113,7 @@ impl UnplannedEdits {
     }
 }
 
+/// Lists the variables that the edit from `old` to `new` concerns, and whose defaults are in use.
 fn confirm(
     snapshot: &Snapshot,
     [old, new]: [&LazyStack; 2],
@@ -143,7 +157,8 @@ fn find_doubted_variables(
     names
 }
 
-/// A unit has its values in `inputs`, so no pipeline sets a variable that its module has just got.
+/// Whether the module of a Terragrunt unit has lacked a variable before the edit. A unit has its
+/// values in `inputs`, so no pipeline sets a variable that its module has just got.
 fn is_new_in_unit(old: &Stack, name: &str) -> bool {
     old.unit.is_some()
         && old.has_all_files()

@@ -1,4 +1,11 @@
 //! Finds the reason why a stack may not fit the state of its predecessor.
+//!
+//! ```hcl
+//! # The change deletes eu/, and adds us/ with the same resources.
+//! provider "aws" { region = "us-east-1" }  # It was "eu-west-1".
+//! ```
+//!
+//! This looks like a renamed directory, but the old state has objects in another region.
 
 use gantrycd_identity::CLOUDS;
 use gantrycd_plan::LazyStack;
@@ -6,7 +13,8 @@ use gantrycd_plan::moves::Deployment;
 
 use super::equal_blocks::find_deleted_block;
 
-/// With a copy of the old state, the new stack could change or destroy objects.
+/// A difference between an old and a new stack. With a copy of the old state, the new stack could
+/// change or destroy objects.
 #[derive(Clone, PartialEq, Eq)]
 pub enum DeploymentDifference {
     /// The accounts or the regions differ.

@@ -1,5 +1,13 @@
 //! Pairs the blocks that a change deletes with the equal blocks that it adds to other stacks.
 //!
+//! ```hcl
+//! # app: the change deletes this block.
+//! resource "aws_kms_key" "main" { description = "Encrypts the orders" }
+//!
+//! # keys: the change adds this block.
+//! resource "aws_kms_key" "orders" { description = "Encrypts the orders" }
+//! ```
+//!
 //! A state has few of the arguments of a key or a volume. So only the older text shows that a block
 //! with a new label is an old one.
 
@@ -20,7 +28,8 @@ use crate::harm::stack_moves::matching::Neighbours;
 
 use super::Snapshot;
 
-/// By today's ids of the old and the new stack, the likest blocks first. A deleted stack has its older id.
+/// The pairs of blocks by today's ids of the old and the new stack, the most alike first. A deleted
+/// stack has its older id.
 pub(super) type PastedBlocks = BTreeMap<(StackId, StackId), Vec<PastedBlock>>;
 
 /// A block that only one version of a stack has.
@@ -34,7 +43,7 @@ struct ChangedBlock<'a> {
 }
 
 impl ChangedBlock<'_> {
-    /// `None` for a module call.
+    /// The type of a `resource` block. A module call has none.
     fn resource_type(&self) -> Option<&str> {
         Some(self.block.base().resource()?.1)
     }
@@ -60,7 +69,7 @@ enum BlockKey<'a> {
 struct PasteSearch<'a> {
     snapshots: [&'a Snapshot; 2],
     successors: &'a BTreeMap<StackId, Option<StackId>>,
-    /// By the stack that loses them.
+    /// The deleted blocks, by the stack that loses them.
     deleted: BTreeMap<StackId, Vec<ChangedBlock<'a>>>,
 }
 
@@ -175,7 +184,7 @@ fn list_keys<'a>(block: &'a ChangedBlock, may_be_imported: bool) -> Vec<BlockKey
 type BlockIndex<'a> = FxHashMap<BlockKey<'a>, Vec<&'a ChangedBlock<'a>>>;
 
 impl PasteSearch<'_> {
-    /// By their resource type.
+    /// Groups the deleted blocks by their resource type, and then by each of their keys.
     fn index_deleted_blocks(&self) -> FxHashMap<Option<&str>, BlockIndex<'_>> {
         let mut by_type = FxHashMap::<_, BlockIndex>::default();
         for block in self.deleted.values().flatten() {
@@ -207,13 +216,15 @@ impl PasteSearch<'_> {
             .is_some_and(|(tree, address)| !tree.refactorings_of("import", &address).is_empty())
     }
 
+    /// Rates a deleted and a new block that share a key. Returns `None` if they are no pair.
     fn compare(
         &self,
         old: &ChangedBlock,
         new: &ChangedBlock,
         key: &BlockKey,
     ) -> Option<BlockLikeness> {
-        // A new and a deleted unit can have one module. Its blocks are then in the same file as before.
+        // A new and a deleted unit can have one module. Its blocks are then in the same file as
+        // before.
         if old.stack == new.stack || old.block.base().file.path == new.block.base().file.path {
             return None;
         }

@@ -1,6 +1,15 @@
 //! Finds the users of an object that only the older revision has, if no plan shows its loss.
 //!
-//! Either the owner has applied the change already, or its ids, its module or its instances are unknown.
+//! ```hcl
+//! # events: the name was "orders". The user has applied this edit before its merge.
+//! resource "aws_sns_topic" "orders" { name = "orders-v2" }
+//!
+//! # billing
+//! data "aws_sns_topic" "orders" { name = "orders" }
+//! ```
+//!
+//! The plan of `events` is empty, but the next plan of `billing` fails. A plan also misses a loss
+//! if the ids, the module or the instances of the owner are unknown.
 
 mod new_labels;
 mod new_values;
@@ -33,10 +42,11 @@ use crate::harm::uses::configured_uses;
 
 pub struct FormerObject {
     pub owner: StackId,
-    /// That of a resource, a module call, or an output as `output.NAME`.
+    /// The address of a resource, a module call, or an output as `output.NAME`.
     pub address: ArcStr,
     pub fate: Fate,
-    /// Never empty. Each is a whole stack, because assumptions give its rows other numbers.
+    /// The harmed users, at least one. Each is a whole stack, because assumptions give its rows
+    /// other numbers.
     pub victims: Vec<Victim>,
     /// The texts whose edit may have removed an object that is gone.
     pub causes: Vec<Location>,
@@ -59,7 +69,8 @@ pub enum Fate {
 /// The victims by the address of their object.
 pub(super) type VictimsByAddress = BTreeMap<ArcStr, Vec<Victim>>;
 
-/// `reviewed` is today's snapshot with all assumptions.
+/// Runs all searches for former objects on each edited stack. `reviewed` is today's snapshot with
+/// all assumptions.
 pub(super) fn find_former_objects(older: &OlderSnapshot, reviewed: &Snapshot) -> Vec<FormerObject> {
     let mut found = Vec::new();
     let ownerless = LazyCell::new(|| reviewed.claims.list_ownerless_readers());
@@ -122,7 +133,7 @@ pub(super) fn find_former_objects(older: &OlderSnapshot, reviewed: &Snapshot) ->
     found
 }
 
-/// The change removes the object of a data source, and gives that a name which no stack declares.
+/// Finds the removed objects whose data source gets a new name that no stack declares.
 fn find_misnamed_objects(
     older: &OlderSnapshot,
     reviewed: &Snapshot,
@@ -206,13 +217,15 @@ impl<'a> StackEdit<'a> {
             .collect()
     }
 
-    /// A `removed` block can take an object out of a state and keep it.
+    /// Whether the change ends the object, the name or the key of a resource. A `removed` block can
+    /// take an object out of a state and keep it.
     fn is_lost(&self, address: &Address) -> bool {
         let effect = ChangeEffect::find([self.old, self.new], &self.current.registry);
         effect.lost.contains(address)
     }
 
-    /// Searches the plan that the owner had before its apply.
+    /// Locates the texts whose edit may have removed an object, in the plan that the owner had
+    /// before its apply.
     fn locate_causes(&self, address: &str) -> Vec<Location> {
         let effect = ChangeEffect::find([self.old, self.new], &self.current.registry);
         let (Some(plan), Some(address)) = (effect.plan, Address::parse(address)) else {
@@ -238,7 +251,9 @@ impl<'a> StackEdit<'a> {
             .collect()
     }
 
-    /// An assumed state has no row for such a block, so each link to it is only possible.
+    /// Adds the users of an ended name whose block is not planned, as in a module that is not
+    /// installed. An assumed state has no row for such a block, so each link to it is only
+    /// possible.
     fn add_unplanned_users(&self, found: &mut VictimsByAddress) {
         let rows = &applied_configuration(self.old, &self.current.registry).rows;
         for (address, names) in self.list_ended_names() {
@@ -263,6 +278,7 @@ impl<'a> StackEdit<'a> {
         }
     }
 
+    /// Adds the blocks that still use a name or an id which the owner's apply has ended.
     fn add_users_of_names(&self, found: &mut VictimsByAddress) {
         let ended = self.list_ended_names();
         if ended.is_empty() {
@@ -312,7 +328,8 @@ impl<'a> StackEdit<'a> {
         }
     }
 
-    /// Its id is empty, unless that is among the ended `names`.
+    /// Describes the older object at an address. Its id is empty, unless that is among the ended
+    /// `names`.
     fn to_object<'o>(&self, address: &'o Address, names: &[&DeclaredName]) -> OlderObject<'o> {
         let row = names
             .iter()
@@ -343,7 +360,8 @@ impl<'a> StackEdit<'a> {
         references.any(|it| it.row == Some(user.row) && it.argument == argument)
     }
 
-    /// The rows that need a parent or a slot which only the older revision has.
+    /// Adds the rows that need a parent or a slot which only the older revision has. A slot is a
+    /// name or a setting that only one resource can have, such as the policy of a bucket.
     fn add_users_of_keys(&self, found: &mut VictimsByAddress) {
         let claims = &self.current.claims;
         let uses = self

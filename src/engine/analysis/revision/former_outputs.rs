@@ -1,4 +1,17 @@
 //! Finds the readers of a deleted output whose plan is not known to fail.
+//!
+//! ```hcl
+//! # keys: the change deletes this output.
+//! output "key_arn" { value = aws_kms_key.main.arn }
+//!
+//! # app
+//! resource "aws_sqs_queue" "jobs" {
+//!   kms_master_key_id = try(data.terraform_remote_state.keys.outputs.key_arn, null)
+//! }
+//! ```
+//!
+//! The plan of `app` succeeds, but the queue silently loses its key. A reader also counts if it may
+//! read the owner's state: the `key` is the same, but the `bucket` is unknown.
 
 use std::collections::BTreeSet;
 
@@ -90,7 +103,8 @@ fn list_possible_readers<'a>(
     readers
 }
 
-/// Spares most stacks an evaluation.
+/// Whether a stack reads a state, and has one of the names in its text. This test spares most
+/// stacks an evaluation.
 fn may_name_output(stack: &LazyStack, names: &BTreeSet<&str>) -> bool {
     let modules = stack.tree.iter().flat_map(|tree| tree.distinct_modules());
     let mut texts = modules

@@ -1,4 +1,16 @@
 //! Finds the stacks that have the configuration of an older stack, but another state address.
+//!
+//! ```hcl
+//! terraform {
+//!   backend "s3" {
+//!     bucket = "states"
+//!     key    = "shop/app.tfstate"  # It was "app.tfstate".
+//!   }
+//! }
+//! ```
+//!
+//! Such a stack is an heir of the older one. Unless the user migrates the state, the heir starts
+//! with an empty one, and creates all objects again.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -18,6 +30,7 @@ struct AddedStack<'a> {
     ids: HashSet<&'a str>,
 }
 
+/// Lists the states that the change leaves behind, each with its heirs.
 pub(super) fn find_inherited_states(
     revision: &Revision,
     snapshots @ [older, current]: [&Snapshot; 2],
@@ -70,7 +83,8 @@ pub(super) fn find_inherited_states(
     states
 }
 
-/// One stack cannot take several states. It must import the objects of the stacks that it absorbs.
+/// Drops the states of deleted stacks that merge into one heir. One stack cannot take several
+/// states. It must import the objects of the stacks that it absorbs.
 fn drop_merged_states(revision: &Revision, states: &mut Vec<AbandonedState>) {
     let heirs: Vec<_> = states
         .iter()
@@ -84,7 +98,8 @@ fn drop_merged_states(revision: &Revision, states: &mut Vec<AbandonedState>) {
     });
 }
 
-/// A new `workspace_key_prefix` moves the states of all workspaces but `default`.
+/// Finds the states of Terraform workspaces that an edit of the backend leaves behind. A new
+/// `workspace_key_prefix` moves the states of all workspaces but `default`.
 fn find_abandoned_workspaces(
     current: &Snapshot,
     old: &LazyStack,
@@ -152,7 +167,8 @@ fn find_heirs(
     heirs
 }
 
-/// A change can delete one caller of a module and add another. Only their inputs differ.
+/// Whether a similar stack has other objects than the old one. A change can delete one caller of a
+/// module and add another. Only their inputs differ.
 fn is_other_deployment(old: &LazyStack, new: &LazyStack, share_name: Option<bool>) -> bool {
     match (DeploymentDifference::find(old, new), share_name) {
         (Some(DeploymentDifference::Place), _) | (_, Some(false)) => true,
@@ -163,7 +179,8 @@ fn is_other_deployment(old: &LazyStack, new: &LazyStack, share_name: Option<bool
     }
 }
 
-/// Compares only the names, because a predicted id may lack its account. `None` if a stack has no id.
+/// Whether two stacks have an object with the same name. It compares only the names, because a
+/// predicted id may lack its account. Returns `None` if a stack has no id.
 fn share_name(old: &HashSet<&str>, new: &HashSet<&str>) -> Option<bool> {
     if old.is_empty() || new.is_empty() {
         return None;
@@ -175,7 +192,8 @@ fn share_name(old: &HashSet<&str>, new: &HashSet<&str>) -> Option<bool> {
     )
 }
 
-/// A directory without a backend and a state is usually an example.
+/// Whether a stack may have resources in a remote state. A directory without a backend and a state
+/// is usually an example.
 fn may_have_remote_resources(stack: &StackInput, address: &StateAddress) -> bool {
     let declares_resources = stack.module().is_some_and(|module| {
         let mut resources = module
@@ -190,7 +208,8 @@ fn may_have_remote_resources(stack: &StackInput, address: &StateAddress) -> bool
         && (declares_resources || !stack.has_all_files())
 }
 
-/// A backend file can add an environment, while the first one is still applied without a file.
+/// Whether the stack of a backend file has this state address without `-backend-config`. A backend
+/// file can add an environment, while the first one is still applied without a file.
 fn has_address_without_options(stack: &StackInput, address: &StateAddress) -> bool {
     let Some(block) = stack.module().and_then(|module| module.backend()) else {
         return false;
@@ -199,7 +218,8 @@ fn has_address_without_options(stack: &StackInput, address: &StateAddress) -> bo
     stack.origin.is_backend_file() && !stack.has_siblings() && own.as_ref() == Some(address)
 }
 
-/// If the states of the other Terraform workspaces were moved, `default` is probably unused.
+/// Whether another Terraform workspace of the same directory has resources. If the states of the
+/// other Terraform workspaces were moved, `default` is probably unused.
 fn has_applied_workspace(snapshot: &Snapshot, stack: &StackInput) -> bool {
     stack.has_siblings()
         && snapshot.stacks.iter_lazy().any(|other| {

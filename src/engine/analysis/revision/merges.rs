@@ -1,4 +1,11 @@
 //! Finds the stacks that a change deletes, and whose blocks it gives to another stack.
+//!
+//! ```hcl
+//! # The change deletes the directory db/, and pastes this block from there into app/.
+//! resource "aws_dynamodb_table" "orders" { name = "orders" }
+//! ```
+//!
+//! The table still exists. Without an `import` block, `app` tries to create it again.
 
 use gantrycd_identity::{Address, ResourceType};
 use gantrycd_inputs::project::StackId;
@@ -13,11 +20,13 @@ pub struct MergedStack {
     /// Only the older revision has it.
     pub from: StackId,
     pub to: StackId,
-    /// The resources that `to` creates, because they have no `import` block. Those with data come first.
+    /// The resources that `to` creates, because they have no `import` block. Those with data come
+    /// first.
     pub created: Vec<Address>,
 }
 
-/// With a state, a deleted stack is the source of a [move](Snapshot::stack_moves) instead.
+/// Lists the deleted stacks without a state whose objects another stack creates again. With a
+/// state, a deleted stack is the source of a [move](Snapshot::stack_moves) instead.
 pub fn find_merged_stacks(snapshot: &Snapshot) -> Vec<MergedStack> {
     let (pairs, mut candidates) = (compare_pairs(snapshot), Vec::new());
     for (from, to, objects) in &pairs {

@@ -1,4 +1,14 @@
-//! The remote modules that only another revision lacks. Today's coverage does not count them.
+//! Finds the remote modules that only another revision lacks.
+//!
+//! ```hcl
+//! module "vpc" {
+//!   source  = "terraform-aws-modules/vpc/aws"
+//!   version = "6.0.0"  # It was "5.0.0", which is not downloaded.
+//! }
+//! ```
+//!
+//! Without the old version, it is unknown which resources the upgrade removes. Today's coverage
+//! does not count such a module.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

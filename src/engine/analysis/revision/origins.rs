@@ -1,7 +1,12 @@
-//! Does the change do something, or does its base do that already?
+//! Decides whether the change causes an action of the next apply, or whether its base does already.
 //!
-//! A state has a table, and the code lacks it. If the base lacks it too, the user has not deleted it: a
-//! colleague may have applied another branch.
+//! ```hcl
+//! # The state has this table, but today's code lacks the block.
+//! resource "aws_dynamodb_table" "carts" { name = "carts" }
+//! ```
+//!
+//! The next apply destroys the table. If the base lacks the block too, the user has not deleted it:
+//! a colleague may have applied another branch.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -1,4 +1,15 @@
 //! Finds the blocks that need an object whose stack was deleted.
+//!
+//! ```hcl
+//! # registry: the change deletes the whole directory.
+//! resource "aws_ecr_repository" "web" { name = "web" }
+//!
+//! # app
+//! data "aws_ecr_repository" "web" { name = "web" }
+//! ```
+//!
+//! No plan shows a loss, because a deleted stack has no next apply. But `app` needs a repository
+//! that no stack manages, and fails as soon as that is destroyed.
 
 use std::collections::BTreeMap;
 
@@ -32,7 +43,7 @@ pub struct OrphanedUse {
     pub is_scope_assumed: bool,
 }
 
-/// Sorted by user and address.
+/// Lists the blocks that need an object of a deleted stack, sorted by user and address.
 pub(super) fn find_orphaned_uses(
     revision: &Revision,
     snapshots @ [older, current]: [&Snapshot; 2],
@@ -86,7 +97,8 @@ impl Revision {
     }
 }
 
-/// The readers come first. Empty if another stack manages the object.
+/// Lists the blocks that still need an older object, the readers first. The list is empty if
+/// another stack manages the object.
 #[deny(clippy::wildcard_enum_match_arm)]
 pub(super) fn find_uses(
     current: &Snapshot,

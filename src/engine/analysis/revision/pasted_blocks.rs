@@ -1,6 +1,13 @@
 //! Finds the blocks that a change cuts from one stack and pastes into another.
 //!
-//! Without states, only the older revision shows which resources are new.
+//! ```hcl
+//! # The change cuts this block from app, and pastes it into storage, which has no stored state.
+//! resource "aws_s3_bucket" "uploads" { bucket = "uploads" }
+//! ```
+//!
+//! Without a state, all resources of `storage` look new. Only the older revision shows that the
+//! change adds this one. The revisions are compared by signs: hashes of the id, the name or the
+//! address of a resource.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,7 +1,15 @@
 //! Finds the data sources without a row that ask for an object of an older revision.
 //!
-//! If a scope is unknown, the ids cannot be equal. A data source then counts if only one stack has an
-//! object with its name, and both stacks log in alike.
+//! ```hcl
+//! # platform: the change deletes this block. The account is unknown.
+//! resource "aws_iam_role" "deploy" { name = "deploy" }
+//!
+//! # app: no state has a row that shows which role it has found.
+//! data "aws_iam_role" "deploy" { name = "deploy" }
+//! ```
+//!
+//! If a scope, such as the account, is unknown, the ids cannot be equal. A data source then counts
+//! if only one stack has an object with its name, and both stacks log in alike.
 
 use std::collections::HashMap;
 
@@ -85,7 +93,8 @@ impl<'a> OlderObject<'a> {
         })
     }
 
-    /// Its users in today's workspace. [`ReaderSearch`] also finds readers whose scope is unknown.
+    /// Lists the users of the object in today's workspace. [`ReaderSearch`] also finds readers
+    /// whose scope is unknown.
     pub(super) fn find_users<'s>(&self, [older, current]: [&'s Snapshot; 2]) -> Vec<User<'s>> {
         // An id with an unknown part equals no other.
         let Some(row) = self.row else {
@@ -127,7 +136,8 @@ impl<'a> ReaderSearch<'a> {
         }
     }
 
-    /// `successor` is today's id of the owner.
+    /// Lists the data sources of other stacks that ask for an object. `successor` is today's id of
+    /// the owner.
     pub(super) fn find(
         &self,
         object: &OlderObject,
@@ -213,7 +223,8 @@ fn look_up<'m, T>(map: &'m HashMap<ShortName<'m>, Vec<T>>, key: &'m ObjectKey) -
     found.map_or(&[], Vec::as_slice)
 }
 
-/// A data source reads from a realm only if its stack has that realm.
+/// Whether a stack can read from the realm of an object. A data source reads from a realm only if
+/// its stack has that realm.
 fn is_in_realm(reader: &LazyStack, object: &ObjectKey) -> bool {
     let outline = &reader.outline;
     object.realm.as_ref().is_none_or(|realm| {

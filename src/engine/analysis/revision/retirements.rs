@@ -1,6 +1,17 @@
 //! Finds the edited stacks that have used an object which another stack now destroys.
 //!
-//! A state lacks many uses, such as an id in a script. After the edit, only the older revision has them.
+//! ```hcl
+//! # events: the change deletes this block.
+//! resource "aws_sns_topic" "old" { name = "old-alerts" }
+//!
+//! # app: the same change takes the ARN of that topic out of the list.
+//! resource "aws_cloudwatch_metric_alarm" "errors" { alarm_actions = [] }
+//! ```
+//!
+//! The deployed alarm needs the topic until `app` is applied, so `app` should be applied first.
+//!
+//! A state lacks many uses, such as an id in a script. After the edit, only the older revision has
+//! them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,13 +33,15 @@ pub(crate) struct Retirements {
 }
 
 impl Snapshot {
-    /// Each pair is an owner and a user. The user should be applied first, also in doubt.
+    /// Lists the pairs of an owner that destroys an object, and a user that gives it up. The user
+    /// should be applied first, also in doubt.
     pub fn retirements(&self) -> impl Iterator<Item = (StackId, StackId)> {
         self.overview.retirements.stacks.iter().copied()
     }
 }
 
-/// `assumed` is the current workspace, under the assumption that the older one was applied.
+/// Finds the older links between edited stacks whose object the change destroys. `assumed` is the
+/// current workspace, under the assumption that the older one was applied.
 pub(super) fn find_retirements(
     revision: &Revision,
     [older, current]: [&Snapshot; 2],
@@ -113,8 +126,8 @@ pub(super) fn find_retirements(
     found
 }
 
-/// For a stack without a state: the addresses of its deleted objects. It is empty if the stack also
-/// adds something, because its users may need that first.
+/// Lists the addresses of the deleted objects of a stack without a state. The list is empty if the
+/// stack also adds something, because its users may need that first.
 fn list_deleted_blocks(stack: StackId, revisions: [&Snapshot; 2]) -> BTreeSet<&str> {
     if revisions[1].knows_all_rows(stack) {
         return BTreeSet::new();

@@ -1,4 +1,16 @@
 //! Finds the objects that a search by tags or filters means, if the state of one side is unknown.
+//!
+//! ```hcl
+//! # network: the tag was "shop".
+//! resource "aws_vpc" "main" { tags = { Name = "store" } }
+//!
+//! # app
+//! data "aws_vpc" "main" { tags = { Name = "shop" } }
+//! ```
+//!
+//! With both states, the id of the VPC links the two blocks. Otherwise the tags of the older
+//! revision do. The assumed states get that link, so the usual checks see that the search loses its
+//! result.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -55,7 +67,8 @@ pub(super) fn resolve_searches<'a>(
                 && let Some(reader_today) = older.revision.successor(reader.id)
                 && let Some(owner) = older.revision.successor(result.owner)
             {
-                // It is unknown which id of a list belongs to which object. That matters unless all change.
+                // It is unknown which id of a list belongs to which object. That matters unless all
+                // change.
                 let has_clear_ids = !search.search_type.is_list
                     || result
                         .objects
@@ -88,7 +101,8 @@ struct WrittenResult<'a> {
 }
 
 impl<'a> WrittenResult<'a> {
-    /// Empty unless the reader has recorded a result that fits, and that no state owns.
+    /// Pairs the found objects with the ids in the state of the reader. The list is empty unless
+    /// the reader has recorded a result that fits, and that no state owns.
     fn pair_recorded_ids(
         &self,
         snapshot: &Snapshot,
@@ -178,7 +192,8 @@ pub(super) fn list_retagged(snapshot: &Snapshot, [old, new]: [&LazyStack; 2]) ->
     retagged
 }
 
-/// Empty without an evaluation, unless the stack searches for one of these types.
+/// Lists all searches of a stack, if it searches for one of these types. Any other stack needs no
+/// evaluation, and gives an empty list.
 pub(super) fn list_searches<'a>(
     stack: &'a LazyStack,
     types: &BTreeSet<&str>,
@@ -212,7 +227,8 @@ pub(super) fn list_candidates<'a>(
     candidates
 }
 
-/// `None` unless one stack has the whole result. Environments repeat their tags.
+/// Finds the result of a search in the configurations. Returns `None` unless one stack has the
+/// whole result, because environments repeat their tags.
 fn resolve<'a>(snapshot: &'a Snapshot, search: &WrittenSearch) -> Option<WrittenResult<'a>> {
     let (mut found, undecided): (Vec<_>, Vec<_>) = list_candidates(snapshot, search)
         .into_iter()

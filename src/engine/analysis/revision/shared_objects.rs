@@ -1,7 +1,19 @@
 //! Recognises a duplicate of the older revision whose conflict has another harm now.
 //!
-//! Without a state, a resource looks new after its `import` block is deleted. With an assumed state,
-//! it no longer looks new.
+//! ```hcl
+//! # app: the stack legacy manages this role too, in both revisions.
+//! resource "aws_iam_role" "ci" { name = "ci" }
+//!
+//! # The change deletes only this block.
+//! import {
+//!   to = aws_iam_role.ci
+//!   id = "ci"
+//! }
+//! ```
+//!
+//! Without a state, a resource looks new after its `import` block is deleted. With an assumed
+//! state, it no longer looks new. In both cases the harm differs, but the change has not added the
+//! duplicate.
 
 use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowRef};
 use gantrycd_identity::stand_in::is_stand_in;
@@ -10,8 +22,8 @@ use gantrycd_plan::{Action, overlap_uses_of_row};
 use super::{OlderSnapshot, Snapshot};
 
 impl OlderSnapshot {
-    /// Whether all parties of a conflict in `snapshot` had its object in the older revision, and only
-    /// a missing state changes the harm.
+    /// Whether all parties of a conflict in `snapshot` had its object in the older revision, and
+    /// only a missing state changes the harm.
     pub fn was_shared(&self, snapshot: &Snapshot, conflict: &Conflict) -> bool {
         if conflict.harm.is_none_or(Harm::is_loss) || !conflict.is_about_managed_object() {
             return false;
@@ -29,7 +41,8 @@ impl OlderSnapshot {
         imports.is_some_and(|imports| imports.contains(&true))
     }
 
-    /// `None` if the older revision lacks the resource, or if that had another object.
+    /// Finds the action of a resource in the older revision. Returns `None` if that revision lacks
+    /// the resource, or if the resource had another object.
     fn find_older_action(
         &self,
         snapshot: &Snapshot,

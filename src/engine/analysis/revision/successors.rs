@@ -1,4 +1,17 @@
 //! Recognises a stack of an older revision in the workspace, also if its directory has moved.
+//!
+//! ```hcl
+//! # The change moves this file from app/ to live/app/.
+//! terraform {
+//!   backend "s3" {
+//!     bucket = "states"
+//!     key    = "app.tfstate"
+//!   }
+//! }
+//! ```
+//!
+//! The state address stays, so `live/app` is the successor of `app`, and no stack is deleted. The
+//! remaining stacks are paired by their names, and then by the blocks that they share.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::BuildHasher as _;
@@ -8,7 +21,8 @@ use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use crate::Snapshot;
 
-/// A state alone is the same in both revisions, so it shows nothing about either.
+/// Whether a stack has code, and not only a state. A state alone is the same in both revisions, so
+/// it shows nothing about either.
 pub(super) fn has_configuration(stack: &StackInput) -> bool {
     stack.tree.is_some()
 }
@@ -119,7 +133,8 @@ impl StackPairs<'_> {
         self.join(pairs.into_iter().map(|(_, old, new)| (old, new)).collect());
     }
 
-    /// Skips each pair with a stack that has a partner already.
+    /// Records pairs of an older and a current stack. Skips each pair with a stack that has a
+    /// partner already.
     fn join(&mut self, pairs: Vec<(StackId, StackId)>) {
         let mut taken = BTreeSet::new();
         for (old, new) in pairs {

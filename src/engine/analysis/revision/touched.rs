@@ -1,7 +1,15 @@
 //! Finds the objects and outputs that a change edits, and that other stacks use.
 //!
-//! No rule can say whether a narrower firewall rule hurts. The reviewer can, and needs the users for
-//! that. The change is that since a revision, or that of the real plans.
+//! ```hcl
+//! # network: the states show that other stacks use the security group.
+//! resource "aws_vpc_security_group_ingress_rule" "postgres" {
+//!   security_group_id = aws_security_group.db.id
+//!   cidr_ipv4         = "10.0.1.0/24"  # It was "10.0.0.0/16".
+//! }
+//! ```
+//!
+//! No rule can say whether a narrower firewall rule hurts. The reviewer can, and needs the users
+//! for that. The change is that since a revision, or that of the real plans.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -38,7 +46,7 @@ pub struct ChangeReach {
 
 pub struct TouchedObject {
     pub stack: StackId,
-    /// That of an output starts with `output.`.
+    /// The address of an output starts with `output.`.
     pub address: String,
     /// `Unknown` for an update that may be a replacement.
     pub action: Action,
@@ -50,7 +58,8 @@ pub struct TouchedObject {
 }
 
 impl ChangeReach {
-    /// `None` without a revision and without a plan.
+    /// Collects the touched objects and the unchecked edits of all changed stacks. Returns `None`
+    /// without a revision and without a plan.
     pub fn find(snapshot: &Snapshot) -> Option<Self> {
         let revision = snapshot.revision.as_deref();
         let stacks = snapshot.stacks.iter_lazy();
@@ -132,8 +141,8 @@ impl ChangeReach {
         }
     }
 
-    /// Whether a gap can hide an effect of the change. `stack` is `None` for a gap of the workspace,
-    /// which can hide the edit itself.
+    /// Whether a gap can hide an effect of the change. `stack` is `None` for a gap of the
+    /// workspace, which can hide the edit itself.
     pub(crate) fn is_hidden_by(&self, reason: GapReason, stack: Option<StackId>) -> bool {
         let Some(stack) = stack else {
             return true;
@@ -290,7 +299,8 @@ impl<'a> UserSearch<'a> {
             .collect()
     }
 
-    /// A stack that passes on all outputs as one value reads each of them.
+    /// Lists the other stacks that read an output. A stack that passes on all outputs as one value
+    /// reads each of them.
     fn find_readers(&self, name: &str) -> Vec<StackId> {
         let claims = &self.snapshot.claims;
         let mut stacks = self.readers.get(name).cloned().unwrap_or_default();
@@ -306,7 +316,8 @@ impl<'a> UserSearch<'a> {
         let uses = edit.row.map_or(&[][..], |row| {
             overlap_uses_of_row(&self.stack.overlap_uses, row)
         });
-        // A subnet is in its VPC too, but is an object of its own, which the cloud does not delete with it.
+        // A subnet is in its VPC too, but is an object of its own, which the cloud does not delete
+        // with it.
         let parts = uses
             .iter()
             .filter(|it| it.role() == OverlapRole::Content && it.effect == OverlapEffect::Deletes);
@@ -344,7 +355,8 @@ impl<'a> UserSearch<'a> {
         }
     }
 
-    /// New tags concern only a stack that searches for one of them.
+    /// Lists the other stacks that use an object. New tags concern only a stack that searches for
+    /// one of them.
     #[deny(clippy::wildcard_enum_match_arm)]
     fn find_users(
         &self,
@@ -406,8 +418,8 @@ impl<'a> UserSearch<'a> {
     }
 }
 
-/// Whether a content is a setting of its parent, such as the policy of a bucket, or an entry in one of
-/// its lists, such as the rule of a group. A zone in a resource group is an object of its own.
+/// Whether a content is a setting of its parent, such as the policy of a bucket, or an entry in one
+/// of its lists, such as the rule of a group. A zone in a resource group is an object of its own.
 fn is_part(content: &OverlapRule, [own_type, parent_type]: [&str; 2]) -> bool {
     // Its own readers count as those of the parent, as for the version of a secret.
     if ResourceType::find(own_type)

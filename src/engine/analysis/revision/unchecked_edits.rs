@@ -21,7 +21,7 @@ use crate::Snapshot;
 use crate::harm::uses::{has_blocks_of_type, row_coverage};
 
 pub struct UncheckedEdit {
-    /// Such as `aws_s3_bucket.logs in live/shop`.
+    /// The edited part, such as `aws_s3_bucket.logs in live/shop`.
     pub subject: String,
     pub obstacle: EditObstacle,
 }
@@ -203,7 +203,8 @@ impl UncheckedEdit {
     }
 }
 
-/// The types whose new addresses only replace old ones. Any loss would have given the stack an assumed state.
+/// The types whose new addresses only replace old ones. Any loss would have given the stack an
+/// assumed state.
 fn list_moved_types<'a>(stack: &Stack, edits: &'a StackEdits) -> BTreeSet<&'a ArcStr> {
     let mut gains = BTreeMap::new();
     if stack.state.is_none() {
@@ -224,7 +225,8 @@ fn needs_only_apply(gap: GapReason) -> bool {
     gap == GapReason::NoState
 }
 
-/// An update in place takes no object from another stack, and claims none.
+/// Whether an edit may give a resource another object. An update in place takes no object from
+/// another stack, and claims none.
 fn may_change_identity(edit: &ResourceEdit) -> bool {
     match edit.action {
         Action::Keep => false,

@@ -1,6 +1,15 @@
 //! Finds the data sources that only a state has.
 //!
-//! Either their removal awaits its apply, or a colleague has applied a branch that is not merged yet.
+//! ```hcl
+//! # config: the change deletes this block.
+//! resource "aws_ssm_parameter" "host" { name = "/db/host" }
+//!
+//! # app: its state has this data source, but neither revision has the block.
+//! data "aws_ssm_parameter" "host" { name = "/db/host" }
+//! ```
+//!
+//! Either their removal awaits its apply, or a colleague has applied a branch that is not merged
+//! yet.
 
 use gantrycd_claims::{RowRef, User, WeakUse};
 use gantrycd_inputs::project::StackId;
@@ -11,7 +20,7 @@ use crate::harm::uses::users_of;
 use super::OlderSnapshot;
 use super::former_objects::{VictimsByAddress, to_victim, weaken};
 
-/// Adds those that have read an object which the change takes away.
+/// Adds the data sources without a block that have read an object which the change takes away.
 pub(super) fn add_unwritten_readers(
     older: &OlderSnapshot,
     reviewed: &Snapshot,

@@ -1,5 +1,8 @@
-//! Keeps the answers of a stack to questions that depend on other stacks, so that it is planned again
-//! only for a new question.
+//! Keeps the answers of a stack to questions that depend on other stacks, so that it is planned
+//! again only for a new question.
+//!
+//! One such question is which resources of `app` are replaced if an output of `network` gets a
+//! certain value.
 
 use std::collections::VecDeque;
 use std::hash::Hash;
@@ -13,12 +16,13 @@ use serde::de::DeserializeOwned;
 use super::file_entries::{FileEntries, Lookup};
 use crate::Snapshot;
 
-/// The answers of one type that a version of a stack keeps in memory. A review and the trials of fixes
-/// ask other questions than the current snapshot.
+/// The answers of one type that a version of a stack keeps in memory. A review and the trials of
+/// fixes ask other questions than the current snapshot.
 const RECENT_ANSWERS: usize = 8;
 
 impl Snapshot {
-    /// `question` must stand for everything that the answer needs besides the stack.
+    /// Returns the kept answer of a stack to a question, or computes and keeps it. `question` must
+    /// stand for everything that the answer needs besides the stack.
     pub fn query<T>(&self, question: impl Hash, stack: &LazyStack, compute: impl FnOnce() -> T) -> T
     where
         T: Clone + Send + Serialize + DeserializeOwned + 'static,

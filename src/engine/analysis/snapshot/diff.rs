@@ -1,3 +1,6 @@
+//! Lists the stacks, files and shared objects that an update has touched, so that only their
+//! findings are recomputed after an edit of `app/main.tf`.
+
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;

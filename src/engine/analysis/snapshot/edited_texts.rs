@@ -1,4 +1,7 @@
 //! Compares files with earlier texts, and finds the lines that were edited or deleted.
+//!
+//! A deleted `resource` block has no text for its finding. So the finding appears at the line where
+//! the block was.
 
 use std::collections::HashSet;
 use std::ops::Bound;
@@ -136,8 +139,8 @@ impl EditedText {
         Some(Span::empty_at(start as usize))
     }
 
-    /// `location` if it was edited, or the argument or block that starts there. If that block has only
-    /// one edited line, the result is this line.
+    /// Returns `location` if its text was edited, or the argument or block that starts there. If
+    /// that block has only one edited line, the result is this line.
     pub(super) fn locate_edit(&self, location: &Location) -> Option<Location> {
         let file = self.new.as_ref()?;
         let extent = find_extent(file, location.span);
@@ -170,7 +173,8 @@ impl EditedText {
         }
     }
 
-    /// The first line of each edit. It is empty for a deletion. Comments and empty lines do not count.
+    /// The first line of each edit. It is empty for a deletion. Comments and empty lines do not
+    /// count.
     pub(super) fn list_edits(&self) -> Vec<Span> {
         let [old, new] = self.texts();
         let edits = self.hunks().iter().filter_map(|hunk| {
@@ -205,7 +209,8 @@ fn find_code(text: &str, lines: Span) -> Option<Span> {
 }
 
 impl Hunk {
-    /// The offset in the new text for one in the old. If each line was replaced by one, it is that line.
+    /// The offset in the new text for one in the old. If each line was replaced by one, it is that
+    /// line.
     fn follow(&self, offset: u32, [old, new]: [&str; 2]) -> u32 {
         let before = &old[self.old.range().start..offset as usize];
         // A diff can take the empty line above a block in place of the one below it.
@@ -236,7 +241,8 @@ impl Hunk {
     }
 }
 
-/// The keyword and the labels. A `removed` or `moved` block has the text of its `from` as its label.
+/// The keyword and the labels. A `removed` or `moved` block has the text of its `from` as its
+/// label.
 fn list_words<'a>(file: &'a ConfigFile, block: &BlockHeader<'a>) -> Vec<&'a str> {
     let mut words = vec![block.keyword];
     words.extend(block.labels.iter().map(|label| label.text));
@@ -248,8 +254,8 @@ fn list_words<'a>(file: &'a ConfigFile, block: &BlockHeader<'a>) -> Vec<&'a str>
     words
 }
 
-/// Moves an offset out of a block, to the next text after it. Blocks end with equal lines, so a diff can
-/// put a deletion into its neighbour.
+/// Moves an offset out of a block, to the next text after it. Blocks end with equal lines, so a
+/// diff can put a deletion into its neighbour.
 fn skip_block(file: &ConfigFile, offset: u32) -> u32 {
     let text = file.source().text();
     match file.block_at(offset) {
@@ -260,7 +266,8 @@ fn skip_block(file: &ConfigFile, offset: u32) -> u32 {
     }
 }
 
-/// Ignores the spaces within lines, because `fmt` aligns the neighbours of an edit.
+/// Finds the changed lines. It ignores the spaces within lines, because `fmt` aligns the neighbours
+/// of an edit.
 fn find_hunks(old: &str, new: &str) -> Vec<Hunk> {
     let [(old_lines, old_starts), (new_lines, new_starts)] = [old, new].map(|text| {
         let (mut lines, mut starts) = (Vec::new(), vec![0]);

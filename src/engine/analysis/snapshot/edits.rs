@@ -1,7 +1,10 @@
 //! Knows the user's edits in an editor, so that a finding can appear at its edit.
 //!
-//! Each file is compared with its saved text and with its text in the base. The order of the key presses
-//! never counts, so a new server shows the same.
+//! If the user deletes `output "vpc_id"` and another stack reads it, the finding appears where the
+//! block was.
+//!
+//! Each file is compared with its saved text and with its text in the base. The order of the key
+//! presses never counts, so a new server shows the same.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -24,8 +27,8 @@ pub(crate) struct Edits {
 }
 
 impl Edits {
-    /// Forgets the files that were saved. Their text is the same, but a finding at a deleted or typed
-    /// block may move, so such a file counts as changed.
+    /// Forgets the files that were saved. Their text is the same, but a finding at a deleted or
+    /// typed block may move, so such a file counts as changed.
     pub(crate) fn drop_saved_files(&mut self, workspace: &mut Workspace) {
         for (path, edited) in self.unsaved.0.clone() {
             if workspace.has_unsaved_edit(&path) {
@@ -103,8 +106,8 @@ impl Snapshot {
         self.edits.since_base.is_some()
     }
 
-    /// The line of a file in `directory` at which the user of an editor deleted a block. `header` has
-    /// the keyword and the labels.
+    /// The line of a file in `directory` at which the user of an editor deleted a block. `header`
+    /// has the keyword and the labels.
     pub fn deleted_block_location(&self, directory: &Path, header: &[&str]) -> Option<Location> {
         let files = self.edits.all().flat_map(|it| it.in_directory(directory));
         files
@@ -112,8 +115,8 @@ impl Snapshot {
             .find_map(|(path, edited)| Some(Location::new(path, edited.locate_deletion(header)?)))
     }
 
-    /// The location for the harm of a row's change: its block, or the line at which the user deleted
-    /// it, or the backend of its stack.
+    /// The location for the harm of a row's change: its block, or the line at which the user
+    /// deleted it, or the backend of its stack.
     pub fn change_location(&self, row: RowRef) -> Option<Location> {
         self.replacing_argument_location(row)
             .or_else(|| self.location(row))
@@ -121,8 +124,8 @@ impl Snapshot {
             .or_else(|| self.stack(row).backend_location())
     }
 
-    /// The line at which the user deleted the block of a row, the call of its module, or the block that
-    /// has kept its object.
+    /// The line at which the user deleted the block of a row, the call of its module, or the block
+    /// that has kept its object.
     pub fn deletion_location(&self, row: RowRef) -> Option<Location> {
         let (tree, address) = (self.stack(row).tree.as_ref()?, self.planned_address(row));
         let find = |node: NodeId, header: &[&str], from: [&str; 2]| {
@@ -169,7 +172,8 @@ impl Snapshot {
         edited.is_some_and(|it| it.locate_edit(location).is_some())
     }
 
-    /// The files in which that can be true.
+    /// The files that the user of an editor has edited: since the base, or else since they were
+    /// saved.
     pub fn typed_files(&self) -> impl Iterator<Item = &Arc<ConfigFile>> {
         let edited = self
             .edits

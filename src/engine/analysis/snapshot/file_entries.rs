@@ -1,8 +1,11 @@
 //! Cache entries for results that depend on the files which expressions read.
 //!
-//! Only the evaluation shows which files it reads. So the entry at the key of the other inputs lists
-//! them, and their contents lead to the next key. No entry is ever replaced: after an edit of such a
-//! file, that next key gets a list of its own.
+//! With `yamldecode(file("teams.yaml"))`, a cached plan is valid only while `teams.yaml` keeps its
+//! content.
+//!
+//! Only the evaluation shows which files it reads. So the entry at the key of the other inputs
+//! lists them, and their contents lead to the next key. No entry is ever replaced: after an edit of
+//! such a file, that next key gets a list of its own.
 
 use std::path::PathBuf;
 
@@ -71,7 +74,8 @@ impl FileEntries<'_> {
         Some(last)
     }
 
-    /// The key itself if there are no files.
+    /// Extends a key with the contents of some files. Without files, the key stays as it is.
+    /// Returns `None` if a file cannot be cached.
     pub(crate) fn add_contents(self, key: Digest, files: &ReadLog) -> Option<Digest> {
         let stamps = files.stamps();
         if stamps.is_empty() {

@@ -1,4 +1,7 @@
 //! Updates the indexes over all stacks after some stacks were planned again.
+//!
+//! If an edit gives a bucket another name, the index of claims gets its new ARN. The diff lists the
+//! objects whose findings may change.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -1,7 +1,15 @@
 //! Finds the ids that the labels in `scopes` stand for.
 //!
-//! The state of a stack wins over its label. So the other stacks with that label need its id, or
-//! they would never meet that stack. The same holds for the id in an `import` block.
+//! ```hcl
+//! # gantrycd.hcl: "prod" is a label, a name for an account whose id the user leaves out.
+//! stack "live/prod/*" {
+//!   scopes = { aws = "prod" }
+//! }
+//! ```
+//!
+//! The state of a stack shows the id of its account, which wins over its label. So the other stacks
+//! with that label need this id, or their ARNs would never equal those of that stack. The same
+//! holds for the id in an `import` block.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};

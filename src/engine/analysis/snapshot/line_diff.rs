@@ -1,5 +1,5 @@
-//! Compares two lists of lines with bounded work. A deadline would let the load of the machine decide
-//! where a finding is shown.
+//! Compares two lists of lines with bounded work. A deadline would let the load of the machine
+//! decide where a finding is shown.
 
 use std::iter::zip;
 use std::ops::Range;
@@ -9,8 +9,8 @@ use similar::{Algorithm, DiffTag, capture_diff_slices};
 /// The work of a diff grows with the square of the number of deleted and added lines.
 const MAX_EDITS: usize = 2000;
 
-/// The old and the new lines of each change. Beyond [`MAX_EDITS`], one change reaches from the first
-/// difference to the last.
+/// The old and the new lines of each change. Beyond [`MAX_EDITS`], one change reaches from the
+/// first difference to the last.
 pub fn find_changed_lines(old: &[String], new: &[String]) -> Vec<[Range<usize>; 2]> {
     if !has_few_edits(old, new) {
         let start = count_equal(old.iter(), new.iter());
@@ -24,9 +24,11 @@ pub fn find_changed_lines(old: &[String], new: &[String]) -> Vec<[Range<usize>; 
         .collect()
 }
 
-/// The first pass of Myers' algorithm, which ends after [`MAX_EDITS`] rounds.
+/// Whether at most [`MAX_EDITS`] lines are deleted or added. This is the first pass of Myers'
+/// algorithm, with one round for each edit.
 fn has_few_edits(old: &[String], new: &[String]) -> bool {
-    // The number of equal lines that the edits so far can pass, by the number of deletions among them.
+    // The number of equal lines that the edits so far can pass, by the number of deletions among
+    // them.
     let mut equal = vec![0; MAX_EDITS + 1];
     for edits in 0..=MAX_EDITS {
         for deletions in (edits.saturating_sub(new.len())..=edits.min(old.len())).rev() {

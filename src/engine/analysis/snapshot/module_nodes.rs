@@ -1,4 +1,7 @@
 //! An index of module nodes by the directory of their module.
+//!
+//! Each call with `source = "../modules/db"` is one node in the module tree of its stack. After an
+//! edit in `modules/db`, the index gives the stacks to plan again.
 
 use std::collections::BTreeSet;
 use std::path::Path;

@@ -1,4 +1,7 @@
-//! Results about all stacks that many findings and fixes need. Each is computed once, when it is first needed.
+//! Results about all stacks that many findings and fixes need. Each is computed once, when it is
+//! first needed.
+//!
+//! An example is the list of all resources that move from one stack to another.
 
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
@@ -16,7 +19,7 @@ use crate::harm::uses::find_second_matches;
 use crate::revision::retirements::Retirements;
 use crate::{FormerObject, OutputLoss, Snapshot, StackMove, ValueHarm};
 
-/// Each update of a snapshot starts with an empty one.
+/// The results that were needed so far. Each update of a snapshot starts with an empty one.
 #[derive(Default)]
 pub(crate) struct Overview {
     pub(crate) configured_uses: OnceLock<ConfiguredUses>,
@@ -43,8 +46,8 @@ impl Overview {
     }
 }
 
-/// Like `get_or_init`, for parallel work. While a thread of the pool waits for that work, it takes
-/// other tasks, which may need the same cell.
+/// Fills a cell like `get_or_init`, but does not lock it during parallel work. While a thread of
+/// the pool waits for that work, it takes other tasks, which may need the same cell.
 pub(crate) fn get_or_compute<T>(cell: &OnceLock<T>, compute: impl FnOnce() -> T) -> &T {
     cell.get().unwrap_or_else(|| {
         let result = compute();
@@ -63,19 +66,19 @@ impl Snapshot {
         self.overview.stack_moves.get_or_init(search)
     }
 
-    /// See [`find_output_losses`].
+    /// The objects that readers lose through new values of outputs. See [`find_output_losses`].
     pub fn output_losses(&self) -> &SearchResult<OutputLoss> {
         let search = || SearchResult::new(|cuts| find_output_losses(self, cuts));
         get_or_compute(&self.overview.output_losses, search)
     }
 
-    /// See [`find_value_harms`].
+    /// The failures and losses that new values of parameters cause. See [`find_value_harms`].
     pub fn value_harms(&self) -> &SearchResult<ValueHarm> {
         let search = || SearchResult::new(|cuts| find_value_harms(self, cuts));
         get_or_compute(&self.overview.value_harms, search)
     }
 
-    /// See [`find_second_matches`].
+    /// The searches of data sources that get a second result. See [`find_second_matches`].
     pub fn second_matches(&self) -> &SearchResult<Link> {
         let search = || SearchResult::new(|cuts| find_second_matches(self, cuts));
         get_or_compute(&self.overview.second_matches, search)
@@ -97,8 +100,8 @@ impl Snapshot {
         })
     }
 
-    /// Whether a stack may remove an object, read a removed one, or be a party of one-sided harm. It
-    /// needs no plan.
+    /// Whether a stack may remove an object, read a removed one, or be a party of one-sided harm.
+    /// It needs no plan.
     pub fn may_have_harm(&self, stack: StackId) -> bool {
         let stacks = &self.overview.stacks_with_harm;
         stacks

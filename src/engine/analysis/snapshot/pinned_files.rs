@@ -1,4 +1,7 @@
 //! Keeps the files that a cached stack has read, because they could change before its plan.
+//!
+//! A cached stack is planned only when a query needs it. `file("names.json")` must then return the
+//! text from which the cached facts were computed.
 
 use std::cell::LazyCell;
 use std::collections::BTreeMap;
@@ -13,7 +16,7 @@ use gantrycd_base::text::Source;
 use gantrycd_inputs::project::StackInput;
 use gantrycd_plan::PinnedFiles;
 
-/// Many stacks can read one file, so it keeps each content once.
+/// Reads the files of cached stacks. Many stacks can read one file, so it keeps each content once.
 pub(crate) struct FilePinner<'a> {
     cache: &'a Cache,
     contents: DashMap<Digest, Arc<[u8]>>,
@@ -29,7 +32,8 @@ impl<'a> FilePinner<'a> {
         }
     }
 
-    /// `None` if a file or a directory has changed already.
+    /// Copies the files that a stack has read into memory. Returns `None` if a file or a directory
+    /// has changed already.
     pub(crate) fn pin(
         &self,
         stack: &StackInput,
@@ -66,7 +70,8 @@ impl<'a> FilePinner<'a> {
         Some(pinned)
     }
 
-    /// `None` also with a broken link, because `fileset` then has no result.
+    /// Lists a directory. Returns `None` if it has changed, and also with a broken link, because
+    /// `fileset` then has no result.
     fn read_directory(&self, path: &Path, stamp: FileStamp) -> Option<FileVersion> {
         let entries = files::read_directory(path).ok()?;
         let is_same = Digest::new(&entries) == self.cache.content_digest(path, stamp)?;

@@ -1,4 +1,7 @@
 //! One repository within the snapshot of a window.
+//!
+//! An editor can have the repositories `infra` and `apps` in one window. Its stack `infra/live/db`
+//! is `live/db` for the settings and the commands of `infra`.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -10,7 +13,7 @@ use gantrycd_plan::{LazyStack, Stacks};
 use crate::Snapshot;
 
 impl Snapshot {
-    /// See [`gantrycd_inputs::project::Workspace::tops`].
+    /// The root of the workspace, or in a window the root of each repository.
     pub fn tops(&self) -> Vec<&Path> {
         self.sources.layout.repositories.extent.tops(&self.root)
     }
@@ -31,7 +34,7 @@ impl Snapshot {
         }
     }
 
-    /// The stacks and the settings of one of these, as `refresh` sees them there. Like
+    /// The stacks and the settings of one repository, as `refresh` sees them there. Like
     /// [`Self::without_plans`], it serves no check.
     pub fn of_repository(&self, top: &Arc<Path>) -> Self {
         if *top == self.root {

@@ -1,5 +1,6 @@
 //! Finds the files that every stack skips. OpenTofu skips `main.tf` beside `main.tofu`, and
-//! Terraform skips all `.tofu` files. In a directory that git ignores, only the files of a stack count.
+//! Terraform skips all `.tofu` files. In a directory that git ignores, only the files of a stack
+//! count.
 
 use std::collections::BTreeSet;
 use std::path::Path;

@@ -1,4 +1,7 @@
 //! Takes the facts of unchanged stacks from the cache, so that these stacks need no plan.
+//!
+//! An entry fits while the code, the variables and the state of its stack stay the same, and so do
+//! the outputs that the stack reads with `terraform_remote_state`.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -38,8 +41,8 @@ pub(crate) struct StackCache<'a> {
 /// The outline and the facts, and the files in which findings can be located.
 type CachedStack = (StackOutline, StackFacts, Vec<PathBuf>);
 
-/// Only a plan shows which states a stack reads. So one entry lists them, and the key of the results
-/// includes them.
+/// The states of other stacks that a stack reads. Only a plan shows which states a stack reads. So
+/// one entry lists them, and the key of the results includes them.
 struct StateList {
     key: Digest,
     listed: Box<[StateAddress]>,
@@ -53,7 +56,7 @@ impl StateList {
 }
 
 impl<'a> StackCache<'a> {
-    /// `None` if no stack can be cached.
+    /// Opens the cache of a workspace for its stacks. Returns `None` if the workspace has no cache.
     pub(crate) fn new(workspace: &'a Workspace, snapshot: &'a Snapshot) -> Option<Self> {
         let cache = workspace.cache.as_deref()?;
         Some(Self {
@@ -64,7 +67,8 @@ impl<'a> StackCache<'a> {
         })
     }
 
-    /// Gives a stack its summary. That reads further files than a plan does, so it has its own entry.
+    /// Gives a stack its summary. That reads further files than a plan does, so it has its own
+    /// entry.
     pub(crate) fn summarize(&self, stack: &mut LazyStack) {
         let lookup = stack
             .digest
@@ -86,7 +90,8 @@ impl<'a> StackCache<'a> {
         stack.set_digest(digest);
     }
 
-    /// Calls `plan` only if the cache does not have the stack.
+    /// Takes a stack and its facts from the cache. Calls `plan` only if the cache does not have the
+    /// stack.
     pub(crate) fn analyse(
         &self,
         mut input: StackInput,
@@ -121,7 +126,8 @@ impl<'a> StackCache<'a> {
         AnalysedStack { stack, facts }
     }
 
-    /// `free_key` is the key for a stack that has read the listed states.
+    /// Stores the outline and the facts of a planned stack. `free_key` is the key for a stack that
+    /// has read the listed states.
     fn store(&self, stack: Stack, states: &StateList, free_key: Option<Digest>) -> AnalysedStack {
         let read = stack.read_states.clone();
         let key = if *read == *states.listed {

@@ -1,8 +1,17 @@
 //! Finds out whether a tag written at the cursor would end up in a resource's `tags` or in
 //! `default_tags`. Used by completion.
 //!
-//! It inserts a test key into a copy of the text, and evaluates the stacks that use the file. So
-//! the answer follows references, modules and expressions exactly as the analysis does.
+//! ```hcl
+//! locals {
+//!   common = { team = "shop" }  # The cursor is in this map, so completion offers tags.
+//! }
+//!
+//! resource "aws_s3_bucket" "logs" { tags = merge(local.common, { Name = "logs" }) }
+//! ```
+//!
+//! Completion inserts a test key into a copy of the text, and this module evaluates the stacks that
+//! use the file. So the answer follows references, modules and expressions exactly as the analysis
+//! does.
 
 use std::path::Path;
 use std::sync::Arc;

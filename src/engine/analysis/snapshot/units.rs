@@ -1,4 +1,7 @@
 //! The files of Terragrunt units that are not configuration files of the workspace.
+//!
+//! The `provider.tf` of a `generate` block exists only in memory, so its findings belong in that
+//! block. The index also knows which units read a file such as `root.hcl`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -161,8 +164,8 @@ impl Snapshot {
     }
 
     /// The units that a block of a Terragrunt file stands for, sorted. That is a `unit` block, or a
-    /// `terraform` block that sets their `source`. A unit without one in its own file has the block at
-    /// its location, or else its first block.
+    /// `terraform` block that sets their `source`. A unit without one in its own file has the block
+    /// at its location, or else its first block.
     pub fn units_of_block(&self, file: &ConfigFile, block: &BlockHeader) -> Vec<StackId> {
         let has_source =
             block.keyword == "terraform" && file.body(block.id).attribute("source").is_some();
@@ -210,7 +213,8 @@ impl Snapshot {
         &self.units.broken_files
     }
 
-    /// The answer in those of the stacks that are units, and evaluate the values in question.
+    /// Asks the units among some stacks a question. Only those that evaluate the values in question
+    /// give an answer.
     pub fn inspect_units(
         &self,
         stacks: &[StackId],

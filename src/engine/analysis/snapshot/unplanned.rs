@@ -1,5 +1,5 @@
-//! Answers about a recorded row that need no plan of its stack. An object can have hundreds of users,
-//! whose stacks come from the cache.
+//! Answers about a recorded row that need no plan of its stack. An object can have hundreds of
+//! users, whose stacks come from the cache.
 
 use gantrycd_claims::RowRef;
 use gantrycd_identity::Address;
@@ -7,7 +7,8 @@ use gantrycd_language::eval::Location;
 
 use crate::Snapshot;
 
-/// `None` for a row that is not recorded, and if its stack is planned already.
+/// Reads the address of a row from its state. Returns `None` if the row is not recorded, or if its
+/// stack is planned already.
 pub(crate) fn unplanned_address(snapshot: &Snapshot, row: RowRef) -> Option<&Address> {
     let stack = snapshot.stacks.lazy(row.stack);
     let unplanned = stack.if_planned().is_none().then_some(stack)?;
@@ -15,7 +16,7 @@ pub(crate) fn unplanned_address(snapshot: &Snapshot, row: RowRef) -> Option<&Add
     Some(&record.row.address)
 }
 
-/// The result of [`location`], if the address alone decides it.
+/// Finds the location to show for a row, if its address alone decides that.
 pub(crate) fn unplanned_location(snapshot: &Snapshot, row: RowRef) -> Option<Location> {
     let address = unplanned_address(snapshot, row)?;
     let tree = snapshot.stacks.lazy(row.stack).tree.as_ref()?;

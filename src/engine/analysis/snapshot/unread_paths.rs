@@ -1,4 +1,7 @@
 //! Keeps the lists of the files and directories that were not analysed.
+//!
+//! A `secrets.tf` that git-crypt has encrypted may declare resources, so its stack must not look
+//! clean or deleted.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -42,7 +45,8 @@ impl Snapshot {
             .collect()
     }
 
-    /// Adds a path to the diff if its problem may have changed.
+    /// Updates the lists of unreadable and missing content. Adds a path to the diff if its problem
+    /// may have changed.
     pub(crate) fn update_unread_paths(
         &mut self,
         workspace: &Workspace,

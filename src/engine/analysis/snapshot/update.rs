@@ -1,9 +1,9 @@
 //! Updates a snapshot after a change.
 //!
 //! An edit invalidates its file, the module of that file, the stacks that use the module, and the
-//! claims of these stacks. A new state also invalidates the stacks that read its outputs. Everything
-//! else is reused. Stacks are discovered again only if the edit could add or remove one, or if the
-//! files in the workspace changed.
+//! claims of these stacks. A new state also invalidates the stacks that read its outputs.
+//! Everything else is reused. Stacks are discovered again only if the edit could add or remove one,
+//! or if the files in the workspace changed.
 
 mod discovery;
 mod draft;
@@ -78,8 +78,9 @@ impl Analyzer {
         copy
     }
 
-    /// From now on, it keeps its plans for the next review. The ids of labels stay as they are, so that
-    /// an object has one id in all revisions.
+    /// Makes the following updates keep their plans for the next review, the comparison with an
+    /// older revision. The ids of labels stay as they are, so that an object has one id in all
+    /// revisions.
     pub(crate) fn start_review(&mut self) {
         if let Some(cache) = &mut self.cache {
             cache.purpose = Purpose::Review;
@@ -97,7 +98,8 @@ impl Analyzer {
         Some(&self.cache.as_ref()?.snapshot)
     }
 
-    /// `is_first` is set if the analyzer comes from the checkout, so that the whole tip is new to it.
+    /// Analyses the merged files of a branch that is behind. `is_first` is set if the analyzer
+    /// comes from the checkout, so that the whole tip is new to it.
     pub(crate) fn update_merge(
         &mut self,
         workspace: &mut Workspace,
@@ -179,7 +181,8 @@ impl Analyzer {
         }
     }
 
-    /// Like [`Self::update`] after a first one. If it is stopped, its changes stay pending.
+    /// Runs an [`Self::update`] that an interrupt can stop, unless it is the first one. If it is
+    /// stopped, its changes stay pending.
     pub fn try_update(
         &mut self,
         workspace: &mut Workspace,
@@ -276,8 +279,8 @@ impl AnalysisCache {
         }
     }
 
-    /// Takes the changes of the workspace, and updates the files and the modules. Also returns the stacks
-    /// that may need a new plan.
+    /// Takes the changes of the workspace, and updates the files and the modules. Also returns the
+    /// stacks that may need a new plan.
     fn read_changes(
         &mut self,
         workspace: &mut Workspace,
@@ -354,7 +357,8 @@ impl AnalysisCache {
         }
     }
 
-    /// Adds the broken files of Terragrunt whose findings may differ to the changes.
+    /// Updates the index of the Terragrunt units. Adds the broken files of Terragrunt whose
+    /// findings may differ to the changes.
     fn update_unit_index(
         &mut self,
         workspace: &Workspace,

@@ -43,7 +43,8 @@ pub(super) fn find_relabelled_objects(
     found
 }
 
-/// Empty if the destruction harms a stack in any order, because that has its own finding and fix.
+/// Lists the data sources of other stacks that read the object. The list is empty if the
+/// destruction harms a stack in any order, because that has its own finding and fix.
 fn list_victims(snapshot: &Snapshot, owner: RowRef) -> Vec<Victim> {
     let mut readers = Vec::new();
     for user in users_of(snapshot, owner) {

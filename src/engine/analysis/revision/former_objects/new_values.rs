@@ -1,4 +1,5 @@
-//! Finds the objects that a reader loses through a new value, if the plan of the owner cannot show that.
+//! Finds the objects that a reader loses through a new value, if the plan of the owner cannot show
+//! that.
 //!
 //! ```hcl
 //! output "prefix" { value = aws_sns_topic.store.name }  # Applied. It was aws_sns_topic.shop.name.
@@ -21,7 +22,7 @@ use crate::Snapshot;
 use crate::harm::output_values::is_great_loss;
 
 impl StackEdit<'_> {
-    /// The outputs whose new value the state has already.
+    /// Adds the objects that readers lose through an output whose new value the state has already.
     pub(super) fn add_applied_outputs(&self, reviewed: &Snapshot, found: &mut VictimsByAddress) {
         let claims = &reviewed.claims;
         for state in claims.facts(self.new.id).state.addresses() {
@@ -60,7 +61,7 @@ impl StackEdit<'_> {
         }
     }
 
-    /// The parameters whose id only the state of their reader has.
+    /// Adds the objects that readers lose through a parameter whose id only their own state has.
     pub(super) fn add_unlinked_parameters<'r>(
         &self,
         reviewed: &Snapshot,
@@ -102,7 +103,8 @@ impl StackEdit<'_> {
     }
 }
 
-/// The objects with data or users that a reader removes with the new value, but not with the old one.
+/// The objects with data or users that a reader removes with the new value, but not with the old
+/// one.
 fn list_lost_rows(
     snapshot: &Snapshot,
     reader: &LazyStack,

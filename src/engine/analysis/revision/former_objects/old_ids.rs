@@ -1,4 +1,17 @@
 //! Finds the users of a replaced object that only need their own apply to get the new id.
+//!
+//! ```hcl
+//! # network: the user has applied a new range, which has replaced the VPC.
+//! resource "aws_vpc" "main" { cidr_block = "10.1.0.0/16" }
+//! output "vpc_id" { value = aws_vpc.main.id }
+//!
+//! # app: its state still has the id of the old VPC.
+//! resource "aws_security_group" "web" {
+//!   vpc_id = data.terraform_remote_state.network.outputs.vpc_id
+//! }
+//! ```
+//!
+//! The code of `app` needs no edit, so the finding is only information.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +23,8 @@ use super::{StackEdit, VictimsByAddress, to_victim, weaken};
 use crate::harm::uses::configured_uses;
 
 impl StackEdit<'_> {
-    /// The resources whose output has a new object, while their own state has another one.
+    /// Adds the resources that get a new object from an output, while their own state has another
+    /// one.
     pub(super) fn add_readers_of_old_ids(&self, found: &mut VictimsByAddress) {
         let claims = &self.current.claims;
         let ids = &claims.facts(self.new.id).ids;
@@ -62,7 +76,7 @@ impl StackEdit<'_> {
         }
     }
 
-    /// The searches that find the new object of a row, while their state has another one.
+    /// Adds the searches that find the new object of a row, while their state has another one.
     fn add_outdated_searches(
         &self,
         owner: RowRef,

@@ -6,7 +6,8 @@
 //! }
 //! ```
 //!
-//! The state of `b` has the generated id. No configuration shows that id, so only the name links them.
+//! The state of `b` has the generated id. No configuration shows that id, so only the name links
+//! them.
 
 use std::collections::BTreeSet;
 use std::ops::Deref;
@@ -21,7 +22,8 @@ use super::{StackEdit, VictimsByAddress, weaken};
 use crate::harm::uses::has_blocks_of_type;
 
 impl StackEdit<'_> {
-    /// `ownerless` is only computed if a name ends.
+    /// Adds the recorded data sources that ask for a name which the change ends. `ownerless` has
+    /// the data sources whose object no stack claims, and is only computed if a name ends.
     pub(super) fn add_recorded_readers<'r>(
         &self,
         ownerless: &impl Deref<Target = Vec<OwnerlessReader<'r>>>,
@@ -93,7 +95,8 @@ impl StackEdit<'_> {
                 .any(|other| other.id != self.new.id && may_have_name(other, name))
     }
 
-    /// The stacks that manage or import an object whose block the change deletes, and whose row is gone.
+    /// Adds the stacks that manage or import an object whose block the change deletes, and whose
+    /// row is gone.
     pub(super) fn add_other_managers(&self, found: &mut VictimsByAddress) {
         let older = &self.older.snapshot;
         let unrecorded: BTreeSet<_> = self

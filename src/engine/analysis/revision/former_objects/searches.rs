@@ -5,6 +5,9 @@
 //!   tags = { Name = "shop" }
 //! }
 //! ```
+//!
+//! The change breaks this search if it deletes that VPC, edits its tag, or gives the tag to a
+//! second VPC. No plan shows that if the owner has applied the change already, or has no state.
 
 use std::collections::BTreeSet;
 
@@ -39,7 +42,7 @@ impl<'a> StackEdit<'a> {
                 .any(|row| pending.leaving.found.binary_search(row).is_err())
     }
 
-    /// The searches that find an object of the older revision, and none now.
+    /// Adds the searches that find an object of the older revision, and none today.
     pub(super) fn add_searches(&self, found: &mut VictimsByAddress) {
         let records = self.new.temporary_records();
         for object in list_own_objects(self.old, self.new) {
@@ -67,7 +70,7 @@ impl<'a> StackEdit<'a> {
         }
     }
 
-    /// The searches that find one object in the older revision, and a second one now.
+    /// Adds the searches that find one object in the older revision, and a second one today.
     pub(super) fn add_second_matches(&self, found: &mut VictimsByAddress) {
         let records = self.new.temporary_records();
         for object in list_own_objects(self.new, self.old) {

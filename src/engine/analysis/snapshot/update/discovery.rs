@@ -1,4 +1,7 @@
 //! Lists the stacks that a change may affect.
+//!
+//! An edit of a resource in `modules/db` affects the callers of that module. A new `backend` block
+//! can turn a directory into a stack, so all stacks are then discovered again.
 
 use gantrycd_inputs::project::discover::Discovery;
 use gantrycd_inputs::project::{
@@ -17,7 +20,8 @@ use super::modules::ModuleChanges;
 /// The stacks whose inputs may have changed.
 pub(super) struct StackUpdates<T> {
     pub(super) stacks: Vec<T>,
-    /// Whether these are all stacks, in order. Otherwise, the other stacks of the last snapshot stay.
+    /// Whether these are all stacks, in order. Otherwise, the other stacks of the last snapshot
+    /// stay.
     pub(super) are_all: bool,
 }
 
@@ -32,7 +36,7 @@ impl<T: Send> StackUpdates<T> {
         }
     }
 
-    /// Runs in parallel. For a single stack, rayon starts no thread.
+    /// Maps the stacks in parallel. For a single stack, rayon starts no thread.
     pub(super) fn map<U: Send>(self, update: impl Fn(T) -> U + Send + Sync) -> StackUpdates<U> {
         StackUpdates {
             stacks: self.stacks.into_par_iter().map(update).collect(),
@@ -62,7 +66,8 @@ impl AnalysisCache {
         self.find_changed_stacks(workspace, changes, &module_changes.directories, inputs)
     }
 
-    /// Gives them their edited modules. The list itself only changes with the stacks.
+    /// Gives the directories that no stack uses their edited modules. The list itself only changes
+    /// with the stacks.
     fn update_unused_directories(&mut self, changed: &BTreeSet<Arc<Path>>) {
         let unused = &mut self.snapshot.unused_directories;
         for directory in changed {
@@ -74,7 +79,8 @@ impl AnalysisCache {
         }
     }
 
-    /// Selects among the stacks of the last snapshot. `changed_modules` are directories.
+    /// Selects the stacks of the last snapshot whose modules, inputs or unit may have changed.
+    /// `changed_modules` are directories.
     fn find_changed_stacks(
         &self,
         workspace: &Workspace,

@@ -1,4 +1,7 @@
 //! Follows the changes of a workspace without planning its stacks.
+//!
+//! After an edit of a module with hundreds of callers, a hover on `var.name` need not wait for all
+//! their plans.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -22,7 +25,7 @@ pub struct Draft {
 }
 
 impl Draft {
-    /// [`Self::update`] must follow.
+    /// Copies the last analysis. [`Self::update`] must follow.
     pub fn new(mut workspace: Workspace, analyzer: &Analyzer) -> Self {
         workspace.cache = None;
         let analysis = analyzer.cache.clone();
@@ -32,8 +35,8 @@ impl Draft {
         }
     }
 
-    /// The outlines and the claims are still those of the last analysis, or empty without one. So no
-    /// check may read this snapshot.
+    /// The snapshot with the latest files. The outlines and the claims are still those of the last
+    /// analysis, or empty without one. So no check may read this snapshot.
     pub fn snapshot(&self) -> &Snapshot {
         &self.analysis.snapshot
     }
@@ -106,7 +109,8 @@ impl Draft {
 }
 
 impl Snapshot {
-    /// The [snapshot of a draft](Draft::snapshot), for a command that needs only the list of stacks.
+    /// The [snapshot of a draft](Draft::snapshot), for a command that needs only the list of
+    /// stacks.
     pub fn without_plans(workspace: Workspace) -> Self {
         let mut draft = Draft::new(workspace, &Analyzer::default());
         draft.update();

@@ -1,6 +1,7 @@
 //! Updates a copy of a snapshot with other texts of some files.
 //!
-//! It needs no workspace, so it discovers no stacks and reads no further modules. It leaves the
+//! The copy shows the effect of a fix, such as a new `moved` block, before the fix is offered. This
+//! update needs no workspace, so it discovers no stacks and reads no further modules. It leaves the
 //! caches of the original alone.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -28,7 +29,8 @@ pub type EditedFiles = BTreeMap<Arc<Path>, Arc<ConfigFile>>;
 type EditedModules = FxHashMap<*const Module, Arc<Module>>;
 
 impl Snapshot {
-    /// Predicts each stack that uses one of the files, because its real plan is outdated.
+    /// Returns a copy with other texts of some files, and its diff. Each stack that uses one of the
+    /// files is predicted, because its real plan is outdated.
     ///
     /// # Errors
     /// The stack that gets another state, or calls a further module.
@@ -81,7 +83,7 @@ impl Snapshot {
         })
     }
 
-    /// Returns the stacks that may read the file.
+    /// Puts a new version of a file into the snapshot. Returns the stacks that may read the file.
     fn replace_file(&mut self, file: &Arc<ConfigFile>) -> BTreeSet<StackId> {
         let path = &file.path;
         self.files.insert(path.clone(), file.clone());
@@ -112,7 +114,8 @@ impl Snapshot {
         stacks
     }
 
-    /// The snapshot must have the new files already.
+    /// Builds the input of a stack with the edited files. Returns `None` if the stack gets another
+    /// state, or calls a further module. The snapshot must have the new files already.
     fn edit_input(
         &self,
         old: &StackInput,

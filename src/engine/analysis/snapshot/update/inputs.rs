@@ -1,4 +1,7 @@
 //! Updates the sources of variables and backends, and finds the stacks that may get other values.
+//!
+//! An edit of `prod.tfvars` concerns only the stacks that may read it. An edit of a GitHub
+//! workflow, which can set `TF_VAR_env`, concerns all stacks.
 
 use gantrycd_inputs::project::{
     InputSources, PendingChanges, StackId, StackInput, WORKSPACE_FILE, Workspace, is_variables_file,
@@ -52,7 +55,8 @@ impl InputChanges {
 }
 
 impl AnalysisCache {
-    /// The snapshot must have the changed files already.
+    /// Updates the sources of variables and backends, and returns which of them have changed. The
+    /// snapshot must have the changed files already.
     pub(super) fn update_input_sources(
         &mut self,
         workspace: &Workspace,

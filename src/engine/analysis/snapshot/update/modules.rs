@@ -1,4 +1,7 @@
 //! Builds the modules of changed files again.
+//!
+//! A module consists of the `.tf` files of one directory. Only a few edits, such as a new `backend`
+//! block or another local `source`, can change which directories are stacks.
 
 use gantrycd_inputs::config::{MissingFiles, Module};
 use gantrycd_inputs::project::{
@@ -102,8 +105,8 @@ impl AnalysisCache {
         )))
     }
 
-    /// Finds the modules to which Terragrunt may add files. Rebuilds each module that joins or leaves
-    /// this set.
+    /// Finds the modules to which Terragrunt may add files. Rebuilds each module that joins or
+    /// leaves this set.
     pub(super) fn update_terragrunt_modules(&mut self, workspace: &Workspace) {
         let found = workspace.find_terragrunt_modules(&self.modules);
         let previous = std::mem::replace(&mut self.terragrunt_modules, found);

@@ -1,4 +1,7 @@
 //! Plans the stacks whose inputs have changed.
+//!
+//! A plan is a prediction of the next apply, and does not run Terraform. A new state of `network`
+//! is also a new input of each stack that reads it with `terraform_remote_state`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -177,7 +180,8 @@ fn analyse(
 }
 
 impl Snapshot {
-    /// For a merge: the checkout has planned the user's edit already, unless the tip changes that stack too.
+    /// Takes the plan of a stack in a merge from the checkout. The checkout has planned the user's
+    /// edit already, unless the tip changes that stack too.
     fn reuse_plan_of_checkout(&self, input: &StackInput) -> Option<Arc<LazyStack>> {
         self.merge.as_ref()?;
         let own = self.checkout().stacks.get_lazy(input.id)?;
@@ -185,7 +189,8 @@ impl Snapshot {
         reuse_plan(own, input).filter(|_| !own.reads_from(&input.overlay))
     }
 
-    /// Lists the readable states again if a stack has a new state. Its readers then count as changed.
+    /// Lists the readable states again if a stack has a new state. Its readers then count as
+    /// changed.
     pub(super) fn update_readable_states(&mut self, updates: &mut StackUpdates<StackInput>) {
         let previous = &self.stacks;
         let offers_other_state = |input: &StackInput| {

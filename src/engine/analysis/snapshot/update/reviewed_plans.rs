@@ -1,4 +1,7 @@
 //! Keeps the plans of the last review, so that a key press does not plan the older revision again.
+//!
+//! A review compares the user's files with a base such as `origin/main`, which stays the same while
+//! the user types.
 
 use std::sync::Arc;
 
@@ -8,7 +11,7 @@ use gantrycd_plan::LazyStack;
 use parking_lot::Mutex;
 use rustc_hash::FxHashMap;
 
-/// All copies of an analyzer share them.
+/// The kept plans of each stack. All copies of an analyzer share them.
 #[derive(Clone, Default)]
 pub(super) struct ReviewedPlans(Arc<Mutex<FxHashMap<StackId, Vec<ReviewedPlan>>>>);
 
@@ -52,7 +55,8 @@ impl ReviewedPlans {
     }
 }
 
-/// The stack with other inputs, if these give the same plan. They have all readable states.
+/// Gives a planned stack other inputs, if these give the same plan. `input` has all readable
+/// states.
 pub(super) fn reuse_plan(stack: &LazyStack, input: &StackInput) -> Option<Arc<LazyStack>> {
     let mut input = input.clone();
     input.readable_states = input.readable_states.select(&stack.outline.read_states);
