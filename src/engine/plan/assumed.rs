@@ -1,6 +1,13 @@
 //! Which state would the apply of an older revision write, and what does the next apply do to that?
 //!
-//! The planner gets this state in place of a missing one. So no rule exists a second time.
+//! ```hcl
+//! resource "aws_sqs_queue" "jobs" {
+//!   name = "tasks"  # It was "jobs". The remote state is not fetched.
+//! }
+//! ```
+//!
+//! The assumed state has the queue `jobs`, so the next apply replaces it. The planner gets this
+//! state in place of a missing one. So no rule exists a second time.
 
 mod outputs;
 mod rows;
@@ -28,8 +35,8 @@ pub struct ChangeEffect {
     /// Whether an output or a parameter gets another value.
     pub changes_outputs: bool,
     pub has_parameters: bool,
-    /// The plan with these losses. Only a stack with a real state keeps it: if that state has the change
-    /// already, no other plan shows its causes.
+    /// The plan with these losses. Only a stack with a real state keeps it: if that state has the
+    /// change already, no other plan shows its causes.
     pub plan: Option<Arc<Stack>>,
 }
 
@@ -56,7 +63,8 @@ pub fn assume_applied([old, new]: [&LazyStack; 2], registry: &IdentityRegistry) 
     }
 }
 
-/// It depends only on this version of the stack, so it is built once.
+/// Returns the rows and outputs that the apply of a stack writes. They depend only on this version
+/// of the stack, so they are built once.
 pub fn applied_configuration<'a>(
     stack: &'a LazyStack,
     registry: &IdentityRegistry,
@@ -76,7 +84,8 @@ fn apply(stack: &Stack, registry: &IdentityRegistry) -> AppliedConfiguration {
 }
 
 impl ChangeEffect {
-    /// Plans today's version of a stack with the assumed state of the older one, once for each such pair.
+    /// Plans today's version of a stack with the assumed state of the older one, once for each such
+    /// pair.
     pub fn find(stacks @ [_, new]: [&LazyStack; 2], registry: &IdentityRegistry) -> Self {
         let assumptions = assume_applied(stacks, registry);
         let known = new

@@ -1,4 +1,15 @@
 //! Which text causes the change of a resource, and which edit would undo it?
+//!
+//! ```hcl
+//! # prod.tfvars: it was "prod".
+//! env = "live"
+//!
+//! # main.tf
+//! resource "aws_s3_bucket" "logs" { bucket = "${var.env}-logs" }
+//! ```
+//!
+//! The next apply replaces the bucket, although its block is as before. The finding belongs at
+//! `env` in `prod.tfvars`, and the text `prod` there would keep the bucket.
 
 mod argument_digests;
 mod block_sources;

@@ -1,4 +1,15 @@
 //! Which new resource is an old object, at another address or in another stack?
+//!
+//! ```hcl
+//! # app: the user deletes this block.
+//! resource "aws_dynamodb_table" "main" { name = "orders" }
+//!
+//! # data: the user adds this block.
+//! resource "aws_dynamodb_table" "orders" { name = "orders" }
+//! ```
+//!
+//! Terraform destroys the table with its data, and creates an empty one. To keep it, the user needs
+//! a `removed` and an `import` block, or a `moved` block within one stack.
 
 mod deployment;
 mod likeness;

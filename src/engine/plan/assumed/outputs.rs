@@ -1,4 +1,13 @@
 //! The outputs after the apply of a configuration.
+//!
+//! ```hcl
+//! output "subnets" {
+//!   value = { a = aws_subnet.a.id, b = aws_subnet.b.id }
+//! }
+//! ```
+//!
+//! The ids are unknown, but the shape is known: an object with the keys `a` and `b`. The assumed
+//! state keeps that shape, so it shows that a later edit takes `b` from its readers.
 
 use arcstr::ArcStr;
 use gantrycd_base::cache::{Digest, DigestBuilder};
@@ -27,6 +36,8 @@ pub(super) fn add_outputs(
     }
 }
 
+/// Hashes the values that a stack offers to others: its outputs, and parameters such as
+/// `aws_ssm_parameter`.
 pub(super) fn digest_outputs(evaluations: &Evaluations) -> Digest {
     let mut digest = DigestBuilder::default();
     for (name, value) in list_values(evaluations) {

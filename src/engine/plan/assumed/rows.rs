@@ -1,4 +1,15 @@
 //! The rows after the apply of a configuration. A value that only the provider knows stays unknown.
+//!
+//! ```hcl
+//! resource "aws_vpc" "main" {
+//!   cidr_block = "10.0.0.0/16"
+//!   tags       = { Name = "shop" }
+//! }
+//! ```
+//!
+//! A row is one resource instance in a state. This one gets a digest of its range, so that another
+//! range shows a replacement, and its tag, so that a data source can find it. A hash of the stack
+//! and the address takes the role of the generated id.
 
 use std::collections::BTreeMap;
 
@@ -109,6 +120,7 @@ fn add_ids_and_names(
     row.attributes.further_ids = ids.into();
 }
 
+/// Digests the arguments whose later edit may replace the object.
 fn assume_arguments(
     evaluation: &Evaluation,
     address: &Address,
@@ -158,7 +170,8 @@ fn find_configuration_key(evaluations: &Evaluations, address: &Address) -> Optio
         .key_in_state()
 }
 
-/// `planned` is the identity of the new resource.
+/// Builds the row that the creation of a resource writes. Returns `None` if the creation is
+/// uncertain, or if the row would not have `planned`, the identity of the new resource.
 fn assume_row(
     evaluations: &Evaluations,
     registry: &IdentityRegistry,
@@ -211,7 +224,8 @@ fn may_survive_destroy(evaluations: &Evaluations, address: &Address) -> Option<b
     }))
 }
 
-/// Adds the arguments in the keys of slots, lists and parents. An unknown one is hidden, like a secret.
+/// Adds the arguments in the keys of slots, lists and parents. An unknown one is hidden, like a
+/// secret.
 fn add_key_attributes(
     configuration: &StackConfiguration,
     address: &Address,

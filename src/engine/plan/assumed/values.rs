@@ -118,10 +118,12 @@ impl OfferedValues {
     }
 }
 
-/// Most edits of an owner leave its older values as they are.
+/// The last assumed state of a reader, with its input. Most edits of an owner leave its older
+/// values as they are.
 type LastApply = Mutex<Option<(StackInput, Arc<AppliedConfiguration>)>>;
 
-/// The state that the apply of a reader writes. `input` is that of the reader, with the older values.
+/// The state that the apply of a reader writes. `input` is that of the reader, with the older
+/// values.
 pub fn apply_with_values(
     reader: &LazyStack,
     input: StackInput,

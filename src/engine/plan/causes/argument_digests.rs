@@ -1,6 +1,15 @@
 //! Digests the arguments of a block, so that two revisions of a stack can be compared.
 //!
-//! A digest stands for the value, and not for its spelling: a literal that moves into a local keeps it.
+//! ```hcl
+//! locals { retention = 30 }
+//!
+//! resource "aws_cloudwatch_log_group" "app" {
+//!   retention_in_days = local.retention  # It was 30.
+//! }
+//! ```
+//!
+//! A digest stands for the value, and not for its spelling: a literal that moves into a local keeps
+//! it.
 
 use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
@@ -14,7 +23,8 @@ use crate::evaluation::{BlockInstance, Evaluation};
 /// A policy document can include another one. Deeper data sources count only by their address.
 const MAX_DEPTH: usize = 3;
 
-/// By the name of the argument or of the nested blocks. A null argument has none.
+/// The digests of a block, by the name of the argument or of the nested blocks. A null argument has
+/// none.
 pub(super) type ArgumentDigests = BTreeMap<Box<str>, u64>;
 
 pub(super) struct Digester<'a> {
@@ -24,7 +34,8 @@ pub(super) struct Digester<'a> {
 }
 
 impl<'a> Digester<'a> {
-    /// `depth` is the number of data sources on the way to the block.
+    /// Digests each argument of a block, except those in `ignore_changes`. `depth` is the number of
+    /// data sources on the way to the block.
     pub(super) fn digest_block(&self, block: &BlockInstance<'a>, depth: usize) -> ArgumentDigests {
         let mut digests = ArgumentDigests::new();
         for name in block.block.provider_arguments() {
@@ -37,7 +48,8 @@ impl<'a> Digester<'a> {
         digests
     }
 
-    /// `None` for null, which Terraform treats like a missing argument.
+    /// Digests the value of an argument, and the sources of its unknown parts. Returns `None` for
+    /// null, which Terraform treats like a missing argument.
     pub(super) fn digest_argument(
         &self,
         block: &BlockInstance<'a>,
@@ -89,7 +101,8 @@ impl ValueDigest {
     }
 }
 
-/// Leaves out locations and marks, and whether a collection was converted.
+/// Hashes the content of a value. It leaves out locations and marks, and whether a collection was
+/// converted.
 fn hash_value(value: &Value, hasher: &mut FxHasher) {
     if value.is_primitive() && value.is_known() {
         return value.data.hash(hasher);

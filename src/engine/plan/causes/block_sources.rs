@@ -1,5 +1,8 @@
-//! Searches the sources of a change once for each block. A search evaluates the stack many times, and
-//! a block can have thousands of instances.
+//! Searches the sources of a change once for each block. A search evaluates the stack many times,
+//! and a block can have thousands of instances.
+//!
+//! With `name = "${var.prefix}-${each.key}"`, a new prefix replaces all instances. A search for the
+//! first and the last of them is enough to find that source.
 
 use std::sync::OnceLock;
 
@@ -12,8 +15,8 @@ use super::change_sources::{changes_object, search_sources};
 use super::source_locator::ChangeSource;
 use super::suspects::FileLookup;
 
-/// Up to this number, each changing instance gets a search of its own, because each may have its own
-/// entry in a map.
+/// Up to this number, each changing instance gets a search of its own, because each may have its
+/// own entry in a map.
 const MAX_SEPARATE_INSTANCES: usize = 8;
 
 /// The searches of one stack. Each runs when it is first needed.

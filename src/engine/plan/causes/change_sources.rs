@@ -1,5 +1,19 @@
 //! Finds the text outside of a resource's block that decides its change: a module call, a variable
 //! file, an input of a unit, a local or a default.
+//!
+//! ```hcl
+//! # live/app
+//! module "jobs" {
+//!   source    = "../../modules/queue"
+//!   has_queue = false  # It was true.
+//! }
+//!
+//! # modules/queue
+//! resource "aws_sqs_queue" "this" { count = var.has_queue ? 1 : 0 }
+//! ```
+//!
+//! The next apply destroys the queue. The source of that change is `has_queue` in the call, and not
+//! the module that many stacks share.
 
 use gantrycd_identity::replacement::ArgumentChange;
 use gantrycd_identity::{Address, InstanceKey, ModulePath, ResourceType, StateRow};
@@ -65,7 +79,8 @@ pub fn locate_replacing_argument(stack: &Stack, row: RowId) -> Option<Location> 
         .find_map(|name| block.locate_argument(name))
 }
 
-/// The likeliest is first. The row must [change its object](changes_object).
+/// Lists the texts that may decide the change of a row, the likeliest first. The row must [change
+/// its object](changes_object).
 pub(super) fn search_sources(stack: &Stack, row: RowId, files: FileLookup) -> Vec<ChangeSource> {
     let (address, change) = (stack.rows[row].planned_address(), &stack.rows[row].change);
     let Some(tree) = &stack.tree else {
@@ -104,7 +119,7 @@ pub(super) fn search_sources(stack: &Stack, row: RowId, files: FileLookup) -> Ve
     sources
 }
 
-/// See [`SourceLocator::headers`].
+/// Lists the `source` of the unit and the headers of the module calls that lead to an address.
 fn list_headers(stack: &Stack, address: &Address) -> Vec<Location> {
     let unit = stack.unit.iter().filter(|unit| unit.source.is_some());
     let mut headers = Vec::from_iter(unit.map(|unit| unit.location.clone()));
@@ -190,7 +205,8 @@ impl<'a> ChangeSearch<'a> {
         Vec::from_iter(input.map(ChangeSource::possible))
     }
 
-    /// `has_siblings` says that the state has other instances of the block, so that only the key is new.
+    /// Locates the text that adds an instance to a block. `has_siblings` says that the state has
+    /// other instances of the block, so that only the key is new.
     fn explain_new_instance(
         &self,
         block: &BlockInstance,
@@ -206,6 +222,8 @@ impl<'a> ChangeSearch<'a> {
         self.explain_presence(block, depth, false)
     }
 
+    /// Finds the text that takes a recorded instance from its block, or from a module call above
+    /// it.
     fn explain_exclusion(&self) -> Option<ChangeSource> {
         let steps = self.address.module.steps();
         for (depth, call) in self.calls().iter().enumerate() {
@@ -272,7 +290,8 @@ impl<'a> ChangeSearch<'a> {
             })
     }
 
-    /// For an argument whose recorded text is not stored.
+    /// Finds the source of a new value for an argument whose recorded text is stored only as a
+    /// digest.
     fn compare_digests(&self, path: &str, record: &StateRow) -> Option<ChangeSource> {
         let mut arguments = record.compared_arguments();
         let (argument, recorded) = arguments.find(|(argument, _)| argument.path == path)?;
@@ -318,6 +337,7 @@ impl<'a> ChangeSearch<'a> {
         ))
     }
 
+    /// Finds the text that gives an argument another name than the recorded one.
     fn compare_name(&self, argument: &str, old_name: &str) -> Option<ChangeSource> {
         let evaluate = |evaluation: &Evaluation| match evaluation.resource_at(self.address) {
             Some(resource) => evaluation.argument_at(&resource, argument),
@@ -362,7 +382,8 @@ impl<'a> ChangeSearch<'a> {
         Some(ChangeSource::confirmed_if(is_confirmed, location))
     }
 
-    /// If a variable or a local still has the recorded value, the block may have switched to another.
+    /// Whether a variable or a local still has the recorded value. The block may then have switched
+    /// to another one.
     fn has_symbol_with(&self, is_recorded: impl Fn(&Value) -> bool) -> bool {
         let (evaluation, instance) = (self.evaluation, self.resource.module_instance);
         let module = self.stack.node_module(evaluation.module_node(instance));

@@ -1,6 +1,13 @@
 //! Finds the modules of a stack whose values an edit of its code can change.
 //!
-//! A shared module has hundreds of callers. Only its outputs lead to their other resources.
+//! ```hcl
+//! # modules/queue
+//! resource "aws_sqs_queue" "this" { delay_seconds = 10 }  # It was 0.
+//! output "arn" { value = aws_sqs_queue.this.arn }
+//! ```
+//!
+//! A shared module has hundreds of callers. Only its outputs lead to their other resources. Here
+//! the output stays the same, so those resources need no comparison.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,8 +18,8 @@ use crate::evaluation::{BlockInstance, Repetition};
 
 use super::argument_digests::Digester;
 
-/// The edited nodes of the new tree, with those below them. `None` if the edit can reach all nodes. Both
-/// versions must have the same variables and data files.
+/// The edited nodes of the new tree, with those below them. `None` if the edit can reach all nodes.
+/// Both versions must have the same variables and data files.
 pub(super) fn find_reached_nodes(old: &Digester, new: &Digester) -> Option<BTreeSet<NodeId>> {
     let trees = [old, new].map(|it| it.evaluation.tree);
     let (old_nodes, nodes) = (
@@ -44,7 +51,8 @@ fn list_edited_nodes(tree: &ModuleTree, other: &ModuleTree) -> BTreeSet<NodeId> 
         .collect()
 }
 
-/// By module instance and name. `None` if the instances of a node are unknown.
+/// Digests the outputs of some module nodes, by module instance and name. Returns `None` if the
+/// instances of a node are unknown.
 fn digest_outputs<'a>(
     digester: &Digester<'a>,
     nodes: &BTreeSet<NodeId>,

@@ -1,5 +1,12 @@
 //! Finds the row with which a chain of removals starts. A subnet **follows** its VPC, because a new
 //! VPC needs new subnets. The VPC is their **leader**.
+//!
+//! ```hcl
+//! resource "aws_vpc" "main" { cidr_block = "10.1.0.0/16" }  # It was "10.0.0.0/16".
+//! resource "aws_subnet" "a" { vpc_id = aws_vpc.main.id }
+//! ```
+//!
+//! If another stack needs the subnet, the edit that harms it is in the block of the VPC.
 
 use gantrycd_identity::replacement::Trait;
 use gantrycd_identity::template::split_path;
@@ -15,7 +22,8 @@ const MAX_CHAIN: usize = 16;
 /// The ids of the objects that the next apply destroys or replaces.
 struct RemovedIds(FxHashMap<IdHash, RowId>);
 
-/// The row itself if its change follows no other.
+/// Finds the first row in the chain of removals that leads to a row. That is the row itself if its
+/// change follows no other.
 pub fn find_leader(stack: &Stack, row: RowId) -> RowId {
     let mut chain = vec![row];
     while chain.len() < MAX_CHAIN

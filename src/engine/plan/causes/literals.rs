@@ -1,4 +1,13 @@
 //! Finds the literals to edit so that an argument evaluates to a given text.
+//!
+//! ```hcl
+//! locals { prefix = "store" }
+//!
+//! # The state has the table "shop-orders".
+//! resource "aws_dynamodb_table" "orders" { name = "${local.prefix}-orders" }
+//! ```
+//!
+//! To get the recorded name back, `store` must become `shop`. No edit of `-orders` gives that name.
 
 use gantrycd_identity::Address;
 use gantrycd_language::eval::Location;
@@ -12,7 +21,7 @@ const MAX_VISITS: usize = 256;
 
 /// A new text for a literal, or for a part of a template between its interpolations.
 pub struct LiteralEdit {
-    /// Without the quotes.
+    /// The location of the text, without the quotes.
     pub location: Location,
     pub old_text: String,
     pub new_text: String,
@@ -43,7 +52,8 @@ pub fn literal_edits(
     edits.unwrap_or_default()
 }
 
-/// Each edit alone gives the argument the wanted text. It may change other values too.
+/// Lists the edits of literals of which each alone gives an argument the wanted text. An edit may
+/// change other values too.
 pub(crate) fn find_literal_edits(
     evaluation: &Evaluation,
     resource: &BlockInstance,

@@ -1,4 +1,15 @@
 //! Finds the text that gives an output another shape or value.
+//!
+//! ```hcl
+//! locals { teams = ["shop"] }  # It also had "billing".
+//!
+//! output "prefixes" {
+//!   value = { for team in local.teams : team => "/teams/${team}" }
+//! }
+//! ```
+//!
+//! A stack that reads `prefixes["billing"]` fails after the next apply. The cause is `teams`, and
+//! not the `output` block.
 
 use gantrycd_base::text::KeyHash;
 use gantrycd_identity::InstanceKey;

@@ -1,4 +1,18 @@
 //! Chooses the text that stands for the suspects of a change.
+//!
+//! A suspect is a value whose edit would undo the change.
+//!
+//! ```hcl
+//! # The module has `count = var.is_live || var.has_backup ? 1 : 0`, and loses that instance.
+//! module "db" {
+//!   source     = "../modules/db"
+//!   is_live    = false
+//!   has_backup = false
+//! }
+//! ```
+//!
+//! Both arguments are suspects, so the header of the call stands for them. A single suspect stands
+//! for itself.
 
 use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::{is_editable, is_module_file};
@@ -52,14 +66,14 @@ impl ChangeSource {
 pub(super) struct SourceLocator<'a> {
     /// The resource or the output that changes.
     pub(super) block: &'a MergedBlock,
-    /// The texts that name the modules on the way to it: the `source` of the unit, then the headers of
-    /// the calls.
+    /// The texts that name the modules on the way to it: the `source` of the unit, then the headers
+    /// of the calls.
     pub(super) headers: &'a [Location],
 }
 
 impl SourceLocator<'_> {
-    /// The text of the only suspect outside of the module, or else the header of a call. Without such
-    /// suspects, it is the only local or default that is one.
+    /// The text of the only suspect outside of the module, or else the header of a call. Without
+    /// such suspects, it is the only local or default that is one.
     pub(super) fn locate(&self, suspects: &[Suspect]) -> Option<Location> {
         let (mut outside, mut in_module, mut headers) = (Vec::new(), Vec::new(), Vec::new());
         for Suspect { text, .. } in suspects {
@@ -101,7 +115,8 @@ impl SourceLocator<'_> {
         location.path == block.file.path && block.block().span.contains(location.span)
     }
 
-    /// Whether an argument only passes on a variable or a local, and the location is not just a header.
+    /// Whether an argument only passes on a variable or a local, and the location is not just a
+    /// header.
     pub(super) fn is_passed_on(&self, argument: &str, location: &Location) -> bool {
         let argument = self.block.attribute(argument);
         argument.is_some_and(|it| is_plain_reference(&it.value)) && !self.headers.contains(location)

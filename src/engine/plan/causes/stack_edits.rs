@@ -1,4 +1,14 @@
-//! Lists the resources and outputs that a change edits: by a real plan, or else by an older revision.
+//! Lists the resources and outputs that a change edits: by a real plan, or else by an older
+//! revision.
+//!
+//! ```hcl
+//! locals { timeout = 60 }  # It was 30.
+//!
+//! resource "aws_sqs_queue" "jobs" { visibility_timeout_seconds = local.timeout }
+//! ```
+//!
+//! A diff of the text shows only the local. The values of both revisions show an update of
+//! `visibility_timeout_seconds` in `aws_sqs_queue.jobs`.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -83,7 +93,8 @@ impl StackEdits {
         }
     }
 
-    /// Comparing arguments is slow. So after the first edited resource, only the wanted ones follow.
+    /// Lists the edits between two versions of a stack. Comparing arguments is slow. So after the
+    /// first edited resource, only the wanted ones follow.
     pub fn between(
         old: &OlderStack,
         new: &Stack,
@@ -164,8 +175,8 @@ impl StackEdits {
     }
 }
 
-/// The variables of both versions. One that only becomes unknown, as after a new workflow, is unknown in
-/// both, because that is no edit. The coverage reports it.
+/// The variables of both versions. One that only becomes unknown, as after a new workflow, is
+/// unknown in both, because that is no edit. The coverage reports it.
 fn hide_lost_values<'a>(
     old: &'a StackContext,
     new: &'a StackContext,

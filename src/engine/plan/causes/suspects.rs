@@ -1,7 +1,15 @@
 //! Finds the values whose edit would undo a change, by evaluating the stack with other values.
 //!
-//! Take `bucket = local.names[var.env]`. If `env = "prod"` gives the recorded name, then `env` is a
-//! **suspect**. The evaluator does the work, so this holds for any condition, lookup or function.
+//! ```hcl
+//! variable "env" { default = "test" }
+//! locals { names = { prod = "shop-logs", test = "scratch" } }
+//!
+//! # The state has the bucket "shop-logs".
+//! resource "aws_s3_bucket" "logs" { bucket = local.names[var.env] }
+//! ```
+//!
+//! `env = "prod"` gives the recorded name, so `env` is a **suspect**. The evaluator does the work,
+//! so this holds for any condition, lookup or function.
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
@@ -37,7 +45,8 @@ pub(super) enum SuspectText {
     Written(Location),
     /// A default counts, because the call or the unit with this header sets no value.
     Omitted(Location),
-    /// An expression computes or selects the value. It has the header of its call, if that is known.
+    /// An expression computes or selects the value. It has the header of its call, if that is
+    /// known.
     Computed(Option<Location>),
 }
 
@@ -116,7 +125,8 @@ impl<'a> SuspectSearch<'a> {
         }
     }
 
-    /// `arguments` are the expressions that decide the fact.
+    /// Tries other values for each variable and local that the recorded fact needs. `arguments` are
+    /// the expressions that decide the fact.
     pub(super) fn find_suspects(&self, arguments: &[Argument]) -> Vec<Suspect> {
         let symbols = self.list_symbols();
         let texts = self.collect_choices(arguments, &symbols);
@@ -152,7 +162,8 @@ impl<'a> SuspectSearch<'a> {
         })
     }
 
-    /// Sorted, so that the limit of trials always has the same effect.
+    /// Lists the variables and locals that the fact needs. They are sorted, so that the limit of
+    /// trials always has the same effect.
     fn list_symbols(&self) -> Vec<ReadSymbol> {
         let cache = self.evaluation.symbol_values.borrow();
         let mut symbols = Vec::from_iter(cache.iter().filter_map(|((instance, symbol), value)| {
@@ -210,6 +221,7 @@ impl<'a> SuspectSearch<'a> {
         Some((self.evaluate_fact)(&trial))
     }
 
+    /// Tries other values for one element of a variable or a local, to see whether it is a suspect.
     fn try_element(
         &self,
         read: &ReadSymbol,
@@ -254,7 +266,8 @@ impl<'a> SuspectSearch<'a> {
         Some(Suspect { text, fit })
     }
 
-    /// A deleted element has no text. So a collection is a suspect if the instances depend on it.
+    /// Tests a whole collection. A deleted element has no text. So a collection is a suspect if the
+    /// instances depend on it.
     fn try_collection(&self, read: &ReadSymbol) -> Option<Suspect> {
         let may_have_elements = read.value.is_collection() || read.value.is_null();
         if !may_have_elements
@@ -278,7 +291,8 @@ impl<'a> SuspectSearch<'a> {
         Some(Suspect { text, fit })
     }
 
-    /// `None` if the collection is computed from others.
+    /// Locates the name of the argument, input or local that lists the elements of a collection.
+    /// Returns `None` if the collection is computed from others.
     fn find_collection_name(&self, read: &ReadSymbol) -> Option<Location> {
         let inside = match (self.definition(read), &read.symbol) {
             (Some(argument), _) if lists_elements(&argument.value) => {
@@ -290,7 +304,8 @@ impl<'a> SuspectSearch<'a> {
                 if let Some(input) = inputs.find(|input| *input.key == **name) {
                     return input.key_location.clone();
                 }
-                // The conversion to the type of the variable drops the origin of an empty collection.
+                // The conversion to the type of the variable drops the origin of an empty
+                // collection.
                 let given = self.evaluation.inputs.input(name);
                 given
                     .as_ref()
@@ -334,8 +349,9 @@ impl<'a> SuspectSearch<'a> {
         }
     }
 
-    /// A literal is not the edit if its argument still has the old text, as in
-    /// `local.is_live ? "shop" : "test"`. The edit has then selected another literal.
+    /// Decides whether the user may have edited a literal. A literal is not the edit if its
+    /// argument still has the old text, as in `local.is_live ? "shop" : "test"`. The edit has then
+    /// selected another literal.
     fn judge_text(&self, location: Location, old_text: Option<&str>) -> SuspectText {
         let Some(file) = (self.files)(&location.path) else {
             return SuspectText::Computed(None);

@@ -51,7 +51,8 @@ impl KnownTexts {
     }
 }
 
-/// A module may build a name from any of its inputs.
+/// Whether an argument may decide which objects a block has. A module may build a name from any of
+/// its inputs.
 fn selects_objects(block: &MergedBlock, argument: &str) -> bool {
     match block.base().resource() {
         Some((_, resource_type, _)) => is_plain_name(resource_type, argument),

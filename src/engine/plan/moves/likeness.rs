@@ -1,4 +1,13 @@
 //! Compares recorded objects with new resources, and pairs those that fit best.
+//!
+//! ```hcl
+//! # The state has aws_subnet.a with the range 10.0.1.0/24, and its block is gone.
+//! resource "aws_subnet" "public" { cidr_block = "10.0.1.0/24" }
+//! resource "aws_subnet" "private" { cidr_block = "10.0.2.0/24" }
+//! ```
+//!
+//! A new subnet has no id yet, so its arguments decide. `public` has the recorded range, which few
+//! objects share. `private` certainly is another subnet.
 
 use gantrycd_base::limits::Limit;
 use gantrycd_identity::mention::{NameForm, OwnName};
@@ -13,7 +22,7 @@ use ipnet::IpNet;
 use crate::evaluation::Evaluations;
 use crate::predict::{NameProof, compare_id};
 
-/// The signs that a new resource or module instance is an old one. A greater value fits better.
+/// The evidence that a new resource or module instance is an old one. A greater value fits better.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Likeness {
     /// Whether an argument has the recorded name of the object.
@@ -48,7 +57,7 @@ impl Likeness {
         self.is_named || self.has_rare_value
     }
 
-    /// Adds the signs that the arguments of a resource give.
+    /// Adds the evidence that the arguments of a resource give.
     pub(super) fn add(&mut self, other: Self) {
         self.is_named |= other.is_named;
         self.has_rare_value |= other.has_rare_value;
@@ -57,7 +66,8 @@ impl Likeness {
     }
 }
 
-/// `None` if an argument of the new resource certainly differs from the recorded one.
+/// Rates how well the arguments of a new resource fit a recorded object. Returns `None` if an
+/// argument certainly differs from the recorded one.
 pub(super) fn compare_arguments(
     evaluations: &Evaluations,
     row: &StateRow,

@@ -1,4 +1,7 @@
 //! An object that one stack gives up, and that another stack starts to declare.
+//!
+//! For a bucket whose block is cut and pasted, these types say whether the old stack destroys it,
+//! whether the new one has an `import` block, and which data is at risk.
 
 use gantrycd_identity::{Address, ImportRefusal, OnConflict};
 use gantrycd_inputs::project::RowId;

@@ -1,4 +1,14 @@
 //! Pairs the objects that one stack gives up with the new resources of another stack.
+//!
+//! ```hcl
+//! # The user cuts both blocks from app, and pastes them into storage.
+//! resource "aws_s3_bucket" "logs" { bucket = "logs" }
+//! resource "aws_kms_key" "logs" { enable_key_rotation = true }
+//! ```
+//!
+//! The strongest evidence is tried first. The old and the new bucket share a sign: the hash of
+//! their id. The cloud generates the id of the key, so its address pairs it. Rare values, equal
+//! texts and moved neighbours pair the remaining objects.
 
 mod comparison;
 mod instances;
@@ -171,7 +181,7 @@ fn explain_unknown_instance(
     Some(Doubt::for_unread_call(stack, caller, call))
 }
 
-/// `random_id.suffix`, without modules and keys.
+/// Formats the block of an address without modules and keys, as in `random_id.suffix`.
 fn block_name(address: &Address) -> String {
     format!("{}.{}", address.resource_type, address.name)
 }
@@ -182,7 +192,7 @@ impl MoveSearch<'_, '_, '_> {
         self.found.insert(object.old_row, object);
     }
 
-    /// Returns whether the new resource is free, and can be the object.
+    /// Pairs a row with a new resource that is free and can be its object. Returns whether it did.
     fn try_pair(&mut self, row: RowId, address: &Address, sign: Option<MoveSign>) -> bool {
         if !self.free.contains_key(address) {
             return false;
@@ -224,7 +234,8 @@ impl MoveSearch<'_, '_, '_> {
         }
     }
 
-    /// Returns the rows whose address stands for another object in the new stack.
+    /// Pairs the rows with the new resources that have their address. Returns the rows whose
+    /// address stands for another object in the new stack.
     fn pair_by_address(&mut self) -> Vec<RowId> {
         let has_unread_calls = !self.new.new_unread_calls().is_empty();
         let may_be_declared = |row: &RowId| {
@@ -243,7 +254,8 @@ impl MoveSearch<'_, '_, '_> {
         refuted
     }
 
-    /// Pairs the remaining rows with their targets, if the instances or the module there are unknown.
+    /// Pairs the remaining rows with their targets, if the instances or the module there are
+    /// unknown.
     fn pair_unknown_instances(
         &mut self,
         targets: &[(RowId, Address)],
@@ -268,8 +280,8 @@ impl MoveSearch<'_, '_, '_> {
         }
     }
 
-    /// If the new VPC has another range, its route tables are new too, although nothing in their own
-    /// blocks shows that.
+    /// Drops the uncertain pairs that use an object which does not move. If the new VPC has another
+    /// range, its route tables are new too, although nothing in their own blocks shows that.
     fn drop_contents_of(&mut self, mut refuted: Vec<RowId>) {
         while !refuted.is_empty() {
             let records = refuted.drain(..).filter_map(|row| self.old.record(row));
@@ -291,7 +303,8 @@ impl MoveSearch<'_, '_, '_> {
         }
     }
 
-    /// If a table goes from `module.db` to `module.orders`, so does the key beside it.
+    /// Pairs the remaining rows of a module from which an object has moved. If a table goes from
+    /// `module.db` to `module.orders`, so does the key beside it.
     fn pair_in_renamed_calls(&mut self) {
         let modules = self.found.values().map(|object| {
             let old = self.old.rows[object.old_row].planned_address();

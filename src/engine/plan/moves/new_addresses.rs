@@ -1,4 +1,13 @@
 //! Finds the resources and module calls that the user renamed without a `moved` block.
+//!
+//! ```hcl
+//! module "orders" {  # It was "db".
+//!   source = "../modules/db"
+//! }
+//! ```
+//!
+//! Terraform destroys all objects in `module.db`, and creates them again in `module.orders`. The
+//! result has the `from` and the `to` of the `moved` block that prevents this.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
@@ -25,7 +34,7 @@ struct AddressSearch<'a> {
     namesakes: FxHashMap<RowId, &'a Address>,
 }
 
-/// A destroyed row without an entry is not created again.
+/// The new address of each destroyed row. A destroyed row without an entry is not created again.
 pub type NewAddresses = BTreeMap<RowId, NewAddress>;
 
 /// The new address of a resource whose old one is gone.
@@ -131,8 +140,8 @@ fn created_resources(
     created
 }
 
-/// The destroyed rows whose slot a new resource of another type cannot fill while their object exists.
-/// Neither a `moved` block nor a `removed` block alone lets that apply succeed.
+/// The destroyed rows whose slot a new resource of another type cannot fill while their object
+/// exists. Neither a `moved` block nor a `removed` block alone lets that apply succeed.
 fn find_retyped_rows(stack: &Stack) -> impl Iterator<Item = RowId> {
     let slots = |action| {
         let uses = stack.overlap_uses.iter();
@@ -239,7 +248,8 @@ impl AddressSearch<'_> {
         (Vec::from_iter(gone), Vec::from_iter(new))
     }
 
-    /// `None` unless the new module instance declares each row of the old one again.
+    /// Rates how well a new module instance fits an old one. Returns `None` unless it declares each
+    /// row of the old one again.
     fn compare_modules(
         &self,
         old: &ModulePath,
@@ -321,7 +331,8 @@ impl AddressSearch<'_> {
         }
     }
 
-    /// `None` if the new resource certainly is another object.
+    /// Rates how well a new resource fits a destroyed row. Returns `None` if it certainly is
+    /// another object.
     fn compare_resources(&self, row: RowId, new: &Address) -> Option<Likeness> {
         let old = self.old_address(row);
         let mut likeness = Likeness::from_addresses(old.name == new.name, old.key == new.key);

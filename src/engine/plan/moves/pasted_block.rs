@@ -1,4 +1,7 @@
 //! A block that one change deletes from one stack, and a like one that it adds to another.
+//!
+//! The pair translates addresses: if `module "db"` is pasted as `module "orders"`, then
+//! `module.db.aws_kms_key.main` becomes `module.orders.aws_kms_key.main`.
 
 use gantrycd_identity::Address;
 
@@ -20,19 +23,21 @@ pub struct PastedBlock {
 pub enum BlockLikeness {
     /// They have the same labels, but another description or name tag.
     OtherDescription,
-    /// They are equal, but so are many unrelated blocks. That counts only beside another moved object.
+    /// They are equal, but so are many unrelated blocks. That counts only beside another moved
+    /// object.
     Common,
     /// The new one has an `import` block, and no state shows the id of the old object.
     Imported,
     /// They are equal, or have one description, or have the same labels in two stacks that merge.
     Likely,
-    /// They are equal, and have the same labels or a text of their own. Even another name is a paste.
+    /// They are equal, and have the same labels or a text of their own. Even another name is a
+    /// paste.
     Same,
 }
 
 impl PastedBlock {
-    /// The address that a resource of the old stack has in the new one, if its keys stay. `None` if it
-    /// is not in this block.
+    /// The address that a resource of the old stack has in the new one, if its keys stay. `None` if
+    /// it is not in this block.
     pub fn find_new_address(&self, address: &Address) -> Option<Address> {
         replace_labels(address, &self.old, &self.new)
     }
@@ -41,7 +46,7 @@ impl PastedBlock {
         replace_labels(address, &self.new, &self.old)
     }
 
-    /// Whether it declares a resource of the new stack.
+    /// Whether the new block declares a resource of the new stack.
     pub(super) fn declares(&self, address: &Address) -> bool {
         strip_labels(address, &self.new).is_some()
     }

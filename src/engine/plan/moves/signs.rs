@@ -1,7 +1,16 @@
 //! Hashes that an old and a new resource share if an object moves between their stacks.
 //!
-//! The outline of each stack has its signs, so only two stacks with a common sign are planned and
-//! compared.
+//! ```hcl
+//! # The state of app has the role "ci", but its block is gone. The stack iam gets:
+//! import {
+//!   to = aws_iam_role.pipeline
+//!   id = "ci"
+//! }
+//! ```
+//!
+//! Such a hash is a sign. Here the hash of the type and the import id is a leaving sign of `app`,
+//! and an arriving sign of `iam`. The outline of each stack has its signs, so only two stacks with
+//! a common sign are planned and compared.
 
 use std::collections::BTreeSet;
 use std::hash::{BuildHasher, Hash};
@@ -16,10 +25,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::{Action, IdentityAfter, Stack, UniqueName, overlap_uses_of_row};
 
-/// The strongest kind comes first.
+/// The hash of a property that a moved object keeps. The strongest kind comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum MoveSign {
-    /// An identity, a short id or a slot.
+    /// An identity, a short id, or a slot: a name or a setting that only one resource can have.
     Id(u64),
     /// The `id` of an `import` block, which mostly lacks the account.
     ImportId(u64),
@@ -42,7 +51,8 @@ fn hash(value: impl Hash) -> u64 {
     FxBuildHasher.hash_one(value)
 }
 
-/// `kubernetes_namespace_v1` has the objects of `kubernetes_namespace`.
+/// The resource type without its version. `kubernetes_namespace_v1` has the objects of
+/// `kubernetes_namespace`.
 fn unversioned_type(address: &Address) -> &str {
     match address.resource_type.rsplit_once("_v") {
         Some((name, version)) if version.parse::<u8>().is_ok() => name,
@@ -64,7 +74,8 @@ impl MoveSign {
         Self::ImportId(hash((unversioned_type(address), id)))
     }
 
-    /// `labels` are those of the module calls above the block, and then its own.
+    /// Builds the sign of a block. `labels` are those of the module calls above the block, and then
+    /// its own.
     fn for_labels<'a>(labels: impl Iterator<Item = &'a str>) -> Self {
         Self::Block(labels.fold(0, |outer, label| hash((outer, label))))
     }

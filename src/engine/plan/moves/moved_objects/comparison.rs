@@ -1,4 +1,13 @@
 //! Decides whether one new resource can be one object of another stack.
+//!
+//! ```hcl
+//! # app destroys the queue "jobs" in eu-west-1. The stack worker gets its block:
+//! provider "aws" { region = "us-east-1" }
+//! resource "aws_sqs_queue" "jobs" { name = "jobs" }
+//! ```
+//!
+//! The address and the name fit, but a queue in another region is another object. Another account,
+//! realm or id also speaks against a move.
 
 use std::sync::Arc;
 
@@ -27,7 +36,9 @@ use crate::predict::{
 };
 
 impl MoveSearch<'_, '_, '_> {
-    /// `sign` is the one that both have. `None` if the new resource certainly is another object.
+    /// Describes the move of a row to a new resource, with its evidence. `sign` is the hash of an
+    /// id, a name or an address that both have. Returns `None` if the new resource certainly is
+    /// another object.
     pub(super) fn compare(
         &self,
         row: RowId,
@@ -66,8 +77,8 @@ impl MoveSearch<'_, '_, '_> {
                 }
             }
         };
-        // An ignore comment says that this is another object, as on a second emulator. Elsewhere, it must
-        // not hide that the old stack destroys its own.
+        // An ignore comment says that this is another object, as on a second emulator. Elsewhere,
+        // it must not hide that the old stack destroys its own.
         let is_other_object = self.new.is_ignored(new_block)
             && (self.new.uses_emulator || self.old.rows[row].change.action == Action::Forget);
         if !has_id && placement.contains(&PlacementMatch::Unlikely) || is_other_object {
@@ -79,7 +90,7 @@ impl MoveSearch<'_, '_, '_> {
         })
     }
 
-    /// A row and a new resource as one object. [`Self::add_harm`] completes it.
+    /// Describes a row and a new resource as one object. [`Self::add_harm`] completes it.
     pub(super) fn describe_pair(
         &self,
         row: RowId,
@@ -132,8 +143,8 @@ impl MoveSearch<'_, '_, '_> {
         object
     }
 
-    /// Whether the new block can stand for the object, whatever name it gives: it ignores its name, or
-    /// is only known in the workspace `default`.
+    /// Whether the new block can stand for the object, whatever name it gives: it ignores its name,
+    /// or is only known in the workspace `default`.
     fn is_name_open(&self, recorded: &StateRow, address: &Address) -> bool {
         if self.new.awaits_workspace_of(self.old) {
             return true;
@@ -148,7 +159,7 @@ impl MoveSearch<'_, '_, '_> {
                 .all(|it| self.new.resource(id).may_ignore_path(it.argument))
     }
 
-    /// Whether their servers or their ids are known, and differ.
+    /// Whether the servers or the ids of an old and a new row are known, and differ.
     fn has_different_id(&self, row: RowId, new_row: Option<RowId>) -> bool {
         let Some(new_row) = new_row else {
             return false;
@@ -182,7 +193,8 @@ impl MoveSearch<'_, '_, '_> {
         })
     }
 
-    /// Whether the new resource is in another realm, or has another slot or parent.
+    /// Whether the new resource is in another realm, or has another slot or parent. A slot is a
+    /// name or a setting that only one resource can have, such as the policy of a bucket.
     fn has_other_keys(&self, row: RowId, new_row: Option<RowId>) -> bool {
         let realm = self.old.rows[row]
             .recorded_claim()

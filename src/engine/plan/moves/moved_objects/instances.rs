@@ -1,4 +1,15 @@
 //! Pairs the instances of an old block with those of a new one, also if `count` became `for_each`.
+//!
+//! ```hcl
+//! # In the old stack, the block had `count = 2`.
+//! resource "aws_ebs_volume" "data" {
+//!   for_each = toset(["0", "1"])
+//!   size     = 100
+//! }
+//! ```
+//!
+//! `data[0]` becomes `data["0"]`. With the keys `a` and `b`, either volume would fit either key.
+//! Such a pair is only a guess, so the fix writes no import for it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::discriminant;
@@ -14,8 +25,9 @@ use super::MoveSearch;
 use super::loss::find_loss;
 
 impl MoveSearch<'_, '_, '_> {
-    /// `targets` has each row with an address of its new block. Returns the rows for which `compare`
-    /// refutes the instance with their keys.
+    /// Pairs rows with the instances of their new blocks: by their keys, or else by a guess.
+    /// `targets` has each row with an address of its new block. Returns the rows for which
+    /// `compare` refutes the instance with their keys.
     pub(super) fn pair_instances(
         &mut self,
         targets: &[(RowId, Address)],
@@ -103,7 +115,7 @@ fn list_keys(address: &Address) -> impl Iterator<Item = &InstanceKey> {
     calls.chain([&address.key]).flatten()
 }
 
-/// `[0]` and `["0"]` have one spelling.
+/// Lists the keys of an address as texts, so that `[0]` and `["0"]` are equal.
 fn spell_keys(address: &Address) -> Vec<String> {
     let spell = |key: &InstanceKey| match key {
         InstanceKey::Index(index) => index.to_string(),

@@ -1,4 +1,15 @@
 //! Decides whether a new object lacks something that the old one has.
+//!
+//! ```hcl
+//! resource "aws_ssm_parameter" "token" {
+//!   name  = "/app/token"
+//!   value = "change-me"
+//!   lifecycle { ignore_changes = [value] }
+//! }
+//! ```
+//!
+//! The real token was set by hand, so a move that creates the parameter again loses it. Other types
+//! lose their data, their messages or their credentials.
 
 use gantrycd_identity::mention::has_objects;
 use gantrycd_identity::{Address, ImportEffects, OnConflict, ResourceType, TagScheme};
@@ -10,7 +21,8 @@ use crate::predict::on_conflict;
 /// The ending of the arguments whose value is in no state.
 const WRITE_ONLY_ENDING: &str = "_wo";
 
-/// `None` if the block at an address describes its whole object.
+/// Finds the part of an object that is lost if it is created again. Returns `None` if the block at
+/// the address describes its whole object.
 pub(super) fn find_loss(evaluations: &Evaluations, address: &Address) -> Option<Loss> {
     let known = ResourceType::find(&address.resource_type);
     if known.is_irreplaceable() {

@@ -1,4 +1,15 @@
 //! Pairs the resources of a deleted stack that has no state with those of another stack.
+//!
+//! ```hcl
+//! # The change deletes the stack ci, which had this block.
+//! resource "aws_iam_role" "runner" { name = "${local.env}-runner" }
+//!
+//! # platform gets this one.
+//! resource "aws_iam_role" "runner" { name = "prod-runner" }
+//! ```
+//!
+//! No state shows the old role, so both configurations are evaluated. If `local.env` was `prod`,
+//! the blocks have one object, and `platform` needs an `import` block.
 
 use crate::moves::deployment::KnownTexts;
 use gantrycd_identity::mention::OwnName;
@@ -26,7 +37,8 @@ pub struct MergedObject {
     pub lacks_import: bool,
 }
 
-/// Leaves out the resources whose names or places are known to differ.
+/// Pairs the resources in the pasted blocks. It leaves out those whose names, accounts or regions
+/// are known to differ.
 pub fn merged_objects(old: &Stack, new: &Stack, pasted: &[PastedBlock]) -> Vec<MergedObject> {
     let found = with_evaluations(old, |old| {
         with_evaluations(new, |own| pair_resources(old, own, new, pasted))

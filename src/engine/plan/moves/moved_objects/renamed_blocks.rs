@@ -1,4 +1,15 @@
 //! Pairs the objects whose block has another label in the new stack, or gives them another name.
+//!
+//! ```hcl
+//! # app: the user deletes this block.
+//! resource "aws_vpc" "this" { cidr_block = "10.8.0.0/16" }
+//!
+//! # network: the user adds this block.
+//! resource "aws_vpc" "shared" { cidr_block = "10.8.0.0/16" }
+//! ```
+//!
+//! Neither an id nor an address links the two. A rare value does, such as this range, or the equal
+//! text of the block in an older revision.
 
 use std::collections::BTreeMap;
 
@@ -13,8 +24,9 @@ use super::MoveSearch;
 use super::loss::find_loss;
 
 impl MoveSearch<'_, '_, '_> {
-    /// Pairs the resources in the blocks that an older revision shows as cut and pasted. Returns the
-    /// rows whose block gives another object in the new stack. `pasted` has the likest blocks first.
+    /// Pairs the resources in the blocks that an older revision shows as cut and pasted. Returns
+    /// the rows whose block gives another object in the new stack. `pasted` has the likest blocks
+    /// first.
     pub(super) fn pair_pasted_blocks(&mut self, pasted: &[PastedBlock]) -> Vec<RowId> {
         // Most rows are paired by now, and a split can have thousands of blocks.
         let (unpaired, mut refuted) = (self.unpaired_rows(), Vec::new());
@@ -44,7 +56,8 @@ impl MoveSearch<'_, '_, '_> {
         refuted
     }
 
-    /// Labels such as `this` are too common to outweigh another description.
+    /// Weakens the pairs in a block that only their address supports. Labels such as `this` are too
+    /// common to outweigh another description.
     fn doubt_addresses_in(&mut self, block: &PastedBlock) {
         for object in self.found.values_mut() {
             if object.evidence == MoveEvidence::Address && block.declares(&object.new_address) {
@@ -85,7 +98,8 @@ impl MoveSearch<'_, '_, '_> {
     }
 
     /// Pairs the resources that have a value which few objects share: the name, the prefix of the
-    /// name, or a range of addresses. The state has too few of the other values to tell objects apart.
+    /// name, or a range of addresses. The state has too few of the other values to tell objects
+    /// apart.
     pub(super) fn pair_by_values(&mut self) {
         let rows = self.unpaired_rows();
         for (row, address, likeness) in self.pair_by_type(rows, |it| it.is_distinct()) {
@@ -111,7 +125,7 @@ impl MoveSearch<'_, '_, '_> {
         }
     }
 
-    /// Each row with the free resource of its type that fits it better than all others do.
+    /// Pairs each row with the free resource of its type that fits it better than all others do.
     fn pair_by_type(
         &self,
         rows: impl IntoIterator<Item = RowId>,
