@@ -1,4 +1,15 @@
 //! Which outputs does a stack read from other states, and how do its own outputs change?
+//!
+//! ```hcl
+//! # network: before the edit, the output had the name `vpc_id`.
+//! output "main_vpc_id" { value = aws_vpc.main.id }
+//!
+//! # app
+//! resource "aws_subnet" "a" { vpc_id = data.terraform_remote_state.network.outputs.vpc_id }
+//! ```
+//!
+//! The apply of `network`, the *owner*, succeeds. Afterwards each plan of `app`, the *reader*,
+//! fails.
 
 mod addresses;
 mod blame;

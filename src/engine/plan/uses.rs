@@ -1,4 +1,15 @@
 //! Which objects of other stacks does a stack need, and does it still need them after its apply?
+//!
+//! ```hcl
+//! # network: the new range replaces the subnet.
+//! resource "aws_subnet" "a" { cidr_block = "10.0.2.0/24" }
+//!
+//! # app: this is the id of the old subnet.
+//! resource "aws_lb" "web" { subnets = ["subnet-0a1b2c3d4e5f60718"] }
+//! ```
+//!
+//! The plan of `network` does not show the load balancer. This module collects the ids and names
+//! that each stack owns, loses and has in its attributes, so that the stacks can be compared.
 
 mod argument_contents;
 mod backend_uses;

@@ -1,5 +1,15 @@
 //! Finds the outputs of a stack that have the address of a cluster or a server.
 //!
+//! ```hcl
+//! # cluster
+//! output "endpoint" { value = aws_eks_cluster.main.endpoint }
+//!
+//! # app
+//! provider "kubernetes" { host = data.terraform_remote_state.cluster.outputs.endpoint }
+//! ```
+//!
+//! The output shows which cluster contains the Kubernetes objects of `app`.
+//!
 //! This needs neither its plan nor another stack. So all stacks can still be planned in any order.
 
 use std::sync::Arc;

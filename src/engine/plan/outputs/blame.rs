@@ -1,8 +1,19 @@
 //! Finds the changed outputs that cause each failure of a reader.
 //!
-//! Each question needs a run of the whole reader. With many changes, those that lack a selected key are
-//! therefore tested together. If they do not explain all failures, a run tests half of the changes: those
-//! whose position has a certain bit. A failure with one cause then spells its position.
+//! ```hcl
+//! # The owner removes the outputs `vpc_id`, `vpc` and `zone`.
+//! locals {
+//!   net = data.terraform_remote_state.network.outputs
+//!   vpc = try(local.net.vpc_id, local.net.vpc)
+//! }
+//! ```
+//!
+//! The first two removals cause the failure together. That of `zone` is harmless.
+//!
+//! Each question needs a run of the whole reader. With many changes, those that lack a selected key
+//! are therefore tested together. If they do not explain all failures, a run tests half of the
+//! changes: those whose position has a certain bit. A failure with one cause then spells its
+//! position.
 
 use gantrycd_base::text::Span;
 use gantrycd_language::eval::Location;
@@ -27,8 +38,9 @@ pub(super) struct Blame<'a> {
     pub is_untested: bool,
 }
 
-/// One result for each of `count` changes. `new` has the failures that all of them cause together.
-/// `suspects` are the positions of the changes that lack a key, each with the argument that selects it.
+/// Finds the failures that each of `count` changes causes. `new` has the failures that all of them
+/// cause together. `suspects` are the positions of the changes that lack a key, each with the
+/// argument that selects it.
 pub(super) fn blame_changes<'a>(
     new: &'a Failures,
     count: usize,
@@ -79,6 +91,7 @@ pub(super) fn blame_changes<'a>(
     blames
 }
 
+/// Blames each suspect for the failures of the argument that selects its missing key. Returns
 /// `None` unless the suspects cause all failures, and the other changes cause none.
 fn blame_suspects<'a>(
     new: &'a Failures,
@@ -106,7 +119,8 @@ fn blame_suspects<'a>(
     Some(blames)
 }
 
-/// `None` unless, for each bit, exactly one half has the failure.
+/// Finds the position of the only change that causes a failure. Returns `None` unless, for each
+/// bit, exactly one half has the failure.
 fn find_single_cause(
     halves: &[[Failures; 2]],
     part: &FailingPart,

@@ -1,5 +1,15 @@
 //! Finds the blocks that may read outputs, and decides whether Terraform evaluates their arguments.
 //!
+//! ```hcl
+//! resource "aws_subnet" "a" {
+//!   count  = 0
+//!   vpc_id = data.terraform_remote_state.network.outputs.vpc_id
+//! }
+//! ```
+//!
+//! This block has no instance, so its read is optional: the plan works without the output. With an
+//! unknown `count`, the read gets a doubt.
+//!
 //! A block is parsed only if its text has a *carrier*: a name whose value contains the outputs of
 //! another state, such as `terraform_remote_state` or `local.network`.
 
@@ -316,7 +326,8 @@ impl OutputTracer<'_> {
         }
     }
 
-    /// If an unread module gets all outputs of a state as one value, it may need any of them.
+    /// Records a possible read if an unread module gets all outputs of a state as one value. The
+    /// module may need any of them.
     fn visit_unread_call(&self, name: &str, scope: &TraceScope) {
         let node = self.evaluation.module_node(scope.instance);
         let call = self.module(scope.instance).calls.get(name);
@@ -363,7 +374,8 @@ impl OutputTracer<'_> {
         })
     }
 
-    /// Terraform also evaluates unused locals, but not those that an override file replaces.
+    /// Visits each value of a `locals` block. Terraform also evaluates unused locals, but not those
+    /// that an override file replaces.
     fn visit_locals(&self, block: &BlockRef, scope: &TraceScope) {
         let body = block.body();
         let scope = self.unless_broken(body.errors.is_empty(), scope);

@@ -1,4 +1,12 @@
 //! Compares the recorded shapes of a stack's outputs with their values after its next apply.
+//!
+//! ```hcl
+//! # Before the edit, the key was `host`.
+//! output "db" { value = { address = aws_db_instance.main.address } }
+//! ```
+//!
+//! The *shape* of an output is its type, its length and its keys. Here the output stays but gets
+//! other keys, so a reader with `outputs.db.host` fails.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,8 +32,8 @@ pub struct OutputChanges {
     /// The outputs with a known value that their recorded shape does not confirm. It may be new.
     pub(crate) known_values: BTreeSet<ArcStr>,
     pub limits: ExceededLimits,
-    /// Stands for all that a reader can get of each output, also with the defaults of variables. See
-    /// [`StackContext::start_value_digest`].
+    /// Stands for all that a reader can get of each output, also with the defaults of variables.
+    /// See [`StackContext::start_value_digest`].
     digests: BTreeMap<ArcStr, Digest>,
     pub(super) outputs: StackOutputs,
     rows: LastingRows,
@@ -106,7 +114,8 @@ impl OutputChanges {
         }
     }
 
-    /// Stands for some of its next outputs. An edit of anything else but the variables leaves it equal.
+    /// Computes a digest of the next outputs that pass `is_read`. An edit of anything but these
+    /// outputs and the variables leaves it equal.
     pub fn digest(&self, is_read: impl Fn(&str) -> bool) -> Digest {
         let mut builder = DigestBuilder::default();
         builder.add((
@@ -141,7 +150,8 @@ impl OutputChanges {
         names
     }
 
-    /// Whether the configuration certainly differs from the state. The other changes can last forever.
+    /// Whether the configuration certainly differs from the state. The other changes can last
+    /// forever.
     pub fn are_pending(&self) -> bool {
         let mut changes = self.changed.values();
         changes.any(|change| !change.needs_default && change.shape != Some(ShapeChange::Unrecorded))
@@ -179,7 +189,8 @@ impl OutputPrediction {
         prediction
     }
 
-    /// A reader can decode a text, and select a key that the next text lacks.
+    /// Counts each output with JSON or YAML in a text as changed. A reader can decode the text, and
+    /// select a key that the next text lacks.
     fn add_documents(&mut self, state: &State) {
         for (name, value) in &self.planned {
             if is_document(value) && state.output_shapes.get(name) == Some(&OutputShape::Text) {
@@ -194,7 +205,8 @@ impl OutputPrediction {
         }
     }
 
-    /// Neither a state nor a plan gives their shapes, but the configuration does.
+    /// Adds the sensitive outputs as possible changes. Neither a state nor a plan gives their
+    /// shapes, but the configuration does.
     fn add_sensitive_outputs(
         &mut self,
         stack: &StackContext,
@@ -252,8 +264,8 @@ impl OutputPrediction {
         self.changes.limits.extend(searched.limits);
     }
 
-    /// A default proves no other shape, because the user may override it. But if it gives the
-    /// recorded value, that value stays.
+    /// Evaluates the outputs, and compares them with the state. A default proves no other shape,
+    /// because the user may override it. But if it gives the recorded value, that value stays.
     fn predict(
         outputs: &StackOutputs,
         state: &State,
@@ -294,8 +306,9 @@ impl OutputPrediction {
         prediction
     }
 
-    /// `certain` gives the planned value of an output, or `None` if it stays the same. `likely` gives
-    /// a value that can show that further parts stay the same.
+    /// Compares each recorded shape with the planned value of its output. `certain` gives the
+    /// planned value of an output, or `None` if it stays the same. `likely` gives a value that can
+    /// show that further parts stay the same.
     fn compare(
         outputs: &StackOutputs,
         state: &State,
@@ -391,7 +404,8 @@ pub(crate) struct ShapeDifference {
     pub lost_keys: Vec<KeyHash>,
 }
 
-/// `None` if the state has no shape of the output, or no block declares it.
+/// Compares the value of one output with its recorded shape. Returns `None` if the state has no
+/// shape of the output, or no block declares it.
 pub(crate) fn compare_with_recorded_shape(
     stack: &StackContext,
     evaluation: &Evaluation,
@@ -567,7 +581,7 @@ impl<'a> ShapeComparison<'a> {
         OutputShape::keyed(lasting)
     }
 
-    /// Returns the lasting parts of a shape that changes.
+    /// Records a difference. Returns the unknown shape, because no part of the changed one lasts.
     fn add_change(&mut self, change: ShapeChange) -> OutputShape {
         self.change = Some(self.change.map_or(change, |earlier| earlier.min(change)));
         OutputShape::Unknown

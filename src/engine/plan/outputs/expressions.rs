@@ -1,5 +1,16 @@
 //! Follows the outputs of other states through an expression, and records each read of one.
 //!
+//! ```hcl
+//! locals {
+//!   net  = data.terraform_remote_state.network.outputs
+//!   ids  = [for name in ["vpc_id", "subnet_id"] : local.net[name]]
+//!   zone = lookup(local.net, "zone", "a")
+//! }
+//! ```
+//!
+//! This reads three outputs. The plan needs the first two, but `zone` has a fallback. The *trace*
+//! of a value says which of its parts are the outputs of a state.
+//!
 //! Conditions and collections are evaluated only if a trial without their values finds outputs.
 //! Their evaluation is slow, and makes the stack depend on more modules and files.
 

@@ -1,5 +1,17 @@
 //! The tracer's part in a rehearsal: it evaluates the expressions that it visits, and records the
 //! outputs that the evaluation cannot follow.
+//!
+//! ```hcl
+//! # The output `ips` becomes an empty list.
+//! locals {
+//!   net    = data.terraform_remote_state.network.outputs
+//!   first  = local.net.ips[0]
+//!   chosen = local.net[var.unknown_name]
+//! }
+//! ```
+//!
+//! A *rehearsal* evaluates a reader with the outputs after the owner's next apply. Here `first`
+//! certainly fails. In `chosen`, the outputs are *lost*: it is unknown which one the reader needs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -67,7 +79,7 @@ impl Failures {
                 .any(|(own, output)| **own == *state && output.as_ref().is_none_or(|it| it == name))
     }
 
-    /// Of the instances of one part, the most certain failure counts.
+    /// Records a failure. Of the instances of one part, the most certain failure counts.
     fn add(&mut self, part: FailingPart, kind: FailureKind, doubt: Option<Doubt>) {
         let new = Failure { doubt, kind };
         if self.expressions.get(&part).is_none_or(|known| new < *known) {
@@ -93,6 +105,7 @@ pub(super) enum Defaults {
     Unknown,
 }
 
+/// Evaluates the blocks of a reader once, and collects the expressions that fail.
 pub(super) fn find_failures(
     stack: &StackContext,
     rehearsal: &Rehearsal,
@@ -177,8 +190,8 @@ impl OutputTracer<'_> {
             .evaluate_with_doubt(position, scope.file, &scope.values, expression)
     }
 
-    /// Notes a use of outputs that names none of them, so that each change gets a rehearsal. Returns
-    /// the trace of a value that is computed from them.
+    /// Notes a use of outputs that names none of them, so that each change gets a rehearsal.
+    /// Returns the trace of a value that is computed from them.
     pub(super) fn escape(&self, parts: OutputParts, span: Span, scope: &TraceScope) -> OutputTrace {
         if parts.is_empty() {
             return OutputTrace::Empty;
@@ -197,6 +210,7 @@ impl OutputTracer<'_> {
         OutputTrace::Empty
     }
 
+    /// Records that the rehearsal cannot follow these outputs, so their effect is unknown.
     pub(super) fn lose(&self, parts: OutputParts, scope: &TraceScope) {
         if self.is_testing(scope) {
             self.failures.borrow_mut().lost.extend(parts);
@@ -269,7 +283,8 @@ impl OutputTracer<'_> {
         }
     }
 
-    /// The whole outputs in an input of the stack's unit. The empty name stands for `inputs` itself.
+    /// The whole outputs in an input of the stack's unit. The empty name stands for `inputs`
+    /// itself.
     pub(super) fn parts_in_input(&self, name: &str) -> OutputParts {
         let reads = self.stack.unit.iter().flat_map(|unit| &unit.indirect_reads);
         let own = reads.filter(|read| {
@@ -331,7 +346,8 @@ impl OutputTracer<'_> {
         }
     }
 
-    /// With `inputs = dependency.a.outputs`, a required variable needs the output of its name.
+    /// Records the variables that fail with a unit's `inputs` whose keys come from outputs. With
+    /// `inputs = dependency.a.outputs`, a required variable needs the output of its name.
     fn test_open_inputs(&self, unit: &Unit, inputs: &Value) {
         let mut failures = self.failures.borrow_mut();
         for (name, variable) in unit.module.variables.iter() {
@@ -363,7 +379,8 @@ impl OutputTracer<'_> {
     }
 }
 
-/// A local may have the default of a feature, which the command line can override.
+/// Returns a doubt if a Terragrunt unit depends on defaults. A local may have the default of a
+/// feature, which the command line can override.
 fn find_feature_doubt(unit: &Unit) -> Option<Doubt> {
     unit.inputs_without_defaults
         .as_ref()

@@ -1,4 +1,8 @@
-//! The only part of a plan that the outputs of a stack need. With it, a cached stack can evaluate them.
+//! The only part of a plan that the outputs of a stack need. With it, a cached stack can evaluate
+//! them.
+//!
+//! It lists the recorded resources whose objects stay. For these, an output such as
+//! `value = aws_vpc.main.id` gets the id from the state.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;

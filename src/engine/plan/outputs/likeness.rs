@@ -1,4 +1,12 @@
 //! Decides whether an output may be a recorded one under a new name.
+//!
+//! ```hcl
+//! # The state has the id of this VPC in the output `vpc`, whose block is gone.
+//! output "vpc_id" { value = aws_vpc.main.id }
+//! ```
+//!
+//! Outputs have no `moved` block. The equal value is evidence that the readers of `vpc` can use
+//! `vpc_id` instead.
 
 use gantrycd_identity::Mode;
 use gantrycd_identity::overlap::OverlapType;
@@ -17,8 +25,8 @@ use super::changes::{ShapeComparison, to_visible_part};
 struct VisibleOutputs(Option<Value>);
 
 impl Stack {
-    /// Whether the output `new` gets the value that the state has for `old`. `None` if that is unknown:
-    /// of a recorded value, only its shape and the resources that it names are kept.
+    /// Whether the output `new` gets the value that the state has for `old`. `None` if that is
+    /// unknown: of a recorded value, only its shape and the resources that it names are kept.
     pub fn has_output_value(&self, [old, new]: [&str; 2]) -> Option<bool> {
         let value = self.planned_output(new)?;
         if value.is_null() {
@@ -37,8 +45,9 @@ impl Stack {
         (!is_same || !state.output_shapes.named_rows(old).is_empty()).then_some(is_same)
     }
 
-    /// Whether an output is the attribute of a row that has a text. The evaluation knows few computed
-    /// attributes, so this follows the syntax. `None` unless it is a plain reference to a resource.
+    /// Whether an output is the attribute of a row that has a text. The evaluation knows few
+    /// computed attributes, so this follows the syntax. `None` unless it is a plain reference to a
+    /// resource.
     fn names_row(&self, output: &str, row: RowId, text: &str) -> Option<bool> {
         let (resource, attribute) = find_attribute(self.tree.as_ref()?, NodeId::ROOT, output)?;
         if self.rows[row].resource_id != Some(resource) {

@@ -1,5 +1,19 @@
-//! Evaluates the values that data sources of other stacks return, such as that of a parameter. Like an
-//! output, such a value can make its reader fail.
+//! Evaluates the values that data sources of other stacks return, such as that of a parameter. Like
+//! an output, such a value can make its reader fail.
+//!
+//! ```hcl
+//! # network: before the edit, the value was "a,b".
+//! resource "aws_ssm_parameter" "zones" {
+//!   name  = "/network/zones"
+//!   value = "a"
+//! }
+//!
+//! # app
+//! data "aws_ssm_parameter" "zones" { name = "/network/zones" }
+//! locals { second = split(",", data.aws_ssm_parameter.zones.value)[1] }
+//! ```
+//!
+//! The parameter stays, but its new value has no second element, so the plan of `app` fails.
 
 use std::collections::BTreeMap;
 
@@ -16,8 +30,8 @@ use crate::predict::{search_stack, with_evaluations};
 use super::Rehearsal;
 use super::failures::{Defaults, FailureKind, find_failures};
 
-/// A resource whose value is certain after the next apply. That value can be a secret, so it is never
-/// stored or shown.
+/// A resource whose value is certain after the next apply. That value can be a secret, so it is
+/// never stored or shown.
 #[derive(Serialize, Deserialize)]
 pub struct PassedValue {
     address: Address,

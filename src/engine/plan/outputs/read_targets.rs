@@ -1,4 +1,7 @@
 //! Explains which state each instance of a data source reads, or why that is unknown.
+//!
+//! For a `terraform_remote_state` with `key = "${var.env}/network.tfstate"`, the answer is the
+//! address of that state, or else that `var.env` is unknown.
 
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::ResourceId;
@@ -7,7 +10,8 @@ use crate::evaluation::{Evaluations, Instance, OutputSource};
 use crate::model::{ReadTarget, Stack, StackContext};
 use crate::predict::with_evaluations;
 
-/// The state that each instance of a data source reads. The address is `None` for unknown instances.
+/// The state that each instance of a data source reads. The address is `None` for unknown
+/// instances.
 pub fn read_targets(stack: &Stack, block: ResourceId) -> Vec<(Option<Address>, ReadTarget)> {
     let has_rows = stack.rows_of_resource(block).next().is_some();
     with_evaluations(stack, |it| explain_targets(it, block, has_rows)).unwrap_or_default()

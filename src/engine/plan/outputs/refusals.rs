@@ -1,4 +1,13 @@
 //! Decides whether Terraform refuses the value of an argument.
+//!
+//! ```hcl
+//! # The output `subnet` changes from one id to a list of ids.
+//! resource "aws_instance" "web" {
+//!   subnet_id = data.terraform_remote_state.network.outputs.subnet
+//! }
+//! ```
+//!
+//! The expression still has a value, but `subnet_id` takes no list, so the plan fails.
 
 use gantrycd_identity::naming::NamedObjects;
 use gantrycd_inputs::config::MergedBlock;
@@ -7,7 +16,8 @@ use gantrycd_language::eval::{Type, Value, ValueData};
 use super::tracer::{OutputTracer, TraceScope};
 
 impl OutputTracer<'_> {
-    /// Knows the types of variables, `count` and `for_each`, and of arguments whose name shows it.
+    /// Whether Terraform certainly refuses a value for the argument `name`. This covers the types
+    /// of variables, `count`, `for_each`, conditions, and arguments whose name shows their type.
     pub(super) fn refuses(&self, name: &str, value: &Value, scope: &TraceScope) -> bool {
         let Some(header) = scope.block.map(|block| block.block()) else {
             return false;
@@ -53,7 +63,8 @@ fn has_wrong_type(expected: NamedObjects, value: &Value) -> bool {
     }
 }
 
-/// Terraform needs a map or a set of texts. A list of an unknown type may stand for a set.
+/// Whether `for_each` certainly refuses a value. Terraform needs a map or a set of texts. A list of
+/// an unknown type may stand for a set.
 fn is_invalid_for_each(value: &Value) -> bool {
     match &value.data {
         ValueData::Null(_) | ValueData::Tuple(_) => true,

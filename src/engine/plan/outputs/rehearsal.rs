@@ -1,5 +1,16 @@
 //! A rehearsal evaluates a reader with the outputs that other stacks have after their next applies.
 //! It blames each new failure on the outputs that cause it.
+//!
+//! ```hcl
+//! # network: the edit has removed the key `b`.
+//! output "ranges" { value = { a = "10.0.1.0/24" } }
+//!
+//! # app
+//! locals { range = data.terraform_remote_state.network.outputs.ranges.b }
+//! ```
+//!
+//! The local works with the recorded outputs and fails with the next ones, so the change of
+//! `ranges` breaks `app`. If a reader fails with both, the state is a *misfit*.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -77,7 +88,8 @@ enum OutputVersion<'a> {
 type Run<'a> = &'a dyn Fn(OutputVersion) -> Failures;
 
 impl NextOutputs {
-    /// Only the outputs in `names` change. The failures of others would hide theirs.
+    /// Builds the outputs of an owner after its next apply. Only the outputs in `names` change,
+    /// because the failures of others would hide theirs.
     pub fn new(
         owner: &StackInput,
         changes: &OutputChanges,
@@ -144,8 +156,9 @@ impl NextOutputs {
 }
 
 impl Rehearsal {
-    /// A pipeline may override the defaults of the reader's variables. They count if the recorded
-    /// outputs fit them. Without that evidence, a result that needs them is only a doubt.
+    /// Evaluates the reader, and judges each changed output. A pipeline may override the defaults
+    /// of the reader's variables. They count if the recorded outputs fit them. Without that
+    /// evidence, a result that needs them is only a doubt.
     pub fn perform(&self, reader: &StackInput) -> ReadVerdicts {
         let find = |defaults| self.judge(&|version| self.run(reader, version, defaults));
         let (mut verdicts, inputs) = (find(Defaults::Assumed), &*reader.input_variables);
@@ -189,6 +202,7 @@ impl Rehearsal {
         verdicts
     }
 
+    /// Runs the reader with the next outputs, and tells the new failures from the old ones.
     fn judge(&self, run: Run) -> ReadVerdicts {
         let (mut after, mut old) = (run(OutputVersion::Next), BTreeMap::new());
         if !after.expressions.is_empty() || !after.reshaped.is_empty() {
@@ -205,7 +219,8 @@ impl Rehearsal {
         }
     }
 
-    /// `new` has only the failures that the recorded outputs do not cause.
+    /// Gives a verdict to each changed output that may break the reader. `new` has only the
+    /// failures that the recorded outputs do not cause.
     fn judge_changes(
         &self,
         new: &Failures,
@@ -259,8 +274,9 @@ impl Rehearsal {
         verdicts
     }
 
-    /// A reader that is edited together with the owner fails with the recorded outputs anyway. So only
-    /// this shows a mistake in that edit before the owner's apply.
+    /// Finds the states whose outputs make the reader fail both before and after the apply. A
+    /// reader that is edited together with the owner fails with the recorded outputs anyway. So
+    /// only this search shows a mistake in that edit before the owner's apply.
     fn blame_states(
         &self,
         old: &BTreeMap<FailingPart, Failure>,

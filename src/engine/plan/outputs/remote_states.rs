@@ -1,4 +1,14 @@
 //! Finds the states whose outputs the data sources of a stack read.
+//!
+//! ```hcl
+//! data "terraform_remote_state" "network" {
+//!   backend = "s3"
+//!   config  = { bucket = "acme-states", key = "network.tfstate" }
+//! }
+//! ```
+//!
+//! This stack depends on the stack whose backend has that bucket and key, also before its first
+//! apply.
 
 use gantrycd_identity::{Address, Mode};
 use gantrycd_inputs::project::{ResourceId, RowId, StateAddress};
@@ -12,7 +22,7 @@ use super::blocks::find_output_reads;
 /// Recorded rows, by their address after `moved` blocks.
 type RowsByAddress = FxHashMap<Address, RowId>;
 
-/// Evaluates all these data sources, and adds a row for each instance without one.
+/// Evaluates the data sources that read a state, and adds a row for each instance without one.
 pub(crate) fn plan_remote_states(evaluations: &Evaluations, plan: &mut StackPlan) {
     let blocks = evaluations.stack.state_readers();
     let blocks = blocks.filter(|id| !evaluations.tree.nodes()[id.module_node].is_outdated);

@@ -1,4 +1,7 @@
 //! The parts of a value that are the outputs of another state.
+//!
+//! For `{ net = data.terraform_remote_state.network.outputs }`, the *trace* says that the key `net`
+//! has all outputs of that state. So a later `.net.vpc_id` is a read of the output `vpc_id`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;

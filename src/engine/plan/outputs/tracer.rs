@@ -1,5 +1,18 @@
 //! Follows the outputs of other states through the names of a stack: data sources, locals,
 //! variables and module calls.
+//!
+//! ```hcl
+//! module "web" {
+//!   source  = "./web"
+//!   network = data.terraform_remote_state.network.outputs
+//! }
+//!
+//! # In the module:
+//! resource "aws_subnet" "a" { vpc_id = var.network.vpc_id }
+//! ```
+//!
+//! The module names no remote state, but it fails without the output `vpc_id`. The *trace* of
+//! `var.network` says that its value is the outputs of that state.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
@@ -112,7 +125,8 @@ impl<'a> TraceScope<'a> {
         })
     }
 
-    /// The same for a part that depends on a value, which may be unknown.
+    /// The scope of a part that Terraform evaluates only under a condition. An unknown condition
+    /// gives the scope a doubt.
     pub(crate) fn branch_on(&self, is_evaluated: Option<bool>) -> Self {
         match is_evaluated {
             Some(is_evaluated) => self.branch(is_evaluated),
@@ -182,7 +196,7 @@ impl<'a> OutputTracer<'a> {
         &self.tree.nodes()[self.evaluation.module_node(instance)].module
     }
 
-    /// `None` if the module of a call was not read, or is outdated.
+    /// The module that a `module` block calls. `None` if it was not read, or is outdated.
     pub(crate) fn called_module(&self, call: &str, scope: &TraceScope) -> Option<&'a Module> {
         let node = &self.tree.nodes()[self
             .tree

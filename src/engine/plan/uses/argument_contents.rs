@@ -1,4 +1,12 @@
 //! Lists the names and objects in an argument that does not show a recorded id.
+//!
+//! ```hcl
+//! # app: the state has the whole path of the network, which another stack manages.
+//! resource "google_compute_firewall" "web" { network = "shared" }
+//! ```
+//!
+//! The argument lacks the recorded id, but the name still means that network. So the use has not
+//! ended, and a deletion of the network would harm `app`.
 
 use std::sync::Arc;
 
@@ -84,7 +92,8 @@ impl ArgumentContent {
     }
 }
 
-/// `value` is that of the argument, without the defaults of variables.
+/// Collects the texts and objects in the argument of a mention. `value` is the value of that
+/// argument without the defaults of variables.
 pub(super) fn read_content(
     evaluations: &Evaluations,
     stack: &Stack,
@@ -129,7 +138,8 @@ fn find_supplied_objects(
         .collect()
 }
 
-/// `None` if the attribute may have any id.
+/// Finds the object whose id a reference such as `data.aws_vpc.main.id` supplies. Returns `None` if
+/// the attribute may have any id.
 fn find_supplied_object(
     evaluations: &Evaluations,
     stack: &Stack,

@@ -1,4 +1,16 @@
 //! Finds the objects that a backend needs: its bucket, its lock table, its key and its role.
+//!
+//! ```hcl
+//! terraform {
+//!   backend "s3" {
+//!     bucket         = "acme-states"
+//!     dynamodb_table = "acme-locks"
+//!   }
+//! }
+//! ```
+//!
+//! No resource in the state shows these uses. But if another stack destroys the bucket or the
+//! table, Terraform cannot plan this stack.
 
 use std::sync::Arc;
 

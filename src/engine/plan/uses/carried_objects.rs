@@ -1,6 +1,13 @@
 //! Finds the objects whose id or name an output or a parameter passes on to other stacks.
 //!
-//! The code shows them, whatever surrounds the id. The state adds those that an edit has taken out.
+//! ```hcl
+//! resource "aws_sqs_queue" "jobs" { name = "jobs" }
+//! output "worker_env" { value = "QUEUE=${aws_sqs_queue.jobs.url}" }
+//! ```
+//!
+//! The output *carries* the queue: a resource of another stack that gets this value needs the
+//! queue. The code shows such objects, whatever surrounds the id. The state adds those that an edit
+//! has taken out.
 
 use std::sync::Arc;
 
@@ -87,7 +94,8 @@ impl Carrier {
 }
 
 impl CarriedObject {
-    /// This object of an older revision, if today's version of its stack destroys it.
+    /// Finds this object of an older revision in the current version of its stack, if that version
+    /// destroys it.
     pub fn find_destroyed(&self, stack: &Stack) -> Option<Self> {
         let (row, _) = stack.records_enumerated().find(|(row, record)| {
             stack.rows.change(*row).action == Action::Destroy
@@ -154,7 +162,8 @@ pub(super) fn find_carried_objects(evaluations: &Evaluations, stack: &Stack) -> 
     found
 }
 
-/// The objects of one output or parameter, from the sources of its value and from its recorded shape.
+/// The objects of one output or parameter, from the sources of its value and from its recorded
+/// shape.
 fn list_objects(
     evaluations: &Evaluations,
     stack: &Stack,
@@ -219,7 +228,7 @@ fn list_objects(
     found
 }
 
-/// Whether it is a whole resource, or an attribute that leads to its object, unlike a port.
+/// Whether a source is a whole resource, or an attribute that leads to its object, unlike a port.
 pub(super) fn is_object(source: &SourceAttribute) -> bool {
     let (resource_type, attribute) = (&source.address.resource_type, source.attribute());
     has_objects(resource_type)
@@ -238,8 +247,8 @@ fn find_row(evaluations: &Evaluations, stack: &Stack, address: &Address) -> Opti
     })
 }
 
-/// The name that an attribute or a text is, or else the id of the object. If the row has no id, a name
-/// that ends together with the attribute stands for it.
+/// The name that an attribute or a text is, or else the id of the object. If the row has no id, a
+/// name that ends together with the attribute stands for it.
 pub(super) fn choose_id(
     stack: &Stack,
     at: RowId,

@@ -1,4 +1,15 @@
 //! Finds the names and ids that a configuration gives to objects which no state has.
+//!
+//! ```hcl
+//! # iam: not applied yet, or its state was not fetched.
+//! resource "aws_iam_role" "worker" { name = "shop-worker" }
+//!
+//! # app
+//! resource "aws_iam_instance_profile" "worker" { role = "shop-worker" }
+//! ```
+//!
+//! Only the block in `iam` shows which stack owns `shop-worker`. With its name, the two stacks are
+//! linked also in a fresh clone.
 
 use std::sync::Arc;
 
@@ -130,7 +141,8 @@ impl NameSearch<'_, '_> {
     }
 }
 
-/// The ids of a new object. It also gets those with any account, for users whose account is unknown.
+/// Predicts the ids of a new object. They include the ids with any account, for users whose account
+/// is unknown.
 pub(crate) fn predict_ids(
     evaluations: &Evaluations,
     guesses: &Guesses,

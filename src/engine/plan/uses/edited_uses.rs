@@ -1,6 +1,14 @@
 //! Decides whether an edit ends a recorded use, although a part of the argument is unknown.
 //!
-//! A state does not show which part has the id. The older revision does.
+//! ```hcl
+//! resource "aws_lb" "web" {
+//!   # Before the edit: concat(var.subnets, ["subnet-0a1b2c3d4e5f60718"])
+//!   subnets = var.subnets
+//! }
+//! ```
+//!
+//! A state does not show which part of the argument had the id, so the unknown variable could still
+//! have it. The older revision shows that the id came from the deleted part, so the use ends.
 
 use std::collections::BTreeSet;
 
@@ -34,7 +42,8 @@ struct ArgumentParts {
     suppliers: BTreeSet<(ArcStr, String)>,
 }
 
-/// `versions` are the older and the current one of a stack, with the same state.
+/// Compares the argument of a mention before and after an edit, to see whether the edit ends the
+/// use. `versions` are the older and the current version of a stack, with the same state.
 pub fn find_use_edit(versions: [&Stack; 2], used: &RowMention) -> Option<UseEdit> {
     let [old, new] =
         versions.map(|stack| with_evaluations(stack, |it| read_parts(it, stack, used))?);
@@ -101,7 +110,8 @@ fn read_parts(
     Some(parts)
 }
 
-/// The question of a data source. Its label does not count.
+/// Describes the question of a data source, so that two revisions can be compared. Its label does
+/// not count.
 fn describe_read(evaluation: &Evaluation, source: &SourceAttribute) -> Option<String> {
     let data = evaluation.resource_at(&source.address)?;
     let question = match name_argument(evaluation, &data) {

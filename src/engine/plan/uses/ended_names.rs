@@ -1,7 +1,12 @@
 //! Finds the names that an object gives up although its block stays.
 //!
-//! It does not matter whether the provider renames or replaces the object. So this needs no rule, and
-//! works for each provider.
+//! ```hcl
+//! # Before the edit, the name was "shop-web".
+//! resource "pagerduty_service" "shop" { name = "shop-frontend" }
+//! ```
+//!
+//! A stack that has the old name finds no service afterwards. It does not matter whether the
+//! provider renames or replaces the object. So this needs no rule, and works for each provider.
 
 use std::borrow::Cow;
 use std::cell::LazyCell;
@@ -18,7 +23,8 @@ use gantrycd_inputs::state::saved_plan::{ResourceAction, ResourceChange};
 use crate::evaluation::{BlockInstance, Evaluations, Guesses};
 use crate::model::{Action, PlanReason, ResolvedRow, StackPlan};
 
-/// Sorted. A real plan has them in its changes instead.
+/// Lists the names that the next apply ends, sorted by row. The list is empty for a real plan,
+/// which has them in its changes.
 pub(crate) fn find_ended_names(
     evaluations: &Evaluations,
     plan: &StackPlan,
@@ -122,8 +128,8 @@ fn gets_prefix(row: &ResolvedRow, old: &OwnName) -> bool {
     matches!(row.change.reason(), Some(PlanReason::Replaced(changed)) if changed.strip_suffix("_prefix") == Some(&*old.path))
 }
 
-/// Whether the name `id` stays while another name changes. Without a digit, a generated id has the form
-/// of a given name.
+/// Whether the name `id` stays while another name changes. Without a digit, a generated id has the
+/// form of a given name.
 fn outlasts_rename(row: &ResolvedRow, id: &OwnName) -> bool {
     // A single word contains no other name, and the tables of a cloud show each edit that ends an id.
     !row.change.action.removes_object()
@@ -131,8 +137,8 @@ fn outlasts_rename(row: &ResolvedRow, id: &OwnName) -> bool {
             || ReplacementTable::for_type(&row.address.resource_type).is_some())
 }
 
-/// The names of a row, each with the path at which an edit shows. If the `name` of a DNS record equals
-/// its `fqdn`, the row has only the second one.
+/// The names of a row, each with the path at which an edit shows. If the `name` of a DNS record
+/// equals its `fqdn`, the row has only the second one.
 fn list_written_names(recorded: &StateRow) -> Cow<'_, [OwnName]> {
     let mut names = recorded.own_names();
     if ResourceType::find(&recorded.address.resource_type).is_dns_record
@@ -158,7 +164,8 @@ fn is_argument(block: &MergedBlock, name: &OwnName) -> bool {
     block.attribute(argument).is_some() || block.has_blocks(&[argument])
 }
 
-/// The planner has compared the names in the id of a row that stays, and found them equal.
+/// Whether a row may get other names. If its object stays, the names in its id do not count: the
+/// planner has compared them, and found them equal.
 fn may_change_names(row: &ResolvedRow, recorded: &StateRow, is_assumed: bool) -> bool {
     match row.change.action {
         Action::Replace | Action::Rename => true,

@@ -1,4 +1,7 @@
 //! Finds the ids and names in a value, by the rules for states.
+//!
+//! For example, `jsonencode({ Resource = "arn:aws:s3:::acme-logs" })` gives the same hash as that
+//! ARN in a state, so an argument can be compared with a recorded attribute.
 
 use gantrycd_identity::mention::{FoundId, IdFinder, ReferringType};
 use gantrycd_identity::{Address, IdHash, Mention, MentionKind};
@@ -87,8 +90,8 @@ pub(super) fn to_mentions(
     mentions
 }
 
-/// The ids in the known sources of an argument. Its value may have any of them. A name does not count,
-/// because a source can be only a part of it.
+/// The ids in the known sources of an argument. Its value may have any of them. A name does not
+/// count, because a source can be only a part of it.
 pub(super) fn find_source_ids(
     evaluation: &Evaluation,
     instance: &BlockInstance,
@@ -113,7 +116,7 @@ fn list_ids(source: &SourceValue) -> &[FoundId] {
     })
 }
 
-/// Like [`has_hash`].
+/// Whether a known source of an argument has an id or a name. It is [`has_hash`] with a cache.
 pub(super) fn has_source_hash(source: &SourceValue, id: IdHash) -> bool {
     let hashes = source.answers.get_or_init(|| {
         let found = find_ids_in_json(known_texts(&source.value, true));
@@ -122,7 +125,8 @@ pub(super) fn has_source_hash(source: &SourceValue, id: IdHash) -> bool {
     hashes.contains(&id)
 }
 
-/// The ids in the blocks of a data source that builds a policy. They count as in the JSON of a policy.
+/// The ids in the blocks of a data source that builds a policy. They count as in the JSON of a
+/// policy.
 pub(super) fn find_document_mentions(
     rules: &ReferringType,
     name: &str,

@@ -1,6 +1,15 @@
 //! Decides whether a resource still has a recorded id after its next apply.
 //!
-//! The state proves the use. So it lasts until the configuration or a real plan proves its end.
+//! ```hcl
+//! # The state has the subnet subnet-0a1b2c3d4e5f60718 for all three.
+//! resource "aws_lb" "stays" { subnets = ["subnet-0a1b2c3d4e5f60718"] }
+//! resource "aws_lb" "ends" { subnets = ["subnet-0f9e8d7c6b5a40312"] }
+//! resource "aws_lb" "may_stay" { subnets = var.unknown_subnets }
+//! ```
+//!
+//! An id or a name in an attribute is a *mention*. The state proves it, so it lasts until the
+//! configuration or a real plan proves its end. If it ends, the stack that deletes the subnet only
+//! has to wait for this apply.
 
 use gantrycd_identity::mention::{has_objects, is_found_object, is_hint};
 use gantrycd_identity::{Mention, Mode, is_echo, is_kept_if_unset};
@@ -45,7 +54,8 @@ pub enum FutureUse {
 /// The future of each recorded mention, with the location of its argument.
 pub(crate) type FutureUses = FxHashMap<(RowId, Mention), (FutureUse, Option<Location>)>;
 
-/// Whether a recorded mention lasts, and the location of its argument. `None` without configuration.
+/// Whether a recorded mention lasts, and the location of its argument. `None` without
+/// configuration.
 pub fn future_use<'a>(
     stack: &'a Stack,
     used: &RowMention,
@@ -92,6 +102,7 @@ fn find_future_uses(evaluations: &Evaluations, stack: &Stack) -> FutureUses {
     uses
 }
 
+/// Decides whether one recorded mention lasts, by its block or by a real plan.
 fn decide(evaluations: &Evaluations, stack: &Stack, used: &UsingRow) -> FutureUse {
     let (row, name) = (used.row, &*used.mention.attribute);
     let address = row.planned_address();
@@ -132,7 +143,8 @@ fn decide(evaluations: &Evaluations, stack: &Stack, used: &UsingRow) -> FutureUs
     }
 }
 
-/// The state proves the result of a data source, until its block asks another question.
+/// Decides whether a data source keeps its result. The state proves that result until the block
+/// asks another question.
 fn decide_result(evaluations: &Evaluations, used: &UsingRow) -> FutureUse {
     match evaluations.find_unread_block(used.row) {
         Some(_) if evaluations.is_module_excluded(used.row.planned_address()) => FutureUse::Ends,
@@ -144,7 +156,8 @@ fn decide_result(evaluations: &Evaluations, used: &UsingRow) -> FutureUse {
     }
 }
 
-/// The plan has ended the mention already if its attribute is known and lacks the id.
+/// Decides by a real plan whether a mention lasts. If the planned attribute is known and lacks the
+/// id, the plan has ended the mention already.
 fn decide_by_plan(
     evaluations: &Evaluations,
     stack: &Stack,
@@ -168,7 +181,8 @@ fn decide_by_plan(
     }
 }
 
-/// `value` is that of the argument, without the defaults of variables.
+/// Decides by the block whether a mention lasts. `value` is the value of its argument without the
+/// defaults of variables.
 fn decide_by_argument(
     evaluations: &Evaluations,
     stack: &Stack,

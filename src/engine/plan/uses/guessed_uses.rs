@@ -1,4 +1,15 @@
 //! Finds the mentions of a block that no state has, and that hold only under a [`Guess`].
+//!
+//! ```hcl
+//! # iam
+//! resource "aws_iam_role" "worker" { name = "worker-${var.env}" }
+//!
+//! # app
+//! resource "aws_iam_instance_profile" "worker" { role = "worker-${var.env}" }
+//! ```
+//!
+//! A *mention* is an id or a name in an argument. Here `app` mentions the role only if the unknown
+//! `var.env` has the same value in both stacks, so the link is only possible.
 
 use gantrycd_identity::mention::{Guess, PlainName, Pointer, replace_accounts};
 use gantrycd_identity::search::{FILTER_BLOCK, NAME_TAG, SearchType, TAG_FILTER, TextHash};
@@ -9,7 +20,7 @@ use crate::evaluation::{ANY_ACCOUNT, BlockInstance, Evaluation, Evaluations, Gue
 
 use super::using_blocks::UsingBlock;
 
-/// The further mentions of an argument. `proven` are those that need no guess.
+/// Finds the mentions of an argument that need a guess. `proven` has the ids that need none.
 pub(super) fn find_guessed_mentions(
     guesses: &Guesses,
     is_unknown: bool,

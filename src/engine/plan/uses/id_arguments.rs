@@ -1,5 +1,14 @@
 //! Finds the ids and names in the arguments of a stack. They count also if no state has them.
 //!
+//! ```hcl
+//! # app: this block is new, and another stack deletes the topic.
+//! resource "aws_cloudwatch_metric_alarm" "errors" {
+//!   alarm_actions = ["arn:aws:sns:eu-west-1:111122223333:alerts"]
+//! }
+//! ```
+//!
+//! Only the configuration shows that the alarm needs the topic. Such an id or name is a *mention*.
+//!
 //! One pass gives each argument its known ids, and says whether it may have further ones. So no
 //! argument is left to another pass.
 
@@ -36,10 +45,10 @@ use super::using_blocks::{
 /// The ids and names that only the configuration of a stack shows.
 #[derive(Default, Serialize, Deserialize)]
 pub struct ArgumentIds {
-    /// Those that it mentions.
+    /// The ids and names that the stack mentions.
     pub known: Arc<[IdArgument]>,
     pub unknown: Vec<UnknownId>,
-    /// Those that it gives to objects.
+    /// The ids and names that the stack gives to objects.
     pub declared: Arc<[DeclaredName]>,
     /// The objects that its outputs and parameters pass on.
     pub carried: Vec<CarriedObject>,
@@ -49,7 +58,7 @@ pub struct ArgumentIds {
 }
 
 impl ArgumentIds {
-    /// All that it mentions or declares.
+    /// The hashes of all ids and names that the stack mentions or declares.
     pub fn hashes(&self) -> impl Iterator<Item = IdHash> {
         let mentioned = self.known.iter().map(|it| it.mention.id);
         mentioned.chain(self.declared.iter().map(|it| it.name.id))
@@ -76,8 +85,8 @@ pub struct IdArgument {
     pub doubt: Option<Doubt>,
     pub guess: Option<Guess>,
     pub location: Option<Location>,
-    /// Set if it is only one of the values that the argument may get. That gives no finding, but a gap
-    /// with this name of the argument.
+    /// Set if it is only one of the values that the argument may get. That gives no finding, but a
+    /// gap with this name of the argument.
     pub gap: Option<String>,
 }
 
@@ -144,7 +153,7 @@ struct IdSearch<'a, 's> {
     without_outputs: Option<Evaluation<'a>>,
     own_ids: FxHashSet<IdHash>,
     known: Vec<IdArgument>,
-    /// `None` if no gap would show them.
+    /// The arguments with unknown ids. `None` if no gap would show them.
     unknown: Option<Vec<UnknownId>>,
     declared: Vec<DeclaredName>,
 }
@@ -155,7 +164,7 @@ struct SearchedBlock<'b> {
     instance: &'b UsingInstance,
     rules: &'b ReferringType<'b>,
     is_recorded: bool,
-    /// Most blocks have no result, and need neither.
+    /// The block as an end of a link, and its place. Most blocks have no result, and need neither.
     end: OnceCell<(Arc<LinkedBlock>, Place)>,
 }
 
@@ -267,8 +276,8 @@ impl IdSearch<'_, '_> {
             }));
     }
 
-    /// Adds the tag that a new reader asks for, or else the doubt about its name. Its arguments begin
-    /// at `start`.
+    /// Adds the tag that a new reader asks for, or else the doubt about its name. Its arguments
+    /// begin at `start`.
     fn add_question(&mut self, searched: &SearchedBlock, start: usize) {
         let (block, instance) = (searched.block, searched.instance);
         if let Some((mention, guess)) =
@@ -306,6 +315,7 @@ impl IdSearch<'_, '_> {
         }
     }
 
+    /// Adds the ids and names of one argument that the state lacks, each with its evidence.
     fn add_argument(&mut self, searched: &SearchedBlock, name: &str) {
         let (evaluations, block, instance) = (self.evaluations, searched.block, searched.instance);
         let (address, is_recorded) = (&instance.address, searched.is_recorded);

@@ -1,4 +1,16 @@
 //! Collects the ids and names that the rows of a planned stack own, mention and lose.
+//!
+//! ```hcl
+//! # keys: owns the ARN of this key, and loses it if the user deletes the block.
+//! resource "aws_kms_key" "data" {}
+//!
+//! # app: mentions the key, because its state has that ARN in `kms_key_id`.
+//! resource "aws_ebs_volume" "db" { kms_key_id = var.key_arn }
+//! ```
+//!
+//! A *row* is one resource instance in a state. The ids come from the state or a real plan, so the
+//! variable can be unknown. If one stack loses an id that another one mentions, its apply can break
+//! that stack.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -55,7 +67,8 @@ pub struct OwnedIds {
 #[derive(Debug)]
 pub(crate) struct RecordedIds {
     pub owned: Arc<OwnedIds>,
-    /// Each element is a row, a position in its mentions, and its place. Leaves out the objects of the same state.
+    /// Each element is a row, a position in its mentions, and its place. Leaves out the objects of
+    /// the same state.
     pub foreign_mentions: Box<[(RowId, u32, Place)]>,
 }
 
@@ -253,7 +266,8 @@ fn read_state(stack: &Stack) -> RecordedIds {
     }
 }
 
-/// A row needs no identity to own or use an id. But the user can opt it out, and emulators repeat ids.
+/// Whether the ids of a row are compared with other stacks. A row needs no identity for that. But
+/// the user can opt it out, and emulators repeat ids.
 fn is_compared(recorded: &StateRow, row: &ResolvedRow) -> bool {
     match &row.claim {
         Some(Err(
@@ -372,7 +386,8 @@ fn counts(stack: &Stack, used: &RowMention) -> bool {
         || (block.is_none() || row.has_unread_block()) && rules().find_listed(attribute).is_some()
 }
 
-/// A state still lists a policy after its attachment is destroyed, until the next refresh.
+/// Whether an attribute is only a hint of a use. A state still lists a policy after its attachment
+/// is destroyed, until the next refresh.
 fn is_weak(row: &ResolvedRow, attribute: &str) -> bool {
     let resource_type = &row.address.resource_type;
     is_hint(resource_type, attribute)
@@ -394,6 +409,7 @@ fn is_ignored(stack: &Stack, row: &ResolvedRow) -> bool {
         || matches!(row.claim, Some(Err(NoIdentity::OptedOutByComment)))
 }
 
+/// Finds the ids and names that the next apply takes from the object of a row.
 fn find_lost_ids(stack: &Stack, at: RowId, changes: &Changes, owned: &OwnedIds) -> Option<LostIds> {
     let (row, change) = (&stack.rows[at], changes.get(&at));
     let ended = &stack.ended_names[stack.ended_names.partition_point(|(row, _)| *row < at)..];
@@ -447,7 +463,8 @@ fn find_lost_ids(stack: &Stack, at: RowId, changes: &Changes, owned: &OwnedIds) 
     })
 }
 
-/// A name is not lost while another row of the state keeps it, as the successor of a deposed object.
+/// Takes the names out of `lost` that another row of the state keeps, as the successor of a deposed
+/// object does.
 fn drop_kept_names(lost: &mut Vec<LostIds>, owned: &OwnedIds) {
     if lost.iter().all(|it| it.names.is_empty()) {
         return;

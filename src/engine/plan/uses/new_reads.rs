@@ -1,4 +1,12 @@
 //! Finds the `data` and `ephemeral` blocks that ask for an object which no row of theirs records.
+//!
+//! ```hcl
+//! # app: this block is new, or had another name in its last apply.
+//! data "aws_sns_topic" "sales" { name = "sales" }
+//! ```
+//!
+//! The state has no result (no *row*) for this name, so the ARN is predicted from the name, the
+//! account and the region. If another stack deletes that topic, the next plan of `app` fails.
 
 use std::cell::LazyCell;
 use std::rc::Rc;
@@ -21,7 +29,7 @@ use crate::predict::{name_argument, searches};
 /// Finds a part of the placement that neither a provider block nor its resources show.
 type PlacementFallback<'a> = &'a dyn Fn(&PlacedProvider, PlacementPart) -> Option<Arc<str>>;
 
-/// The blocks whose name is known, sorted by address.
+/// Lists the blocks that ask for an unrecorded object by a known name, sorted by address.
 pub(crate) fn find_new_reads(
     evaluations: &Evaluations,
     registry: &IdentityRegistry,
@@ -123,7 +131,8 @@ fn list_reading_blocks(evaluations: &Evaluations) -> impl Iterator<Item = Readin
     })
 }
 
-/// `None` if the block does not ask for one known name.
+/// Evaluates the name that a block asks for, and predicts the id of that object. Returns `None` if
+/// the block does not ask for one known name.
 fn new_read(
     evaluations: &Evaluations,
     registry: &IdentityRegistry,

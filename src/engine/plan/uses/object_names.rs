@@ -1,4 +1,7 @@
 //! The names by which other stacks can know the objects of a state, and the places of its rows.
+//!
+//! A *place* has the provider, the account and the region of a resource. For example,
+//! `role = "shop-worker"` does not mean the role with this name in another account.
 
 use std::cell::LazyCell;
 
@@ -78,7 +81,8 @@ impl<'a> OwnNames<'a> {
         self.with_id(lost.id).any(|name| lost.is_served_by(name))
     }
 
-    /// Whether a mention certainly means one of them, so that no other stack needs to be compared.
+    /// Whether a mention certainly means one of these names, so that no other stack needs to be
+    /// compared.
     pub(super) fn has_meant_object(&self, mention: &Mention, place: Place) -> bool {
         let Some(pointer) = mention.pointer else {
             return false;
@@ -121,7 +125,8 @@ pub(super) fn list_recorded_names(row: &StateRow, place: Place) -> Vec<ObjectNam
     )
 }
 
-/// The places that the rows of a state show. Many rows show none, such as a bucket or an attachment.
+/// The places that the rows of a state show. Many rows show none, such as a bucket or an
+/// attachment.
 pub(super) struct RecordedPlaces<'a> {
     /// For each provider block: the parts on which all its rows agree.
     common: FxHashMap<(WordHash, WordHash), [Agreement<'a>; 2]>,
@@ -183,7 +188,8 @@ impl<'a> RecordedPlaces<'a> {
     }
 }
 
-/// A new object has no id that shows its place, and a plan names no provider block in its rows.
+/// Completes the place of an object from a real plan. A new object has no id that shows its place,
+/// and a plan names no provider block in its rows.
 pub(super) fn complete_by_plan(mut place: Place, stack: &Stack, object: &ChangedObject) -> Place {
     let address = &object.row.address;
     if let Some(scope) = stack.planned_scopes.get(address) {

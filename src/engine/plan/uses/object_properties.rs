@@ -1,4 +1,7 @@
 //! The tags and attributes by which a search finds an object.
+//!
+//! For example, `data "aws_vpc"` can ask for the tag `Name` or for `cidr_block`. Each of them is a
+//! *property* of the VPC, and comes from a state, a real plan or a block.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,7 +18,8 @@ use serde::{Deserialize, Serialize};
 pub struct ObjectProperties {
     /// `None` is an unknown value.
     pub(crate) values: BTreeMap<TextHash, Option<TextHash>>,
-    /// The tags that the configuration or a plan shows. A wildcard needs their texts, which are never stored.
+    /// The tags that the configuration or a plan shows. A wildcard needs their texts, which are
+    /// never stored.
     #[serde(skip)]
     pub(crate) texts: BTreeMap<TextHash, Arc<str>>,
     /// Whether the object certainly has no further tags.
@@ -23,7 +27,8 @@ pub struct ObjectProperties {
 }
 
 impl ObjectProperties {
-    /// Nothing is known about a row whose state hides its properties.
+    /// Reads the properties of a row from its state. Nothing is known about a row whose state hides
+    /// its properties.
     pub fn recorded(row: &StateRow) -> Self {
         let properties = row.attributes.properties.as_deref();
         let values = properties.into_iter().flatten();

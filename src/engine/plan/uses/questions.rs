@@ -1,7 +1,15 @@
 //! Decides whether a data source without a rule still finds an object.
 //!
-//! Nothing is known about the meaning of its arguments. So an object fits if it has each name that the
-//! data source asks for, and that its old object had too.
+//! ```hcl
+//! # app
+//! data "pagerduty_service" "shop" { name = "shop-web" }
+//! ```
+//!
+//! The names in the arguments are the *question* of the data source. If the owner deletes the found
+//! object, the data source fails, unless the owner keeps or creates another one that fits.
+//!
+//! Nothing is known about the meaning of its arguments. So an object fits if it has each name that
+//! the data source asks for, and that its old object had too.
 
 use gantrycd_identity::mention::ReferringType;
 use gantrycd_identity::naming::id_has_name;
@@ -20,7 +28,8 @@ use super::object_names::RecordedPlaces;
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Question(Box<[IdHash]>, Place);
 
-/// `None` if the block is gone, or has a name that its last apply did not have.
+/// Finds the question that a recorded data source asks again. Returns `None` if the block is gone,
+/// or has a name that its last apply did not have.
 pub(crate) fn find_unchanged_question(
     evaluations: &Evaluations,
     row: &ResolvedRow,
@@ -147,7 +156,8 @@ pub fn selects_entry(stack: &Stack, list: RowId, id: &str) -> bool {
     })
 }
 
-/// The keys that select from a value which is built from a data source, each after that data source.
+/// The keys that select from a value which is built from a data source, each after that data
+/// source.
 struct SelectedKeys(Vec<(Address, InstanceKey)>);
 
 fn list_selected_keys(evaluations: &Evaluations) -> Vec<(Address, InstanceKey)> {

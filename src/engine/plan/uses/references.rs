@@ -1,5 +1,14 @@
-//! Finds the arguments that read an output, a parameter or a data source. They use the objects that it
-//! carries, also inside of a script or an encoding, where no state shows the id.
+//! Finds the arguments that read an output, a parameter or a data source. They use the objects that
+//! it carries, also inside of a script or an encoding, where no state shows the id.
+//!
+//! ```hcl
+//! resource "aws_instance" "worker" {
+//!   user_data = base64encode("QUEUE=${data.terraform_remote_state.jobs.outputs.queue_url}")
+//! }
+//! ```
+//!
+//! The output is the *carrier* of the queue. If `jobs` replaces the queue under another name, the
+//! running instance still has the old URL.
 
 use std::sync::Arc;
 
@@ -46,7 +55,8 @@ pub struct FoundAttribute {
 }
 
 impl FoundAttribute {
-    /// Its value, if the data source has asked for the object of a row. `None` if it returns another type.
+    /// The value of the attribute, if the data source has asked for the object of a row. `None` if
+    /// the data source returns another type.
     pub fn find_value(&self, owner: &Stack, row: RowId) -> Option<IdHash> {
         let [found, owned] = [&self.data_source, owner.address(row)].map(|it| {
             SearchType::find(&it.resource_type).map_or(&*it.resource_type, |search| search.finds)
@@ -56,6 +66,7 @@ impl FoundAttribute {
     }
 }
 
+/// Lists the arguments of applied resources that get the value of an output or a parameter.
 pub(super) fn find_references(
     evaluations: &Evaluations,
     stack: &Stack,
@@ -69,7 +80,9 @@ pub(super) fn find_references(
     })
 }
 
-/// Only a stack without a state needs these. A state has the ids that its arguments have got.
+/// Lists the arguments that get an id or a name from a data source, as in
+/// `vpc_id = data.aws_vpc.main.id`. Only a stack without a state needs them, because a state has
+/// the ids that the arguments have got.
 pub(crate) fn find_result_references(stack: &Stack) -> Vec<Reference<FoundAttribute>> {
     let found = with_evaluations(stack, |evaluations| {
         list_references(
@@ -214,7 +227,9 @@ impl ReferenceSearch<'_> {
         found
     }
 
-    /// A data source that asks for an id returns that object. A state would show this.
+    /// Follows the id that a data source returns to the source of its `id` argument. A data source
+    /// that asks for an id returns that object. A state would show this, so a stack that knows all
+    /// its rows gets `None`.
     fn find_asked_id(&self, result: &SourceAttribute) -> Option<SourceAttribute> {
         if self.stack.knows_all_rows()
             || result.address.mode != Mode::Data

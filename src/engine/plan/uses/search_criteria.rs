@@ -1,4 +1,14 @@
 //! Evaluates the criteria of a data source that searches, and compares them with its last apply.
+//!
+//! ```hcl
+//! data "aws_subnet" "jobs" {
+//!   vpc_id = var.vpc_id
+//!   tags   = { Tier = "jobs" }
+//! }
+//! ```
+//!
+//! The state supplies the unknown `vpc_id`. While the block asks for the recorded tag, it needs the
+//! subnet that it has found. After an edit of the tag, the recorded result does not count.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -87,8 +97,8 @@ fn asks_only_by_name(evaluations: &Evaluations, row: &ResolvedRow) -> bool {
         })
 }
 
-/// The criteria of a data source that no state has, and the properties that its row would have. `None`
-/// if it may ask for further tags, or takes the most recent object.
+/// The criteria of a data source that no state has, and the properties that its row would have.
+/// `None` if it may ask for further tags, or takes the most recent object.
 pub(super) fn read_written_search(
     evaluation: &Evaluation,
     data: &BlockInstance,
@@ -114,7 +124,8 @@ fn takes_most_recent(evaluation: &Evaluation, data: &BlockInstance) -> bool {
     !value.is_null() && value.as_bool() != Some(false)
 }
 
-/// `None` if the data source is gone, takes the most recent object, or was edited.
+/// Reads the search of a recorded data source from its block and its state. Returns `None` if the
+/// data source is gone, takes the most recent object, or was edited.
 pub(super) fn read_search(
     evaluations: &Evaluations,
     row: &ResolvedRow,
@@ -215,7 +226,7 @@ impl ConfiguredSearch {
         }
     }
 
-    /// `None` if the name of the filter is unknown.
+    /// Adds the criterion of a `filter` block. Returns `None` if the name of the filter is unknown.
     fn add_filter(&mut self, filter: &Value, search_type: &SearchType) -> Option<()> {
         let name = filter.entry_value("name")?.to_visible_text()?;
         let values = filter.entry_value("values");
@@ -237,7 +248,7 @@ impl ConfiguredSearch {
         Some(())
     }
 
-    /// Several criteria with one name become one that accepts all their values.
+    /// Adds a criterion. Several criteria with one name become one that accepts all their values.
     fn add(&mut self, name: &str, values: Option<Vec<Property>>) {
         let criterion = self.criteria.entry(TextHash::new(name));
         let criterion = criterion.or_insert_with(|| ConfiguredCriterion {
@@ -249,7 +260,8 @@ impl ConfiguredSearch {
         criterion.values = both.map(|(known, new)| [known, new].concat());
     }
 
-    /// An unknown attribute, such as the id of a network, is usual and no reason for doubt.
+    /// Names an unknown tag, or else the argument that may have further criteria. An unknown
+    /// attribute, such as the id of a network, is usual and no reason for doubt.
     fn find_unknown_part(&self) -> Option<String> {
         let mut unknown = self.criteria.values().filter(|it| it.values.is_none());
         let tag = unknown.find_map(|criterion| criterion.label.strip_prefix(TAG_FILTER));
@@ -310,7 +322,7 @@ impl Criterion {
             .is_some_and(|it| it.starts_with(TAG_FILTER))
     }
 
-    /// `None` if it is unknown.
+    /// Whether an object meets the criterion. `None` if that is unknown.
     pub fn matches(&self, object: &ObjectProperties) -> Option<bool> {
         if !self.patterns.is_empty()
             && let Some(text) = object.texts.get(&self.name)
@@ -328,7 +340,7 @@ impl Criterion {
         }
     }
 
-    /// Whether an object that the search has found certainly stops to meet it.
+    /// Whether an object that the search has found certainly stops meeting the criterion.
     pub fn is_lost(&self, before: &ObjectProperties, after: &ObjectProperties) -> bool {
         // A state has no text for a wildcard, so the edit of the tag is the evidence.
         let is_edited = !self.patterns.is_empty()
@@ -336,8 +348,8 @@ impl Criterion {
         (is_edited || self.matches(before) == Some(true)) && self.matches(after) == Some(false)
     }
 
-    /// Whether an object certainly meets it after an edit of its tags. An unknown tag has its recorded
-    /// value in `after`, which proves nothing here.
+    /// Whether an object certainly meets the criterion after an edit of its tags. An unknown tag
+    /// has its recorded value in `after`, which proves nothing here.
     pub fn survives_new_tags(&self, record: &RecordedRow, after: &ObjectProperties) -> bool {
         let mut recorded = record
             .row

@@ -1,4 +1,15 @@
 //! Predicts the tags and attributes by which searches find the objects of a stack.
+//!
+//! ```hcl
+//! # network: before the edit, the tag was "main".
+//! resource "aws_vpc" "main" { tags = { Name = "core" } }
+//!
+//! # app
+//! data "aws_vpc" "main" { tags = { Name = "main" } }
+//! ```
+//!
+//! The apply of `network` destroys nothing, but the data source fails afterwards, unless another
+//! VPC has or gets the old tag.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -175,7 +186,8 @@ fn updated_properties(
     }))
 }
 
-/// The objects that the next apply may create. `changed` are the rows of the stack that searches may no longer find.
+/// The objects that the next apply may create. `changed` are the rows of the stack that searches
+/// may no longer find.
 fn new_searchable_objects(
     evaluations: &Evaluations,
     stack: &Stack,

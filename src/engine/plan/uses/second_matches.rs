@@ -1,5 +1,15 @@
-//! Finds the two sides of a search that gets a second result: the data sources that need exactly one
-//! object, and the objects that an apply gives new tags.
+//! Finds the two sides of a search that gets a second result: the data sources that need exactly
+//! one object, and the objects that an apply gives new tags.
+//!
+//! ```hcl
+//! # app: has found the VPC of the stack `network`.
+//! data "aws_vpc" "main" { tags = { Name = "main" } }
+//!
+//! # sandbox: a new VPC in the same account and region.
+//! resource "aws_vpc" "copy" { tags = { Name = "main" } }
+//! ```
+//!
+//! After the apply of `sandbox`, two VPCs match, so each plan of `app` fails.
 
 use std::sync::Arc;
 
@@ -105,7 +115,8 @@ fn read_exact_search(evaluations: &Evaluations, stack: &Stack, at: RowId) -> Opt
     })
 }
 
-/// A further argument, such as `default = true`, may exclude the second object.
+/// Whether all arguments of a data source are compared with the objects. A further argument, such
+/// as `default = true`, may exclude the second object.
 pub(super) fn has_only_compared_arguments(block: &MergedBlock, search_type: &SearchType) -> bool {
     let behavior = ProviderRules::for_type(search_type.finds).behavior;
     let tags = search_type.tags_argument.unwrap_or(block.tag_scheme().own);
@@ -242,7 +253,8 @@ fn list_new_objects(evaluations: &Evaluations, stack: &Stack) -> Vec<GainedObjec
     objects
 }
 
-/// A resource such as `aws_default_vpc` takes over an object that exists already.
+/// Lists the `resource` blocks that create objects which a search can find. A resource such as
+/// `aws_default_vpc` is left out, because it takes over an object that exists already.
 fn list_searchable_blocks(evaluations: &Evaluations) -> Vec<(ResourceId, &'static SearchType)> {
     let mut blocks = Vec::new();
     for (node, module_node) in evaluations.tree.current_nodes() {
@@ -259,7 +271,9 @@ fn list_searchable_blocks(evaluations: &Evaluations) -> Vec<(ResourceId, &'stati
     blocks
 }
 
-/// Empty if the block was not read, or if it may lack a nested block. No search with switches meets that.
+/// Says for each nested block that a search can ask for, such as the `vpc` of a private zone,
+/// whether a resource has it. The list is empty if the resource's block was not read, or if a
+/// nested block is unknown. No search with switches meets an empty list.
 pub(super) fn list_switches(evaluations: &Evaluations, address: &Address) -> Vec<bool> {
     let (evaluation, search) = (
         evaluations.without_defaults,

@@ -1,7 +1,14 @@
 //! Describes the arguments that take their value from outside of the configuration.
 //!
-//! Neither a state nor the code shows which object `topic_arn = var.topic` will use. That matters
-//! only while another stack removes an object.
+//! ```hcl
+//! # The pipeline sets the variable, and the subscription is not applied yet.
+//! variable "topic" {}
+//! resource "aws_sns_topic_subscription" "mail" { topic_arn = var.topic }
+//! ```
+//!
+//! Neither a state nor the code shows which topic it will use. That matters only while another
+//! stack removes an object that may fit. The argument is then a *gap*: it is reported as not
+//! compared.
 
 use arcstr::ArcStr;
 use gantrycd_identity::mention::KeyMeaning;
@@ -49,7 +56,7 @@ impl UnknownId {
         }
     }
 
-    /// Whether it may be an id of a removed object.
+    /// Whether the argument may have an id of a removed object.
     pub fn may_be(&self, resource_type: &str, lost: &LostIds) -> bool {
         let lost_id = lost.full_id.as_deref();
         match &self.candidates {
@@ -70,8 +77,8 @@ impl UnknownId {
     }
 }
 
-/// Whether the unknown arguments of a stack can be a gap. Without its remote state, each block looks
-/// new. That stack has a gap already, and so has a directory that may be only a module.
+/// Whether the unknown arguments of a stack can be a gap. Without its remote state, each block
+/// looks new. That stack has a gap already, and so has a directory that may be only a module.
 pub fn reports_unknown_ids(stack: &StackInput) -> bool {
     stack.completeness.is_root_module()
         && (stack.knows_all_rows()
@@ -150,7 +157,8 @@ pub(super) fn find_unknown_name(
     ))
 }
 
-/// Most arguments of a provider block are no ids. So one counts only if its text or its name says so.
+/// Describes the objects that an argument of a provider block may name. Most such arguments are no
+/// ids, so one counts only if its text or its name says so.
 fn list_provider_candidates(
     evaluation: &Evaluation,
     provider: &BlockInstance,
@@ -210,7 +218,8 @@ fn is_from_outside(
         .any(|source| may_give_any_id(evaluations, source))
 }
 
-/// The object that a data source names, and an output, have their own comparisons.
+/// Whether a source is a result of a data source that can be any id, such as the value of a
+/// parameter. The object that a data source names, and an output, have their own comparisons.
 fn may_give_any_id(evaluations: &Evaluations, source: &SourceAttribute) -> bool {
     let Some(block) = evaluations.find_resource(&source.address) else {
         return false;

@@ -1,4 +1,13 @@
 //! Lists the blocks of a stack whose arguments can have the id of another stack's object.
+//!
+//! ```hcl
+//! provider "aws" {
+//!   assume_role { role_arn = "arn:aws:iam::111122223333:role/deploy" }
+//! }
+//! ```
+//!
+//! This stack cannot log in once another stack deletes the role. So provider blocks count beside
+//! resources and data sources, and so do the calls of modules that are not installed.
 
 use std::cell::LazyCell;
 use std::collections::BTreeMap;
@@ -88,7 +97,8 @@ pub(super) fn list_using_blocks<'a>(evaluations: &Evaluations<'a>) -> Vec<UsingB
     blocks
 }
 
-/// Other data sources, such as a template, only pass their arguments on to a resource.
+/// Whether a block asks a cloud or a backend. Other data sources, such as a template, only pass
+/// their arguments on to a resource.
 fn is_reader(block: &MergedBlock) -> bool {
     let Some((_, data_type, _)) = block.base().resource_or_ephemeral() else {
         return false;
@@ -203,7 +213,8 @@ impl UsingBlock<'_> {
         instances
     }
 
-    /// Whether Terraform skips it: it configures an alias of a provider only for its resources.
+    /// Whether this is a provider block with an alias that no resource uses. Terraform does not
+    /// configure such a provider.
     pub(super) fn is_unused_alias(&self, evaluations: &Evaluations, stack: &Stack) -> bool {
         if self.kind != BlockKind::Provider || self.block.attribute("alias").is_none() {
             return false;
@@ -234,7 +245,7 @@ impl UsingBlock<'_> {
         true
     }
 
-    /// An argument as the cause of a gap. All instances have one cause.
+    /// Names an argument as the cause of a gap. All instances have one cause.
     pub(super) fn describe_cause(&self, address: &Address, name: &str) -> String {
         let address = Address {
             module: ModulePath::default(),
@@ -268,7 +279,8 @@ impl UsingBlock<'_> {
         }
     }
 
-    /// The type whose rules its arguments follow. For a module, that is the first cloud of its stack.
+    /// The type whose rules its arguments follow. For a module, that is the first cloud of its
+    /// stack.
     pub(super) fn find_type<'s>(&'s self, evaluations: &Evaluations) -> &'s str {
         match self.kind {
             BlockKind::UnreadCall => evaluations.find_main_cloud(),

@@ -1,4 +1,15 @@
 //! The searches of a configuration, and its objects that a search can find. They need no state.
+//!
+//! ```hcl
+//! # network
+//! resource "aws_subnet" "a" { tags = { Tier = "private" } }
+//!
+//! # app
+//! data "aws_subnets" "private" { tags = { Tier = "private" } }
+//! ```
+//!
+//! In a fresh clone, no state shows the result of the data source. The tags in the two blocks show
+//! that it finds the subnet of `network`.
 
 use gantrycd_identity::search::{Property, SearchType};
 use gantrycd_identity::{Address, IdHash, Mention, MentionKind, Mode, RowAttributes};
@@ -47,7 +58,7 @@ impl WrittenSearch {
             && self.may_match(&object.properties)
     }
 
-    /// The caller decides about an unknown scope.
+    /// Whether the search certainly finds an object. The caller decides about an unknown scope.
     pub fn finds(&self, object: &WrittenObject) -> bool {
         self.may_find(object)
             && object.is_certain
@@ -61,7 +72,8 @@ impl WrittenSearch {
             .all(|it| it.matches(object) != Some(false))
     }
 
-    /// An unknown attribute, such as the id of a network, is usual and only narrows the result.
+    /// Whether the search asks for a tag, a name or an id, and an object meets its criteria. An
+    /// unknown attribute, such as the id of a network, is usual and only narrows the result.
     pub fn matches(&self, object: &ObjectProperties) -> bool {
         let mut decisive = self
             .criteria
@@ -92,7 +104,7 @@ impl WrittenSearch {
     }
 }
 
-/// Whether it tells objects apart. Many unrelated ones share a zone or a range.
+/// Whether a criterion tells objects apart. Many unrelated objects share a zone or a range.
 fn is_naming(criterion: &Criterion) -> bool {
     criterion.is_about_tag() || matches!(criterion.label.as_deref(), Some("name" | "id"))
 }
@@ -172,7 +184,7 @@ fn read_search(evaluations: &Evaluations, data: SearchBlock) -> Option<WrittenSe
     })
 }
 
-/// Sorted by address.
+/// Lists the configured objects that a search can find, sorted by address.
 pub(crate) fn list_written_objects(evaluations: &Evaluations) -> Vec<WrittenObject> {
     let mut objects = Vec::new();
     for block in list_blocks(evaluations, Mode::Managed) {
