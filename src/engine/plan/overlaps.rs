@@ -1,4 +1,17 @@
 //! Which slots, lists and parents do the resources of a stack use, now and after the next apply?
+//!
+//! ```hcl
+//! # invoices
+//! resource "aws_s3_bucket_notification" "invoices" { bucket = "acme-uploads" }
+//!
+//! # images
+//! resource "aws_s3_bucket_notification" "images" { bucket = "acme-uploads" }
+//! ```
+//!
+//! A bucket has only one such setting, so each apply overwrites that of the other stack. This is a
+//! *slot*. A *list* owns all children of an object, as the `route` blocks of a route table do. A
+//! *parent* contains other objects, as a DNS zone does. Two resources are compared if they have the
+//! same *key*: a hash of a few attributes, here of the bucket.
 
 mod configuration;
 mod new_names;

@@ -1,6 +1,14 @@
-//! What does the next apply do to each row of a stack?
+//! What does the next apply do to each row of a stack? A *row* is one resource instance.
 //!
-//! The [`Planner`] compares the state with the configuration, or follows a real plan.
+//! ```hcl
+//! # The state has this bucket with the name "acme-logs", and a queue whose block is gone.
+//! resource "aws_s3_bucket" "logs" { bucket = "acme-audit" }
+//! resource "aws_sns_topic" "new" { name = "sales" }
+//! ```
+//!
+//! The apply replaces the bucket, destroys the queue and creates the topic. To find that out
+//! without Terraform, the [`Planner`] compares the state with the configuration. If the user passes
+//! a real plan, it follows that plan instead.
 
 mod assumptions;
 mod data_sources;
@@ -96,7 +104,8 @@ pub(super) fn with_evaluations<T>(
     Some(action(&Evaluations::new(both, ids::has_other_id)))
 }
 
-/// Like [`with_evaluations`], for a search whose empty result would look like "no harm".
+/// Runs a search with [`with_evaluations`], and also returns the limits that it has exceeded.
+/// Otherwise its empty result would look like "no harm".
 pub(super) fn search_stack<T: Default>(
     stack: &StackContext,
     search: impl for<'e> FnOnce(&'e Evaluations<'e>) -> T,

@@ -1,4 +1,13 @@
 //! Evaluates the arguments that keys need, as far as they are certain.
+//!
+//! ```hcl
+//! resource "aws_s3_bucket" "logs" { bucket = "acme-logs" }
+//! resource "aws_s3_bucket_policy" "logs" { bucket = aws_s3_bucket.logs.id }
+//! ```
+//!
+//! The *key* of the policy is a hash of its bucket, by which a second policy in another stack is
+//! found. So the reference must be resolved to `acme-logs`. That is slow, and is done only if the
+//! plain evaluation leaves the argument unknown.
 
 mod providers;
 
@@ -83,7 +92,8 @@ impl<'a> StackConfiguration<'a> {
             .map(move |(id, row)| OverlapRow::new(stack, id, row))
     }
 
-    /// The argument of an existing resource. Its state is stronger evidence than a default.
+    /// Evaluates an argument of an existing resource without the defaults of variables. Its state
+    /// is stronger evidence than a default.
     pub(super) fn certain_argument<'v>(
         &self,
         block: &MergedBlock,
@@ -98,7 +108,8 @@ impl<'a> StackConfiguration<'a> {
         read_attribute(evaluation, &resource, address, path)
     }
 
-    /// The same with references to objects. `None` for a stand-in, which no state has.
+    /// Evaluates an argument without the defaults of variables, and resolves its references to
+    /// objects. Returns `None` for a stand-in, which no state has.
     pub(super) fn resolved_argument<'v>(
         &self,
         address: &Address,
@@ -115,7 +126,8 @@ impl<'a> StackConfiguration<'a> {
         })
     }
 
-    /// The entries that a resource lists. `None` if it does not own the list, or if they are unknown.
+    /// The entries that a resource lists. `None` if it does not own the list, or if they are
+    /// unknown.
     pub(super) fn list(
         &self,
         block: &MergedBlock,
@@ -173,7 +185,8 @@ impl<'a> StackConfiguration<'a> {
         })
     }
 
-    /// Resolves references to objects only if the plain result is incomplete.
+    /// Runs `evaluate` with as few assumptions as possible. It resolves references to objects only
+    /// if the plain result is incomplete.
     fn prove<T: PartialEq>(
         &self,
         is_complete: impl Fn(&T) -> bool,
@@ -205,6 +218,7 @@ impl<'a> StackConfiguration<'a> {
         })
     }
 
+    /// The recorded attributes of the objects that stay, by which references are resolved.
     pub(crate) fn lasting_objects(&self) -> LastingObjects<'a> {
         let rows = self.stack.records().zip(self.rows);
         let lasting = rows.filter(|(record, row)| {

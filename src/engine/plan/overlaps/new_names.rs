@@ -1,5 +1,14 @@
 //! Finds the ids and slots of new resources whose scope or arguments are unknown.
 //!
+//! ```hcl
+//! # The account and `var.env` are unknown.
+//! resource "aws_iam_role" "web" { name = "web-${var.env}" }
+//! resource "aws_iam_role" "copy" { name = "web-${var.env}" }
+//! ```
+//!
+//! Both roles get the same name in the same account, so the apply fails. The same holds for a
+//! *slot*: a name or a setting that only one resource can have.
+//!
 //! A stand-in takes the place of each unknown part that is certainly equal within the stack: the
 //! placement of one provider configuration, and one expression in one module instance.
 
@@ -42,8 +51,9 @@ impl OverlapFinder<'_> {
         }
     }
 
-    /// Reads the names from the blocks, not from the state: the same edit may give an applied resource
-    /// another name, and its old one to the new resource.
+    /// Lists the applied resources of a type by their names. The names come from the blocks, not
+    /// from the state: the same edit may give an applied resource another name, and its old one to
+    /// the new resource.
     fn find_name_owners(&mut self, resource_type: &str) -> NameOwners {
         let mut owners = NameOwners::default();
         let Some(configuration) = self.configuration else {
@@ -212,7 +222,8 @@ impl<'a, 'c> NameReader<'a, 'c> {
         }
     }
 
-    /// The hash must outlive this evaluation, so it has no id of a module instance.
+    /// Hashes the provider configuration of the resource. The hash must outlive this evaluation, so
+    /// it has no id of a module instance.
     fn hash_configuration(&self) -> u64 {
         let block = self.provider.key.as_ref().map(|(instance, position, key)| {
             let module = (*instance != InstanceId::ROOT).then_some(&self.address.module);
@@ -259,7 +270,8 @@ impl<'a, 'c> NameReader<'a, 'c> {
         found
     }
 
-    /// Most arguments that the rules ask for are not set, which needs no evaluation.
+    /// Whether the block certainly lacks an argument. Most arguments that the rules ask for are not
+    /// set, which needs no evaluation.
     fn is_absent(&self, name: &str) -> bool {
         let block = self.resource.block;
         block.attribute(name).is_none() && block.is_complete() && !block.has_blocks(&[name])

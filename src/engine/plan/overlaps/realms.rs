@@ -1,6 +1,15 @@
 //! Finds the realm of the keys of a resource, or decides that it has no keys.
 //!
+//! ```hcl
+//! provider "aws" {
+//!   default_tags { tags = { "gantrycd:resource-identity-realm" = "test" } }
+//! }
+//! resource "aws_s3_bucket_policy" "logs" { bucket = "acme-logs" }
+//! ```
+//!
+//! A *key* is the hash by which resources of two stacks are compared, here that of the bucket.
 //! Unlike an identity, a key of a type without tags is in the realm of its provider's default tags.
+//! So this policy does not collide with one for `acme-logs` in another realm.
 
 use gantrycd_identity::overlap::OverlapRole;
 use gantrycd_identity::{
@@ -64,8 +73,9 @@ impl<'a> RealmFinder<'a> {
         }
     }
 
-    /// `None` if the resource opts out, if its realm is unknown, or if it may be in an emulator and
-    /// has no realm. Recorded and planned keys get the same realm: a new realm moves no object.
+    /// Finds the tags that count for the keys of a row. Returns `None` if the resource opts out, if
+    /// its realm is unknown, or if it may be in an emulator and has no realm. Recorded and planned
+    /// keys get the same realm: a new realm moves no object.
     pub(super) fn find(&mut self, row: &OverlapRow) -> Option<KeyTags> {
         let is_ignored = match (row.resolved.resource_id, row.record) {
             (Some(id), _) => self.stack.resource(id).base().is_opted_out(),
@@ -81,8 +91,8 @@ impl<'a> RealmFinder<'a> {
         self.find_tags(row, row.resolved.planned_claim())
     }
 
-    /// The same for the keys that the next apply removes. An ignore comment or a new tag in the
-    /// same edit cannot hide them.
+    /// Finds the tags for the keys that the next apply removes. An ignore comment or a new tag in
+    /// the same edit cannot hide these keys.
     pub(super) fn find_recorded(&mut self, row: &OverlapRow) -> Option<KeyTags> {
         let is_opted_out = declaration(&row.record?.row).opts_out();
         if is_opted_out || is_refused(row.resolved.claim.as_ref()) {
@@ -91,7 +101,7 @@ impl<'a> RealmFinder<'a> {
         self.find_tags(row, None)
     }
 
-    /// The same for the keys that only an ignore comment hides.
+    /// Finds the tags for the keys that only an ignore comment hides.
     pub(super) fn find_ignored(&mut self, row: &OverlapRow) -> Option<KeyTags> {
         if row.address.mode == Mode::Data || !self.stack.is_ignored(row.resolved.resource_id) {
             return None;
@@ -102,7 +112,8 @@ impl<'a> RealmFinder<'a> {
         }
     }
 
-    /// The tags of the `planned` identity win over the recorded ones.
+    /// Reads the tags from the state, or else from the block or its provider. The tags of the
+    /// `planned` identity win over the recorded ones.
     fn find_tags(&mut self, row: &OverlapRow, planned: Option<&Identity>) -> Option<KeyTags> {
         let rules = ProviderRules::for_type(&row.address.resource_type);
         if rules.tags.is_none() {

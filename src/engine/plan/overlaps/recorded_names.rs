@@ -1,5 +1,13 @@
 //! Compares the names in the keys of a row with its block. Without an id, only these show whether
 //! the defaults of variables are in use.
+//!
+//! ```hcl
+//! # The state has the name "shop-prod" for this resource.
+//! variable "env" { default = "dev" }
+//! resource "github_repository" "shop" { name = "shop-${var.env}" }
+//! ```
+//!
+//! The default gives another name than the state has, so a pipeline probably overrides it.
 
 use gantrycd_identity::overlap::OverlapType;
 use gantrycd_identity::{Address, Mode, ProviderRules, StateRow};
@@ -19,7 +27,8 @@ pub(crate) enum KeyNames {
 }
 
 impl KeyNames {
-    /// `address` is that of the block. The row of a cloud has its names in its id, and is skipped.
+    /// Compares the recorded names of a row with the block at `address`. The row of a cloud has its
+    /// names in its id, and is skipped.
     pub(crate) fn compare(evaluation: &Evaluation, row: &StateRow, address: &Address) -> Self {
         if address.mode == Mode::Data
             || ProviderRules::for_type(&address.resource_type).has_identities()

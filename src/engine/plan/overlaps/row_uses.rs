@@ -1,4 +1,14 @@
-//! Applies the rules of a type to one row.
+//! Applies the overlap rules of a type to one row, which is one resource instance.
+//!
+//! ```hcl
+//! # Before the edit, the bucket was "acme-logs".
+//! resource "aws_s3_bucket_policy" "main" { bucket = "acme-audit" }
+//! ```
+//!
+//! A bucket has one policy, so the policy is a *slot*, and its *key* is a hash of the bucket. This
+//! row gets two *uses*: the apply destroys the policy of the old bucket, and creates that of the
+//! new one. Each can harm another stack with the same key. Lists, and parents with their
+//! *contents*, get their uses in the same way.
 
 mod dns_names;
 mod finder;
@@ -82,6 +92,7 @@ struct RowReader<'a, 'c> {
 }
 
 impl<'a> RowReader<'a, '_> {
+    /// Adds a use for each key that the row has under one rule, before or after the apply.
     fn add_uses(&self, id: RuleId, uses: &mut SmallVec<[OverlapUse; 4]>) {
         let (rule, action) = (id.rule(), self.row.resolved.change.action);
         // Nearly all resources that could have a list have none.
@@ -165,7 +176,7 @@ impl<'a> RowReader<'a, '_> {
         }
     }
 
-    /// See [`UseDetails::scope`].
+    /// Finds the scope in the key of a rule, such as its account. See [`UseDetails::scope`].
     fn find_scope(&self, rule: &OverlapRule, source: KeySource) -> Option<KeyScope> {
         let is_slot = rule.role == OverlapRole::Slot;
         // The address of another stack's cluster can have the label of that stack.
@@ -205,8 +216,8 @@ impl<'a> RowReader<'a, '_> {
             || matches!(input, KeyInput::Provider(path) if self.provider.behavior.is_scope_argument(path))
     }
 
-    /// The hashed ids that join a parent with contents whose state hides its id as sensitive. A parent
-    /// needs them only if it is removed.
+    /// The hashed ids that join a parent with contents whose state hides its id as sensitive. A
+    /// parent needs them only if it is removed.
     fn find_hidden_ids(&self, rule: &OverlapRule, lacks_keys: bool) -> Vec<IdHash> {
         let Some(RecordedRow { row, .. }) = self.row.record else {
             return Vec::new();
@@ -228,8 +239,8 @@ impl<'a> RowReader<'a, '_> {
         }
     }
 
-    /// The keys of a content whose state hides its parent, if its block certainly names another one.
-    /// Only the hashes of the two ids can be compared.
+    /// The keys of a content whose state hides its parent, if its block certainly names another
+    /// one. Only the hashes of the two ids can be compared.
     fn find_other_parent(&self, rule: &OverlapRule, hidden: &[IdHash]) -> Option<Keys> {
         let mut ids = Vec::new();
         for path in rule.naming_attributes() {
@@ -249,7 +260,8 @@ impl<'a> RowReader<'a, '_> {
         }))
     }
 
-    /// The use of a row from the organization index. Without attributes, an edit of its key is not seen.
+    /// The use of a row from the organization index. Without attributes, an edit of its key is not
+    /// seen.
     fn published_use(&self, published: &PublishedOverlap) -> Option<OverlapUse> {
         let resolved = self.row.resolved;
         let mut used = OverlapUse::from_published(self.row.position, published)?;
@@ -286,7 +298,8 @@ impl<'a> RowReader<'a, '_> {
             && (self.row.resolves_references || !rule.naming_arguments().all(is_compared))
     }
 
-    /// The keys of an object that stays. `None` unless an edit certainly changes the `recorded` ones.
+    /// The keys of an object that stays. `None` unless an edit certainly changes the `recorded`
+    /// ones.
     fn edited_keys(&self, rule: &OverlapRule, recorded: &Keys) -> Option<Keys> {
         let edited = rule.keys(&|input| self.planned(input));
         if edited.is_empty() || edited == *recorded {
@@ -304,7 +317,8 @@ impl<'a> RowReader<'a, '_> {
         })
     }
 
-    /// Whether a table predicts the replacement of the row, and the id of the new object is unknown.
+    /// Whether a table predicts the replacement of the row, and the id of the new object is
+    /// unknown.
     fn gets_generated_id(&self) -> bool {
         let change = &self.row.resolved.change;
         change.replacement().is_some() && change.identity_after == IdentityAfter::UnknownId
@@ -428,7 +442,8 @@ impl<'a> RowReader<'a, '_> {
         }
     }
 
-    /// `None` unless the resource certainly owns the list of a rule after its next apply.
+    /// Lists the entries that the resource gives to the list of a rule. Returns `None` unless it
+    /// certainly owns that list after its next apply.
     fn list_entries(&self, rule: &OverlapRule) -> Option<Vec<ListEntry>> {
         let (name, row) = (rule.list?, self.row.resolved);
         if row.change.action == Action::Unknown || row.change.identity_after == IdentityAfter::Gone
@@ -449,6 +464,7 @@ impl<'a> RowReader<'a, '_> {
         is_changed.then(|| values::list_entries(rule, &planned_argument(after, name)))?
     }
 
+    /// The values of one part of a key before the apply.
     fn recorded(&self, input: KeyInput) -> KeyValues<'a> {
         let Some(record) = self.row.record else {
             return KeyValues::new();
@@ -472,6 +488,7 @@ impl<'a> RowReader<'a, '_> {
         }
     }
 
+    /// The values of one part of a key after the apply.
     fn planned(&self, input: KeyInput) -> KeyValues<'a> {
         let address = self.row.address;
         match input {
@@ -509,7 +526,8 @@ impl<'a> RowReader<'a, '_> {
         }
     }
 
-    /// `None` without a block.
+    /// Evaluates an argument without the defaults of variables. Returns `None` if the row has no
+    /// block.
     fn written_argument(&self, path: &str) -> Option<KeyValues<'a>> {
         let block = self.stack.resource(self.row.resolved.resource_id?);
         Some(

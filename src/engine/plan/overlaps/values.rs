@@ -1,4 +1,7 @@
 //! Turns recorded attributes and evaluated arguments into the values of keys.
+//!
+//! A *key* is the hash by which resources of two stacks are compared. For example,
+//! `bucket = "acme-logs"` must give the same key in a state and in a block.
 
 use gantrycd_identity::overlap::{KeyInput, KeyValues, ListEntry, OverlapRule, OverlapType};
 pub(super) use gantrycd_identity::template::{at_path, known, split_path, unknown};

@@ -1,4 +1,12 @@
 //! Finds the id that an object has under an assumption, and the defaults that a state confirms.
+//!
+//! ```hcl
+//! variable "env" { default = "dev" }
+//! resource "aws_sqs_queue" "jobs" { name = "jobs-${var.env}" }
+//! ```
+//!
+//! If the state has the queue `jobs-dev`, it confirms that no pipeline overrides the default. If
+//! the queue is new and its account is unknown, its ARN can still be built for an assumed account.
 
 use std::sync::Arc;
 
@@ -42,7 +50,8 @@ pub fn untagged_id(stack: &Stack, registry: &IdentityRegistry, row: RowId) -> Op
     Some(registry.claim(&untagged, false).ok()?.id)
 }
 
-/// The root variables that decide some outputs, and the existence, names and tags of some recorded rows.
+/// The root variables that decide some outputs, and the existence, names and tags of some recorded
+/// rows.
 pub fn deciding_variables(stack: &Stack, rows: &[RowId], outputs: &[ArcStr]) -> Vec<Box<str>> {
     with_evaluations(stack, |it| {
         find_deciding_variables(it, stack, rows, outputs)
@@ -63,8 +72,8 @@ pub fn is_default_in_use(stack: &Stack, name: &str) -> bool {
 }
 
 impl Planner<'_> {
-    /// An assumed row takes its placement from today's providers, which can give it a key that it
-    /// never had.
+    /// Drops the removal of each key that the assumed state never had. An assumed row takes its
+    /// placement from the current providers, which can give it such a key.
     pub(super) fn drop_unassumed_removals(&self, plan: &mut StackPlan) {
         if let Some(assumed) = &self.stack.assumed {
             let uses = &mut plan.overlap_uses;
@@ -185,7 +194,8 @@ fn confirms_default(evaluations: &Evaluations, stack: &Stack, variable: &str) ->
     is_confirmed
 }
 
-/// The result of [`compare_row`], and then whether each argument and each tag agrees with its digest.
+/// The result of [`compare_row`], and then whether each argument and each tag agrees with its
+/// digest.
 fn compare_facts(
     evaluation: &Evaluation,
     address: &Address,
@@ -224,8 +234,8 @@ fn compare_facts(
     facts
 }
 
-/// Whether the configuration and the state agree on the existence and the name of a resource. `None`
-/// if it is unknown.
+/// Whether the configuration and the state agree on the existence and the name of a resource.
+/// `None` if it is unknown.
 fn compare_row(
     evaluation: &Evaluation,
     address: &Address,

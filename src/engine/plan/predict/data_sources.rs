@@ -1,5 +1,11 @@
 //! Finds out which object a data source will read, before its first apply.
 //!
+//! ```hcl
+//! data "aws_iam_policy" "deploy" { arn = "arn:aws:iam::111122223333:policy/deploy" }
+//! ```
+//!
+//! The ARN shows that this stack depends on the stack that manages the policy.
+//!
 //! A recorded row contains the id and the tags of the object. Without a row, only the configured id
 //! is known, and the tags of the object are not. So the identity is predicted only if its realm is
 //! certain.

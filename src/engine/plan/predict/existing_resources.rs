@@ -1,4 +1,14 @@
 //! Plans a managed resource that is in the state and stays in the configuration.
+//!
+//! ```hcl
+//! resource "aws_sqs_queue" "jobs" {
+//!   name = "jobs"
+//!   tags = { "gantrycd:resource-identity-realm" = "test" } # The edit adds this tag.
+//! }
+//! ```
+//!
+//! The apply keeps the queue, but the tag gives it another identity. A new `name` would replace the
+//! queue, and give it another ARN.
 
 use std::sync::Arc;
 
@@ -30,6 +40,7 @@ pub(super) struct ExistingResource<'a> {
 }
 
 impl Planner<'_> {
+    /// Decides whether the apply keeps, updates, renames or replaces the object.
     pub(super) fn existing_outcome(&mut self, resource: &ExistingResource) -> PlannedOutcome {
         let row = &resource.record.row;
         let comparison = compare_id(self.without_defaults, row, NameProof::KnownParts, || {

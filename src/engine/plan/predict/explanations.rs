@@ -1,4 +1,7 @@
 //! Plans one resource again, to show the configuration behind its change.
+//!
+//! For example, a hover shows whether a realm comes from `tags` or from the provider's
+//! `default_tags`. The stored change has only the result.
 
 use gantrycd_identity::{Address, IdentityRegistry, ProviderRules};
 use gantrycd_inputs::project::RowId;
@@ -28,7 +31,8 @@ pub fn declared_config(
     with_planner(stack, registry, |mut it| it.declared_config(address))?
 }
 
-/// `None` unless the scope of the resource is a cluster or a server.
+/// Finds the cluster or the server that a resource is in. Returns `None` if its provider has
+/// another kind of scope.
 pub fn find_endpoint(stack: &Stack, address: &Address) -> Option<ResourceEndpoint> {
     ProviderRules::for_type(&address.resource_type).endpoint()?;
     let Some((plan, tree)) = stack.saved_plan().zip(stack.tree.as_ref()) else {

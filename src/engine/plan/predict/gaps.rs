@@ -1,4 +1,12 @@
 //! Finds out why the planner cannot predict a resource.
+//!
+//! ```hcl
+//! provider "aws" { region = "eu-west-1" }
+//! resource "aws_sns_topic" "sales" { name = "sales" }
+//! ```
+//!
+//! The ARN of this new topic needs the account. If no state or setting shows it, the topic is a
+//! *gap*: it is reported as not compared, with the setting that would give the account.
 
 use std::cell::LazyCell;
 
@@ -18,7 +26,7 @@ use super::Planner;
 use super::ids::{ComparedBlock, NameProof, predict_attributes};
 
 impl Planner<'_> {
-    /// Why the identity of a new resource is unknown.
+    /// Explains why the identity of a new resource is unknown.
     pub(super) fn explain_missing_identity(
         &self,
         address: &Address,
@@ -52,7 +60,8 @@ impl Planner<'_> {
         }
     }
 
-    /// The arguments in the keys of a new resource that are unknown only because defaults do not count.
+    /// The arguments in the keys of a new resource that are unknown only because defaults do not
+    /// count.
     fn find_refused_key_arguments(&self, address: &Address) -> Vec<&'static str> {
         if !self.evaluations.have_defaults() {
             return Vec::new();
@@ -92,8 +101,8 @@ impl Planner<'_> {
         })
     }
 
-    /// Finds the first part of the placement that an id lacks. `None` if its arguments do not decide
-    /// the rest, or if the provider may use an emulator: no setting helps then.
+    /// Finds the first part of the placement that an id lacks. `None` if its arguments do not
+    /// decide the rest, or if the provider may use an emulator: no setting helps then.
     fn explain_missing_placement(&self, instance: &BlockInstance) -> Option<IdentityGap> {
         let evaluation = self.evaluation;
         let object = evaluation.object(instance.clone());
@@ -176,8 +185,8 @@ impl Planner<'_> {
             })
     }
 
-    /// Drops the doubts about names that the state confirms. A default can repeat the recorded name.
-    /// So can the name of another object, as in `bucket = aws_s3_bucket.logs.id`.
+    /// Drops the doubts about names that the state confirms. A default can repeat the recorded
+    /// name. So can the name of another object, as in `bucket = aws_s3_bucket.logs.id`.
     pub(super) fn drop_settled_doubts(
         &self,
         rows: &IndexSlice<RowId, [ResolvedRow]>,

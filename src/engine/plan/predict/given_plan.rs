@@ -1,4 +1,7 @@
 //! Joins the rows of a real plan with their blocks.
+//!
+//! With `check --plan`, Terraform has decided each action already. The `resource`, `removed` or
+//! `import` block of each resource instance (a *row*) is still needed to locate its findings.
 
 use gantrycd_identity::{Address, Mode};
 use gantrycd_inputs::state::saved_plan::SavedPlan;

@@ -1,4 +1,12 @@
 //! Predicts the id of a new object, and finds recorded objects whose id no longer fits their block.
+//!
+//! ```hcl
+//! # The state has arn:aws:sns:eu-west-1:111122223333:sales.
+//! resource "aws_sns_topic" "sales" { name = "orders" }
+//! ```
+//!
+//! The name is a part of the ARN, so the apply replaces the topic. The new ARN follows from the
+//! name and the *placement*: the account and the region of the provider.
 
 use std::cell::LazyCell;
 use std::sync::Arc;

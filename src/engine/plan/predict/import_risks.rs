@@ -1,4 +1,19 @@
-//! Compares a block with the values that an import records, which are not all that the old state has.
+//! Compares a block with the values that an import records, which are not all that the old state
+//! has.
+//!
+//! ```hcl
+//! import {
+//!   to = random_password.db
+//!   id = var.old_password
+//! }
+//! resource "random_password" "db" {
+//!   length  = 24
+//!   special = false
+//! }
+//! ```
+//!
+//! The import records the default of `special`. The block differs from that, so the apply replaces
+//! the password that the user wanted to keep.
 
 use std::cmp::Reverse;
 
@@ -19,7 +34,8 @@ enum ArgumentVerdict {
     Harmful,
 }
 
-/// `recorded` is the row of the object in another stack. It only stands in for unknown values.
+/// Finds the arguments that may replace or overwrite an object because its import does not read
+/// them. `recorded` is the row of the object in another stack. It counts only for unknown values.
 pub(crate) fn find_import_risks(
     evaluations: &Evaluations,
     address: &Address,
@@ -84,8 +100,9 @@ pub(crate) fn find_import_risks(
     risks
 }
 
-/// Terraform owns a password such as `random_password.db.result`, and writes the same one again.
-/// `ignore_changes` would keep its next rotation from the object.
+/// Whether an argument is a password that comes from another resource. Terraform owns a password
+/// such as `random_password.db.result`, and writes the same one again. `ignore_changes` would keep
+/// its next rotation from the object.
 fn is_password_of_resource(
     evaluations: &Evaluations,
     id: ResourceId,
@@ -98,8 +115,8 @@ fn is_password_of_resource(
         && written.is_some_and(|it| module.refers_to_resource(&it.value))
 }
 
-/// A real plan shows each replacement, so it refutes or confirms the table. It does not show
-/// whether an update writes a secret.
+/// Sets the risks of an import from a real plan. A real plan shows each replacement, so it refutes
+/// or confirms the table. It does not show whether an update writes a secret.
 pub(super) fn add_planned_risks(
     evaluations: &Evaluations,
     entry: &ResourceChange,
@@ -186,7 +203,7 @@ fn judge_value(value: &Value, argument: UnreadArgument) -> ArgumentVerdict {
     }
 }
 
-/// Providers take an empty text, list or map for null.
+/// Whether a value counts as not set. Providers take an empty text, list or map for null.
 fn is_unset(value: &Value) -> bool {
     match &value.data {
         ValueData::Text(text) => text.is_empty(),

@@ -1,4 +1,15 @@
 //! Finds the object that an `import` block names, and whether its `resource` block replaces it.
+//!
+//! ```hcl
+//! import {
+//!   to = aws_s3_bucket.logs
+//!   id = "acme-logs"
+//! }
+//! resource "aws_s3_bucket" "logs" { bucket = "acme-audit" }
+//! ```
+//!
+//! The import names `arn:aws:s3:::acme-logs`. The block has another name, so the same apply
+//! destroys the imported bucket.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -33,7 +44,8 @@ pub(super) struct ImportedObject {
 }
 
 impl ImportedObject {
-    /// An id can end with `@` and the `region` of its resource or provider.
+    /// Reads the `id` of an `import` block. An id can end with `@` and the `region` of its resource
+    /// or provider.
     pub(super) fn from_id(address: &Address, id: &Value, region: Option<&str>) -> Option<Self> {
         let written = read_text(id)?;
         let known = ResourceType::find(&address.resource_type);
@@ -82,8 +94,8 @@ impl ImportedObject {
         ))
     }
 
-    /// The attributes with the full id, if the import has only a part of it. `fallback` stands for an
-    /// unknown account or region.
+    /// The attributes with the full id, if the import has only a part of it. `fallback` stands for
+    /// an unknown account or region.
     fn expand(
         &self,
         evaluation: &Evaluation,
@@ -152,7 +164,8 @@ impl Planner<'_> {
         (self.evaluations).prove(Option::is_some, |it| object.expand(it, address, None))
     }
 
-    /// Like [`explain_replacement`], if only the `import` block describes the object.
+    /// Explains why a block replaces an object that only its `import` block describes. See
+    /// [`explain_replacement`].
     pub(super) fn explain_replaced_import(
         &self,
         address: &Address,
@@ -176,7 +189,8 @@ impl Planner<'_> {
     }
 }
 
-/// Why the block at an address certainly replaces an imported object, as a clause after "because".
+/// Explains why the block at an address certainly replaces an imported object, as a clause after
+/// "because".
 pub(crate) fn explain_replacement(
     evaluations: &Evaluations,
     row: &StateRow,
@@ -231,8 +245,8 @@ pub(crate) fn generates_new_values(evaluations: &Evaluations, address: &Address)
     risks.unread.iter().any(|used| used.is_certain)
 }
 
-/// Like [`Self::explain_replacement`], for a name such as `"logs-${random_id.suffix.hex}"`. It is
-/// unknown, but cannot be the old one if the same apply creates that block.
+/// Explains why a name such as `"logs-${random_id.suffix.hex}"` replaces an imported object. The
+/// name is unknown, but cannot be the old one if the same apply creates the `random_id`.
 pub(crate) fn explain_regenerated_name(
     evaluations: &Evaluations,
     row: &StateRow,
@@ -267,7 +281,7 @@ pub(crate) fn explain_regenerated_name(
     None
 }
 
-/// For an object with a generated id: the argument that replaces it, such as the name of a security
+/// Finds the argument that replaces an object with a generated id, such as the name of a security
 /// group or the range of a subnet.
 fn find_other_slot(
     evaluation: &Evaluation,

@@ -1,4 +1,15 @@
 //! Plans the resources of `import` blocks. Since Terraform 1.16, every module can have them.
+//!
+//! ```hcl
+//! import {
+//!   to = aws_vpc.main
+//!   id = "vpc-0a1b2c3d4e5f60718"
+//! }
+//! resource "aws_vpc" "main" { cidr_block = "10.0.0.0/16" }
+//! ```
+//!
+//! The apply creates no VPC, but takes over an existing one. If another stack keeps that VPC in its
+//! state, both manage it afterwards.
 
 use gantrycd_identity::{
     Address, Identity, InstanceKey, ModulePath, NoIdentity, PlacementPart, ResourceType,
@@ -70,7 +81,7 @@ impl<'a> Planner<'a> {
         plan.shown_scopes.dedup();
     }
 
-    /// `None` if the `id` or the `identity` is unknown.
+    /// Evaluates the `id` or the `identity` of an import. Returns `None` if it is unknown.
     fn read_imported_object(
         &self,
         import: &ModuleImport,
@@ -184,8 +195,8 @@ impl<'a> Planner<'a> {
         Some(row)
     }
 
-    /// Whether an import works without a block that was read. `-generate-config-out` writes one in the
-    /// root module, and a module that is not installed may have one.
+    /// Whether an import works without a block that was read. `-generate-config-out` writes one in
+    /// the root module, and a module that is not installed may have one.
     fn may_lack_block(&self, address: &Address) -> bool {
         let calls = list_calls(self.evaluations, address);
         calls

@@ -1,4 +1,7 @@
-//! What the configuration shows of an object whose identity is unknown.
+//! Finds the parts that the configuration shows of an object whose identity is unknown.
+//!
+//! For a new queue with `name = "jobs-${var.env}"`, the user can still see that its name starts
+//! with `jobs-`, and that its ARN needs the unknown `var.env`.
 
 use std::cell::RefCell;
 use std::sync::Arc;
@@ -64,7 +67,8 @@ pub fn find_known_parts(
     })
 }
 
-/// If the instances are unknown, or there is none, one stands for any.
+/// Lists the instance `only`, or else the first instances of a block. If the instances are unknown,
+/// or there is none, one stands for any.
 fn list_instances<'a>(
     evaluation: &Evaluation<'a>,
     stack: &'a Stack,

@@ -1,5 +1,15 @@
 //! Decides whether a data source still asks for its object after the next apply.
 //!
+//! ```hcl
+//! # The state has the topic "sales-prod" for all three, and `var.env` is unknown.
+//! data "aws_sns_topic" "same" { name = "sales-prod" }
+//! data "aws_sns_topic" "maybe" { name = "sales-${var.env}" }
+//! data "aws_sns_topic" "other" { name = "orders-${var.env}" }
+//! ```
+//!
+//! If another stack deletes the topic, the first one fails, the second one may fail, and the third
+//! one is not harmed.
+//!
 //! A recorded data source counts until its configuration proves that it is gone, that it searches,
 //! or that it asks for another object.
 
@@ -133,7 +143,8 @@ impl ReadObject<'_> {
         self.recorded(source.name()).unwrap_or(&self.identity.id)
     }
 
-    /// A name can end with a version or an alias, as in `/shop/url:3`.
+    /// Whether a name means this object. A name can end with a version or an alias, as in
+    /// `/shop/url:3`.
     fn has_name(&self, argument: &str, name: &str) -> bool {
         let unqualified = name.split_once(':').filter(|(_, end)| !end.contains(':'));
         self.is_named(argument, name)

@@ -1,5 +1,10 @@
 //! Finds the new address of a data source whose label, key or module has changed.
 //!
+//! ```hcl
+//! # The state has the result under the old address `data.aws_route53_zone.this`.
+//! data "aws_route53_zone" "shop" { name = "shop.example" }
+//! ```
+//!
 //! Terraform reads a data source again in each plan, so it needs no `moved` block. The recorded row
 //! still shows which object the same question finds, also if no name predicts that.
 
@@ -17,7 +22,8 @@ use crate::model::ResolvedRow;
 use super::Planner;
 
 impl Planner<'_> {
-    /// `moved` has an element for each recorded row, or is empty if none moves.
+    /// Writes the new address of each moved data source into `moved`. `moved` has an element for
+    /// each recorded row, or is empty if none moves.
     pub(super) fn add_moved_readers(&self, moved: &mut Vec<Option<Address>>) {
         let (mut taken, mut gone) = (FxHashSet::default(), BTreeMap::<_, Vec<_>>::new());
         for (at, record) in self.stack.records().enumerate() {
@@ -101,7 +107,8 @@ impl Planner<'_> {
             && self.may_reach_recorded_object(record, address)
     }
 
-    /// False if the provider of a block has another account or region than the recorded object.
+    /// Whether a block may find the recorded object. It cannot if its provider has another account
+    /// or region.
     fn may_reach_recorded_object(&self, record: &RecordedRow, address: &Address) -> bool {
         // Only the row of a resource shows its placement.
         let mut object = record.row.clone();

@@ -1,4 +1,14 @@
 //! Plans rows that the next apply will create, as far as their identity is known.
+//!
+//! ```hcl
+//! # The state has neither of them.
+//! resource "aws_s3_bucket" "logs" { bucket = "acme-logs" }
+//! resource "aws_vpc" "main" { cidr_block = "10.0.0.0/16" }
+//! ```
+//!
+//! The ARN of the bucket follows from its name. So it gets a *row*, like a resource in the state,
+//! and a duplicate in another stack is found before the apply. AWS generates the id of the VPC, so
+//! its identity stays unknown.
 
 use std::cell::LazyCell;
 use std::sync::Arc;
@@ -176,7 +186,8 @@ impl<'a> Planner<'a> {
         !rows.is_empty() && modules.as_ref().and_then(count) == Some(kept.count())
     }
 
-    /// The coverage and the checks of tags also need the resources whose instances are unknown.
+    /// Counts a resource whose instances are unknown, and reads its tags. The coverage and the
+    /// checks of tags need such a resource too.
     fn plan_unknown_instances(&mut self, id: ResourceId, new: &mut NewRows) {
         let Some((Mode::Managed, ..)) = self.evaluations.resource(id).base().resource() else {
             return;
@@ -318,8 +329,8 @@ fn reads_slot(data_type: &str) -> bool {
     OverlapType::find(data_type).is_some_and(|known| !known.readers.is_empty())
 }
 
-/// Whether another block has the address of this one. Terraform refuses such a module, and an address
-/// would give both blocks the arguments of one.
+/// Whether another block has the address of this one. Terraform refuses such a module, and an
+/// address would give both blocks the arguments of one.
 fn repeats_label(module: &Module, position: usize) -> bool {
     let label = module.resources()[position].base().resource();
     let first = label.and_then(|(mode, kind, name)| module.resource_index(mode, kind, name));

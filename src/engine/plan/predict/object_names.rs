@@ -1,4 +1,13 @@
 //! Evaluates the name in the block of a reader or a successor, also if it is only partly known.
+//!
+//! ```hcl
+//! locals { prefix = "${var.env}-shop" }
+//! data "aws_s3_bucket" "pages" { bucket = "${local.prefix}-pages" }
+//! ```
+//!
+//! With an unknown variable, the name has the template `${var.env}-shop-pages`. That is enough to
+//! exclude most buckets, and to compare it with a *successor*: a new object that the data source
+//! may find in place of a removed one.
 
 use arcstr::ArcStr;
 use gantrycd_identity::naming::is_name_argument;
@@ -25,7 +34,8 @@ const CONTENT_NOUNS: [&str; 8] = [
     "secret",
 ];
 
-/// Like [`is_name_argument`], but no document counts.
+/// Whether an argument names the object of its block. Unlike in [`is_name_argument`], no document
+/// counts.
 pub fn is_plain_name(resource_type: &str, argument: &str) -> bool {
     is_name_argument(resource_type, argument)
         && !CONTENT_NOUNS.iter().any(|noun| argument.ends_with(noun))
@@ -77,7 +87,7 @@ pub(super) fn unknown_name(
     }
 }
 
-/// See [`UnknownName::template`]. It also returns the first unknown root variable.
+/// Writes a name as an [`UnknownName::template`], and also returns its first unknown root variable.
 pub(super) fn write_template(
     evaluation: &Evaluation,
     instance: &BlockInstance,
@@ -103,7 +113,8 @@ struct TemplateWriter {
 }
 
 impl TemplateWriter {
-    /// `None` if the expression has an unknown part that is no root variable.
+    /// Appends an expression to the template. Returns `None` if it has an unknown part that is no
+    /// root variable.
     fn write(&mut self, scope: &EvaluationScope, expression: &Expression) -> Option<()> {
         self.expression_count += 1;
         if self.expression_count > MAX_TEMPLATE_EXPRESSIONS {

@@ -1,4 +1,15 @@
 //! Adds the slots, lists and parents of a stack to its predicted rows.
+//!
+//! ```hcl
+//! # The state does not have this resource yet.
+//! resource "aws_s3_bucket_policy" "logs" {
+//!   count  = var.has_policy ? 1 : 0
+//!   bucket = "acme-logs"
+//! }
+//! ```
+//!
+//! The policy has no identity of its own, but fills a *slot*: a bucket has only one policy. So it
+//! gets a *row* among the planned resource instances, but only if the apply certainly creates it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -118,7 +129,8 @@ impl Planner<'_> {
     }
 
     /// Finds the contents that leave a parent of another stack through a reference, such as
-    /// `topic_arn = data.aws_sns_topic.other.arn`. Most parents are in the same stack, and are skipped.
+    /// `topic_arn = data.aws_sns_topic.other.arn`. Most parents are in the same stack, and are
+    /// skipped.
     fn resolve_foreign_parents(
         &self,
         finder: &mut OverlapFinder,
@@ -155,7 +167,8 @@ impl Planner<'_> {
         }
     }
 
-    /// An unread module, or one of the `blocks` with unknown instances, may fill a destroyed slot again.
+    /// Records the types of destroyed slots that the apply may fill again, through an unread module
+    /// or one of the `blocks` with unknown instances.
     fn add_unknown_slots(
         &self,
         finder: &mut OverlapFinder,
@@ -183,7 +196,8 @@ impl Planner<'_> {
         }
     }
 
-    /// Sorted by block.
+    /// Lists the names of the resources without an identity that the apply certainly creates,
+    /// sorted by block.
     fn find_new_names(
         &self,
         finder: &mut OverlapFinder,
@@ -205,8 +219,9 @@ impl Planner<'_> {
         names
     }
 
-    /// A resource that a default turns off leaves its parents. That is too weak to prove a harm, but
-    /// the owner of the parent still has to wait for this stack.
+    /// Takes a resource that a default turns off out of its parents, or adds a doubt if defaults do
+    /// not count. A default is too weak to prove a harm, but the owner of the parent still has to
+    /// wait for this stack.
     fn end_excluded_contents(&self, row: &ResolvedRow, uses: &mut [OverlapUse]) {
         let is_content = |used: &OverlapUse| used.role() == OverlapRole::Content && used.stays();
         if uses.iter().any(is_content) && self.evaluations.is_excluded_by_default(row) {

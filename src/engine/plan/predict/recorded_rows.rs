@@ -1,4 +1,17 @@
 //! Plans the rows that are in the state, and explains the change of any row.
+//!
+//! ```hcl
+//! # The state has `aws_sqs_queue.old` and `aws_sqs_queue.mail`.
+//! moved {
+//!   from = aws_sqs_queue.old
+//!   to   = aws_sqs_queue.jobs
+//! }
+//! resource "aws_sqs_queue" "jobs" { name = "jobs" }
+//! ```
+//!
+//! Each resource instance in the state is a *row*. The first one moves, and is compared with the
+//! block `jobs`. The second one has no block, so the apply destroys it, unless an unread file may
+//! declare it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

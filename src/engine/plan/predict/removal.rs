@@ -1,4 +1,14 @@
 //! Decides whether the apply destroys an object that the configuration removes or replaces.
+//!
+//! ```hcl
+//! removed {
+//!   from = aws_s3_bucket.logs
+//!   lifecycle { destroy = false }
+//! }
+//! ```
+//!
+//! The stack only forgets this bucket, so other stacks can go on using it. An attribute such as
+//! `skip_destroy` has the same effect. With `prevent_destroy`, the plan fails instead.
 
 use gantrycd_identity::{Address, Mode, ResourceType};
 use gantrycd_inputs::config::{BlockRef, MergedBlock};
@@ -52,7 +62,7 @@ impl Planner<'_> {
         }
     }
 
-    /// `None` if it is unknown.
+    /// Finds the protection of an object against its removal. Returns `None` if it is unknown.
     fn find_protection(
         &self,
         record: &RecordedRow,
@@ -84,8 +94,8 @@ impl Planner<'_> {
         })
     }
 
-    /// The `removed` block that counts for an address. Of several, OpenTofu follows the last one, and
-    /// Terraform any that keeps the object.
+    /// The `removed` block that counts for an address. Of several, OpenTofu follows the last one,
+    /// and Terraform any that keeps the object.
     pub(super) fn removed_block(&self, address: &Address) -> Option<BlockRef> {
         let blocks = self.tree.refactorings_of("removed", address);
         let (last, earlier) = blocks.split_last()?;
@@ -133,7 +143,8 @@ impl Planner<'_> {
     }
 }
 
-/// The value of `destroy` in the `lifecycle` of a resource. Terraform ignores it in an override file.
+/// The value of `destroy` in the `lifecycle` of a resource. Terraform ignores it in an override
+/// file.
 pub(crate) fn find_destroy_flag(evaluations: &Evaluations, id: ResourceId) -> Option<bool> {
     const FLAG: (&str, bool) = ("destroy", true);
     let (block, evaluation) = (evaluations.resource(id), evaluations.with_defaults);

@@ -1,4 +1,15 @@
 //! Compares the arguments of one recorded row with its state, and finds the rows that they follow.
+//!
+//! ```hcl
+//! resource "aws_subnet" "a" {
+//!   cidr_block        = "10.0.2.0/24"   # The state has another range: it changes.
+//!   availability_zone = var.zone        # The value is unknown: a doubt.
+//!   vpc_id            = aws_vpc.main.id # It follows the VPC.
+//! }
+//! ```
+//!
+//! A *row* is one resource instance in the state. Each of these results is a *sign* of whether the
+//! apply replaces its object.
 
 use std::cell::OnceCell;
 use std::rc::Rc;
@@ -61,7 +72,8 @@ pub(super) struct SignFinder<'a> {
     planner: &'a Planner<'a>,
     rows: &'a IndexSlice<RowId, [ResolvedRow]>,
     references: Rc<RecordedReferences<'a>>,
-    /// With the defaults of root variables. Nearly all values equal the state, and need nothing else.
+    /// With the defaults of root variables. Nearly all values equal the state, and need nothing
+    /// else.
     likely: Evaluation<'a>,
     /// Without the defaults. Only this one proves a change.
     certain: OnceCell<Evaluation<'a>>,
@@ -100,7 +112,8 @@ impl<'a> SignFinder<'a> {
         }
     }
 
-    /// `are_names_confirmed` says that the arguments in the id of the row have their recorded values.
+    /// Adds the signs of a row's arguments and of its `replace_triggered_by`. `are_names_confirmed`
+    /// says that the arguments in the id of the row have their recorded values.
     pub(super) fn add_signs(
         &self,
         (at, record): (RowId, &StateRow),

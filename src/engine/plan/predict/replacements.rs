@@ -1,7 +1,14 @@
 //! Finds the objects that the next apply replaces although their names stay.
 //!
-//! A new value of an argument starts a **cascade**: the replaced object gets a new id, which replaces
-//! the objects that have this id in an argument, and so on. Doubt spreads along the same links.
+//! ```hcl
+//! # The new range replaces the VPC, and so the unedited subnet too.
+//! resource "aws_vpc" "main" { cidr_block = "10.1.0.0/16" }
+//! resource "aws_subnet" "a" { vpc_id = aws_vpc.main.id }
+//! ```
+//!
+//! A new value of an argument starts a **cascade**: the replaced object gets a new id, which
+//! replaces the objects that have this id in an argument, and so on. Doubt spreads along the same
+//! links.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -46,7 +53,8 @@ struct CertainChange {
 }
 
 impl Planner<'_> {
-    /// `rows` have the changes that names prove, and `doubts` are sorted by row.
+    /// Finds the rows that an argument replaces, and follows the cascade from each. `rows` have the
+    /// changes that names prove, and `doubts` are sorted by row.
     pub(super) fn find_replacements(&self, rows: &Rows, doubts: &[(RowId, Doubt)]) -> Replacements {
         // Without digests, each trigger would be in doubt.
         if (self.stack.state.as_ref()).is_none_or(|state| state.file.lacks_digests) {
@@ -94,7 +102,7 @@ fn may_keep_object(row: &ResolvedRow, doubt: Option<&Doubt>) -> bool {
         }
 }
 
-/// A replacement that needs no table.
+/// Finds a replacement that needs no table: the row has a new name, or is tainted.
 fn find_known_change(rows: &Rows, row: RowId) -> Option<CertainChange> {
     let change = &rows[row].change;
     // A stack that only forgets the old object still creates a new one.
@@ -155,6 +163,7 @@ impl Cascade<'_> {
         }
     }
 
+    /// Records that an argument updates or replaces a row, and queues the change for its followers.
     /// `origin` is `None` if the argument itself has the edit.
     fn add_change(
         &mut self,
@@ -234,8 +243,8 @@ impl Replacements {
         is_first
     }
 
-    /// Gives each row its doubt. A row that follows a row in doubt is in doubt too. `rows` must have
-    /// their final changes, and their other doubts.
+    /// Gives each row its doubt. A row that follows a row in doubt is in doubt too. `rows` must
+    /// have their final changes, and their other doubts.
     pub(super) fn spread_doubts(mut self, rows: &mut Rows) {
         let is_uncertain = |row: &RowId| {
             self.doubts.contains_key(row)

@@ -1,4 +1,11 @@
 //! Plans the data sources that name their object by a short id.
+//!
+//! ```hcl
+//! data "aws_vpc" "main" { id = "vpc-0a1b2c3d4e5f60718" }
+//! ```
+//!
+//! Unlike an ARN, this id has no account or region, so it gives no identity. Its hash still finds
+//! the stack that manages the VPC.
 
 use gantrycd_identity::{Address, IdHash, Mode, ResourceType};
 use gantrycd_inputs::project::ResourceId;

@@ -1,4 +1,15 @@
 //! Finds the new objects that a reader may find in place of those that the next apply removes.
+//!
+//! ```hcl
+//! # events: the label was "old", and there is no `moved` block.
+//! resource "aws_sns_topic" "new" { name = "orders" }
+//!
+//! # app
+//! data "aws_sns_topic" "orders" { name = "orders" }
+//! ```
+//!
+//! The apply destroys one topic, and creates its *successor* with the same name. So the data source
+//! still finds a topic afterwards.
 
 use std::collections::BTreeSet;
 
@@ -26,7 +37,8 @@ type PossibleName = (SuccessorName, Option<Doubt>);
 /// Recorded rows, by their address after `moved` blocks.
 type RecordsByAddress<'a> = FxHashMap<&'a Address, (&'a ResolvedRow, &'a RecordedRow)>;
 
-/// A block that chooses its own provider or region probably means another one than its neighbours.
+/// Returns a doubt if a block sets `provider` or `region`, and that account or region is unknown. A
+/// block that chooses its own provider or region probably means another one than its neighbours.
 fn doubt_place(block: &MergedBlock, place: Place) -> Option<Doubt> {
     let (_, resource_type, name) = block.base().resource()?;
     let behavior = ProviderRules::for_type(resource_type).behavior;
@@ -230,8 +242,9 @@ impl Planner<'_> {
     }
 }
 
-/// A module that is outdated may create any object, and so may an unread one without rows. An
-/// unread module with rows may create objects of their types.
+/// Lists a doubtful successor for each of `types` that an unread or outdated module may create. A
+/// module that is outdated may create any object, and so may an unread one without rows. An unread
+/// module with rows may create objects of their types.
 pub(crate) fn successors_in_unread_modules(
     evaluations: &Evaluations,
     types: &BTreeSet<&str>,

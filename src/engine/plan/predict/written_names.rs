@@ -1,6 +1,13 @@
-//! The names that the blocks of a stack give to their objects, also if nothing proves the rest of an id.
+//! Lists the names that the blocks of a stack give to their objects, also if nothing proves the
+//! rest of an id.
 //!
-//! They are no evidence. An editor uses them for a note at a block that the user has just typed.
+//! ```hcl
+//! # The user has copied this block from another stack. Both accounts are unknown.
+//! resource "aws_iam_role" "deploy" { name = "deploy-${var.env}" }
+//! ```
+//!
+//! The two roles may or may not collide, so such names are no evidence. An editor uses them for a
+//! note at a block that the user has just typed.
 
 use std::sync::Arc;
 
@@ -66,7 +73,8 @@ impl WrittenName {
             })
     }
 
-    /// Whether a data source of its type asks for it. `Apart` also if more than the name would decide.
+    /// Compares this name and its place with those that a data source of its type asks for. The
+    /// result is also `Apart` if more than the name would decide.
     pub fn compare_with_lookup(&self, wanted: &LookupName) -> PlaceMatch {
         let parts = self
             .qualifiers

@@ -1,4 +1,13 @@
 //! Reads the provider configuration of a resource, also if its block is gone.
+//!
+//! ```hcl
+//! provider "github" { owner = "acme" }
+//! resource "github_repository" "shop" { name = "shop" }
+//! ```
+//!
+//! Only the provider block shows that this is `acme/shop`, and no repository of another owner.
+//! After the user deletes the resource block, the state or the plan names its provider
+//! configuration.
 
 use std::sync::Arc;
 
@@ -47,7 +56,8 @@ impl StackConfiguration<'_> {
         })
     }
 
-    /// `None` unless the scope of its provider is a cluster or a server.
+    /// The cluster or the server that the provider of a resource talks to. `None` if the provider
+    /// has another kind of scope.
     pub(crate) fn endpoint(&self, address: &Address) -> Option<Endpoint> {
         self.endpoint_at(address, AddressTime::Lasting)
     }
@@ -96,8 +106,8 @@ impl StackConfiguration<'_> {
         })
     }
 
-    /// Reads a value from the provider configuration of a resource. If it may have any configuration,
-    /// all must have the same value. `read` gets a module instance and a reference.
+    /// Reads a value from the provider configuration of a resource. If it may have any
+    /// configuration, all must have the same value. `read` gets a module instance and a reference.
     fn read_provider<T: PartialEq>(
         &self,
         evaluation: &Evaluation,

@@ -1,4 +1,15 @@
 //! Adds the domain of its zone to the name of a new DNS record, as the provider does.
+//!
+//! ```hcl
+//! # The state has this zone with the name "shop.example".
+//! resource "aws_route53_record" "www" {
+//!   zone_id = aws_route53_zone.main.zone_id
+//!   name    = "www"
+//!   type    = "A"
+//! }
+//! ```
+//!
+//! This record collides with one that another stack writes as `www.shop.example`.
 
 use gantrycd_identity::overlap::OverlapType;
 use gantrycd_identity::{ResourceType, StateRow};

@@ -1,4 +1,8 @@
 //! Collects the uses of the rows of one stack, and the reasons why a row has none.
+//!
+//! A *use* says that a resource instance (a *row*) fills a slot such as the policy of a bucket, or
+//! has a part in a list or a parent. For example, a `kubernetes_namespace` in an unknown cluster
+//! has no use, and is reported as not compared.
 
 use std::cell::{Cell, OnceCell, RefCell};
 use std::sync::Arc;
@@ -175,7 +179,8 @@ impl<'a> OverlapFinder<'a> {
         self.gaps.by_row.insert(row.position, reason);
     }
 
-    /// A name may be a secret, so not even its hash is kept. Such a content meets no parent.
+    /// Records a gap for a resource whose state hides the name of its parent. A name may be a
+    /// secret, so not even its hash is kept. Such a content meets no parent.
     fn note_hidden_parents(&mut self, row: &OverlapRow, rules: &[RuleId], found: &[OverlapUse]) {
         let stays = row.resolved.change.identity_after != IdentityAfter::Gone;
         let Some(record) = row.record.filter(|_| stays) else {

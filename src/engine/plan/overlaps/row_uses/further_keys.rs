@@ -1,5 +1,19 @@
 //! Gives a slot a second key if two stacks can know one of its values only in another form: as the
 //! question of a data source, or as the hash of a sensitive id.
+//!
+//! ```hcl
+//! # Two stacks have these blocks, and neither is applied.
+//! data "aws_route53_zone" "main" { name = "shop.example" }
+//! resource "aws_route53_record" "www" {
+//!   zone_id = data.aws_route53_zone.main.zone_id
+//!   name    = "www.shop.example"
+//!   type    = "A"
+//! }
+//! ```
+//!
+//! The record is a *slot*: only one resource can have it. Its usual *key*, the hash by which stacks
+//! are compared, needs the unknown id of the zone. But data sources with equal arguments find the
+//! same zone in one account, so the second key has these arguments in place of the id.
 
 use std::cell::Cell;
 use std::sync::Arc;
@@ -16,7 +30,8 @@ use crate::overlaps::values;
 use super::RowReader;
 
 impl<'a> RowReader<'a, '_> {
-    /// `uses` are the usual uses of the row so far.
+    /// Builds the use with the second key of a slot, if the row needs one. `uses` are the usual
+    /// uses of the row so far.
     pub(super) fn find_further_key(&self, id: RuleId, uses: &[OverlapUse]) -> Option<OverlapUse> {
         let rule = id.rule();
         let action = match self.row.resolved.change.action {

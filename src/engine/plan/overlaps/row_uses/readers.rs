@@ -1,4 +1,13 @@
 //! Finds the slots that a data source reads.
+//!
+//! ```hcl
+//! data "kubernetes_namespace" "shop" {
+//!   metadata { name = "shop" }
+//! }
+//! ```
+//!
+//! A *slot* is a name or a setting that only one resource can have, here a namespace in its
+//! cluster. The data source needs the resource of another stack that fills this slot.
 
 use std::sync::Arc;
 
@@ -9,7 +18,8 @@ use crate::model::{Action, Doubt, IdentityAfter, OverlapUse, UseDetails};
 use super::{Keys, RowReader};
 
 impl RowReader<'_, '_> {
-    /// Its block decides. The recorded key counts only if that of the block is unknown.
+    /// Lists the slots that the data source reads under one rule. Its block decides, and the
+    /// recorded key counts only if the key of the block is unknown.
     pub(super) fn find_reads(&self, id: RuleId) -> Vec<OverlapUse> {
         let (rule, row) = (id.rule(), self.row);
         if row.resolved.change.identity_after == IdentityAfter::Gone {
