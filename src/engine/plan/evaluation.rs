@@ -1,7 +1,19 @@
-//! What is the value of an expression, and which instances has a block?
+//! Evaluates the expressions of a stack, and finds the instances of its blocks.
 //!
-//! An [`Evaluation`] has the variables, locals, module inputs and outputs of one stack. Each value is
-//! evaluated once, when it is needed. A value that depends on itself is unknown. [`Evaluations`]
+//! ```hcl
+//! variable "env" { default = "test" }
+//!
+//! resource "aws_sqs_queue" "jobs" {
+//!   for_each = toset(["mail", "print"])
+//!   name     = "${var.env}-${each.key}"
+//! }
+//! ```
+//!
+//! The block certainly has two instances. Their names are `test-mail` and `test-print` only if the
+//! pipeline passes no other `env`.
+//!
+//! An [`Evaluation`] has the variables, locals, module inputs and outputs of one stack. Each value
+//! is evaluated once, when it is needed. A value that depends on itself is unknown. [`Evaluations`]
 //! decides whether the default of a variable counts.
 
 mod addresses;
@@ -382,7 +394,8 @@ impl<'a> Evaluation<'a> {
         Some(value.with_marks(output.sensitive_mark()))
     }
 
-    /// The instances of a module call share each input that reads neither `each` nor `count`.
+    /// Evaluates a variable within the limits of the stack. The instances of a module call share
+    /// each input that reads neither `each` nor `count`.
     fn keep_variable(&self, instance: InstanceId, name: &str) -> Option<Value> {
         let evaluate = || Some(self.keep(self.variable_value(instance, name)?));
         let called = self.instance_data(instance);

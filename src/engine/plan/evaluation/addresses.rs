@@ -1,7 +1,16 @@
 //! Finds the endpoint of a provider block: from the settings, or from the address in the block.
 //!
-//! The address of a cloud object is never read. It can be secret, and two clusters can have one private
-//! address. An opaque text takes its place, and carries the identity of the object to the block.
+//! ```hcl
+//! data "aws_eks_cluster" "main" { name = "prod" }
+//! provider "kubernetes" { host = data.aws_eks_cluster.main.endpoint }
+//! ```
+//!
+//! The endpoint is the cluster or server that the provider talks to, here the EKS cluster `prod`.
+//! Equal namespaces of two stacks are one object only if their endpoints are equal.
+//!
+//! The address of a cloud object is never read. It can be secret, and two clusters can have one
+//! private address. An opaque text takes its place, and carries the identity of the object to the
+//! block.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -38,7 +47,8 @@ pub(crate) enum AddressTime {
 }
 
 impl<'a> Evaluations<'a> {
-    /// Copies both evaluations for [`Self::prove_in`]. The copies track cluster and server addresses.
+    /// Copies both evaluations for [`Self::prove_in`]. The copies track cluster and server
+    /// addresses.
     pub(crate) fn with_addresses(&self, time: AddressTime) -> [Evaluation<'a>; 2] {
         [self.with_defaults, self.without_defaults].map(|it| Evaluation {
             followed_addresses: Some(time),
@@ -130,7 +140,8 @@ impl Evaluation<'_> {
         object.into_iter().flat_map(EndpointObject::addresses)
     }
 
-    /// `None` unless the attribute is an address, or has one in its nested blocks.
+    /// Evaluates an attribute such as the `endpoint` of a cluster to an opaque text. Returns `None`
+    /// unless the attribute is an address, or has one in its nested blocks.
     pub(super) fn address_attribute(&self, resource: &BlockInstance, name: &str) -> Option<Value> {
         let (_, resource_type, _) = resource.block.base().resource()?;
         let paths = paths_below(self.address_paths(resource_type), name);
@@ -162,7 +173,8 @@ pub(super) fn opaque_address(
     Some(Value::opaque(&serde_json::to_string(&object).ok()?))
 }
 
-/// A declared URL can have the owner already.
+/// Appends an owner, such as a GitHub organization, to the address of a server. A declared URL can
+/// have the owner already.
 fn with_owner(server: &str, owner: &str) -> Arc<str> {
     let end = format!("/{owner}");
     [server.strip_suffix(&end).unwrap_or(server), &end]
@@ -170,7 +182,8 @@ fn with_owner(server: &str, owner: &str) -> Arc<str> {
         .into()
 }
 
-/// A template may add only a scheme and a port to the address.
+/// Finds the cluster or server that an opaque address stands for. A template may add only a scheme
+/// and a port to the address.
 fn find_object(source: &EndpointSource, address: &Value) -> Option<Endpoint> {
     let [before, name, after] = address.split_opaque()?;
     let is_scheme = |it: &str| it.bytes().all(|byte| byte.is_ascii_alphabetic());

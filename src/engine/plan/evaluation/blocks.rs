@@ -1,4 +1,7 @@
 //! Evaluates one instance of a block: its arguments, its nested blocks and its provider.
+//!
+//! For `aws_s3_bucket.logs["eu"]`, the arguments see `"eu"` as `each.key`, and
+//! `provider = aws.by_region[each.key]` leads to that instance of the provider block.
 
 use std::cell::RefCell;
 
@@ -176,7 +179,8 @@ impl<'a> Evaluation<'a> {
         ServingBlock::Known(self.block_instance(above, provider, &key))
     }
 
-    /// The key of the provider at `span`, in the call of the module `node` that leads to `instance`.
+    /// The key of the provider at `span`, in the call of the module `node` that leads to
+    /// `instance`.
     fn passed_provider_key(
         &self,
         instance: InstanceId,

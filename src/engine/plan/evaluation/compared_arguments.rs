@@ -1,4 +1,12 @@
 //! Evaluates the arguments that can replace an object, and compares them with a state.
+//!
+//! ```hcl
+//! # The last apply had "10.0.0.0/16".
+//! resource "aws_vpc" "main" { cidr_block = "10.1.0.0/16" }
+//! ```
+//!
+//! The state reader keeps only a digest of the old range: its form and a short hash. So the
+//! configured value becomes a digest too, and the difference shows the edit.
 
 use gantrycd_identity::replacement::{
     ArgumentChange, ComparedArgument, ConfiguredArgument, Trait, ValueDigest,
@@ -31,7 +39,8 @@ impl Evaluation<'_> {
         self.read_argument_in(&outer, argument)
     }
 
-    /// `outer` is the value of the top-level argument or blocks in which its path starts.
+    /// Reads an argument from `outer`, which is the value of the top-level argument or blocks in
+    /// which its path starts.
     pub(crate) fn read_argument_in(
         &self,
         outer: &Value,

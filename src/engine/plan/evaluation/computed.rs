@@ -1,5 +1,13 @@
-//! Attributes that a provider computes, where configuration and state make them certain: its
-//! placement, the map of all tags, and the outputs of another state.
+//! Evaluates the attributes that a provider computes, where configuration and state make them
+//! certain: its account and region, the map of all tags, and the outputs of another state.
+//!
+//! ```hcl
+//! provider "aws" { region = "eu-west-1" }
+//! data "aws_region" "current" {}
+//! resource "aws_s3_bucket" "logs" { bucket = "logs-${data.aws_region.current.region}" }
+//! ```
+//!
+//! The data source only repeats the provider block, so the bucket is `logs-eu-west-1`.
 
 use gantrycd_identity::{DefaultTagsSyntax, Mode, PlacementPart, ResourceType, TagScheme};
 use gantrycd_language::eval::{Type, Value, ValueData};

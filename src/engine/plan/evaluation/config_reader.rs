@@ -1,4 +1,16 @@
 //! Evaluates the tags of each resource and each provider block.
+//!
+//! ```hcl
+//! provider "aws" {
+//!   default_tags {
+//!     tags = { "gantrycd:resource-identity-realm" = "localstack" }
+//!   }
+//! }
+//! resource "aws_vpc" "main" { tags = { "gantrycd:resource-identity" = "net/main" } }
+//! ```
+//!
+//! The VPC gets its id from its own tag, and its realm from its provider. Only these two tags and
+//! the keys that look like them are kept.
 
 use std::sync::Arc;
 

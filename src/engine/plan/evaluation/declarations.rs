@@ -1,4 +1,12 @@
 //! Finds out whether the configuration declares an address.
+//!
+//! ```hcl
+//! # The state has aws_sqs_queue.jobs[0] and aws_sqs_queue.jobs[1].
+//! resource "aws_sqs_queue" "jobs" { count = 1 }
+//! ```
+//!
+//! `jobs[1]` is not declared, so the next apply destroys it. The answer is unknown if `count` is
+//! unknown, or if the block may be in a file or a module that was not read.
 
 use std::rc::Rc;
 
@@ -204,7 +212,8 @@ impl<'a> Evaluations<'a> {
         self.find_presence(address, id, has_instance)
     }
 
-    /// The same, also for a `for_each` over an output, of whose keys only the hashes are known.
+    /// Whether an instance is declared if all variables keep their defaults. It also handles a
+    /// `for_each` over an output, of whose keys only the hashes are known.
     pub(crate) fn presence_by_keys(&self, address: &Address, id: ResourceId) -> Option<bool> {
         self.find_presence(address, id, |evaluation, instance, block, key| {
             has_instance(evaluation, instance, block, key).or_else(|| {

@@ -1,5 +1,13 @@
 //! Decides whether the default of a root variable counts.
 //!
+//! ```hcl
+//! # The state has the topic "sales".
+//! variable "topic" { default = "orders" }
+//! resource "aws_sns_topic" "main" { name = var.topic }
+//! ```
+//!
+//! The default alone proves no replacement of the topic.
+//!
 //! The user may pass other values with `-var` or the environment. So a result for a new object may
 //! use a default only if nothing shows that the stack gets other values. For an existing object,
 //! its state is stronger evidence than any default.
@@ -44,7 +52,8 @@ pub(crate) struct Evaluations<'a> {
     has_other_id: IdTest,
     /// The rows whose names, evaluated without defaults, equal the recorded names.
     confirmed_rows: RefCell<FxHashSet<RowId>>,
-    /// Whether recorded ids contradict the defaults. Set when it is first needed, because it is slow.
+    /// Whether recorded ids contradict the defaults. Set when it is first needed, because it is
+    /// slow.
     are_contradicted: OnceCell<bool>,
     /// The module of the last address. Neighbouring rows usually belong to the same module.
     pub(super) last_module: RefCell<Option<(ModulePath, Rc<ModuleContext>)>>,
@@ -123,8 +132,8 @@ impl<'a> Evaluations<'a> {
         Evaluated::Unknown(doubt())
     }
 
-    /// The same for a value that can be partly known, such as a list. `find` lists the results in
-    /// its known parts. One further element stands for all unknown parts.
+    /// Evaluates a value that can be partly known, such as a list. `find` lists the results in its
+    /// known parts. One further element stands for all unknown parts.
     pub(crate) fn evaluate_parts<T: Eq + Hash>(
         &self,
         evaluate: impl Fn(&Evaluation) -> Value,
@@ -150,7 +159,8 @@ impl<'a> Evaluations<'a> {
         parts
     }
 
-    /// The most complete result that counts for a new object.
+    /// Evaluates the most complete result that counts for a new object. It uses the defaults only
+    /// if the result is incomplete without them, and if they count.
     pub(crate) fn prove<T: PartialEq>(
         &self,
         is_complete: impl Fn(&T) -> bool,
@@ -163,7 +173,7 @@ impl<'a> Evaluations<'a> {
         )
     }
 
-    /// The same with two other evaluations, which have the inputs of these.
+    /// Does the work of `prove` in two other evaluations, which have the inputs of these.
     pub(crate) fn prove_in<T: PartialEq>(
         &self,
         [with_defaults, without_defaults]: [&Evaluation; 2],

@@ -1,5 +1,8 @@
 //! Leads from a reference to the expression that defines it: a local, the input of a module, or the
 //! output of a called module.
+//!
+//! In a called module, `var.name` leads to the argument `name` of the `module` block. In its
+//! caller, `module.network.vpc_id` leads to the `value` of that output.
 
 use compact_str::CompactString;
 use gantrycd_inputs::config::{Argument, MergedBlock};
@@ -45,7 +48,8 @@ impl Definition<'_> {
 }
 
 impl Evaluation<'_> {
-    /// `None` for a root variable, an input that the call leaves out, and an undeclared name.
+    /// Finds the expression that defines a symbol. Returns `None` for a root variable, an input
+    /// that the call leaves out, and an undeclared name.
     pub(crate) fn find_definition(
         &self,
         instance: InstanceId,
@@ -69,7 +73,8 @@ impl Evaluation<'_> {
         })
     }
 
-    /// The symbol that `local.a`, `var.a` or `module.m.a` names, with the module instance that has it.
+    /// The symbol that `local.a`, `var.a` or `module.m.a` names, with the module instance that has
+    /// it.
     pub(crate) fn find_symbol(
         &self,
         instance: InstanceId,

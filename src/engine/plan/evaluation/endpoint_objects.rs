@@ -1,4 +1,17 @@
 //! Identifies the cloud object whose address a provider block uses.
+//!
+//! ```hcl
+//! # cluster
+//! resource "aws_eks_cluster" "main" { name = "prod" }
+//! provider "kubernetes" { host = aws_eks_cluster.main.endpoint }
+//!
+//! # app
+//! data "aws_eks_cluster" "shared" { name = "prod" }
+//! provider "kubernetes" { host = data.aws_eks_cluster.shared.endpoint }
+//! ```
+//!
+//! The resource and the data source both get the ARN of the cluster, from the state or from their
+//! arguments. Equal ARNs show that both providers talk to one cluster.
 
 use std::sync::Arc;
 
@@ -62,7 +75,7 @@ impl Evaluation<'_> {
     }
 
     pub(super) fn find_recorded_row(&self, address: &Address) -> Option<&StateRow> {
-        // These rows stand in for a state, and may lack their ids.
+        // The rows of an assumed state may lack their ids.
         if self.stack.assumed.is_some() {
             return None;
         }
@@ -111,6 +124,7 @@ pub(super) fn recorded_identity(row: &StateRow) -> Option<Identity> {
     registry.look_up(&to_managed_row(row)?, false).ok()
 }
 
+/// Converts the row of a data source to the row that a resource for its object would have.
 fn to_managed_row(row: &StateRow) -> Option<StateRow> {
     let (resource_type, mut managed) = (&row.address.resource_type, row.clone());
     if row.address.mode == Mode::Data

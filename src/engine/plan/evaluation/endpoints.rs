@@ -1,4 +1,13 @@
 //! Evaluates the endpoints that provider blocks set.
+//!
+//! ```hcl
+//! provider "aws" {
+//!   endpoints { s3 = "http://localhost:4566" }
+//! }
+//! ```
+//!
+//! This provider talks to an emulator such as LocalStack. Its buckets can have the ARNs of real
+//! buckets, although they are other objects.
 
 use std::sync::Arc;
 

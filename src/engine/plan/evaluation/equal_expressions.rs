@@ -1,4 +1,13 @@
 //! Finds the unknown arguments that certainly have equal values in one module instance.
+//!
+//! ```hcl
+//! variable "bucket" {}
+//! resource "aws_s3_bucket" "logs" { bucket = var.bucket }
+//! resource "aws_s3_bucket" "copy" { bucket = var.bucket }
+//! ```
+//!
+//! Both blocks create the same bucket, whichever value the variable gets. Equal code does not prove
+//! that if it has `each.key` or `uuid()`.
 
 use gantrycd_language::syntax::{Expression, ExpressionKind};
 

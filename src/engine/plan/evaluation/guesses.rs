@@ -1,7 +1,16 @@
 //! Evaluates names that depend on unknown inputs, so that equal expressions give equal texts.
 //!
-//! `"shop-${var.env}"` is unknown in two stacks, yet it probably names one object. Such a text proves
-//! nothing: it only makes a link possible.
+//! ```hcl
+//! # queues
+//! resource "aws_sqs_queue" "shop" { name = "shop-${var.env}" }
+//!
+//! # app
+//! data "aws_sqs_queue" "shop" { name = "shop-${var.env}" }
+//! ```
+//!
+//! Without a value for `env`, the name is unknown in both stacks, yet it probably names one object.
+//! A guess evaluates both names to `shop-var-env-var`. Such a text proves nothing: it only makes a
+//! link between the stacks possible.
 
 use std::cell::OnceCell;
 use std::sync::Arc;
@@ -48,8 +57,8 @@ impl<'a> Guesses<'a> {
         }
     }
 
-    /// Whether a name is the whole value of a root variable or of the workspace. Unrelated objects are
-    /// named after one environment, so a guess needs a literal text beside it.
+    /// Whether a name is the whole value of a root variable or of the workspace. Unrelated objects
+    /// are named after one environment, so a guess needs a literal text beside it.
     pub(crate) fn is_bare_input(&self, name: IdHash) -> bool {
         let evaluation = &self.equal_inputs;
         let inputs = self.bare_inputs.get_or_init(|| {

@@ -1,7 +1,14 @@
 //! Keeps an ignore comment from hiding the removal of an object.
 //!
-//! No state records the comment, so it may belong to the edit that removes the object. A deleted
-//! block loses its comment too.
+//! ```hcl
+//! # gantrycd:resource-identity: ignore=true
+//! resource "aws_s3_bucket" "logs" {
+//!   bucket = "logs-v2" # The state has "logs", which another stack manages too.
+//! }
+//! ```
+//!
+//! The apply destroys `logs`, so its identity still counts. No state records the comment, so it may
+//! belong to the edit that removes the object. A deleted block loses its comment too.
 
 use gantrycd_identity::ProviderRules;
 use gantrycd_inputs::state::RecordedRow;

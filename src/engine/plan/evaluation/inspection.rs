@@ -1,4 +1,7 @@
 //! Evaluates one expression that a user asks about, and explains its value.
+//!
+//! A hover over `"${var.env}-${each.key}"` is such an inspection. It gets a value for each
+//! instance, the text that sets `env`, and a mark on each part that may be a secret.
 
 use std::rc::Rc;
 
@@ -107,7 +110,8 @@ impl Evaluation<'_> {
         values.take(limit).collect()
     }
 
-    /// There is one value for each block that the `dynamic` blocks create.
+    /// Evaluates the expression in one instance of its block. There is one value for each block
+    /// that the `dynamic` blocks create.
     fn inspect_instance(
         &self,
         (instance, module): &(InstanceId, ModulePath),
@@ -170,7 +174,8 @@ impl Evaluation<'_> {
 
     /// Adds the sources of the value that was just evaluated.
     fn explain_value(&self, value: Value) -> InspectedValue {
-        // A reference to a repeated resource reads all its arguments, also if it selects only an id.
+        // A reference to a repeated resource reads all its arguments, also if it selects only an
+        // id.
         let (texts, ids) = (value.list_texts(), &self.recorded_ids);
         let has_other_text = texts.iter().any(|text| !ids.is_id(text));
         let is_recorded = texts.iter().any(|text| ids.is_in(text));
@@ -202,7 +207,8 @@ impl Evaluation<'_> {
             .collect()
     }
 
-    /// `None` if no known text sets the variable, or if its call only passes on another variable.
+    /// Finds the text that sets a variable. Returns `None` if no known text sets it, or if its call
+    /// only passes on another variable.
     fn find_input(&self, instance: InstanceId, name: &str, value: &Value) -> Option<ReadInput> {
         let node = &self.tree.nodes()[self.module_node(instance)];
         let given = match &node.caller {
@@ -233,7 +239,8 @@ impl Evaluation<'_> {
         })
     }
 
-    /// Also hides the values that Terraform does not mark: ephemeral ones, and those with a secret's name.
+    /// Marks the secrets in the value of a variable, a local or an output. These include values
+    /// that Terraform does not mark: ephemeral ones, and those with a secret's name.
     pub(super) fn hide_secrets(
         &self,
         (instance, symbol): &(InstanceId, ModuleSymbol),
@@ -264,7 +271,8 @@ impl Evaluation<'_> {
         })
     }
 
-    /// Marks the parts of a unit's `inputs` that its module passes to a sensitive variable or output.
+    /// Marks the parts of a unit's `inputs` that its module passes to a sensitive variable or
+    /// output.
     pub(crate) fn hide_passed_inputs(&self, inputs: &Value) -> Value {
         let sources = self.secret_sources(NodeId::ROOT);
         let entries = inputs.entries().iter().map(|input| {

@@ -1,4 +1,8 @@
 //! Lists the instances of a block in all instances of its module, also the unknown ones.
+//!
+//! A queue in a module with `count = 2` gives `module.app[0].aws_sqs_queue.jobs` and
+//! `module.app[1].aws_sqs_queue.jobs`. With an unknown `count`, one address without a key stands
+//! for all, so that a search does not miss the block.
 
 use gantrycd_identity::{Address, InstanceKey, Mode, ModulePath};
 use gantrycd_inputs::config::MergedBlock;
@@ -42,7 +46,8 @@ impl Evaluations<'_> {
 }
 
 impl Evaluation<'_> {
-    /// `modules` are the [instances](Self::module_instances) of `node`.
+    /// Lists the instances of a block in all instances of its module. `modules` are the
+    /// [instances](Self::module_instances) of `node`.
     pub(crate) fn list_instances(
         &self,
         node: NodeId,
@@ -115,7 +120,8 @@ impl Evaluation<'_> {
     }
 }
 
-/// A `provider` or a `module` block gets its keyword as the type, so it prints as `provider.NAME`.
+/// Builds the address of one instance of a block. A `provider` or a `module` block gets its keyword
+/// as the type, so it prints as `provider.NAME`.
 fn to_address(block: &MergedBlock, module: &ModulePath, key: Option<&InstanceKey>) -> Address {
     let (header, labels) = (block.base().block(), block.base().resource_or_ephemeral());
     let keyword = header.keyword.to_string();

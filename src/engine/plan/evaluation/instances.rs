@@ -1,4 +1,15 @@
 //! Expands `count` and `for_each` of modules and blocks into instances.
+//!
+//! ```hcl
+//! module "site" {
+//!   source   = "./site"
+//!   for_each = { shop = "shop.example.com", blog = "blog.example.com" }
+//!   domain   = each.value
+//! }
+//! ```
+//!
+//! The call is one node of the module tree, and has two module instances. Each has its own
+//! variables, so a block in `./site` can have another `count` in each.
 
 use std::cell::OnceCell;
 use std::hash::Hash;
@@ -83,7 +94,8 @@ impl KnownInstances {
         matches!(self.all[..], [Repetition::Single])
     }
 
-    /// `None` is the key of a block with neither `count` nor `for_each`.
+    /// Whether the block has an instance with this key. `None` is the key of a block with neither
+    /// `count` nor `for_each`.
     pub(crate) fn contains(&self, key: Option<&InstanceKey>) -> bool {
         key.map_or_else(|| self.is_single(), |key| self.get(key).is_some())
     }
@@ -214,6 +226,7 @@ impl Evaluation<'_> {
         self.tree.child(self.module_node(instance), name)
     }
 
+    /// Returns the id of a module instance, which it gets at its first use.
     pub(crate) fn intern_instance(
         &self,
         parent: InstanceId,
@@ -268,7 +281,8 @@ impl Evaluation<'_> {
             return self.single_instance.clone();
         }
         self.compute_once(&self.block_instances, block_key(instance, block), || {
-            // The root module's blocks do not count here: the size of its files bounds their number.
+            // The root module's blocks do not count here: the size of its files bounds their
+            // number.
             let has_room = instance == InstanceId::ROOT || self.add_instances(1);
             let instances = has_room.then(|| self.evaluate_instances(instance, block));
             self.report_refusal(instance, || block.base().header_location());

@@ -1,5 +1,16 @@
 //! Names the object that a data source finds, if no state has it.
 //!
+//! ```hcl
+//! data "aws_route_table" "main" { tags = { Name = "main" } }
+//!
+//! resource "aws_route" "internet" {
+//!   route_table_id         = data.aws_route_table.main.id
+//!   destination_cidr_block = "0.0.0.0/0"
+//! }
+//! ```
+//!
+//! Two stacks with this code create the same route, although the id of the table is unknown.
+//!
 //! Some ids follow from the arguments. For the others, a stand-in takes the place of the id: equal
 //! arguments find the same object in one scope and region.
 
@@ -79,7 +90,8 @@ impl<'a> Lookup<'a> {
         is_exact.then(|| self.object.predict_id())?
     }
 
-    /// `None` if an argument or the placement is unknown, or if the provider may use an emulator.
+    /// Builds the text that takes the place of the id. Returns `None` if an argument or the
+    /// placement is unknown, or if the provider may use an emulator.
     fn stand_in(&self) -> Option<String> {
         let (object, data_type) = (&self.object, self.object.resource_type());
         // An endpoint can have several owners or namespaces.

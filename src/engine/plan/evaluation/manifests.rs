@@ -1,5 +1,17 @@
 //! Reads names from an argument whose text is YAML, such as the `yaml_body` of `kubectl_manifest`.
 //!
+//! ```hcl
+//! resource "kubectl_manifest" "shop" {
+//!   yaml_body = <<-YAML
+//!     apiVersion: v1
+//!     kind: Namespace
+//!     metadata: { name: shop }
+//!   YAML
+//! }
+//! ```
+//!
+//! Before the apply, only the YAML shows that this block manages the namespace `shop`.
+//!
 //! The keys of one resource need several names, and all instances of a block can share a large
 //! text. So each argument is evaluated once, and each text is parsed once.
 
@@ -18,10 +30,11 @@ use rustc_hash::FxHashMap;
 use super::instances::RepetitionKey;
 use super::{BlockInstance, BlockKey, Evaluation, block_key};
 
-/// `None` if the text is unknown, is invalid or exceeds a limit.
+/// The parsed YAML. `None` if the text is unknown, is invalid or exceeds a limit.
 type Manifest = Option<Rc<Expression>>;
 
-/// It has no instance if the argument is equal in all instances of the block.
+/// An argument of a block. It has no instance if the argument is equal in all instances of the
+/// block.
 type ArgumentKey = (BlockKey, &'static str, Option<RepetitionKey>);
 
 #[derive(Default)]
@@ -31,7 +44,8 @@ pub(super) struct Manifests {
 }
 
 impl Manifests {
-    /// For another evaluation of the stack, in which an argument can have another text.
+    /// Creates the cache for another evaluation of the stack. It shares only the parsed texts,
+    /// because an argument can have another text there.
     pub(super) fn share_texts(&self) -> Self {
         Self {
             by_argument: RefCell::default(),

@@ -1,5 +1,7 @@
-//! Reads the keys of a map without its values. Most maps of tags show by their keys that they have no
-//! gantrycd tag.
+//! Reads the keys of a map without its values. Most maps of tags show by their keys that they have
+//! no gantrycd tag.
+//!
+//! For example, `merge(local.tags, { Name = var.name })` needs no evaluation of `var.name`.
 
 use gantrycd_language::eval::ValueData;
 use gantrycd_language::syntax::{Expression, ExpressionKind};

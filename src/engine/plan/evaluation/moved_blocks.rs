@@ -1,6 +1,19 @@
 //! Applies `moved` blocks to the addresses of a state.
 //!
-//! Like Terraform, it applies block after block before it looks at the configuration:
+//! ```hcl
+//! resource "aws_s3_bucket" "audit" { bucket = "logs" }
+//!
+//! moved {
+//!   from = aws_s3_bucket.logs
+//!   to   = aws_s3_bucket.audit
+//! }
+//! ```
+//!
+//! The state has `aws_s3_bucket.logs`, which would look destroyed without the move. A resource that
+//! gains or loses `count` moves to or from `[0]` without such a block.
+//!
+//! As in Terraform, the blocks apply one after the other, before the state is compared with the
+//! configuration:
 //! <https://github.com/hashicorp/terraform/blob/v1.11.4/internal/refactoring/move_execute.go>.
 
 use std::borrow::Cow;

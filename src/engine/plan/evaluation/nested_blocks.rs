@@ -1,4 +1,15 @@
 //! Evaluates nested blocks to the list of objects that the provider gets.
+//!
+//! ```hcl
+//! resource "aws_security_group" "web" {
+//!   dynamic "ingress" {
+//!     for_each = [80, 443]
+//!     content { from_port = ingress.value }
+//!   }
+//! }
+//! ```
+//!
+//! `ingress` is `[{ from_port = 80 }, { from_port = 443 }]`, as with two written blocks.
 
 use gantrycd_language::eval::{Type, Value, ValueData, ValueEntry};
 use gantrycd_language::syntax::{Body, ExpressionKind, NestedBlock};
@@ -27,8 +38,8 @@ impl Evaluation<'_> {
         })
     }
 
-    /// The value of an argument, or the nested blocks with this keyword as a tuple of objects. It is
-    /// null if there is neither, also if a `dynamic` block creates no block.
+    /// The value of an argument, or the nested blocks with this keyword as a tuple of objects. It
+    /// is null if there is neither, also if a `dynamic` block creates no block.
     pub(crate) fn argument_or_blocks(&self, instance: &BlockInstance, name: &str) -> Value {
         let block = instance.block;
         if let Some(argument) = block.attribute(name) {
@@ -64,7 +75,8 @@ impl Evaluation<'_> {
 }
 
 impl EvaluationScope<'_> {
-    /// Adds an object for each block that a nested block stands for. `None` if their number is unknown.
+    /// Adds an object for each block that a nested block stands for. `None` if their number is
+    /// unknown.
     fn add_objects(&self, block: &NestedBlock, objects: &mut Vec<Value>) -> Option<()> {
         if !block.is_dynamic() {
             objects.push(self.body_object(&block.body));

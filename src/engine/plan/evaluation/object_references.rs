@@ -1,8 +1,15 @@
-//! Resolves the computed attributes through which one block names the object of another, such as
-//! `aws_s3_bucket.logs.id`.
+//! Resolves the computed attributes through which one block names the object of another.
 //!
-//! Only the keys of overlaps use these values. They assume that no change replaces the object, except
-//! those that the planner knows. That is too weak for an identity, or for `count`.
+//! ```hcl
+//! resource "aws_s3_bucket" "logs" { bucket = "logs" }
+//! resource "aws_s3_bucket_policy" "logs" { bucket = aws_s3_bucket.logs.id }
+//! ```
+//!
+//! The `id` is `logs`. A bucket has only one policy, so this policy overlaps with one that another
+//! stack sets for that bucket.
+//!
+//! Only the keys of overlaps use these values. They assume that no change replaces the object,
+//! except those that the planner knows. That is too weak for an identity, or for `count`.
 
 use std::rc::Rc;
 
@@ -45,6 +52,8 @@ impl<'a> Evaluation<'a> {
         references.map(|(name, _)| name).chain(addresses).collect()
     }
 
+    /// Evaluates an attribute that names the object of a block: from the argument that it repeats,
+    /// from the state, or from the predicted id.
     pub(super) fn referenced_attribute(
         &self,
         resource: &BlockInstance,
@@ -83,7 +92,8 @@ impl<'a> Evaluation<'a> {
         }
     }
 
-    /// `None` if the key of the resource or of a module call is unknown.
+    /// The address of a resource instance. `None` if the key of the resource or of a module call is
+    /// unknown.
     pub(super) fn instance_address(&self, resource: &BlockInstance) -> Option<Address> {
         let (mode, resource_type, name) = resource.block.base().resource()?;
         if matches!(resource.repetition, Repetition::Unknown) {
@@ -98,7 +108,8 @@ impl<'a> Evaluation<'a> {
         })
     }
 
-    /// `None` if the key of a module call is unknown.
+    /// The path of a module instance, such as `module.app["eu"]`. `None` if the key of a module
+    /// call is unknown.
     pub(crate) fn instance_path(&self, mut instance: InstanceId) -> Option<ModulePath> {
         let mut steps: Vec<ModuleStep> = Vec::new();
         while let Some(call) = self.calling_block(instance) {

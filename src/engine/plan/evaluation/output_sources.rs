@@ -1,4 +1,14 @@
-//! The data sources that read the outputs of another state.
+//! Finds the state that a `terraform_remote_state` or `tfe_outputs` data source reads.
+//!
+//! ```hcl
+//! data "terraform_remote_state" "network" {
+//!   backend = "s3"
+//!   config  = { bucket = "states", key = "${var.env}/network.tfstate" }
+//! }
+//! ```
+//!
+//! The reader depends on the stack whose backend has this bucket and key. If `env` is unknown, it
+//! may read any state that matches `*/network.tfstate`.
 
 use std::path::Path;
 
@@ -26,7 +36,8 @@ impl OutputSource {
         all.find(|source| source.data_type() == data_type)
     }
 
-    /// `None` also if an ignore comment opts the `data` block out.
+    /// The kind of a `data` block. `None` if it reads no outputs, or if an ignore comment opts it
+    /// out.
     pub(crate) fn from_block(block: &MergedBlock) -> Option<Self> {
         let header = block.base().block();
         Self::from_type(header.label()?).filter(|_| !header.is_opted_out)
@@ -57,7 +68,8 @@ impl OutputSource {
         self.read_location(evaluation, data)?.locate(stack).ok()
     }
 
-    /// The same for a block with a syntax error, from the arguments that could be parsed.
+    /// Guesses the state that a block with a syntax error reads, from the arguments that could be
+    /// parsed.
     pub(crate) fn guess_state(
         self,
         stack: &StackContext,
@@ -100,7 +112,7 @@ impl OutputSource {
         location.locate(stack).ok()
     }
 
-    /// The same as [`Self::find_state`], with the reason for an unknown state.
+    /// Finds the state like [`Self::find_state`], and gives the reason if it is unknown.
     pub(crate) fn explain_state(
         self,
         stack: &StackContext,
@@ -174,7 +186,7 @@ impl StateLocation {
         self.locate_from(&stack.directory)
     }
 
-    /// `directory` is where Terraform runs.
+    /// Turns the arguments into the address of a state. `directory` is where Terraform runs.
     pub(super) fn locate_from(&self, directory: &Path) -> Result<StateAddress, AddressGap> {
         let unknown = |name| AddressGap::Arguments {
             missing: Vec::new(),
@@ -250,7 +262,8 @@ pub(super) fn config_pattern(
     ))
 }
 
-/// The provider block has the host, and the default for the organization.
+/// Builds the `config` of the `remote` backend that a `tfe_outputs` block stands for. The provider
+/// block has the host, and the default for the organization.
 fn tfe_config(evaluation: &Evaluation, data: &BlockInstance, workspace: &Value) -> Value {
     let provider = evaluation.provider_of(data);
     let provider = evaluation.serving_block(data.module_instance, provider.as_ref());

@@ -1,4 +1,14 @@
 //! Evaluates the names that a block gives to its object.
+//!
+//! ```hcl
+//! resource "aws_security_group" "web" {
+//!   name = "shop-web"
+//!   tags = { Role = "frontend" }
+//! }
+//! ```
+//!
+//! Another stack can use the group by the name `shop-web`, or search for it by its tag. So both can
+//! link two stacks, also without a state.
 
 use gantrycd_identity::mention::{
     KeyMeaning, NameForm, OwnName, PlainName, ReferringType, has_objects, read_parent,
@@ -36,7 +46,8 @@ impl Evaluations<'_> {
         names
     }
 
-    /// The parent of the object of a resource or a data source, if all variables keep their defaults.
+    /// The parent of the object of a resource or a data source, if all variables keep their
+    /// defaults.
     pub(crate) fn find_parent(&self, address: &Address, block: &MergedBlock) -> Option<IdHash> {
         let rules = ReferringType::new(Mode::Managed, &address.resource_type);
         self.with_defaults
@@ -124,7 +135,7 @@ impl Evaluation<'_> {
         read_parent(&name.to_visible_text()?)
     }
 
-    /// Returns whether all tags are known.
+    /// Adds the tags of a resource to its names. Returns whether all tags are known.
     fn add_tag_names(&self, resource: &BlockInstance, names: &mut Vec<OwnName>) -> bool {
         let argument = resource.block.tag_scheme().own;
         let tags = self.argument(resource, argument);

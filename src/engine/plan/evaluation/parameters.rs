@@ -1,6 +1,18 @@
 //! Evaluates the value that a data source reads from a parameter of another stack.
 //!
-//! Like that of an output, it is known only if it is the id or the name of a resource.
+//! ```hcl
+//! # network
+//! resource "aws_ssm_parameter" "vpc" {
+//!   name  = "/network/vpc"
+//!   value = aws_vpc.main.id
+//! }
+//!
+//! # app
+//! data "aws_ssm_parameter" "vpc" { name = "/network/vpc" }
+//! ```
+//!
+//! In `app`, the `value` is the id from the state of `network`. Like the value of an output, it is
+//! known only if it is the id or the name of a resource.
 
 use arcstr::ArcStr;
 use gantrycd_identity::naming::id_has_name;

@@ -1,6 +1,13 @@
 //! Finds the known parts of a text whose value is unknown.
 //!
-//! `"/${var.project}/web"` is never `/shop/app`, whichever value the variable gets.
+//! ```hcl
+//! variable "project" {}
+//! locals { prefix = "/${var.project}" }
+//! resource "aws_cloudwatch_log_group" "web" { name = "${local.prefix}/web" }
+//! ```
+//!
+//! The name has the pattern `/*/web`. So it is never `/shop/app`, whichever value the variable
+//! gets.
 
 use std::cell::RefCell;
 
@@ -16,7 +23,8 @@ use super::{BlockInstance, Evaluation, InstanceId, ModuleSymbol, Repetition};
 pub(super) type SymbolPatterns = RefCell<FxHashMap<(InstanceId, ModuleSymbol), TextPattern>>;
 
 impl Evaluation<'_> {
-    /// The known parts of an argument. `None` if it is not set. A value that may be null has no known parts.
+    /// The known parts of an argument. `None` if it is not set. A value that may be null has no
+    /// known parts.
     pub(crate) fn argument_pattern(
         &self,
         instance: &BlockInstance,
@@ -129,7 +137,8 @@ impl EvaluationScope<'_> {
         self.evaluation.report_refusal(self.instance, location);
     }
 
-    /// Plain templates and symbols bypass the evaluator, which also records where values come from.
+    /// Appends the known parts of an expression to a pattern. Plain templates and symbols bypass
+    /// the evaluator, which also records where values come from.
     fn append_parts(&self, expression: &Expression, pattern: &mut TextPattern) {
         if let ExpressionKind::Template(template) = &expression.kind
             && !template.parts.iter().any(is_directive)

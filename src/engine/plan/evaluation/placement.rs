@@ -1,5 +1,16 @@
-//! Finds the placement of a provider configuration: the one that its block sets, or else the one
-//! that its recorded rows show.
+//! Finds the placement of a provider configuration, such as its account and its region. Each part
+//! comes from the provider block, or else from the resources in the state.
+//!
+//! ```hcl
+//! provider "aws" { region = "eu-west-1" }
+//!
+//! # The state has arn:aws:sns:eu-west-1:111122223333:orders.
+//! resource "aws_sns_topic" "orders" { name = "orders" }
+//! resource "aws_sns_topic" "refunds" { name = "refunds" } # new
+//! ```
+//!
+//! The block gives the region, and the applied topic shows the account. So the ARN of the new topic
+//! is known before its apply.
 
 use std::cell::{OnceCell, RefCell};
 use std::rc::Rc;
@@ -76,7 +87,8 @@ impl<'a> Evaluation<'a> {
         source.is_some_and(|source| ProviderRules::in_any_registry(&source).is_some())
     }
 
-    /// The configuration for an address. Without a block, it is the default configuration of the root module.
+    /// The configuration for an address. Without a block, it is the default configuration of the
+    /// root module.
     pub(crate) fn provider_at(&self, address: &Address) -> Option<Rc<PlacedProvider>> {
         if let Some(resource) = self.resource_at(address) {
             return self.placed_provider(&resource);
@@ -175,7 +187,8 @@ impl<'a> Evaluation<'a> {
         cache.borrow().get(&key)?.get(&provider.key)?.clone()
     }
 
-    /// As [`Self::shown_placement`], but only if the result does not need the block of every row.
+    /// Finds a part of the placement like [`Self::shown_placement`], but only if the result does
+    /// not need the block of every row.
     pub(super) fn evident_placement(
         &self,
         provider: &PlacedProvider,
@@ -322,7 +335,8 @@ impl<'a> Evaluation<'a> {
             .filter_map(move |row| Some((row, rules.behavior.recorded_placement(row, part)?)))
     }
 
-    /// `None` if the block or its instance is unknown.
+    /// Identifies one instance of a provider block. Returns `None` if the block or its instance is
+    /// unknown.
     fn provider_key(&self, serving: &ServingBlock) -> Option<ProviderKey> {
         match serving {
             ServingBlock::Known(provider)

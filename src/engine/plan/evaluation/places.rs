@@ -1,4 +1,16 @@
-//! Finds the [`Place`] of a block.
+//! Finds the [`Place`] of a block: the account and the region in which its names hold.
+//!
+//! ```hcl
+//! provider "aws" { region = "eu-west-1" }
+//!
+//! data "aws_sqs_queue" "jobs" {
+//!   name   = "jobs"
+//!   region = "us-east-1"
+//! }
+//! ```
+//!
+//! The block's own `region` wins. So it does not read a queue `jobs` that another stack has in
+//! `eu-west-1`.
 
 use gantrycd_identity::mention::WordHash;
 use gantrycd_identity::search::TextHash;

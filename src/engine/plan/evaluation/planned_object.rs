@@ -1,5 +1,8 @@
 //! Derives the id and the conflict of an object from its arguments, whether these come
 //! from its block or from a real plan.
+//!
+//! For example, `bucket = "logs"` gives the id `arn:aws:s3:::logs`. The conflict is the result of
+//! the apply if that object exists already: the provider may fail, or take it over.
 
 use std::sync::Arc;
 

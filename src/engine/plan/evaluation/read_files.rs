@@ -1,5 +1,13 @@
 //! Finds the files that any expression of a stack reads. Planning does not find them all, because
 //! it evaluates only a few expressions.
+//!
+//! ```hcl
+//! resource "aws_instance" "web" {
+//!   user_data = file("${path.module}/scripts/${var.role}.sh")
+//! }
+//! ```
+//!
+//! If `role` is unknown, an edit of any file that matches `scripts/*.sh` can affect the stack.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, LazyLock};
@@ -14,7 +22,8 @@ use crate::model::StackContext;
 
 use super::{BlockInstances, Evaluation, Repetition};
 
-/// Only skips work. A comment can stand between a function and its parenthesis.
+/// Matches code that may call a function for files. It only skips work. A comment can stand between
+/// a function and its parenthesis.
 static FILE_CALL: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"(?-u)file\w*\s*[(/#]").expect("the pattern is valid"));
 

@@ -1,6 +1,7 @@
-//! Gives an inspection the ids that the stack's own state records. The readers of its outputs see them too.
+//! Gives an inspection the ids that the stack's own state records. So a hover over
+//! `aws_vpc.main.id` shows the same id that the readers of the stack's outputs see.
 //!
-//! No prediction may use them, because the next apply can replace the object.
+//! No prediction may use these ids, because the next apply can replace the object.
 
 use std::cell::{OnceCell, RefCell};
 
@@ -81,7 +82,8 @@ impl Evaluation<'_> {
             .collect()
     }
 
-    /// Completes the value of a root module's output with the recorded one. Its module may be unread.
+    /// Completes the value of a root module's output with the recorded one. Its module may be
+    /// unread.
     pub(super) fn complete_output(
         &self,
         node: NodeId,

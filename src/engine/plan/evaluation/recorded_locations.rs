@@ -1,4 +1,15 @@
 //! Takes the unknown parts of a remote state's address from the last apply of its data source.
+//!
+//! ```hcl
+//! variable "state_bucket" {} # Only the pipeline sets it.
+//!
+//! data "terraform_remote_state" "network" {
+//!   backend = "s3"
+//!   config  = { bucket = var.state_bucket, key = "network.tfstate" }
+//! }
+//! ```
+//!
+//! The reader's own state records the `config` of the data source, and so supplies the bucket.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -14,7 +25,8 @@ use crate::model::{Doubt, PossibleRead, StackContext};
 use super::output_sources::{OutputSource, StateLocation, config_pattern};
 use super::{BlockInstance, Evaluation};
 
-/// `None` if the address stays unknown, or if the known parts of an argument show an edit.
+/// Fills the unknown arguments of a location with the recorded ones. Returns `None` if the address
+/// stays unknown, or if the known parts of an argument show an edit.
 pub(super) fn complete_from_state(
     evaluation: &Evaluation,
     data: &BlockInstance,
@@ -60,8 +72,8 @@ pub(super) fn complete_from_state(
     Some(completed)
 }
 
-/// The reads of a stack without a configuration. Its state shows which states it reads, but not which
-/// of their outputs it needs.
+/// The reads of a stack without a configuration. Its state shows which states it reads, but not
+/// which of their outputs it needs.
 pub fn find_recorded_reads(stack: &StackContext) -> BTreeSet<PossibleRead> {
     let records = stack
         .records()

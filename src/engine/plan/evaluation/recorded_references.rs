@@ -1,5 +1,13 @@
 //! Shows where the ids of a stack's own resources arrive, whatever the next apply does to them.
 //!
+//! ```hcl
+//! resource "aws_vpc" "main" { cidr_block = "10.1.0.0/16" }
+//! locals { vpc_id = aws_vpc.main.id }
+//! resource "aws_subnet" "a" { vpc_id = local.vpc_id }
+//! ```
+//!
+//! The id arrives in `vpc_id`, so an apply that replaces the VPC replaces the subnet too.
+//!
 //! `aws_vpc.main.id` evaluates to the recorded id, followed by an [opaque](Value::opaque) text that
 //! names the resource. So one evaluation serves before and after the planner finds its replacement.
 //! The recorded id comes first, because the order of a set depends on it.
@@ -105,7 +113,8 @@ impl<'a> Evaluation<'a> {
         }
     }
 
-    /// `None` unless the value is a text with the id of exactly one resource.
+    /// Finds the resource whose id is in a value. Returns `None` unless the value is a text with
+    /// the id of exactly one resource.
     pub(super) fn find_id_reference(&self, value: &Value) -> Option<IdReference> {
         let [before, name, after] = value.split_opaque()?;
         let read_ids = self.recorded_references.as_ref()?.read_ids.borrow();

@@ -1,4 +1,12 @@
 //! Resolves references to resources and module outputs.
+//!
+//! ```hcl
+//! resource "aws_sqs_queue" "jobs" { name = "jobs" }
+//! resource "aws_sqs_queue" "failed" { name = "${aws_sqs_queue.jobs.name}-failed" }
+//! ```
+//!
+//! The second name is `jobs-failed`, because a provider keeps a configured text. It would be
+//! unknown if the first block had `ignore_changes = [name]`.
 
 use gantrycd_identity::overlap::OverlapType;
 use gantrycd_identity::{InstanceKey, Mode, ResourceType, SensitiveAttributes};
@@ -211,7 +219,8 @@ impl Evaluation<'_> {
             return None;
         }
         let value = match (is_repeated, names.first()) {
-            // Evaluates only this output, because the others may depend on the referring expression.
+            // Evaluates only this output, because the others may depend on the referring
+            // expression.
             (false, Some(output)) => {
                 let inner = self.intern_instance(instance, child, |_| Repetition::Single);
                 let value = self.symbol_value(inner, ModuleSymbol::Output((*output).into()))?;

@@ -1,4 +1,15 @@
 //! Evaluates the outputs that a stack reads from the states of other stacks.
+//!
+//! ```hcl
+//! # network
+//! output "vpc_id" { value = aws_vpc.main.id }
+//!
+//! # app
+//! resource "aws_subnet" "a" { vpc_id = data.terraform_remote_state.network.outputs.vpc_id }
+//! ```
+//!
+//! The subnet gets the id that the state of `network` has. The outputs of a Terragrunt `dependency`
+//! reach the root variables in the same way.
 
 use std::path::Path;
 
@@ -32,7 +43,8 @@ impl Evaluation<'_> {
         }
     }
 
-    /// See [`evaluate_with_doubt`].
+    /// Evaluates an expression, and also returns whether Terraform may report an error although the
+    /// result is a value. See [`evaluate_with_doubt`].
     pub(crate) fn evaluate_with_doubt(
         &self,
         (instance, repetition): (InstanceId, &Repetition),

@@ -1,4 +1,7 @@
 //! Resolves names, paths and files for an expression.
+//!
+//! The evaluator of HCL knows no stack. It asks this scope for `var.env`, `each.key`, `path.module`
+//! or the content behind `file("policy.json")`.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -229,7 +232,8 @@ impl EvaluationScope<'_> {
         Some((path, usize::try_from(stamp.length).unwrap_or(usize::MAX)))
     }
 
-    /// `None` for a path outside of the repository, which the coverage then names as a gap.
+    /// Checks that a function may read a path. Returns `None` for a path outside of the repository,
+    /// which the coverage then names as a gap.
     fn check_boundary(&self, path: &Path) -> Option<()> {
         if self.evaluation.may_read(path) {
             return Some(());

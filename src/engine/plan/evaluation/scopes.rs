@@ -1,5 +1,16 @@
 //! Completes the placement of a provider configuration with the setting `scopes`.
 //!
+//! ```hcl
+//! # gantrycd.hcl
+//! stack "live/prod/*" {
+//!   scopes = { aws = "prod", "aws.dns" = "111122223333" }
+//! }
+//! ```
+//!
+//! A scope is an account, a project, a subscription or an endpoint. Code often leaves it to the
+//! login, so the user gives its id, or a label such as `prod`. A predicted ARN then has `‹prod›` in
+//! place of the account.
+//!
 //! The provider block and the state win over the setting. A label counts only in ids and keys: no
 //! expression can read it.
 
@@ -123,7 +134,8 @@ impl Evaluation<'_> {
             .or_else(|| self.inherited_scope(provider))
     }
 
-    /// For a provider whose resources can set their own scope: the only one of those that do not.
+    /// The scope on which all resources agree that inherit it from the provider. It applies only to
+    /// a provider whose resources can set their own scope, such as `project`.
     fn inherited_scope(&self, provider: &PlacedProvider) -> Option<Arc<str>> {
         let (rules, part) = (provider.rules, PlacementPart::Account);
         rules.behavior.placement_argument(part)?;
@@ -218,7 +230,8 @@ impl Evaluation<'_> {
         logins.collect()
     }
 
-    /// Each argument may choose the server, such as the context of a kubeconfig file.
+    /// Hashes all arguments of a provider block into one login. Each argument may choose the
+    /// server, such as the context of a kubeconfig file.
     fn whole_login(&self, provider: &BlockInstance) -> LoginValue {
         let names = provider.block.provider_arguments().into_iter();
         let values = names.map(|name| {
@@ -230,7 +243,8 @@ impl Evaluation<'_> {
         LoginValue::Known(Digest::new(Vec::from_iter(values)).to_hex().into())
     }
 
-    /// `None` if the block does not set the argument, which can be `keyword.name`.
+    /// Evaluates an argument that decides a login, such as `profile`. `path` can be `keyword.name`.
+    /// Returns `None` if the block does not set the argument.
     fn login(&self, provider: &BlockInstance, path: &str) -> Option<LoginValue> {
         let (value, code) = match path.split_once('.') {
             Some((keyword, name)) => {

@@ -1,6 +1,33 @@
 //! Finds the locals and variables whose values go into a sensitive variable, output or argument.
 //!
-//! Terraform marks a value only from there on. A hover must hide it at its source too.
+//! ```hcl
+//! locals {
+//!   db = { user = "shop", word = "hunter2" }
+//! }
+//!
+//! resource "aws_db_instance" "main" {
+//!   identifier = "shop-${var.stage}"
+//!   password   = "${var.stage}-${local.db.word}"
+//! }
+//! ```
+//!
+//! Terraform hides the value only from `password` on. A hover must hide it at its source too:
+//! `local.db` shows `user`, but not `word`.
+//!
+//! - A **receiver** is an argument that gets a secret, here `password`.
+//! - A **path** has the keys that lead to the secret in a value, here `[word]` in `local.db`.
+//! - A **piece** is a value that may be only a part of a secret, here `var.stage` and
+//!   `local.db.word`. If a piece is an entire variable or local that an ordinary argument uses too,
+//!   it stays visible. So `identifier` keeps `var.stage` visible.
+//!
+//! The search reads the syntax of one module backwards, and evaluates nothing:
+//!
+//! 1. `SecretSources::new` lists the receivers.
+//! 2. `follow` walks the expression of each receiver down to the variables and locals in it.
+//! 3. `follow_symbols` records these, and repeats step 2 for the definition of each local.
+//!
+//! The search ends at a variable. The search of the calling module goes on from there, with the
+//! argument for that variable as a receiver.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -17,35 +44,44 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use super::ModuleSymbol;
 use super::definitions::named_symbol;
 
-/// A longer path is cut, which hides more. That also ends a cycle such as `a = local.a.b`.
+/// The maximum length of a path. A longer path is cut, which hides more. That also ends a cycle
+/// such as `a = local.a.b`.
 const MAX_KEYS: usize = 4;
 
 /// The functions whose result has the keys of their arguments.
 const PASSING_FUNCTIONS: &str =
     "coalesce concat merge nonsensitive sensitive tolist tomap toset tostring trimspace try";
 
-/// The keys that lead to a secret in a value. `None` stands for any key or index.
+/// The keys that lead to a secret in a value. `None` stands for any key or index, so
+/// `local.users[var.name].word` gives `[None, Some("word")]` for `local.users`. An empty path means
+/// the entire value.
 type SecretPath = Vec<Option<CompactString>>;
 
-/// The sources of the secrets in one module node.
+/// The result of the search in one module node: the values that a hover must hide.
 #[derive(Default)]
 pub(super) struct SecretSources {
+    /// The paths to hide in each variable and local.
     symbols: FxHashMap<ModuleSymbol, Vec<SecretPath>>,
-    /// The symbols that have a whole secret, and not only a piece.
+    /// The symbols that have a whole secret, and not only a piece. The search of the calling module
+    /// needs this to go on from a variable.
     whole: FxHashSet<ModuleSymbol>,
-    /// A user can also ask about an expression, such as one entry of a local.
+    /// The paths to hide in each expression on the way to a receiver. A user can also ask about an
+    /// expression, such as one entry of a local.
     expressions: FxHashMap<Location, Vec<SecretPath>>,
 }
 
 impl SecretSources {
-    /// `sources_of` gives the result for a called module, which can pass a variable on.
+    /// Lists the receivers of a module, and follows each one to its sources. `sources_of` gives the
+    /// result for a called module, which can pass a variable on to a receiver of its own.
     pub(super) fn new(
         tree: &ModuleTree,
         node: NodeId,
         sources_of: &dyn Fn(NodeId) -> Rc<Self>,
     ) -> Self {
         let module = &*tree.nodes()[node].module;
+        // Each entry has an argument, the block that gives it `each`, the path, and `is_piece`.
         let mut receivers = Vec::new();
+        // An input of a call is a receiver if its variable is sensitive, or reaches a receiver.
         for child in tree.nodes()[node].children() {
             let (called, inner) = (&tree.nodes()[child], sources_of(child));
             let Some((_, call)) = &called.caller else {
@@ -72,8 +108,8 @@ impl SecretSources {
             );
         }
         for block in module.resources().iter().chain(module.providers()) {
-            // The value of each parameter is sensitive, also if it is the name of the stage. So its
-            // sources count as pieces.
+            // The provider calls the `value` of each `aws_ssm_parameter` sensitive, also if it is
+            // only the name of the stage. So the sources of a sensitive argument count as pieces.
             for (argument, path) in list_sensitive_arguments(block) {
                 receivers.push((argument, Some(block), path, true));
             }
@@ -91,15 +127,19 @@ impl SecretSources {
         search.found
     }
 
+    /// Marks the secret parts in the value of a variable or a local as sensitive.
     pub(super) fn hide_in_symbol(&self, symbol: &ModuleSymbol, value: Value) -> Value {
         hide(value, self.symbols.get(symbol))
     }
 
+    /// Marks the secret parts in the value of the expression at a location as sensitive.
     pub(super) fn hide_in_expression(&self, expression: &Location, value: Value) -> Value {
         hide(value, self.expressions.get(expression))
     }
 }
 
+/// Whether a `variable` or `output` block is sensitive or ephemeral. A block with a syntax error
+/// counts too.
 fn is_secret(receiver: &MergedBlock) -> bool {
     receiver.secret_mark().is_sensitive()
 }
@@ -120,6 +160,8 @@ fn list_sensitive_arguments(block: &MergedBlock) -> Vec<(Argument<'_>, SecretPat
     found
 }
 
+/// Collects the arguments at a path of the provider's schema. Its first names can be nested blocks.
+/// The names after that of the argument are the path to the secret in its value.
 fn collect_arguments<'a>(
     file: &'a Arc<ConfigFile>,
     body: &Body,
@@ -171,16 +213,22 @@ fn hide(value: Value, paths: Option<&Vec<SecretPath>>) -> Value {
 /// The file of an expression, and the block that gives it `each`.
 type Context<'a> = (&'a ConfigFile, Option<&'a MergedBlock>);
 
-/// Its methods get an `is_piece`: whether the secret has more than this value, as a template does.
+/// The walk from the receivers of one module back to their sources.
+///
+/// Its methods pass on `is_piece`, which is true if the value may be only a part of the secret, as
+/// `var.stage` is in `"${var.stage}-${local.word}"`.
 struct SourceSearch<'a> {
     module: &'a Module,
     /// The arguments that get a secret.
     receivers: Vec<Location>,
     found: SecretSources,
+    /// The variables and locals that wait for `follow_symbols`, each with its path and `is_piece`.
     pending: Vec<(ModuleSymbol, SecretPath, bool)>,
 }
 
 impl SourceSearch<'_> {
+    /// Records each pending symbol as a source, unless it is an openly used piece. The definition
+    /// of a local is followed too, which can add further symbols.
     fn follow_symbols(&mut self) {
         let mut seen = FxHashSet::default();
         while let Some(next) = self.pending.pop() {
@@ -226,7 +274,11 @@ impl SourceSearch<'_> {
         })
     }
 
-    /// Follows the part at `path` of an expression to its sources.
+    /// Follows the part at `path` of an expression to its sources. It records the expressions on
+    /// the way, and adds each variable and local to `pending`.
+    ///
+    /// A selection makes the path longer: `local.db.word` leads to `[word]` in `local.db`. A
+    /// written object makes it shorter: `[word]` in `{ word = var.a }` leads to all of `var.a`.
     fn follow(
         &mut self,
         context: Context,
@@ -245,6 +297,7 @@ impl SourceSearch<'_> {
         let below = |key: Option<&str>| [&[key.map(CompactString::new)], path].concat();
         let literal = |key: &Expression| below(key.literal().map(|(text, _)| text));
         match &expression.kind {
+            // `each.value` can be any entry of the block's `for_each`.
             ExpressionKind::Attribute(source, name) if source.variable() == Some("each") => {
                 let instances = context.1.and_then(|call| call.attribute("for_each"));
                 if let Some(instances) = instances.filter(|_| name.text == "value") {
@@ -263,6 +316,7 @@ impl SourceSearch<'_> {
                 self.follow(context, source, &literal(key), is_piece)
             }
             ExpressionKind::Parenthesis(inner) => self.follow(context, inner, path, is_piece),
+            // Either result can be the secret, but the condition is no part of it.
             ExpressionKind::Conditional(parts) => {
                 for choice in &parts[1..] {
                     self.follow(context, choice, path, is_piece);
@@ -292,6 +346,7 @@ impl SourceSearch<'_> {
                     self.follow(context, child, path, is_piece);
                 }
             }
+            // Any other expression builds a new value, so each entire operand is a piece.
             _ => {
                 for child in expression.children() {
                     self.follow(context, child, &[], true);
@@ -309,6 +364,7 @@ impl SourceSearch<'_> {
         is_piece: bool,
     ) {
         match (path, key) {
+            // The entire collection is the secret, so each child is a piece.
             ([], _) => self.follow(context, child, &[], true),
             ([Some(wanted), ..], Some(key)) if wanted != key => {}
             ([_, rest @ ..], _) => self.follow(context, child, rest, is_piece),
@@ -316,7 +372,8 @@ impl SourceSearch<'_> {
     }
 }
 
-/// Whether the value of an expression is that of its children, as in `"${local.word}"` or `try(a, b)`.
+/// Whether the value of an expression is that of its children, as in `"${local.word}"` or
+/// `try(a, b)`.
 fn passes_value(expression: &Expression) -> bool {
     match &expression.kind {
         ExpressionKind::Template(template) => {

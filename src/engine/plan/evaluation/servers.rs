@@ -1,4 +1,14 @@
-//! Finds the server of each row from the endpoints of its provider configuration.
+//! Finds the server of each resource from the endpoints of its provider configuration.
+//!
+//! ```hcl
+//! provider "aws" {
+//!   endpoints { s3 = "https://fra1.digitaloceanspaces.com" }
+//! }
+//! resource "aws_s3_bucket" "logs" { bucket = "logs" }
+//! ```
+//!
+//! This bucket has the same ARN as a bucket `logs` in AWS. Only its server shows that it is another
+//! object.
 
 use gantrycd_identity::{CLOUDS, ProviderRules, Server};
 use gantrycd_inputs::config::ProviderRef;
@@ -69,7 +79,7 @@ impl<'a> ServerFinder<'a> {
         }
     }
 
-    /// `None` if it is unknown.
+    /// Finds the server that has the object of a row. Returns `None` if it is unknown.
     fn find(&mut self, row: &ResolvedRow) -> Option<Server> {
         let (evaluation, address) = (self.evaluation, row.planned_address());
         let provider = ProviderRules::for_type(&address.resource_type);

@@ -1,4 +1,7 @@
 //! Applies the limits to one stack, and records where it exceeds them.
+//!
+//! For example, `count = 1000000000` must not freeze the editor. The instances of that block become
+//! unknown, and its location is kept for the report.
 
 use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeSet;

@@ -1,4 +1,6 @@
 //! Evaluates an argument or the instances of a block of a planned stack.
+//!
+//! Other crates use it for single questions, such as the `bucket` of `aws_s3_bucket.logs`.
 
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::ResourceId;

@@ -1,5 +1,8 @@
 //! Lets a stored package seem to be where `init` would install it. So `path.module` has the value
 //! that Terraform gives it, and still leads to the files of the package.
+//!
+//! For example, a downloaded module `vpc` calls `file("${path.module}/policy.json")`. That path is
+//! `.terraform/modules/vpc/policy.json`, but the file is read from our own download.
 
 use std::path::{Path, PathBuf};
 

@@ -1,4 +1,7 @@
 //! Finds out whether the configuration of a stack can set a gantrycd tag.
+//!
+//! Most stacks have no key such as `"gantrycd:resource-identity"` in their code or variables, and
+//! decode no file that could have one. Most of their tags then need no evaluation.
 
 use gantrycd_inputs::config::mentions_gantrycd_tag;
 use gantrycd_inputs::project::{InputVariables, ModuleTree};

@@ -1,5 +1,9 @@
 //! Knows which resource types take tags.
 //!
+//! `aws_vpc` takes a map, `aws_autoscaling_group` takes `tag` blocks, and `aws_route` takes no
+//! tags. A gantrycd tag works only in a map. The evidence is the state, the schema of the installed
+//! provider, or a bundled table.
+//!
 //! Findings use this to give advice. The planner uses it to predict tags. A recorded identity never
 //! depends on it.
 

@@ -1,4 +1,14 @@
 //! Finds the resources that `replace_triggered_by` names.
+//!
+//! ```hcl
+//! resource "aws_instance" "web" {
+//!   count = 2
+//!   lifecycle { replace_triggered_by = [aws_ebs_volume.data[count.index].id] }
+//! }
+//! ```
+//!
+//! The trigger of `web[1]` is the `id` of `aws_ebs_volume.data[1]`. So a new volume replaces that
+//! instance, although none of its arguments changes.
 
 use gantrycd_identity::{InstanceKey, Mode};
 use gantrycd_inputs::config::ConfigFile;
@@ -10,7 +20,8 @@ use crate::model::TRIGGER;
 use super::{BlockInstance, BlockInstances, Evaluation, SourceAttribute, is_repeated};
 
 impl Evaluation<'_> {
-    /// The resource instances, each with the path of its attribute. `None` if one of them is unknown.
+    /// The resource instances, each with the path of its attribute. `None` if one of them is
+    /// unknown.
     pub(crate) fn find_triggers(&self, resource: &BlockInstance) -> Option<Vec<SourceAttribute>> {
         let mut triggers = Vec::new();
         let Some(argument) = resource.block.lifecycle(TRIGGER) else {
@@ -26,7 +37,8 @@ impl Evaluation<'_> {
         Some(triggers)
     }
 
-    /// `[aws_x, web, 0, id]` for `aws_x.web[count.index].id`.
+    /// Splits a reference into its names and evaluated keys: `[aws_x, web, 0, id]` for
+    /// `aws_x.web[count.index].id`.
     fn list_steps(
         &self,
         resource: &BlockInstance,
@@ -64,7 +76,8 @@ impl Evaluation<'_> {
         }
     }
 
-    /// A reference without a key stands for all instances of its block.
+    /// Finds the resource instances that the steps of a reference name. A reference without a key
+    /// stands for all instances of its block.
     fn find_instances(
         &self,
         resource: &BlockInstance,

@@ -1,8 +1,10 @@
 //! Explains why the value of a tag is unknown: collects the references that cause it.
 //!
+//! For `"${local.team}-${var.env}"`, a hover can then say that `var.env` has no value.
+//!
 //! If a reference is unknown for a reason of its own, such as a variable without a value, it gets a
-//! mark. The evaluator passes the mark to every value that depends on the reference. The list may be
-//! incomplete, so an empty list proves nothing.
+//! mark. The evaluator passes the mark to every value that depends on the reference. The list may
+//! be incomplete, so an empty list proves nothing.
 
 use gantrycd_base::text::Span;
 use gantrycd_inputs::config::MergedBlock;
@@ -18,8 +20,8 @@ use super::{Evaluation, OutputSource};
 const MAX_REFERENCES: usize = 5;
 
 impl Evaluation<'_> {
-    /// From now on, collects the references that make values unknown. This costs time, so it is only
-    /// for explanations.
+    /// From now on, collects the references that make values unknown. This costs time, so it is
+    /// only for explanations.
     pub(crate) fn collect_unknown_references(&self) {
         self.unknown_references.replace(Some(Vec::new()));
     }

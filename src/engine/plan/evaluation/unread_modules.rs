@@ -1,4 +1,7 @@
 //! Finds the calls whose modules were not read.
+//!
+//! If `module "vpc"` is not downloaded, `module.vpc.aws_vpc.this` in the state has no block. That
+//! must not look like a deleted block.
 
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::{ModuleTree, NodeId};

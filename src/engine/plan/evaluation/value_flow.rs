@@ -1,4 +1,7 @@
-//! The way from a source to the argument that gets its value.
+//! Describes the way from a source to the argument that gets its value.
+//!
+//! In `{ vpc = aws_vpc.main.id }`, the id certainly arrives under the key `vpc`. In
+//! `var.is_new ? aws_vpc.main.id : null` with an unknown variable, it may not arrive at all.
 
 use std::rc::Rc;
 
@@ -45,6 +48,7 @@ impl Flow {
         flow
     }
 
+    /// The way through an expression that builds a new shape, such as `flatten`.
     pub(super) fn reshaped(&self) -> Self {
         Self {
             reshaped_at: Some(self.position().len()),
@@ -60,6 +64,7 @@ impl Flow {
         }
     }
 
+    /// The way through an expression that takes only a part of its operand, such as `slice`.
     pub(super) fn selected(&self, keys: &[InstanceKey]) -> Self {
         let mut flow = self.reshaped();
         flow.selection

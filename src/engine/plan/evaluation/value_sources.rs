@@ -1,5 +1,14 @@
 //! Finds the resources and data sources that supply the unknown parts of an argument.
 //!
+//! ```hcl
+//! data "aws_subnet" "a" { tags = { Name = "a" } }
+//! locals { subnets = [data.aws_subnet.a.id, "subnet-0a1b2c3d"] }
+//! resource "aws_lb" "web" { subnets = local.subnets }
+//! ```
+//!
+//! `subnets` consists of one known text and the `id` of `data.aws_subnet.a`. So the load balancer
+//! needs the subnet that the data source finds, although its id is unknown.
+//!
 //! The result is complete: an expression that is not followed counts as another source. The search
 //! goes on beside it, so that it lists all known parts.
 
@@ -31,7 +40,8 @@ pub(crate) struct ValueSources {
     /// After the limit, it also has the partly known values that were not searched.
     pub known: Vec<Rc<SourceValue>>,
     pub attributes: Vec<SourceAttribute>,
-    /// The references that lead to no definition, such as an unset variable: the root, then the keys.
+    /// The references that lead to no definition, such as an unset variable: the root, then the
+    /// keys.
     pub open_references: Vec<(Vec<InstanceKey>, Flow)>,
     /// Whether the search has ended at its limit.
     pub is_cut: bool,
@@ -43,7 +53,8 @@ pub(crate) struct ValueSources {
     pub transforming_code: u64,
 }
 
-/// The value of an expression. Each instance of a block can lead to one large map, so they share it.
+/// The value of an expression. Each instance of a block can lead to one large map, so they share
+/// it.
 pub(crate) struct SourceValue {
     pub value: Value,
     /// The results that follow from the value alone.
@@ -98,12 +109,14 @@ impl SourceAttribute {
 }
 
 impl Evaluation<'_> {
-    /// The sources of an argument or of nested blocks. `path` can continue in them: `metadata.name`.
+    /// The sources of an argument or of nested blocks. `path` can continue in them:
+    /// `metadata.name`.
     pub(crate) fn find_sources(&self, resource: &BlockInstance, path: &str) -> ValueSources {
         self.search_sources(resource, path, false)
     }
 
-    /// Goes on into the arguments of a data source that only builds a text, such as a policy or a script.
+    /// Finds the sources of an argument, and goes on into the arguments of a data source that only
+    /// builds a text, such as a policy or a script.
     pub(crate) fn find_sources_through_templates(
         &self,
         resource: &BlockInstance,
@@ -242,8 +255,9 @@ impl<'a> SourceContext<'a> {
     }
 }
 
-/// Its methods return `None` if they meet another source. Their `path` has the keys that the
-/// enclosing expressions select: it is `[id]` for the local in `local.network.id`.
+/// The walk from one argument back to its sources. Its methods return `None` if they meet another
+/// source. Their `path` has the keys that the enclosing expressions select: it is `[id]` for the
+/// local in `local.network.id`.
 struct SourceSearch<'a> {
     evaluation: &'a Evaluation<'a>,
     found: ValueSources,

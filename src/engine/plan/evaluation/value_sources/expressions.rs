@@ -1,4 +1,15 @@
 //! Follows a value through the operators, collections and calls of one expression.
+//!
+//! ```hcl
+//! locals {
+//!   copied   = compact([aws_subnet.a.id, aws_subnet.b.id])
+//!   selected = element(aws_subnet.private[*].id, var.zone)
+//!   built    = "${aws_s3_bucket.logs.arn}/*"
+//! }
+//! ```
+//!
+//! The first local has both ids unchanged, the second has only one of several, and the third has a
+//! new text. The search records these differences with the sources.
 
 use std::hash::Hasher;
 
@@ -25,6 +36,7 @@ const SELECTING_FUNCTIONS: &str = "element lookup matchkeys setintersection sets
 const MEASURING_FUNCTIONS: &str = "can contains keys length";
 
 impl SourceSearch<'_> {
+    /// Records the value of an expression if it is known, and otherwise follows the expression.
     pub(super) fn add(
         &mut self,
         context: SourceContext,
@@ -86,6 +98,7 @@ impl SourceSearch<'_> {
         result
     }
 
+    /// Follows the part at `path` of an expression to its sources.
     pub(super) fn follow(
         &mut self,
         context: SourceContext,
@@ -156,7 +169,8 @@ impl SourceSearch<'_> {
                 self.note_transformation(context, expression, path);
                 let count = self.found.attributes.len();
                 self.add_operands(context, expression, path)?;
-                // If all its parts are known, the expression itself is the source, as in `timestamp()`.
+                // If all its parts are known, the expression itself is the source, as in
+                // `timestamp()`.
                 (self.found.attributes.len() > count).then_some(())
             }
         }
@@ -281,7 +295,8 @@ fn keeps_ids(parts: &[TemplatePart]) -> bool {
     }
 }
 
-/// `functions` has names with spaces between them.
+/// Whether an expression calls one of some functions. `functions` has names with spaces between
+/// them.
 fn calls(expression: &Expression, functions: &str) -> bool {
     matches!(&expression.kind, ExpressionKind::Call(call) if functions.split(' ').any(|name| name == call.name.text))
 }

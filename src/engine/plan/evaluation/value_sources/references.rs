@@ -1,4 +1,15 @@
 //! Follows a reference to its definition, or to the resource that supplies its value.
+//!
+//! ```hcl
+//! # The root module
+//! resource "aws_subnet" "a" { vpc_id = module.network.vpc_id }
+//!
+//! # The module network
+//! output "vpc_id" { value = aws_vpc.main.id }
+//! ```
+//!
+//! The search passes through the output, as through a local, an input or `each.value`. It ends at
+//! the `id` of `module.network.aws_vpc.main`.
 
 use gantrycd_base::limits::Limit;
 use gantrycd_identity::{InstanceKey, Mode};
@@ -76,6 +87,8 @@ impl SourceSearch<'_> {
         Some(())
     }
 
+    /// Records an attribute of a resource or a data source as a source. If the attribute only
+    /// passes on arguments of its block, as `output` of `terraform_data` does, it follows these.
     fn add_attribute(
         &mut self,
         context: SourceContext,
