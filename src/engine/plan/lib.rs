@@ -1,6 +1,9 @@
 //! Finds the identity of each resource of a stack: the recorded one, and the one after the next
 //! apply.
 //!
+//! For example, an edit from `bucket = "logs"` to `bucket = "audit"` destroys `arn:aws:s3:::logs`.
+//! This crate predicts that for one stack. The crates above it find the stacks that it harms.
+//!
 //! [`plan_stack`] combines the rows of the state with the evaluated configuration, and applies the
 //! rules of [`identity`](gantrycd_identity) to both. It returns a finished [`Stack`].
 //!

@@ -1,5 +1,13 @@
-//! Which facts does a planned stack have? These types use no other part of `plan`, and evaluate
+//! The types for the facts of a planned stack. They use no other part of `plan`, and evaluate
 //! nothing.
+//!
+//! ```hcl
+//! # The state has the bucket "logs".
+//! resource "aws_s3_bucket" "logs" { bucket = "audit" }
+//! ```
+//!
+//! The `Stack` has a row for each resource instance in its state. This `ResolvedRow` claims
+//! `arn:aws:s3:::logs`, and its `Change` is a replacement by `arn:aws:s3:::audit`.
 
 pub(crate) mod answers;
 mod change;

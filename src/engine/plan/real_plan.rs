@@ -1,4 +1,13 @@
-//! What does a real plan do to each row of a stack? Its changes replace the prediction.
+//! Reads the change of each resource from a real plan, as `terraform show -json` prints it. These
+//! changes replace the prediction.
+//!
+//! ```hcl
+//! # The state has the bucket "logs". The pipeline plans with -var name=audit.
+//! variable "name" {}
+//! resource "aws_s3_bucket" "logs" { bucket = var.name }
+//! ```
+//!
+//! The files do not show the new name, but the plan shows that the apply replaces the bucket.
 //!
 //! The configuration still gives the blocks, their ignore comments, and the settings of providers.
 
@@ -133,6 +142,7 @@ fn describe_import(entry: &ResourceChange, change: &Change) -> PendingImport {
     }
 }
 
+/// The root variables of a stack, with the values that the plan was made with.
 pub(crate) fn inputs_of_plan(stack: &StackContext, plan: &SavedPlan) -> InputVariables {
     let mut inputs = (*stack.input_variables).clone();
     inputs.values.extend(
@@ -230,7 +240,8 @@ fn classify_update(entry: &ResourceChange) -> (Action, Option<&'static str>) {
     (action, None)
 }
 
-/// A plan says `delete` also if the provider keeps the object.
+/// Returns `removal` only if the provider really deletes the object. A plan says `delete` also if
+/// the provider keeps it, as with `skip_destroy`.
 fn limit_removal(stack: &StackContext, entry: &ResourceChange, removal: Action) -> Action {
     let row = entry.before.as_ref().map(|before| &before.row);
     let state = stack.records().map(|record| &record.row);

@@ -1,4 +1,15 @@
-//! Which stacks has a workspace, and what is known about each one with and without its plan?
+//! The stacks of a workspace, and the facts about each one with and without its plan.
+//!
+//! ```hcl
+//! # network
+//! resource "aws_vpc" "main" { cidr_block = "10.0.0.0/16" }
+//!
+//! # app: the user edits only this stack.
+//! resource "aws_sqs_queue" "jobs" { name = "jobs-v2" }
+//! ```
+//!
+//! `app` is planned again. The cache has the few results of `network` that the searches between
+//! stacks need, so it stays an unplanned `LazyStack` until a query needs its resources.
 
 mod coverage;
 mod inspection;

@@ -1,4 +1,6 @@
 //! Keeps the results of slow queries, so that the owner of the results need not know the queries.
+//!
+//! For example, the list of the ids in a stack's arguments is built once, for all checks.
 
 use std::any::{Any, TypeId};
 use std::fmt;
@@ -22,7 +24,7 @@ impl Answers {
         cell.expect("the type is the key").get_or_init(query)
     }
 
-    /// `None` if the query has not run yet.
+    /// The stored result of a type. `None` if the query has not run yet.
     pub fn get<T: Any>(&self) -> Option<&T> {
         let cell = self.0.get(&TypeId::of::<T>())?;
         cell.downcast_ref::<OnceLock<T>>()?.get()

@@ -1,4 +1,7 @@
 //! The change that the next apply makes to one resource.
+//!
+//! It corresponds to a line of `terraform plan` such as "aws_vpc.main must be replaced", and adds
+//! the identity afterwards and the evidence.
 
 use std::hash::Hash;
 use std::sync::Arc;
@@ -60,7 +63,7 @@ pub enum IdentityAfter {
 pub enum ChangeEvidence {
     /// It is predicted from the configuration and the state.
     Prediction(PlanReason),
-    /// The same with the table of a provider, which can be wrong for some values.
+    /// It is predicted with the table of a provider, which can be wrong for some values.
     Table(Arc<Replacement>),
     /// A real plan has it, or leaves the resource alone.
     Plan(PlanEvidence),
@@ -128,7 +131,7 @@ impl Change {
         }
     }
 
-    /// `None` unless the change rests on the table of a provider.
+    /// The reason for a replacement. `None` unless the change rests on the table of a provider.
     pub fn replacement(&self) -> Option<&Arc<Replacement>> {
         match &self.evidence {
             ChangeEvidence::Table(replacement) => Some(replacement),

@@ -1,4 +1,6 @@
 //! The evaluated tags of resources and provider blocks.
+//!
+//! A gantrycd tag in the `tags` of a resource wins over one in `default_tags` of its provider.
 
 use std::sync::Arc;
 

@@ -1,4 +1,7 @@
 //! The part of a stack that exists before it is planned.
+//!
+//! It has the modules, the variables and the state, and knows whether Terraform or OpenTofu applies
+//! them, and with which provider versions.
 
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
@@ -57,7 +60,7 @@ impl Deref for StackContext {
 }
 
 impl StackContext {
-    /// Shares the facts from `before` an edit if the state is the same.
+    /// Creates the context. It shares the facts from `before` an edit if the state is the same.
     pub(crate) fn new(input: StackInput, before: Option<&Self>) -> Self {
         let before = before.filter(|it| input.has_same_state(it));
         let observed_types = before.map(|it| it.observed_types.clone());
@@ -91,7 +94,7 @@ impl StackContext {
         }
     }
 
-    /// The same with a toolchain that was read earlier.
+    /// Sets a toolchain that was read earlier.
     pub(crate) fn with_toolchain(self, toolchain: &Toolchain) -> Self {
         Self {
             toolchain: Arc::new(toolchain.clone().into()),
@@ -126,7 +129,7 @@ impl StackContext {
         arguments.filter_map(|it| it.in_version(|| self.provider_version(&address.resource_type)))
     }
 
-    /// The same for a row, each with its recorded values.
+    /// The arguments that can replace the object of a row, each with its recorded values.
     pub(crate) fn list_recorded_arguments(
         &self,
         row: &StateRow,
@@ -137,9 +140,9 @@ impl StackContext {
         })
     }
 
-    /// Starts the digest of values that other stacks read. It stays equal after most edits of the code.
-    /// A value can be a password from a variable, so the digest covers all variables: like the key of the
-    /// stack in the cache, it confirms only a guess of all of them.
+    /// Starts the digest of values that other stacks read. It stays equal after most edits of the
+    /// code. A value can be a password from a variable, so the digest covers all variables: like
+    /// the key of the stack in the cache, it confirms only a guess of all of them.
     pub fn start_value_digest(&self) -> DigestBuilder {
         let mut builder = DigestBuilder::default();
         builder.add((self.id, self.input_variables.digest()));
@@ -163,7 +166,8 @@ impl StackContext {
         self.records.get(row.index())
     }
 
-    /// It unpacks all rows. See [`Stack::temporary`](super::Stack::temporary).
+    /// The rows of the state. This call unpacks all of them. See
+    /// [`Stack::temporary`](super::Stack::temporary).
     pub fn records(&self) -> std::slice::Iter<'_, RecordedRow> {
         self.records.unpack_all().iter()
     }
@@ -188,6 +192,7 @@ impl StackContext {
     }
 }
 
+/// Finds a row for each resource type that shows whether the type takes tags.
 fn observe_types(records: &[RecordedRow]) -> FxHashMap<ArcStr, TagObservation> {
     let mut observed = FxHashMap::default();
     for (record, RecordedRow { row, .. }) in (0..).map(RowId::new).zip(records) {

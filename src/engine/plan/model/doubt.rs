@@ -1,4 +1,7 @@
 //! The reasons why a configuration does not show whether its stack still uses an object.
+//!
+//! For example, a data source with `count = var.enabled ? 1 : 0` may be gone after the next apply
+//! if the variable is unknown. A warning then names this doubt.
 
 use std::path::Path;
 
@@ -11,7 +14,8 @@ use serde::{Deserialize, Serialize};
 
 use super::gap::GapReason;
 
-/// The reason why it is unknown whether a stack keeps, uses or creates an object after its next apply.
+/// The reason why it is unknown whether a stack keeps, uses or creates an object after its next
+/// apply.
 #[derive(
     Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize, thiserror::Error,
 )]
@@ -123,7 +127,7 @@ impl Doubt {
     }
 }
 
-/// `module.net.module.dns` for a node, or for a call in it.
+/// The address of a module node, or of a call in it, such as `module.net.module.dns`.
 pub(crate) fn module_address(stack: &StackInput, node: NodeId, call: Option<&str>) -> ArcStr {
     let calls = stack.tree.iter().flat_map(|tree| tree.call_path(node));
     let path = Vec::from_iter(calls.chain(call.map(Box::from)));

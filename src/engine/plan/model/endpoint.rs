@@ -1,4 +1,7 @@
 //! The cluster or server of a provider configuration.
+//!
+//! For `provider "kubernetes"`, that is the cluster behind `host`, or the one that the setting
+//! `scopes` names.
 
 use std::sync::Arc;
 

@@ -1,4 +1,7 @@
 //! The data files, variables and limits that the plan of a stack has used.
+//!
+//! For example, it has the file behind `yamldecode(file("sites.yaml"))`, and `env` if a name needed
+//! `var.env` and found no value.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

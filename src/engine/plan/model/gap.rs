@@ -1,4 +1,7 @@
 //! The reasons why a resource is not compared with other stacks.
+//!
+//! For example, its module is not downloaded, or its name needs an unset variable. `check` reports
+//! such gaps, so that an unchecked resource does not look clean.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +21,8 @@ pub enum GapReason {
     OldState,
     /// An older release stored the state, without the ids that its resources mention.
     UnknownUses,
-    /// An older release stored the state, without the digests of the arguments that replace objects.
+    /// An older release stored the state, without the digests of the arguments that replace
+    /// objects.
     UnknownReplacements,
     /// The stack has a state, but its directory has no configuration.
     NoConfiguration,
@@ -39,7 +43,7 @@ pub enum GapReason {
     UnreadUnits,
     /// A directory with resources is probably applied, but nothing shows that it is a stack.
     UnnamedStack,
-    /// The same, but it may also be a module without a caller.
+    /// A directory with resources may be a stack, or a module without a caller.
     StackOrModule,
     EmptySubmodule,
     SparseCheckout,
@@ -47,7 +51,8 @@ pub enum GapReason {
     UnreadFormat,
     /// The account, project or subscription of a new resource is unknown, and `scopes` can name it.
     UnknownScope,
-    /// The same, but only the provider block can name it, for example in a called module.
+    /// The scope of a new resource is unknown, and only the provider block can name it, for example
+    /// in a called module.
     UnknownScopeWithoutKey,
     /// The provider block of a new resource has no `region`.
     UnknownRegion,

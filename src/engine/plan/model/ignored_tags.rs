@@ -1,5 +1,13 @@
 //! The tags that `ignore_tags` of a provider configuration hides from the state.
 //!
+//! ```hcl
+//! provider "aws" {
+//!   ignore_tags { key_prefixes = ["gantrycd:"] }
+//! }
+//! ```
+//!
+//! No gantrycd tag of this provider's resources reaches the state, so these tags have no effect.
+//!
 //! See
 //! <https://registry.terraform.io/providers/hashicorp/aws/latest/docs#ignore_tags-configuration-block>.
 

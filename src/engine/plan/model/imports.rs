@@ -1,4 +1,7 @@
 //! The `import` blocks of a stack that no apply has carried out yet.
+//!
+//! An import can do harm: if the `resource` block has another `cidr_block` than the imported VPC,
+//! the same apply replaces that VPC.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,4 +1,7 @@
 //! The name by which a data source asks for its object.
+//!
+//! `data "aws_sqs_queue" "jobs" { name = "jobs" }` finds any queue with this name, also a new one
+//! that takes the place of the recorded queue.
 
 use std::sync::Arc;
 

@@ -1,4 +1,7 @@
-//! A block that asks for an object which no row of it records.
+//! A block that asks for an object which the state does not record for it.
+//!
+//! For example, the user adds `data "aws_iam_role" "ci" { name = "ci" }`. No state shows this
+//! dependency yet, but the plan fails if another stack destroys the role.
 
 use std::fmt;
 

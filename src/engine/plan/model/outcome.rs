@@ -1,4 +1,6 @@
 //! The change of a resource, with the configuration behind it.
+//!
+//! With it, an explanation can show the `tags` and `default_tags` that lead to the next identity.
 
 use gantrycd_identity::StateRow;
 
@@ -14,8 +16,8 @@ pub struct PlannedOutcome {
     pub(crate) doubt: Option<Doubt>,
     /// The configuration of the resource, if it was needed.
     pub config: Option<ResourceConfig>,
-    /// The row with its planned tags, if these decide its identity. Only an explanation has it if the
-    /// tags stay.
+    /// The row with its planned tags, if these decide its identity. Only an explanation has it if
+    /// the tags stay.
     pub planned_row: Option<Box<StateRow>>,
 }
 
@@ -32,7 +34,7 @@ impl PlannedOutcome {
         Self::new(Action::Destroy, IdentityAfter::Gone, reason)
     }
 
-    /// Without proof of a change, the recorded identity counts.
+    /// An outcome whose action is unknown. Without proof of a change, the recorded identity counts.
     pub(crate) fn unknown(reason: PlanReason, doubt: Doubt) -> Self {
         Self {
             doubt: Some(doubt),

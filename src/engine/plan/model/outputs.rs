@@ -1,4 +1,15 @@
 //! The outputs that a stack has, and those that it reads from other states.
+//!
+//! ```hcl
+//! # network: the state also has the output vpc_id, which the user has renamed.
+//! output "main_vpc_id" { value = aws_vpc.main.id }
+//!
+//! # app
+//! locals { vpc_id = data.terraform_remote_state.network.outputs.vpc_id }
+//! ```
+//!
+//! `StackOutputs` says that the next apply of `network` removes `vpc_id`. An `OutputRead` says that
+//! the plan of `app` fails without it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

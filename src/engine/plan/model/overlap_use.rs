@@ -1,4 +1,11 @@
-//! The role of a row in a slot, a list or a parent.
+//! The role of a resource in a slot, a list or a parent.
+//!
+//! - A slot has room for one resource, such as the policy of a bucket.
+//! - One resource can set a whole list to which others add entries, such as the routes of a table.
+//! - A parent has contents, such as a VPC with its subnets.
+//!
+//! Resources of two stacks overlap if their uses have the same key, which is a hash of values such
+//! as the name of the bucket.
 
 use std::hash::Hash;
 use std::sync::Arc;
@@ -28,8 +35,8 @@ pub struct OverlapUse {
     pub effect: OverlapEffect,
     pub details: Option<Arc<UseDetails>>,
     /// The reason why the next apply may end a recorded use, although no file shows that. For a
-    /// destroyed slot: the reason why the apply may fill it again. For a new content: the reason why
-    /// it may get another parent.
+    /// destroyed slot: the reason why the apply may fill it again. For a new content: the reason
+    /// why it may get another parent.
     pub doubt: Option<Arc<Doubt>>,
 }
 
@@ -91,17 +98,17 @@ impl OverlapUse {
         self.scope().is_some_and(|it| has_stand_in(&it.scope))
     }
 
-    /// See [`UseDetails::has_lookup`].
+    /// Whether the key has a stand-in for the result of a data source.
     pub(crate) fn has_lookup(&self) -> bool {
         self.details.as_ref().is_some_and(|it| it.has_lookup)
     }
 
-    /// See [`UseDetails::is_further_key`].
+    /// Whether it is a second key of a slot, by which a new resource meets a recorded one.
     pub fn is_further_key(&self) -> bool {
         self.details.as_ref().is_some_and(|it| it.is_further_key)
     }
 
-    /// See [`UseDetails::is_renamed`].
+    /// Whether the key ends only because its object gets another name.
     pub fn is_renamed(&self) -> bool {
         self.details.as_ref().is_some_and(|it| it.is_renamed)
     }

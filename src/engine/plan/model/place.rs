@@ -1,4 +1,7 @@
 //! The account and the region within which a plain name means one object.
+//!
+//! Two queues `jobs` in `eu-west-1` and `us-east-1` are different objects. The name of an IAM role
+//! holds in all regions of its account.
 
 use std::sync::Arc;
 
@@ -12,7 +15,8 @@ use serde::{Deserialize, Serialize};
 /// The account and the region of an object. A search sees only one of each.
 pub type ObjectScope = [Option<Arc<str>>; 2];
 
-/// Where a resource is, as far as that is known. Each part is a hash, because each name has a place.
+/// Where a resource is, as far as that is known. Each part is a hash, because each name has a
+/// place.
 #[derive(
     Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize,
 )]
@@ -104,7 +108,8 @@ impl Place {
         self
     }
 
-    /// The place in which a block looks for a name. Its parent holds only for objects of its own type.
+    /// The place in which a block looks for a name. Its parent holds only for objects of its own
+    /// type.
     pub(crate) fn for_mention(mut self, block: &Address, mention: &Mention) -> Self {
         if !self.parent.is_none()
             && mention

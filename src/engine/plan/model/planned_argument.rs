@@ -1,4 +1,7 @@
 //! Turns an argument of a real plan into a value.
+//!
+//! An argument that `terraform plan` shows as "(known after apply)" becomes unknown, and a missing
+//! one becomes null.
 
 use gantrycd_inputs::state::saved_plan::ChangedObject;
 use gantrycd_language::eval::{Type, Value, json_to_value};

@@ -1,6 +1,13 @@
-//! The gantrycd tags that the state will have after the next apply.
+//! Predicts the gantrycd tags that the state will have after the next apply.
 //!
-//! Three steps decide them:
+//! ```hcl
+//! resource "aws_vpc" "main" {
+//!   tags = { "gantrycd:resource-identity" = "net/new" } # The state has "net/main".
+//!   lifecycle { ignore_changes = [tags] }
+//! }
+//! ```
+//!
+//! The VPC keeps the id `net/main` in spite of the edit. Three steps decide the tags:
 //!
 //! 1. The refresh reports every tag of the object as its own, unless it equals a default tag.
 //! 2. The configured tags replace the own ones, except those in `ignore_changes`.

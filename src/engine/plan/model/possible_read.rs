@@ -1,4 +1,8 @@
 //! Reads of outputs whose state or name is unknown.
+//!
+//! For example, a stack passes all of `data.terraform_remote_state.network.outputs` to a module. A
+//! rehearsal then shows which outputs it needs: it evaluates the stack with the outputs that
+//! `network` has after its next apply.
 
 use std::sync::Arc;
 

@@ -1,4 +1,6 @@
 //! The reasons for predicted changes.
+//!
+//! They give the words for findings and explanations, such as "its block is gone" or "count is 0".
 
 use gantrycd_identity as identity;
 use gantrycd_inputs::config::MissingFiles;
@@ -99,7 +101,7 @@ impl PlanReason {
         }
     }
 
-    /// See [`ChangeEvidence::describe_cause`](super::ChangeEvidence::describe_cause).
+    /// The cause of a destruction, a replacement or a new name, as a clause after "because".
     pub(crate) fn describe_cause(self) -> Option<String> {
         let cause = match self {
             PlanReason::Deposed => "it is deposed",
@@ -115,7 +117,7 @@ impl PlanReason {
         Some(cause.to_owned())
     }
 
-    /// A sentence without its full stop.
+    /// Describes the reason in a sentence without its full stop.
     pub fn describe(self, scheme: &identity::TagScheme) -> String {
         let noun = scheme.noun;
         let text: &str = match self {

@@ -1,4 +1,12 @@
 //! Groups the objects that one apply removes, if one is a setting or a part of the other.
+//!
+//! ```hcl
+//! # The user deletes both blocks.
+//! resource "aws_s3_bucket" "logs" { bucket = "logs" }
+//! resource "aws_s3_bucket_policy" "logs" { bucket = aws_s3_bucket.logs.id }
+//! ```
+//!
+//! Both are in one group. A fix that saves only the bucket would still destroy its policy.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::Hash;
@@ -33,8 +41,8 @@ impl RelatedRemovals {
 }
 
 impl Stack {
-    /// The further destroyed rows that some objects need: their settings, parts and parents, and the
-    /// objects whose ids they use, such as the key of a table.
+    /// The further destroyed rows that some objects need: their settings, parts and parents, and
+    /// the objects whose ids they use, such as the key of a table.
     pub fn destroyed_parts(&self, rows: &BTreeSet<RowId>) -> BTreeSet<RowId> {
         let mut parts = BTreeSet::<RowId>::new();
         for row in rows {
@@ -89,7 +97,7 @@ impl RowLinks {
         }
     }
 
-    /// The contents of a parent, such as the subnets of a VPC.
+    /// Links a parent with its contents, such as a VPC with its subnets.
     fn add_contents(&mut self, stack: &Stack) {
         let ending = |role| {
             let uses = stack.overlap_uses.iter();
@@ -99,7 +107,7 @@ impl RowLinks {
         self.add(ending(OverlapRole::Parent), ending(OverlapRole::Content));
     }
 
-    /// The settings whose identity names their object.
+    /// Links an object with the settings whose identity names it.
     fn add_settings(&mut self, stack: &Stack) {
         let members = destroyed_rows(stack).filter_map(|(id, row)| {
             let (resource_type, claim) = (
@@ -115,7 +123,7 @@ impl RowLinks {
         self.add(parents, settings);
     }
 
-    /// The rows that record the id of another one, such as the alias of a key.
+    /// Links a row with the rows that record its id, such as a key with its alias.
     fn add_ids(&mut self, stack: &Stack) {
         let owners =
             destroyed_rows(stack).flat_map(|(id, row)| unique_ids(row).map(move |text| (text, id)));

@@ -1,4 +1,7 @@
 //! A replacement that the tables of the providers predict.
+//!
+//! For example, a new `cidr_block` replaces a VPC. Its subnets are replaced for their new `vpc_id`,
+//! and have the VPC as the origin of this cascade.
 
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::RowId;
@@ -40,7 +43,7 @@ pub enum ReplacementDoubt {
 }
 
 impl Replacement {
-    /// A clause after "because".
+    /// Describes the cause in a clause after "because".
     pub(crate) fn describe(&self) -> String {
         let argument = self.argument;
         let Some(CascadeOrigin { address, event }) = &self.origin else {
@@ -59,7 +62,7 @@ impl Replacement {
 }
 
 impl ReplacementDoubt {
-    /// A clause after "because".
+    /// Describes the doubt in a clause after "because".
     pub fn describe(self) -> String {
         match self {
             Self::Unknown(TRIGGER) => format!("a resource in `{TRIGGER}` may change"),

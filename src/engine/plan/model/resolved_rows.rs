@@ -1,4 +1,7 @@
 //! The rows of a planned stack. Few of them are ever needed again, so they can be packed.
+//!
+//! A row is one resource instance, such as `aws_subnet.a[0]`. A packed row keeps its block and its
+//! change. Its address and its identity come from the state again when a query needs them.
 
 use std::fmt;
 use std::ops::Index;
@@ -46,7 +49,7 @@ struct PackedRow {
 }
 
 impl ResolvedRows {
-    /// Unpacks no row.
+    /// Counts the rows without unpacking any.
     pub fn len(&self) -> usize {
         self.count
     }
@@ -55,7 +58,7 @@ impl ResolvedRows {
         self.count == 0
     }
 
-    /// Unpacks no row.
+    /// Lists the ids of all rows without unpacking any.
     pub fn indices(&self) -> impl DoubleEndedIterator<Item = RowId> + Clone + use<> {
         (0..self.count).map(RowId::new)
     }
@@ -64,7 +67,7 @@ impl ResolvedRows {
         (row.index() < self.count).then(|| &self[row])
     }
 
-    /// The rows then stay in memory, so work on all rows should use a
+    /// Unpacks and returns all rows. The rows then stay in memory, so work on all rows should use a
     /// [temporary copy](super::Stack::temporary) of the stack.
     #[inline]
     pub fn unpack_all(&self) -> &IndexSlice<RowId, [ResolvedRow]> {
@@ -82,7 +85,7 @@ impl ResolvedRows {
         }
     }
 
-    /// It unpacks no recorded row.
+    /// The position of a row's evaluated tags in its stack. It unpacks no recorded row.
     pub(super) fn config_index(&self, row: RowId) -> Option<u32> {
         match self.packed_row(row) {
             Some((_, recorded)) => recorded.config_index,
@@ -90,7 +93,7 @@ impl ResolvedRows {
         }
     }
 
-    /// It unpacks no recorded row.
+    /// The change that the next apply makes to a row. It unpacks no recorded row.
     pub fn change(&self, row: RowId) -> &Change {
         match self.packed_row(row) {
             Some((packed, recorded)) => &packed.changes[recorded.change as usize],
@@ -206,7 +209,7 @@ struct ChangeList {
 }
 
 impl ChangeList {
-    /// Returns the position of the change.
+    /// Adds a change unless an equal plain one exists, and returns its position.
     fn add(&mut self, change: &Change) -> u32 {
         let is_equal = |position: &u32| self.all[*position as usize] == *change;
         if let Some(position) = self.plain.iter().copied().find(is_equal) {

@@ -1,4 +1,7 @@
 //! A resource with its recorded and its planned identity.
+//!
+//! A row is one instance, such as `aws_s3_bucket.logs["eu"]`. A `resource` claims the identity of
+//! its object, here the ARN of the bucket. A data source only looks one up.
 
 use gantrycd_identity::{
     Address, Identity, IdentityRegistry, IdentityResult, Mode, NoIdentity, RuleInput,
@@ -24,7 +27,8 @@ pub struct ResolvedRow {
     pub lookup: Option<Box<Identity>>,
     /// The block that declares it.
     pub resource_id: Option<ResourceId>,
-    /// The position of its configuration in [`Stack::resource_configs`](super::Stack::resource_configs).
+    /// The position of its configuration in
+    /// [`Stack::resource_configs`](super::Stack::resource_configs).
     pub config_index: Option<u32>,
     pub extras: SparseExtras,
 }
@@ -110,8 +114,8 @@ impl ResolvedRow {
         }
     }
 
-    /// The same for an object with a new id. Most reasons for no identity only show that this id is
-    /// unknown.
+    /// Compares the planned identity of an object that gets a new id with the recorded one. Most
+    /// reasons for no identity only show that this id is unknown.
     pub(crate) fn change_to_new_id(&self, planned: IdentityResult) -> IdentityAfter {
         match planned {
             Ok(_)
@@ -143,7 +147,8 @@ impl ResolvedRow {
         claim.or(ignored.filter(|_| self.extras.is_ignored_removal))
     }
 
-    /// The identity that an ignore comment hides, if the stack needs its object after the next apply.
+    /// The identity that an ignore comment hides, if the stack needs its object after the next
+    /// apply.
     pub fn kept_ignored_claim(&self) -> Option<&Identity> {
         let ignored = self.extras.ignored_claim.as_deref();
         ignored.filter(|_| self.keeps_object() && !self.change.action.removes_object())
@@ -158,7 +163,8 @@ impl ResolvedRow {
         }
     }
 
-    /// Whether its stack still manages the recorded object after the next apply, as far as is known.
+    /// Whether its stack still manages the recorded object after the next apply, as far as is
+    /// known.
     pub fn keeps_object(&self) -> bool {
         match self.change.action {
             Action::Keep | Action::Update | Action::Rename | Action::Create | Action::Import => {

@@ -1,4 +1,6 @@
 //! The fields of a [`ResolvedRow`](super::ResolvedRow) that most rows leave empty.
+//!
+//! For example, few resources get a new address from a `moved` block, or have an ignore comment.
 
 use std::ops::Deref;
 use std::sync::Arc;
@@ -10,7 +12,7 @@ use super::doubt::Doubt;
 use super::lookup_name::LookupName;
 use super::replacement::ReplacementDoubt;
 
-/// What only a few rows have.
+/// The facts that only a few rows have.
 #[derive(Clone, Debug)]
 pub struct RowExtras {
     /// The reason why its change is not proven. Such a row does not count as compared.
@@ -19,7 +21,8 @@ pub struct RowExtras {
     pub replacement_doubt: Option<ReplacementDoubt>,
     /// The identity that an ignore comment hides: the recorded one, or that of a new resource.
     pub(crate) ignored_claim: Option<Box<Identity>>,
-    /// Whether that identity counts in spite of the comment, because the next apply removes its object.
+    /// Whether that identity counts in spite of the comment, because the next apply removes its
+    /// object.
     pub is_ignored_removal: bool,
     /// The id by which an import or a data source names an object whose identity is unknown here.
     pub short_id: Option<IdHash>,

@@ -1,4 +1,8 @@
 //! The scopes of provider configurations, and the names that no identity or key compares.
+//!
+//! A scope is an account, a project, a subscription or an endpoint. While it is unknown, a new
+//! queue `jobs` has no ARN. Its name still shows a second queue `jobs` with the same provider
+//! block.
 
 use std::sync::Arc;
 

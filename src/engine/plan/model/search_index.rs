@@ -1,4 +1,6 @@
 //! The names of the rows of a stack, for workspace symbols. With them, a search unpacks no row.
+//!
+//! In the editor, a user can find a bucket by `aws_s3_bucket.logs`, by its ARN or by its realm.
 
 use gantrycd_inputs::project::RowId;
 

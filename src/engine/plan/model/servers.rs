@@ -1,4 +1,7 @@
 //! The servers that have the objects of a stack.
+//!
+//! That is the cloud itself, unless `endpoints` in a provider block sends a service such as S3 to
+//! another server.
 
 use gantrycd_identity::Server;
 use gantrycd_inputs::project::RowId;

@@ -1,4 +1,7 @@
 //! A stack: a root module, one state of it, and the identity of each resource.
+//!
+//! A `Stack` is our counterpart of the result of `terraform plan`. Each of its rows is one resource
+//! instance, with the change that the next apply makes to it.
 
 use std::collections::{BTreeSet, HashMap};
 use std::ops::Deref;
@@ -148,8 +151,8 @@ impl Stack {
         !self.unidentified.is_empty()
     }
 
-    /// The rows whose object the next apply destroys, although it has contents. A deposed object was
-    /// replaced by an earlier apply.
+    /// The rows whose object the next apply destroys, although it has contents. A deposed object
+    /// was replaced by an earlier apply.
     pub fn rows_that_lose_data(&self) -> impl Iterator<Item = RowId> {
         self.rows.indices().filter(|row| {
             matches!(
@@ -273,7 +276,7 @@ impl Stack {
         Some(&self.resource_configs[self.rows.config_index(row)? as usize])
     }
 
-    /// The same for one of [`Self::rows`].
+    /// The evaluated tags of one of [`Self::rows`], if the plan needed them.
     pub fn config_of(&self, row: &ResolvedRow) -> Option<&ResourceConfig> {
         Some(&self.resource_configs[row.config_index? as usize])
     }

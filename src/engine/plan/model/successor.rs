@@ -1,4 +1,15 @@
 //! New objects that a reader may find in place of a removed one.
+//!
+//! ```hcl
+//! # queues: the block was called "old", and no moved block exists.
+//! resource "aws_sqs_queue" "new" { name = "jobs" }
+//!
+//! # app
+//! data "aws_sqs_queue" "jobs" { name = "jobs" }
+//! ```
+//!
+//! The apply destroys the queue that `app` reads, but creates a successor with the same name. So
+//! the data source finds a queue afterwards.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
@@ -109,7 +120,7 @@ impl SuccessorIndex {
         index
     }
 
-    /// All that may match, and some others.
+    /// Finds the positions of all successors that may match a name, and of some others.
     fn find(&self, wanted: &LookupName) -> BTreeSet<usize> {
         let segment = last_segment(&wanted.text);
         let names = [&*segment].into_iter().chain(wanted.template.as_deref());
@@ -140,14 +151,14 @@ impl Successors {
         }
     }
 
-    /// Those that a reader may find, in their order.
+    /// The successors that a reader may find, in their order.
     pub fn find(&self, wanted: &LookupName) -> Vec<&Successor> {
         let index = self.by_name.get_or_init(|| SuccessorIndex::new(&self.all));
         let candidates = index.find(wanted).into_iter().map(|at| &self.all[at]);
         candidates.filter(|it| it.name.may_match(wanted)).collect()
     }
 
-    /// Those with a known name and no row.
+    /// The successors with a known name and no row.
     pub(super) fn without_rows(&self, rows: &IndexSlice<RowId, [ResolvedRow]>) -> Self {
         let rows = rows.iter().filter(|row| !row.has_only_keys());
         let rows: FxHashSet<_> = rows.map(|row| &row.address).collect();
@@ -192,7 +203,7 @@ impl SuccessorName {
     }
 }
 
-/// [`id_has_name`] for a partly known name.
+/// Whether an id may end with a partly known name. [`id_has_name`] tests a known name.
 pub(crate) fn may_be_named(id: &str, name: &TextPattern) -> bool {
     let (id, mut name) = (id.trim_end_matches('.').to_ascii_lowercase(), name.clone());
     name.make_lowercase();

@@ -1,4 +1,7 @@
 //! The two gantrycd tags in the configuration of a resource.
+//!
+//! `gantrycd:resource-identity` gives an object an id of the user's choice.
+//! `gantrycd:resource-identity-realm` keeps equal ids apart, as on two LocalStack emulators.
 
 use std::sync::Arc;
 
@@ -79,7 +82,8 @@ impl Tag {
         }
     }
 
-    /// If the value is unknown: the references that make it so, as far as they are known.
+    /// The references that make the value unknown, as far as they were collected. `None` unless the
+    /// value is unknown.
     pub fn unknown_references(&self) -> Option<&[UnknownReference]> {
         match &self.value {
             ResolvedTagValue::Unknown(references) => Some(references),
@@ -103,7 +107,7 @@ impl Tag {
         }
     }
 
-    /// For an identity tag: whether it opts out. `None` if it is unknown.
+    /// Whether this identity tag opts its resource out. `None` if it is unknown.
     pub fn opts_out(&self) -> Option<bool> {
         match &self.value {
             ResolvedTagValue::Absent | ResolvedTagValue::Sensitive => Some(false),

@@ -1,4 +1,6 @@
 //! The references that make a value unknown.
+//!
+//! Each gives a sentence for the user, such as "aws_vpc.main.id is known only to the provider".
 
 use gantrycd_language::eval::Location;
 

@@ -1,4 +1,7 @@
 //! The cause that a real plan gives for a change.
+//!
+//! For example, the `action_reason` `delete_because_no_resource_config` becomes "its block is
+//! gone".
 
 use arcstr::ArcStr;
 use gantrycd_inputs::state::saved_plan::ResourceChange;
@@ -37,7 +40,7 @@ impl PlanEvidence {
         }
     }
 
-    /// The cause is a new value of these arguments.
+    /// Names the new values of these arguments as the cause.
     pub(super) fn from_arguments(arguments: &[&str]) -> Self {
         let cause = match arguments {
             [] => return Self::default(),

@@ -1,4 +1,12 @@
 //! Finds the identity that an object has after the apply of a real plan.
+//!
+//! ```hcl
+//! # The plan creates the role, and its arn is "(known after apply)".
+//! resource "aws_iam_role" "deploy" { name = "deploy" }
+//! ```
+//!
+//! The ARN follows from the planned arguments and the account. So the role can be compared with
+//! those of other stacks before it exists.
 
 use std::sync::Arc;
 
@@ -21,12 +29,13 @@ pub(super) struct ObjectResolver<'a> {
     pub(super) plan: &'a SavedPlan,
     pub(super) placements: PlanPlacements<'a>,
     reader: Option<StackConfigReader<'a>>,
-    /// Whether the configuration, the state or the plan has a gantrycd tag. Set when it is first needed.
+    /// Whether the configuration, the state or the plan has a gantrycd tag. Set when it is first
+    /// needed.
     uses_tags: Option<bool>,
 }
 
 impl<'a> ObjectResolver<'a> {
-    /// `evaluation` has the variables of the plan.
+    /// Creates the resolver for one plan. `evaluation` has the variables of the plan.
     pub(super) fn new(
         stack: &'a StackContext,
         registry: &'a IdentityRegistry,
@@ -61,7 +70,8 @@ impl<'a> ObjectResolver<'a> {
             return IdentityAfter::Unchanged;
         }
         let mut claim = self.claim(after, before.clone(), planned, row);
-        // The owner of an imported object knows it by its old tags, even if the import removes them.
+        // The owner of an imported object knows it by its old tags, even if the import removes
+        // them.
         if entry.is_import && claim.is_ok() {
             claim = self.claim(after, before.clone(), recorded, row).or(claim);
         }
@@ -112,8 +122,9 @@ impl<'a> ObjectResolver<'a> {
             .claim(&planned, self.stack.is_ignored(row.resource_id))
     }
 
-    /// `None` if a gantrycd tag is unknown. A provider may plan the whole map as unknown if it is
-    /// empty, or if any one value is unknown. The configuration then decides.
+    /// The tags of an object after the apply. `None` if a gantrycd tag is unknown. A provider may
+    /// plan the whole map as unknown if it is empty, or if any one value is unknown. The
+    /// configuration then decides.
     fn planned_tags(&mut self, after: &ChangedObject, row: &ResolvedRow) -> Option<TagMaps> {
         if !after.has_unknown_tags {
             return Some(tag_maps(&after.row.attributes));

@@ -1,4 +1,11 @@
 //! Finds the slots, lists and parents of the rows of a real plan.
+//!
+//! ```hcl
+//! resource "aws_s3_bucket_policy" "logs" { bucket = var.bucket }
+//! ```
+//!
+//! The plan has the value of `bucket`. A bucket has room for one policy, which is a slot. So this
+//! resource overwrites a policy that another stack sets for the same bucket.
 
 use gantrycd_inputs::project::RowId;
 use rustc_hash::FxHashMap;
@@ -10,7 +17,8 @@ use crate::overlaps::{OverlapFinder, OverlapRow, PlannedChange, StackConfigurati
 use super::new_objects::ObjectResolver;
 
 impl<'a> ObjectResolver<'a> {
-    /// `positions` has the row of each change. `evaluation` has the variables of the plan.
+    /// Adds the slots, lists and parents of all rows to `resolved`. `positions` has the row of each
+    /// change. `evaluation` has the variables of the plan.
     pub(super) fn add_overlap_uses(
         &mut self,
         resolved: &mut StackPlan,

@@ -1,5 +1,14 @@
 //! Reads the arguments of an object in a real plan, and finds where in its cloud the plan creates
 //! it. No field of a plan has the account.
+//!
+//! ```hcl
+//! provider "aws" { region = "eu-west-1" }
+//! data "aws_caller_identity" "current" {}
+//! resource "aws_sqs_queue" "jobs" { name = "jobs" }
+//! ```
+//!
+//! The ARN of the new queue needs the account. The data source shows it, because it has the same
+//! provider configuration. An applied resource or the setting `scopes` can show it too.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -38,7 +47,8 @@ impl PlannedObject for ObjectInPlan<'_, '_> {
         &self.entry.address.resource_type
     }
 
-    /// Where the plan has an unknown value, the configuration may know more.
+    /// The planned value of an argument. Where the plan has an unknown value, the configuration may
+    /// know more.
     fn argument(&self, name: &str) -> Value {
         let planned = planned_argument(self.after, name);
         if planned.is_known()
@@ -116,7 +126,8 @@ impl<'a> PlanPlacements<'a> {
         (self.configured_argument(address, argument)).is_some_and(|value| value.is_null())
     }
 
-    /// `None` if the block was not read, or belongs to another version of its module.
+    /// Evaluates an argument in the block of a resource. Returns `None` if the block was not read,
+    /// or belongs to another version of its module.
     fn configured_argument(&self, address: &Address, argument: &str) -> Option<Value> {
         let object = self.evaluation?.object_at(address)?;
         let node = object
@@ -141,7 +152,7 @@ impl<'a> PlanPlacements<'a> {
         }
     }
 
-    /// `None` if the change leaves no object behind.
+    /// The object of a change after the apply. `None` if the change leaves no object behind.
     pub(super) fn object<'s>(&'s self, entry: &'s ResourceChange) -> Option<ObjectInPlan<'s, 'a>> {
         Some(ObjectInPlan {
             placements: self,

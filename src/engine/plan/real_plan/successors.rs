@@ -1,4 +1,12 @@
 //! Finds the names of the objects that a real plan creates in place of removed ones.
+//!
+//! ```hcl
+//! # The plan was made with -replace=aws_sqs_queue.jobs.
+//! resource "aws_sqs_queue" "jobs" { name = "jobs" }
+//! ```
+//!
+//! The new queue is a successor: a data source of another stack that asks for `jobs` finds it after
+//! the apply.
 
 use gantrycd_identity::Address;
 use gantrycd_identity::naming::is_name_argument;
@@ -17,7 +25,8 @@ pub(super) fn is_successor_name(resource_type: &str, argument: &str) -> bool {
 }
 
 impl ObjectResolver<'_> {
-    /// `positions` has the row of each change.
+    /// Lists the new and renamed objects that have the type of a removed one. `positions` has the
+    /// row of each change.
     pub(super) fn find_successors(
         &self,
         rows: &IndexSlice<RowId, [ResolvedRow]>,

@@ -1,7 +1,17 @@
 //! Counts the resources of one stack that are compared, and gives a reason for each other one.
 //!
-//! A resource is compared if it has an identity or a key, and its next apply is predicted. The key of
-//! a new resource must also show a second resource for its object, unless that would be harmless.
+//! ```hcl
+//! variable "name" {}
+//! resource "aws_s3_bucket" "logs" { bucket = "logs" }
+//! resource "aws_s3_bucket" "site" { bucket = var.name }
+//! ```
+//!
+//! If `logs` is applied and `site` is new, only `logs` is compared. `site` could be the bucket of
+//! another stack, so it counts in the gap `unknown-value`, with `var.name` as the cause.
+//!
+//! A resource is compared if it has an identity or a key, and its next apply is predicted. The key
+//! of a new resource must also show a second resource for its object, unless that would be
+//! harmless.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -295,7 +305,8 @@ impl Stack {
         Some(&self.unidentified[position.ok()?])
     }
 
-    /// Without a state, the import is probably applied, and the stack has a gap anyway.
+    /// Whether an import counts as a gap, because it may not read an argument of its block. Without
+    /// a state, the import is probably applied, and the stack has a gap anyway.
     fn is_unconfirmed(&self, import: &PendingImport) -> bool {
         !import.risks.unconfirmed.is_empty() && self.knows_all_rows()
     }
@@ -348,17 +359,19 @@ impl Stack {
     }
 }
 
+/// Whether a second resource of this type with the same arguments does no harm.
 fn has_harmless_second(resource_type: &str) -> bool {
     ResourceType::find(resource_type).second_resource.is_some()
 }
 
-/// A new resource needs no rule if a second one would do no harm.
+/// Returns the gap of a new resource, if it has one. A new resource needs no rule if a second one
+/// would do no harm.
 fn unless_harmless(reason: GapReason, resource_type: &str) -> Option<GapReason> {
     (reason != GapReason::NoRule || !has_harmless_second(resource_type)).then_some(reason)
 }
 
-/// Parsing a whole downloaded module is slow, so only its data sources are checked here. A broken
-/// resource has its own gap.
+/// Finds the files of a module that have syntax errors. Parsing a whole downloaded module is slow,
+/// so only its data sources are checked here. A broken resource has its own gap.
 fn find_broken_files(module: &Module) -> impl Iterator<Item = &Arc<ConfigFile>> {
     let files = module.files.iter().filter(|file| {
         !file.is_complete() || is_editable(&file.path) && !file.syntax_errors().is_empty()

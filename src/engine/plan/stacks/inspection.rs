@@ -1,4 +1,6 @@
 //! Answers a user's questions about the values in a stack. They need no plan.
+//!
+//! For example, a hover over `local.name` evaluates that local, and predicts no change.
 
 use gantrycd_identity::ModulePath;
 use gantrycd_inputs::config::ConfigFile;
@@ -34,8 +36,8 @@ impl LazyStack {
             .unwrap_or_default()
     }
 
-    /// Makes the value of an expression of the stack's unit agree with its module: adds the outputs of its
-    /// dependencies, and hides the inputs that the module passes on as secrets.
+    /// Makes the value of an expression of the stack's unit agree with its module: adds the outputs
+    /// of its dependencies, and hides the inputs that the module passes on as secrets.
     pub fn complete_unit_value(
         &self,
         (file, expression): (&ConfigFile, &Expression),

@@ -1,4 +1,7 @@
 //! A stack that is planned when it is first needed.
+//!
+//! If the files and the state of `network` are the same as in the last `check`, the cache has its
+//! results. It is planned only if, for example, a finding must describe its VPC.
 
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
@@ -14,13 +17,14 @@ use crate::model::{Answers, DataFiles, ProviderLogin, ScopeKey, Stack, StackCont
 use super::outline::StackOutline;
 use super::planning::plan_in_context;
 
-/// The inputs and the outline of a stack. If the cache has the outline, the stack stays unplanned until
-/// a query needs its rows.
+/// The inputs and the outline of a stack. If the cache has the outline, the stack stays unplanned
+/// until a query needs its rows.
 #[derive(Clone)]
 pub struct LazyStack {
     input: StackInput,
     pub outline: StackOutline,
-    /// Stands for everything that its plan and its summary read. `None` if its results cannot be cached.
+    /// Stands for everything that its plan and its summary read. `None` if its results cannot be
+    /// cached.
     pub digest: Option<Digest>,
     /// The number of read paths that the digest covers.
     digested_paths: usize,
@@ -213,7 +217,8 @@ impl LazyStack {
         self.input == *other && self.file_dependencies_unchanged()
     }
 
-    /// The digest must cover all files that the stack has read so far.
+    /// Sets the digest under which the results of the stack are cached. The digest must cover all
+    /// files that the stack has read so far.
     pub fn set_digest(&mut self, digest: Option<Digest>) {
         self.digest = digest;
         self.digested_paths = self.read_log.path_count();
@@ -282,8 +287,8 @@ impl LazyStack {
         other.logins().is_empty() || candidates.any(|login| login.digest == own.digest)
     }
 
-    /// Whether both stacks have a provider for which they share no login. Another profile or role mostly
-    /// means another account.
+    /// Whether both stacks have a provider for which they share no login. Another profile or role
+    /// mostly means another account.
     pub fn logs_in_apart(&self, other: &Self, provider: &str) -> bool {
         let has_provider = |login: &&ProviderLogin| login.key.provider() == provider;
         [self, other]
@@ -296,7 +301,8 @@ impl LazyStack {
                 .any(|login| self.has_same_login(&login.key, other, None))
     }
 
-    /// `None` if a result that depends on this stack must not be cached.
+    /// The digest of the stack for the key of a cached result. `None` if a result that depends on
+    /// this stack must not be cached.
     pub fn cacheable_digest(&self) -> Option<Digest> {
         if self.has_read_further_files() {
             None

@@ -1,4 +1,7 @@
 //! The few results of a stack that queries about the whole workspace need.
+//!
+//! For example, a search for destroyed databases can skip each stack whose outline says that its
+//! next apply loses no data.
 
 use std::collections::BTreeSet;
 
@@ -12,15 +15,16 @@ use crate::moves::MoveSigns;
 
 use super::coverage::StackCoverage;
 
-/// It is cached, so these queries plan no stack.
+/// The counts and flags that sum up the plan of a stack. They are cached, so a query that reads
+/// them plans no stack.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct StackOutline {
     /// All realms of its rows after the next apply.
     pub realms: BTreeSet<Realm>,
     /// See [`Stack::realms_without_row`].
     pub realms_without_row: BTreeSet<Box<str>>,
-    /// The managed resources of supported providers that have neither an identity nor a slot, and do
-    /// not opt out.
+    /// The managed resources of supported providers that have neither an identity nor a slot, and
+    /// do not opt out.
     pub rows_not_compared: usize,
     /// The number of recorded rows with an identity.
     pub recorded_claims: usize,
@@ -36,8 +40,8 @@ pub struct StackOutline {
     pub destroys_data: bool,
     /// Whether the next apply imports an object, and replaces it or overwrites its secret.
     pub has_harmful_imports: bool,
-    /// Stands for the removals, the new addresses and the doubts of its rows. If an edit leaves it equal,
-    /// the comparison with the older revision needs no plan of that.
+    /// Stands for the removals, the new addresses and the doubts of its rows. If an edit leaves it
+    /// equal, the comparison with the older revision needs no plan of that.
     pub changes: Option<Digest>,
     pub move_signs: MoveSigns,
     pub coverage: StackCoverage,

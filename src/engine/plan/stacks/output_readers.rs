@@ -1,4 +1,13 @@
 //! Finds the rows of a reader whose results need a part of an output that may change.
+//!
+//! ```hcl
+//! resource "aws_s3_bucket_policy" "logs" {
+//!   bucket = data.terraform_remote_state.storage.outputs.bucket
+//! }
+//! ```
+//!
+//! The bucket of this new policy is known only from the state of `storage`, whose next apply may
+//! change the output. A second plan without that value shows which results rest on it.
 
 use std::collections::BTreeSet;
 

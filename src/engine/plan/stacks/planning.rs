@@ -1,4 +1,7 @@
 //! Plans a stack: its rows, its reads and its outputs.
+//!
+//! The change of each resource comes from a saved plan of Terraform if the user passes one, and
+//! otherwise from the prediction. A state without `.tf` files keeps its recorded identities.
 
 use gantrycd_base::work::Work;
 use gantrycd_identity::IdentityRegistry;

@@ -1,5 +1,8 @@
 //! Finds every state that a data source may read. Unlike a dependency, this also counts blocks that
 //! opt out or have no instance.
+//!
+//! For example, a `terraform_remote_state` block with `count = 0` reads nothing, but the references
+//! to it still name the outputs of one state.
 
 use gantrycd_identity::InstanceKey;
 use gantrycd_inputs::config::MergedBlock;

@@ -1,8 +1,15 @@
-//! Hides the ids that reveal a sensitive name. A state or a plan marks the name, but not the ARN that
-//! contains it.
+//! Hides the ids that reveal a sensitive name. A state or a plan marks the name, but not the ARN
+//! that contains it.
 //!
-//! The analysis needs these ids to find the harm. So both programs remove them from their finished output,
-//! which covers every check and every format. Code that shortens an id must hide it first.
+//! ```hcl
+//! variable "customer" { sensitive = true }
+//! resource "aws_s3_bucket" "export" { bucket = "export-${var.customer}" }
+//! ```
+//!
+//! A finding about `arn:aws:s3:::export-acme` would write the customer into the log of a pipeline.
+//!
+//! The analysis needs these ids to find the harm. So both programs remove them from their finished
+//! output, which covers every check and every format. Code that shortens an id must hide it first.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -39,7 +46,8 @@ impl SensitiveIds {
             let identities = row.objects().into_iter().flatten();
             let discovered = identities.filter(|it| it.origin != IdOrigin::Declared);
             let attributes = &record.row.attributes;
-            // `explain` also shows the ids that no rule has accepted. A bare one may be an ordinary word.
+            // `explain` also shows the ids that no rule has accepted. A bare one may be an ordinary
+            // word.
             let further = ["id", "self_link"]
                 .into_iter()
                 .filter_map(|name| attributes.text(name));
@@ -88,7 +96,8 @@ impl Stacks {
         self.redaction.get_or_init(|| redaction)
     }
 
-    /// A real plan marks bare names. These can be ordinary words, so only the ids around them are hidden.
+    /// Finds the ids that contain a sensitive name of a real plan. A real plan marks bare names.
+    /// These can be ordinary words, so only the ids around them are hidden.
     fn find_ids_with_planned_names(&self) -> Vec<Cow<'_, str>> {
         let plans = self.iter_lazy().filter_map(|stack| stack.saved_plan());
         let names = plans.flat_map(|plan| &plan.sensitive_names).cloned();
@@ -132,6 +141,7 @@ impl Redaction {
         self.0.as_ref().is_some_and(|finder| finder.is_match(text))
     }
 
+    /// Replaces each sensitive id in a text with a placeholder.
     pub fn apply(&self, text: String) -> String {
         let Some(finder) = &self.0 else {
             return text;
@@ -146,7 +156,8 @@ impl Redaction {
     }
 }
 
-/// Another id can continue a sensitive one. Its end, such as `-dlq`, would show how the two names differ.
+/// Skips the characters that continue an id at the start of a text. Another id can continue a
+/// sensitive one. Its end, such as `-dlq`, would show how the two names differ.
 fn skip_rest_of_id(mut text: &str) -> &str {
     let is_in_word = |c: char| c.is_alphanumeric();
     loop {

@@ -1,4 +1,7 @@
 //! The stacks of a workspace, by id.
+//!
+//! A root module with the Terraform workspaces `test` and `prod` has two states, and so two
+//! entries.
 
 use std::ops::Index;
 use std::sync::{Arc, OnceLock};
@@ -14,8 +17,8 @@ use super::redaction::{Redaction, has_sensitive_names};
 
 /// Stacks, sorted by name. Cheap to clone.
 ///
-/// Every access to a [`Stack`] plans it if the cache had its results. Code that runs for all stacks at
-/// each start should use [`Self::lazy`] and [`Self::iter_lazy`].
+/// Every access to a [`Stack`] plans it if the cache had its results. Code that runs for all stacks
+/// at each start should use [`Self::lazy`] and [`Self::iter_lazy`].
 #[derive(Clone, Default)]
 pub struct Stacks {
     sorted: Arc<[Arc<LazyStack>]>,

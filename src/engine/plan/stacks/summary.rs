@@ -1,7 +1,10 @@
 //! The results of a stack that the searches between stacks need, besides its facts and its outline.
 //!
-//! They need all rows and all arguments. So they are found before the stack is packed, and the cache
-//! keeps them. While the user edits a stack, each part waits for its first use.
+//! One example is the id in `vpc_id = "vpc-0a1b2c3d"`, which matters when another stack destroys
+//! that VPC. Others are the filters of data sources, and the outputs that change.
+//!
+//! They need all rows and all arguments. So they are found before the stack is packed, and the
+//! cache keeps them. While the user edits a stack, each part waits for its first use.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -85,12 +88,13 @@ impl LazyStack {
         self.answers.get_or_init(|| self.search(find_passed_values))
     }
 
-    /// No summary has them, but they need no plan either.
+    /// The searches of its data sources, as the code writes them. No summary has them, but they
+    /// need no plan either.
     pub fn written_searches(&self) -> &[WrittenSearch] {
         self.evaluate_once::<Vec<_>>(list_written_searches)
     }
 
-    /// The same for the objects that a search can find.
+    /// The objects in its code that a search can find. They need no plan.
     pub fn written_objects(&self) -> &[WrittenObject] {
         self.evaluate_once::<Vec<_>>(list_written_objects)
     }
@@ -99,22 +103,26 @@ impl LazyStack {
         self.evaluate_once::<Vec<_>>(list_written_names)
     }
 
+    /// The recorded objects that get another name if the defaults count.
     /// See [`list_likely_renamed`].
     pub fn list_likely_renamed(&self) -> Vec<Address> {
         with_evaluations(&self.evaluation_context(), list_likely_renamed).unwrap_or_default()
     }
 
+    /// The arguments that get an id or a name from a data source.
     /// See [`find_result_references`].
     pub fn result_references(&self) -> &[Reference<FoundAttribute>] {
         self.answers
             .get_or_init::<Vec<_>>(|| self.search(find_result_references))
     }
 
+    /// The reads of named outputs, also from a state whose address is only partly known.
     /// See [`guess_output_reads`].
     pub fn guessed_reads(&self) -> &[GuessedRead] {
         self.evaluate_once::<Vec<_>>(guess_output_reads)
     }
 
+    /// Runs a query that needs the configuration but no plan, and keeps its result.
     fn evaluate_once<T: Default + Send + Sync + 'static>(
         &self,
         find: impl for<'e> FnOnce(&'e Evaluations<'e>) -> T,
@@ -137,7 +145,8 @@ impl LazyStack {
             .map(|(_, scope)| scope)
     }
 
-    /// See [`NextOutputs::new`]. No summary has their values, but they need no plan either.
+    /// The outputs of the stack after its next apply. See [`NextOutputs::new`]. No summary has
+    /// their values, but they need no plan either.
     pub fn next_outputs(&self, names: &BTreeSet<&ArcStr>) -> NextOutputs {
         let changes = self.output_changes();
         let planned = self
@@ -146,6 +155,7 @@ impl LazyStack {
         NextOutputs::new(self, changes, planned, names)
     }
 
+    /// Plans the stack if necessary, and runs a query on a copy that frees its rows afterwards.
     pub(crate) fn search<T>(&self, find: impl FnOnce(&Stack) -> T) -> T {
         let found = find(&self.force().temporary());
         // The parsed bodies of all stacks would need too much memory.

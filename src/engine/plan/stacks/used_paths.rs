@@ -1,4 +1,7 @@
 //! Decides whether a stack uses a path. It needs no plan.
+//!
+//! An edit of `modules/vpc/main.tf` affects each stack that calls this module. An edit of a
+//! `.tfvars` file, or of a template for `templatefile`, affects the stacks that read it.
 
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
