@@ -1,4 +1,11 @@
 //! Completes the edits that a writer applies together, so that formatted files stay formatted.
+//!
+//! ```hcl
+//! tags = {
+//!   Name                         = "logs" # This `=` moves, because a fix adds the next line.
+//!   "gantrycd:resource-identity" = "null"
+//! }
+//! ```
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -10,8 +17,8 @@ use gantrycd_language::syntax::find_misaligned_gaps;
 
 use super::Edit;
 
-/// The edits, with further ones for the `=` and the comments on the lines around them. A fix alone
-/// cannot know these, because another fix can change the same column.
+/// Returns the edits, with further ones for the `=` and the comments on the lines around them. A
+/// fix alone cannot know these, because another fix can change the same column.
 pub fn align_edits<'a>(
     snapshot: &Snapshot,
     edits: impl IntoIterator<Item = &'a Edit>,
@@ -40,7 +47,7 @@ pub fn align_edits<'a>(
 }
 
 /// Corrects the gaps in the new texts of the edits, and returns the replacements for those between
-/// them. `None` if the edits do not fit the text.
+/// them. Returns `None` if the edits do not fit the text.
 fn align_file(old: &str, mut edits: Vec<&mut Edit>) -> Option<Vec<(Span, String)>> {
     edits.sort_by_key(|edit| edit.location.span);
     let (mut new, mut copied) = (String::new(), 0);

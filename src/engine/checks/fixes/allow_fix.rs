@@ -1,4 +1,13 @@
-//! Writes a `gantrycd-ls: allow` comment.
+//! Writes a `gantrycd-ls: allow` comment, with which the user accepts a finding.
+//!
+//! ```hcl
+//! resource "aws_vpc" "main" {
+//!   # gantrycd-ls: allow breaks-reader
+//!   cidr_block = "10.1.0.0/16"
+//! }
+//! ```
+//!
+//! The comment changes no apply: Terraform still replaces the VPC that another stack reads.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::Span;
@@ -16,8 +25,9 @@ pub(crate) fn acceptance_fix(snapshot: &Snapshot, location: &Location, codes: &s
     Some(fix.with_kind(FixKind::Comment).with_stack_count(snapshot))
 }
 
-/// Adds the comment that hides a finding. A check lists it after its real fixes. `None` if the harm
-/// is worse than overwritten settings: `check` would pass, but the apply would still do the harm.
+/// Adds the comment that hides a finding. A check lists it after its real fixes. Returns `None` if
+/// the harm is worse than overwritten settings: `check` would pass, but the apply would still do
+/// the harm.
 pub(crate) fn allow_fix(
     snapshot: &Snapshot,
     finding: &Finding,
@@ -36,7 +46,8 @@ pub(crate) fn allow_fix(
     )
 }
 
-/// Inserts the comment above the smallest argument or block that starts a line, so never in a heredoc.
+/// Inserts the comment above the smallest argument or block that starts a line, so never in a
+/// heredoc.
 fn insert_comment(snapshot: &Snapshot, location: &Location, code: &str) -> Option<Edit> {
     let file = snapshot.file(&location.path)?;
     let source = file.syntax()?.source();

@@ -1,5 +1,15 @@
-//! Finds the call of a downloaded module. It takes the ignore comment, because the user cannot edit the
-//! blocks of that module.
+//! Finds the call of a downloaded module. It takes the ignore comment, because the user cannot edit
+//! the blocks of that module.
+//!
+//! ```hcl
+//! # gantrycd:resource-identity: ignore=true
+//! module "logs" {
+//!   source = "terraform-aws-modules/s3-bucket/aws"
+//!   bucket = "acme-logs"
+//! }
+//! ```
+//!
+//! The comment covers each row (resource instance) in `module.logs`.
 
 use std::sync::Arc;
 

@@ -1,4 +1,17 @@
-//! The edits that make a stack forget an object instead of destroying it.
+//! Writes the edits that make a stack forget an object instead of destroying it.
+//!
+//! ```hcl
+//! # The user has deleted `aws_s3_bucket.logs`. The edits add:
+//! removed {
+//!   from = aws_s3_bucket.logs
+//!   lifecycle {
+//!     destroy = false
+//!   }
+//! }
+//! ```
+//!
+//! If the whole module call is gone, the block names that call. An existing `removed` block gets
+//! `destroy = false`, and an unused block with `count = 0` is replaced.
 
 use std::collections::{HashMap, HashSet};
 
@@ -110,7 +123,8 @@ impl RemovalEdits {
         Ok(())
     }
 
-    /// Without an edit, the address needs a new block.
+    /// Records that an address is forgotten, and deletes its `import` blocks. Without an `edit`,
+    /// the address gets a new `removed` block.
     fn push(
         &mut self,
         snapshot: &Snapshot,
@@ -143,7 +157,7 @@ impl RemovalEdits {
         Ok(())
     }
 
-    /// Returns whether the edit is new.
+    /// Adds an edit once, and returns whether it is new.
     pub(super) fn add_edit(&mut self, edit: Edit) -> bool {
         let is_new = self.known_edits.insert(edit.clone());
         if is_new {
@@ -193,7 +207,8 @@ fn whole_resource(address: &Address) -> String {
     .to_string()
 }
 
-/// The `import` blocks of a stack, by each address with which a `removed` block can cover their target.
+/// The `import` blocks of a stack, by each address with which a `removed` block can cover their
+/// target.
 struct ImportBlocks(HashMap<String, Vec<BlockRef>>);
 
 fn index_imports(stack: &Stack) -> ImportBlocks {
@@ -242,7 +257,8 @@ impl<'a> GoneCall<'a> {
     }
 }
 
-/// A `removed` block cannot name single instances.
+/// Turns `module.app["a"]` into `module.app`, because a `removed` block cannot name single
+/// instances.
 fn without_keys(steps: &[ModuleStep]) -> ModulePath {
     steps.iter().map(|(name, _)| (name.clone(), None)).collect()
 }
@@ -305,7 +321,8 @@ fn replace_unused_block(
         return None;
     }
     let is_zero = has_zero_count(resource)
-        // In a called module, other callers may pass other values. So may a workspace without a state.
+        // In a called module, other callers may pass other values. So may a workspace without a
+        // state.
         || id.module_node == NodeId::ROOT
             && snapshot.nodes_of_file(&block.file).len() == 1
             && !stack.seems_to_use_workspaces()
@@ -316,7 +333,8 @@ fn replace_unused_block(
     replace_with_removed_block(snapshot, module, resource, from)
 }
 
-/// `None` if another block refers to the resource or the module call.
+/// Replaces a resource or a module call with a `removed` block. Returns `None` if another block
+/// refers to it.
 fn replace_with_removed_block(
     snapshot: &Snapshot,
     module: &Module,
@@ -329,7 +347,7 @@ fn replace_with_removed_block(
         .then(|| write_lines(&block.file, block.block().span, &removed_block(from)))
 }
 
-/// `None` if the file takes no such edit.
+/// Sets `destroy = false` in a `removed` block. Returns `None` if the file takes no such edit.
 fn turn_off_destroy(snapshot: &Snapshot, removed: &BlockRef) -> Option<Edit> {
     const LIFECYCLE: &str = "lifecycle {\n  destroy = false\n}";
     let (file, body) = (&removed.file, removed.body());
@@ -378,8 +396,8 @@ pub(super) fn append_lines(block: &BlockRef, text: &str) -> Option<Edit> {
     ))
 }
 
-/// Adds a block to the root module: where the user deleted the block of the row, or else at the end of
-/// a file. The file with the finding is the first choice.
+/// Adds a block to the root module: where the user deleted the block of the row, or else at the end
+/// of a file. The file with the finding is the first choice.
 pub(super) fn add_to_stack(snapshot: &Snapshot, row: RowRef, block: &str) -> Option<Edit> {
     let files = &snapshot.stack(row).module()?.files;
     let finding = snapshot.change_location(row)?;
@@ -394,7 +412,8 @@ pub(super) fn add_to_stack(snapshot: &Snapshot, row: RowRef, block: &str) -> Opt
     Some(inserted.unwrap_or_else(|| append_block(file, block)))
 }
 
-/// Inserts a block at the start of a line. `None` inside of another block, and after the last one.
+/// Inserts a block at the start of a line. Returns `None` inside of another block, and after the
+/// last one.
 fn insert_block(file: &ConfigFile, line: Span, block: &str) -> Option<Edit> {
     let next = file.blocks().find(|next| next.span.end > line.start)?;
     // The same fix may delete the blank lines around this one.
@@ -420,7 +439,8 @@ pub(super) fn delete_block(snapshot: &Snapshot, block: &BlockRef) -> Option<Edit
     let text = file.source().text();
     let start = text[..span.start].trim_end().len();
     let mut end = span.end;
-    // A file should not start with blank lines. But the deletion of the next block would take them too.
+    // A file should not start with blank lines. But the deletion of the next block would take them
+    // too.
     if start == 0
         && file
             .blocks()

@@ -1,10 +1,13 @@
 //! The reasons why no `removed` block can keep an object, each with a way out.
+//!
+//! For example, the user drops the first name from the list behind a `count`. The second bucket
+//! then becomes `aws_s3_bucket.logs[0]`, so the address of the first one is still declared.
 
 use gantrycd_identity::{Address, InstanceKey};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Stack;
 
-/// Its text is about one resource.
+/// The reason why a stack cannot forget an object. Its text is about one resource.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Debug, thiserror::Error)]
 pub(super) enum ForgetObstacle {
     #[error(

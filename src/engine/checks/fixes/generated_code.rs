@@ -1,4 +1,16 @@
 //! Moves findings and fixes from code that Terragrunt generates to the text that a person wrote.
+//!
+//! ```hcl
+//! generate "provider" {
+//!   path     = "provider.tf"
+//!   contents = <<EOF
+//! provider "aws" { region = "eu-west-1" }
+//! EOF
+//! }
+//! ```
+//!
+//! A check sees `provider.tf`, but Terragrunt writes that file again. So the finding and its fix
+//! belong in the heredoc.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::describe_root_stack;
@@ -34,8 +46,8 @@ pub(crate) fn add_related_unit(snapshot: &Snapshot, finding: &mut Finding, stack
     }
 }
 
-/// The fix as edits of written text. `None` if an edit of generated code has no certain place
-/// there, or its text could mean something else in a template.
+/// Turns a fix into edits of written text. Returns `None` if an edit of generated code has no
+/// certain location there, or if its text could mean something else in a template.
 pub(crate) fn into_written(snapshot: &Snapshot, mut fix: Fix) -> Option<Fix> {
     for edit in &mut fix.edits {
         if !snapshot.is_generated_in_memory(&edit.location.path) {

@@ -1,4 +1,18 @@
 //! Adds the arguments that an import cannot read to `ignore_changes`.
+//!
+//! ```hcl
+//! resource "aws_db_instance" "main" {
+//!   snapshot_identifier = "seed"
+//!
+//!   # An import cannot read `snapshot_identifier`, so the apply would replace the object.
+//!   # Edits of an ignored argument have no effect.
+//!   lifecycle {
+//!     ignore_changes = [snapshot_identifier]
+//!   }
+//! }
+//! ```
+//!
+//! The fix writes the comment and the `lifecycle` block, or extends the block that exists.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -34,8 +48,10 @@ pub(crate) struct IgnoredArguments<'a> {
 }
 
 impl<'a> IgnoredArguments<'a> {
+    /// Records the arguments that the block of an address must ignore.
+    ///
     /// # Errors
-    /// The block of the address cannot take them.
+    /// The block cannot take them.
     pub(crate) fn add(
         &mut self,
         snapshot: &Snapshot,
@@ -78,13 +94,13 @@ impl<'a> IgnoredArguments<'a> {
     }
 }
 
-/// `` `a` and `b` ``
+/// Names the arguments for a message: `` `a` and `b` ``.
 pub(crate) fn describe_paths<'a>(unread: impl Iterator<Item = &'a UnreadUse>) -> String {
     let paths = BTreeSet::from_iter(unread.map(|used| used.argument.path));
     join_with("and", paths.iter().map(|path| format!("`{path}`")))
 }
 
-/// `a, b[0].c`
+/// Lists the arguments as entries of `ignore_changes`: `a, b[0].c`.
 pub(crate) fn list_entries(unread: &[UnreadUse]) -> String {
     Vec::from_iter(find_entries(unread)).join(", ")
 }
@@ -127,7 +143,8 @@ fn write_comment(unread: &[UnreadUse]) -> String {
     comment + "# Edits of an ignored argument have no effect."
 }
 
-/// The comment stands above `lifecycle`, where it cannot change how `fmt` aligns the arguments.
+/// Adds the missing entries to `ignore_changes`, with a comment. The comment stands above
+/// `lifecycle`, where it cannot change how `fmt` aligns the arguments.
 fn write_entries(block: &MergedBlock, unread: &[UnreadUse]) -> Option<Vec<Edit>> {
     let (file, body) = (&block.base().file, block.base().body());
     let mut entries = find_entries(unread);
@@ -160,7 +177,8 @@ fn write_entries(block: &MergedBlock, unread: &[UnreadUse]) -> Option<Vec<Edit>>
     Some(edits)
 }
 
-/// Starts a `lifecycle` block with `ignore_changes`. The blank line keeps the alignment of the others.
+/// Starts a `lifecycle` block with `ignore_changes`. The blank line keeps the alignment of the
+/// others.
 fn add_argument(
     file: &ConfigFile,
     lifecycle: &NestedBlock,

@@ -1,8 +1,19 @@
 //! The quick fix "Keep the object". It keeps an object that the next apply would destroy, together
 //! with its settings, its parts and its parents.
 //!
-//! A resource that only has a new address gets a `moved` block. After a `removed` block, the apply
-//! would fail, or create a second object.
+//! ```hcl
+//! # The user has changed the label from "logs" to "audit".
+//! resource "aws_s3_bucket" "audit" { bucket = "acme-logs" }
+//!
+//! # The fix adds:
+//! moved {
+//!   from = aws_s3_bucket.logs
+//!   to   = aws_s3_bucket.audit
+//! }
+//! ```
+//!
+//! A deleted resource gets a `removed` block with `destroy = false`. That would be wrong for a
+//! resource that only has a new address: the apply would fail, or create a second object.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::count_noun;
@@ -24,7 +35,8 @@ const MAX_BLOCKS: usize = 100;
 /// The help if [`is_kept_by_move`].
 pub(crate) const MOVE_REMEDY: &str = "keep it with a `moved` block to its new address";
 
-/// `None` if the apply would still destroy the object, or something that belongs to it.
+/// Builds the fix that keeps the object of a row. Returns `None` if the apply would still destroy
+/// the object, or something that belongs to it.
 pub fn keep_fix(snapshot: &Snapshot, row: RowRef) -> Option<Fix> {
     KeptObjects::find(snapshot, row)?.into_fix(snapshot, row)
 }
@@ -43,6 +55,7 @@ struct KeptObjects<'a> {
 }
 
 impl<'a> KeptObjects<'a> {
+    /// Chooses a `moved` or a `removed` block for the row, and for each row that belongs to it.
     fn find(snapshot: &'a Snapshot, at: RowRef) -> Option<Self> {
         let stack = snapshot.stack(at);
         let is_destroyed = |row: &RowId| stack.rows[*row].change.action == Action::Destroy;
@@ -85,7 +98,8 @@ impl<'a> KeptObjects<'a> {
         Some(kept)
     }
 
-    /// A forgotten module call can have further resources that only have a new address.
+    /// Adds a move for each further resource of a forgotten module call that only has a new
+    /// address.
     fn add_moves_out_of_calls(
         &mut self,
         snapshot: &Snapshot,
@@ -132,7 +146,7 @@ impl<'a> KeptObjects<'a> {
         } = self.removals;
         let moved = self.moves.iter().map(|it| it.to_block());
         let blocks = Vec::from_iter(moved.chain(new_blocks));
-        // The blocks become one edit, because they go to one place.
+        // The blocks become one edit, because they go to one location.
         if !blocks.is_empty() {
             edits.push(add_to_stack(snapshot, at, &blocks.join("\n\n"))?);
         }

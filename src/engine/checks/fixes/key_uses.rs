@@ -1,6 +1,14 @@
 //! Finds the code that selects a tag by its key.
 //!
-//! The trial sees only the arguments that it predicts. So a fix leaves a tag alone if other code reads it.
+//! ```hcl
+//! resource "aws_s3_bucket" "logs" {
+//!   bucket = "logs-${var.tags["gantrycd:resource-identity-realm"]}"
+//! }
+//! ```
+//!
+//! A fix that corrects this tag would also change the bucket. The trial, which plans the stacks
+//! with the edits of a fix, sees only the arguments that it predicts. So a fix leaves a tag alone
+//! if other code reads it.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -16,7 +24,8 @@ use rustc_hash::FxHashMap;
 #[derive(Default)]
 struct SearchedKeys(Mutex<FxHashMap<Box<str>, bool>>);
 
-/// Whether a stack with the file has `tags["KEY"]`, `tags.KEY`, `lookup(tags, "KEY")` or `KEY = string`.
+/// Whether a stack with the file has `tags["KEY"]`, `tags.KEY`, `lookup(tags, "KEY")` or
+/// `KEY = string`.
 pub(crate) fn is_key_used(snapshot: &Snapshot, path: &Path, key: &str) -> bool {
     let has_key = |path: &Arc<Path>| {
         // Removing the comments copies the text, so it comes second.

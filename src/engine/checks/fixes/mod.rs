@@ -1,4 +1,12 @@
-//! Which edit resolves a finding, and does its trial show no new harm?
+//! Builds the edits that resolve findings. A fix is offered only if it passes the trial, which
+//! shows that its edits do no new harm.
+//!
+//! This file has the fixes that several checks share, such as the one that writes this comment:
+//!
+//! ```hcl
+//! # gantrycd:resource-identity: ignore=true
+//! resource "aws_kms_alias" "main" { name = "alias/main" }
+//! ```
 
 mod aligned_edits;
 pub(crate) mod allow_fix;
@@ -38,7 +46,7 @@ pub use ignore_comment_fix::ignore_comment_fix;
 pub(crate) use ignore_comment_fix::{describe_call, ignore_fixes, remove_comment_fix};
 pub use state_doubts::{UnsoundState, describe_old_state};
 
-/// The indentation before an offset. `None` if other text stands before it on its line.
+/// The indentation before an offset. Returns `None` if other text stands before it on its line.
 pub(super) fn indent_before(source: &Source, offset: u32) -> Option<&str> {
     let indent = source.slice(source.line_start(offset)..offset);
     indent.trim().is_empty().then_some(indent)

@@ -1,5 +1,19 @@
-//! The fix "Finish the move". It writes `removed` blocks into the old stack, and `import` blocks into
-//! the new one.
+//! The fix "Finish the move", for a resource that the user has cut from one stack and pasted into
+//! another. It writes these blocks:
+//!
+//! ```hcl
+//! # The old stack would otherwise destroy the table.
+//! removed {
+//!   from = aws_dynamodb_table.orders
+//!   lifecycle { destroy = false }
+//! }
+//!
+//! # The new stack would otherwise create it.
+//! import {
+//!   to = aws_dynamodb_table.orders
+//!   id = "orders"
+//! }
+//! ```
 //!
 //! The stacks of one directory share these blocks. So the fix finishes all moves between two
 //! directories, or none.
@@ -49,14 +63,15 @@ impl<'a> DirectoryMove<'a> {
         Self { snapshot, moves }
     }
 
-    /// `None` if nothing moves from the first stack to the second.
+    /// Collects the moves between the directories of two stacks. Returns `None` if nothing moves
+    /// from the first stack to the second.
     pub fn between(snapshot: &'a Snapshot, [from, to]: [StackId; 2]) -> Option<Self> {
         let all = snapshot.stack_moves();
         let position = all.binary_search_by_key(&(from, to), |it| (it.from, it.to));
         Some(Self::new(snapshot, &all[position.ok()?]))
     }
 
-    /// See [`StackMove::is_in_base`].
+    /// Whether the base has one of the moves too. See [`StackMove::is_in_base`].
     pub(crate) fn is_in_base(&self) -> bool {
         self.moves.iter().any(|found| found.is_in_base)
     }
@@ -95,7 +110,7 @@ impl<'a> DirectoryMove<'a> {
             .map(|it| &**it)
     }
 
-    /// `3 resources from live/shop to live/orders`
+    /// Describes the moves: `3 resources from live/shop to live/orders`.
     pub fn describe(&self) -> String {
         let list = |end: fn(&StackMove) -> StackId| {
             let stacks = BTreeSet::from_iter(self.moves.iter().map(|it| end(it)));
@@ -110,10 +125,10 @@ impl<'a> DirectoryMove<'a> {
         )
     }
 
-    /// The fix before its trial.
+    /// Builds the fix, without its trial.
     ///
     /// # Errors
-    /// The applies would still lose something, or the blocks have no place.
+    /// The applies would still lose something, or no file can take the blocks.
     pub(crate) fn draft(&self) -> Result<Fix, MoveRefusal> {
         let kind = FixKind::Move([self.moves[0].from, self.moves[0].to]);
         let title = format!(
@@ -124,7 +139,7 @@ impl<'a> DirectoryMove<'a> {
         Ok(Fix::new(title, self.draft_edits()?).with_kind(kind))
     }
 
-    /// This plans no stack again, so a check can call it.
+    /// Writes the edits for both directories. It plans no stack again, so a check can call it.
     fn draft_edits(&self) -> Result<Vec<Edit>, MoveRefusal> {
         if let Some(state) = (self.stacks()).find_map(|it| UnsoundState::find(self.snapshot, it.id))
         {
@@ -169,8 +184,8 @@ impl<'a> DirectoryMove<'a> {
         Ok(edits)
     }
 
-    /// A bucket that moves without its versioning loses it, and a table becomes unreadable without
-    /// its key.
+    /// Adds an obstacle for each part of a moved object that the old stack destroys. A bucket that
+    /// moves without its versioning loses it, and a table becomes unreadable without its key.
     fn add_parts_left_behind(&self, found: &StackMove, obstacles: &mut Obstacles) {
         let old = &self.snapshot.stacks[found.from];
         let mut parts = old.destroyed_parts(&found.objects.iter().map(|it| it.old_row).collect());
@@ -196,8 +211,8 @@ impl<'a> DirectoryMove<'a> {
 
     /// Whether [`Self::check_result`] accepts the snapshot after this fix alone.
     pub(super) fn is_finished_in(&self, after: &Snapshot) -> bool {
-        // Other moves only take objects away from these. Comparing all of them for each fix would be
-        // slow, because a stack can be split into hundreds.
+        // Other moves only take objects away from these. Comparing all of them for each fix would
+        // be slow, because a stack can be split into hundreds.
         let candidates = find_move_candidates(after, |stacks| self.has_stacks(stacks));
         self.check_result(after, &candidates).is_ok()
             || self.check_result(after, after.stack_moves()).is_ok()
@@ -207,8 +222,8 @@ impl<'a> DirectoryMove<'a> {
         stacks.map(|id| &*self.snapshot.stacks.lazy(id).directory) == self.directories()
     }
 
-    /// The trial shows that the edits do no new harm. This shows that they do their job, and that no
-    /// stack forgets an object which does not move. `moves` belong to `after`.
+    /// Checks that the edits finish the moves, and that no stack forgets an object which does not
+    /// move. The trial only shows that they do no new harm. `moves` belong to `after`.
     pub(super) fn check_result(
         &self,
         after: &Snapshot,
@@ -282,7 +297,8 @@ enum BlockTarget<'a> {
 }
 
 impl<'a> BlockTarget<'a> {
-    /// The file at `preferred` is the first choice.
+    /// Finds an editable file that only the stacks of this directory use. The file at `preferred`
+    /// is the first choice.
     fn find(
         snapshot: &'a Snapshot,
         stack: &'a Stack,
@@ -316,7 +332,8 @@ impl<'a> BlockTarget<'a> {
         }
     }
 
-    /// `name` is that of the generated file.
+    /// Adds blocks at the end of the file. For a unit, they go into a `generate` block, and `name`
+    /// names the generated file.
     fn append(&self, name: &str, blocks: &str) -> Edit {
         let file = match self {
             Self::Module(file) => return append_block(file, blocks),

@@ -1,5 +1,7 @@
 //! Edits entries of an HCL object and keeps the layout of `terraform fmt`.
 //!
+//! For example, it adds a gantrycd tag to `tags = { Name = "logs" }`, or corrects a key there.
+//!
 //! `terraform fmt` aligns the `=` of entries on successive lines:
 //! <https://github.com/hashicorp/hcl/blob/v2.23.0/hclwrite/format.go#L200>. If the entries next to
 //! an edited one were aligned before, they are aligned again.
@@ -36,7 +38,8 @@ struct EntryLayout {
 }
 
 impl<'a> ObjectEditor<'a> {
-    /// `None` if the expression is not an object, or if the file is JSON.
+    /// Creates an editor for an object. Returns `None` if the expression is not an object, or if
+    /// the file is JSON.
     pub(crate) fn new(file: &'a Arc<ConfigFile>, expression: &'a Expression) -> Option<Self> {
         file.syntax()?;
         let ExpressionKind::Object(entries) = &expression.kind else {
@@ -72,7 +75,7 @@ impl<'a> ObjectEditor<'a> {
         edits
     }
 
-    /// Removes an entry. `None` if other code is on its lines and the entry has no comma.
+    /// Removes an entry. Returns `None` if other code is on its lines and the entry has no comma.
     pub(crate) fn remove(&self, index: usize) -> Option<Vec<Edit>> {
         let entry = &self.entries[index];
         let key = entry.key.span();
@@ -107,8 +110,8 @@ impl<'a> ObjectEditor<'a> {
         Some(edits)
     }
 
-    /// Adds an entry after the last one. `key` includes its quotes. `None` if the object has
-    /// several lines and other code is before its closing brace.
+    /// Adds an entry after the last one. `key` includes its quotes. Returns `None` if the object
+    /// has several lines and other code is before its closing brace.
     pub(crate) fn insert(&self, key: &str, value: &str) -> Option<Vec<Edit>> {
         let text = self.source.text();
         let (open, close) = (self.span.start as usize + 1, self.span.end as usize - 1);
@@ -161,8 +164,8 @@ impl<'a> ObjectEditor<'a> {
     }
 
     /// Aligns the entries around a line with a new key. `old_key` is replaced or removed. Returns
-    /// the edits of the other entries, and the number of spaces after the new key. `None` if the
-    /// entries were not aligned before.
+    /// the edits of the other entries, and the number of spaces after the new key. Returns `None`
+    /// if the entries were not aligned before.
     fn align(
         &self,
         layouts: &[EntryLayout],

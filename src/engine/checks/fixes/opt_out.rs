@@ -1,5 +1,16 @@
 //! Decides whether a fix may opt a block out. An opt-out changes no apply, so it would only hide
 //! harm.
+//!
+//! ```hcl
+//! # legacy: the next apply destroys the bucket, which another stack manages too.
+//! resource "aws_s3_bucket" "logs" {
+//!   count  = 0
+//!   bucket = "acme-logs"
+//! }
+//! ```
+//!
+//! A tag or a comment that declares "this resource has no identity" would not save the bucket. So
+//! no fix offers one here.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::{Conflict, Harm, RowRef};
@@ -44,14 +55,15 @@ fn lacks_harm(
     }
 }
 
-/// The same for the block around a tag or a comment. True outside of a resource.
+/// Whether a fix may opt out the block around a tag or a comment. That is true outside of a
+/// resource.
 pub(crate) fn may_opt_out_at(snapshot: &Snapshot, location: &Location) -> bool {
     let block = snapshot.block_at(location);
     block.is_none_or(|block| may_opt_out(snapshot, &block))
 }
 
-/// Whether a finding rules out an opt-out at one of its places, although the rows of that block show no
-/// harm: a move, a search of another stack, or a duplicate of only some callers.
+/// Whether a finding rules out an opt-out at one of its locations, although the rows of that block
+/// show no harm: a move, a search of another stack, or a duplicate of only some callers.
 pub fn forbids_opt_out(snapshot: &Snapshot, finding: &Finding, place: &Location) -> bool {
     let conflict = finding.conflict.as_ref();
     conflict.is_some_and(|it| !it.is_about_managed_object() && it.harm > Some(Harm::Overwrites))

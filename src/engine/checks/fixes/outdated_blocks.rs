@@ -1,4 +1,15 @@
-//! Corrects the older `moved` and `import` blocks that Terraform would refuse beside a new `moved` block.
+//! Corrects the older `moved` and `import` blocks that Terraform would refuse beside a new `moved`
+//! block.
+//!
+//! ```hcl
+//! # The state has `b`, and the user has replaced "b" with "c" everywhere.
+//! moved {
+//!   from = aws_s3_bucket.a
+//!   to   = aws_s3_bucket.c # The fix writes `aws_s3_bucket.b` here again.
+//! }
+//! ```
+//!
+//! The new block from `b` to `c` then continues the chain. An `import` block for `b` is deleted.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{Source, Span};
@@ -11,7 +22,8 @@ use gantrycd_plan::moves::Move;
 use super::Edit;
 use super::forget_fix::{delete_block, takes_blocks};
 
-/// `None` if such a block cannot be edited.
+/// Returns the edits of older blocks that a new move needs, or `None` if such a block cannot be
+/// edited.
 pub(super) fn prepare_move(
     snapshot: &Snapshot,
     tree: &ModuleTree,
@@ -42,8 +54,9 @@ pub(super) fn prepare_move(
     Some(edits)
 }
 
-/// Search and replace also changes the `to` of an earlier move. That move must lead to the recorded
-/// address again, because two moves cannot have one target.
+/// Corrects or deletes the older `moved` blocks that contradict a new one. Search and replace also
+/// changes the `to` of an earlier move. That move must lead to the recorded address again, because
+/// two moves cannot have one target.
 fn continue_chain(snapshot: &Snapshot, tree: &ModuleTree, new: &MovedBlock) -> Option<Vec<Edit>> {
     let mut edits = Vec::new();
     for (node, block) in tree.refactoring_blocks("moved") {

@@ -1,4 +1,14 @@
 //! Changes the name of an output in the stacks that read it.
+//!
+//! ```hcl
+//! # network: the user has renamed the output "vpc".
+//! output "vpc_id" { value = aws_vpc.main.id }
+//!
+//! # app: the fix changes `outputs.vpc` to `outputs.vpc_id`.
+//! resource "aws_subnet" "a" { vpc_id = data.terraform_remote_state.network.outputs.vpc_id }
+//! ```
+//!
+//! A second fix corrects a misspelt name in one file of a reader.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -15,8 +25,8 @@ use gantrycd_plan::{Action, Stack};
 use super::{Edit, Fix, conflict_fixes};
 use crate::model::{Finding, FixData};
 
-/// A stack with more outputs gets no suggestion for a misspelt name, because each missing name would be
-/// compared with all of them.
+/// A stack with more outputs gets no suggestion for a misspelt name, because each missing name
+/// would be compared with all of them.
 const MAX_COMPARED_OUTPUTS: usize = 500;
 
 /// The line of an open file at which the user deleted or renamed the output.
@@ -25,8 +35,8 @@ fn deletion_location(snapshot: &Snapshot, output: &MissingOutput) -> Option<Loca
     snapshot.deleted_block_location(&root.directory, &["output", &output.name])
 }
 
-/// The location of the user's edit in an open file: the header of the renamed output, or else the line
-/// of the deleted one.
+/// The location of the user's edit in an open file: the header of the renamed output, or else the
+/// line of the deleted one.
 pub(crate) fn edit_location(snapshot: &Snapshot, output: &MissingOutput) -> Option<Location> {
     let line = deletion_location(snapshot, output)?;
     let renamed = find_new_name(snapshot, output).and_then(|name| {
@@ -37,8 +47,8 @@ pub(crate) fn edit_location(snapshot: &Snapshot, output: &MissingOutput) -> Opti
     Some(renamed.map_or(line, |block| block.header_location()))
 }
 
-/// The new name of an output that was renamed. That the state lacks an output is no evidence: it may be
-/// null, or unrelated.
+/// The new name of an output that was renamed. That the state lacks an output is no evidence: it
+/// may be null, or unrelated.
 pub(crate) fn find_new_name<'a>(snapshot: &'a Snapshot, output: &MissingOutput) -> Option<&'a str> {
     let owner = snapshot.stacks.get(output.owner)?;
     let mut names = Vec::from_iter(owner.outputs.unrecorded.iter().map(|name| name.as_str()));
@@ -78,7 +88,8 @@ fn find_related_name<'a>(old: &str, names: &[&'a str]) -> Option<&'a str> {
 }
 
 /// Whether two names differ only in their separators, their case, or a typing error. `zone_b` and
-/// `subnet2` are the neighbours of `zone_a` and `subnet1`, so one letter for another does not count.
+/// `subnet2` are the neighbours of `zone_a` and `subnet1`, so one letter for another does not
+/// count.
 fn is_respelling(old: &str, new: &str) -> bool {
     let [old, new] = [old, new].map(|name| name.to_lowercase().replace(['_', '-'], ""));
     let has_same_digits = old
@@ -89,8 +100,8 @@ fn is_respelling(old: &str, new: &str) -> bool {
         && strsim::hamming(&old, &new) != Ok(1)
 }
 
-/// Whether a name only makes another more precise, as `main_vpc` and `vpc_id` do for `vpc`. One common
-/// word is too little: `vpc_cidr` does not replace `vpc_id`.
+/// Whether a name only makes another more precise, as `main_vpc` and `vpc_id` do for `vpc`. One
+/// common word is too little: `vpc_cidr` does not replace `vpc_id`.
 fn extends(short: &str, long: &str) -> bool {
     let (prefix, suffix) = (long.strip_suffix(short), long.strip_prefix(short));
     prefix.is_some_and(|it| it.ends_with(['_', '-']))
@@ -165,6 +176,7 @@ fn edited_states<'a>(
     states
 }
 
+/// Builds the fix that gives all readers the new name of a renamed output.
 fn rename_fix(snapshot: &Snapshot, output: &MissingOutput) -> Option<Fix> {
     let name = find_new_name(snapshot, output)?;
     let reads = edited_states(snapshot, output)

@@ -1,4 +1,17 @@
 //! The quick fix "Read it here, manage it in STACK": it turns a resource into a data source.
+//!
+//! ```hcl
+//! # Another stack manages the queue too. These blocks replace the `resource` block:
+//! data "aws_sqs_queue" "jobs" { name = "jobs" }
+//!
+//! removed {
+//!   from = aws_sqs_queue.jobs
+//!   lifecycle { destroy = false }
+//! }
+//! ```
+//!
+//! Each reference gets the prefix `data.`. A resource that is certainly in no state needs no
+//! `removed` block.
 
 use super::opt_out::has_correct_caller;
 use std::collections::{BTreeMap, BTreeSet};
@@ -31,7 +44,7 @@ const LONG_FOR_EACH: usize = 200;
 /// The names of arguments, with their values as source text.
 type Arguments<'a> = Vec<(&'a str, String)>;
 
-/// One fix for each other stack that manages all instances of the block with the finding.
+/// Builds one fix for each other stack that manages all instances of the block with the finding.
 pub(crate) fn read_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
     if has_correct_caller(snapshot, &finding.location) {
         return Vec::new();
@@ -129,7 +142,8 @@ impl<'a> ReadableResource<'a> {
         if own_rows.any(may_differ) {
             return None;
         }
-        // A stack that wants to create an existing object does not manage it, nor does a deleted one.
+        // A stack that wants to create an existing object does not manage it, nor does a deleted
+        // one.
         let manages = |row: &&RowRef| {
             row.stack.is_elsewhere()
                 || snapshot.stacks.lazy(row.stack).orphaned_copy().is_none()
@@ -142,6 +156,8 @@ impl<'a> ReadableResource<'a> {
         Some(owners.map(|row| row.stack).collect())
     }
 
+    /// Replaces the block, updates its references and deletes its imports. Returns `None` if a data
+    /// source cannot safely replace the resource.
     fn edits(&self) -> Option<Vec<Edit>> {
         let (snapshot, module, block) = (self.snapshot, self.module, self.resource.base());
         let (_, resource_type, name) = block.resource()?;
@@ -248,6 +264,7 @@ impl<'a> ReadableResource<'a> {
         Some(text.trim_end().to_owned())
     }
 
+    /// Copies the arguments by which the data source finds the object, such as `name`.
     fn lookup_by_arguments(&self) -> Option<Arguments<'static>> {
         let copy = |(name, source): (&'static String, &String)| {
             // If the block has `name_prefix`, an unknown `name` may be null.
@@ -273,7 +290,8 @@ impl<'a> ReadableResource<'a> {
         (!lookup.is_empty()).then_some(lookup)
     }
 
-    /// Finds the objects by literals. `None` if an instance has different objects in two modules.
+    /// Finds the objects by literals. Returns `None` if an instance has different objects in two
+    /// modules.
     fn lookup_by_arn(&self) -> Option<Arguments<'static>> {
         let (name, part) = self.data_source.fallback.as_ref()?;
         let mut literals = BTreeMap::new();

@@ -1,7 +1,19 @@
-//! The quick fix that corrects the text of a realm.
+//! The quick fix that corrects the text of a realm, the name that separates objects with equal ids.
 //!
-//! A local or a variable with the realm can also be part of a name, a policy or an output. The trial
-//! sees only the arguments that it predicts, so a value with any other use stays as it is.
+//! ```hcl
+//! locals { team = "team a" }
+//!
+//! resource "aws_vpc" "main" {
+//!   tags = {
+//!     Team                               = local.team
+//!     "gantrycd:resource-identity-realm" = "team-a" # The fix has replaced `local.team`.
+//!   }
+//! }
+//! ```
+//!
+//! A local or a variable with the realm can also be part of a name, a policy or an output. The
+//! trial of a fix sees only the arguments that it predicts, so a value with any other use stays as
+//! it is. Without such a use, the fix corrects the local itself.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -17,7 +29,8 @@ use gantrycd_plan::Tag;
 use super::key_uses::{configuration_paths, is_key_used};
 use super::{Edit, Fix};
 
-/// Replaces the text of a literal. If more than realms depend on it, writes the realm into their tags.
+/// Replaces the text of a literal. If more than realms depend on it, writes the realm into their
+/// tags.
 pub(crate) fn realm_fix(snapshot: &Snapshot, literal: &Location, realm: &str) -> Option<Fix> {
     let file = snapshot.file(&literal.path)?;
     let quoted = string_literal(realm);
@@ -105,7 +118,8 @@ fn reaches_only_realms(snapshot: &Snapshot, file: &ConfigFile, origin: &Location
     !has_other_use(snapshot, origin, &Vec::from_iter(tags))
 }
 
-/// The values of the tags that get their realm from `origin`. `None` unless each gets only this one.
+/// The values of the tags that get their realm from `origin`. Returns `None` unless each gets only
+/// this one.
 fn find_tag_values(snapshot: &Snapshot, origin: &Location) -> Option<Vec<Location>> {
     let tags =
         Vec::from_iter(realm_tags(snapshot, &origin.path).filter(|it| has_origin(it, origin)));

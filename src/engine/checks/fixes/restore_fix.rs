@@ -1,5 +1,11 @@
 //! The quick fix "Restore the recorded name". It undoes an edit that replaces or renames an object.
 //!
+//! ```hcl
+//! # The state has the bucket "acme-logs", so the fix writes `prefix = "acme"`.
+//! locals { prefix = "corp" }
+//! resource "aws_s3_bucket" "logs" { bucket = "${local.prefix}-logs" }
+//! ```
+//!
 //! A literal can reach many resources. So the fix tries each candidate, and takes the best.
 
 use std::collections::BTreeSet;
@@ -20,7 +26,8 @@ const MAX_STACKS: usize = 16;
 /// The fix is not offered if the stack removes more objects than this. Each object needs a plan.
 const MAX_REMOVALS: usize = 100;
 
-/// The edited arguments of a row, each with its recorded text. Empty if no edit may restore them.
+/// The edited arguments of a row, each with its recorded text. The list is empty if no edit may
+/// restore them.
 pub(crate) fn list_restorable_names(snapshot: &Snapshot, at: RowRef) -> Vec<(&str, &str)> {
     let stack = snapshot.stacks.get(at.stack);
     let Some((stack, record)) = stack.and_then(|it| Some((it, it.record(at.row)?))) else {
@@ -42,7 +49,7 @@ pub(crate) fn list_restorable_names(snapshot: &Snapshot, at: RowRef) -> Vec<(&st
     Vec::from_iter(arguments.filter_map(|(argument, name)| Some((argument, name?))))
 }
 
-/// One edit that keeps the object, and removes no other.
+/// Finds one edit that keeps the object, and removes no other.
 pub(crate) fn restore_fix(snapshot: &Snapshot, at: RowRef) -> Option<Fix> {
     let names = list_restorable_names(snapshot, at);
     if names.is_empty() || removed_rows(snapshot.stack(at)).nth(MAX_REMOVALS).is_some() {
@@ -63,7 +70,8 @@ pub(crate) fn restore_fix(snapshot: &Snapshot, at: RowRef) -> Option<Fix> {
                 edit.location.path == whole.location.path
                     && whole.location.span.contains(edit.location.span)
             };
-            // These edits have one effect, so the choice needs no trial. A report limits the later one.
+            // These edits have one effect, so the choice needs no trial. A report limits the later
+            // one.
             if is_only_name && edits.iter().all(is_inside) {
                 let edit = edits.into_iter().next().unwrap_or(whole);
                 return Some(Fix::new(title, vec![edit]).with_kind(FixKind::Restore(at)));
@@ -78,7 +86,8 @@ pub(crate) fn restore_fix(snapshot: &Snapshot, at: RowRef) -> Option<Fix> {
     })
 }
 
-/// `None` if a text needs escapes, or is the default of a root variable, which may not count.
+/// Builds the edit that gives a literal its new text. Returns `None` if a text needs escapes, or is
+/// the default of a root variable, which may not count.
 fn edit_literal(snapshot: &Snapshot, stack: StackId, literal: LiteralEdit) -> Option<Edit> {
     let LiteralEdit {
         location,
@@ -111,8 +120,8 @@ fn replace_argument(snapshot: &Snapshot, at: RowRef, argument: &str, name: &str)
     is_single.then(|| Edit::in_file(argument.file, argument.value.span, string_literal(name)))
 }
 
-/// The number of objects that all stacks of the edited file still remove. `None` if the row is
-/// among them, or if the edit fails the trial.
+/// The number of objects that all stacks of the edited file still remove. Returns `None` if the row
+/// is among them, or if the edit fails the trial.
 fn count_removals_after(snapshot: &Snapshot, at: RowRef, edit: &Edit) -> Option<usize> {
     let stacks = snapshot.stacks_affected_by(&edit.location.path);
     if stacks.len() > MAX_STACKS {

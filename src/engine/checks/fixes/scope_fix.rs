@@ -1,4 +1,11 @@
-//! Writes scopes into `gantrycd.hcl`.
+//! Writes scopes into `gantrycd.hcl`. A scope names the account, project or subscription of a
+//! provider configuration.
+//!
+//! ```hcl
+//! stack "live/shop" {
+//!   scopes = { aws = "444455556666", "aws.dns" = "111122223333" }
+//! }
+//! ```
 //!
 //! A scope goes into the `stack` block with its label, or else into a new one. A block with only
 //! `scopes` hides no other block.
@@ -21,8 +28,8 @@ use super::object_editor::ObjectEditor;
 /// The new scopes of the `stack` block with each label.
 pub type NewScopes<'a> = BTreeMap<&'a str, BTreeMap<&'a ScopeKey, &'a str>>;
 
-/// The edits that add the scopes. `None` if the file has a mistake that an edit could make worse, or
-/// does not count for all stacks.
+/// The edits that add the scopes. Returns `None` if the file has a mistake that an edit could make
+/// worse, or does not count for all stacks.
 pub fn add_scopes(snapshot: &Snapshot, top: &Path, scopes: &NewScopes) -> Option<Vec<Edit>> {
     let settings = snapshot.settings_files().at(top);
     let file = settings.file.as_ref();
@@ -80,7 +87,8 @@ fn extend_block(
             Some(vec![Edit::in_file(file, old.span, attribute)])
         }
         Some(old) => {
-            // All entries but the last one become a part of its key, because two edits would overlap.
+            // All entries but the last one become a part of its key, because two edits would
+            // overlap.
             let mut earlier = entries.clone();
             let (key, value) = earlier.pop_last()?;
             let separator = if earlier.is_empty() { "" } else { ", " };
@@ -111,7 +119,7 @@ fn format_entries(entries: &BTreeMap<&ScopeKey, &str>) -> String {
     Vec::from_iter(entries).join(", ")
 }
 
-/// A key with an alias needs quotes.
+/// Writes a key of `scopes`. A key with an alias needs quotes: `"aws.dns"`.
 pub fn format_key(key: &ScopeKey) -> String {
     if key.as_str() == key.provider() {
         key.as_str().to_owned()

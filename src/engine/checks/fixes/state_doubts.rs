@@ -1,5 +1,8 @@
 //! Decides whether a fix may rely on the state of a stack. The reasons are those of
 //! `check --require-states`.
+//!
+//! For example, a partly unreadable state may show a bucket, but not its policy. A fix would write
+//! a `removed` block only for the bucket, and the apply would destroy the policy.
 
 use std::time::SystemTime;
 
@@ -10,8 +13,8 @@ use gantrycd_plan::LazyStack;
 
 use crate::model::{FindingNote, Phrase, Step};
 
-/// A state that is known to be wrong or incomplete. Blocks that come from it can miss an object, which
-/// the apply then destroys.
+/// A state that is known to be wrong or incomplete. Blocks that come from it can miss an object,
+/// which the apply then destroys.
 #[derive(Debug, thiserror::Error)]
 #[error("{}; {}", .gap.describe(.stack.name()), self.remedy())]
 pub struct UnsoundState {
@@ -20,7 +23,8 @@ pub struct UnsoundState {
 }
 
 impl UnsoundState {
-    /// `None` also for a stack of another repository.
+    /// Finds the reason why no fix may rely on the state of a stack. Returns `None` for a sound
+    /// state, and for a stack of another repository.
     pub fn find(snapshot: &Snapshot, id: StackId) -> Option<Self> {
         let stack = snapshot.stacks.get_lazy(id)?;
         // `state_gap` has only the first reason, and a harmless one can come before these.
@@ -51,7 +55,8 @@ impl UnsoundState {
     }
 }
 
-/// A clause about a state that may lack the latest applies. Unlike an [`UnsoundState`], it stops no fix.
+/// A clause about a state that may lack the latest applies. Unlike an [`UnsoundState`], it stops no
+/// fix.
 pub fn describe_old_state(
     snapshot: &Snapshot,
     stack: &LazyStack,

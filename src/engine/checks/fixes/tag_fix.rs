@@ -1,4 +1,20 @@
 //! Quick fixes that add a gantrycd tag: an opt-out or a realm.
+//!
+//! ```hcl
+//! # The stack `dev` uses an emulator. The fix adds `default_tags` with a realm.
+//! provider "aws" {
+//!   default_tags {
+//!     tags = { "gantrycd:resource-identity-realm" = "dev" }
+//!   }
+//! }
+//!
+//! # The opt-out of a resource that had `tags = var.tags`.
+//! resource "aws_sqs_queue" "jobs" {
+//!   tags = merge(var.tags, { "gantrycd:resource-identity" = "null" })
+//! }
+//! ```
+//!
+//! A realm separates objects that have equal ids. An opt-out takes away the identity of a resource.
 
 use super::opt_out::may_opt_out;
 use std::sync::Arc;
@@ -25,8 +41,9 @@ pub(crate) fn opt_out_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix>
     Some(Fix::new(title, edits))
 }
 
-/// Gives the resource with the finding its own realm. `None` in a module of several stacks, because
-/// they would all get the same realm. Also `None` in a real cloud, where a realm hides a real conflict.
+/// Gives the resource with the finding its own realm. Returns `None` in a module of several stacks,
+/// because they would all get the same realm. It also returns `None` in a real cloud, where a realm
+/// hides a real conflict.
 pub(crate) fn own_realm_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let resource = TaggableResource::from_finding(snapshot, finding, |it| &it.realm)?;
     let stack = single_stack(snapshot, &resource.block.file).filter(|it| it.uses_emulator)?;
@@ -120,8 +137,8 @@ struct TaggableResource<'a> {
 }
 
 impl<'a> TaggableResource<'a> {
-    /// The resource whose block has the finding. `None` if the new tag would have no effect, if
-    /// `tag` is set already, or if an edit has resolved the duplicate.
+    /// The resource whose block has the finding. Returns `None` if the new tag would have no
+    /// effect, if `tag` is set already, or if an edit has resolved the duplicate.
     fn from_finding(
         snapshot: &'a Snapshot,
         finding: &Finding,
@@ -181,8 +198,8 @@ fn append_map(block: &BlockRef, name: &str, key: &str, value: &str) -> Option<Ve
     Some(vec![append_to_body(block, &text)?])
 }
 
-/// Adds an entry to a map of tags so that it overrides the others. `None` if that is not possible,
-/// and for JSON.
+/// Adds an entry to a map of tags so that it overrides the others. Returns `None` if that is not
+/// possible, and for JSON.
 fn add_entry(
     file: &Arc<ConfigFile>,
     tags: &Expression,
@@ -213,8 +230,8 @@ fn add_entry(
     }
 }
 
-/// Adds lines at the end of a block's body, after a blank line. `None` if the closing brace is not
-/// on its own line.
+/// Adds lines at the end of a block's body, after a blank line. Returns `None` if the closing brace
+/// is not on its own line.
 pub(crate) fn append_to_body(block: &BlockRef, text: &str) -> Option<Edit> {
     let (file, block) = (&block.file, block.block());
     let body = file.syntax()?.block(block.id).body?;

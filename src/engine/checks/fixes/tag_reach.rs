@@ -1,6 +1,18 @@
-//! Finds the resources that a gantrycd tag reaches. For the others, only the ignore comment is a fix.
+//! Finds the resources that a gantrycd tag reaches. For the others, only the ignore comment is a
+//! fix.
 //!
-//! A realm in `default_tags` reaches an `aws_kms_key`, but not its `aws_kms_alias`, which takes no tags.
+//! ```hcl
+//! provider "aws" {
+//!   default_tags {
+//!     tags = { "gantrycd:resource-identity-realm" = "dev" }
+//!   }
+//! }
+//! resource "aws_kms_key" "main" {}
+//! resource "aws_kms_alias" "main" { name = "alias/main" }
+//! ```
+//!
+//! The realm reaches the key, but not its alias, which takes no tags. So the alias can still be a
+//! duplicate of one in a stack with another realm.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -34,7 +46,7 @@ pub struct UnreachedTag {
 }
 
 impl UnreachedTag {
-    /// `default_tags`, `default_labels` or `a shared map`.
+    /// Names the origin of the tag: `default_tags`, `default_labels` or `a shared map`.
     pub fn section(&self) -> &'static str {
         match self.provider {
             Some(_) => self.scheme.defaults_name(),
@@ -44,7 +56,8 @@ impl UnreachedTag {
 }
 
 /// The realm or the opt-out that a row would get from `default_tags` or a shared map if its type
-/// had tags. `None` if the row has no identity, or one that does not come from its id alone.
+/// had tags. Returns `None` if the row has no identity, or one that does not come from its id
+/// alone.
 pub fn unreached_tag(snapshot: &Snapshot, row: RowRef) -> Option<UnreachedTag> {
     let stack = snapshot.stack(row);
     let tag = find_unreached_tag(snapshot, stack, stack.row_config(row.row)?);
@@ -62,8 +75,8 @@ pub(crate) fn is_effective(snapshot: &Snapshot, stack: StackId, tag: &UnreachedT
     })
 }
 
-/// The [declaration](UnreachedTag::declaration) that a row misses. If the realm in `default_tags` is
-/// unknown, the other resources of the stack show it.
+/// The [declaration](UnreachedTag::declaration) that a row misses. If the realm in `default_tags`
+/// is unknown, the other resources of the stack show it.
 pub(crate) fn find_missed_declaration(snapshot: &Snapshot, row: RowRef) -> Option<String> {
     let stack = snapshot.stack(row);
     let configured = stack.row_config(row.row)?;
@@ -92,7 +105,8 @@ pub(crate) fn find_identity<'a>(
     row.recorded_claim().or(row.planned_claim())
 }
 
-/// `None` if the type takes tags, or if the resource neither has nor gets an identity without a realm.
+/// Finds out why the type of a resource cannot take a gantrycd tag. Returns `None` if the type
+/// takes tags, or if the resource neither has nor gets an identity without a realm.
 fn find_missing_support(
     snapshot: &Snapshot,
     stack: &Stack,
@@ -117,7 +131,8 @@ fn find_missing_support(
     (needs_realm && !block.is_opted_out()).then_some(support)
 }
 
-/// Like [`unreached_tag`], but also for a shared map that has no effect anywhere.
+/// Finds the realm or the opt-out that misses a resource. Unlike [`unreached_tag`], it also counts
+/// a shared map that has no effect anywhere.
 pub(crate) fn find_unreached_tag(
     snapshot: &Snapshot,
     stack: &Stack,
@@ -154,7 +169,7 @@ pub(crate) fn find_unreached_tag(
     })
 }
 
-/// `realm NAME` or `opt-out`. `None` for an id or a malformed realm.
+/// Describes a tag as `realm NAME` or `opt-out`. Returns `None` for an id or a malformed realm.
 fn describe_declaration(scheme: &TagScheme, key: &str, value: &str) -> Option<String> {
     if key == scheme.identity_key {
         opts_out(value).then(|| OPT_OUT.to_owned())
@@ -163,8 +178,8 @@ fn describe_declaration(scheme: &TagScheme, key: &str, value: &str) -> Option<St
     }
 }
 
-/// The first realm or opt-out that misses one of the rows. `None` if two of them would also be
-/// duplicates with a type that takes tags.
+/// The first realm or opt-out that misses one of the rows. Returns `None` if two of them would also
+/// be duplicates with a type that takes tags.
 pub(crate) fn find_separating_declaration(
     snapshot: &Snapshot,
     rows: &[RowRef],

@@ -1,5 +1,16 @@
 //! The trial of a fix: applies its edits to a copy of the snapshot, and compares the changes of all
 //! stacks.
+//!
+//! ```hcl
+//! # The state has the bucket "acme-logs" and the queue "corp-jobs".
+//! locals { prefix = "corp" }
+//! resource "aws_s3_bucket" "logs" { bucket = "${local.prefix}-logs" }
+//! resource "aws_sqs_queue" "jobs" { name = "${local.prefix}-jobs" }
+//! ```
+//!
+//! A fix that writes `prefix = "acme"` keeps the bucket, but replaces the queue. So it fails the
+//! trial. So does a fix that adds a syntax error, a block that Terraform refuses, or harm to
+//! another stack.
 
 pub(crate) mod contained_edits;
 mod new_harm;
@@ -51,7 +62,7 @@ pub(crate) fn needs_no_plan(snapshot: &Snapshot, fix: &Fix) -> bool {
     }
 }
 
-/// Plans the stacks that the fix edits.
+/// Plans the stacks that the fix edits, and returns whether the fix passes.
 pub(crate) fn try_fix(snapshot: &Snapshot, fix: &Fix) -> bool {
     try_edits(snapshot, &fix.edits).is_ok_and(|after| match fix.kind {
         FixKind::Code | FixKind::Comment => true,
@@ -103,7 +114,8 @@ impl TrialFailure {
     }
 }
 
-/// The snapshot after some edits. It has a prediction for each edited stack, in place of a real plan.
+/// Returns the snapshot after some edits. It has a prediction for each edited stack, in place of a
+/// real plan.
 ///
 /// # Errors
 /// The edits cause a problem. One that exists without them does not count.
@@ -147,7 +159,8 @@ fn compare(
     new_harm::check(&before, after, diff)
 }
 
-/// A configuration file or a data file. A fix can create the workspace file, so a missing one is empty.
+/// Reads a configuration file or a data file. A fix can create the workspace file, so a missing one
+/// is empty.
 fn read_file(snapshot: &Snapshot, path: &Arc<Path>) -> Option<Arc<ConfigFile>> {
     if let Some(file) = snapshot.file(path) {
         return Some(file.clone());
@@ -197,6 +210,7 @@ fn edit_files(snapshot: &Snapshot, edits: &[Edit]) -> Result<EditedFiles, TrialF
     Ok(files)
 }
 
+/// Fails if the edits add code that Terraform refuses to plan.
 fn check_refusals(before: &Stack, after: &Stack) -> Result<(), TrialFailure> {
     let count_generated_errors = |stack: &Stack| -> usize {
         let generated = stack.unit.iter().flat_map(|unit| &unit.generated);
@@ -216,6 +230,7 @@ fn check_refusals(before: &Stack, after: &Stack) -> Result<(), TrialFailure> {
     }
 }
 
+/// Fails if the edits make the next apply destroy, replace or rename a further object.
 fn check_removals(before: &Stack, after: &Stack) -> Result<(), TrialFailure> {
     // A deposed object has the address of the current one. Only recorded rows keep their position.
     let key =

@@ -1,4 +1,7 @@
 //! Finishes several moves with one trial, because a stack can be split into many.
+//!
+//! If `shop` gives a table to `orders` and a queue to `events`, both fixes add `removed` blocks to
+//! `shop`. The trial then plans the three stacks once, with all edits.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -9,8 +12,9 @@ use super::{DirectoryMove, MoveRefusal};
 use crate::fixes::trial::try_edits;
 use crate::model::{Edit, Fix};
 
-/// The fix of each move, and the snapshot after all of them. `None` if two fixes get in each other's
-/// way, so that one must be written first. That needs at least two moves, and all have one snapshot.
+/// Builds the fix of each move, and the snapshot after all of them. Returns `None` if two fixes get
+/// in each other's way, so that one must be written first. That needs at least two moves, and all
+/// have one snapshot.
 ///
 /// # Errors
 /// One of the moves cannot be finished, or not together with the others.
@@ -50,7 +54,7 @@ fn repeat_a_block(fixes: &[Fix]) -> bool {
     false
 }
 
-/// The blocks of several fixes that go to one place become one edit.
+/// Joins the edits of several fixes. Blocks that go to one location become one edit.
 fn merge_edits(snapshot: &Snapshot, fixes: &[Fix]) -> Vec<Edit> {
     let (mut merged, mut earlier) = (Vec::<Edit>::new(), BTreeMap::new());
     for fix in fixes {

@@ -1,4 +1,18 @@
-//! The `import` blocks of a move, and the `ignore_changes` that they need.
+//! Writes the `import` blocks of a move, and the `ignore_changes` that they need.
+//!
+//! A single stack gets a plain `to` and `id`. The workspaces of one directory share the block, but
+//! each must import its own object:
+//!
+//! ```hcl
+//! import {
+//!   for_each = {
+//!     for name, id in { "dev" = "orders-dev", "prod" = "orders-prod" } :
+//!     name => id if name == terraform.workspace
+//!   }
+//!   to = aws_dynamodb_table.orders
+//!   id = each.value
+//! }
+//! ```
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -99,7 +113,7 @@ fn describe_unconfirmed<'a>(all: &DirectoryMove<'a>) -> BTreeMap<&'a Address, St
     comments.collect()
 }
 
-/// `None` if no block is missing.
+/// Writes the `import` blocks into the new stack. Returns `None` if no block is missing.
 pub(super) fn write(all: &DirectoryMove, ids: &ImportIds) -> Result<Option<Edit>, MoveRefusal> {
     let (snapshot, new) = (all.snapshot, &all.snapshot.stacks[all.moves[0].to]);
     let Some(first) = ids.keys().next() else {
@@ -143,6 +157,7 @@ struct StackSelector {
 }
 
 impl StackSelector {
+    /// Chooses `terraform.workspace`, or else a variable that tells the stacks apart.
     fn find(stacks: &[&Stack]) -> Option<Self> {
         let by_workspace = Self::new("terraform.workspace".to_owned(), stacks, |stack| {
             // In HCP Terraform, the value depends on where the plan runs.
@@ -180,7 +195,8 @@ impl StackSelector {
         })
     }
 
-    /// `None` unless the values are known and different.
+    /// Builds a selector from the value of an expression in each stack. Returns `None` unless the
+    /// values are known and different.
     fn new(
         expression: String,
         stacks: &[&Stack],
@@ -192,7 +208,8 @@ impl StackSelector {
         are_distinct.then_some(Self { expression, values })
     }
 
-    /// A stack without an id imports nothing, also one that is added later.
+    /// Writes an `import` block that selects the id of each stack. A stack without an id imports
+    /// nothing, also one that is added later.
     fn import_block(&self, address: &Address, ids: &BTreeMap<StackId, String>) -> String {
         let entries = ids.iter().map(|(stack, id)| {
             format!(

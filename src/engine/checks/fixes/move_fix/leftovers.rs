@@ -1,5 +1,17 @@
-//! The blocks that an earlier move has left in the new stack. Terraform refuses to plan if a resource
-//! returns to an address that they name.
+//! Finds the blocks that an earlier move has left in the new stack.
+//!
+//! ```hcl
+//! # The table once left this stack. The fix deletes this block.
+//! removed {
+//!   from = aws_dynamodb_table.orders
+//!   lifecycle { destroy = false }
+//! }
+//!
+//! # The user has pasted the table back.
+//! resource "aws_dynamodb_table" "orders" { name = "orders" }
+//! ```
+//!
+//! Terraform refuses to plan if a resource returns to an address that such a block names.
 
 use std::collections::BTreeMap;
 
@@ -52,7 +64,8 @@ pub(super) fn delete_old_blocks(all: &DirectoryMove, obstacles: &mut Obstacles) 
     edits
 }
 
-/// The addresses by which a `removed` block can name a resource: each call on its way, and its block.
+/// The addresses by which a `removed` block can name a resource: each call on its way, and its
+/// block.
 fn list_names(address: &Address) -> Vec<String> {
     let (mut names, mut prefix) = (Vec::new(), String::new());
     for (call, _) in address.module.steps() {

@@ -1,7 +1,13 @@
 //! Finds the `provider` blocks that have left the old stack too early.
 //!
-//! To forget an object, Terraform and OpenTofu need the provider block that the state names for it. A
-//! `removed` block cannot name another one.
+//! ```hcl
+//! # The user has cut both blocks from the old stack.
+//! provider "aws" { alias = "us" }
+//! resource "aws_s3_bucket" "logs" { provider = aws.us }
+//! ```
+//!
+//! To forget an object, Terraform and OpenTofu need the provider block that the state names for it.
+//! A `removed` block cannot name another one.
 
 use gantrycd_analysis::StackMove;
 use gantrycd_inputs::config::normalize_provider_source;
@@ -12,6 +18,7 @@ use crate::fixes::forget_obstacle::state_rm_command;
 
 use super::refusal::{MoveObstacle, Obstacles};
 
+/// Adds an obstacle for each moved object whose `provider` block the old stack lacks.
 pub(super) fn add_missing_providers(old: &Stack, found: &StackMove, obstacles: &mut Obstacles) {
     let Some(tree) = &old.tree else {
         return;
@@ -54,13 +61,14 @@ impl<'a> ProviderBlock<'a> {
         })
     }
 
-    /// `aws.us`
+    /// The name with its alias, such as `aws.us`.
     fn name(&self) -> String {
         let provider = self.source.rsplit('/').take(1);
         Vec::from_iter(provider.chain(self.alias)).join(".")
     }
 
-    /// `None` if a module was not read completely.
+    /// Whether the configuration lacks this block. Returns `None` if a module was not read
+    /// completely.
     fn is_missing_in(&self, tree: &ModuleTree) -> Option<bool> {
         let mut node = NodeId::ROOT;
         for call in self.module.split('.').skip(1).step_by(2) {

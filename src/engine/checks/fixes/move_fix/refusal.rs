@@ -1,4 +1,7 @@
 //! The reasons why a move gets no fix. Each names its cause, and then a way out.
+//!
+//! For example, the user pastes a table into a stack of another region, where no `import` block can
+//! reach it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +16,8 @@ use crate::fixes::ignore_changes_fix::IgnoreRefusal;
 use crate::fixes::trial::TrialFailure;
 use crate::model::{Phrase, Step, advise_on_doubt};
 
-/// Show it with [`Self::describe`], which adds the steps of this tool.
+/// The reason why a whole move gets no fix. Show it with [`Self::describe`], which adds the steps
+/// of this tool.
 #[derive(Debug, thiserror::Error)]
 pub enum MoveRefusal {
     #[error("some resources cannot move")]
@@ -180,7 +184,7 @@ impl Obstacles {
         self.0.entry(obstacle).or_default().insert(address.clone());
     }
 
-    /// One line, with a few addresses for each reason.
+    /// Describes the obstacles on one line, with a few addresses for each reason.
     fn describe(&self) -> Phrase {
         let parts = self.0.iter().map(|(obstacle, addresses)| {
             Phrase::from(join_briefly(addresses.len(), addresses))

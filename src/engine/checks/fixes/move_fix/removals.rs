@@ -1,4 +1,17 @@
-//! The `removed` blocks of a move.
+//! Writes the `removed` blocks of a move into the old stack.
+//!
+//! If only one key of a `for_each` moves, that instance first needs an address of its own:
+//!
+//! ```hcl
+//! moved {
+//!   from = aws_dynamodb_table.this["orders"]
+//!   to   = aws_dynamodb_table.moved_this_orders
+//! }
+//! removed {
+//!   from = aws_dynamodb_table.moved_this_orders
+//!   lifecycle { destroy = false }
+//! }
+//! ```
 
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,6 +28,7 @@ use crate::fixes::forget_fix::{
 };
 use crate::model::Edit;
 
+/// Collects the edits and the new blocks with which the old stacks forget the moved objects.
 pub(super) fn find_removals(
     all: &DirectoryMove,
     obstacles: &mut Obstacles,
@@ -34,8 +48,8 @@ pub(super) fn find_removals(
             obstacles.add(&row.address, MoveObstacle::NotRemovable(obstacle));
         }
     }
-    // A `removed` block cannot name one instance, but it can name the address that the instance gets
-    // from a `moved` block.
+    // A `removed` block cannot name one instance, but it can name the address that the instance
+    // gets from a `moved` block.
     let taken = LazyCell::new(|| list_taken_labels(all));
     let (mut given, mut numbers) = (BTreeSet::new(), BTreeMap::new());
     for address in instances {
@@ -89,7 +103,8 @@ fn list_taken_labels(all: &DirectoryMove) -> BTreeSet<String> {
     words
 }
 
-/// `moved_db_this_orders` for `module.db.aws_dynamodb_table.this["orders"]`.
+/// Makes a label from an address: `moved_db_this_orders` for
+/// `module.db.aws_dynamodb_table.this["orders"]`.
 fn spell_as_label(address: &Address) -> String {
     let text = address.to_string();
     let words = text.split(|letter: char| !letter.is_ascii_alphanumeric() && letter != '_');

@@ -1,7 +1,16 @@
-//! Proves without a plan that some edits pass the trial, because they reach nothing beyond one block.
+//! Proves without a plan that some edits pass the trial, because they reach nothing beyond one
+//! block.
 //!
-//! Each duplicate has about three such fixes, and a plan for each would take far longer than the whole
-//! check. The proof reads only the edits and the stacks of their file. If it fails, the plans decide.
+//! ```hcl
+//! resource "aws_sqs_queue" "jobs" {
+//!   # A fix adds this line. No expression and no data source reads the tags of the queue.
+//!   tags = { "gantrycd:resource-identity" = "null" }
+//! }
+//! ```
+//!
+//! Each duplicate has about three such fixes, and a plan for each would take far longer than the
+//! whole check. The proof reads only the edits and the stacks of their file. If it fails, the plans
+//! decide.
 
 use gantrycd_analysis::{ModuleNodeRef, Snapshot};
 use gantrycd_base::text::{Source, Span};
@@ -64,7 +73,8 @@ struct EditedBlock<'a> {
 }
 
 impl<'a> EditedBlock<'a> {
-    /// `None` unless all edits are in one block.
+    /// Applies edits to the text of their block, and parses the result. Returns `None` unless all
+    /// edits are in one block.
     fn new(snapshot: &'a Snapshot, edits: &[&Edit]) -> Option<Self> {
         let old = snapshot.block_at(&edits[0].location)?;
         let (path, span) = (&old.file.path, old.block().span);
@@ -170,8 +180,8 @@ impl<'a> EditedBlock<'a> {
     }
 }
 
-/// Lists the texts of a body, without the comments between them, and without the gantrycd tags in the
-/// argument `tags`.
+/// Lists the texts of a body, without the comments between them, and without the gantrycd tags in
+/// the argument `tags`.
 fn list_code<'a>(source: &'a Source, body: &Body, tags: Option<&str>, code: &mut Vec<&'a str>) {
     for attribute in &body.attributes {
         let name = source.slice(attribute.name.span);

@@ -1,4 +1,15 @@
 //! Compares the harm between stacks before and after some edits.
+//!
+//! ```hcl
+//! # A fix would add this block, but a third stack manages the VPC and keeps it.
+//! import {
+//!   to = aws_vpc.main
+//!   id = "vpc-0a1b2c3d"
+//! }
+//! ```
+//!
+//! The fix fails its trial if a party (a cause or a victim of a conflict) has worse harm than
+//! before. Harm that a wrong realm or an opt-out has only hidden is not new.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -77,8 +88,8 @@ fn party_key(snapshot: &Snapshot, conflict: &Conflict, party: RowOrStack) -> Par
     )
 }
 
-/// Whether the edits change only the declared identity of a row. Its harm then existed before, and a
-/// wrong realm or an opt-out hid it.
+/// Whether the edits change only the declared identity of a row. Its harm then existed before, and
+/// a wrong realm or an opt-out hid it.
 fn is_revealed(before: &Snapshot, after: &Snapshot, at: RowRef) -> bool {
     let (stack, new) = (before.stack(at), after.row(at));
     let old = match stack.record(at.row) {
