@@ -4,7 +4,12 @@
 //! rules ─► run ─► review ─► problems
 //! ```
 //!
-//! The rules build on `model`, `fixes`, `remedies` and `evidence`. Each folder uses only those before it.
+//! The rules build on `model`, `fixes`, `remedies` and `evidence`. Each folder uses only those
+//! before it.
+//!
+//! For example, a new `cidr_block` replaces a VPC and its subnets, which other stacks read. `rules`
+//! has the check for that, and `run` collects its findings. `review` decides whether they are new,
+//! and `problems` joins them into one message at the edited line.
 
 mod evidence;
 mod fixes;

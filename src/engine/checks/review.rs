@@ -1,4 +1,15 @@
-//! Is a finding new, or does the base have it too? One review serves `check --since` and the editors.
+//! Decides whether a finding is new, or whether the base has it too. The base is an older revision,
+//! such as `origin/main`. One review serves `check --since` and the editors.
+//!
+//! ```hcl
+//! # The base has this duplicate of another stack's bucket too, so that finding is old.
+//! resource "aws_s3_bucket" "logs" { bucket = "acme-logs" }
+//!
+//! # The branch renames the queue "jobs", which another stack reads. That finding is new.
+//! resource "aws_sqs_queue" "jobs" { name = "tasks" }
+//! ```
+//!
+//! The base counts as applied, so the review also finds harm in stacks without a state.
 
 pub(crate) mod assumptions;
 pub(crate) mod baseline;
@@ -42,14 +53,15 @@ pub struct Reviewer<'a> {
     pub files: &'a FileVersions,
     /// The further files that may differ, but whose other version only a filter of git can restore.
     pub filtered: &'a BTreeSet<PathBuf>,
-    /// The findings of the files as the user has them. The workspace can have their merge with the tip.
+    /// The findings of the files as the user has them. The workspace can have their merge with the
+    /// tip.
     pub checkout: &'a FindingsByFile,
 }
 
 /// The findings of a workspace whose older revision counts as applied.
 pub struct Review {
-    /// The workspace with its assumptions. The findings refer to it, but it must never be asked which
-    /// stacks have a state.
+    /// The workspace with its assumptions. The findings refer to it, but it must never be asked
+    /// which stacks have a state.
     pub snapshot: Snapshot,
     pub findings: Vec<ReviewedFinding>,
     pub gaps: Vec<ComparisonGap>,
@@ -69,7 +81,8 @@ pub struct ReviewedFinding {
 }
 
 impl Reviewer<'_> {
-    /// `all` are today's findings. `prepare` can change the severity of a finding before it is compared.
+    /// Checks the workspace as if the base was applied, and marks each finding as new or old. `all`
+    /// are today's findings. `prepare` can change the severity of a finding before it is compared.
     pub fn review(
         self,
         all: &Findings,
@@ -151,8 +164,8 @@ impl Reviewer<'_> {
         OlderFindings::new(older, findings)
     }
 
-    /// The older snapshot has today's states, and mostly today's settings. So some of its findings
-    /// come from the change.
+    /// Whether the older revision really had a finding. The older snapshot has today's states, and
+    /// mostly today's settings. So some of its findings come from the change.
     fn is_from_revision(&self, older: &OlderSnapshot, finding: &Finding) -> bool {
         let path = &*finding.location.path;
         if path.ends_with(WORKSPACE_FILE) {
@@ -177,7 +190,8 @@ impl Reviewer<'_> {
     }
 }
 
-/// `is_known` says whether the older revision has an equal finding.
+/// Whether a finding counts as older than the change. `is_known` says whether the older revision
+/// has an equal finding.
 fn is_old(older: &OlderSnapshot, snapshot: &Snapshot, finding: &Finding, is_known: bool) -> bool {
     let was_shared = |conflict| older.was_shared(snapshot, conflict);
     let mut conflict = finding.conflict.iter();

@@ -1,5 +1,5 @@
-//! Which findings does a workspace have? Runs the checks, applies settings and comments, and updates the
-//! result after an edit.
+//! Collects all findings of a workspace: runs the checks, applies `gantrycd.hcl` and the `allow`
+//! comments, and updates the result after an edit.
 
 pub(crate) mod allow;
 mod finding_cache;

@@ -1,7 +1,15 @@
 //! Shows a finding that no edit causes, such as an applied duplicate, in the code of each stack.
 //!
-//! Its resource can be in a module that other stacks call correctly, or only in a state. So each
-//! stack gets a place at its call. Baselines and the formats for programs keep one finding.
+//! ```hcl
+//! # Both dev and prod have this call, so both manage one bucket.
+//! module "logs" {
+//!   source = "../modules/bucket"
+//!   name   = "acme-logs"
+//! }
+//! ```
+//!
+//! The resource can be in a module that other stacks call correctly, or only in a state. So each
+//! stack shows the finding at its call. Baselines and the formats for programs keep one finding.
 
 use std::collections::HashSet;
 
@@ -74,7 +82,8 @@ pub fn locate_claim(snapshot: &Snapshot, row: RowRef) -> Option<Location> {
         .or_else(|| snapshot.state_location(row))
 }
 
-/// `None` if the block of the row is the better location.
+/// Finds the module call, unit or backend block at which a stack shows the finding of a row.
+/// Returns `None` if the block of the row is the better location.
 fn find_call(
     snapshot: &Snapshot,
     conflict: &Conflict,

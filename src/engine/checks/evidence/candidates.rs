@@ -1,6 +1,15 @@
-//! Ranks the places that may be the edit behind a finding.
+//! Ranks the locations that may be the edit behind a finding.
 //!
-//! A state only shows which texts may be the edit. An older revision shows which of them are edited.
+//! ```hcl
+//! locals {
+//!   team = "shop"
+//!   env  = "prod"
+//! }
+//! resource "aws_s3_bucket" "logs" { bucket = "${local.team}-${local.env}" }
+//! ```
+//!
+//! If the bucket gets a new name, the user may have edited a local or the resource. A state only
+//! shows which texts may be the edit. An older revision shows which of them are edited.
 
 use gantrycd_analysis::{Snapshot, locate_edit};
 use gantrycd_base::text::Span;
@@ -12,11 +21,11 @@ use super::places::{Place, Role};
 use crate::model::Finding;
 use crate::model::causes::DeletedBlock;
 
-/// A place that may be the edit.
+/// A location that may be the edit.
 #[derive(Clone)]
 pub(crate) struct Candidate<'a> {
     pub(crate) place: Place<'a>,
-    /// The text to show: one of the [lines](Place::list_lines) of the place.
+    /// The text to show: one of the [lines](Place::list_lines) of the location.
     pub(crate) line: Location,
     pub(crate) key: CauseKey<'a>,
     /// Whether the change since a revision has edited it.
@@ -44,7 +53,7 @@ impl CauseKey<'_> {
 }
 
 impl<'a> Candidate<'a> {
-    /// The edited places of a finding, or else the likely ones. The likeliest comes first.
+    /// Lists the edited locations of a finding, or else the likely ones. The likeliest comes first.
     pub(crate) fn list(snapshot: &Snapshot, finding: &'a Finding) -> Vec<Self> {
         if finding.causes.impact.is_none() && finding.causes.sites.is_empty() {
             // It blames no change.
@@ -91,7 +100,8 @@ impl<'a> Candidate<'a> {
         }
     }
 
-    /// `None` unless the change since a revision has edited the place.
+    /// Returns the candidate at the edited line of a site, or `None` if the change since a revision
+    /// has not edited the site.
     fn at_edit(snapshot: &Snapshot, place: &Place<'a>) -> Option<Self> {
         let line = if place.deleted_block().is_some() {
             place.locate_deletion(snapshot)?
@@ -135,7 +145,8 @@ pub(crate) fn follows_leader(finding: &Finding, causes: &[Place]) -> bool {
             .all(|cause| cause.location != finding.location)
 }
 
-/// Whether the `confirmed` causes explain everything, so that the block of the resource is not to blame.
+/// Whether the `confirmed` causes explain everything, so that the block of the resource is not to
+/// blame.
 pub(crate) fn is_caused_elsewhere<'a>(
     finding: &Finding,
     confirmed: impl Iterator<Item = &'a Place<'a>>,

@@ -1,4 +1,17 @@
 //! Joins a finding and its conflict. Everything that a finding says about harm comes from here.
+//!
+//! In a conflict, some stacks (the causes) harm others (the victims). Both are its parties.
+//!
+//! ```hcl
+//! # app: another stack destroys this queue, and the value of the variable is unknown.
+//! data "aws_sqs_queue" "jobs" {
+//!   count = var.has_worker ? 1 : 0
+//!   name  = "jobs"
+//! }
+//! ```
+//!
+//! `app` may not need the queue any more. Such a doubt lowers an error to a warning, and a note
+//! gives the reason.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -22,8 +35,9 @@ use crate::model::{
 };
 
 impl Finding {
-    /// Completes the finding of a conflict. `parties` have their code at the location of the finding,
-    /// and the texts speak about the first. Call this last, because it adds the last notes.
+    /// Completes the finding of a conflict. `parties` have their code at the location of the
+    /// finding, and the texts speak about the first. Call this last, because it adds the last
+    /// notes.
     pub(crate) fn with_conflict(
         mut self,
         snapshot: &Snapshot,
@@ -47,7 +61,8 @@ impl Finding {
         self
     }
 
-    /// For a finding whose parties harm each other, so that each must name the others.
+    /// Gives each further party its own title. Parties that harm each other need that, because each
+    /// must name the others.
     pub(crate) fn with_site_titles(mut self, title: impl Fn(RowRef) -> Option<String>) -> Self {
         for changing in &mut self.causes.changing_parties {
             if changing.party != self.parties[0] {
@@ -62,7 +77,8 @@ impl Finding {
         self
     }
 
-    /// The finding is an error only if the harm is proven for a victim. Notes give the reasons.
+    /// Limits the severity by the doubts of the victims. The finding is an error only if the harm
+    /// is proven for a victim. Notes give the reasons.
     fn with_doubts(mut self, snapshot: &Snapshot, conflict: &Conflict) -> Self {
         if conflict.victims.iter().all(|victim| victim.doubt.is_none()) {
             return self;
@@ -106,7 +122,7 @@ impl Finding {
             .with_notes_for(Audience::Messages, needless.into_iter().take(MAX_NOTES))
     }
 
-    /// A finding is no error if only a replacement from the table of a provider leads to it.
+    /// Lowers an error to a warning if only a replacement from the table of a provider leads to it.
     fn with_table_evidence(mut self, snapshot: &Snapshot, conflict: &Conflict) -> Self {
         // Two stacks with one object or one slot have a problem without any replacement.
         let needs_removal = conflict.harm == Some(Harm::Breaks)
@@ -131,7 +147,8 @@ impl Finding {
         self
     }
 
-    /// A finding is no error if it rests on a recorded output that the owner's next apply may change.
+    /// Lowers an error to a warning if it rests on a recorded output that the owner's next apply
+    /// may change.
     fn with_unstable_outputs(mut self, snapshot: &Snapshot, conflict: &Conflict) -> Self {
         if self.severity != Severity::Error {
             return self;
@@ -171,8 +188,9 @@ impl Finding {
         self
     }
 
-    /// A finding that rests on what other repositories have published is no error. If the states
-    /// have the problem already, another repository's pipeline must not fail this one.
+    /// Adds the parties in other repositories, and limits the severity. A finding that rests on
+    /// what other repositories have published is no error. If the states have the problem already,
+    /// another repository's pipeline must not fail this one.
     fn with_parties_elsewhere(mut self, snapshot: &Snapshot, conflict: &Conflict) -> Self {
         if snapshot.claims_elsewhere().is_none() {
             return self;
@@ -278,7 +296,8 @@ fn describe_doubt(snapshot: &Snapshot, victim: &Victim, cause: StackId) -> Optio
     })
 }
 
-/// `None` for a stack without a directory, which has its own note.
+/// Says why a use may do no harm. Returns `None` for a stack without a directory, which has its own
+/// note.
 fn describe_weak_use(weak: WeakUse, stack: StackId) -> Option<String> {
     Some(match weak {
         WeakUse::Permission => {
@@ -333,6 +352,7 @@ fn describe_weak_use(weak: WeakUse, stack: StackId) -> Option<String> {
     })
 }
 
+/// Says where a row of another repository comes from:
 /// `live/a in github.com/acme/a was published 3 days ago (ask #team): <https://…>`
 fn describe_source(row: &IndexRow) -> FindingNote {
     let age = format_age(published_age(row));

@@ -1,4 +1,13 @@
 //! Finds the change behind a finding, and the words for it.
+//!
+//! ```hcl
+//! # The new range replaces the VPC, and with it the subnet that another stack reads.
+//! resource "aws_vpc" "main" { cidr_block = "10.1.0.0/16" }
+//! resource "aws_subnet" "a" { vpc_id = aws_vpc.main.id }
+//! ```
+//!
+//! The impact of the finding has the verb "replace" and the noun "subnet". It also names the VPC as
+//! the leader: the first object in the chain of removals.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowRef};
@@ -86,8 +95,8 @@ impl NamedChange {
     }
 }
 
-/// The deleted block of the stack that is to blame. The readers of an output and the new stack of a move
-/// have it too.
+/// The deleted block of the stack that is to blame. The readers of an output and the new stack of a
+/// move have it too.
 pub(super) fn find_deleted_block(snapshot: &Snapshot, finding: &Finding) -> Option<DeletedBlock> {
     if let Some(impact) = &finding.causes.impact {
         return impact.first().deleted.clone();

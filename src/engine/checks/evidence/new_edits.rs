@@ -1,4 +1,16 @@
 //! Finds the edit that adds a problem which no cause site explains, such as a default tag.
+//!
+//! ```hcl
+//! provider "aws" {
+//!   default_tags {
+//!     tags = { Tier = "core" } # It was "shared", and another stack finds the VPC by that tag.
+//!   }
+//! }
+//! resource "aws_vpc" "main" { cidr_block = "10.0.0.0/16" }
+//! ```
+//!
+//! The finding is at the VPC, and no reference leads from there to the tag. So the search looks at
+//! the edits of the stack since the older revision, and blames the only one that fits.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -11,8 +23,8 @@ use super::places::{Place, Role};
 use super::sides::FindingGroup;
 use crate::model::{Finding, codes};
 
-/// The edits that may have added a new problem, as places of one of its sides. Empty if a side is at an
-/// edit already.
+/// Finds the edits that may have added a new problem, as locations of one of its sides. The list is
+/// empty if a side is at an edit already.
 pub(crate) fn find_edits<'a>(snapshot: &Snapshot, sides: &FindingGroup<'a>) -> Vec<Place<'a>> {
     if sides.findings().any(|side| is_at_edit(snapshot, side)) {
         return Vec::new();
@@ -54,7 +66,8 @@ fn list_edited_parties(snapshot: &Snapshot, finding: &Finding) -> Vec<Location> 
         .collect()
 }
 
-/// The edits in the stacks of a finding. Empty if they have several that may be to blame.
+/// The edits in the stacks of a finding. The list is empty if they have several that may be to
+/// blame.
 fn find_own_edits(snapshot: &Snapshot, finding: &Finding) -> Vec<Location> {
     let stacks = BTreeSet::from_iter(finding.responsible_stacks());
     let is_used = |path: &Path| {

@@ -1,5 +1,8 @@
 //! Extends a finding that depends on a stored state which may be outdated. The added text names the
 //! command to run.
+//!
+//! For example, `shop` seems to destroy a table of `orders`, but its state was fetched first. It
+//! may have given up the table since then, so the help advises a new fetch.
 
 use std::collections::BTreeSet;
 

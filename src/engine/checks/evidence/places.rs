@@ -1,4 +1,5 @@
-//! The places of a finding: the texts at which it can be shown, and at which a comment accepts it.
+//! The locations of a finding: the texts at which it can be shown, and at which a comment accepts
+//! it.
 //!
 //! ```hcl
 //! locals {
@@ -23,13 +24,13 @@ pub struct Place<'a> {
     pub(crate) role: Role<'a>,
 }
 
-/// The relation of a place to its finding.
+/// The relation of a location to its finding.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Role<'a> {
     Own,
     Cause(&'a CauseSite),
     Call(&'a CallSite),
-    /// The edit that has added the finding, if no other place is edited.
+    /// The edit that has added the finding, if no other location is edited.
     Edit,
 }
 
@@ -66,7 +67,7 @@ impl<'a> Place<'a> {
         matches!(self.role, Role::Own)
     }
 
-    /// The party about which the text of this place speaks.
+    /// The party about which the text of this location speaks.
     pub fn party(&self) -> Option<RowOrStack> {
         match self.role {
             Role::Cause(site) => Some(site.party),
@@ -75,7 +76,7 @@ impl<'a> Place<'a> {
         }
     }
 
-    /// All parties for which the place stands.
+    /// All parties for which the location stands.
     pub(crate) fn parties(&self) -> Vec<RowOrStack> {
         match self.role {
             Role::Cause(_) | Role::Call(_) => self.party().into_iter().collect(),
@@ -103,7 +104,7 @@ impl<'a> Place<'a> {
         }
     }
 
-    /// The words of the finding for a reader of this place.
+    /// The words of the finding for a reader of this location.
     pub fn text(&self) -> Text {
         let own = &self.finding.text;
         let title = match self.role {
@@ -149,7 +150,7 @@ impl<'a> Place<'a> {
         related
     }
 
-    /// Whether the place stands for the block with which the harm starts.
+    /// Whether the location stands for the block with which the harm starts.
     fn is_changing_block(&self) -> bool {
         let impact = self.finding.causes.impact.as_ref();
         self.is_own()
@@ -175,13 +176,13 @@ impl<'a> Place<'a> {
         self.is_changing_block().then_some(block)
     }
 
-    /// The line at which the change has deleted that block.
+    /// Finds the line at which the change has deleted the block for which this location stands.
     pub(crate) fn locate_deletion(&self, snapshot: &Snapshot) -> Option<Location> {
         let block = self.deleted_block()?;
         locate_deletion(snapshot, &block.directory, &block.header)
     }
 
-    /// The edits in the block that starts at the place.
+    /// The edits in the block that starts at the location.
     pub(crate) fn list_edits(&self, snapshot: &Snapshot) -> Vec<Location> {
         let Location { path, span } = &self.location;
         let block = snapshot
@@ -195,7 +196,7 @@ impl<'a> Place<'a> {
         edits
     }
 
-    /// Each text to which a report or an editor can narrow the place.
+    /// Lists each text to which a report or an editor can narrow the location.
     pub(crate) fn list_lines(&self, snapshot: &Snapshot) -> Vec<Location> {
         let mut lines = self.list_edits(snapshot);
         lines.push(self.location.clone());

@@ -1,4 +1,7 @@
 //! Groups the findings that show one conflict from several sides.
+//!
+//! If `dev` and `prod` both have `bucket = "acme-logs"`, each block gets a finding. A report shows
+//! the two as one group.
 
 use std::collections::{BTreeSet, HashMap};
 use std::hash::Hash;
@@ -161,7 +164,8 @@ pub(crate) enum OutputBlockKey<'a> {
     InStack(StackId, &'a str),
 }
 
-/// The groups have the order of their first findings.
+/// Groups findings by a key, and makes the worst of each group its main finding. The groups have
+/// the order of their first findings.
 fn group_by<'a, Key: Eq + Hash>(
     findings: impl IntoIterator<Item = &'a Finding>,
     key: impl Fn(&'a Finding) -> Option<Key>,

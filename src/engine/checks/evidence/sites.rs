@@ -1,7 +1,16 @@
 //! Finds the texts that may cause a finding: a module call, a variable file, an input of a unit, a
 //! local, or the block of a resource that others follow.
 //!
-//! The finding itself stays at its resource, where baselines and the formats for programs expect it.
+//! ```hcl
+//! # prod.tfvars: this line is the cause site.
+//! bucket_name = "acme-audit"
+//!
+//! # main.tf: the apply replaces the bucket "acme-logs", which another stack reads.
+//! resource "aws_s3_bucket" "logs" { bucket = var.bucket_name }
+//! ```
+//!
+//! The finding itself stays at its resource, where baselines and the formats for programs expect
+//! it.
 
 use std::sync::Arc;
 
@@ -21,7 +30,8 @@ use crate::model::{Finding, RelatedLocation, Severity};
 /// If more resources than this have one problem, their common block is the cause.
 const MAX_PARTIES: usize = 8;
 
-/// Prepares [`add_cause_sites`], which then plans no stack without a change.
+/// Records the parties whose change may cause a finding, so that [`add_cause_sites`] plans no stack
+/// without a change.
 pub(crate) fn add_changing_parties(
     snapshot: &Snapshot,
     finding: &mut Finding,
@@ -169,7 +179,8 @@ pub(crate) fn add_known_site(finding: &mut Finding, location: Location, likeliho
     });
 }
 
-/// Unless a value is confirmed, the user may have edited the first resource of a chain.
+/// Adds the block of the first resource in a chain of removals as a source. Unless a value is
+/// confirmed, the user may have edited that block.
 fn add_leader_block(sources: &mut Vec<ChangeSource>, location: Location) {
     let position = sources.partition_point(|it| it.likelihood != Likelihood::Unlikely);
     let likelihood = match sources[..position].first().map(|it| it.likelihood) {

@@ -1,4 +1,7 @@
 //! Adds the age of old stored states to the findings that depend on them.
+//!
+//! With `states.max_age_days` set to 7, a finding can get the note "the stored state of live/shop
+//! is 12 days old".
 
 use std::collections::BTreeSet;
 use std::time::{Duration, SystemTime};

@@ -1,7 +1,10 @@
 //! The problems that an editor shows: those of the review, or without a base those of `check`.
 //!
-//! A review takes longer than a key press. Until the next one arrives, a changed file gets the findings of
-//! its own stack from the latest check, and keeps those between stacks.
+//! A review takes longer than a key press. Until the next one arrives, a changed file gets the
+//! findings of its own stack from the latest check, and keeps those between stacks.
+//!
+//! So a misspelt tag is underlined at once, while the warning about a replaced VPC can stay until
+//! the next review.
 
 use std::collections::{BTreeSet, HashSet};
 use std::path::Path;
@@ -80,7 +83,8 @@ impl EditorProblems {
         if review.is_current_for(path, &self.snapshot, &self.findings) {
             return vec![self.list_reviewed(review, path, |_| true)];
         }
-        // A finding with another harm has ended too, as a plain duplicate does if its block is deleted.
+        // A finding with another harm has ended too, as a plain duplicate does if its block is
+        // deleted.
         let current: HashSet<_> = self
             .findings
             .list(path)

@@ -1,4 +1,7 @@
 //! Sorts the findings of a review into the files of an editor.
+//!
+//! If `prod.tfvars` renames a bucket of `main.tf`, both files list the finding. An editor shows the
+//! new findings, and the old ones that `check` also has without a base.
 
 use gantrycd_identity::ProviderRules;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
@@ -86,7 +89,7 @@ impl EditorReview {
         }
     }
 
-    /// The findings with a place in a file.
+    /// The findings with a location in a file.
     pub(super) fn list(&self, path: &Path) -> &[Arc<Entry>] {
         self.by_file.get(path).map_or(&[], Vec::as_slice)
     }
@@ -136,7 +139,7 @@ impl EditorReview {
 }
 
 impl Entry {
-    /// The files with its places, under each name by which an editor can have opened them.
+    /// The files with its locations, under each name by which an editor can have opened them.
     fn list_files<'a>(&'a self, snapshot: &'a Snapshot) -> BTreeSet<&'a Arc<Path>> {
         let Finding {
             location, parties, ..
@@ -189,7 +192,8 @@ fn is_other_side(finding: &Finding, other: &Finding) -> bool {
         || finding.conflict.is_some() && other.conflict == finding.conflict && !finding.is_cause()
 }
 
-/// A pipeline must not fail on a guess. But a warning in an editor stops nothing, and a fetch decides it.
+/// Adapts a finding that only the review gives, and raises likely harm to a warning. A pipeline
+/// must not fail on a guess. But a warning in an editor stops nothing, and a fetch decides it.
 fn fit_to_editor(snapshot: &Snapshot, reviewed: ReviewedFinding) -> Finding {
     let mut finding = reviewed.finding;
     if reviewed.is_proven {
@@ -225,7 +229,8 @@ fn deserves_warning(snapshot: &Snapshot, finding: &Finding) -> bool {
             || rests_on_unscoped_search(snapshot, finding))
 }
 
-/// Whether a data source asks for the type and the name of the object, and only states could prove it.
+/// Whether a data source asks for the type and the name of the object, and only states could prove
+/// it.
 fn is_likely_reader(victim: &Victim) -> bool {
     use Uncertainty::{OtherParent, UnknownScope, UnknownValues};
     (victim.is_read || victim.is_from_read)
@@ -235,6 +240,7 @@ fn is_likely_reader(victim: &Victim) -> bool {
         )
 }
 
+/// Whether a reader with an unknown account has another login than the owner of the object.
 fn logs_in_apart(snapshot: &Snapshot, finding: &Finding, reader: &Victim) -> bool {
     let Some(row) = finding.parties[0].row() else {
         return false;

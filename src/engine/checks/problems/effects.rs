@@ -1,4 +1,7 @@
 //! Says in one sentence for each stack what the findings of one cause do to it.
+//!
+//! For a destroyed VPC, the sentences can be "app has 2 subnets in the VPC" and "dns can no longer
+//! find the VPC".
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -116,7 +119,7 @@ impl<'a> ObjectList<'a> {
         self.0.len()
     }
 
-    /// `5 subnets, 2 security groups and a route table`.
+    /// Counts the objects in words: `5 subnets, 2 security groups and a route table`.
     pub(super) fn describe(&self) -> String {
         self.describe_with(|noun, names| match names.first() {
             _ if names.len() > 1 => count_noun(names.len(), noun),
@@ -125,7 +128,7 @@ impl<'a> ObjectList<'a> {
         })
     }
 
-    /// `the VPC and 2 of the subnets`, for some of `all` objects.
+    /// Describes the objects as a part of `all`: `the VPC and 2 of the subnets`.
     fn describe_among(&self, all: &Self) -> String {
         self.describe_with(|noun, names| {
             let total = all.0.get(noun).map_or(0, BTreeSet::len);
@@ -139,7 +142,7 @@ impl<'a> ObjectList<'a> {
         })
     }
 
-    /// `the VPC`, or `a subnet` if the list has several.
+    /// Names one object: `the VPC`, or `a subnet` if the list has several.
     fn name_one(&self, noun: &str) -> String {
         match self.0.get(noun).map_or(0, BTreeSet::len) {
             1 => format!("the {noun}"),
@@ -241,7 +244,8 @@ impl<'a> StackEffects<'a> {
         stacks.map(|(stack, _)| *stack).collect()
     }
 
-    /// Stacks with equal effects share a sentence. The worst comes first.
+    /// Writes the sentences about the stacks. Stacks with equal effects share a sentence. The worst
+    /// comes first.
     pub(super) fn describe(&self, changed: &ObjectList) -> Vec<String> {
         let mut by_words: BTreeMap<Vec<(Effect, String)>, Vec<StackId>> = BTreeMap::new();
         for (stack, effects) in &self.0 {
@@ -288,7 +292,8 @@ impl<'a> StackEffects<'a> {
     }
 }
 
-/// The clauses have lists with "and", so the last one also gets a comma.
+/// Joins the clauses of a sentence. The clauses have lists with "and", so the last one also gets a
+/// comma.
 fn join_clauses(mut clauses: Vec<String>) -> String {
     if let [_, .., last] = &mut clauses[..] {
         last.insert_str(0, "and ");

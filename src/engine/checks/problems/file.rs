@@ -1,4 +1,13 @@
-//! Groups the marks of one file into problems. Each side of a conflict has its own one.
+//! Groups the marks of one file into problems. A mark is a location that an editor may underline.
+//!
+//! ```hcl
+//! locals { env = "production" } # It was "prod".
+//! resource "aws_sqs_queue" "jobs" { name = "jobs-${local.env}" }
+//! resource "aws_sns_topic" "alerts" { name = "alerts-${local.env}" }
+//! ```
+//!
+//! If other stacks read the queue and the topic, both findings have a mark at the local, and become
+//! one problem. Each side of a conflict has its own problem.
 
 use std::cmp::Reverse;
 use std::collections::HashSet;
@@ -26,12 +35,12 @@ pub struct FileProblems<'a> {
     /// The path in the checkout.
     pub path: Arc<Path>,
     pub problems: Vec<Problem<'a>>,
-    /// All places in the file, also those without a problem.
+    /// All locations in the file, also those without a problem.
     pub places: Vec<Place<'a>>,
 }
 
 impl<'a> FileProblems<'a> {
-    /// `findings` may also have those of other files.
+    /// Builds the problems of a file. `findings` may also have the findings of other files.
     pub fn new(
         snapshot: &'a Snapshot,
         path: &Path,
@@ -44,7 +53,8 @@ impl<'a> FileProblems<'a> {
         )
     }
 
-    /// Each finding comes with the edit at which the review has placed it.
+    /// Builds the problems of a file after a review. Each finding comes with the edit at which the
+    /// review shows it.
     pub(super) fn with_edits(
         snapshot: &'a Snapshot,
         path: &Path,
@@ -81,7 +91,8 @@ impl<'a> FileProblems<'a> {
         }
     }
 
-    /// The span of a location in the checkout. If only the tip has its text, that is the nearest line.
+    /// The span of a location in the checkout. If only the tip has its text, that is the nearest
+    /// line.
     pub fn span_in_checkout(&self, location: &Location) -> Span {
         let location = Location::new(&self.path, location.span);
         self.snapshot
@@ -103,7 +114,8 @@ fn select_in_file<'a>(
     if linked.is_empty() {
         return selected;
     }
-    // If a stack uses the file itself, the file shows only the harm that its edit does through a link.
+    // If a stack uses the file itself, the file shows only the harm that its edit does through a
+    // link.
     let has_own_stack = *real_path == *path && snapshot.links_to_shared_file(&path).is_empty();
     let key = |mark: &Mark| (mark.place.finding.code, mark.place.location.span);
     let mut seen: HashSet<_> = selected.iter().map(key).collect();
@@ -144,7 +156,8 @@ enum ProblemKey<'a> {
 type MarkKind = (&'static str, Option<Severity>);
 
 impl<'a> ProblemKey<'a> {
-    /// `None` for a mark that is a problem of its own.
+    /// Finds the key by which a mark joins others. Returns `None` for a mark that is a problem of
+    /// its own.
     fn find(
         snapshot: &'a Snapshot,
         Mark {
@@ -189,7 +202,7 @@ impl<'a> ProblemKey<'a> {
     }
 }
 
-/// The harm of a block stands at its only edit.
+/// Returns the text to underline. The harm of a block stands at its edit, if it has only one.
 fn narrow(snapshot: &Snapshot, place: &Place) -> Location {
     if (place.finding.is_harmful() || place.finding.listed_victims().is_some())
         && let [edit] = &place.list_edits(snapshot)[..]
@@ -230,7 +243,8 @@ fn join<'a>(snapshot: &Snapshot, mut marks: Vec<&Mark<'a>>) -> Problem<'a> {
     problem
 }
 
-/// The title stands above the next block, which is not to blame. That of an output names it already.
+/// Adds the address of a deleted block to the title, because the title stands above the next block,
+/// which is not to blame. The title for an output names it already.
 fn name_deleted_block(problem: &mut Problem) {
     if problem.location.span.is_empty()
         && let Some(impact) = problem.places[0].impact()

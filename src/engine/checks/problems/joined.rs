@@ -1,4 +1,7 @@
 //! Joins the words of findings that say the same about several resources or stacks.
+//!
+//! If three stacks have the same finding at one block of a module, the user reads one title that
+//! ends with "(likewise in 2 more stacks)".
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -7,7 +10,7 @@ use gantrycd_base::text::{count_noun, join_names};
 use crate::evidence::places::Place;
 use crate::model::{Audience, MAX_NOTES, RelatedLocation, Text, limit_related};
 
-/// The text of the first place, with the stacks, the locations and the doubts of the others.
+/// The text of the first site, with the stacks, the locations and the doubts of the others.
 pub(super) fn join_texts(places: &[Place]) -> Text {
     let first = &places[0];
     let others = &places[1..];

@@ -1,6 +1,14 @@
-//! Chooses the places of a finding that an editor underlines.
+//! Chooses the marks of a finding: the locations that an editor underlines.
 //!
-//! With a base, these are its edits. Otherwise it marks each likely cause.
+//! ```hcl
+//! module "jobs" {
+//!   source = "../modules/queue"
+//!   name   = "tasks" # The mark is here: the state has "jobs", which another stack reads.
+//! }
+//! ```
+//!
+//! With a base (an older revision), the marks are the edits. Otherwise each likely cause gets one,
+//! and the resource in the module keeps a hint, because the user may have edited the module.
 
 use std::collections::HashSet;
 
@@ -15,13 +23,13 @@ use crate::evidence::places::{Place, Role};
 use crate::model::{Check, Finding, Severity};
 use crate::run::allow::is_accepted_for;
 
-/// A place in an editor.
+/// A location in an editor.
 #[derive(Clone)]
 pub(super) struct Mark<'a> {
     pub(super) place: Place<'a>,
-    /// `None` if other places say everything. The place then only offers the fixes.
+    /// `None` if other locations say everything. The location then only offers the fixes.
     pub(super) severity: Option<Severity>,
-    /// Whether it is the likeliest place of its party. Totals count only that one.
+    /// Whether it is the likeliest location of its party. Totals count only that one.
     pub(super) is_counted: bool,
 }
 
@@ -56,7 +64,8 @@ pub(super) fn list_marks<'a>(
         if suspects.replace_block(snapshot) || has_only_calls(finding) {
             block.severity = None;
         } else if suspects.explain_all() || is_shown_at_calls(finding) {
-            // Without the history, an edit of the module cannot be ruled out. So a hint stays there.
+            // Without the history, an edit of the module cannot be ruled out. So a hint stays
+            // there.
             block.severity = Some(Severity::Hint);
         }
     }
@@ -129,7 +138,8 @@ impl<'a> Suspects<'a> {
         }
     }
 
-    /// Leaves out the location of the finding. For an installed module, that is the call already.
+    /// Lists the causes, except one at the location of the finding. For an installed module, that
+    /// location is the call already.
     fn distant(&self) -> impl Iterator<Item = &Place<'a>> {
         self.causes
             .iter()

@@ -1,4 +1,7 @@
-//! A problem: its findings, their places, and one text for all of them.
+//! A problem: its findings, their locations, and one text for all of them.
+//!
+//! A new `cidr_block` can give one finding for the VPC and one for each subnet. The user reads one
+//! problem, at that line.
 
 use std::collections::BTreeSet;
 
@@ -32,12 +35,12 @@ pub struct Problem<'a> {
 }
 
 impl<'a> Problem<'a> {
-    /// One part of a problem, in the words of its check.
+    /// Shows one part of a problem alone, in the words of its check.
     pub fn for_part(part: FindingGroup<'a>) -> Self {
         Self::at(Place::own(part.main), vec![part])
     }
 
-    /// One finding at one of its places.
+    /// Shows one finding at one of its locations.
     pub fn for_place(place: Place<'a>) -> Self {
         let part = FindingGroup::alone(place.finding);
         Self::at(place, vec![part])
@@ -55,7 +58,8 @@ impl<'a> Problem<'a> {
         }
     }
 
-    /// Joins the places of one cause. `comment_target` says what an `allow` comment would stand above.
+    /// Joins the locations of one cause. `comment_target` says what an `allow` comment would stand
+    /// above.
     pub(super) fn for_cause(
         mut places: Vec<Place<'a>>,
         parts: Vec<FindingGroup<'a>>,
@@ -117,7 +121,8 @@ impl<'a> Problem<'a> {
         )
     }
 
-    /// In a file that several stacks use, the title must say whose apply it means.
+    /// Starts the title with the name of the stack if several stacks use the file, so that it says
+    /// whose apply it means.
     pub(super) fn name_stack(&mut self, snapshot: &Snapshot) {
         let place = &self.places[0];
         if !self.is_summary()
@@ -165,7 +170,8 @@ pub(super) fn take_users_of_moves<'a>(findings: &mut Vec<&'a Finding>) -> Vec<&'
         .collect()
 }
 
-/// Two new resources in one slot each get a finding. At the edit of one, both say the same.
+/// Whether the finding at an edit only repeats the finding of the edited resource. Two new
+/// resources in one slot each get a finding. At the edit of one, both say the same.
 fn repeats(place: &Place, own: &Place) -> bool {
     let harms = |cause: &Place, victim: &Place| {
         cause

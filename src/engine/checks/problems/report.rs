@@ -1,4 +1,8 @@
-//! The problems of a report. It shows each finding once, at the cause that explains the most findings.
+//! The problems of a report. It shows each finding once, at the cause that explains the most
+//! findings.
+//!
+//! If one line of `prod.tfvars` renames five queues that other stacks read, `check` prints one
+//! problem at that line.
 
 use std::cmp::Reverse;
 use std::collections::HashMap;
@@ -18,7 +22,7 @@ use crate::evidence::sides::{FindingGroup, group_by_key};
 use crate::model::Finding;
 use crate::review::edits::place_at_edits;
 
-/// Chooses the places of a report.
+/// Chooses the locations of a report.
 pub struct ReportProblems<'a> {
     snapshot: &'a Snapshot,
     findings: &'a [Finding],
@@ -36,7 +40,7 @@ fn id(finding: &Finding) -> FindingId {
 }
 
 impl<'a> ReportProblems<'a> {
-    /// With a revision, `findings` must be the new ones.
+    /// Chooses the cause of each finding. With a revision, `findings` must be the new ones.
     pub fn new(snapshot: &'a Snapshot, findings: &'a [Finding]) -> Self {
         let mut edits = HashMap::new();
         if snapshot.revision.is_some() {
@@ -75,7 +79,8 @@ impl<'a> ReportProblems<'a> {
         problems
     }
 
-    /// The place of a finding in a format that lists findings: the edited line, or else its cause.
+    /// The location of a finding in a format that lists findings: the edited line, or else its
+    /// cause.
     pub fn place(&self, finding: &'a Finding) -> Place<'a> {
         match self.causes.get(&id(finding)) {
             Some(cause) if cause.is_edited => Place {
@@ -153,7 +158,7 @@ impl<'a> ReportProblems<'a> {
         }
     }
 
-    /// The calls of a finding, and its block unless they stand for that. Never empty.
+    /// The calls of a finding, and its block unless they stand for that. The list is never empty.
     fn list_callers(&self, finding: &'a Finding) -> Vec<Place<'a>> {
         let mut places = list_calls(self.snapshot, finding);
         if places.is_empty() || !is_shown_at_calls(finding) {

@@ -1,4 +1,14 @@
 //! Tells the findings of one cause in one text: what the edit does, to whom, and what to do.
+//!
+//! For a new `cidr_block`, such a story can have these parts:
+//!
+//! ```text
+//! The next apply replaces a VPC that app needs
+//! this also replaces 2 subnets
+//! help: undo the edit. Then you can add a second VPC and move app to it
+//! ```
+//!
+//! The VPC is the leader, with which the harm starts. The subnets are its followers.
 
 use crate::model::Remedy;
 use crate::remedies::kept_object::KEEP_SHARED_OBJECTS;
@@ -22,7 +32,8 @@ use crate::model::{
 /// A single finding with more victims than this is told as a story too.
 const MAX_LISTED_VICTIMS: usize = 6;
 
-/// The same for the stacks of its victims. A title names no more than these.
+/// A single finding whose victims are in more stacks than this is a story too. A title names no
+/// more stacks than this.
 const MAX_LISTED_STACKS: usize = 3;
 
 /// The findings with one cause, the worst first. Each has an impact.
@@ -45,7 +56,7 @@ pub(super) enum Account {
     },
 }
 
-/// The order in which findings give their words to a problem.
+/// Sorts the locations into the order in which their findings give their words to a problem.
 pub(super) fn sort_worst_first(places: &mut [Place]) {
     places.sort_by_key(|place| {
         let finding = place.finding;
@@ -59,8 +70,8 @@ pub(super) fn sort_worst_first(places: &mut [Place]) {
     });
 }
 
-/// One text for the places of a cause. The first must have an impact. `comment_target` says what an
-/// `allow` comment would stand above.
+/// Writes one text for the locations of a cause. The first must have an impact. `comment_target`
+/// says what an `allow` comment would stand above.
 pub(super) fn tell(places: &[Place], comment_target: &str) -> (Text, Account) {
     let parts: Vec<_> = places
         .iter()

@@ -1,4 +1,15 @@
 //! Limits the findings that rest on the assumption that an older revision was applied.
+//!
+//! ```hcl
+//! # events has no known state. In the older revision, the name was "jobs".
+//! resource "aws_sqs_queue" "jobs" { name = "tasks" }
+//!
+//! # app
+//! data "aws_sqs_queue" "jobs" { name = "jobs" }
+//! ```
+//!
+//! Only the assumed state of `events` says that the queue "jobs" exists. So the finding is at most
+//! a warning, unless the settings give it a severity. A note names the assumption.
 
 use crate::model::Remedy;
 use gantrycd_claims::Victim;
@@ -115,7 +126,7 @@ pub(crate) fn rests_on_unscoped_search(snapshot: &Snapshot, finding: &Finding) -
     !reads.is_empty() && reads.into_iter().all(|read| read.is_some_and(is_guess))
 }
 
-/// One element for each harmed victim.
+/// Lists the read of each harmed victim in its assumed state, or `None` for a victim without one.
 fn list_assumed_reads<'a>(
     snapshot: &'a Snapshot,
     finding: &Finding,

@@ -1,4 +1,7 @@
 //! Baselines: the known findings, so that `check` reports only new ones.
+//!
+//! For example, `check --write-baseline` records that two stacks manage one bucket. A later `check`
+//! with that file hides the duplicate, but reports an edit that destroys the bucket.
 
 mod fingerprint;
 mod older_findings;
@@ -58,6 +61,8 @@ impl Baseline {
         }
     }
 
+    /// Reads a baseline file.
+    ///
     /// # Errors
     /// The file cannot be read, or is not a baseline of a known version.
     pub fn read(path: &Path) -> Result<Self, String> {
@@ -73,6 +78,8 @@ impl Baseline {
         }
     }
 
+    /// Writes the baseline as JSON.
+    ///
     /// # Errors
     /// The file cannot be written. An old baseline then stays as it was.
     pub fn write(&self, path: &Path) -> Result<(), String> {

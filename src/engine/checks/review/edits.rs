@@ -1,7 +1,16 @@
-//! Gives a new problem a place at its edit, if none of its findings has an edited place.
+//! Shows a new problem at its edit, if none of its findings has an edited location.
 //!
-//! A changed default tag can empty the search of another stack. The finding is at a VPC that the user has
-//! not touched. So the problem is shown at the tag, and a comment there accepts it.
+//! ```hcl
+//! provider "aws" {
+//!   default_tags {
+//!     # gantrycd-ls: allow breaks-reader
+//!     tags = { Tier = "core" }
+//!   }
+//! }
+//! ```
+//!
+//! A changed default tag can empty the search of another stack. The finding is at a VPC that the
+//! user has not touched. So the problem is shown at the tag, and a comment there accepts it.
 
 use std::collections::HashSet;
 use std::ptr;
@@ -16,7 +25,8 @@ use crate::model::{Finding, Severity};
 use crate::rules::is_cross_stack;
 use crate::run::allow::is_accepted_for;
 
-/// For each such problem among the `new` findings, its first edit without a comment.
+/// Finds the first edit without an `allow` comment for each `new` problem that has no edited
+/// location.
 pub(crate) fn place_at_edits<'a>(
     snapshot: &'a Snapshot,
     new: impl Iterator<Item = &'a Finding>,

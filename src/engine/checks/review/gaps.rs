@@ -1,4 +1,7 @@
 //! The parts of a change that could not be compared with its base.
+//!
+//! For example, a branch changes the `version` of a module, and the older version is not
+//! downloaded. The resources that the upgrade removes are then unknown, and the review says so.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -17,7 +20,8 @@ pub struct ComparisonGap {
 }
 
 impl ComparisonGap {
-    /// `filtered` are the files that may have changed, and that only a filter of git can restore.
+    /// Lists the gaps of a review. `filtered` are the files that may have changed, and that only a
+    /// filter of git can restore.
     pub(super) fn list(
         older: &OlderSnapshot,
         snapshot: &Snapshot,
@@ -67,7 +71,7 @@ impl ComparisonGap {
     }
 }
 
-/// For each base, the names of those files that a stack of `users` uses.
+/// Names, for each base, those `paths` that a stack of `users` uses.
 fn name_used_files<'a>(
     reviewed: &'a Snapshot,
     users: &Snapshot,

@@ -1,4 +1,16 @@
-//! Relates the findings of a checkout that is behind to those of its merge.
+//! Relates the findings of a checkout that is behind to those of its merge with the tip, the newest
+//! commit of the base's branch.
+//!
+//! ```hcl
+//! # events: the user's branch renames the queue "jobs".
+//! resource "aws_sqs_queue" "jobs" { name = "tasks" }
+//!
+//! # app: only origin/main has this block.
+//! data "aws_sqs_queue" "jobs" { name = "jobs" }
+//! ```
+//!
+//! The user cannot see the reader, so a note says that only the tip has it. A finding that the
+//! merge ends gives the advice to merge.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -16,7 +28,8 @@ use crate::run::Findings;
 use crate::run::allow::is_accepted;
 
 impl Findings {
-    /// See [`Analyzer::analyse_merge`]. The findings belong to the analyzer, and follow it.
+    /// Updates the findings for the merge of the checkout with the tip. See
+    /// [`Analyzer::analyse_merge`]. The findings belong to the analyzer, and follow it.
     pub fn update_for_merge(
         &mut self,
         (workspace, analyzer): (&mut Workspace, &mut Analyzer),
@@ -31,8 +44,8 @@ impl Findings {
 }
 
 impl Reviewer<'_> {
-    /// Says where the findings of a merge need the tip, and advises the merge for each stack whose findings it
-    /// ends. `merged` are the findings of the merge without a base.
+    /// Says where the findings of a merge need the tip, and advises the merge for each stack whose
+    /// findings it ends. `merged` are the findings of the merge without a base.
     pub(super) fn relate_to_checkout(
         &self,
         snapshot: &Snapshot,

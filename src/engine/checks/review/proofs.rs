@@ -1,7 +1,7 @@
 //! Compares the findings of a review with their **proofs**: the findings of `check` without a base.
 //!
-//! The states of `a` and `b` prove that `b` loses its topic. If the base adds `c` as a reader, that is an
-//! assumption. It must not turn the error into a warning.
+//! The states of `a` and `b` prove that `b` loses its topic. If the base adds `c` as a reader, that
+//! is an assumption. It must not turn the error into a warning.
 
 use std::collections::{HashMap, HashSet};
 
@@ -90,8 +90,8 @@ fn extends(snapshot: &Snapshot, finding: &Finding, proof: &Finding) -> bool {
     has_same_subject && !ends_uses_of(finding, proof)
 }
 
-/// Whether a finding shows that all victims of a proof may give up the object. Only the older revision
-/// can show that for a partly unknown argument.
+/// Whether a finding shows that all victims of a proof may give up the object. Only the older
+/// revision can show that for a partly unknown argument.
 fn ends_uses_of(finding: &Finding, proof: &Finding) -> bool {
     let (Some(own), Some(other)) = (&finding.conflict, &proof.conflict) else {
         return false;

@@ -1,8 +1,16 @@
+//! Finds the harm that only seems old, because git has no version of the files that cause it.
+//!
+//! ```hcl
+//! # terraform.tfvars, which git ignores. The state has "jobs", and another stack reads that queue.
+//! queue_name = "tasks"
+//! ```
+//!
 //! Harm is old only if the merge base has the files that cause it. Git has no version of an ignored
 //! `.tfvars` file, or of a stack that the pipeline generates.
 //!
-//! The older revision keeps today's version of such files. Without them, it would seem to have other
-//! names or another backend. So a further analysis leaves them out, and only decides what is old.
+//! The older revision keeps today's version of such files. Without them, it would seem to have
+//! other names or another backend. So a further analysis leaves them out, and only decides what is
+//! old.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -25,7 +33,8 @@ pub struct UnversionedFiles {
 }
 
 impl Reviewer<'_> {
-    /// `all` are today's findings. `retain_unversioned` asks git.
+    /// Finds the unversioned files that the stacks of conflicts use, and analyses the merge base
+    /// without them. `all` are today's findings. `retain_unversioned` asks git.
     pub fn find_unversioned_files<E>(
         &mut self,
         all: &Findings,
@@ -94,7 +103,8 @@ impl UnversionedFiles {
         }
     }
 
-    /// The note for a finding that needs these files. `None` if none of its parties uses one.
+    /// The note for a finding that needs these files. Returns `None` if none of its parties uses
+    /// one.
     fn describe(&self, finding: &Finding) -> Option<String> {
         let files = list_parties(finding).filter_map(|stack| self.by_stack.get(&stack));
         let names = BTreeSet::from_iter(files.flatten().map(|it| self.older.snapshot.relative(it)));

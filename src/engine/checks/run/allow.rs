@@ -1,6 +1,7 @@
 //! Decides whether `gantrycd-ls: allow` comments accept a finding.
 //!
-//! A comment counts at each [`Place`] of the finding, so it works above any line that shows the problem:
+//! A comment counts at each [`Place`] of the finding, so it works above any line that shows the
+//! problem:
 //!
 //! ```hcl
 //! resource "aws_kinesis_stream" "events" {
@@ -35,7 +36,8 @@ pub(crate) fn is_accepted(snapshot: &Snapshot, finding: &Finding) -> bool {
         || is_ignored_at_call(snapshot, finding, &finding.parties)
 }
 
-/// Whether a comment accepts a finding for the party of one place. Other parties may still have it.
+/// Whether a comment accepts a finding for the party of one location. Other parties may still have
+/// it.
 pub(crate) fn is_accepted_for(snapshot: &Snapshot, place: &Place) -> bool {
     let finding = place.finding;
     if finding.is_loss_of_shared_object() {
@@ -174,8 +176,8 @@ fn is_allowed_at(snapshot: &Snapshot, finding: &Finding, line: &Location) -> boo
     if !is_deletion {
         return codes.iter().any(|code| file.allows(code, line.span.start));
     }
-    // Another block takes the line of a deleted one. Its old comment must not accept the deletion, unless it
-    // is the same block with a new label.
+    // Another block takes the line of a deleted one. Its old comment must not accept the deletion,
+    // unless it is the same block with a new label.
     list_comments_beside(snapshot, codes, line)
         .iter()
         .any(|comment| {
@@ -230,7 +232,8 @@ fn is_new(snapshot: &Snapshot, text: &Location) -> bool {
     snapshot.is_typed(text) || locate_edit(snapshot, text).is_some()
 }
 
-/// The codes with which a comment can name a finding. The owner's apply changes the code of some harm.
+/// The codes with which a comment can name a finding. The owner's apply changes the code of some
+/// harm.
 fn list_codes(finding: &Finding, is_deletion: bool) -> &[&'static str] {
     match finding.conflict.as_ref().map(|it| &it.subject) {
         Some(ConflictSubject::Output(_)) if is_deletion => {

@@ -1,5 +1,7 @@
 //! Takes the findings of single stacks from the cache, so that these stacks need no plan.
 //!
+//! After an edit of `live/shop/main.tf`, the next `check` reuses the findings of `live/orders`.
+//!
 //! Settings, `allow` comments and the clock apply afterwards.
 
 use std::collections::BTreeMap;
@@ -15,13 +17,13 @@ use crate::model::{Check, StackFindings};
 #[derive(Clone)]
 pub(super) struct FindingCache {
     cache: Arc<Cache>,
-    /// The enabled checks, the symbolic links, and the files that git ignores. No fix edits those, and
-    /// the help of a finding can depend on its fix.
+    /// The enabled checks, the symbolic links, and the files that git ignores. No fix edits those,
+    /// and the help of a finding can depend on its fix.
     workspace: Digest,
 }
 
 impl FindingCache {
-    /// `None` if no finding can be cached.
+    /// Opens the cache for the enabled checks. Returns `None` if no finding can be cached.
     pub(super) fn new(snapshot: &Snapshot, checks: &[&Check]) -> Option<Self> {
         let cache = snapshot.cache.clone()?;
         let codes = Vec::from_iter(checks.iter().map(|check| check.code));

@@ -2,6 +2,9 @@
 //!
 //! When a file, a stack or a shared object is checked again, its new findings replace the old
 //! ones.
+//!
+//! For example, a new name for a new bucket in one stack also removes its duplicate from the file
+//! of the other stack.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -31,7 +34,7 @@ pub(super) enum FindingSource {
     Workspace,
 }
 
-/// For each file, the findings with a place in it, sorted by their locations. Cheap to clone.
+/// For each file, the findings with a location in it, sorted by their locations. Cheap to clone.
 #[derive(Clone, Default)]
 pub struct FindingsByFile(OrdMap<Arc<Path>, Arc<[Arc<Finding>]>>);
 
@@ -53,7 +56,7 @@ impl FindingsByFile {
             .filter(move |finding| *finding.location.path == *path)
     }
 
-    /// The same, and the findings of other files that this one may cause.
+    /// The findings of one file, and the findings of other files that this one may cause.
     pub fn list(&self, path: &Path) -> &[Arc<Finding>] {
         self.0.get(path).map_or(&[], |it| it)
     }
@@ -77,7 +80,7 @@ impl FindingsByFile {
     }
 }
 
-/// The files that have a place of a finding.
+/// The files that have a location of a finding.
 pub(crate) fn list_files(finding: &Finding) -> BTreeSet<&Arc<Path>> {
     finding
         .causes
@@ -233,7 +236,8 @@ impl FindingStore {
             .flat_map(|it| it.keys().map(Arc::as_ref))
     }
 
-    /// Notes the edit of a file. It can change comments, and decide at which place a finding is shown.
+    /// Notes the edit of a file. It can change comments, and decide at which location a finding is
+    /// shown.
     pub(super) fn mark_edited(&mut self, path: &Arc<Path>) {
         self.uncommitted_files.insert(path.clone());
         let files = self

@@ -2,6 +2,9 @@
 //!
 //! An edit causes only these to be checked again: changed files, stacks that were analysed again,
 //! and the objects and states that they share. The result is the same as that of a full run.
+//!
+//! For example, a key press in `bucket = "acme-logs"` checks that file and its stacks at once. The
+//! search for another stack with the new name waits until the user pauses.
 
 use std::cell::LazyCell;
 use std::collections::{BTreeSet, HashSet};
@@ -92,7 +95,8 @@ impl Findings {
         findings
     }
 
-    /// Checks some files, and each stack alone. Leaves out the findings that further stacks could change.
+    /// Checks some files, and each stack alone. Leaves out the findings that further stacks could
+    /// change.
     pub fn without_comparison(
         snapshot: &Snapshot,
         files: impl IntoIterator<Item = Arc<Path>>,
@@ -191,7 +195,8 @@ impl Findings {
         self.snapshot = snapshot.clone();
     }
 
-    /// The help for a destroyed object depends on which of two states was fetched first.
+    /// Checks destroyed objects again after a fetch, because their help depends on which of two
+    /// states was fetched first.
     fn update_former_owners(&mut self, snapshot: &Snapshot) {
         let has_other_owner = |finding: &Arc<Finding>| {
             find_former_owner(&self.snapshot, finding).is_some()
@@ -209,8 +214,8 @@ impl Findings {
         self.check_shared(snapshot, Vec::from_iter(keys));
     }
 
-    /// Updates the findings between stacks that an edited file shows. A finding that needs many stacks
-    /// only moves with the text. So a key press costs the same in any workspace.
+    /// Updates the findings between stacks that an edited file shows. A finding that needs many
+    /// stacks only moves with the text. So a key press costs the same in any workspace.
     fn update_edited_files(&mut self, snapshot: &Snapshot, diff: &SnapshotDiff) {
         let sources = diff.files.iter().flat_map(|it| self.store.sources(it));
         let sources: HashSet<_> = sources.cloned().collect();
@@ -429,6 +434,8 @@ impl Findings {
         self.apply_settings(snapshot, findings.collect())
     }
 
+    /// Drops the findings that the settings turn off. Gives the others their severity, the notes
+    /// about their states, and their cause sites.
     pub(crate) fn apply_settings(
         &self,
         snapshot: &Snapshot,
@@ -458,7 +465,8 @@ impl Findings {
     }
 }
 
-/// The same finding after an edit of a file. `None` if the edit changed the text of its location.
+/// Moves the locations of a finding with an edit of a file. Returns `None` if the edit changed the
+/// text of its location.
 fn follow_edit(finding: &Finding, path: &Path, change: TextChange) -> Option<Finding> {
     let follow = |location: &mut Location| {
         if *location.path == *path {
@@ -509,7 +517,8 @@ fn find_text_edit(
         .then(|| (path.clone(), TextChange::new(before, after)))
 }
 
-/// Text in a Terragrunt file counts only if it reaches a unit. No apply reads a test file.
+/// Whether a file is also checked without its stacks. Text in a Terragrunt file counts only if it
+/// reaches a unit. No apply reads a test file.
 fn is_checked_alone(snapshot: &Snapshot, path: &Path) -> bool {
     !is_skipped(snapshot, path)
         && !snapshot.is_terragrunt_file(path)

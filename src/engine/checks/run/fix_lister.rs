@@ -1,7 +1,9 @@
 //! Computes the fixes of many findings.
 //!
-//! Many findings can have one fix that concerns them all: the instances of a block, the resources of a
-//! file, or the readers of an output. Such a fix is computed once.
+//! Many findings can have one fix that concerns them all: the instances of a block, the resources
+//! of a file, or the readers of an output. Such a fix is computed once.
+//!
+//! For example, a block with `for_each` can have 50 duplicates, but needs only one ignore comment.
 
 use crate::remedies;
 use std::collections::{BTreeSet, HashMap, HashSet};
@@ -21,9 +23,9 @@ use crate::fixes::trial::{Trial, needs_no_plan, try_fix};
 use crate::model::{Check, Edit, Finding, Fix, FixData, Severity};
 use crate::rules::tags::declaration_does_not_reach;
 
-/// The number of fixes for which a report plans stacks: for one file with their findings or edits, and
-/// in all. Without these limits, its time would grow with the square of the size of a stack, or of the
-/// number of stacks.
+/// The number of fixes for which a report plans stacks: for one file with their findings or edits,
+/// and in all. Without these limits, its time would grow with the square of the size of a stack, or
+/// of the number of stacks.
 const MAX_TRIALS_PER_FILE: usize = 32;
 const MAX_TRIALS: usize = 256;
 
@@ -59,7 +61,7 @@ impl<'a> FixLister<'a> {
         }
     }
 
-    /// Also lists the fixes that cover all these findings of one file.
+    /// Creates a lister that also lists the fixes which cover all these findings of one file.
     pub fn for_file<'f>(
         snapshot: &'a Snapshot,
         findings: impl Iterator<Item = &'f Finding>,
@@ -73,14 +75,15 @@ impl<'a> FixLister<'a> {
         }
     }
 
-    /// Like [`Finding::fixes`], but without large fixes that an earlier finding had.
+    /// Lists the fixes of a finding. Unlike [`Finding::fixes`], it leaves out large fixes that an
+    /// earlier finding had.
     pub fn fixes(&mut self, finding: &Finding) -> Vec<Fix> {
         let mut fixes = self.untried_fixes(finding);
         fixes.retain(|fix| self.trial.passes(fix));
         fixes
     }
 
-    /// The fixes that an editor offers at one place of a finding.
+    /// The fixes that an editor offers at one location of a finding.
     pub fn fixes_at(&mut self, place: &Place) -> Vec<Fix> {
         let snapshot = self.snapshot;
         let finding = place.finding;
@@ -116,7 +119,8 @@ impl<'a> FixLister<'a> {
         fixes.find(|fix| fix.is_safe && self.trial.passes(fix))
     }
 
-    /// The same, as an edit of the file with the place.
+    /// Returns the first fix that can be applied without asking. It edits a linked file under the
+    /// name that the location has.
     pub fn safe_fix_at(&mut self, place: &Place) -> Option<Fix> {
         let mut fix = self.safe_fix(place.finding)?;
         redirect_edits(
@@ -218,7 +222,7 @@ fn list_untried(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
         .collect()
 }
 
-/// The fix as a user gets it. `None` if a tool would overwrite its edits.
+/// The fix as a user gets it. Returns `None` if a tool would overwrite its edits.
 fn finish(snapshot: &Snapshot, fix: Fix) -> Option<Fix> {
     let fix = into_written(snapshot, fix)?;
     fix.is_lasting(snapshot)
@@ -269,7 +273,7 @@ pub fn list_fixes(snapshot: &Snapshot, findings: &[Finding]) -> ListedFixes {
 /// The fixes of one finding. Each says whether it passes the trial without a plan.
 type MarkedFixes = Vec<(Fix, bool)>;
 
-/// The findings must have one file.
+/// Lists the fixes of findings before their trials. All findings must be in one file.
 fn list_in_file(snapshot: &Snapshot, findings: &[Finding]) -> Vec<MarkedFixes> {
     let path = &findings[0].location.path;
     // The fixes would otherwise leave a third of all rows unpacked.

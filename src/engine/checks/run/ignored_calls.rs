@@ -1,5 +1,14 @@
 //! The ignore comment at the call of a downloaded module, whose blocks the user cannot edit.
 //!
+//! ```hcl
+//! # Another stack manages the queue "jobs" too. The comment hides that in both stacks.
+//! # gantrycd:resource-identity: ignore=true
+//! module "jobs" {
+//!   source = "terraform-aws-modules/sqs/aws"
+//!   name   = "jobs"
+//! }
+//! ```
+//!
 //! gantrycd reads the comment only at a resource. So at a call it changes no identity and no
 //! dependency. It hides the duplicates of the module's resources, but never a removal.
 

@@ -1,7 +1,15 @@
 //! Gives the help of an unfinished move to the other findings about its objects.
 //!
-//! A table moves from `a` to `b`, and `c` reads it. The reader only suffers because the move destroys the
-//! table. So the user must finish the move, and not undo it.
+//! ```hcl
+//! # orders: the user has cut this block from shop, whose next apply destroys the table.
+//! resource "aws_dynamodb_table" "orders" { name = "orders" }
+//!
+//! # reports
+//! data "aws_dynamodb_table" "orders" { name = "orders" }
+//! ```
+//!
+//! The reader only suffers because the move destroys the table. So the user must finish the move,
+//! and not undo it.
 
 use crate::model::{Finding, codes};
 

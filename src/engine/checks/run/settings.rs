@@ -1,4 +1,7 @@
 //! Applies settings to checks and their findings.
+//!
+//! `gantrycd.hcl` can turn off a check such as `bare-null`, change its severity, or exclude paths
+//! from it. For a finding in a nested repository, the innermost setting counts.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -87,7 +90,9 @@ impl MergedSettings {
     }
 }
 
-/// A window plans with each provider that any of its repositories leaves on.
+/// Whether the nested repository of a finding turns off the provider of its resource. Such a
+/// finding can exist, because an editor window plans with each provider that any of its
+/// repositories leaves on.
 pub(super) fn is_provider_off(snapshot: &Snapshot, finding: &Finding) -> bool {
     let top = snapshot.top_of(&finding.location.path);
     if *top != *snapshot.root
@@ -137,7 +142,7 @@ pub(super) fn apply_severity(settings: &MergedSettings, finding: &mut Finding) {
 }
 
 impl Severity {
-    /// `None` if the check is off.
+    /// Converts the severity of a setting. Returns `None` if the check is off.
     pub fn from_setting(setting: SeveritySetting) -> Option<Severity> {
         match setting {
             SeveritySetting::Off => None,

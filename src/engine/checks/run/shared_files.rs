@@ -1,4 +1,7 @@
 //! Lists the findings of a file once, although stacks use it through symbolic links.
+//!
+//! If `dev/providers.tf` and `prod/providers.tf` link to `shared/providers.tf`, a wrong tag there
+//! gives one finding, in the shared file.
 
 use std::collections::HashMap;
 use std::path::Path;
@@ -45,7 +48,8 @@ pub(super) fn join_links(snapshot: &Snapshot, findings: &mut Vec<Finding>) {
         .sort_by(|a, b| (&a.location.path, a.sort_key()).cmp(&(&b.location.path, b.sort_key())));
 }
 
-/// A folder of shared files is no stack, so checks see only the links. But the user edits the file.
+/// Moves a finding from a link to its target. A folder of shared files is no stack, so checks see
+/// only the links. But the user edits the file.
 fn move_to_shared_file(snapshot: &Snapshot, finding: &mut Finding) {
     let path = &mut finding.location.path;
     if let Some(file) = snapshot.symlinks.get(path)

@@ -1,4 +1,7 @@
 //! The fingerprints that identify findings across commits.
+//!
+//! A finding at `resource "aws_s3_bucket" "logs"` keeps its fingerprint if the user adds lines
+//! above the block. A new label or another file gives another fingerprint.
 
 use std::borrow::Cow;
 use std::collections::HashMap;
@@ -27,7 +30,8 @@ pub fn fingerprints(snapshot: &Snapshot, findings: &[Finding]) -> Vec<String> {
     FingerprintForm::Current.fingerprints(snapshot, findings)
 }
 
-/// A fingerprint that changes with the harm, so that a known duplicate does not hide its destruction.
+/// A fingerprint that changes with the harm, so that a known duplicate does not hide its
+/// destruction.
 pub fn with_harm(fingerprint: &str, finding: &Finding) -> String {
     let harm = finding.harm().map_or("none", Harm::as_str);
     format!("{fingerprint}:{harm}")
@@ -36,7 +40,7 @@ pub fn with_harm(fingerprint: &str, finding: &Finding) -> String {
 impl FingerprintForm {
     pub(super) const ALL: [Self; 3] = [Self::Current, Self::RawLineEnds, Self::OtherCode];
 
-    /// Equal findings are numbered.
+    /// Returns the fingerprint of each finding in this form. Equal findings are numbered.
     pub(super) fn fingerprints(self, snapshot: &Snapshot, findings: &[Finding]) -> Vec<String> {
         let mut counts: HashMap<String, usize> = HashMap::new();
         let numbered = findings.iter().map(|finding| {
@@ -48,8 +52,8 @@ impl FingerprintForm {
         numbered.collect()
     }
 
-    /// A hash of code, relative path, stack, address, underlined text and the files of listed victims.
-    /// Lines and messages are left out, because they change with other parts of the code.
+    /// A hash of code, relative path, stack, address, underlined text and the files of listed
+    /// victims. Lines and messages are left out, because they change with other parts of the code.
     fn hash(self, snapshot: &Snapshot, finding: &Finding) -> String {
         let (code, lists_victims) = match (self, finding.code) {
             (Self::OtherCode, "duplicate-identity" | "duplicate-elsewhere") => ("same-slot", true),
@@ -83,7 +87,7 @@ impl FingerprintForm {
     }
 }
 
-/// 32 hexadecimal digits.
+/// Hashes a list of texts to 32 hexadecimal digits.
 pub(super) fn hash_parts<'a>(parts: impl IntoIterator<Item = &'a str>) -> String {
     let mut hash = Sha256::new();
     for part in parts {
@@ -95,8 +99,8 @@ pub(super) fn hash_parts<'a>(parts: impl IntoIterator<Item = &'a str>) -> String
     hash[..16].iter().map(|it| format!("{it:02x}")).collect()
 }
 
-/// The location of a finding, or the header of the block if it is at an argument that replaces the object.
-/// With a real plan, the same finding is at that header.
+/// The location of a finding, or the header of the block if it is at an argument that replaces the
+/// object. With a real plan, the same finding is at that header.
 fn stable_location(snapshot: &Snapshot, finding: &Finding) -> Location {
     let row = finding.parties.first().and_then(|party| party.row());
     // Stored fingerprints have the state for a duplicate in a module that is not downloaded.

@@ -1,5 +1,8 @@
-//! The findings of an older revision. Unlike a baseline, they are recognised after a file or a stack
-//! has moved.
+//! The findings of an older revision. Unlike a baseline, they are recognised after a file or a
+//! stack has moved.
+//!
+//! For example, a block with a misspelt tag moves from `main.tf` to `storage.tf`. Its finding keeps
+//! its code, its text and its address, so `check --since` takes it as old.
 
 use std::collections::{HashMap, HashSet};
 use std::path::Path;

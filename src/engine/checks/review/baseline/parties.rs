@@ -1,6 +1,13 @@
-//! The causes and victims of the conflicts that a baseline accepts.
+//! Records the parties (the causes and victims) of the conflicts that a baseline accepts.
 //!
-//! A further victim has no finding of its own, but it is new harm.
+//! ```hcl
+//! # The baseline accepts that events destroys this queue, although app reads it.
+//! # Later, billing gets the same block:
+//! data "aws_sqs_queue" "jobs" { name = "jobs" }
+//! ```
+//!
+//! A further victim has no finding of its own, but it is new harm. So `check` reports the finding
+//! in `events` again.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
@@ -79,7 +86,8 @@ impl AcceptedParties {
         *self.unproven.get(victim).unwrap_or(&Certainty::Proven)
     }
 
-    /// Whether the loss of an object was accepted before its owner's apply. It had rows for its parties then.
+    /// Whether the loss of an object was accepted before its owner's apply. It had rows for its
+    /// parties then.
     fn accepts_applied(&self, snapshot: &Snapshot, finding: &Finding, conflict: &Conflict) -> bool {
         let (Some(owner), Some(object)) = (finding.stack_name(), finding.address.as_deref()) else {
             return false;
@@ -90,7 +98,8 @@ impl AcceptedParties {
         let is_known = |victim: &Victim| {
             let stack = victim.party.stack;
             if !victim.is_read {
-                // The hash has the attribute with the id, which only the old row of the owner could show.
+                // The hash has the attribute with the id, which only the old row of the owner could
+                // show.
                 return snapshot
                     .revision
                     .as_ref()
@@ -108,7 +117,8 @@ impl AcceptedParties {
         self.causes.contains_key(&hash(owner, object, "")) && conflict.victims.iter().all(is_known)
     }
 
-    /// Whether each party of a finding is known with this harm. `None` if the finding has no harm.
+    /// Whether each party of a finding is known with this harm. Returns `None` if the finding has
+    /// no harm.
     pub(super) fn accepts(&self, snapshot: &Snapshot, finding: &Finding) -> Option<bool> {
         let conflict = tracked_conflict(finding)?;
         if conflict.subject == ConflictSubject::FormerObject {
@@ -142,6 +152,7 @@ impl AcceptedParties {
     }
 }
 
+/// Returns the conflict of a finding if a baseline recognises it by its parties.
 pub(super) fn tracked_conflict(finding: &Finding) -> Option<&Conflict> {
     let conflict = finding.conflict.as_deref()?;
     (finding.harm().is_some() || conflict.is_about_managed_object()).then_some(conflict)
