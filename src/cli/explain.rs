@@ -118,7 +118,7 @@ fn find_stacks<'a>(snapshot: &'a Snapshot, subject: &str, current: &Path) -> Vec
     }
     let names = possible_names(subject, &snapshot.root, current);
     if let Some(id) = names.iter().find_map(|name| snapshot.stack_id(name)) {
-        return vec![&snapshot.stacks[id]];
+        return vec![&snapshot.stacks.plan(id)];
     }
     let stacks = snapshot.stacks.plan_all().map(|stack| &**stack);
     stacks

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use gantrycd_analysis::{Snapshot, StackMove, find_data_losses, find_merged_stacks};
+use gantrycd_analysis::{Snapshot, StackMove, find_absorbed_stacks, find_data_losses};
 use gantrycd_base::text::{Span, join_briefly, with_unix_line_ends};
 use gantrycd_checks::{DirectoryMove, Edit, UnsoundState, describe_old_state, finish_together};
 use gantrycd_inputs::project::StackId;
@@ -173,14 +173,14 @@ impl FinishedMoves {
 /// Returns whether a stack at `path` has the blocks of a deleted stack whose state is unknown.
 fn refuse_merges(snapshot: &Snapshot, path: &Path) -> bool {
     let directory = path.parent().filter(|_| !path.is_dir()).unwrap_or(path);
-    let mut merges = find_merged_stacks(snapshot);
+    let mut merges = find_absorbed_stacks(snapshot);
     merges.retain(|it| snapshot.stacks.lazy(it.to).directory.starts_with(directory));
     for merged in &merges {
         let (from, to) = (merged.from, merged.to);
         print_error(&format!("cannot finish the move from {from} to {to}"));
         print_message(format!(
             "  {}",
-            gantrycd_checks::advise_on_merged_stack(snapshot, merged)
+            gantrycd_checks::advise_on_absorbed_stack(snapshot, merged)
         ));
     }
     !merges.is_empty()

@@ -13,7 +13,7 @@ use gantrycd_inputs::settings::Settings;
 use super::index::lookup::IndexSummary;
 use super::index::requirements::OutdatedState;
 use super::progress::with_progress_bar;
-use super::since::Review;
+use super::since::SinceResult;
 use super::stats::Stats;
 
 pub(super) struct LoadedWorkspace {
@@ -30,7 +30,7 @@ pub(super) struct LoadedWorkspace {
     /// The states that are older than their versions in the organization index.
     pub(super) outdated_states: Vec<OutdatedState>,
     /// Only after `check --since`.
-    pub(super) review: Option<Review>,
+    pub(super) review: Option<SinceResult>,
 }
 
 /// Dropping it saves the cache.

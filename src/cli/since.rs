@@ -5,7 +5,7 @@ use std::thread::{self, JoinHandle};
 
 use gantrycd_analysis::{BaseRevision, BaseRevisions, Branch, OlderSnapshot, Snapshot};
 use gantrycd_base::pool::RefusedThread;
-use gantrycd_checks::{Finding, Findings, Reviewer};
+use gantrycd_checks::{CheckRunner, Finding, Reviewer};
 use gantrycd_inputs::github::paths::find_repository_root;
 use gantrycd_inputs::project::{FileVersions, Workspace, relative};
 use gantrycd_inputs::settings::Settings;
@@ -44,7 +44,7 @@ pub(super) struct SinceSummary {
 }
 
 /// The result of `check --since`.
-pub(super) struct Review {
+pub(super) struct SinceResult {
     /// The workspace with its assumptions. The findings refer to it, but it must never be asked which
     /// stacks have a state.
     pub(super) snapshot: Snapshot,
@@ -176,7 +176,7 @@ impl ChangeSince {
         prepare: impl Fn(&mut Finding),
     ) -> Result<Vec<Finding>, String> {
         let editor = &Settings::default();
-        let mut all = Findings::new(&loaded.snapshot, editor);
+        let mut all = CheckRunner::new(&loaded.snapshot, editor);
         let checkout = &all.by_file().clone();
         if let Some(branch) = self.find_branch(&loaded.snapshot) {
             all.update_for_merge(
@@ -211,7 +211,7 @@ impl ChangeSince {
         let older = ProblemCounts::without_reported(&review.snapshot, old, &new);
         let mut gaps = self.git.gaps;
         gaps.extend(review.gaps.into_iter().map(|gap| gap.message.to_string()));
-        loaded.review = Some(Review {
+        loaded.review = Some(SinceResult {
             snapshot: review.snapshot,
             summary: SinceSummary {
                 revision: self.name,

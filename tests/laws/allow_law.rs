@@ -134,7 +134,7 @@ fn list_remaining(edit: &Edit, accepted: &[Problem]) -> Vec<String> {
         .flat_map(Problem::findings)
         .filter(|it| it.is_cause());
     let mut owners: BTreeSet<_> = causes.filter_map(Finding::stack).collect();
-    owners.retain(|owner| apply_destructions(&snapshot.stacks[*owner]));
+    owners.retain(|owner| apply_destructions(snapshot.stacks.plan(*owner)));
     if !owners.is_empty() {
         search("after the apply");
     }

@@ -141,7 +141,7 @@ pub fn elements(list: &Value) -> impl Iterator<Item = &Value> {
 
 /// The stacks that have `.tf` files in their own directory.
 pub fn list_plain_stacks(snapshot: &Snapshot) -> impl Iterator<Item = &Stack> {
-    let stacks = snapshot.stacks.ids().map(|id| &*snapshot.stacks[id]);
+    let stacks = snapshot.stacks.ids().map(|id| &**snapshot.stacks.plan(id));
     stacks.filter(|stack| stack.module().is_some() && stack.unit.is_none())
 }
 

@@ -127,7 +127,7 @@ pub fn a_further_state_plan_or_module_ends_no_warning(case: &CaseRun) -> Violati
             .plans
             .get(owner.name())
             .cloned()
-            .or_else(|| write_plan(&whole.snapshot, &whole.snapshot.stacks[*owner]))
+            .or_else(|| write_plan(&whole.snapshot, whole.snapshot.stacks.plan(*owner)))
     {
         let mut edit = Edit::new(case)?;
         edit.fixture.add_plan(owner.name(), &plan);
@@ -250,7 +250,7 @@ pub fn the_apply_of_the_owner_ends_no_finding(case: &CaseRun) -> Violations {
     let snapshot = edit.fixture.snapshot();
     let mut owners: BTreeSet<_> = pairs.iter().map(|(owner, _)| *owner).collect();
     owners.retain(|owner| {
-        let stack = &snapshot.stacks[*owner];
+        let stack = snapshot.stacks.plan(*owner);
         let has_destroyed = apply_destructions(stack);
         apply_takeovers(stack, with_states) || has_destroyed
     });
@@ -338,7 +338,7 @@ pub fn an_assumed_state_agrees_with_the_recorded_one(case: &CaseRun) -> Violatio
     let real = edit.fixture.snapshot();
     let edit = edit.without_states();
     let base = edit.analyse_base();
-    let stacks = real.stacks.ids().map(|id| &real.stacks[id]);
+    let stacks = real.stacks.ids().map(|id| real.stacks.plan(id));
     Some(
         stacks
             .flat_map(|stack| list_wrong_assumptions(&base, stack))

@@ -51,7 +51,7 @@ pub fn is_state(path: &Path) -> bool {
 /// Without its local state, a stack counts as applied only if it has a scope of its own.
 fn declare_stacks(case: &Case, fixture: &Fixture, snapshot: &Snapshot) {
     for id in snapshot.stacks.ids() {
-        let stack = &snapshot.stacks[id];
+        let stack = snapshot.stacks.plan(id);
         let block = match write_scope(stack) {
             Some(block) if !case.files.contains("scopes") => block,
             _ => declare_without_scope(id.name()),

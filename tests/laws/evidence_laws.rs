@@ -25,7 +25,7 @@ pub fn a_plan_that_repeats_the_prediction_changes_no_harm(case: &CaseRun) -> Vio
         if let Some(plan) = write_plan(&snapshot, stack) {
             let planned = fixture.snapshot_with_plan(&stack.name, &plan);
             assert!(
-                planned.stacks[stack.id].plan.is_some(),
+                planned.stacks.plan(stack.id).plan.is_some(),
                 "{}: the plan does not fit",
                 case.name
             );

@@ -6,7 +6,7 @@ use std::fs;
 use std::path::PathBuf;
 
 use gantrycd_base::files::FileVersion;
-use gantrycd_checks::{self as checks, Baseline, Findings};
+use gantrycd_checks::{self as checks, Baseline, CheckRunner};
 use gantrycd_cli::internals::PathSelection;
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::settings::Settings;
@@ -32,7 +32,7 @@ fn check_filters(case: &CaseRun, fixture: &Fixture, file: &ConfigFile, older: &s
     }
 
     let snapshot = fixture.snapshot();
-    let mut unknown = Findings::new(&snapshot, &settings).into_vec();
+    let mut unknown = CheckRunner::new(&snapshot, &settings).into_vec();
     let mut selected = unknown.clone();
     baseline.remove_known(&snapshot, &mut unknown);
     let selection = PathSelection::new(&snapshot, &paths, &selected);

@@ -115,7 +115,7 @@ pub fn a_finding_names_each_stack_whose_state_has_a_destroyed_id_or_name(
     let conflicts = findings.iter().filter_map(|it| it.conflict.as_deref());
     let named =
         Vec::from_iter(conflicts.map(|it| BTreeSet::from_iter(it.parties().map(|it| it.stack))));
-    let stacks = Vec::from_iter(snapshot.stacks.ids().map(|id| &snapshot.stacks[id]));
+    let stacks = Vec::from_iter(snapshot.stacks.ids().map(|id| snapshot.stacks.plan(id)));
     for owner in &stacks {
         for text in list_destroyed_texts(owner) {
             for user in stacks.iter().filter(|user| user.id != owner.id) {

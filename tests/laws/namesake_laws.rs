@@ -156,7 +156,7 @@ pub fn a_new_namesake_is_no_successor(case: &CaseRun) -> Violations {
         append(&path, &blocks);
         let edited = fixture.snapshot();
         trials.push(compare(&case.predict().harms, &Verdict::new(&edited).harms));
-        if let Some(plan) = write_plan(&edited, &edited.stacks[stack.id]) {
+        if let Some(plan) = write_plan(&edited, edited.stacks.plan(stack.id)) {
             let planned = Verdict::new(&fixture.snapshot_with_plan(&stack.name, &plan));
             let differences = compare(&case.predict().harms, &planned.harms);
             trials.push(Vec::from_iter(

@@ -3,7 +3,7 @@
 use std::fs;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_checks::{Check, EditorProblems, Finding, Findings};
+use gantrycd_checks::{Check, CheckRunner, EditorProblems, Finding};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_network::fetch::import_state;
 use gantrycd_support::fixture::show_file;
@@ -14,7 +14,7 @@ use super::law::Violations;
 use super::verdict::list_gaps;
 
 /// Whether the editor shows a finding, alone or in the story of its line.
-fn is_shown(snapshot: &Snapshot, findings: &Findings, finding: &Finding) -> bool {
+fn is_shown(snapshot: &Snapshot, findings: &CheckRunner, finding: &Finding) -> bool {
     let check = Check::by_code(finding.code).unwrap();
     let severity = finding.severity.min(check.severity_in_editor());
     let editor = EditorProblems::new(snapshot, findings.by_file().clone());
@@ -29,7 +29,7 @@ pub fn the_editor_shows_each_finding_of_check_in_a_source_file(case: &CaseRun) -
     let (mut count, mut missing) = (0, Vec::new());
     let fixture = case.write_without_plans();
     let snapshot = fixture.snapshot();
-    let in_editor = Findings::new(&snapshot, &Settings::default());
+    let in_editor = CheckRunner::new(&snapshot, &Settings::default());
     for finding in in_editor.by_file().all() {
         // A stack without code and an unreadable file have no text to underline.
         let mut stacks = finding.responsible_stacks();
@@ -49,7 +49,7 @@ pub fn a_diagnostic_has_three_lines_and_keeps_its_caveat(case: &CaseRun) -> Viol
     const CAVEAT: &str = "this assumes that main is deployed";
     let fixture = case.write_without_plans();
     let snapshot = fixture.snapshot();
-    let findings = Findings::new(&snapshot, &Settings::default());
+    let findings = CheckRunner::new(&snapshot, &Settings::default());
     let (mut count, mut wrong) = (0, Vec::new());
     for (path, _) in findings.by_file().files() {
         for mut finding in show_file(&findings, path).problems {
@@ -69,7 +69,7 @@ pub fn a_diagnostic_has_three_lines_and_keeps_its_caveat(case: &CaseRun) -> Viol
 /// The findings in each file with one of their places, and the gaps.
 fn describe_verdict(snapshot: &Snapshot) -> Vec<String> {
     let mut lines = Vec::from_iter(list_gaps(snapshot).into_iter().map(|(gap, _)| gap));
-    for (path, findings) in Findings::new(snapshot, &Settings::default())
+    for (path, findings) in CheckRunner::new(snapshot, &Settings::default())
         .by_file()
         .files()
     {

@@ -737,6 +737,6 @@ fn describe_finding(snapshot: &Snapshot, finding: &Finding) -> String {
 }
 
 /// One file as an editor without a base shows it.
-pub fn show_file<'a>(findings: &'a checks::Findings, path: &Path) -> checks::FileProblems<'a> {
+pub fn show_file<'a>(findings: &'a checks::CheckRunner, path: &Path) -> checks::FileProblems<'a> {
     checks::FileProblems::new(findings.snapshot(), path, findings.by_file().all())
 }

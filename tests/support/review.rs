@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use gantrycd_analysis::{Analyzer, BaseRevisions, Branch};
 use gantrycd_base::files::FileVersion;
-use gantrycd_checks::{EditorProblems, EditorReview, Finding, Findings, Review, Reviewer};
+use gantrycd_checks::{CheckRunner, EditorProblems, EditorReview, Finding, Review, Reviewer};
 use gantrycd_inputs::project::Workspace;
 use gantrycd_inputs::settings::Settings;
 
@@ -63,7 +63,7 @@ fn run(
     let (snapshot, _) = analyzer.update(&mut workspace);
     let editor = &Settings::default();
     let bases = &BaseRevisions::named("origin/main");
-    let mut all = Findings::new(&snapshot, editor);
+    let mut all = CheckRunner::new(&snapshot, editor);
     let checked = EditorProblems::new(&snapshot, all.by_file().clone());
     if !newer.is_empty() {
         let branch = Branch {

@@ -88,7 +88,7 @@ pub(crate) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
     let (mut stacks, mut doubts) = (Vec::new(), Vec::new());
     let selected = select_stacks(snapshot, arguments)?.into_par_iter();
     let prepared = selected.map(|(id, is_named)| {
-        let stack = &snapshot.stacks[id];
+        let stack = snapshot.stacks.plan(id);
         let prepared = match stack_to_publish(snapshot, &checkout, &publisher, stack) {
             Ok(_) if !is_named && is_leftover(stack) => Err(UnpublishedReason::Leftover),
             prepared => prepared,

@@ -18,8 +18,8 @@ pub(super) fn render(checked: &CheckReport) -> String {
     let others: Vec<_> = checked
         .problems
         .iter()
-        .flat_map(|problem| checked.places.list_further_places(problem))
-        .map(Problem::for_place)
+        .flat_map(|problem| checked.anchors.list_further_anchors(problem))
+        .map(Problem::for_anchor)
         .collect();
     for problem in checked.problems.iter().chain(&others) {
         let command = match problem.severity {

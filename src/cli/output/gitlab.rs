@@ -15,7 +15,7 @@ pub(super) fn issues(report: &CheckReport) -> Value {
     let fingerprints = fingerprints(report.snapshot, report.findings);
     let findings = report.findings.iter().zip(fingerprints);
     let issues = findings.map(|(finding, fingerprint)| {
-        let shown = report.places.place(finding);
+        let shown = report.anchors.anchor(finding);
         let region = paths.region(&shown.location);
         json!({
             "check_name": finding.code,

@@ -19,7 +19,7 @@ pub(crate) struct CheckReport<'a> {
     pub(super) findings: &'a [Finding],
     /// The same findings, joined by cause.
     pub(super) problems: Vec<Problem<'a>>,
-    pub(super) places: ReportProblems<'a>,
+    pub(super) anchors: ReportProblems<'a>,
     /// The edits of a change that were not compared.
     pub(super) unchecked_lines: Vec<String>,
     /// The gaps for people. With `--since`, only those that concern the change have a line.
@@ -67,13 +67,13 @@ impl<'a> CheckReport<'a> {
             gap_lines.splice(..0, review.summary.gaps.iter().cloned());
             has_gaps |= !review.summary.gaps.is_empty() || !unchecked_lines.is_empty();
         }
-        let places = ReportProblems::new(snapshot, findings);
+        let anchors = ReportProblems::new(snapshot, findings);
         Self {
             workspace,
             snapshot,
             findings,
-            problems: places.list(),
-            places,
+            problems: anchors.list(),
+            anchors,
             unchecked_lines,
             gap_lines,
             has_gaps,

@@ -5,7 +5,9 @@
 
 use std::path::{Component, Path};
 
-use gantrycd_checks::{self as checks, Check, Fix, Place, Severity, Text, fingerprints, with_harm};
+use gantrycd_checks::{
+    self as checks, Anchor, Check, Fix, Severity, Text, fingerprints, with_harm,
+};
 use gantrycd_language::eval::Location;
 use gantrycd_views::report::json::format_json;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode};
@@ -36,7 +38,12 @@ pub(super) fn render(checked: &CheckReport) -> String {
     let results = findings
         .zip(fingerprints)
         .map(|((finding, fixes), fingerprint)| {
-            result(&paths, &checked.places.place(finding), &fixes, &fingerprint)
+            result(
+                &paths,
+                &checked.anchors.anchor(finding),
+                &fixes,
+                &fingerprint,
+            )
         });
     let driver = json!({
         "name": "gantrycd-ls",
@@ -127,7 +134,7 @@ fn level(severity: Severity) -> &'static str {
 
 /// Builds the SARIF result for a finding. A pull request shows only the alerts on its changed
 /// lines, so `shown` is at the edit.
-fn result(paths: &RepositoryPaths, shown: &Place, fixes: &[Fix], fingerprint: &str) -> Value {
+fn result(paths: &RepositoryPaths, shown: &Anchor, fixes: &[Fix], fingerprint: &str) -> Value {
     let finding = shown.finding;
     let text = shown.text();
     let mut location = json!({ "physicalLocation": physical_location(paths, &shown.location) });

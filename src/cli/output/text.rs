@@ -226,7 +226,7 @@ fn problem_locations(
             locations.entry(location).or_default().insert(row.stack);
         }
     }
-    if shown.location != problem.main.location && shown.places[0].is_own() {
+    if shown.location != problem.main.location && shown.anchors[0].is_own() {
         // The shown line is in the same block.
         locations.remove(&problem.main.location);
     }

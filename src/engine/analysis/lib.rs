@@ -38,7 +38,7 @@ pub use revision::deployments::DeploymentDifference;
 pub use revision::former_objects::{Fate, FormerObject};
 pub use revision::touched::{ChangeReach, TouchedObject};
 pub use revision::unchecked_edits::{EditObstacle, UncheckedEdit};
-pub use revision::{MergedStack, OlderSnapshot, find_merged_stacks};
+pub use revision::{AbsorbedStack, OlderSnapshot, find_absorbed_stacks};
 pub use snapshot::diff::SnapshotDiff;
 pub use snapshot::edits::{list_edits, locate_deletion, locate_edit};
 pub use snapshot::labels::{ScopeContradiction, find_scope_contradictions, list_set_scopes};

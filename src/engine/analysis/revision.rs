@@ -15,6 +15,7 @@
 //! The current analysis stays as it is, until some of its stacks get assumptions in place of a
 //! state.
 
+mod absorbed_stacks;
 mod assumptions;
 pub(crate) mod bases;
 mod collisions;
@@ -24,7 +25,6 @@ mod equal_blocks;
 pub(crate) mod former_objects;
 mod former_outputs;
 mod heirs;
-mod merges;
 pub(crate) mod missing_modules;
 mod origins;
 mod orphans;
@@ -63,7 +63,7 @@ use crate::snapshot::edited_texts::EditedTexts;
 use crate::snapshot::overview::Overview;
 use crate::{AbandonedState, Analyzer, CutSearches, Snapshot, SnapshotDiff};
 
-pub use merges::{MergedStack, find_merged_stacks};
+pub use absorbed_stacks::{AbsorbedStack, find_absorbed_stacks};
 
 /// The differences between the stacks of an older revision and those of the workspace.
 pub struct Revision {

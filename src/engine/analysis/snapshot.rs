@@ -450,7 +450,7 @@ impl Snapshot {
                 let resources = nodes
                     .iter()
                     .filter_map(|at| self.resource_id(*at, file, block.as_ref()?));
-                let rows = resources.flat_map(|id| self.stacks[stack].rows_of_resource(id));
+                let rows = resources.flat_map(|id| self.stacks.plan(stack).rows_of_resource(id));
                 let mut rows = SmallVec::<[_; 4]>::from_iter(rows.map(|row| RowRef { stack, row }));
                 rows.sort_unstable();
                 rows
@@ -462,7 +462,7 @@ impl Snapshot {
     pub fn instance_count(&self, block: &BlockRef) -> Option<usize> {
         let count = |at: &ModuleNodeRef| {
             let resource_id = self.resource_id(*at, &block.file, &block.block())?;
-            instance_count(&self.stacks[at.stack], resource_id)
+            instance_count(self.stacks.plan(at.stack), resource_id)
         };
         self.nodes_of_file(&block.file).iter().map(count).sum()
     }
@@ -499,7 +499,7 @@ impl Snapshot {
     }
 
     pub fn stack(&self, row: RowRef) -> &Stack {
-        &self.stacks[row.stack]
+        &self.stacks.plan(row.stack)
     }
 
     pub fn row(&self, row: RowRef) -> &ResolvedRow {
@@ -513,7 +513,7 @@ impl Snapshot {
 
     /// The configured value of an argument of a resource. `None` if the resource does not have it.
     pub fn argument_value(&self, stack: StackId, address: &Address, name: &str) -> Option<Value> {
-        let stack = &self.stacks[stack];
+        let stack = self.stacks.plan(stack);
         argument_values(stack, [address], name).next()?
     }
 
@@ -538,7 +538,7 @@ impl Snapshot {
 
     /// The configuration of a resource instance without a row. `None` if no block declares it.
     pub fn declared_config(&self, stack: StackId, address: &Address) -> Option<ResourceConfig> {
-        let stack = &self.stacks[stack];
+        let stack = self.stacks.plan(stack);
         declared_config(stack, &self.registry, address)
     }
 
@@ -617,7 +617,7 @@ impl Snapshot {
 
     /// The location to show for a block that reads an object, and that no state has yet.
     pub fn read_location(&self, stack: StackId, read: &NewRead) -> Option<Location> {
-        let stack = &self.stacks[stack];
+        let stack = self.stacks.plan(stack);
         self.shown_location(
             stack,
             read.block.node(),

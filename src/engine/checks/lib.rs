@@ -20,8 +20,8 @@ mod review;
 mod rules;
 mod run;
 
+pub use evidence::anchors::Anchor;
 pub use evidence::calls::locate_claim;
-pub use evidence::places::Place;
 pub use evidence::sides::{FindingGroup, group_by_key};
 pub use evidence::state_age::{format_age, published_age};
 pub use fixes::download_calls::calls_download;
@@ -38,13 +38,14 @@ pub use problems::{
     DiagnosticText, EditorProblems, EditorReview, FileProblems, Problem, ReportProblems,
     list_state_sources,
 };
-pub use remedies::moves::advise_on_merged_stack;
+pub use remedies::moves::advise_on_absorbed_stack;
 pub use review::baseline::{Baseline, fingerprints, with_harm};
 pub use review::{ComparisonGap, Review, ReviewedFinding, Reviewer};
 pub use rules::stacks::apply_order::SPLIT_THE_CHANGE;
 pub use rules::{ALL, CHECK_CODES, describe_malformed_realm, find_cycles, is_cross_stack};
 pub use run::{
-    Findings, FindingsByFile, FixLister, has_settings_errors, list_fixes, read_editor_settings, run,
+    CheckRunner, FindingsByFile, FixLister, has_settings_errors, list_fixes, read_editor_settings,
+    run,
 };
 
 /// Items that only `tests/unit` uses.

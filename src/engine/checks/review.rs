@@ -34,7 +34,7 @@ use gantrycd_plan::LazyStack;
 use crate::model::Finding;
 use crate::rules::inputs::unchecked_module::find_unchecked_modules;
 use crate::run::allow::is_accepted;
-use crate::run::{Findings, FindingsByFile};
+use crate::run::{CheckRunner, FindingsByFile};
 use baseline::OlderFindings;
 use edits::drop_accepted_edits;
 use proofs::compare_with_proofs;
@@ -85,7 +85,7 @@ impl Reviewer<'_> {
     /// are today's findings. `prepare` can change the severity of a finding before it is compared.
     pub fn review(
         self,
-        all: &Findings,
+        all: &CheckRunner,
         unversioned: Option<UnversionedFiles>,
         prepare: impl Fn(&mut Finding),
     ) -> Review {
@@ -156,7 +156,7 @@ impl Reviewer<'_> {
 
     fn find_older_findings<'a>(
         &self,
-        current: &Findings,
+        current: &CheckRunner,
         older: &'a OlderSnapshot,
     ) -> OlderFindings<'a> {
         let mut findings = self.update_findings(current, &older.snapshot, &older.diff);
@@ -179,7 +179,7 @@ impl Reviewer<'_> {
 
     fn update_findings(
         &self,
-        current: &Findings,
+        current: &CheckRunner,
         snapshot: &Snapshot,
         diff: &SnapshotDiff,
     ) -> Vec<Finding> {

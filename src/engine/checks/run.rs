@@ -4,10 +4,10 @@
 pub(crate) mod allow;
 mod finding_cache;
 mod finding_store;
-mod findings;
 mod fix_lister;
 mod ignored_calls;
 pub(crate) mod moved_objects;
+mod runner;
 mod settings;
 mod shared_files;
 
@@ -18,14 +18,14 @@ use crate::model::Finding;
 
 pub use finding_store::FindingsByFile;
 pub(crate) use finding_store::list_files;
-pub use findings::Findings;
 pub use fix_lister::{FixLister, list_fixes};
+pub use runner::CheckRunner;
 pub use settings::{has_settings_errors, read_editor_settings};
 
 /// Runs all checks. Returns the findings sorted by file and location. `editor` are the settings of
 /// an editor, which override `gantrycd.hcl`.
 pub fn run(snapshot: &Snapshot, editor: &Settings) -> Vec<Finding> {
-    let mut findings = Findings::new(snapshot, editor).into_vec();
+    let mut findings = CheckRunner::new(snapshot, editor).into_vec();
     for finding in &mut findings {
         crate::remedies::require_proof(snapshot, finding);
     }

@@ -21,7 +21,7 @@ mod signs;
 
 pub use deployment::{Deployment, select_declared};
 pub use moved_object::{Arrival, Loss, Mismatch, MoveEvidence, MovedObject, PlacementMatch};
-pub use moved_objects::{MergedObject, merged_objects, moved_objects};
+pub use moved_objects::{AbsorbedObject, absorbed_objects, moved_objects};
 pub use new_addresses::{Move, NewAddress, NewAddresses, new_addresses};
 pub use pasted_block::{BlockLabels, BlockLikeness, PastedBlock};
 pub use signs::MoveSign;

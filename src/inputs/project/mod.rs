@@ -23,7 +23,7 @@ use crate::github::cache::GithubCache;
 use crate::github::paths::is_workflow;
 use crate::packages::PackageStore;
 use crate::settings::{WorkspaceExtent, WorkspaceFile};
-use crate::state::{Problem, State};
+use crate::state::{FileFault, State};
 use crate::terragrunt::{Units, may_be_terragrunt_file};
 
 pub(crate) use discovery::completeness::Completeness;
@@ -158,7 +158,7 @@ pub struct LoadedState {
     /// The last state that could be read.
     pub state: Option<Arc<State>>,
     /// Why the current file cannot be read.
-    problem: Option<Problem>,
+    problem: Option<FileFault>,
 }
 
 impl TrackedConfigFile {

@@ -11,12 +11,12 @@ pub enum ReadError {
     /// The file is empty, which is not reported.
     Empty,
     /// The file has a problem to report.
-    Problem(Problem),
+    FileFault(FileFault),
 }
 
 /// What is wrong with a file.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-pub enum Problem {
+pub enum FileFault {
     /// The error of the operating system.
     #[error("{0}")]
     Unreadable(Box<str>),
@@ -66,13 +66,13 @@ impl ReadError {
     pub(super) fn from_json(error: serde_json::Error, skipped_lines: usize) -> Self {
         match error.classify() {
             Category::Io => io::Error::from(error).into(),
-            Category::Eof => Problem::Truncated.into(),
+            Category::Eof => FileFault::Truncated.into(),
             // our types accept any value; if one did not, the message would quote the value
-            Category::Data => Problem::NotAState.into(),
+            Category::Data => FileFault::NotAState.into(),
             Category::Syntax => {
                 let [in_json, in_file] =
                     [0, skipped_lines].map(|skipped| format!("line {}", error.line() + skipped));
-                Problem::NotJson(error.to_string().replace(&in_json, &in_file).into()).into()
+                FileFault::NotJson(error.to_string().replace(&in_json, &in_file).into()).into()
             }
         }
     }
@@ -83,20 +83,20 @@ impl From<DocumentError> for ReadError {
         match error {
             DocumentError::Unreadable(error) => error.into(),
             DocumentError::Empty => ReadError::Empty,
-            DocumentError::NoObject => Problem::NotJson("a state starts with `{`".into()).into(),
-            DocumentError::TrailingText => Problem::NotJson(error.to_string().into()).into(),
+            DocumentError::NoObject => FileFault::NotJson("a state starts with `{`".into()).into(),
+            DocumentError::TrailingText => FileFault::NotJson(error.to_string().into()).into(),
         }
     }
 }
 
 impl From<io::Error> for ReadError {
     fn from(error: io::Error) -> Self {
-        Problem::Unreadable(error.to_string().into()).into()
+        FileFault::Unreadable(error.to_string().into()).into()
     }
 }
 
-impl From<Problem> for ReadError {
-    fn from(problem: Problem) -> Self {
-        ReadError::Problem(problem)
+impl From<FileFault> for ReadError {
+    fn from(problem: FileFault) -> Self {
+        ReadError::FileFault(problem)
     }
 }

@@ -28,7 +28,7 @@ use super::kept_attributes::KeptAttributes;
 use super::outputs::{ListedOutputs, OutputShapes};
 use super::rows::ReadRows;
 use super::v4::deposed_key;
-use super::{Problem, RecordedRow, State, StateFormat, StoredAddress};
+use super::{FileFault, RecordedRow, State, StateFormat, StoredAddress};
 
 /// The version of the format. A new [`InventoryFact`] does not change it.
 pub(super) const VERSION: u64 = 1;
@@ -206,7 +206,7 @@ impl Inventory {
         self.checksum.is_some()
     }
 
-    pub(crate) fn into_state(self) -> Result<State, Problem> {
+    pub(crate) fn into_state(self) -> Result<State, FileFault> {
         let kept = KeptAttributes::deserialize(&self.kept_attributes).unwrap_or_default();
         let paths = ArgumentPaths::deserialize(&self.argument_paths).unwrap_or_default();
         let is_incomplete = |fact| match fact {
@@ -223,7 +223,7 @@ impl Inventory {
         let lacks_digests = !self.has_fact(InventoryFact::Arguments);
         let mut interner = Interner::default();
         let mut rows = ReadRows::default();
-        for resource in self.resources.get().ok_or(Problem::NotAState)? {
+        for resource in self.resources.get().ok_or(FileFault::NotAState)? {
             let mut record = resource
                 .get()
                 .and_then(|it| it.into_row(&paths, &mut interner));

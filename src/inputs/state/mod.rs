@@ -41,7 +41,7 @@ use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 use serde_json::Deserializer;
 
-pub use error::{Problem, ReadError};
+pub use error::{FileFault, ReadError};
 pub use inventory::RowVerdict;
 pub use inventory_facts::InventoryFact;
 pub(crate) use inventory_header::Freshness;
@@ -271,7 +271,7 @@ fn read_utf8(mut json: &[u8]) -> Result<State, ReadError> {
         && inventory.has_checksum()
         && !inventory_header::is_only_reformatted(&json[..length])
     {
-        return Err(Problem::WrongChecksum.into());
+        return Err(FileFault::WrongChecksum.into());
     }
     Ok(inventory.into_state()?)
 }
@@ -295,7 +295,7 @@ pub fn read_stream(stream: impl Read) -> Result<State, ReadError> {
     let (keys, _): (TopLevelKeys, _) =
         parse_object(Deserializer::from_reader(&mut stream), skipped_lines)?;
     files::check_lines_after(stream)?;
-    Ok(keys.into_state()?.ok_or(Problem::NotAState)?)
+    Ok(keys.into_state()?.ok_or(FileFault::NotAState)?)
 }
 
 /// Moves to the start of the JSON, and returns the number of lines before it. Recognises some other
@@ -303,10 +303,10 @@ pub fn read_stream(stream: impl Read) -> Result<State, ReadError> {
 fn find_json(input: &mut impl BufRead) -> Result<usize, ReadError> {
     let head = input.fill_buf()?;
     if files::is_encrypted(head) {
-        return Err(Problem::GitCrypt.into());
+        return Err(FileFault::GitCrypt.into());
     }
     if head.starts_with(b"version https://git-lfs.github.com/spec/") {
-        return Err(Problem::LfsPointer.into());
+        return Err(FileFault::LfsPointer.into());
     }
     Ok(files::skip_lines_before(input)?)
 }
@@ -319,7 +319,10 @@ fn parse_object<'de, T: FromJson>(
     let mut values = json.into_iter::<Field<T>>();
     let value = values.next().ok_or(ReadError::Empty)?;
     let value = value.map_err(|error| ReadError::from_json(error, skipped_lines))?;
-    Ok((value.get().ok_or(Problem::NotAState)?, values.byte_offset()))
+    Ok((
+        value.get().ok_or(FileFault::NotAState)?,
+        values.byte_offset(),
+    ))
 }
 
 json_object! {
@@ -348,7 +351,7 @@ json_object! {
 impl TopLevelKeys {
     /// Converts the parsed document to a state. Returns `None` for an inventory, whose rows have
     /// other keys.
-    fn into_state(mut self) -> Result<Option<State>, Problem> {
+    fn into_state(mut self) -> Result<Option<State>, FileFault> {
         let format = self.format()?;
         let outputs = match (format, &mut self.values) {
             (StateFormat::StateV4, _) => self.outputs.or_default(),
@@ -363,7 +366,7 @@ impl TopLevelKeys {
             StateFormat::ShowPlan => self.prior_state.or_default().map(|state| state.into_rows()),
             StateFormat::Inventory => return Ok(None),
         };
-        let mut rows = rows.ok_or(Problem::Malformed)??;
+        let mut rows = rows.ok_or(FileFault::Malformed)??;
         let shapes = outputs.as_ref().map(|it| it.to_shapes(&rows.rows));
         outputs::forget_addresses(&mut rows.rows);
         let mut state = State::from_read_rows(format, rows);
@@ -376,14 +379,14 @@ impl TopLevelKeys {
         Ok(Some(state))
     }
 
-    fn format(&self) -> Result<StateFormat, Problem> {
+    fn format(&self) -> Result<StateFormat, FileFault> {
         if self.encryption_version.is_some() || self.encrypted_data.is_some() {
-            return Err(Problem::Encrypted);
+            return Err(FileFault::Encrypted);
         }
         match self.version {
             Field::Value(4) => return Ok(StateFormat::StateV4),
             // State format 1 has all resources in modules. An inventory has no modules.
-            Field::Value(1) if self.modules.is_some() => return Err(Problem::OldFormat(1)),
+            Field::Value(1) if self.modules.is_some() => return Err(FileFault::OldFormat(1)),
             Field::Value(inventory::VERSION) => return Ok(StateFormat::Inventory),
             Field::Value(inventory::NO_STATE_VERSION) if self.no_state.value() == Some(&true) => {
                 return Ok(StateFormat::Inventory);
@@ -392,20 +395,20 @@ impl TopLevelKeys {
             Field::Value(version @ 2..=3)
                 if self.modules.is_none() && !matches!(self.resources, Field::Absent) =>
             {
-                return Err(Problem::NewInventory(version));
+                return Err(FileFault::NewInventory(version));
             }
-            Field::Value(version @ 2..=3) => return Err(Problem::OldFormat(version)),
-            Field::Value(version @ 5..) => return Err(Problem::NewFormat(version)),
+            Field::Value(version @ 2..=3) => return Err(FileFault::OldFormat(version)),
+            Field::Value(version @ 5..) => return Err(FileFault::NewFormat(version)),
             _ => {}
         }
         let Field::Value(format_version) = &self.format_version else {
-            return Err(Problem::NotAState);
+            return Err(FileFault::NotAState);
         };
         let major = format_version.split('.').next().unwrap_or_default();
         match major.parse() {
             Ok(0..=1) => {}
-            Ok(version) => return Err(Problem::NewShowFormat(version)),
-            Err(_) => return Err(Problem::NotAState),
+            Ok(version) => return Err(FileFault::NewShowFormat(version)),
+            Err(_) => return Err(FileFault::NotAState),
         }
         let is_plan = self.planned_values.is_some()
             || self.resource_changes.is_some()
@@ -418,7 +421,7 @@ impl TopLevelKeys {
         match &self.values {
             Field::Value(values) if values.has_root_module() => Ok(StateFormat::ShowState),
             Field::Absent if is_plan => Ok(StateFormat::ShowPlan),
-            _ if has_other_keys => Err(Problem::NotAState),
+            _ if has_other_keys => Err(FileFault::NotAState),
             // for an empty state, only the version is printed
             _ => Ok(StateFormat::ShowState),
         }

@@ -4,7 +4,7 @@ use arcstr::ArcStr;
 use compact_str::CompactString;
 use gantrycd_identity::{Address, InstanceKey, ModulePath, StateRow};
 
-use super::Problem;
+use super::FileFault;
 use super::attributes::{StateAttributes, TerraformIdentity};
 use super::interner::Interner;
 use super::json::{Field, json_object};
@@ -55,10 +55,10 @@ json_object! {
 }
 
 impl PriorState {
-    pub(crate) fn into_rows(self) -> Result<ReadRows, Problem> {
+    pub(crate) fn into_rows(self) -> Result<ReadRows, FileFault> {
         self.values
             .or_default()
-            .ok_or(Problem::Malformed)?
+            .ok_or(FileFault::Malformed)?
             .into_rows()
     }
 }
@@ -73,22 +73,22 @@ impl ShowValues {
         std::mem::take(&mut self.outputs).or_default()
     }
 
-    pub(crate) fn into_rows(self) -> Result<ReadRows, Problem> {
+    pub(crate) fn into_rows(self) -> Result<ReadRows, FileFault> {
         let mut interner = Interner::default();
         let mut rows = ReadRows::default();
-        let mut modules = vec![self.root_module.or_default().ok_or(Problem::Malformed)?];
+        let mut modules = vec![self.root_module.or_default().ok_or(FileFault::Malformed)?];
         while let Some(module) = modules.pop() {
             let children = module
                 .child_modules
                 .or_default()
-                .ok_or(Problem::Malformed)?;
+                .ok_or(FileFault::Malformed)?;
             for child in children.into_iter().rev() {
                 match child.get() {
                     Some(child) => modules.push(child),
                     None => rows.malformed += 1,
                 }
             }
-            let resources = module.resources.or_default().ok_or(Problem::Malformed)?;
+            let resources = module.resources.or_default().ok_or(FileFault::Malformed)?;
             let address = module.address.or_default();
             let path = address.and_then(|address| interner.intern_module(&address));
             for resource in resources {

@@ -9,7 +9,7 @@ use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use gantrycd_analysis::{Draft, Snapshot};
-use gantrycd_checks::Findings;
+use gantrycd_checks::CheckRunner;
 use gantrycd_inputs::project::Repositories;
 use gantrycd_inputs::settings::Settings;
 use parking_lot::Mutex;
@@ -199,7 +199,7 @@ pub(crate) fn check_file(
     let all = draft.snapshot();
     let stack = all.nodes_of_file(all.file(path)?).first()?.stack;
     let snapshot = draft.plan_only([stack].into());
-    let findings = Findings::without_comparison(&snapshot, [path.clone()], editor);
+    let findings = CheckRunner::without_comparison(&snapshot, [path.clone()], editor);
     Some(WorkspaceView::new(&snapshot, findings))
 }
 

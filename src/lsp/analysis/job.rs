@@ -9,7 +9,7 @@ use std::sync::{Arc, LazyLock, mpsc};
 use std::thread;
 
 use gantrycd_analysis::Interrupt;
-use gantrycd_checks::{EditorReview, Findings};
+use gantrycd_checks::{CheckRunner, EditorReview};
 use gantrycd_inputs::settings::Settings;
 use rayon::{ThreadPool, ThreadPoolBuilder};
 
@@ -18,7 +18,7 @@ use crate::runtime::settle::Hold;
 use crate::runtime::tasks::{self, Work};
 use crate::session::Session;
 
-pub(super) use review::{KeptMerge, Review};
+pub(super) use review::{KeptMerge, ReviewJob};
 
 /// In the common pool, a key press would wait for the job.
 static POOL: LazyLock<Option<ThreadPool>> = LazyLock::new(|| {
@@ -27,17 +27,17 @@ static POOL: LazyLock<Option<ThreadPool>> = LazyLock::new(|| {
 });
 
 pub(super) struct Job {
-    pub findings: Findings,
+    pub runner: CheckRunner,
     pub editor: Arc<Settings>,
     /// `None` without a current base.
-    pub review: Option<Review>,
+    pub review: Option<ReviewJob>,
     /// That of the last job. `None` if the client shows no status.
     pub coverage: Option<Arc<CoverageStatus>>,
 }
 
 /// The results of a job, in their order.
 pub(super) enum Outcome {
-    Checked(Box<Findings>),
+    Checked(Box<CheckRunner>),
     /// A failed review leaves the other findings valid.
     Reviewed(thread::Result<Option<Arc<EditorReview>>>),
     Finished(Option<Arc<CoverageStatus>>),
@@ -84,14 +84,14 @@ impl Job {
 
     fn run(mut self, interrupt: &Interrupt, send: impl Fn(Outcome)) -> Outcome {
         interrupt.stop_if_outdated();
-        let snapshot = self.findings.snapshot().clone();
-        self.findings.interrupt = interrupt.clone();
-        self.findings.update_cross_stack(&snapshot);
-        let review = self.review.map(|review| (review, self.findings.clone()));
-        self.findings.interrupt = Interrupt::default();
-        send(Outcome::Checked(Box::new(self.findings)));
-        if let Some((review, findings)) = review {
-            let run = || review.run(findings, &self.editor);
+        let snapshot = self.runner.snapshot().clone();
+        self.runner.interrupt = interrupt.clone();
+        self.runner.update_cross_stack(&snapshot);
+        let review = self.review.map(|review| (review, self.runner.clone()));
+        self.runner.interrupt = Interrupt::default();
+        send(Outcome::Checked(Box::new(self.runner)));
+        if let Some((review, runner)) = review {
+            let run = || review.run(runner, &self.editor);
             send(Outcome::Reviewed(catch_unwind(AssertUnwindSafe(run))));
         }
         interrupt.stop_if_outdated();

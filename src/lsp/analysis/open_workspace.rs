@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use gantrycd_analysis::{Analyzer, Draft, Interrupt, Snapshot, SnapshotDiff};
-use gantrycd_checks::{Findings, Medium};
+use gantrycd_checks::{CheckRunner, Medium};
 use gantrycd_inputs::project::{Workspace, is_editable, is_same_arc, normalize};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_inputs::state::LostRows;
@@ -17,7 +17,7 @@ use super::bases::{Bases, describe_failure};
 use super::cache_writer::CacheWriter;
 use super::draft::{MIN_STACKS, SharedDraft, is_widely_shared};
 use super::failure::Failure;
-use super::job::{Job, KeptMerge, Outcome, Review, RunningJob};
+use super::job::{Job, KeptMerge, Outcome, ReviewJob, RunningJob};
 use super::view::AnalysisView;
 use super::workspace_view::WorkspaceView;
 use super::workspaces::AnalysisResult;
@@ -30,7 +30,7 @@ use crate::session::file_events::FileChanges;
 pub(super) struct OpenWorkspace {
     pub(super) workspace: Workspace,
     analyzer: Analyzer,
-    findings: Findings,
+    runner: CheckRunner,
     pub(super) view: WorkspaceView,
     cache_writer: CacheWriter,
     /// The facts from the organization index that the analyzer has.
@@ -72,8 +72,8 @@ impl OpenWorkspace {
         );
         tasks::block_on(Hold::Plans.wait_for_release());
         let (snapshot, _) = analyzer.update(&mut workspace);
-        let findings = Findings::new(&snapshot, &all.editor_settings);
-        let mut view = WorkspaceView::new(&snapshot, findings.by_file().clone());
+        let runner = CheckRunner::new(&snapshot, &all.editor_settings);
+        let mut view = WorkspaceView::new(&snapshot, runner.by_file().clone());
         if session.capabilities().shows_status {
             view.coverage = Some(
                 view.coverage
@@ -87,7 +87,7 @@ impl OpenWorkspace {
         Self {
             workspace,
             analyzer,
-            findings,
+            runner,
             view,
             cache_writer,
             index_facts: None,
@@ -159,7 +159,7 @@ impl OpenWorkspace {
             if has_base {
                 let overlay = self
                     .workspace
-                    .build_overlay(Review::list_older(&bases, &self.workspace));
+                    .build_overlay(ReviewJob::list_older(&bases, &self.workspace));
                 self.analyzer.set_base(&mut self.workspace, Some(&overlay));
             } else {
                 self.analyzer.set_base(&mut self.workspace, None);
@@ -200,9 +200,9 @@ impl OpenWorkspace {
         let has_new_index = self.workspace.pending_changes.other_stacks;
         let (snapshot, diff) = self.plan(session, all, &result.edited_documents);
         self.cache_writer.detach(&mut self.workspace);
-        self.findings
+        self.runner
             .update_single_stack(&snapshot, &diff, &all.editor_settings);
-        self.view.show_findings(&mut self.findings, result);
+        self.view.show_findings(&mut self.runner, result);
         let has_new_stacks = has_new_index
             || !diff.stacks.is_empty()
             || !diff.shared.is_empty()
@@ -259,10 +259,10 @@ impl OpenWorkspace {
         }
         let has_base = !self.awaits_base && self.view.bases.iter().next().is_some();
         let job = Job {
-            findings: self.findings.clone(),
+            runner: self.runner.clone(),
             editor: editor.clone(),
             coverage: self.view.coverage.clone(),
-            review: has_base.then(|| Review {
+            review: has_base.then(|| ReviewJob {
                 workspace: self.workspace.clone(),
                 analyzer: self.analyzer.fork(),
                 bases: self.view.bases.clone(),
@@ -279,8 +279,8 @@ impl OpenWorkspace {
             && let Ok(outcome) = job.outcomes.try_recv()
         {
             match outcome.unwrap_or_else(|panic| resume_unwind(panic)) {
-                Outcome::Checked(findings) => {
-                    self.findings = *findings;
+                Outcome::Checked(runner) => {
+                    self.runner = *runner;
                     self.cache_writer.save();
                 }
                 Outcome::Reviewed(Ok(review)) => {

@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_checks::{
-    EditorProblems, EditorReview, FileProblems, Findings, FindingsByFile, is_cross_stack,
+    CheckRunner, EditorProblems, EditorReview, FileProblems, FindingsByFile, is_cross_stack,
 };
 use gantrycd_network::fetch::is_remote;
 
@@ -45,12 +45,12 @@ impl WorkspaceView {
         }
     }
 
-    pub(super) fn show_findings(&mut self, findings: &mut Findings, result: &mut AnalysisResult) {
-        self.snapshot = findings.snapshot().clone();
+    pub(super) fn show_findings(&mut self, runner: &mut CheckRunner, result: &mut AnalysisResult) {
+        self.snapshot = runner.snapshot().clone();
         self.problems.snapshot = self.snapshot.clone();
         self.problems.bases = self.bases.to_revisions();
-        self.problems.findings = findings.by_file().clone();
-        result.changed_files.append(&mut findings.take_changed());
+        self.problems.findings = runner.by_file().clone();
+        result.changed_files.append(&mut runner.take_changed());
         let old = self.snapshot.stacks.iter_lazy().filter(|stack| {
             let arrived_at = self
                 .bases
@@ -93,8 +93,8 @@ impl WorkspaceView {
         let lists = self.problems.in_file(path);
         lists
             .iter()
-            .flat_map(|list| &list.places)
-            .any(|place| is_cross_stack(place.finding) || !place.is_own())
+            .flat_map(|list| &list.anchors)
+            .any(|anchor| is_cross_stack(anchor.finding) || !anchor.is_own())
             || self
                 .problems
                 .findings

@@ -99,8 +99,8 @@ fn command_actions(
         return Vec::new();
     }
     let problems = file.workspace.current_problems(&file.path);
-    let places = ide::select_places(&problems, span, named);
-    let findings: Vec<_> = places.iter().map(|place| place.finding).collect();
+    let anchors = ide::select_anchors(&problems, span, named);
+    let findings: Vec<_> = anchors.iter().map(|anchor| anchor.finding).collect();
 
     let mut commands = Vec::new();
     if file.session.capabilities().shows_documents

@@ -101,7 +101,7 @@ fn to_hierarchy_item(
     stack: StackId,
     target: &NavigationTarget,
 ) -> Option<lsp::CallHierarchyItem> {
-    let stack = &snapshot.stacks[stack];
+    let stack = snapshot.stacks.plan(stack);
     let header = location(session, snapshot, &target.location)?;
     let block = target.block_location();
     let data = HierarchyItemData {

@@ -69,7 +69,8 @@ impl IndexQuestion {
     ) -> Self {
         let subjects = selected.par_iter().flat_map_iter(|id| {
             let subjects = snapshot.claims.facts(*id).index_subjects();
-            let subjects = subjects.filter(|subject| is_comparable(&snapshot.stacks[*id], subject));
+            let subjects =
+                subjects.filter(|subject| is_comparable(snapshot.stacks.plan(*id), subject));
             subjects.map(|subject| (subject.key(), subject))
         });
         let mut subjects: Vec<_> = subjects.collect();

@@ -41,7 +41,7 @@ pub fn import_state(
     };
     let state = read.map_err(|error| match error {
         ReadError::Empty => unreadable(&"the file is empty"),
-        ReadError::Problem(problem) => unreadable(&problem),
+        ReadError::FileFault(problem) => unreadable(&problem),
     })?;
     if state.format == StateFormat::Inventory {
         let problem = "this is a stored state of gantrycd-ls: copy it to .gantrycd/state";

@@ -411,7 +411,7 @@ async fn pull_state(
     match read {
         Ok(state) => Ok(Some(state)),
         Err(ReadError::Empty) => Ok(None),
-        Err(ReadError::Problem(problem)) => {
+        Err(ReadError::FileFault(problem)) => {
             let message = format!("`{} state pull` printed no state: {problem}", tool.as_str());
             Err(FetchFailure::new(FailureKind::Unreadable, message).into())
         }

@@ -260,7 +260,7 @@ fn find_state(output: &[u8]) -> Result<Option<State>, FetchFailure> {
         [state] => match state::read(state) {
             Ok(state) => Ok(Some(state)),
             Err(ReadError::Empty) => Ok(None),
-            Err(ReadError::Problem(problem)) => fail(&problem.to_string()),
+            Err(ReadError::FileFault(problem)) => fail(&problem.to_string()),
         },
         _ => fail("the output has several different states instead of one"),
     }

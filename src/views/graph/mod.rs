@@ -17,7 +17,7 @@ use std::sync::OnceLock;
 use clap::ValueEnum;
 use gantrycd_analysis::{Snapshot, configured_uses};
 use gantrycd_base::text::count_noun;
-use gantrycd_checks::{self as checks, Finding, Findings};
+use gantrycd_checks::{self as checks, CheckRunner, Finding};
 use gantrycd_claims::{ClaimIndex, Conflict, Duplicate, Link, StackDependency, Timing};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Stack;
@@ -275,7 +275,7 @@ impl<'a> Graph<'a> {
     }
 
     fn add_harms(&mut self) {
-        let findings = Findings::for_caused_harm(self.snapshot);
+        let findings = CheckRunner::for_caused_harm(self.snapshot);
         let harmful = report::harmful_findings(findings.by_file().all()).into_iter();
         let shown = harmful.filter(|finding| {
             let mut parties = finding.conflict.iter().flat_map(|it| it.parties());
@@ -321,7 +321,7 @@ impl<'a> Graph<'a> {
     pub(crate) fn stack(&self, at: usize) -> Option<&'a Stack> {
         self.snapshot
             .stacks
-            .get(self.stacks[at].stack)
+            .try_plan(self.stacks[at].stack)
             .map(|it| &**it)
     }
 

@@ -20,7 +20,7 @@ pub(super) fn find_overlaps<'a>(
     let is_in_realm = |overlap: &&Conflict| {
         let stack = overlap
             .parties()
-            .find_map(|row| snapshot.stacks.get(row.stack));
+            .find_map(|row| snapshot.stacks.try_plan(row.stack));
         stack.is_some_and(|stack| {
             let mut realms = stack.realms.iter();
             selection.includes_realm(None) || realms.any(|it| selection.includes_realm(Some(it)))

@@ -6,7 +6,7 @@ use std::path::Path;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{Encoding, Span};
 use gantrycd_checks::{
-    Edit, FileProblems, Finding, Fix, FixKind, FixLister, Place, Trial, forbids_opt_out,
+    Anchor, Edit, FileProblems, Finding, Fix, FixKind, FixLister, Trial, forbids_opt_out,
     ignore_comment_fix,
 };
 use gantrycd_inputs::config::BlockRef;
@@ -33,7 +33,7 @@ pub fn actions<'a>(
     cursor: Span,
     named: &[Span],
 ) -> Vec<OfferedFix<'a>> {
-    let mut actions = list_fixes(file, &select_places(file, cursor, named));
+    let mut actions = list_fixes(file, &select_anchors(file, cursor, named));
     // At a deleted block, the opt-out belongs to its neighbour. So all fixes come first.
     let opt_outs = list_opt_outs(checkout, file, cursor);
     actions.extend(
@@ -48,12 +48,12 @@ pub fn actions<'a>(
     actions
 }
 
-/// The places that the user means. A problem can be shown at an edited line of their block.
-pub fn select_places<'a, 'f>(
+/// The anchors that the user means. A problem can be shown at an edited line of their block.
+pub fn select_anchors<'a, 'f>(
     file: &'f FileProblems<'a>,
     cursor: Span,
     named: &[Span],
-) -> Vec<&'f Place<'a>> {
+) -> Vec<&'f Anchor<'a>> {
     let source = file.snapshot.checkout().source(&file.path);
     let line_start = source.map(|source| source.line_start(cursor.start));
     let is_meant = |location: &Location| {
@@ -67,12 +67,12 @@ pub fn select_places<'a, 'f>(
         .problems
         .iter()
         .filter(|problem| is_meant(&problem.location))
-        .flat_map(|problem| &problem.places)
-        .map(|place| place.location.span)
+        .flat_map(|problem| &problem.anchors)
+        .map(|anchor| anchor.location.span)
         .collect();
-    file.places
+    file.anchors
         .iter()
-        .filter(|place| of_problems.contains(&place.location.span) || is_meant(&place.location))
+        .filter(|anchor| of_problems.contains(&anchor.location.span) || is_meant(&anchor.location))
         .collect()
 }
 
@@ -80,7 +80,7 @@ fn touch(a: Span, b: Span) -> bool {
     a.start <= b.end && b.start <= a.end
 }
 
-fn list_fixes<'a>(file: &FileProblems<'a>, selected: &[&Place<'a>]) -> Vec<OfferedFix<'a>> {
+fn list_fixes<'a>(file: &FileProblems<'a>, selected: &[&Anchor<'a>]) -> Vec<OfferedFix<'a>> {
     let snapshot = file.snapshot;
     let mut actions = Vec::new();
     let mut offer = |fixes: &[Fix], finding| {
@@ -90,19 +90,22 @@ fn list_fixes<'a>(file: &FileProblems<'a>, selected: &[&Place<'a>]) -> Vec<Offer
             finding: Some(finding),
         }));
     };
-    let mut lister = FixLister::for_file(snapshot, file.places.iter().map(|place| place.finding));
-    for place in selected {
-        offer(&lister.fixes_at(place), place.finding);
+    let mut lister =
+        FixLister::for_file(snapshot, file.anchors.iter().map(|anchor| anchor.finding));
+    for anchor in selected {
+        offer(&lister.fixes_at(anchor), anchor.finding);
     }
-    if let Some(place) = selected.iter().find(|place| place.finding.asks_for_scope())
-        && let Some(stack) = place.finding.stack()
+    if let Some(anchor) = selected
+        .iter()
+        .find(|anchor| anchor.finding.asks_for_scope())
+        && let Some(stack) = anchor.finding.stack()
     {
-        offer(&list_group_fixes(snapshot, stack), place.finding);
+        offer(&list_group_fixes(snapshot, stack), anchor.finding);
     }
     for problem in &file.problems {
         if selected
             .iter()
-            .any(|place| place.location == problem.places[0].location)
+            .any(|anchor| anchor.location == problem.anchors[0].location)
         {
             offer(problem.acceptance_fix(snapshot).as_slice(), problem.main());
         }
@@ -118,15 +121,15 @@ fn list_opt_outs(checkout: &Snapshot, problems: &FileProblems, cursor: Span) -> 
     };
     let mut fixes = Vec::new();
     for block in file.blocks() {
-        let forbids = |place: &Place| {
+        let forbids = |anchor: &Anchor| {
             block
                 .span
-                .contains(problems.span_in_checkout(&place.location))
-                && forbids_opt_out(problems.snapshot, place.finding, &place.location)
+                .contains(problems.span_in_checkout(&anchor.location))
+                && forbids_opt_out(problems.snapshot, anchor.finding, &anchor.location)
         };
         if block.resource().is_none()
             || !touch(block.header, cursor)
-            || problems.places.iter().any(forbids)
+            || problems.anchors.iter().any(forbids)
         {
             continue;
         }
@@ -167,9 +170,9 @@ fn make_titles_unique(checkout: &Snapshot, reviewed: &Snapshot, actions: &mut Ve
 /// Merges all safe fixes that change only this file. If two overlap, the first one wins.
 pub fn fix_all(file: &FileProblems) -> Option<Fix> {
     let mut lister = FixLister::new(file.snapshot);
-    let own = file.places.iter().filter(|place| place.is_own());
+    let own = file.anchors.iter().filter(|anchor| anchor.is_own());
     merge_fixes(
-        own.filter_map(|place| lister.safe_fix_at(place)),
+        own.filter_map(|anchor| lister.safe_fix_at(anchor)),
         &file.path,
     )
 }

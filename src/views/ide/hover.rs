@@ -157,7 +157,7 @@ fn find_hover(
     };
     let mut providers = stacks
         .iter()
-        .flat_map(|index| &snapshot.stacks[*index].provider_configs);
+        .flat_map(|index| &snapshot.stacks.plan(*index).provider_configs);
     if let Some(provider) = providers.find(is_at_cursor_block) {
         let base = provider.block.block();
         let body = provider.block.body();
@@ -189,7 +189,7 @@ fn tag_locations<'a>(
     stacks: &[StackId],
 ) -> impl Iterator<Item = &'a Location> {
     let sections = stacks.iter().flat_map(|index| {
-        let stack = &snapshot.stacks[*index];
+        let stack = snapshot.stacks.plan(*index);
         let resources = stack
             .resource_configs
             .iter()
@@ -375,7 +375,7 @@ impl<'a> HoverPrinter<'a> {
         let mut lines: Vec<String> = Vec::new();
         let mut affected = BTreeSet::new();
         for stack in stacks {
-            for config in &self.snapshot.stacks[*stack].resource_configs {
+            for config in &self.snapshot.stacks.plan(*stack).resource_configs {
                 for section in [&config.own_tags, &config.provider.default_tags] {
                     let realm = Some(&section.realm).filter(|it| is_tag_at_cursor(it));
                     let identity = Some(&section.identity).filter(|it| is_tag_at_cursor(it));

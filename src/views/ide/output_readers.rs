@@ -86,7 +86,7 @@ pub(super) fn find_reads(
     let mut found = Vec::new();
     for state in written_states(snapshot, file) {
         for &reader in snapshot.claims.states.readers(state) {
-            let reads = snapshot.stacks[reader].reads_of_output(state, name);
+            let reads = snapshot.stacks.plan(reader).reads_of_output(state, name);
             let targets = reads.map(|it| NavigationTarget::new(snapshot, it.location.clone()));
             found.extend(targets.map(|target| (reader, target)));
         }

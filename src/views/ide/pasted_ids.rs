@@ -78,7 +78,7 @@ fn is_source_of_link(
     };
     let stack = link.user.stack();
     let value = address
-        .and_then(|it| argument_or_blocks_value(&snapshot.stacks[stack], &it, &link.attribute));
+        .and_then(|it| argument_or_blocks_value(snapshot.stacks.plan(stack), &it, &link.attribute));
     value.is_some_and(|value| has_origin(&value, literal))
 }
 

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_checks::{FileProblems, Place};
+use gantrycd_checks::{Anchor, FileProblems};
 use gantrycd_identity::Mode;
 use gantrycd_language::eval::Location;
 
@@ -73,33 +73,33 @@ pub fn references(
 /// references of a deleted block. The finding of such a block matches anywhere in its line.
 pub fn victims_at(file: &FileProblems, offset: u32) -> Vec<NavigationTarget> {
     let snapshot = file.snapshot;
-    let is_at_cursor = |place: &&Place| {
-        let span = place.location.span;
-        let source = snapshot.source(&place.location.path);
+    let is_at_cursor = |anchor: &&Anchor| {
+        let span = anchor.location.span;
+        let source = snapshot.source(&anchor.location.path);
         span.touches(offset)
             || span.range().is_empty()
                 && source.is_some_and(|it| it.line_start(offset) == span.start)
     };
-    let places = file.places.iter().filter(is_at_cursor);
+    let anchors = file.anchors.iter().filter(is_at_cursor);
     sorted_targets(
         snapshot,
-        places.flat_map(|it| victim_locations(snapshot, it)),
+        anchors.flat_map(|it| victim_locations(snapshot, it)),
     )
 }
 
 /// Lists the locations of the victims, if the finding is shown at their cause. The findings can be
 /// older than the snapshot, so their rows are not looked up.
-fn victim_locations(snapshot: &Snapshot, place: &Place) -> Vec<Location> {
-    let Some(conflict) = &place.finding.conflict else {
+fn victim_locations(snapshot: &Snapshot, anchor: &Anchor) -> Vec<Location> {
+    let Some(conflict) = &anchor.finding.conflict else {
         return Vec::new();
     };
     if conflict.duplicate_key().is_some() {
-        if !place.is_to_blame() {
+        if !anchor.is_to_blame() {
             return Vec::new();
         }
-        return place.related().into_iter().map(|it| it.location).collect();
+        return anchor.related().into_iter().map(|it| it.location).collect();
     }
-    let is_at_cause = place
+    let is_at_cause = anchor
         .party()
         .is_some_and(|party| conflict.causes.contains(&party));
     let victims = conflict.victims.iter().filter(|_| is_at_cause);

@@ -38,7 +38,7 @@ pub(super) fn reads_at<'a>(
     let stacks = snapshot.stacks_of(file);
     let mut reads: Vec<_> = stacks
         .into_iter()
-        .flat_map(|stack| &snapshot.stacks[stack].output_reads)
+        .flat_map(|stack| &snapshot.stacks.plan(stack).output_reads)
         .filter(|read| read.reference.touches(offset) && read.location.path == file.path)
         .collect();
     let shortest = reads.iter().map(|read| read.reference.len()).min();

@@ -319,7 +319,7 @@ fn managed_rows(
     stack: StackId,
     is_included: fn(&ResolvedRow) -> bool,
 ) -> impl Iterator<Item = RowRef> {
-    let stack_data = &snapshot.stacks[stack];
+    let stack_data = snapshot.stacks.plan(stack);
     let rows = stack_data.rows.unpack_all().iter_enumerated();
     let rows = rows.filter(move |(row, resolved)| {
         stack_data.address(*row).mode == Mode::Managed && is_included(resolved)

@@ -171,7 +171,7 @@ pub(crate) fn list_state_readers(snapshot: &Snapshot, owners: &[StackId]) -> Vec
 }
 
 fn list_managed_rows(snapshot: &Snapshot, stack: StackId) -> impl Iterator<Item = RowRef> {
-    let rows = snapshot.stacks[stack].rows.indices();
+    let rows = snapshot.stacks.plan(stack).rows.indices();
     let rows = rows.map(move |row| RowRef { stack, row });
     rows.filter(|row| snapshot.address(*row).mode == Mode::Managed)
 }

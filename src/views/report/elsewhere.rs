@@ -48,7 +48,7 @@ pub(crate) fn block_relations_elsewhere(
         .nodes_of_file(file)
         .iter()
         .filter(|it| it.node == NodeId::ROOT);
-    let states = roots.filter_map(|root| snapshot.stacks[root.stack].state_address.as_ref());
+    let states = roots.filter_map(|root| snapshot.stacks.plan(root.stack).state_address.as_ref());
     let readers = states.flat_map(|state| {
         let output = IndexSubject::output(state, name);
         let readers = claims.states.readers(state).iter();

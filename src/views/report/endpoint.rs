@@ -19,7 +19,7 @@ impl EndpointReport {
     pub(crate) fn new(snapshot: &Snapshot, stack: StackId, address: &Address) -> Option<Self> {
         Some(Self {
             source: ProviderRules::for_type(&address.resource_type).endpoint()?,
-            found: find_endpoint(&snapshot.stacks[stack], address)?,
+            found: find_endpoint(snapshot.stacks.plan(stack), address)?,
         })
     }
 

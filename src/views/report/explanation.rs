@@ -96,7 +96,7 @@ pub(crate) struct ConfiguredTag {
 impl<'a> Explanation<'a> {
     /// Explains a resource. `findings` are those of the snapshot.
     pub fn new(snapshot: &'a Snapshot, findings: &'a [Finding], target: &ResourceMatch) -> Self {
-        let stack = &snapshot.stacks[target.stack];
+        let stack = snapshot.stacks.plan(target.stack);
         let address = &target.address;
         let row = target.row.map(|at| snapshot.row(at));
         let outcome = target.row.map(|it| snapshot.planned_outcome(it));
@@ -299,7 +299,7 @@ impl ConfiguredTags {
                 && tag.unknown_references().is_none()
                 && overriding.is_none_or(Tag::is_absent),
         };
-        let resource = snapshot.stacks[stack].resource(config.resource_id);
+        let resource = snapshot.stacks.plan(stack).resource(config.resource_id);
         let ignore_changes = resource
             .lifecycle("ignore_changes")
             .filter(|_| may_ignore_tag_changes(resource));

@@ -44,7 +44,7 @@ pub fn explanation_json(snapshot: &Snapshot, explanation: &Explanation) -> Value
         .and_then(|claim| claim.as_ref().ok())
         .map(|claim| claim.origin);
     let looks_up = recorded.and_then(|it| it.lookup.as_deref());
-    let state = snapshot.stacks[explanation.stack].state.as_ref();
+    let state = snapshot.stacks.plan(explanation.stack).state.as_ref();
     let block = explanation.block.as_ref().map(|it| it.header_location());
     let other_realms = explanation.other_realms.iter().map(|related| {
         let realm = related.identity.realm.as_ref().map(|it| it.as_str());
@@ -59,7 +59,7 @@ pub fn explanation_json(snapshot: &Snapshot, explanation: &Explanation) -> Value
         });
         merge_objects([fields, location(&finding.location)])
     });
-    let limits = snapshot.stacks[explanation.stack].exceeded_limits();
+    let limits = snapshot.stacks.plan(explanation.stack).exceeded_limits();
     let limits = limits.iter().map(|(limit, source)| {
         merge_objects([json!({ "limit": limit.to_string() }), location(source)])
     });

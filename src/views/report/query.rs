@@ -232,7 +232,7 @@ impl<'a> ResourceQuery<'a> {
         stack: StackId,
         is_wanted: impl Fn(&Address) -> bool,
     ) -> Vec<ResourceMatch> {
-        let stack_data = self.snapshot.stacks[stack].temporary();
+        let stack_data = self.snapshot.stacks.plan(stack).temporary();
         let rows = stack_data
             .rows
             .unpack_all()
@@ -383,7 +383,7 @@ impl<'a> ResourceQuery<'a> {
 
     /// The address of a block in a stack, without keys.
     fn block_address(&self, at: ModuleNodeRef, block: &BlockHeader) -> Option<Address> {
-        let tree = self.snapshot.stacks[at.stack].tree.as_ref()?;
+        let tree = self.snapshot.stacks.plan(at.stack).tree.as_ref()?;
         let calls = tree.call_path(at.node).into_iter();
         let (mode, resource_type, name) = block.resource()?;
         Some(Address {

@@ -13,7 +13,7 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_plan::GapReason;
 use serde::Serialize;
 
-use super::remedy::Remedy;
+use super::remedy::GapRemedy;
 use super::{Advisor, Recommendation, RefreshScope};
 use crate::report::name_missing_part;
 
@@ -51,7 +51,7 @@ pub struct GapReport {
     #[serde(skip)]
     without_remedy: String,
     #[serde(skip)]
-    only_remedy: Option<Discriminant<Remedy>>,
+    only_remedy: Option<Discriminant<GapRemedy>>,
 }
 
 fn serialize_reason<S: serde::Serializer>(reason: &GapReason, out: S) -> Result<S::Ok, S::Error> {

@@ -10,7 +10,7 @@ use gantrycd_language::syntax::string_literal;
 use gantrycd_plan::{GapReason, LazyStack};
 
 use super::next_step::names_workspace;
-use super::remedy::{Advice, Remedy, ScopeExample};
+use super::remedy::{Advice, GapRemedy, ScopeExample};
 use super::{Advisor, NextStep, Proposal, environment_advice};
 
 impl Advisor<'_> {
@@ -18,47 +18,47 @@ impl Advisor<'_> {
     pub(super) fn advise(&self, gap: &Gap) -> Option<Advice> {
         let remedy = match gap.reason {
             GapReason::NoState | GapReason::OldState => return self.advise_on_states(&gap.stacks),
-            GapReason::UnknownUses | GapReason::UnknownReplacements => Remedy::RefreshChanged,
-            GapReason::MayReplace | GapReason::UnconfirmedImport => Remedy::Plan,
-            GapReason::UnknownRead => Remedy::CompareUses,
-            GapReason::UnknownId => Remedy::SetArgument,
-            GapReason::DeletedStack => Remedy::FetchOlderState,
-            GapReason::HiddenParent => Remedy::RevealName,
+            GapReason::UnknownUses | GapReason::UnknownReplacements => GapRemedy::RefreshChanged,
+            GapReason::MayReplace | GapReason::UnconfirmedImport => GapRemedy::Plan,
+            GapReason::UnknownRead => GapRemedy::CompareUses,
+            GapReason::UnknownId => GapRemedy::SetArgument,
+            GapReason::DeletedStack => GapRemedy::FetchOlderState,
+            GapReason::HiddenParent => GapRemedy::RevealName,
             GapReason::NoConfiguration => {
                 self.stacks_in(gap).find_map(|it| it.orphaned_copy())?;
-                Remedy::DeleteCopy
+                GapRemedy::DeleteCopy
             }
-            GapReason::ModuleNotInstalled => Remedy::RefreshModules,
+            GapReason::ModuleNotInstalled => GapRemedy::RefreshModules,
             GapReason::ModuleInDownload => {
                 let tool = self.stacks_in(gap).next().and_then(|it| it.read_tool());
-                Remedy::InstallWithTool(tool.map_or(Tool::Terraform, |it| it.tool).as_str())
+                GapRemedy::InstallWithTool(tool.map_or(Tool::Terraform, |it| it.tool).as_str())
             }
             GapReason::ModuleNotFound
                 if !self.snapshot.missing_content.empty_submodules.is_empty() =>
             {
-                Remedy::InitSubmodules
+                GapRemedy::InitSubmodules
             }
-            GapReason::ModuleNotFound => Remedy::CorrectSource,
-            GapReason::UnreadableFile | GapReason::UnreadableValues => Remedy::CorrectFiles,
-            GapReason::UnnamedStack => Remedy::AddStacks,
+            GapReason::ModuleNotFound => GapRemedy::CorrectSource,
+            GapReason::UnreadableFile | GapReason::UnreadableValues => GapRemedy::CorrectFiles,
+            GapReason::UnnamedStack => GapRemedy::AddStacks,
             GapReason::StackOrModule => {
-                Remedy::NameOrExclude(string_literal(gap.extent.causes.first()?))
+                GapRemedy::NameOrExclude(string_literal(gap.extent.causes.first()?))
             }
-            GapReason::LegacyProvider => Remedy::UpgradeState,
-            GapReason::EncryptedFile => Remedy::Decrypt,
+            GapReason::LegacyProvider => GapRemedy::UpgradeState,
+            GapReason::EncryptedFile => GapRemedy::Decrypt,
             GapReason::UnitFiles(unit_gap) => self.find_unit_remedy(gap, unit_gap),
-            GapReason::EmptySubmodule => Remedy::InitSubmodules,
-            GapReason::SparseCheckout => Remedy::DisableSparseCheckout,
+            GapReason::EmptySubmodule => GapRemedy::InitSubmodules,
+            GapReason::SparseCheckout => GapRemedy::DisableSparseCheckout,
             GapReason::UnknownScope | GapReason::UnknownEndpoint
                 if self.would_propose_scope(gap) =>
             {
-                Remedy::AddScopes
+                GapRemedy::AddScopes
             }
-            GapReason::UnknownScope => Remedy::SetScope(self.find_scope_example(gap, "ID")?),
+            GapReason::UnknownScope => GapRemedy::SetScope(self.find_scope_example(gap, "ID")?),
             GapReason::UnknownEndpoint => self.find_endpoint_remedy(gap),
-            GapReason::UnknownScopeWithoutKey => Remedy::SetScopeInProvider,
-            GapReason::UnknownRegion => Remedy::SetPlacement("region"),
-            GapReason::UnknownZone => Remedy::SetPlacement("zone"),
+            GapReason::UnknownScopeWithoutKey => GapRemedy::SetScopeInProvider,
+            GapReason::UnknownRegion => GapRemedy::SetPlacement("region"),
+            GapReason::UnknownZone => GapRemedy::SetPlacement("zone"),
             GapReason::UnknownValue => self.find_value_remedy(gap),
             GapReason::UnconfirmedDefault => self.find_variable_remedy(),
             GapReason::UnreadUnits
@@ -71,7 +71,7 @@ impl Advisor<'_> {
         Some(remedy.into())
     }
 
-    fn find_value_remedy(&self, gap: &Gap) -> Remedy {
+    fn find_value_remedy(&self, gap: &Gap) -> GapRemedy {
         if let Some(remedy) = environment_advice(self.stacks_in(gap)) {
             return remedy;
         }
@@ -80,34 +80,34 @@ impl Advisor<'_> {
             .first()
             .map(|id| self.snapshot.stacks.lazy(*id));
         let Some(largest) = largest else {
-            return Remedy::Plan;
+            return GapRemedy::Plan;
         };
         let has_workspace = gap.main_causes.iter().any(|it| it.ends_with(".workspace"));
         if (has_workspace || has_variable(gap)) && lacks_workspaces(largest) {
-            return Remedy::ListWorkspaces;
+            return GapRemedy::ListWorkspaces;
         }
         if !has_variable(gap) {
-            return Remedy::Plan;
+            return GapRemedy::Plan;
         }
         if self.stacks_in(gap).all(|it| self.has_unread_values(it)) {
-            return Remedy::CorrectFiles;
+            return GapRemedy::CorrectFiles;
         }
 
         if let Some(path) = find_missing_var_file(largest) {
-            return Remedy::CreateVariableFile(self.snapshot.relative(path).to_string());
+            return GapRemedy::CreateVariableFile(self.snapshot.relative(path).to_string());
         }
         // No variable gives `terraform.workspace` a value.
         if self.next_step(largest) == Some(NextStep::RefreshWorkspaces) {
-            return Remedy::RefreshWorkspaces;
+            return GapRemedy::RefreshWorkspaces;
         }
         self.find_variable_remedy()
     }
 
-    fn find_variable_remedy(&self) -> Remedy {
+    fn find_variable_remedy(&self) -> GapRemedy {
         if self.finds_variable_files() {
-            Remedy::AddVariableFiles
+            GapRemedy::AddVariableFiles
         } else {
-            Remedy::SetVariables
+            GapRemedy::SetVariables
         }
     }
 
@@ -133,11 +133,11 @@ impl Advisor<'_> {
         })
     }
 
-    fn find_unit_remedy(&self, gap: &Gap, unit_gap: UnitGap) -> Remedy {
+    fn find_unit_remedy(&self, gap: &Gap, unit_gap: UnitGap) -> GapRemedy {
         match unit_gap {
-            UnitGap::NotDownloaded | UnitGap::OutdatedDownload => Remedy::RefreshModules,
+            UnitGap::NotDownloaded | UnitGap::OutdatedDownload => GapRemedy::RefreshModules,
             UnitGap::UnknownSource | UnitGap::UnknownInclude | UnitGap::UnknownGeneratedFile => {
-                environment_advice(self.stacks_in(gap)).unwrap_or(Remedy::Plan)
+                environment_advice(self.stacks_in(gap)).unwrap_or(GapRemedy::Plan)
             }
             UnitGap::ChangedFiles => {
                 let hook = self.stacks_in(gap).find_map(|stack| {
@@ -146,28 +146,28 @@ impl Advisor<'_> {
                         UnreadOutputs::Source(_) => None,
                     }
                 });
-                hook.map_or(Remedy::Plan, Remedy::ListHooks)
+                hook.map_or(GapRemedy::Plan, GapRemedy::ListHooks)
             }
-            UnitGap::UnknownDownloadDirectory => Remedy::SetDownloadDirectory,
-            UnitGap::MissingSource => Remedy::CorrectSource,
-            UnitGap::UnreadableFile => Remedy::CorrectFiles,
+            UnitGap::UnknownDownloadDirectory => GapRemedy::SetDownloadDirectory,
+            UnitGap::MissingSource => GapRemedy::CorrectSource,
+            UnitGap::UnreadableFile => GapRemedy::CorrectFiles,
             UnitGap::NestedInclude
             | UnitGap::RepeatedGenerateLabel
             | UnitGap::ExistingFile
-            | UnitGap::MergedTypes => Remedy::CorrectUnit,
-            UnitGap::UnreadTemplate | UnitGap::ChangedState | UnitGap::Limit(_) => Remedy::Plan,
+            | UnitGap::MergedTypes => GapRemedy::CorrectUnit,
+            UnitGap::UnreadTemplate | UnitGap::ChangedState | UnitGap::Limit(_) => GapRemedy::Plan,
         }
     }
 
-    fn find_endpoint_remedy(&self, gap: &Gap) -> Remedy {
+    fn find_endpoint_remedy(&self, gap: &Gap) -> GapRemedy {
         if let Some(example) = self.find_scope_example(gap, "URL_OR_ID") {
-            return Remedy::SetEndpoint(example);
+            return GapRemedy::SetEndpoint(example);
         }
         // The provider block of a unit may be in a file that was not read.
         let unit_gaps = self.stacks_in(gap).map(|stack| stack.unit.as_ref()?.gap);
         match unit_gaps.collect::<Option<Vec<_>>>().as_deref() {
             Some([first, ..]) => self.find_unit_remedy(gap, *first),
-            _ => Remedy::SetEndpointInProvider,
+            _ => GapRemedy::SetEndpointInProvider,
         }
     }
 

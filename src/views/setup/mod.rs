@@ -40,7 +40,7 @@ use gantrycd_base::text::{count_noun, join_names};
 use gantrycd_inputs::project::LikelyRole;
 use gantrycd_inputs::settings::Tool;
 use gap_remedies::find_missing_var_file;
-use remedy::Remedy;
+use remedy::GapRemedy;
 use repository::{Repository, StackDirectory};
 
 pub use coverage_report::CoverageReport;
@@ -213,9 +213,9 @@ impl Proposal {
     }
 
     /// Recommends `init`.
-    fn remedy(&self) -> Remedy {
+    fn remedy(&self) -> GapRemedy {
         let directories = count_noun(self.completed_count(), "directory");
-        Remedy::AddBackendOptions(self.missing_options().0, directories)
+        GapRemedy::AddBackendOptions(self.missing_options().0, directories)
     }
 
     /// Two sentences that recommend `init`.

@@ -21,7 +21,7 @@ use gantrycd_plan::LazyStack;
 use super::Proposal;
 use super::backend_example::{BackendExample, find_labels_in_use};
 use super::generators::GeneratorSearch;
-use super::remedy::{Advice, Remedy, ScopeExample};
+use super::remedy::{Advice, GapRemedy, ScopeExample};
 use super::scopes::ScopeEvidence;
 use crate::report::describe_gap;
 
@@ -140,7 +140,7 @@ impl<'a> Advisor<'a> {
         if let Some(proposal) = &self.proposal {
             return Some(proposal.remedy().into());
         }
-        let mut groups: BTreeMap<_, (Remedy, usize)> = BTreeMap::new();
+        let mut groups: BTreeMap<_, (GapRemedy, usize)> = BTreeMap::new();
         for stack in stacks.iter().map(|it| self.snapshot.stacks.lazy(*it)) {
             if let Some((order, remedy)) = self.find_state_remedy(stack) {
                 let (first, count) = groups.entry(order).or_insert((remedy.clone(), 0));
@@ -155,24 +155,24 @@ impl<'a> Advisor<'a> {
     }
 
     /// The remedy for one stack, after the position of its group in a message.
-    fn find_state_remedy(&self, stack: &LazyStack) -> Option<(u8, Remedy)> {
+    fn find_state_remedy(&self, stack: &LazyStack) -> Option<(u8, GapRemedy)> {
         Some(match self.next_step(stack) {
-            None if has_older_copy(stack) => (0, Remedy::RefreshChanged),
+            None if has_older_copy(stack) => (0, GapRemedy::RefreshChanged),
             None | Some(NextStep::Init) => return None,
-            Some(NextStep::Refresh) => (0, Remedy::RefreshAll),
-            Some(NextStep::RefreshWorkspaces) => (0, Remedy::RefreshWorkspaces),
-            Some(NextStep::ImportGenerated(tool)) => (1, Remedy::ImportGenerated(tool)),
+            Some(NextStep::Refresh) => (0, GapRemedy::RefreshAll),
+            Some(NextStep::RefreshWorkspaces) => (0, GapRemedy::RefreshWorkspaces),
+            Some(NextStep::ImportGenerated(tool)) => (1, GapRemedy::ImportGenerated(tool)),
             Some(NextStep::Import) => self.find_remedy_without_address(stack),
-            Some(NextStep::DeleteCopy) => (6, Remedy::DeleteCopy),
+            Some(NextStep::DeleteCopy) => (6, GapRemedy::DeleteCopy),
         })
     }
 
-    fn find_remedy_without_address(&self, stack: &LazyStack) -> (u8, Remedy) {
+    fn find_remedy_without_address(&self, stack: &LazyStack) -> (u8, GapRemedy) {
         match (self.find_backend_example(stack), find_first_scope(stack)) {
-            (Some(_), _) if self.has_unread_values(stack) => (2, Remedy::CorrectFiles),
-            (Some(example), _) => (3, Remedy::DescribeBackend(example)),
-            (None, Some(example)) => (4, Remedy::DeclareDeployment(example)),
-            (None, None) => (5, Remedy::Import),
+            (Some(_), _) if self.has_unread_values(stack) => (2, GapRemedy::CorrectFiles),
+            (Some(example), _) => (3, GapRemedy::DescribeBackend(example)),
+            (None, Some(example)) => (4, GapRemedy::DeclareDeployment(example)),
+            (None, None) => (5, GapRemedy::Import),
         }
     }
 
@@ -221,7 +221,7 @@ fn has_older_copy(stack: &LazyStack) -> bool {
 }
 
 /// Names the environment variables of the units whose module or state address is not known.
-pub fn environment_advice<'a>(stacks: impl Iterator<Item = &'a LazyStack>) -> Option<Remedy> {
+pub fn environment_advice<'a>(stacks: impl Iterator<Item = &'a LazyStack>) -> Option<GapRemedy> {
     let incomplete = stacks.filter_map(|stack| {
         let unit = stack.unit.as_ref()?;
         let has_unknown_part = matches!(
@@ -239,7 +239,7 @@ pub fn environment_advice<'a>(stacks: impl Iterator<Item = &'a LazyStack>) -> Op
     names.sort_by_key(|(_, count)| Reverse(*count));
     let entries = names.iter().take(MAX_ENVIRONMENT_VARIABLES);
     let entries = Vec::from_iter(entries.map(|(name, _)| format!("{name} = \"VALUE\"")));
-    (!entries.is_empty()).then(|| Remedy::SetEnvironment(entries.join(", ")))
+    (!entries.is_empty()).then(|| GapRemedy::SetEnvironment(entries.join(", ")))
 }
 
 fn has_other_workspaces(stack: &StackInput, backend: &BackendConfig) -> bool {

@@ -10,7 +10,7 @@ use gantrycd_base::text::{count_noun, escape_control_characters};
 use gantrycd_plan::GapReason;
 
 use super::coverage_report::describe_extent;
-use super::remedy::Remedy;
+use super::remedy::GapRemedy;
 use super::scope_blocks::propose_scope_blocks;
 use super::variable_block::propose_variable_block;
 use super::{Advisor, environment_advice};
@@ -25,7 +25,7 @@ struct SetupStep {
     /// A clause in the imperative.
     advice: String,
     /// The kind of the remedy that it repeats.
-    remedy: Option<Discriminant<Remedy>>,
+    remedy: Option<Discriminant<GapRemedy>>,
     /// The lines to paste into `gantrycd.hcl`.
     blocks: Vec<String>,
     /// An estimate of the resources that it adds to the compared ones.
@@ -34,7 +34,7 @@ struct SetupStep {
 }
 
 impl Recommendation {
-    pub(super) fn has_remedy(&self, remedy: Discriminant<Remedy>) -> bool {
+    pub(super) fn has_remedy(&self, remedy: Discriminant<GapRemedy>) -> bool {
         let mut steps = self.without_credentials.iter().chain([&self.best]);
         steps.any(|step| step.remedy == Some(remedy))
     }
@@ -56,7 +56,7 @@ impl Recommendation {
         let mut steps = steps.into_iter();
         let best = steps.next()?;
         let mut without_credentials = None;
-        let download = Some(discriminant(&Remedy::RefreshModules));
+        let download = Some(discriminant(&GapRemedy::RefreshModules));
         let is_download = |step: &SetupStep| step.remedy == download;
         if best.needs_credentials && steps.as_slice().iter().any(is_download) {
             // Without a state, the resources of a missing module cannot be counted, so its gain says nothing.
@@ -89,19 +89,21 @@ fn find_step(advisor: &Advisor, coverage: &Coverage, gap: &Gap) -> Option<SetupS
         ..SetupStep::new(remedy, gain)
     };
     Some(match remedy {
-        Remedy::Plan => return None,
+        GapRemedy::Plan => return None,
         // A further stack without a state compares nothing, and neither does a deleted one.
-        Remedy::AddStacks | Remedy::NameOrExclude(_) | Remedy::DeleteCopy => with_subject(0),
-        Remedy::SetEndpoint(_)
-        | Remedy::SetEndpointInProvider
-        | Remedy::CorrectSource
-        | Remedy::UpgradeState => with_subject(resources),
-        Remedy::SetScope(_) => match propose_scope_blocks(advisor.snapshot, gap) {
+        GapRemedy::AddStacks | GapRemedy::NameOrExclude(_) | GapRemedy::DeleteCopy => {
+            with_subject(0)
+        }
+        GapRemedy::SetEndpoint(_)
+        | GapRemedy::SetEndpointInProvider
+        | GapRemedy::CorrectSource
+        | GapRemedy::UpgradeState => with_subject(resources),
+        GapRemedy::SetScope(_) => match propose_scope_blocks(advisor.snapshot, gap) {
             Some((blocks, gain)) => SetupStep::pasting(PASTE_SCOPES, blocks, gain),
             // A weaker block cannot override the one that the stack has.
-            None => SetupStep::new(&Remedy::SetScopeInProvider, 0),
+            None => SetupStep::new(&GapRemedy::SetScopeInProvider, 0),
         },
-        Remedy::SetVariables => match propose_variable_block(advisor.snapshot, gap) {
+        GapRemedy::SetVariables => match propose_variable_block(advisor.snapshot, gap) {
             Some(block) => SetupStep::pasting(
                 PASTE_VARIABLES,
                 block.lines().map(str::to_owned).collect(),
@@ -109,10 +111,12 @@ fn find_step(advisor: &Advisor, coverage: &Coverage, gap: &Gap) -> Option<SetupS
             ),
             None => SetupStep::new(remedy, resources),
         },
-        _ if gap.reason.needs_state() || matches!(remedy, Remedy::RefreshWorkspaces) => SetupStep {
-            needs_credentials: true,
-            ..SetupStep::new(remedy, count_state_gain(advisor, coverage, gap))
-        },
+        _ if gap.reason.needs_state() || matches!(remedy, GapRemedy::RefreshWorkspaces) => {
+            SetupStep {
+                needs_credentials: true,
+                ..SetupStep::new(remedy, count_state_gain(advisor, coverage, gap))
+            }
+        }
         _ => SetupStep::new(remedy, resources),
     })
 }
@@ -149,7 +153,7 @@ impl SetupStep {
         }
     }
 
-    fn new(remedy: &Remedy, gain: usize) -> Self {
+    fn new(remedy: &GapRemedy, gain: usize) -> Self {
         Self {
             advice: remedy.to_string(),
             remedy: Some(discriminant(remedy)),

@@ -18,7 +18,7 @@ use super::backend_example::BackendExample;
 ///
 /// `tests/it/refresh/remedies.rs` reads these texts, and fails unless one of its cases follows each.
 #[derive(Clone, Debug, thiserror::Error)]
-pub enum Remedy {
+pub enum GapRemedy {
     #[error("run `gantrycd-ls refresh --all`")]
     RefreshAll,
     #[error("run `gantrycd-ls refresh --all --all-workspaces`")]
@@ -152,9 +152,9 @@ pub struct ScopeExample {
 }
 
 /// The remedies for one gap, each with the number of stacks that need it. It has at least one.
-pub(super) struct Advice(Vec<(Remedy, usize)>);
+pub(super) struct Advice(Vec<(GapRemedy, usize)>);
 
-impl Remedy {
+impl GapRemedy {
     /// Returns the command that closes the gap, if there is one. The user replaces its upper-case
     /// words.
     pub(super) fn command(&self) -> Option<String> {
@@ -281,7 +281,7 @@ impl Advice {
         clauses.join("; ")
     }
 
-    pub(super) fn for_groups(groups: Vec<(Remedy, usize)>) -> Option<Self> {
+    pub(super) fn for_groups(groups: Vec<(GapRemedy, usize)>) -> Option<Self> {
         (!groups.is_empty()).then_some(Self(groups))
     }
 
@@ -289,19 +289,19 @@ impl Advice {
         self.0.len() == 1
     }
 
-    pub(super) fn first(&self) -> &Remedy {
+    pub(super) fn first(&self) -> &GapRemedy {
         &self.0[0].0
     }
 
     /// The first remedy that most stacks need.
-    pub(super) fn largest(&self) -> &Remedy {
+    pub(super) fn largest(&self) -> &GapRemedy {
         let largest = self.0.iter().min_by_key(|(_, count)| Reverse(*count));
         largest.map_or(self.first(), |(remedy, _)| remedy)
     }
 }
 
-impl From<Remedy> for Advice {
-    fn from(remedy: Remedy) -> Self {
+impl From<GapRemedy> for Advice {
+    fn from(remedy: GapRemedy) -> Self {
         Self(vec![(remedy, 0)])
     }
 }

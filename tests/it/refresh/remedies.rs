@@ -486,7 +486,7 @@ fn give_values(user: &mut User) {
     user.edit("compare each use", "#- b/terraform.tfvars\nv = \"kept\"\n");
 }
 
-/// A pattern for the end of a message with each variant of `Remedy`.
+/// A pattern for the end of a message with each variant of `GapRemedy`.
 fn read_remedies() -> Vec<Regex> {
     let source = include_str!("../../../src/views/setup/remedy.rs");
     let [attribute, line_break, field] =

@@ -6,7 +6,7 @@ use gantrycd_support::fixture::{Fixture, check};
 fn assert_removal(rows: &str, expected: Action) {
     let text = format!("#- main.tf\nlocals {{}}\n#- terraform.tfstate\n{rows}\n");
     let snapshot = Fixture::new(&text).snapshot();
-    let stack = &snapshot.stacks[0];
+    let stack = snapshot.stacks.plan_at(0);
     let mut rows_of_stack = stack.rows.unpack_all().iter_enumerated();
     let (_, row) = rows_of_stack
         .find(|(id, _)| &*stack.address(*id).name == "x")

@@ -25,7 +25,7 @@ fn expand(text: &str) -> String {
 fn new_ids(text: &str) -> Vec<String> {
     let fixture = Fixture::new(&expand(text));
     let snapshot = fixture.snapshot();
-    let rows = snapshot.stacks[0].rows.unpack_all().iter();
+    let rows = snapshot.stacks.plan_at(0).rows.unpack_all().iter();
     let ids = rows.filter_map(|row| match &row.change.identity_after {
         IdentityAfter::Changed(Ok(identity)) => Some(identity.id.to_string()),
         _ => None,
@@ -279,7 +279,7 @@ fn check_replacements(provider: &str, settings: &str, table: &str) {
              #- a/terraform.tfstate\n{provider}_{name}.x .id={id} .self_link={id}"
         );
         let snapshot = Fixture::new(&expand(&stack(provider, settings, &blocks))).snapshot();
-        let action = snapshot.stacks[0].rows[0].change.action;
+        let action = snapshot.stacks.plan_at(0).rows[0].change.action;
         let expected = if expected == "replaces" {
             Action::Replace
         } else {

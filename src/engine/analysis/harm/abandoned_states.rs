@@ -181,7 +181,7 @@ fn find_abandoned_copies(snapshot: &Snapshot) -> Vec<AbandonedState> {
         }
         let heirs = find_heirs_of_copy(snapshot, stack);
         if let Some(&heir) = heirs.first()
-            && !is_absorbed(snapshot, stack, snapshot.stacks.lazy(heir))
+            && !is_one_of_several_sources(snapshot, stack, snapshot.stacks.lazy(heir))
         {
             states.push(AbandonedState {
                 difference: find_missing_block(copy, snapshot.stacks.lazy(heir)),
@@ -217,7 +217,11 @@ pub fn find_heirs_of_copy(snapshot: &Snapshot, former: &LazyStack) -> Vec<StackI
 }
 
 /// Whether a new stack has the objects of several deleted ones, and so must import those of `old`.
-pub(super) fn is_absorbed(snapshot: &Snapshot, old: &LazyStack, new: &LazyStack) -> bool {
+pub(super) fn is_one_of_several_sources(
+    snapshot: &Snapshot,
+    old: &LazyStack,
+    new: &LazyStack,
+) -> bool {
     let ids = managed_ids_of(snapshot, new.id);
     let has_its_objects = |stack: &LazyStack| {
         stack.orphaned_copy().is_some()

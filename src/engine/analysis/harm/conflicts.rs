@@ -91,7 +91,7 @@ fn locate_victims(snapshot: &Snapshot, conflicts: &mut [Conflict]) {
 
 /// Finds the first read of an output. In another repository, that is a published row.
 fn locate_read(snapshot: &Snapshot, output: &MissingOutput, victim: &mut Victim) {
-    if let Some(reader) = snapshot.stacks.get(victim.party.stack) {
+    if let Some(reader) = snapshot.stacks.try_plan(victim.party.stack) {
         let reads = reader.reads_of_output(&output.state, &output.name);
         let reads = reads.filter(|read| read.is_required || read.doubt.is_some());
         let read = reads.min_by_key(|read| !read.is_required);

@@ -61,7 +61,7 @@ fn add_waits_for_imports(snapshot: &Snapshot, conflicts: &mut Vec<Conflict>) {
         // The other order destroys nothing. So it wins if the new stack needs it, for example for
         // a new output.
         // A deleted stack has no apply that could wait.
-        if found.is_merge || has_path_connecting(&waits, to, from, None) {
+        if found.is_absorbed || has_path_connecting(&waits, to, from, None) {
             continue;
         }
         let mut forgotten = Vec::from_iter(found.objects.iter().filter(|object| {

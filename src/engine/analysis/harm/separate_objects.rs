@@ -51,8 +51,13 @@ impl ClaimedObjects {
         if rows.len() > MAX_COMPARED_ROWS {
             return Self::Unknown;
         }
-        let find_id =
-            |at: &RowRef| untagged_id(snapshot.stacks.get(at.stack)?, &snapshot.registry, at.row);
+        let find_id = |at: &RowRef| {
+            untagged_id(
+                snapshot.stacks.try_plan(at.stack)?,
+                &snapshot.registry,
+                at.row,
+            )
+        };
         match rows.iter().map(find_id).collect::<Option<BTreeSet<_>>>() {
             Some(ids) if ids.len() == 1 => Self::One,
             Some(ids) if ids.len() == rows.len() && !ids.iter().any(|id| has_stand_in(id)) => {

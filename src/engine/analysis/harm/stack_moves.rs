@@ -31,7 +31,7 @@ use gantrycd_plan::{LazyStack, Limited};
 use matching::{Candidate, Neighbours, choose_candidates};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::abandoned_states::{find_abandoned_copy, is_absorbed};
+use super::abandoned_states::{find_abandoned_copy, is_one_of_several_sources};
 use crate::{CutSearches, Snapshot};
 
 pub use stack_move::StackMove;
@@ -73,7 +73,9 @@ fn has_unpaired_rows(snapshot: &Snapshot, stack: StackId, moves: &[StackMove]) -
         .flat_map(|it| &it.objects);
     let paired = FxHashSet::from_iter(objects.map(|object| object.old_row));
     paired.is_empty()
-        || snapshot.stacks[stack]
+        || snapshot
+            .stacks
+            .plan(stack)
             .leaving_rows()
             .any(|row| !paired.contains(&row))
 }
@@ -190,10 +192,10 @@ fn compare_stacks(
     cuts: &mut CutSearches,
 ) -> Option<StackMove> {
     let (old, new) = (snapshot.stacks.lazy(from), snapshot.stacks.lazy(to));
-    let is_merge = is_merged_into(snapshot, old, new);
+    let is_absorbed = is_absorbed_by(snapshot, old, new);
     // A whole stack that moves needs its state, and no imports.
-    if may_be_one_stack(snapshot, from, to) && !is_absorbed(snapshot, old, new)
-        || !is_merge && (old.has_only_state() || find_abandoned_copy(snapshot, old).is_some())
+    if may_be_one_stack(snapshot, from, to) && !is_one_of_several_sources(snapshot, old, new)
+        || !is_absorbed && (old.has_only_state() || find_abandoned_copy(snapshot, old).is_some())
     {
         return None;
     }
@@ -218,7 +220,7 @@ fn compare_stacks(
     let has_id = signs
         .iter()
         .any(|it| matches!(it, MoveSign::Id(_) | MoveSign::ImportId(_)));
-    let needed = if is_merge && !is_pasted {
+    let needed = if is_absorbed && !is_pasted {
         // The copy of a state can outlive its objects by months.
         MoveEvidence::Name
     } else if is_new || is_split_off {
@@ -254,7 +256,7 @@ fn compare_stacks(
         lacks_state_file: [old, new].map(|it| has_state_file(it)) == [Some(true), Some(false)],
         is_split_off,
         had_blocks,
-        is_merge,
+        is_absorbed,
         rival: None,
         is_in_base: false,
     };
@@ -263,12 +265,14 @@ fn compare_stacks(
 }
 
 /// Whether a stack is deleted, and the other one has a state of its own.
-fn is_merged_into(snapshot: &Snapshot, old: &LazyStack, new: &LazyStack) -> bool {
+fn is_absorbed_by(snapshot: &Snapshot, old: &LazyStack, new: &LazyStack) -> bool {
     let revision = snapshot.revision.as_ref();
     let is_older_stack = revision.is_some_and(|it| it.edited.contains_key(&new.id));
     old.has_only_state()
         && is_deleted(snapshot, old)
-        && (new.local_state().is_some() || is_older_stack || is_absorbed(snapshot, old, new))
+        && (new.local_state().is_some()
+            || is_older_stack
+            || is_one_of_several_sources(snapshot, old, new))
 }
 
 /// Whether the configuration of a stack was deleted. Without a revision, a state beside no

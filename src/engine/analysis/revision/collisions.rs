@@ -58,7 +58,7 @@ impl OlderSnapshot {
                 && self
                     .current
                     .stacks
-                    .get(old.id)
+                    .try_plan(old.id)
                     .is_some_and(|stack| stack.new_names.iter().any(|it| it.name == **name))
         });
         groups.into_values().flatten()

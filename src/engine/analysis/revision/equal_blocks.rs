@@ -235,7 +235,7 @@ impl PasteSearch<'_> {
             BlockKey::Labels(_) if old.block.has_other_description(new.block) => {
                 BlockLikeness::OtherDescription
             }
-            // A merge replaces the variables of the deleted stack by their values.
+            // A stack that absorbs a deleted one replaces its variables by their values.
             BlockKey::Labels(_)
                 if self.successors.get(&old.stack) == Some(&None) && !is_in_call =>
             {

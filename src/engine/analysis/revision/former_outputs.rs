@@ -65,7 +65,11 @@ pub(super) fn find_former_outputs(
 }
 
 fn with_fallback(snapshot: &Snapshot, reader: StackId, state: &StateAddress, name: &str) -> Victim {
-    let read = snapshot.stacks[reader].reads_of_output(state, name).next();
+    let read = snapshot
+        .stacks
+        .plan(reader)
+        .reads_of_output(state, name)
+        .next();
     let location = read.map(|it| snapshot.written_location(it.location.clone()));
     weaken(to_victim(reader, name, location), WeakUse::Fallback)
 }

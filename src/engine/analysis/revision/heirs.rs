@@ -79,13 +79,13 @@ pub(super) fn find_inherited_states(
             });
         }
     }
-    drop_merged_states(revision, &mut states);
+    drop_absorbed_states(revision, &mut states);
     states
 }
 
-/// Drops the states of deleted stacks that merge into one heir. One stack cannot take several
+/// Drops the states of deleted stacks that one heir absorbs. One stack cannot take several
 /// states. It must import the objects of the stacks that it absorbs.
-fn drop_merged_states(revision: &Revision, states: &mut Vec<AbandonedState>) {
+fn drop_absorbed_states(revision: &Revision, states: &mut Vec<AbandonedState>) {
     let heirs: Vec<_> = states
         .iter()
         .flat_map(|state| state.heirs.clone())

@@ -55,7 +55,7 @@ pub(super) fn find_orphaned_uses(
     let (search, mut found) = (ReaderSearch::new(snapshots), BTreeMap::new());
     for object in deleted
         .iter()
-        .flat_map(|id| OlderObject::list(&older.stacks[*id]))
+        .flat_map(|id| OlderObject::list(older.stacks.plan(*id)))
     {
         let is_declared_elsewhere = revision.has_new_block(&object);
         for used in find_uses(current, &search, &object, object.find_users(snapshots)) {

@@ -98,7 +98,7 @@ impl ChangeReach {
             .as_ref()
             .and_then(|it| it.edited.get(&lazy.id));
         let snapshot = &snapshot.with_temporary(lazy.id);
-        let stack = &snapshot.stacks[lazy.id];
+        let stack = snapshot.stacks.plan(lazy.id);
         let search = UserSearch::new(snapshot, stack);
         let edits = match (stack.saved_plan(), old) {
             (Some(plan), _) => StackEdits::from_plan(stack, plan),
@@ -402,7 +402,7 @@ impl<'a> UserSearch<'a> {
         let object = objects.find(|object| object.row == row);
         let record = row.and_then(|row| self.stack.record(row));
         let (Some(object), Some(record), Some(stack)) =
-            (object, record, self.snapshot.stacks.get(reader.stack))
+            (object, record, self.snapshot.stacks.try_plan(reader.stack))
         else {
             return false;
         };

@@ -30,7 +30,7 @@ impl Snapshot {
         let changed = BTreeSet::from_iter(facts.iter().map(|(id, _)| *id));
         self.update_node_index(previous, &changed);
         let mut shared = self.claims.update(facts);
-        let resolved = self.claims.resolve_short_ids(|id| &self.stacks[id]);
+        let resolved = self.claims.resolve_short_ids(|id| self.stacks.plan(id));
         if !resolved.is_empty() {
             shared.extend(self.claims.update(resolved));
         }

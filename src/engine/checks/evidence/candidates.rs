@@ -17,15 +17,15 @@ use gantrycd_claims::RowOrStack;
 use gantrycd_language::eval::Location;
 use gantrycd_plan::causes::Likelihood;
 
-use super::places::{Place, Role};
+use super::anchors::{Anchor, Role};
 use crate::model::Finding;
 use crate::model::causes::DeletedBlock;
 
 /// A location that may be the edit.
 #[derive(Clone)]
 pub(crate) struct Candidate<'a> {
-    pub(crate) place: Place<'a>,
-    /// The text to show: one of the [lines](Place::list_lines) of the location.
+    pub(crate) anchor: Anchor<'a>,
+    /// The text to show: one of the [lines](Anchor::list_lines) of the location.
     pub(crate) line: Location,
     pub(crate) key: CauseKey<'a>,
     /// Whether the change since a revision has edited it.
@@ -37,7 +37,7 @@ pub(crate) struct Candidate<'a> {
 pub(crate) enum CauseKey<'a> {
     /// The start of a line. The elements of an edited list are one edit.
     Line(Location),
-    /// The location only stands in for the block.
+    /// The location is only a substitute for the block.
     Deleted(&'a DeletedBlock),
 }
 
@@ -60,40 +60,43 @@ impl<'a> Candidate<'a> {
             return Vec::new();
         }
         let (mut likely, mut unlikely): (Vec<_>, Vec<_>) =
-            Place::causes(finding).partition(is_likely);
+            Anchor::causes(finding).partition(is_likely);
         if !follows_leader(finding, &likely) {
             // A module that many stacks call can lose a block, although each call is confirmed.
             if finding.causes.deleted.is_some()
-                || !is_caused_elsewhere(finding, likely.iter().filter(|place| is_confirmed(place)))
+                || !is_caused_elsewhere(
+                    finding,
+                    likely.iter().filter(|anchor| is_confirmed(anchor)),
+                )
             {
-                likely.push(Place::own(finding));
+                likely.push(Anchor::own(finding));
             } else {
-                unlikely.push(Place::own(finding));
+                unlikely.push(Anchor::own(finding));
             }
         }
         let mut candidates: Vec<_> = likely
             .iter()
             .chain(&unlikely)
-            .filter_map(|place| Self::at_edit(snapshot, place))
+            .filter_map(|anchor| Self::at_edit(snapshot, anchor))
             .collect();
         if candidates.is_empty() {
-            candidates.extend(likely.into_iter().map(|place| Self::new(snapshot, place)));
+            candidates.extend(likely.into_iter().map(|anchor| Self::new(snapshot, anchor)));
         }
         candidates.dedup_by(|a, b| a.key == b.key);
         candidates
     }
 
-    fn new(snapshot: &Snapshot, place: Place<'a>) -> Self {
-        let line = place
+    fn new(snapshot: &Snapshot, anchor: Anchor<'a>) -> Self {
+        let line = anchor
             .replacing_argument()
-            .unwrap_or(&place.location)
+            .unwrap_or(&anchor.location)
             .clone();
-        let key = match place.deleted_block() {
+        let key = match anchor.deleted_block() {
             Some(block) => CauseKey::Deleted(block),
             None => CauseKey::for_line(snapshot, &line),
         };
         Self {
-            place,
+            anchor,
             line,
             key,
             is_edited: false,
@@ -102,18 +105,18 @@ impl<'a> Candidate<'a> {
 
     /// Returns the candidate at the edited line of a site, or `None` if the change since a revision
     /// has not edited the site.
-    fn at_edit(snapshot: &Snapshot, place: &Place<'a>) -> Option<Self> {
-        let line = if place.deleted_block().is_some() {
-            place.locate_deletion(snapshot)?
+    fn at_edit(snapshot: &Snapshot, anchor: &Anchor<'a>) -> Option<Self> {
+        let line = if anchor.deleted_block().is_some() {
+            anchor.locate_deletion(snapshot)?
         } else {
-            place
+            anchor
                 .replacing_argument()
                 .into_iter()
-                .chain([&place.location])
+                .chain([&anchor.location])
                 .find_map(|text| locate_edit(snapshot, text))?
         };
         Some(Self {
-            place: place.clone(),
+            anchor: anchor.clone(),
             key: CauseKey::for_line(snapshot, &line),
             line,
             is_edited: true,
@@ -122,17 +125,17 @@ impl<'a> Candidate<'a> {
 }
 
 /// Whether the state points at a cause.
-pub(crate) fn is_likely(place: &Place) -> bool {
-    matches!(place.role, Role::Cause(site) if site.is_likely())
+pub(crate) fn is_likely(anchor: &Anchor) -> bool {
+    matches!(anchor.role, Role::Cause(site) if site.is_likely())
 }
 
 /// Whether the state points only at this cause.
-pub(crate) fn is_confirmed(place: &Place) -> bool {
-    matches!(place.role, Role::Cause(site) if site.likelihood == Likelihood::Confirmed)
+pub(crate) fn is_confirmed(anchor: &Anchor) -> bool {
+    matches!(anchor.role, Role::Cause(site) if site.likelihood == Likelihood::Confirmed)
 }
 
 /// Whether a resource only changes because another one does, as a subnet does with its VPC.
-pub(crate) fn follows_leader(finding: &Finding, causes: &[Place]) -> bool {
+pub(crate) fn follows_leader(finding: &Finding, causes: &[Anchor]) -> bool {
     finding
         .causes
         .impact
@@ -149,11 +152,11 @@ pub(crate) fn follows_leader(finding: &Finding, causes: &[Place]) -> bool {
 /// blame.
 pub(crate) fn is_caused_elsewhere<'a>(
     finding: &Finding,
-    confirmed: impl Iterator<Item = &'a Place<'a>>,
+    confirmed: impl Iterator<Item = &'a Anchor<'a>>,
 ) -> bool {
     let explained: Vec<RowOrStack> = confirmed
         .filter(|cause| cause.location != finding.location)
-        .filter_map(Place::party)
+        .filter_map(Anchor::party)
         .collect();
     if explained.is_empty() {
         return false;

@@ -132,7 +132,7 @@ impl Finding {
             .overlap_use()
             .filter(|it| it.role() == OverlapRole::Slot);
         let rests_on_table = |cause: &RowOrStack| {
-            let stack = snapshot.stacks.get(cause.stack);
+            let stack = snapshot.stacks.try_plan(cause.stack);
             let row = stack
                 .zip(cause.row())
                 .map(|(stack, at)| &stack.rows[at.row]);
@@ -235,7 +235,7 @@ fn has_recorded_use(snapshot: &Snapshot, victim: &Victim) -> bool {
 /// The note for a cause with an ignore comment, which then has no effect.
 fn describe_ignore_comment(snapshot: &Snapshot, conflict: &Conflict) -> Option<String> {
     let cause = conflict.causing_row()?;
-    let stack = snapshot.stacks.get(cause.stack)?;
+    let stack = snapshot.stacks.try_plan(cause.stack)?;
     let is_ignored = stack.is_ignored(stack.rows[cause.row].resource_id);
     is_ignored.then(|| "an ignore comment does not hide the removal of an object".to_owned())
 }
@@ -247,12 +247,12 @@ fn describe_ignored_victim(snapshot: &Snapshot, victim: &Victim) -> Option<Strin
         .resource_id
         .map(|id| snapshot.stack(row).resource(id).base());
     // The inventory of a stack without configuration only records that there is a comment.
-    let place = match block.and_then(|block| block.ignore_comments().next()) {
+    let whereabouts = match block.and_then(|block| block.ignore_comments().next()) {
         Some(comment) => format!("at {}", snapshot.describe_line(&comment)),
         None => format!("in {}", row.stack),
     };
     Some(format!(
-        "the ignore comment {place} does not protect {} from this apply",
+        "the ignore comment {whereabouts} does not protect {} from this apply",
         snapshot.address(row)
     ))
 }

@@ -18,14 +18,14 @@ use std::path::Path;
 use gantrycd_analysis::{Snapshot, list_edits, locate_edit};
 use gantrycd_language::eval::Location;
 
+use super::anchors::{Anchor, Role};
 use super::candidates::Candidate;
-use super::places::{Place, Role};
 use super::sides::FindingGroup;
 use crate::model::{Finding, codes};
 
 /// Finds the edits that may have added a new problem, as locations of one of its sides. The list is
 /// empty if a side is at an edit already.
-pub(crate) fn find_edits<'a>(snapshot: &Snapshot, sides: &FindingGroup<'a>) -> Vec<Place<'a>> {
+pub(crate) fn find_edits<'a>(snapshot: &Snapshot, sides: &FindingGroup<'a>) -> Vec<Anchor<'a>> {
     if sides.findings().any(|side| is_at_edit(snapshot, side)) {
         return Vec::new();
     }
@@ -37,7 +37,7 @@ pub(crate) fn find_edits<'a>(snapshot: &Snapshot, sides: &FindingGroup<'a>) -> V
         .unwrap_or_else(|| (sides.main, list_edited_parties(snapshot, sides.main)));
     edits
         .iter()
-        .map(|edit| Place::new(side, edit, Role::Edit))
+        .map(|edit| Anchor::new(side, edit, Role::Edit))
         .collect()
 }
 
@@ -46,12 +46,12 @@ fn is_at_edit(snapshot: &Snapshot, finding: &Finding) -> bool {
     let is_at_deletion =
         finding.location.span.is_empty() && snapshot.file(&finding.location.path).is_some();
     let reads_deleted_output = finding.code == codes::MISSING_OUTPUT
-        && Place::own(finding).locate_deletion(snapshot).is_some();
+        && Anchor::own(finding).locate_deletion(snapshot).is_some();
     is_at_deletion
         || reads_deleted_output
-        || Place::calls(finding)
-            .chain([Place::own(finding)])
-            .any(|place| locate_edit(snapshot, &place.location).is_some())
+        || Anchor::calls(finding)
+            .chain([Anchor::own(finding)])
+            .any(|anchor| locate_edit(snapshot, &anchor.location).is_some())
         || Candidate::list(snapshot, finding)
             .iter()
             .any(|candidate| candidate.is_edited)

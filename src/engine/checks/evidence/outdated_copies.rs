@@ -13,7 +13,7 @@ use gantrycd_plan::LazyStack;
 
 use crate::fixes::UnsoundState;
 use crate::model::{Finding, FindingNote, Phrase, Step};
-use crate::remedies::moves::describe_merge;
+use crate::remedies::moves::describe_absorption;
 
 /// The maximum number of parties to search. In a large duplicate, each party has a finding that
 /// lists all others.
@@ -49,7 +49,7 @@ pub(crate) fn append_outdated_copies(snapshot: &Snapshot, finding: &mut Finding)
             snapshot.name_in_repository(stack)
         )));
     }
-    if let Some(help) = describe_merge(snapshot, finding) {
+    if let Some(help) = describe_absorption(snapshot, finding) {
         finding.text.help = Some(help.into());
         // Their help would be to undo an edit of the name.
         finding.causes.changing_parties.clear();

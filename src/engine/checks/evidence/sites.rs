@@ -53,7 +53,7 @@ pub(crate) fn add_changing_parties(
         let Some(row) = party.row() else {
             return is_cause && conflict.output_name().is_some();
         };
-        let stack = snapshot.stacks.get(row.stack);
+        let stack = snapshot.stacks.try_plan(row.stack);
         stack.is_some_and(|stack| {
             changes_object(stack, row.row) || is_cause && conflict.harm == Some(Harm::Breaks)
         })
@@ -90,7 +90,7 @@ fn find_sources(
     finding: &Finding,
     party: RowOrStack,
 ) -> Option<(Impact, Vec<ChangeSource>)> {
-    let stack = snapshot.stacks.get(party.stack)?;
+    let stack = snapshot.stacks.try_plan(party.stack)?;
     let files = |path: &_| snapshot.file(path).cloned();
     let output = finding.conflict.as_ref().and_then(|it| it.output_name());
     let (own, row) = match (party.row(), output) {

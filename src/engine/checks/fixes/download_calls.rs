@@ -110,7 +110,7 @@ pub(crate) fn rows_of_call<'a>(
 ) -> impl Iterator<Item = RowRef> + 'a {
     let stacks = snapshot.stacks_of(&call.file).into_iter().filter(is_wanted);
     let rows = stacks.flat_map(|stack| {
-        let rows = snapshot.stacks[stack].rows.unpack_all().indices();
+        let rows = snapshot.stacks.plan(stack).rows.unpack_all().indices();
         rows.map(move |row| RowRef { stack, row })
     });
     let is_call = |other: &BlockRef| other.file.path == call.file.path && other.id() == call.id();

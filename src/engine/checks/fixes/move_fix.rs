@@ -147,8 +147,8 @@ impl<'a> DirectoryMove<'a> {
         }
         let mut obstacles = Obstacles::default();
         for found in &self.moves {
-            let old = &self.snapshot.stacks[found.from];
-            if self.snapshot.stacks[found.to].awaits_workspace_of(old) {
+            let old = self.snapshot.stacks.plan(found.from);
+            if self.snapshot.stacks.plan(found.to).awaits_workspace_of(old) {
                 return Err(MoveRefusal::NoWorkspace(
                     found.to,
                     old.workspace.to_string(),
@@ -187,7 +187,7 @@ impl<'a> DirectoryMove<'a> {
     /// Adds an obstacle for each part of a moved object that the old stack destroys. A bucket that
     /// moves without its versioning loses it, and a table becomes unreadable without its key.
     fn add_parts_left_behind(&self, found: &StackMove, obstacles: &mut Obstacles) {
-        let old = &self.snapshot.stacks[found.from];
+        let old = self.snapshot.stacks.plan(found.from);
         let mut parts = old.destroyed_parts(&found.objects.iter().map(|it| it.old_row).collect());
         for other in self
             .snapshot
@@ -238,7 +238,7 @@ impl<'a> DirectoryMove<'a> {
             .filter(|it| it.plan.is_none())
         {
             for (row, _) in old.records_enumerated() {
-                let [was_forgotten, is_forgotten] = [old, &after.stacks[old.id]]
+                let [was_forgotten, is_forgotten] = [old, &after.stacks.plan(old.id)]
                     .map(|it| it.rows[row].change.action == Action::Forget);
                 if is_forgotten
                     && !was_forgotten

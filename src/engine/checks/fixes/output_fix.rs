@@ -31,7 +31,7 @@ const MAX_COMPARED_OUTPUTS: usize = 500;
 
 /// The line of an open file at which the user deleted or renamed the output.
 fn deletion_location(snapshot: &Snapshot, output: &MissingOutput) -> Option<Location> {
-    let root = snapshot.stacks.get(output.owner)?.module()?;
+    let root = snapshot.stacks.try_plan(output.owner)?.module()?;
     snapshot.deleted_block_location(&root.directory, &["output", &output.name])
 }
 
@@ -50,7 +50,7 @@ pub(crate) fn edit_location(snapshot: &Snapshot, output: &MissingOutput) -> Opti
 /// The new name of an output that was renamed. That the state lacks an output is no evidence: it
 /// may be null, or unrelated.
 pub(crate) fn find_new_name<'a>(snapshot: &'a Snapshot, output: &MissingOutput) -> Option<&'a str> {
-    let owner = snapshot.stacks.get(output.owner)?;
+    let owner = snapshot.stacks.try_plan(output.owner)?;
     let mut names = Vec::from_iter(owner.outputs.unrecorded.iter().map(|name| name.as_str()));
     if let Some(block) = deletion_location(snapshot, output).and_then(|it| snapshot.block_at(&it))
         && snapshot.is_relabelled(&block.file, &block.block(), ["output", &output.name])
@@ -110,7 +110,7 @@ fn extends(short: &str, long: &str) -> bool {
 
 /// The output that the readers probably mean.
 pub(crate) fn suggest_name<'a>(snapshot: &'a Snapshot, output: &MissingOutput) -> Option<&'a str> {
-    let owner = snapshot.stacks.get(output.owner)?;
+    let owner = snapshot.stacks.try_plan(output.owner)?;
     find_new_name(snapshot, output).or_else(|| {
         if owner.outputs.planned().nth(MAX_COMPARED_OUTPUTS).is_some() {
             return None;
@@ -132,7 +132,7 @@ pub(crate) fn reader_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
 fn output_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let output = finding.conflict.as_ref()?.missing_output();
     let output = output.filter(|output| output.shape_change.is_none())?;
-    let stack = snapshot.stacks.get(finding.stack()?)?;
+    let stack = snapshot.stacks.try_plan(finding.stack()?)?;
     let is_read = !stack.reads_at(&finding.location).is_empty();
     let is_shared = finding.fix_data != FixData::WithoutSharedFix;
     let for_all = is_shared.then(|| rename_fix(snapshot, output)).flatten();
@@ -184,7 +184,7 @@ fn rename_fix(snapshot: &Snapshot, output: &MissingOutput) -> Option<Fix> {
         .flat_map(|(owner, state)| {
             let readers = snapshot.claims.states.readers(state).iter();
             readers
-                .map(|reader| &snapshot.stacks[*reader])
+                .map(|reader| snapshot.stacks.plan(*reader))
                 .filter(move |reader| reader.state_address.as_ref() != Some(state))
                 .flat_map(move |reader| reader.reads_of_output(state, &output.name))
                 .map(move |read| (owner, &read.location))
@@ -224,7 +224,7 @@ fn can_rename(snapshot: &Snapshot, location: &Location, name: &str) -> bool {
         .map(|file| snapshot.stacks_of(file))
         .unwrap_or_default();
     let mut reads = stacks.into_iter().flat_map(|stack| {
-        let stack = &snapshot.stacks[stack];
+        let stack = snapshot.stacks.plan(stack);
         locations
             .iter()
             .flat_map(move |location| stack.reads_at(location))

@@ -162,7 +162,7 @@ impl<'a> ReadableResource<'a> {
         let (snapshot, module, block) = (self.snapshot, self.module, self.resource.base());
         let (_, resource_type, name) = block.resource()?;
         let nodes = snapshot.nodes_of_file(&block.file);
-        let mut stacks = nodes.iter().map(|it| &*snapshot.stacks[it.stack]);
+        let mut stacks = nodes.iter().map(|it| &**snapshot.stacks.plan(it.stack));
         if !takes_blocks(snapshot, &block.file)
             || (nodes.iter()).any(|it| UnsoundState::find(snapshot, it.stack).is_some())
             || self.resource.has_overrides()

@@ -152,7 +152,7 @@ pub(crate) fn realm_tags<'a>(
         .stacks_affected_by(path)
         .into_iter()
         .flat_map(|id| {
-            let stack = &snapshot.stacks[id];
+            let stack = snapshot.stacks.plan(id);
             let own = stack.resource_configs.iter().map(|it| &it.own_tags.realm);
             own.chain(
                 stack

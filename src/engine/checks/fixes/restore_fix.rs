@@ -29,7 +29,7 @@ const MAX_REMOVALS: usize = 100;
 /// The edited arguments of a row, each with its recorded text. The list is empty if no edit may
 /// restore them.
 pub(crate) fn list_restorable_names(snapshot: &Snapshot, at: RowRef) -> Vec<(&str, &str)> {
-    let stack = snapshot.stacks.get(at.stack);
+    let stack = snapshot.stacks.try_plan(at.stack);
     let Some((stack, record)) = stack.and_then(|it| Some((it, it.record(at.row)?))) else {
         return Vec::new();
     };
@@ -96,7 +96,7 @@ fn edit_literal(snapshot: &Snapshot, stack: StackId, literal: LiteralEdit) -> Op
     } = literal;
     let is_default = snapshot.block_at(&location).is_some_and(|block| {
         block.block().keyword == "variable"
-            && block.file.path.parent() == Some(&*snapshot.stacks[stack].directory)
+            && block.file.path.parent() == Some(&*snapshot.stacks.plan(stack).directory)
     });
     let source = snapshot.source(&location.path)?;
     let is_plain = source.slice(location.span) == old_text
@@ -131,6 +131,6 @@ fn count_removals_after(snapshot: &Snapshot, at: RowRef, edit: &Edit) -> Option<
     if removed_rows(after.stack(at)).any(|row| row == at.row) {
         return None;
     }
-    let count = |id: StackId| BTreeSet::from_iter(removed_rows(&after.stacks[id])).len();
+    let count = |id: StackId| BTreeSet::from_iter(removed_rows(after.stacks.plan(id))).len();
     Some(stacks.into_iter().map(count).sum())
 }

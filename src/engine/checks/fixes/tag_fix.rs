@@ -125,7 +125,7 @@ fn single_stack<'a>(snapshot: &'a Snapshot, file: &ConfigFile) -> Option<&'a Sta
     let [stack] = stacks[..] else {
         return None;
     };
-    Some(&snapshot.stacks[stack])
+    Some(snapshot.stacks.plan(stack))
 }
 
 /// A managed resource that can get another tag.

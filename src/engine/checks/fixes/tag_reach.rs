@@ -70,7 +70,8 @@ pub(crate) fn is_effective(snapshot: &Snapshot, stack: StackId, tag: &UnreachedT
         let stacks = [stack]
             .into_iter()
             .chain(snapshot.stacks_affected_by(&key.path));
-        let mut keys = stacks.flat_map(|stack| effective_keys(snapshot, &snapshot.stacks[stack]));
+        let mut keys =
+            stacks.flat_map(|stack| effective_keys(snapshot, snapshot.stacks.plan(stack)));
         keys.any(|effective| effective == key)
     })
 }

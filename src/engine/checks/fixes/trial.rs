@@ -153,8 +153,8 @@ fn compare(
             .map_err(TrialFailure::Unpredictable)?;
     }
     for &id in &diff.stacks {
-        check_refusals(&before.stacks[id], &after.stacks[id])?;
-        check_removals(&before.stacks[id], &after.stacks[id])?;
+        check_refusals(before.stacks.plan(id), after.stacks.plan(id))?;
+        check_removals(before.stacks.plan(id), after.stacks.plan(id))?;
     }
     new_harm::check(&before, after, diff)
 }

@@ -144,7 +144,7 @@ impl Finding {
             .is_some_and(|it| it.is_about_managed_object() && it.harm.is_some_and(Harm::is_loss))
     }
 
-    /// Whether the location only stands in for a block that was deleted.
+    /// Whether the location is only a substitute for a block that was deleted.
     pub fn lacks_block(&self, snapshot: &Snapshot) -> bool {
         let stack = self
             .stack()

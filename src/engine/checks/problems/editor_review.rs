@@ -17,7 +17,7 @@ use gantrycd_plan::LazyStack;
 use crate::evidence::outdated_copies::awaits_fetch;
 use crate::model::{Finding, Phrase, Severity};
 use crate::review::assumptions::rests_on_unscoped_search;
-use crate::review::edits::place_at_edits;
+use crate::review::edits::anchor_at_edits;
 use crate::review::merged_branch::is_in_checkout;
 use crate::review::{ComparisonGap, Review, ReviewedFinding};
 use crate::run::{FindingsByFile, list_files};
@@ -52,7 +52,7 @@ impl EditorReview {
             checkout,
         } = review;
         let new = findings.iter().filter(|it| it.is_new).map(|it| &it.finding);
-        let mut edits: HashMap<_, _> = place_at_edits(&snapshot, new)
+        let mut edits: HashMap<_, _> = anchor_at_edits(&snapshot, new)
             .map(|edit| (ptr::from_ref(edit.finding), edit.location))
             .collect();
         let edits: Vec<_> = findings

@@ -10,7 +10,7 @@ use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowOrStack, Victim};
 use gantrycd_identity::overlap::OverlapRelation;
 use gantrycd_inputs::project::StackId;
 
-use crate::evidence::places::Place;
+use crate::evidence::anchors::Anchor;
 use crate::model::causes::{ChangeVerb, Impact, NamedChange};
 
 /// A story has at most this many sentences about stacks.
@@ -177,8 +177,8 @@ pub(super) struct StackEffects<'a>(BTreeMap<StackId, BTreeMap<Clause<'a>, Object
 type Clause<'a> = (Effect, Option<&'a str>);
 
 impl<'a> StackEffects<'a> {
-    pub(super) fn add(&mut self, place: &Place<'a>, impact: &'a Impact) {
-        let Some(conflict) = &place.finding.conflict else {
+    pub(super) fn add(&mut self, anchor: &Anchor<'a>, impact: &'a Impact) {
+        let Some(conflict) = &anchor.finding.conflict else {
             // A loss of data has no victim.
             return;
         };
@@ -189,7 +189,7 @@ impl<'a> StackEffects<'a> {
             };
             // Stacks that create one object are victims of each other, and can share one conflict.
             let party = match victim.party {
-                own if Some(own) != place.party() => own,
+                own if Some(own) != anchor.party() => own,
                 _ if conflict.victims.len() == 1 => conflict.causes[0],
                 _ => continue,
             };

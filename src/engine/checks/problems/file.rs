@@ -23,8 +23,8 @@ use gantrycd_language::eval::Location;
 use super::Problem;
 use super::marks::{Mark, list_marks};
 use super::problem::take_users_of_moves;
+use crate::evidence::anchors::{Anchor, Role};
 use crate::evidence::candidates::CauseKey;
-use crate::evidence::places::{Place, Role};
 use crate::evidence::sides::{FindingGroup, OutputBlockKey, group_by_key, output_block};
 use crate::model::{Finding, Severity};
 
@@ -36,7 +36,7 @@ pub struct FileProblems<'a> {
     pub path: Arc<Path>,
     pub problems: Vec<Problem<'a>>,
     /// All locations in the file, also those without a problem.
-    pub places: Vec<Place<'a>>,
+    pub anchors: Vec<Anchor<'a>>,
 }
 
 impl<'a> FileProblems<'a> {
@@ -62,20 +62,20 @@ impl<'a> FileProblems<'a> {
     ) -> Self {
         let marks = findings.flat_map(|(finding, edit)| list_marks(snapshot, finding, edit));
         let mut marks = select_in_file(snapshot, snapshot.follow_rename(path).into(), marks);
-        marks.sort_by_key(|mark| (mark.place.location.span, mark.place.finding.code));
-        let mut places: Vec<_> = marks.iter().map(|mark| mark.place.clone()).collect();
+        marks.sort_by_key(|mark| (mark.anchor.location.span, mark.anchor.finding.code));
+        let mut anchors: Vec<_> = marks.iter().map(|mark| mark.anchor.clone()).collect();
 
         marks.retain(|mark| mark.severity.is_some());
         let users_of_moves =
-            take_users_of_moves(&mut marks.iter().map(|mark| mark.place.finding).collect());
-        let is_separate = |place: &Place| {
+            take_users_of_moves(&mut marks.iter().map(|mark| mark.anchor.finding).collect());
+        let is_separate = |anchor: &Anchor| {
             !users_of_moves
                 .iter()
-                .any(|user| ptr::eq(*user, place.finding))
+                .any(|user| ptr::eq(*user, anchor.finding))
         };
-        marks.retain(|mark| is_separate(&mark.place));
+        marks.retain(|mark| is_separate(&mark.anchor));
         // The fix of the move comes before theirs.
-        places.sort_by_key(|place| !is_separate(place));
+        anchors.sort_by_key(|anchor| !is_separate(anchor));
 
         let mut problems = Vec::new();
         for (first, others) in group_by_key(&marks, |mark| ProblemKey::find(snapshot, mark)) {
@@ -87,7 +87,7 @@ impl<'a> FileProblems<'a> {
             snapshot,
             path: path.into(),
             problems,
-            places,
+            anchors,
         }
     }
 
@@ -109,25 +109,25 @@ fn select_in_file<'a>(
 ) -> Vec<Mark<'a>> {
     let real_path = snapshot.resolve_symlink(&path);
     let (mut selected, linked): (Vec<_>, Vec<_>) = marks
-        .filter(|mark| snapshot.resolve_symlink(&mark.place.location.path) == real_path)
-        .partition(|mark| mark.place.location.path == path);
+        .filter(|mark| snapshot.resolve_symlink(&mark.anchor.location.path) == real_path)
+        .partition(|mark| mark.anchor.location.path == path);
     if linked.is_empty() {
         return selected;
     }
     // If a stack uses the file itself, the file shows only the harm that its edit does through a
     // link.
     let has_own_stack = *real_path == *path && snapshot.links_to_shared_file(&path).is_empty();
-    let key = |mark: &Mark| (mark.place.finding.code, mark.place.location.span);
+    let key = |mark: &Mark| (mark.anchor.finding.code, mark.anchor.location.span);
     let mut seen: HashSet<_> = selected.iter().map(key).collect();
     for mut mark in linked {
         let texts = snapshot
-            .source(&mark.place.location.path)
+            .source(&mark.anchor.location.path)
             .zip(snapshot.source(&path));
         if texts.is_some_and(|(link, own)| link.is_same(own))
-            && !(has_own_stack && mark.place.is_own())
+            && !(has_own_stack && mark.anchor.is_own())
             && seen.insert(key(&mark))
         {
-            mark.place.location.path = path.clone();
+            mark.anchor.location.path = path.clone();
             mark.is_counted = false;
             selected.push(mark);
         }
@@ -161,39 +161,39 @@ impl<'a> ProblemKey<'a> {
     fn find(
         snapshot: &'a Snapshot,
         Mark {
-            place, severity, ..
+            anchor, severity, ..
         }: &Mark<'a>,
     ) -> Option<Self> {
-        let finding = place.finding;
-        let line = || CauseKey::for_line(snapshot, &narrow(snapshot, place));
-        let at_line = || match place.impact() {
+        let finding = anchor.finding;
+        let line = || CauseKey::for_line(snapshot, &narrow(snapshot, anchor));
+        let at_line = || match anchor.impact() {
             Some(_) => Self::Cause(line()),
             None => Self::Line(line(), finding.code),
         };
-        let is_at_cause = match place.role {
-            Role::Edit => return place.impact().map(|_| at_line()),
+        let is_at_cause = match anchor.role {
+            Role::Edit => return anchor.impact().map(|_| at_line()),
             Role::Cause(_) => true,
             Role::Call(_) => false,
-            Role::Own => Place::causes(finding).any(|cause| cause.location == finding.location),
+            Role::Own => Anchor::causes(finding).any(|cause| cause.location == finding.location),
         };
         if is_at_cause {
             return Some(at_line());
         }
-        if let Some(impact) = place.impact() {
+        if let Some(impact) = anchor.impact() {
             return Some(match &impact.first().deleted {
-                // The backend block stands in for all deleted blocks.
-                Some(block) if !place.location.span.is_empty() => {
+                // The backend block is the substitute for all deleted blocks.
+                Some(block) if !anchor.location.span.is_empty() => {
                     Self::Cause(CauseKey::Deleted(block))
                 }
                 _ => at_line(),
             });
         }
         let kind = (finding.code, *severity);
-        Some(if place.is_to_blame() {
+        Some(if anchor.is_to_blame() {
             Self::Block {
                 kind,
-                span: place.location.span,
-                address: place.address()?,
+                span: anchor.location.span,
+                address: anchor.address()?,
                 harm: finding.harm(),
             }
         } else {
@@ -203,15 +203,15 @@ impl<'a> ProblemKey<'a> {
 }
 
 /// Returns the text to underline. The harm of a block stands at its edit, if it has only one.
-fn narrow(snapshot: &Snapshot, place: &Place) -> Location {
-    if (place.finding.is_harmful() || place.finding.listed_victims().is_some())
-        && let [edit] = &place.list_edits(snapshot)[..]
-        && edit.span.start > place.location.span.end
+fn narrow(snapshot: &Snapshot, anchor: &Anchor) -> Location {
+    if (anchor.finding.is_harmful() || anchor.finding.listed_victims().is_some())
+        && let [edit] = &anchor.list_edits(snapshot)[..]
+        && edit.span.start > anchor.location.span.end
         && !edit.span.is_empty()
     {
         return edit.clone();
     }
-    place.location.clone()
+    anchor.location.clone()
 }
 
 fn join<'a>(snapshot: &Snapshot, mut marks: Vec<&Mark<'a>>) -> Problem<'a> {
@@ -224,19 +224,19 @@ fn join<'a>(snapshot: &Snapshot, mut marks: Vec<&Mark<'a>>) -> Problem<'a> {
         // A hint only says that its text may be a cause too.
         marks.retain(|mark| mark.severity > Some(Severity::Hint));
     }
-    marks.sort_by_key(|mark| Reverse((mark.place.finding.severity, mark.place.finding.harm())));
-    let places = marks.iter().map(|mark| mark.place.clone()).collect();
+    marks.sort_by_key(|mark| Reverse((mark.anchor.finding.severity, mark.anchor.finding.harm())));
+    let anchors = marks.iter().map(|mark| mark.anchor.clone()).collect();
     let parts = marks
         .iter()
-        .map(|mark| FindingGroup::alone(mark.place.finding))
+        .map(|mark| FindingGroup::alone(mark.anchor.finding))
         .collect();
-    let mut problem = Problem::for_cause(places, parts, "this line");
+    let mut problem = Problem::for_cause(anchors, parts, "this line");
     problem.severity = severity;
-    problem.location = narrow(snapshot, &problem.places[0]);
+    problem.location = narrow(snapshot, &problem.anchors[0]);
     problem.counted_harm = marks
         .iter()
-        .filter(|mark| mark.is_counted && mark.place.is_to_blame())
-        .filter_map(|mark| mark.place.finding.harm())
+        .filter(|mark| mark.is_counted && mark.anchor.is_to_blame())
+        .filter_map(|mark| mark.anchor.finding.harm())
         .max();
     problem.name_stack(snapshot);
     name_deleted_block(&mut problem);
@@ -247,7 +247,7 @@ fn join<'a>(snapshot: &Snapshot, mut marks: Vec<&Mark<'a>>) -> Problem<'a> {
 /// which is not to blame. The title for an output names it already.
 fn name_deleted_block(problem: &mut Problem) {
     if problem.location.span.is_empty()
-        && let Some(impact) = problem.places[0].impact()
+        && let Some(impact) = problem.anchors[0].impact()
         && let Some(block) = &impact.first().deleted
         && !impact.first().is_output
     {

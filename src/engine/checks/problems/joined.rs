@@ -7,20 +7,20 @@ use std::collections::{BTreeSet, HashSet};
 
 use gantrycd_base::text::{count_noun, join_names};
 
-use crate::evidence::places::Place;
+use crate::evidence::anchors::Anchor;
 use crate::model::{Audience, MAX_NOTES, RelatedLocation, Text, limit_related};
 
 /// The text of the first site, with the stacks, the locations and the doubts of the others.
-pub(super) fn join_texts(places: &[Place]) -> Text {
-    let first = &places[0];
-    let others = &places[1..];
+pub(super) fn join_texts(anchors: &[Anchor]) -> Text {
+    let first = &anchors[0];
+    let others = &anchors[1..];
     let mut text = first.text();
 
-    let stack = |place: &Place| place.party().map(|party| party.stack);
+    let stack = |anchor: &Anchor| anchor.party().map(|party| party.stack);
     let mut resources: BTreeSet<_> = others
         .iter()
         .filter(|other| stack(other) == stack(first))
-        .map(Place::address)
+        .map(Anchor::address)
         .collect();
     resources.remove(&first.address());
     if !resources.is_empty() {
@@ -28,7 +28,7 @@ pub(super) fn join_texts(places: &[Place]) -> Text {
     }
     let mut stacks: BTreeSet<_> = others
         .iter()
-        .flat_map(Place::parties)
+        .flat_map(Anchor::parties)
         .map(|party| party.stack)
         .collect();
     for party in first.parties() {
@@ -56,9 +56,9 @@ pub(super) fn join_texts(places: &[Place]) -> Text {
         .filter(|other| other.location != first.location)
         .map(|other| RelatedLocation::new("it is also read here", other.location.clone()));
     let mut seen = HashSet::new();
-    let related = places
+    let related = anchors
         .iter()
-        .flat_map(Place::related)
+        .flat_map(Anchor::related)
         .chain(reads)
         .filter(|related| seen.insert((related.location.clone(), related.message.clone())));
     text.related = limit_related(related, |related| related);

@@ -15,18 +15,18 @@ use std::collections::HashSet;
 use gantrycd_analysis::Snapshot;
 use gantrycd_language::eval::Location;
 
+use crate::evidence::anchors::{Anchor, Role};
 use crate::evidence::calls::is_shown_at_calls;
 use crate::evidence::candidates::{
     Candidate, follows_leader, is_caused_elsewhere, is_confirmed, is_likely,
 };
-use crate::evidence::places::{Place, Role};
 use crate::model::{Check, Finding, Severity};
 use crate::run::allow::is_accepted_for;
 
 /// A location in an editor.
 #[derive(Clone)]
 pub(super) struct Mark<'a> {
-    pub(super) place: Place<'a>,
+    pub(super) anchor: Anchor<'a>,
     /// `None` if other locations say everything. The location then only offers the fixes.
     pub(super) severity: Option<Severity>,
     /// Whether it is the likeliest location of its party. Totals count only that one.
@@ -40,15 +40,15 @@ pub(super) fn list_marks<'a>(
     edit: Option<&Location>,
 ) -> Vec<Mark<'a>> {
     let severity = severity_in_editor(finding);
-    let mark = |place, is_counted| Mark {
-        place,
+    let mark = |anchor, is_counted| Mark {
+        anchor,
         severity: Some(severity),
         is_counted,
     };
-    let mut block = mark(Place::own(finding), true);
+    let mut block = mark(Anchor::own(finding), true);
     if let Some(edit) = edit {
         block.severity = None;
-        return vec![block, mark(Place::new(finding, edit, Role::Edit), true)];
+        return vec![block, mark(Anchor::new(finding, edit, Role::Edit), true)];
     }
     let suspects = Suspects::find(snapshot, finding);
     let causes = suspects
@@ -60,7 +60,7 @@ pub(super) fn list_marks<'a>(
         .chain(causes.map(|cause| mark(cause.clone(), suspects.is_likeliest(cause))))
         .collect();
     if !marks.is_empty() {
-        block.is_counted = suspects.is_likeliest(&block.place);
+        block.is_counted = suspects.is_likeliest(&block.anchor);
         if suspects.replace_block(snapshot) || has_only_calls(finding) {
             block.severity = None;
         } else if suspects.explain_all() || is_shown_at_calls(finding) {
@@ -74,9 +74,9 @@ pub(super) fn list_marks<'a>(
 }
 
 /// The calls of a finding that have no comment. Several instances or workspaces can share one.
-pub(super) fn list_calls<'a>(snapshot: &Snapshot, finding: &'a Finding) -> Vec<Place<'a>> {
+pub(super) fn list_calls<'a>(snapshot: &Snapshot, finding: &'a Finding) -> Vec<Anchor<'a>> {
     let mut seen = HashSet::new();
-    Place::calls(finding)
+    Anchor::calls(finding)
         .filter(|call| seen.insert(call.location.clone()) && !is_accepted_for(snapshot, call))
         .collect()
 }
@@ -106,7 +106,7 @@ fn severity_in_editor(finding: &Finding) -> Severity {
 /// The causes of a finding that may be the user's edit, the likeliest first.
 struct Suspects<'a> {
     finding: &'a Finding,
-    causes: Vec<Place<'a>>,
+    causes: Vec<Anchor<'a>>,
     /// Whether the base shows that they are edited.
     are_edited: bool,
 }
@@ -120,16 +120,16 @@ impl<'a> Suspects<'a> {
             candidates
                 .into_iter()
                 // If the block itself is edited, the remaining causes are less likely.
-                .take_while(|candidate| !candidate.place.is_own())
-                .filter(|candidate| parties.insert(candidate.place.party()))
-                .map(|candidate| Place {
+                .take_while(|candidate| !candidate.anchor.is_own())
+                .filter(|candidate| parties.insert(candidate.anchor.party()))
+                .map(|candidate| Anchor {
                     location: candidate.line,
-                    ..candidate.place
+                    ..candidate.anchor
                 })
                 .collect()
         } else {
             // The harm is older than the base, so only the state can show its cause.
-            Place::causes(finding).filter(is_likely).collect()
+            Anchor::causes(finding).filter(is_likely).collect()
         };
         Self {
             finding,
@@ -140,18 +140,18 @@ impl<'a> Suspects<'a> {
 
     /// Lists the causes, except one at the location of the finding. For an installed module, that
     /// location is the call already.
-    fn distant(&self) -> impl Iterator<Item = &Place<'a>> {
+    fn distant(&self) -> impl Iterator<Item = &Anchor<'a>> {
         self.causes
             .iter()
             .filter(|cause| cause.location != self.finding.location)
     }
 
-    fn is_likeliest(&self, place: &Place) -> bool {
+    fn is_likeliest(&self, anchor: &Anchor) -> bool {
         let first = self
             .causes
             .iter()
-            .find(|cause| cause.party() == place.party());
-        first.is_none_or(|cause| cause.location == place.location)
+            .find(|cause| cause.party() == anchor.party());
+        first.is_none_or(|cause| cause.location == anchor.location)
     }
 
     fn explain_all(&self) -> bool {
@@ -165,7 +165,7 @@ impl<'a> Suspects<'a> {
     /// Whether the block of the resource needs no mark beside theirs.
     fn replace_block(&self, snapshot: &Snapshot) -> bool {
         let own = &self.finding.location;
-        let is_in_file = |cause: &Place| cause.location.path == own.path;
+        let is_in_file = |cause: &Anchor| cause.location.path == own.path;
         if follows_leader(self.finding, &self.causes) {
             return true;
         }

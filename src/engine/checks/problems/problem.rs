@@ -12,7 +12,7 @@ use gantrycd_language::eval::Location;
 
 use super::joined::join_texts;
 use super::story::{Account, sort_worst_first, tell};
-use crate::evidence::places::{Place, Role};
+use crate::evidence::anchors::{Anchor, Role};
 use crate::evidence::sides::FindingGroup;
 use crate::fixes::allow_fix::acceptance_fix;
 use crate::model::{Finding, Fix, Severity, Text, codes};
@@ -26,7 +26,7 @@ pub struct Problem<'a> {
     pub location: Location,
     pub text: Text,
     /// The first one gives the code. Never empty.
-    pub places: Vec<Place<'a>>,
+    pub anchors: Vec<Anchor<'a>>,
     /// The findings, the worst first. Never empty.
     pub parts: Vec<FindingGroup<'a>>,
     pub(super) account: Account,
@@ -37,21 +37,21 @@ pub struct Problem<'a> {
 impl<'a> Problem<'a> {
     /// Shows one part of a problem alone, in the words of its check.
     pub fn for_part(part: FindingGroup<'a>) -> Self {
-        Self::at(Place::own(part.main), vec![part])
+        Self::at(Anchor::own(part.main), vec![part])
     }
 
     /// Shows one finding at one of its locations.
-    pub fn for_place(place: Place<'a>) -> Self {
-        let part = FindingGroup::alone(place.finding);
-        Self::at(place, vec![part])
+    pub fn for_anchor(anchor: Anchor<'a>) -> Self {
+        let part = FindingGroup::alone(anchor.finding);
+        Self::at(anchor, vec![part])
     }
 
-    pub(super) fn at(place: Place<'a>, parts: Vec<FindingGroup<'a>>) -> Self {
+    pub(super) fn at(anchor: Anchor<'a>, parts: Vec<FindingGroup<'a>>) -> Self {
         Self {
-            severity: place.finding.severity,
-            location: place.location.clone(),
-            text: place.text(),
-            places: vec![place],
+            severity: anchor.finding.severity,
+            location: anchor.location.clone(),
+            text: anchor.text(),
+            anchors: vec![anchor],
             parts,
             account: Account::Finding,
             counted_harm: None,
@@ -61,28 +61,28 @@ impl<'a> Problem<'a> {
     /// Joins the locations of one cause. `comment_target` says what an `allow` comment would stand
     /// above.
     pub(super) fn for_cause(
-        mut places: Vec<Place<'a>>,
+        mut anchors: Vec<Anchor<'a>>,
         parts: Vec<FindingGroup<'a>>,
         comment_target: &str,
     ) -> Self {
-        let all = places.clone();
-        places.retain(|place| {
-            !matches!(place.role, Role::Edit) || !all.iter().any(|own| repeats(place, own))
+        let all = anchors.clone();
+        anchors.retain(|anchor| {
+            !matches!(anchor.role, Role::Edit) || !all.iter().any(|own| repeats(anchor, own))
         });
-        sort_worst_first(&mut places);
-        let mut problem = Self::at(places[0].clone(), parts);
-        if places[0].impact().is_some() {
-            (problem.text, problem.account) = tell(&places, comment_target);
-        } else if places.len() > 1 {
-            problem.text = join_texts(&places);
+        sort_worst_first(&mut anchors);
+        let mut problem = Self::at(anchors[0].clone(), parts);
+        if anchors[0].impact().is_some() {
+            (problem.text, problem.account) = tell(&anchors, comment_target);
+        } else if anchors.len() > 1 {
+            problem.text = join_texts(&anchors);
         }
-        problem.places = places;
+        problem.anchors = anchors;
         problem
     }
 
     /// The finding that gives the problem its code.
     pub fn main(&self) -> &'a Finding {
-        self.places[0].finding
+        self.anchors[0].finding
     }
 
     pub fn findings(&self) -> impl Iterator<Item = &'a Finding> {
@@ -116,7 +116,7 @@ impl<'a> Problem<'a> {
         };
         acceptance_fix(
             snapshot,
-            &self.places[0].location,
+            &self.anchors[0].location,
             acceptable_codes.as_ref()?,
         )
     }
@@ -124,10 +124,10 @@ impl<'a> Problem<'a> {
     /// Starts the title with the name of the stack if several stacks use the file, so that it says
     /// whose apply it means.
     pub(super) fn name_stack(&mut self, snapshot: &Snapshot) {
-        let place = &self.places[0];
+        let anchor = &self.anchors[0];
         if !self.is_summary()
-            && (place.finding.conflict.is_some() || place.impact().is_some())
-            && let Some(row) = place.party().and_then(|party| party.row())
+            && (anchor.finding.conflict.is_some() || anchor.impact().is_some())
+            && let Some(row) = anchor.party().and_then(|party| party.row())
             && let Some(file) = snapshot.file(&self.location.path)
             && let [first, .., last] = snapshot.nodes_of_file(file)
             && first.stack != last.stack
@@ -172,8 +172,8 @@ pub(super) fn take_users_of_moves<'a>(findings: &mut Vec<&'a Finding>) -> Vec<&'
 
 /// Whether the finding at an edit only repeats the finding of the edited resource. Two new
 /// resources in one slot each get a finding. At the edit of one, both say the same.
-fn repeats(place: &Place, own: &Place) -> bool {
-    let harms = |cause: &Place, victim: &Place| {
+fn repeats(anchor: &Anchor, own: &Anchor) -> bool {
+    let harms = |cause: &Anchor, victim: &Anchor| {
         cause
             .finding
             .conflict
@@ -182,8 +182,8 @@ fn repeats(place: &Place, own: &Place) -> bool {
             .any(|row| victim.parties().contains(&row.into()))
     };
     !matches!(own.role, Role::Edit)
-        && own.finding.code == place.finding.code
-        && own.finding.severity == place.finding.severity
-        && harms(own, place)
-        && harms(place, own)
+        && own.finding.code == anchor.finding.code
+        && own.finding.severity == anchor.finding.severity
+        && harms(own, anchor)
+        && harms(anchor, own)
 }

@@ -15,12 +15,12 @@ use rayon::prelude::*;
 use super::Problem;
 use super::marks::list_calls;
 use super::problem::take_users_of_moves;
+use crate::evidence::anchors::Anchor;
 use crate::evidence::calls::is_shown_at_calls;
 use crate::evidence::candidates::{Candidate, CauseKey};
-use crate::evidence::places::Place;
 use crate::evidence::sides::{FindingGroup, group_by_key};
 use crate::model::Finding;
-use crate::review::edits::place_at_edits;
+use crate::review::edits::anchor_at_edits;
 
 /// Chooses the locations of a report.
 pub struct ReportProblems<'a> {
@@ -29,7 +29,7 @@ pub struct ReportProblems<'a> {
     /// The cause of each finding that blames a change.
     causes: HashMap<FindingId, Candidate<'a>>,
     /// See [`place_at_edits`].
-    edits: HashMap<FindingId, Place<'a>>,
+    edits: HashMap<FindingId, Anchor<'a>>,
 }
 
 /// The address of a finding in its list.
@@ -45,7 +45,7 @@ impl<'a> ReportProblems<'a> {
         let mut edits = HashMap::new();
         if snapshot.revision.is_some() {
             edits.extend(
-                place_at_edits(snapshot, findings.iter()).map(|edit| (id(edit.finding), edit)),
+                anchor_at_edits(snapshot, findings.iter()).map(|edit| (id(edit.finding), edit)),
             );
         }
         Self {
@@ -81,18 +81,18 @@ impl<'a> ReportProblems<'a> {
 
     /// The location of a finding in a format that lists findings: the edited line, or else its
     /// cause.
-    pub fn place(&self, finding: &'a Finding) -> Place<'a> {
+    pub fn anchor(&self, finding: &'a Finding) -> Anchor<'a> {
         match self.causes.get(&id(finding)) {
-            Some(cause) if cause.is_edited => Place {
+            Some(cause) if cause.is_edited => Anchor {
                 location: cause.line.clone(),
-                ..cause.place.clone()
+                ..cause.anchor.clone()
             },
-            _ => self.place_of_cause(finding),
+            _ => self.anchor_of_cause(finding),
         }
     }
 
     /// The other sides of a problem that no edit explains.
-    pub fn list_further_places(&self, problem: &Problem<'a>) -> Vec<Place<'a>> {
+    pub fn list_further_anchors(&self, problem: &Problem<'a>) -> Vec<Anchor<'a>> {
         let main = id(problem.main());
         if self.causes.contains_key(&main) || self.edits.contains_key(&main) {
             return Vec::new();
@@ -114,24 +114,24 @@ impl<'a> ReportProblems<'a> {
                 parts,
             );
         };
-        let places: Vec<_> = parts
+        let anchors: Vec<_> = parts
             .iter()
             .flat_map(FindingGroup::findings)
             .filter(|finding| self.find_cause(finding).is_some_and(|(own, _)| own == key))
             .map(|finding| match self.edits.get(&id(finding)) {
                 Some(edit) => edit.clone(),
-                None => self.place_of_cause(finding),
+                None => self.anchor_of_cause(finding),
             })
             .collect();
-        let is_acceptable_at_line = places
+        let is_acceptable_at_line = anchors
             .iter()
-            .all(|place| place.list_lines(self.snapshot).contains(line));
+            .all(|anchor| anchor.list_lines(self.snapshot).contains(line));
         let comment_target = if is_acceptable_at_line {
             "this line"
         } else {
             "this block"
         };
-        let mut problem = Problem::for_cause(places, parts, comment_target);
+        let mut problem = Problem::for_cause(anchors, parts, comment_target);
         problem.location = line.clone();
         problem.name_stack(self.snapshot);
         problem
@@ -151,20 +151,20 @@ impl<'a> ReportProblems<'a> {
         Some((cause.key.clone(), &cause.line))
     }
 
-    fn place_of_cause(&self, finding: &'a Finding) -> Place<'a> {
+    fn anchor_of_cause(&self, finding: &'a Finding) -> Anchor<'a> {
         match self.causes.get(&id(finding)) {
-            Some(cause) => cause.place.clone(),
-            None => Place::own(finding),
+            Some(cause) => cause.anchor.clone(),
+            None => Anchor::own(finding),
         }
     }
 
     /// The calls of a finding, and its block unless they stand for that. The list is never empty.
-    fn list_callers(&self, finding: &'a Finding) -> Vec<Place<'a>> {
-        let mut places = list_calls(self.snapshot, finding);
-        if places.is_empty() || !is_shown_at_calls(finding) {
-            places.insert(0, Place::own(finding));
+    fn list_callers(&self, finding: &'a Finding) -> Vec<Anchor<'a>> {
+        let mut anchors = list_calls(self.snapshot, finding);
+        if anchors.is_empty() || !is_shown_at_calls(finding) {
+            anchors.insert(0, Anchor::own(finding));
         }
-        places
+        anchors
     }
 }
 
@@ -183,6 +183,6 @@ fn choose_causes<'a>(
     lists
         .iter()
         .filter_map(|list| list.iter().min_by_key(|it| Reverse(counts[&it.key])))
-        .map(|best| (id(best.place.finding), best.clone()))
+        .map(|best| (id(best.anchor.finding), best.clone()))
         .collect()
 }

@@ -22,7 +22,7 @@ use gantrycd_inputs::config::ALLOW;
 use gantrycd_inputs::project::StackId;
 
 use super::effects::{Effect, ObjectList, StackEffects};
-use crate::evidence::places::Place;
+use crate::evidence::anchors::Anchor;
 use crate::fixes::keep_fix::MOVE_REMEDY;
 use crate::model::causes::{ChangeVerb, Impact, NamedChange};
 use crate::model::{
@@ -38,7 +38,7 @@ const MAX_LISTED_STACKS: usize = 3;
 
 /// The findings with one cause, the worst first. Each has an impact.
 struct Story<'a> {
-    places: &'a [Place<'a>],
+    anchors: &'a [Anchor<'a>],
     parts: Vec<(&'a Finding, &'a Impact)>,
     /// The changes with which the harm starts, and that have the verb of the first.
     leaders: Vec<(StackId, &'a NamedChange)>,
@@ -57,10 +57,10 @@ pub(super) enum Account {
 }
 
 /// Sorts the locations into the order in which their findings give their words to a problem.
-pub(super) fn sort_worst_first(places: &mut [Place]) {
-    places.sort_by_key(|place| {
-        let finding = place.finding;
-        let is_follower = place.impact().is_some_and(|it| it.leader.is_some());
+pub(super) fn sort_worst_first(anchors: &mut [Anchor]) {
+    anchors.sort_by_key(|anchor| {
+        let finding = anchor.finding;
+        let is_follower = anchor.impact().is_some_and(|it| it.leader.is_some());
         Reverse((
             finding.severity,
             finding.conflict.is_some(),
@@ -72,12 +72,12 @@ pub(super) fn sort_worst_first(places: &mut [Place]) {
 
 /// Writes one text for the locations of a cause. The first must have an impact. `comment_target`
 /// says what an `allow` comment would stand above.
-pub(super) fn tell(places: &[Place], comment_target: &str) -> (Text, Account) {
-    let parts: Vec<_> = places
+pub(super) fn tell(anchors: &[Anchor], comment_target: &str) -> (Text, Account) {
+    let parts: Vec<_> = anchors
         .iter()
-        .filter_map(|place| Some((place.finding, place.impact()?)))
+        .filter_map(|anchor| Some((anchor.finding, anchor.impact()?)))
         .collect();
-    let main = places[0].finding;
+    let main = anchors[0].finding;
     let (losses, harms): (Vec<_>, Vec<_>) = parts.iter().partition(|(it, _)| it.is_data_loss());
     let is_single = match harms[..] {
         [] => losses.len() == 1,
@@ -95,13 +95,13 @@ pub(super) fn tell(places: &[Place], comment_target: &str) -> (Text, Account) {
         }
     });
     if is_single {
-        let mut text = places[0].text();
+        let mut text = anchors[0].text();
         if let Some(note) = loss_note {
             text.add_essential(note);
         }
         return (text, Account::Finding);
     }
-    let story = Story::new(places, parts);
+    let story = Story::new(anchors, parts);
     let (mut effects, failures) = (
         story.effects.describe(&story.changed_objects()),
         story.describe_failures(),
@@ -171,7 +171,7 @@ fn describe_losses(losses: &[&(&Finding, &Impact)], harm: &Impact) -> Option<Str
 }
 
 impl<'a> Story<'a> {
-    fn new(places: &'a [Place<'a>], parts: Vec<(&'a Finding, &'a Impact)>) -> Self {
+    fn new(anchors: &'a [Anchor<'a>], parts: Vec<(&'a Finding, &'a Impact)>) -> Self {
         // The title counts only the objects that other stacks need, if there are any.
         let has_harm = parts.iter().any(|(it, _)| !it.is_data_loss());
         let may_lead = |finding: &Finding| finding.is_data_loss() != has_harm;
@@ -190,13 +190,13 @@ impl<'a> Story<'a> {
                 leaders.push((impact.stack, first));
             }
         }
-        for place in places {
-            if let Some(impact) = place.impact() {
-                effects.add(place, impact);
+        for anchor in anchors {
+            if let Some(impact) = anchor.impact() {
+                effects.add(anchor, impact);
             }
         }
         Self {
-            places,
+            anchors,
             parts,
             leaders,
             effects,
@@ -455,9 +455,9 @@ impl<'a> Story<'a> {
     /// The victims. Each finding gives its first one before any gives its second.
     fn related(&self) -> Vec<RelatedLocation> {
         let lists = self
-            .places
+            .anchors
             .iter()
-            .map(|place| place.related().into_iter().enumerate());
+            .map(|anchor| anchor.related().into_iter().enumerate());
         let mut all = Vec::from_iter(lists.flatten());
         all.sort_by_key(|(position, related)| (related.is_declaration, *position));
         let mut seen = HashSet::new();

@@ -47,7 +47,7 @@ pub(crate) fn offer_to_keep(
 /// The help for a finding about the loss of a row's object. Without `destroy = false`, Terraform's
 /// `removed` block destroys the object too.
 pub(crate) fn describe_loss_remedy(snapshot: &Snapshot, at: RowRef) -> String {
-    let Some(stack) = snapshot.stacks.get(at.stack) else {
+    let Some(stack) = snapshot.stacks.try_plan(at.stack) else {
         return format!("undo the edit, or first apply {FORGET} for the resource");
     };
     if let Some(help) = describe_keep_fix(snapshot, at) {

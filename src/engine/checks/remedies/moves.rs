@@ -17,7 +17,7 @@
 //! The help points to the fix "Finish the move", which writes both blocks. If that fix is not
 //! possible, for example without a state that has the id, the help says why.
 
-use gantrycd_analysis::{MergedStack, Snapshot, StackMove};
+use gantrycd_analysis::{AbsorbedStack, Snapshot, StackMove};
 use gantrycd_plan::Action;
 use gantrycd_plan::moves::{Arrival, MovedObject};
 
@@ -59,7 +59,7 @@ impl<'a> Handover<'a> {
         let from = self.found.from;
         match &self.refusal {
             None => finding.with_help(self.describe_fix()),
-            Some(refusal) if self.found.is_merge => {
+            Some(refusal) if self.found.is_absorbed => {
                 finding
                     .with_note(NO_FIX)
                     .with_help(refusal.describe().then(format!(
@@ -104,19 +104,19 @@ pub(crate) fn describe_move() -> String {
 }
 
 /// The help for the blocks of a deleted stack whose state is not known.
-pub fn advise_on_merged_stack(snapshot: &Snapshot, merged: &MergedStack) -> String {
-    let revision = snapshot.base_of(merged.from).unwrap_or("HEAD");
+pub fn advise_on_absorbed_stack(snapshot: &Snapshot, absorbed: &AbsorbedStack) -> String {
+    let revision = snapshot.base_of(absorbed.from).unwrap_or("HEAD");
     format!(
         "the import ids need the state of {}. Restore its directory with only the `terraform` and \
          `provider` blocks, fetch its state, and run `gantrycd-ls finish-move --since {revision}`. \
          Delete the directory after both applies",
-        merged.from
+        absorbed.from
     )
 }
 
 /// The help for a new resource whose object belongs to a stack without a configuration. That stack
 /// takes no `removed` block, and another name would leave its data behind.
-pub(crate) fn describe_merge(snapshot: &Snapshot, finding: &Finding) -> Option<String> {
+pub(crate) fn describe_absorption(snapshot: &Snapshot, finding: &Finding) -> Option<String> {
     let conflict = finding.conflict.as_ref()?;
     if !conflict.is_about_managed_object() || conflict.harm.is_none() {
         return None;

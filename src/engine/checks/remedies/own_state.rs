@@ -74,13 +74,16 @@ impl Departure {
         } else {
             key.copied().unwrap_or("path")
         };
-        let place = if stack.unit.is_none() && stack.backend_arguments.contains_key(argument) {
+        let whereabouts = if stack.unit.is_none() && stack.backend_arguments.contains_key(argument)
+        {
             " in the pipeline and in `backend_config`"
         } else {
             ""
         };
         let separate = |id| {
-            format!("give {id} its own `{argument}`{place}, and run `init -reconfigure` there")
+            format!(
+                "give {id} its own `{argument}`{whereabouts}, and run `init -reconfigure` there"
+            )
         };
         match self.0 {
             Leaver::Edited(id) => format!("restore the `{argument}` of {id}, because its own state is still at the old address").into(),

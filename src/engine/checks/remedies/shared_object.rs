@@ -144,7 +144,7 @@ pub(crate) fn offer_to_read(mut finding: Finding) -> Finding {
 
 /// Whether a real state has the object of a row, and its stack keeps it.
 pub(super) fn is_keeper(snapshot: &Snapshot, row: RowRef) -> bool {
-    let Some(stack) = snapshot.stacks.get(row.stack) else {
+    let Some(stack) = snapshot.stacks.try_plan(row.stack) else {
         // Another repository publishes only the rows of its states.
         return true;
     };
@@ -174,7 +174,7 @@ fn takes_removed_block(snapshot: &Snapshot, row: RowRef) -> bool {
 }
 
 pub(crate) fn find_block(snapshot: &Snapshot, row: RowRef) -> Option<&MergedBlock> {
-    let stack = snapshot.stacks.get(row.stack)?;
+    let stack = snapshot.stacks.try_plan(row.stack)?;
     Some(stack.resource(stack.rows[row.row].resource_id?))
 }
 

@@ -18,8 +18,8 @@ use std::ptr;
 use gantrycd_analysis::Snapshot;
 
 use super::ReviewedFinding;
+use crate::evidence::anchors::Anchor;
 use crate::evidence::new_edits::find_edits;
-use crate::evidence::places::Place;
 use crate::evidence::sides::FindingGroup;
 use crate::model::{Finding, Severity};
 use crate::rules::is_cross_stack;
@@ -27,10 +27,10 @@ use crate::run::allow::is_accepted_for;
 
 /// Finds the first edit without an `allow` comment for each `new` problem that has no edited
 /// location.
-pub(crate) fn place_at_edits<'a>(
+pub(crate) fn anchor_at_edits<'a>(
     snapshot: &'a Snapshot,
     new: impl Iterator<Item = &'a Finding>,
-) -> impl Iterator<Item = Place<'a>> {
+) -> impl Iterator<Item = Anchor<'a>> {
     list_problems(snapshot, new)
         .into_iter()
         .filter_map(|sides| {

@@ -24,10 +24,10 @@ use super::{ReviewedFinding, Reviewer};
 use crate::model::{Finding, FindingNote};
 use crate::rules::is_cross_stack;
 use crate::rules::stacks::branch_behind::advise_merge;
-use crate::run::Findings;
+use crate::run::CheckRunner;
 use crate::run::allow::is_accepted;
 
-impl Findings {
+impl CheckRunner {
     /// Updates the findings for the merge of the checkout with the tip. See
     /// [`Analyzer::analyse_merge`]. The findings belong to the analyzer, and follow it.
     pub fn update_for_merge(
@@ -49,7 +49,7 @@ impl Reviewer<'_> {
     pub(super) fn relate_to_checkout(
         &self,
         snapshot: &Snapshot,
-        merged: &Findings,
+        merged: &CheckRunner,
         findings: &mut Vec<ReviewedFinding>,
     ) {
         let Some(merge) = &snapshot.merge else {

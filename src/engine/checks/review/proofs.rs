@@ -13,14 +13,14 @@ use super::baseline::Baseline;
 use crate::evidence::sides::output_block;
 use crate::model::{Finding, codes};
 use crate::rules::is_cross_stack;
-use crate::run::Findings;
+use crate::run::CheckRunner;
 use crate::run::allow::is_accepted;
 
 /// Keeps the findings that are worth a report, each with whether it has a proof.
 pub(super) fn compare_with_proofs(
     snapshot: &Snapshot,
     found: Vec<Finding>,
-    proven: &Findings,
+    proven: &CheckRunner,
 ) -> Vec<(Finding, bool)> {
     let proofs = proven.clone().into_vec();
     let is_unchanged = Baseline::new(proven.snapshot(), &proofs).find_known(snapshot, &found);

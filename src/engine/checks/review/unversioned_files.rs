@@ -23,7 +23,7 @@ use gantrycd_inputs::project::{StackId, WORKSPACE_FILE, is_editable};
 use super::Reviewer;
 use super::baseline::OlderFindings;
 use crate::model::Finding;
-use crate::run::Findings;
+use crate::run::CheckRunner;
 
 /// The files that the parties of conflicts use, and of which git has no version.
 pub struct UnversionedFiles {
@@ -37,7 +37,7 @@ impl Reviewer<'_> {
     /// without them. `all` are today's findings. `retain_unversioned` asks git.
     pub fn find_unversioned_files<E>(
         &mut self,
-        all: &Findings,
+        all: &CheckRunner,
         retain_unversioned: impl FnOnce(&mut BTreeSet<PathBuf>) -> Result<(), E>,
     ) -> Result<Option<UnversionedFiles>, E> {
         let snapshot = all.snapshot();

@@ -1,6 +1,6 @@
 //! Decides whether `gantrycd-ls: allow` comments accept a finding.
 //!
-//! A comment counts at each [`Place`] of the finding, so it works above any line that shows the
+//! A comment counts at each [`Anchor`] of the finding, so it works above any line that shows the
 //! problem:
 //!
 //! ```hcl
@@ -18,8 +18,8 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 
 use super::ignored_calls::{ignorable_conflict, is_ignored_at_call};
+use crate::evidence::anchors::{Anchor, Role};
 use crate::evidence::calls::is_shown_at_calls;
-use crate::evidence::places::{Place, Role};
 use crate::model::{Finding, codes};
 
 pub(crate) fn is_accepted(snapshot: &Snapshot, finding: &Finding) -> bool {
@@ -29,7 +29,7 @@ pub(crate) fn is_accepted(snapshot: &Snapshot, finding: &Finding) -> bool {
     }
     is_accepted_at_block(snapshot, finding)
         || is_shown_at_calls(finding)
-            && Place::calls(finding).all(|call| has_comment(snapshot, &call))
+            && Anchor::calls(finding).all(|call| has_comment(snapshot, &call))
         || is_accepted_at_causes(snapshot, finding)
         || is_accepted_by_victims(snapshot, finding)
         || is_accepted_at_other_side(snapshot, finding)
@@ -38,18 +38,18 @@ pub(crate) fn is_accepted(snapshot: &Snapshot, finding: &Finding) -> bool {
 
 /// Whether a comment accepts a finding for the party of one location. Other parties may still have
 /// it.
-pub(crate) fn is_accepted_for(snapshot: &Snapshot, place: &Place) -> bool {
-    let finding = place.finding;
+pub(crate) fn is_accepted_for(snapshot: &Snapshot, anchor: &Anchor) -> bool {
+    let finding = anchor.finding;
     if finding.is_loss_of_shared_object() {
         return false;
     }
-    match place.role {
+    match anchor.role {
         Role::Cause(site) => has_comment_at_cause(snapshot, finding, site.party),
         Role::Call(call) => {
-            has_comment(snapshot, place)
+            has_comment(snapshot, anchor)
                 || is_ignored_at_call(snapshot, finding, &[call.row.into()])
         }
-        Role::Own | Role::Edit => has_comment(snapshot, place),
+        Role::Own | Role::Edit => has_comment(snapshot, anchor),
     }
 }
 
@@ -65,7 +65,7 @@ pub(super) fn may_be_accepted_elsewhere(finding: &Finding) -> bool {
 
 fn is_accepted_at_block(snapshot: &Snapshot, finding: &Finding) -> bool {
     // A comment at a call speaks only for that caller.
-    if Place::calls(finding).any(|call| call.location == finding.location) {
+    if Anchor::calls(finding).any(|call| call.location == finding.location) {
         return false;
     }
     // Plain `check` shows a deleted block at the backend.
@@ -78,7 +78,7 @@ fn is_accepted_at_block(snapshot: &Snapshot, finding: &Finding) -> bool {
     {
         return true;
     }
-    has_comment(snapshot, &Place::own(finding))
+    has_comment(snapshot, &Anchor::own(finding))
 }
 
 /// Whether each party that is to blame has a comment.
@@ -94,7 +94,7 @@ fn is_accepted_at_causes(snapshot: &Snapshot, finding: &Finding) -> bool {
 }
 
 fn has_comment_at_cause(snapshot: &Snapshot, finding: &Finding, party: RowOrStack) -> bool {
-    Place::causes(finding)
+    Anchor::causes(finding)
         .any(|cause| cause.party() == Some(party) && has_comment(snapshot, &cause))
 }
 
@@ -159,11 +159,11 @@ fn locate_backend(snapshot: &Snapshot, stack: StackId) -> Option<Location> {
     Some(snapshot.written_location(snapshot.stacks.get_lazy(stack)?.backend_location()?))
 }
 
-fn has_comment(snapshot: &Snapshot, place: &Place) -> bool {
-    place
+fn has_comment(snapshot: &Snapshot, anchor: &Anchor) -> bool {
+    anchor
         .list_lines(snapshot)
         .iter()
-        .any(|line| is_allowed_at(snapshot, place.finding, line))
+        .any(|line| is_allowed_at(snapshot, anchor.finding, line))
 }
 
 fn is_allowed_at(snapshot: &Snapshot, finding: &Finding, line: &Location) -> bool {

@@ -16,7 +16,7 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 use rayon::prelude::*;
 
-use crate::evidence::places::{Place, Role};
+use crate::evidence::anchors::{Anchor, Role};
 use crate::fixes::call_fix;
 use crate::fixes::generated_code::into_written;
 use crate::fixes::trial::{Trial, needs_no_plan, try_fix};
@@ -84,13 +84,13 @@ impl<'a> FixLister<'a> {
     }
 
     /// The fixes that an editor offers at one location of a finding.
-    pub fn fixes_at(&mut self, place: &Place) -> Vec<Fix> {
+    pub fn fixes_at(&mut self, anchor: &Anchor) -> Vec<Fix> {
         let snapshot = self.snapshot;
-        let finding = place.finding;
-        let path = &place.location.path;
+        let finding = anchor.finding;
+        let path = &anchor.location.path;
         let mut fixes = Vec::new();
         let mut has_own_block = true;
-        if let Role::Call(call) = place.role {
+        if let Role::Call(call) = anchor.role {
             let comment =
                 call_fix(snapshot, finding, &call.location).and_then(|fix| finish(snapshot, fix));
             fixes.extend(comment.filter(|fix| self.trial.passes(fix)));
@@ -106,7 +106,7 @@ impl<'a> FixLister<'a> {
             fixes.extend(self.fixes(finding));
         }
         redirect_edits(snapshot, &mut fixes, path);
-        if matches!(place.role, Role::Cause(_)) && !finding.lacks_block(snapshot) {
+        if matches!(anchor.role, Role::Cause(_)) && !finding.lacks_block(snapshot) {
             // At a call, a fix for the block would silently change the module of other stacks.
             fixes.retain(|fix| fix.edits.iter().any(|edit| edit.location.path == *path));
         }
@@ -121,12 +121,12 @@ impl<'a> FixLister<'a> {
 
     /// Returns the first fix that can be applied without asking. It edits a linked file under the
     /// name that the location has.
-    pub fn safe_fix_at(&mut self, place: &Place) -> Option<Fix> {
-        let mut fix = self.safe_fix(place.finding)?;
+    pub fn safe_fix_at(&mut self, anchor: &Anchor) -> Option<Fix> {
+        let mut fix = self.safe_fix(anchor.finding)?;
         redirect_edits(
             self.snapshot,
             std::slice::from_mut(&mut fix),
-            &place.location.path,
+            &anchor.location.path,
         );
         Some(fix)
     }

@@ -10,10 +10,10 @@
 //! their id. The cloud generates the id of the key, so its address pairs it. Rare values, equal
 //! texts and moved neighbours pair the remaining objects.
 
+mod absorbed_objects;
 mod comparison;
 mod instances;
 mod loss;
-mod merged_objects;
 mod renamed_blocks;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -32,7 +32,7 @@ use super::signs::{MoveSign, first_unread_call};
 
 use loss::find_loss;
 
-pub use merged_objects::{MergedObject, merged_objects};
+pub use absorbed_objects::{AbsorbedObject, absorbed_objects};
 
 /// The search between two stacks.
 struct MoveSearch<'a, 'old, 'new> {

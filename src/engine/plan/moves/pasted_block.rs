@@ -28,7 +28,7 @@ pub enum BlockLikeness {
     Common,
     /// The new one has an `import` block, and no state shows the id of the old object.
     Imported,
-    /// They are equal, or have one description, or have the same labels in two stacks that merge.
+    /// They are equal, or have one description, or have the same labels and one stack absorbs the other.
     Likely,
     /// They are equal, and have the same labels or a text of their own. Even another name is a
     /// paste.

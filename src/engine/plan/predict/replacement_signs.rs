@@ -47,7 +47,7 @@ pub(super) enum SignKind {
     IsNewId(Address, Effect),
     Doubt(ReplacementDoubt),
     /// It stays the same as long as another row keeps its object.
-    Follows(RowId, Link),
+    Follows(RowId, CascadeStep),
 }
 
 /// The result of a new value for the object of its row.
@@ -59,7 +59,7 @@ pub(super) enum Effect {
 
 /// The way in which a row follows another one.
 #[derive(Clone, Copy)]
-pub(super) enum Link {
+pub(super) enum CascadeStep {
     /// The argument is its id, which is unknown until its replacement is applied.
     Id(Effect),
     /// The argument has some other part of it, so its replacement proves nothing.
@@ -193,14 +193,14 @@ impl<'a> SignFinder<'a> {
                 .filter(|it| **it != reference.resource)
             {
                 let row = self.references.find_row(peer);
-                add(row.map_or_else(unknown, |row| SignKind::Follows(row, Link::Part)));
+                add(row.map_or_else(unknown, |row| SignKind::Follows(row, CascadeStep::Part)));
             }
         }
         for reference in reading.references {
             let is_proof = reference.is_whole && argument.is_replaced_by_unknown(recorded);
             add(match self.references.find_row(&reference.resource) {
-                Some(row) if is_proof => SignKind::Follows(row, Link::Id(effect)),
-                Some(row) => SignKind::Follows(row, Link::Part),
+                Some(row) if is_proof => SignKind::Follows(row, CascadeStep::Id(effect)),
+                Some(row) => SignKind::Follows(row, CascadeStep::Part),
                 None if is_proof
                     && self.is_created(&reference.resource)
                     && self.is_certain_reference(
@@ -219,7 +219,7 @@ impl<'a> SignFinder<'a> {
             match sources.flatten() {
                 Some(rows) => rows
                     .iter()
-                    .for_each(|row| add(SignKind::Follows(*row, Link::Part))),
+                    .for_each(|row| add(SignKind::Follows(*row, CascadeStep::Part))),
                 None => add(unknown()),
             }
         }
@@ -358,14 +358,14 @@ impl<'a> SignFinder<'a> {
                 arguments.iter().any(|it| it.has(Trait::Updates)) && self.has_digests(other);
             let is_id = |name: &str| ID_ATTRIBUTES.contains(&name);
             let (link, is_complete) = match &path[..] {
-                [] => (Link::Trigger(Effect::Update), are_updates_compared),
+                [] => (CascadeStep::Trigger(Effect::Update), are_updates_compared),
                 [InstanceKey::Name(name)] if is_id(name) => {
-                    (Link::Trigger(Effect::Replacement), true)
+                    (CascadeStep::Trigger(Effect::Replacement), true)
                 }
                 [InstanceKey::Name(name)] if *name == "output" && are_updates_compared => {
-                    (Link::Trigger(Effect::Update), true)
+                    (CascadeStep::Trigger(Effect::Update), true)
                 }
-                _ => (Link::Part, false),
+                _ => (CascadeStep::Part, false),
             };
             add(SignKind::Follows(other, link));
             if !is_complete {

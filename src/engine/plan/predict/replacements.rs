@@ -24,7 +24,7 @@ use crate::model::{
 
 use super::Planner;
 use super::removal::lifecycle_flag;
-use super::replacement_signs::{Effect, Link, Sign, SignFinder, SignKind};
+use super::replacement_signs::{CascadeStep, Effect, Sign, SignFinder, SignKind};
 
 type Rows = IndexSlice<RowId, [ResolvedRow]>;
 
@@ -42,7 +42,7 @@ pub(super) struct Replacements {
 struct Follower {
     row: RowId,
     argument: &'static str,
-    link: Link,
+    link: CascadeStep,
 }
 
 /// The apply certainly updates or replaces the object of a row.
@@ -212,12 +212,14 @@ impl Cascade<'_> {
             } in followers.unwrap_or_default()
             {
                 let effect = match link {
-                    Link::Trigger(needed) if change.effect >= needed => Effect::Replacement,
+                    CascadeStep::Trigger(needed) if change.effect >= needed => Effect::Replacement,
                     _ if change.effect == Effect::Update => continue,
-                    Link::Id(effect) if finder.is_certain_reference(row, argument, address) => {
+                    CascadeStep::Id(effect)
+                        if finder.is_certain_reference(row, argument, address) =>
+                    {
                         effect
                     }
-                    Link::Id(_) | Link::Part | Link::Trigger(_) => {
+                    CascadeStep::Id(_) | CascadeStep::Part | CascadeStep::Trigger(_) => {
                         self.result
                             .add_doubt(row, ReplacementDoubt::Unknown(argument));
                         continue;

@@ -3,7 +3,6 @@
 //! A root module with the Terraform workspaces `test` and `prod` has two states, and so two
 //! entries.
 
-use std::ops::Index;
 use std::sync::{Arc, OnceLock};
 
 use gantrycd_inputs::project::StackId;
@@ -60,7 +59,7 @@ impl Stacks {
     /// The same list, in which the id of a stack gives a [temporary copy](Stack::temporary).
     pub fn with_temporary(&self, id: StackId) -> Self {
         Self {
-            temporary: self.get(id).map(|stack| stack.temporary().into()),
+            temporary: self.try_plan(id).map(|stack| stack.temporary().into()),
             ..self.clone()
         }
     }
@@ -77,11 +76,25 @@ impl Stacks {
         self.sorted.is_empty()
     }
 
-    pub fn get(&self, id: StackId) -> Option<&Arc<Stack>> {
+    /// Returns a stack with its rows. That plans it, unless it is planned already.
+    ///
+    /// # Panics
+    /// If the list lacks the stack.
+    pub fn plan(&self, id: StackId) -> &Arc<Stack> {
+        self.try_plan(id).expect("the stack is in this list")
+    }
+
+    /// Like [`Self::plan`], but returns `None` if the list lacks the stack.
+    pub fn try_plan(&self, id: StackId) -> Option<&Arc<Stack>> {
         match &self.temporary {
             Some(stack) if stack.id == id => Some(stack),
             _ => Some(self.get_lazy(id)?.force()),
         }
+    }
+
+    /// Like [`Self::plan`], for a position in the order of names.
+    pub fn plan_at(&self, position: usize) -> &Arc<Stack> {
+        self.sorted[position].force()
     }
 
     pub fn get_lazy(&self, id: StackId) -> Option<&Arc<LazyStack>> {
@@ -118,22 +131,5 @@ impl Stacks {
 
     pub fn ids(&self) -> impl Iterator<Item = StackId> + Clone {
         self.iter_lazy().map(|stack| stack.id)
-    }
-}
-
-impl Index<StackId> for Stacks {
-    type Output = Arc<Stack>;
-
-    fn index(&self, id: StackId) -> &Arc<Stack> {
-        self.get(id).expect("the stack is in this list")
-    }
-}
-
-/// By position in the order of names.
-impl Index<usize> for Stacks {
-    type Output = Arc<Stack>;
-
-    fn index(&self, position: usize) -> &Arc<Stack> {
-        self.sorted[position].force()
     }
 }

@@ -85,7 +85,7 @@ pub fn load_state(read: Result<State, ReadError>, old: LoadedState) -> LoadedSta
             problem: None,
         },
         Err(ReadError::Empty) => LoadedState::default(),
-        Err(ReadError::Problem(problem)) => LoadedState {
+        Err(ReadError::FileFault(problem)) => LoadedState {
             state: old.state,
             problem: Some(problem),
         },

@@ -8,7 +8,7 @@ use gantrycd_base::files::file_name;
 
 use crate::config::{BackendConfig, Module};
 use crate::project::{StackInput, StackState, StateFile, UnreadableState, Workspace, normalize};
-use crate::state::{Problem, StateFormat};
+use crate::state::{FileFault, StateFormat};
 
 /// The state file that a `local` backend names. `None` for another backend or the default file.
 pub fn local_state_path(directory: &Path, backend: &BackendConfig) -> Option<PathBuf> {
@@ -119,7 +119,7 @@ pub(crate) fn states_by_directory<'a>(
                     "terraform.tfstate" => states.main = Some(state),
                     "errored.tfstate" => states.errored = Some(state),
                     name if !name.ends_with(".json") => states.named.push((path, state)),
-                    _ if file.loaded.problem == Some(Problem::NotAState) => {}
+                    _ if file.loaded.problem == Some(FileFault::NotAState) => {}
                     _ => states.show_json.push(state),
                 }
             }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use gantrycd_analysis::{Analyzer, Branch};
 use gantrycd_base::files::FileVersion;
-use gantrycd_checks::{EditorReview, Finding, Findings, Reviewer};
+use gantrycd_checks::{CheckRunner, EditorReview, Finding, Reviewer};
 use gantrycd_inputs::project::{FileVersions, Workspace};
 use gantrycd_inputs::settings::Settings;
 use parking_lot::Mutex;
@@ -13,16 +13,16 @@ use parking_lot::Mutex;
 use crate::analysis::bases::Bases;
 
 /// The merge with the tip, as the last review has left it. It can follow key presses, but no other change.
-pub(crate) type KeptMerge = Arc<Mutex<Option<(Workspace, Analyzer, Findings)>>>;
+pub(crate) type KeptMerge = Arc<Mutex<Option<(Workspace, Analyzer, CheckRunner)>>>;
 
-pub(crate) struct Review {
+pub(crate) struct ReviewJob {
     pub workspace: Workspace,
     pub analyzer: Analyzer,
     pub bases: Bases,
     pub kept_merge: KeptMerge,
 }
 
-impl Review {
+impl ReviewJob {
     /// The files of the bases, also for unsaved documents.
     pub(crate) fn list_older(bases: &Bases, workspace: &Workspace) -> FileVersions {
         let mut older =
@@ -35,10 +35,10 @@ impl Review {
     /// nothing to the findings of `check`.
     pub(super) fn run(
         mut self,
-        mut findings: Findings,
+        mut runner: CheckRunner,
         editor: &Settings,
     ) -> Option<Arc<EditorReview>> {
-        let checkout = findings.snapshot().clone();
+        let checkout = runner.snapshot().clone();
         let mut older = Self::list_older(&self.bases, &self.workspace);
         // Git knows only the disk, but an unsaved edit can return to the base.
         older.retain(|path, old| match (old, checkout.file(path)) {
@@ -55,14 +55,14 @@ impl Review {
                 .iter()
                 .flat_map(|(_, it)| it.change.filtered.clone()),
         );
-        let own = findings.by_file().clone();
+        let own = runner.by_file().clone();
         let needs_proof = own.all().any(Finding::may_undo_apply);
         if older.is_empty() && newer.is_empty() && filtered.is_empty() && !needs_proof {
             return None;
         }
 
         let bases = &self.bases.to_revisions();
-        self.analyzer.set_interrupt(&findings.interrupt);
+        self.analyzer.set_interrupt(&runner.interrupt);
         if !newer.is_empty() {
             let branch = Branch {
                 checkout: &checkout,
@@ -70,9 +70,9 @@ impl Review {
                 older: &older,
                 newer: &newer,
             };
-            self.merge(&mut findings, branch, editor);
+            self.merge(&mut runner, branch, editor);
         }
-        let merge = findings.snapshot().merge.as_ref();
+        let merge = runner.snapshot().merge.as_ref();
         let reviewer = Reviewer {
             workspace: &mut self.workspace,
             analyzer: &mut self.analyzer,
@@ -82,27 +82,27 @@ impl Review {
             filtered: &filtered,
             checkout: &own,
         };
-        let review = reviewer.review(&findings, None, |_| {});
+        let review = reviewer.review(&runner, None, |_| {});
         Some(Arc::new(EditorReview::new(review)))
     }
 
-    fn merge(&mut self, findings: &mut Findings, branch: Branch, editor: &Settings) {
+    fn merge(&mut self, runner: &mut CheckRunner, branch: Branch, editor: &Settings) {
         let kept = self.kept_merge.lock().clone();
         if let Some((mut workspace, analyzer, mut merged)) = kept
             && workspace.follow_documents(&self.workspace)
         {
-            merged.interrupt = findings.interrupt.clone();
-            *findings = merged;
+            merged.interrupt = runner.interrupt.clone();
+            *runner = merged;
             self.workspace = workspace;
             self.analyzer = analyzer;
-            self.analyzer.set_interrupt(&findings.interrupt);
+            self.analyzer.set_interrupt(&runner.interrupt);
         }
-        findings.update_for_merge((&mut self.workspace, &mut self.analyzer), branch, editor);
+        runner.update_for_merge((&mut self.workspace, &mut self.analyzer), branch, editor);
         self.analyzer = self.analyzer.fork();
         *self.kept_merge.lock() = Some((
             self.workspace.clone(),
             self.analyzer.clone(),
-            findings.clone(),
+            runner.clone(),
         ));
     }
 }

@@ -197,9 +197,9 @@ fn list_watched_directories<'a>(
                 .into_iter()
                 .flat_map(|file| snapshot.stacks_of(file));
             let sources = problems
-                .places
+                .anchors
                 .iter()
-                .flat_map(|place| list_state_sources(place.finding));
+                .flat_map(|anchor| list_state_sources(anchor.finding));
             let ids = users.chain(snapshot.stacks_passed(&path)).chain(sources);
             let stacks = ids.filter_map(|id| snapshot.stacks.get_lazy(id));
             directories.extend(stacks.map(|stack| &*stack.directory));

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use gantrycd_base::cache::Digest;
 use gantrycd_base::pool::run_in_pool;
-use gantrycd_inputs::state::{self, Problem, ReadError, State, StateFormat};
+use gantrycd_inputs::state::{self, FileFault, ReadError, State, StateFormat};
 use parking_lot::Mutex;
 use ureq::http::StatusCode;
 
@@ -145,12 +145,12 @@ pub(super) async fn read_body(
             );
             Ok(StateBody::CutOff(damaged(message)))
         }
-        Err(ReadError::Problem(Problem::Encrypted)) => Err(DirectError::Encrypted),
+        Err(ReadError::FileFault(FileFault::Encrypted)) => Err(DirectError::Encrypted),
         // The tool upgrades such a state while it reads it.
-        Err(ReadError::Problem(Problem::OldFormat(version))) => Err(DirectError::unsupported(
+        Err(ReadError::FileFault(FileFault::OldFormat(version))) => Err(DirectError::unsupported(
             format!("the state has the old format {version}"),
         )),
-        Err(ReadError::Problem(problem)) => {
+        Err(ReadError::FileFault(problem)) => {
             Err(damaged(format!("{host} sent no state: {problem}")))
         }
     }
@@ -167,7 +167,7 @@ fn parse_state(
     }
     let state = run_in_pool(|| state::read(start))?;
     if state.format == StateFormat::Inventory {
-        return Err(Problem::NotAState.into());
+        return Err(FileFault::NotAState.into());
     }
     Ok(state)
 }

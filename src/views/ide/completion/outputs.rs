@@ -23,7 +23,10 @@ pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> V
     };
     let owners = BTreeSet::from_iter(states.iter().flat_map(|it| snapshot.state_owners(it)));
     let mut completions = BTreeMap::new();
-    for owner in owners.into_iter().filter_map(|id| snapshot.stacks.get(*id)) {
+    for owner in owners
+        .into_iter()
+        .filter_map(|id| snapshot.stacks.try_plan(*id))
+    {
         for name in owner.outputs.planned() {
             let block = owner.module().and_then(|root| root.outputs.get(name));
             completions.entry(name).or_insert_with(|| Completion {

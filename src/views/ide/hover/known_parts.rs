@@ -40,7 +40,7 @@ impl HoverPrinter<'_> {
     /// Describes a resource by its name alone. This is for a provider without identities, whose
     /// types often have no known noun.
     pub(super) fn describe_name(&self, stack: StackId, id: ResourceId) -> Option<String> {
-        let known = find_known_parts(&self.snapshot.stacks[stack], id, None)?;
+        let known = find_known_parts(self.snapshot.stacks.plan(stack), id, None)?;
         Some(format!(
             "Name {}. Its provider has no identities.",
             format_names(&known)?
@@ -54,7 +54,7 @@ impl HoverPrinter<'_> {
         id: ResourceId,
         instance: Option<&Address>,
     ) -> Option<String> {
-        let stack = &self.snapshot.stacks[stack];
+        let stack = self.snapshot.stacks.plan(stack);
         let known = find_known_parts(stack, id, instance)?;
         let missing = match &known.missing {
             MissingPart::Identity => "Its provider gives this type no identity".to_owned(),

@@ -112,7 +112,7 @@ impl HoverPrinter<'_> {
             .get(name)?;
         let (mut lines, mut rows) = (Vec::new(), BTreeSet::new());
         for at in nodes.iter().take(MAX_NODES) {
-            let stack = &self.snapshot.stacks[at.stack];
+            let stack = self.snapshot.stacks.plan(at.stack);
             let instances = match self
                 .snapshot
                 .stacks

@@ -51,7 +51,7 @@ impl HoverPrinter<'_> {
                 continue;
             };
             let id = ResourceId::new(at.node, resource);
-            let stack = &snapshot.stacks[at.stack];
+            let stack = snapshot.stacks.plan(at.stack);
             for reason in MissingOwner::explain(snapshot, stack, id, None) {
                 stacks.entry(reason).or_default().insert(&*stack.name);
             }

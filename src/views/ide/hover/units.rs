@@ -22,7 +22,7 @@ impl HoverPrinter<'_> {
             "dependency" => return None,
             _ => self.snapshot.units_of_block(file, &block),
         };
-        let stacks = Vec::from_iter(units.iter().map(|unit| &*self.snapshot.stacks[*unit]));
+        let stacks = Vec::from_iter(units.iter().map(|unit| &**self.snapshot.stacks.plan(*unit)));
         let rows = Vec::from_iter(stacks.iter().flat_map(|stack| claiming_rows(stack)));
         let mut markdown = join_names(stacks.iter().map(|it| describe_unit(it)), "  \n");
         let objects = BlockObjects::for_units(self.snapshot, units);

@@ -22,7 +22,7 @@ pub(super) fn hover(
         Some(locations.find(|it| is_at_cursor(it))?.span)
     };
     let mut hover = None;
-    for stack in stacks.iter().map(|index| &snapshot.stacks[*index]) {
+    for stack in stacks.iter().map(|index| snapshot.stacks.plan(*index)) {
         let mut defaults = stack
             .provider_configs
             .iter()

@@ -74,7 +74,7 @@ pub fn symbols(
 }
 
 fn to_symbol(snapshot: &Snapshot, hit: SearchHit) -> Option<FoundSymbol> {
-    let stack = &snapshot.stacks[hit.stack as usize];
+    let stack = snapshot.stacks.plan_at(hit.stack as usize);
     let Some(row) = hit.row else {
         return Some(FoundSymbol {
             name: stack.name.to_string(),

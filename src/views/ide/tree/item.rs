@@ -29,12 +29,12 @@ pub(super) fn line_of_harms(problems: &[Problem]) -> Option<TreeLine> {
 /// Builds the line for one harmful edit. A side bar is narrow, and most titles start with the same
 /// words. So the resource comes first.
 pub(super) fn line_of_harm(problem: &Problem) -> TreeLine {
-    let place = &problem.places[0];
-    let mut label = place
+    let anchor = &problem.anchors[0];
+    let mut label = anchor
         .party()
         .map_or("", |party| party.stack.name())
         .to_owned();
-    if let Some(text) = place.address() {
+    if let Some(text) = anchor.address() {
         label += &match Address::parse(text) {
             Some(address) => {
                 let key = address.key.map(|key| key.to_string()).unwrap_or_default();

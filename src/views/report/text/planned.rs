@@ -53,7 +53,12 @@ impl ReportPrinter<'_> {
         if let Some(address) = row.and_then(|row| self.snapshot.row(row).extras.moved_to.as_ref()) {
             self.write_inner_field("", &format!("moved to {address}"));
         }
-        for (limit, location) in self.snapshot.stacks[explanation.stack].exceeded_limits() {
+        for (limit, location) in self
+            .snapshot
+            .stacks
+            .plan(explanation.stack)
+            .exceeded_limits()
+        {
             let location = self.describe_location(&location);
             let text = format!(
                 "the stack exceeds {limit} ({location}), so some of its values are unknown"

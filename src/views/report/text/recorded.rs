@@ -10,7 +10,7 @@ use super::{EFFECTIVE_MARK, ReportPrinter};
 
 impl ReportPrinter<'_> {
     pub(super) fn write_state(&mut self, explanation: &Explanation) {
-        let stack = &self.snapshot.stacks[explanation.stack];
+        let stack = self.snapshot.stacks.plan(explanation.stack);
         for unreadable in &stack.unreadable {
             let path = self.snapshot.relative(&unreadable.path);
             let text = format!("{path} cannot be read: {}", unreadable.problem);

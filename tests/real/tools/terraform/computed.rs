@@ -71,7 +71,7 @@ fn computed_sources_name_the_modules_that_init_installs() {
 
         let snapshot = analyse(root.path(), "app");
         assert_eq!(snapshot.stacks.len(), 1);
-        let tree = snapshot.stacks[0].tree.as_ref().unwrap();
+        let tree = snapshot.stacks.plan_at(0).tree.as_ref().unwrap();
         let nodes = tree.nodes().iter_enumerated().skip(1);
         let ours: BTreeMap<_, _> = nodes
             .filter(|(_, node)| !node.is_outdated)

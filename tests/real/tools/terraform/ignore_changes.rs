@@ -120,12 +120,12 @@ fn analyse_realms() -> Vec<Option<String>> {
     fs::write(root.join("terraform.tfstate"), state.to_string()).unwrap();
 
     let snapshot = analyse(root, ".");
-    let stack = &snapshot.stacks[0];
+    let stack = snapshot.stacks.plan_at(0);
     let mut realms = vec![None; cases().len()];
     for (row, it) in stack.rows.unpack_all().iter_enumerated() {
         let claim = match snapshot
             .planned_outcome(RowRef {
-                stack: snapshot.stacks[0].id,
+                stack: snapshot.stacks.plan_at(0).id,
                 row,
             })
             .change

@@ -39,7 +39,7 @@ fn resources_have_the_ids_that_terraform_imports() {
     )
     .unwrap();
     let snapshot = analyse(directory.path(), ".");
-    let stack = &snapshot.stacks[0];
+    let stack = snapshot.stacks.plan_at(0);
     let imported = stack
         .rows
         .unpack_all()

@@ -137,7 +137,7 @@ fn modules_are_outdated_if_terraform_refuses_them() {
     let theirs = terraform::recorded("installed_modules", || validate(root));
 
     let snapshot = analyse(root, ".");
-    let tree = snapshot.stacks[0].tree.as_ref().unwrap();
+    let tree = snapshot.stacks.plan_at(0).tree.as_ref().unwrap();
     assert_eq!(tree.nodes().len(), CALLS.len() + 1);
     let outdated = tree.nodes().iter().filter(|it| it.is_outdated);
     let outdated = outdated.map(|it| {

@@ -109,7 +109,7 @@ impl Comparison {
                 applied,
             } = input;
             let ours = snapshot.argument_value(
-                snapshot.stacks[stack].id,
+                snapshot.stacks.plan_at(stack).id,
                 &Address::parse(address).unwrap(),
                 "input",
             );

@@ -48,7 +48,7 @@ fn resources_move_to_the_addresses_that_terraform_plans() {
     );
 
     let snapshot = analyse(root, ".");
-    let stack = &snapshot.stacks[0];
+    let stack = snapshot.stacks.plan_at(0);
     let (mut unknown, mut wrong) = (Vec::new(), Vec::new());
     for (at, row) in stack.rows.unpack_all().iter_enumerated() {
         let before = stack.address(at).to_string();

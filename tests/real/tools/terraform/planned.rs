@@ -45,14 +45,14 @@ fn describe_id(realm: Option<&str>, id: &str) -> String {
 
 /// What the analysis predicts for each row of the first stack, by its address after the apply.
 pub fn predictions(snapshot: &Snapshot) -> BTreeMap<String, (String, Action)> {
-    let stack = &snapshot.stacks[0];
+    let stack = snapshot.stacks.plan_at(0);
     let rows = stack.rows.unpack_all().iter_enumerated();
     // These rows exist only for overlaps, and predict no identity.
     let rows = rows.filter(|(_, row)| row.change.reason() != Some(PlanReason::OnlyKeys));
     rows.map(|(at, row)| {
         let reason = snapshot
             .planned_outcome(RowRef {
-                stack: snapshot.stacks[0].id,
+                stack: snapshot.stacks.plan_at(0).id,
                 row: at,
             })
             .change
@@ -95,8 +95,10 @@ fn planned_identities_equal_the_recorded_plans() {
             if UNKNOWN.contains(&(&name[..2], address)) {
                 theirs = "unknown";
             } else if ours == "unknown" {
-                let config = snapshot
-                    .declared_config(snapshot.stacks[0].id, &Address::parse(address).unwrap());
+                let config = snapshot.declared_config(
+                    snapshot.stacks.plan_at(0).id,
+                    &Address::parse(address).unwrap(),
+                );
                 ours = describe_id(config.unwrap().realm_tag().text(), "unknown");
             }
             let predicted = PREDICTED

@@ -208,7 +208,8 @@ fn compare(tool: Tool, runs: &[Run], has_destroy: bool) -> (usize, usize) {
         let directory = tempfile::tempdir().unwrap();
         let files = configuration::generate(seed, true, has_destroy);
         let files = format!("{files}#- gantrycd.hcl\nstates {{\n  tool = {program:?}\n}}\n");
-        let applied = &analyse_stack(directory.path(), &files, &run.after).stacks[0];
+        let after = analyse_stack(directory.path(), &files, &run.after);
+        let applied = after.stacks.plan_at(0);
         let identities: HashMap<_, _> = (applied.records().zip(applied.rows.unpack_all()))
             .map(|(record, row)| {
                 (

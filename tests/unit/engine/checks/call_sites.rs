@@ -1,6 +1,6 @@
 //! An applied duplicate in a module is an error at each call.
 
-use gantrycd_checks::{Findings, Severity};
+use gantrycd_checks::{CheckRunner, Severity};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::{Fixture, show_file};
 use gantrycd_views::ide;
@@ -47,7 +47,7 @@ fn two_callers(source: &str) -> String {
 fn show(stacks: &str) -> (Vec<String>, Vec<String>) {
     let fixture = Fixture::new(&format!("{MODULES}{stacks}"));
     let snapshot = fixture.snapshot();
-    let findings = Findings::new(&snapshot, &Settings::default());
+    let findings = CheckRunner::new(&snapshot, &Settings::default());
     let (mut errors, mut titles) = (Vec::new(), Vec::new());
     for (path, _) in findings.by_file().files() {
         let file = snapshot.relative(path);

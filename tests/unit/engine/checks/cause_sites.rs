@@ -2,7 +2,7 @@
 
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_base::text::Source;
-use gantrycd_checks::{Findings, Severity};
+use gantrycd_checks::{CheckRunner, Severity};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::{Fixture, show_file};
 use gantrycd_views::ide;
@@ -54,13 +54,13 @@ fn applied(arguments: &str) -> String {
 }
 
 /// `FILE <UNDERLINED> TITLE` for each error and warning of an editor.
-fn describe(snapshot: &Snapshot, findings: &Findings) -> Vec<String> {
+fn describe(snapshot: &Snapshot, findings: &CheckRunner) -> Vec<String> {
     describe_if(snapshot, findings, |severity| severity >= Severity::Warning)
 }
 
 fn describe_if(
     snapshot: &Snapshot,
-    findings: &Findings,
+    findings: &CheckRunner,
     is_shown: fn(Severity) -> bool,
 ) -> Vec<String> {
     let mut lines = Vec::new();
@@ -81,7 +81,10 @@ fn describe_if(
 
 fn problems(text: &str) -> Vec<String> {
     let snapshot = Fixture::new(text).snapshot();
-    describe(&snapshot, &Findings::new(&snapshot, &Settings::default()))
+    describe(
+        &snapshot,
+        &CheckRunner::new(&snapshot, &Settings::default()),
+    )
 }
 
 #[test]
@@ -403,7 +406,7 @@ fn a_call_whose_module_lacks_the_block_has_the_finding_and_its_fix() {
     let backend = "#- a/backend.tf\nterraform {\n  backend \"local\" {}\n}\n";
     let fixture = Fixture::new(&[SHARED, STATE, call, backend].concat());
     let snapshot = fixture.snapshot();
-    let findings = Findings::new(&snapshot, &Settings::default());
+    let findings = CheckRunner::new(&snapshot, &Settings::default());
     assert_eq!(
         describe(&snapshot, &findings),
         [format!(r#"a/call.tf <module "m"> {DESTROYS}"#)]
@@ -417,7 +420,7 @@ fn a_call_whose_module_lacks_the_block_has_the_finding_and_its_fix() {
 #[test]
 fn a_call_shows_nothing_if_its_module_gives_another_name() {
     let snapshot = Fixture::new(&applied(SHOP).replace("}-files", "}-data")).snapshot();
-    let findings = Findings::new(&snapshot, &Settings::default());
+    let findings = CheckRunner::new(&snapshot, &Settings::default());
     let shown = describe_if(&snapshot, &findings, |_| true);
     assert!(
         !shown.is_empty() && !shown.iter().any(|it| it.starts_with("a/")),
@@ -438,7 +441,7 @@ fn the_cause_has_the_fix_and_follows_edits_and_comments() {
     let fixture = Fixture::new(&applied(MARKET));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let (snapshot, settings) = (analyzer.update(&mut workspace).0, Settings::default());
-    let mut findings = Findings::new(&snapshot, &settings);
+    let mut findings = CheckRunner::new(&snapshot, &settings);
     let path = fixture.path("a/main.tf");
     let file = show_file(&findings, &path);
     let actions = ide::actions(&snapshot, &file, file.problems[0].location.span, &[]);

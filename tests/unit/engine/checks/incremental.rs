@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::{FileEncoding, Source};
-use gantrycd_checks::{ALL, Check, Finding, Findings, FindingsByFile, read_editor_settings};
+use gantrycd_checks::{ALL, Check, CheckRunner, Finding, FindingsByFile, read_editor_settings};
 use gantrycd_inputs::project::Workspace;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::Fixture;
@@ -336,7 +336,7 @@ fn incremental_findings_equal_a_full_run() {
         editor: Settings::default(),
     };
     let (mut previous, _) = edited.analyzer.update(&mut edited.workspace);
-    let mut findings = Findings::new(&previous, &edited.editor);
+    let mut findings = CheckRunner::new(&previous, &edited.editor);
     findings.take_changed();
     let mut seen = BTreeSet::new();
     for step in 0..full_or(400, 25) {
@@ -353,7 +353,7 @@ fn incremental_findings_equal_a_full_run() {
                 .apply(&mut edited.workspace, &mut edited.analyzer);
         }
         let (after, change) = edited.analyzer.update(&mut edited.workspace);
-        let all: Vec<_> = Findings::new(&after, &edited.editor)
+        let all: Vec<_> = CheckRunner::new(&after, &edited.editor)
             .by_file()
             .all()
             .cloned()

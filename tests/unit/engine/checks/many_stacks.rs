@@ -2,7 +2,7 @@
 
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_base::text::Source;
-use gantrycd_checks::{Finding, Findings, list_fixes, run};
+use gantrycd_checks::{CheckRunner, Finding, list_fixes, run};
 use gantrycd_inputs::project::Workspace;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::Fixture;
@@ -32,14 +32,14 @@ struct Typing {
     fixture: Fixture,
     workspace: Workspace,
     analyzer: Analyzer,
-    findings: Findings,
+    findings: CheckRunner,
 }
 
 impl Typing {
     fn new(files: &str) -> Self {
         let fixture = Fixture::new(files);
         let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
-        let findings = Findings::new(&analyzer.update(&mut workspace).0, &Settings::default());
+        let findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &Settings::default());
         Self {
             fixture,
             workspace,
@@ -319,7 +319,7 @@ fn a_toolchain_that_a_temporary_copy_has_read_is_watched() {
     let fixture =
         Fixture::new("#- a/main.tf\nlocals {}\n#- a/terraform.tfstate\naws_x.x untaggable\n");
     let snapshot = fixture.snapshot();
-    assert_eq!(snapshot.stacks[0].temporary().tool(), None);
+    assert_eq!(snapshot.stacks.plan_at(0).temporary().tool(), None);
     std::fs::write(fixture.path("a/.terraform-version"), "1.5.0").unwrap();
-    assert!(!snapshot.stacks[0].suits_current_toolchain());
+    assert!(!snapshot.stacks.plan_at(0).suits_current_toolchain());
 }

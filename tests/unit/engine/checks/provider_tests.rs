@@ -2,7 +2,7 @@
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
-use gantrycd_checks::{Findings, run};
+use gantrycd_checks::{CheckRunner, run};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::{
     Fixture, actions, check, check_action, check_no_action, completions, hover,
@@ -125,7 +125,7 @@ resource "google_pubsub_topic" "t" {{
 "#
         );
         let snapshot = Fixture::new(&text).snapshot();
-        let planned = snapshot.stacks[0].rows[0].planned_claim().unwrap();
+        let planned = snapshot.stacks.plan_at(0).rows[0].planned_claim().unwrap();
         assert_eq!(planned.realm.as_ref().unwrap().as_str(), realm, "{ignored}");
         let findings = run(&snapshot, &Settings::default());
         assert_eq!(
@@ -307,7 +307,7 @@ fn messages_after_edits<const N: usize>(
 ) -> [Vec<String>; N] {
     let (fixture, editor) = (Fixture::new(text), Settings::default());
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
-    let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &editor);
+    let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &editor);
     edits.map(|edit| {
         workspace.open_document(&fixture.path(file), Source::new(edit));
         let (snapshot, diff) = analyzer.update(&mut workspace);

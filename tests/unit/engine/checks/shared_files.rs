@@ -1,6 +1,6 @@
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
-use gantrycd_checks::{EditorProblems, Findings, Problem};
+use gantrycd_checks::{CheckRunner, EditorProblems, Problem};
 use gantrycd_inputs::project::Workspace;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::Fixture;
@@ -15,7 +15,7 @@ fn a_shared_file_has_the_findings_and_fixes_of_its_links() {
                 tags = { \"gantrycd:resource-identity\" = null }\n  }\n}\n";
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let settings = Settings::default();
-    let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &settings);
+    let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &settings);
     let mut update = |workspace: &mut Workspace| {
         let (snapshot, diff) = analyzer.update(workspace);
         findings.update_single_stack(&snapshot, &diff, &settings);

@@ -1,7 +1,7 @@
 //! An editor shows all harm of one edit as one finding.
 
 use gantrycd_checks as checks;
-use gantrycd_checks::{Findings, Severity};
+use gantrycd_checks::{CheckRunner, Severity};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::{Fixture, show_file};
 
@@ -66,7 +66,7 @@ fn called_network(range: &str, call: &str, directory: &str) -> String {
 /// Each diagnostic as `SEVERITY FILE <UNDERLINED>`, followed by the lines of its message and its details.
 fn diagnostics(text: &str) -> Vec<Vec<String>> {
     let snapshot = Fixture::new(text).snapshot();
-    let findings = Findings::new(&snapshot, &Settings::default());
+    let findings = CheckRunner::new(&snapshot, &Settings::default());
     let mut all = Vec::new();
     for (path, _) in findings.by_file().files() {
         for finding in show_file(&findings, path).problems {
@@ -107,7 +107,7 @@ fn the_new_range_of_a_vpc_is_one_diagnostic_that_names_all_stacks() {
 fn an_action_accepts_the_harm_of_a_story() {
     let fixture = Fixture::new(&root_network(r#""10.9.0.0/16""#));
     let (snapshot, path) = (fixture.snapshot(), fixture.path("net/main.tf"));
-    let findings = Findings::new(&snapshot, &Settings::default());
+    let findings = CheckRunner::new(&snapshot, &Settings::default());
     let in_file = show_file(&findings, &path);
     let actions = gantrycd_views::ide::actions(&snapshot, &in_file, (35u32..35).into(), &[]);
     let fix = &actions.last().unwrap().fix;

@@ -27,7 +27,8 @@ fn describe(snapshot: &Snapshot) -> String {
     let lines = snapshot.dependencies().map(|dependency| {
         format!(
             "{} {:?}",
-            snapshot.stacks[dependency.owner.stack].name, dependency.timing
+            snapshot.stacks.plan(dependency.owner.stack).name,
+            dependency.timing
         )
     });
     lines.collect::<Vec<_>>().join(", ")
@@ -378,7 +379,7 @@ fn edits_of_reader_and_owner_update_it() {
         workspace.open_document(&fixture.path(file), Source::new(&text));
         let (snapshot, _) = analyzer.update(&mut workspace);
         assert_eq!(describe(&snapshot), expected, "{text}");
-        assert_eq!(snapshot.stacks[1].rows.len(), row_count, "{text}");
+        assert_eq!(snapshot.stacks.plan_at(1).rows.len(), row_count, "{text}");
     }
 }
 

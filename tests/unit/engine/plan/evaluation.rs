@@ -14,7 +14,7 @@ pub(super) fn text(fixture: &str, address: &str, argument: &str) -> Option<Strin
     let fixture = Fixture::new(fixture);
     let snapshot = fixture.snapshot();
     let address = Address::parse(address).unwrap();
-    let value = snapshot.argument_value(snapshot.stacks[0].id, &address, argument)?;
+    let value = snapshot.argument_value(snapshot.stacks.plan_at(0).id, &address, argument)?;
     value.as_text().map(str::to_owned)
 }
 

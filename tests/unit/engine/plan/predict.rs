@@ -20,7 +20,9 @@ fn changes(configuration: &str, rows: &str) -> Vec<Change> {
         .replace(';', "\n")
         .replace("HERE", "eu-west-1:111122223333");
     let snapshot = Fixture::new(&text).snapshot();
-    snapshot.stacks[0]
+    snapshot
+        .stacks
+        .plan_at(0)
         .rows
         .unpack_all()
         .iter()
@@ -404,7 +406,7 @@ fn the_arn_of_a_dashboard_counts_without_a_terraform_identity() {
     ] {
         let row = format!("aws_cloudwatch_dashboard.x {columns}");
         let snapshot = Fixture::new(&format!("#- terraform.tfstate\n{row}\n")).snapshot();
-        let claim = snapshot.stacks[0].rows[0].recorded_claim();
+        let claim = snapshot.stacks.plan_at(0).rows[0].recorded_claim();
         assert_eq!(claim.map(|it| &*it.id), expected);
         let action = change(&row, r#"dashboard_name = "e""#, PROVIDER).action;
         assert_eq!(action == Replace, expected.is_some());

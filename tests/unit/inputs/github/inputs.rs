@@ -1,6 +1,6 @@
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_checks as checks;
-use gantrycd_checks::Findings;
+use gantrycd_checks::CheckRunner;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::Fixture;
 
@@ -366,7 +366,7 @@ fn updates_equal_a_fresh_analysis() {
         Analyzer::default(),
         Settings::default(),
     );
-    let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &editor);
+    let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &editor);
     let (settings, workflow) = (".github/settings.yml", ".github/workflows/deploy.yml");
     let state = gantrycd_support::fixture::state_json("blue", "aws_vpc.a");
     for (path, old, new, expected) in [

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use gantrycd_identity::{IDENTITY_TAG, IdOrigin, NoIdentity, REALM_TAG, RowTags, SENSITIVE};
 use gantrycd_inputs::state::{
-    Problem, ReadError, RecordedRow, State, StateFormat, read, read_stream,
+    FileFault, ReadError, RecordedRow, State, StateFormat, read, read_stream,
 };
 use gantrycd_support::paths;
 use gantrycd_support::tools::full_or;
@@ -65,7 +65,7 @@ fn state(json: &Value) -> State {
 #[track_caller]
 fn problem(bytes: impl AsRef<[u8]>) -> String {
     match read(bytes.as_ref()) {
-        Err(ReadError::Problem(problem)) => problem.to_string(),
+        Err(ReadError::FileFault(problem)) => problem.to_string(),
         other => panic!("{other:?}"),
     }
 }
@@ -260,7 +260,7 @@ fn all_cases_are_read_as_expected() {
     for (file, verdict) in expected {
         let found = match read(&case(&format!("formats/{file}"))) {
             Ok(state) => format!("{}, {} rows", state.format.as_str(), state.rows.len()),
-            Err(ReadError::Problem(problem)) => problem.to_string(),
+            Err(ReadError::FileFault(problem)) => problem.to_string(),
             Err(ReadError::Empty) => "empty".to_owned(),
         };
         assert_eq!(found, verdict, "{file}");
@@ -887,7 +887,7 @@ fn missing_parts_are_no_error() {
 fn a_stream_is_refused_at_its_first_syntax_error() {
     let refused =
         |start: &str, forever: u8| match read_stream(start.as_bytes().chain(io::repeat(forever))) {
-            Err(ReadError::Problem(problem)) => problem.to_string(),
+            Err(ReadError::FileFault(problem)) => problem.to_string(),
             other => panic!("{other:?}"),
         };
     for (start, forever, expected) in [
@@ -915,9 +915,9 @@ fn a_stream_is_refused_at_its_first_syntax_error() {
 
 #[test]
 fn unsupported_formats_have_a_clear_error() {
-    let not_a_state = Problem::NotAState.to_string();
+    let not_a_state = FileFault::NotAState.to_string();
     let (malformed, no_object) = (
-        Problem::Malformed.to_string(),
+        FileFault::Malformed.to_string(),
         "not JSON: a state starts with `{`",
     );
     for (json, expected) in [
@@ -1037,8 +1037,8 @@ fn a_truncated_file_has_no_rows() {
         for end in 0..text.len() {
             match read(&text.as_bytes()[..end]) {
                 Err(ReadError::Empty) => assert_eq!(end, 0),
-                Err(ReadError::Problem(problem)) => {
-                    assert_eq!(problem, Problem::Truncated, "{end}")
+                Err(ReadError::FileFault(problem)) => {
+                    assert_eq!(problem, FileFault::Truncated, "{end}")
                 }
                 Ok(state) => panic!("{end}: {state:?}"),
             }
@@ -1084,7 +1084,7 @@ fn deeply_nested_json_does_not_overflow_the_stack() {
 fn read_debug(bytes: &[u8]) -> String {
     match read(bytes) {
         Ok(state) => format!("{state:?} {:?}", lines(&state)),
-        Err(ReadError::Problem(problem)) => format!("{problem:?} {problem}"),
+        Err(ReadError::FileFault(problem)) => format!("{problem:?} {problem}"),
         Err(ReadError::Empty) => "empty".to_owned(),
     }
 }
@@ -1239,7 +1239,7 @@ fn texts_can_be_long() {
         let end = text.len() - arn.len();
         assert_eq!(
             problem(&text.as_bytes()[..end]),
-            Problem::Truncated.to_string()
+            FileFault::Truncated.to_string()
         );
     }
 }
@@ -1265,8 +1265,8 @@ fn only_syntax_errors_refuse_a_damaged_file() {
             }
             let expected = serde_json::from_slice::<Value>(&damaged).err();
             let is_truncated = match read(&damaged) {
-                Err(ReadError::Problem(Problem::NotJson(_))) => Some(false),
-                Err(ReadError::Problem(Problem::Truncated)) => Some(true),
+                Err(ReadError::FileFault(FileFault::NotJson(_))) => Some(false),
+                Err(ReadError::FileFault(FileFault::Truncated)) => Some(true),
                 _ => None,
             };
             let damaged = String::from_utf8_lossy(&damaged);
@@ -1294,7 +1294,7 @@ fn the_error_of_an_interrupted_stream_is_reported() {
 
     let file = v4(json!([bucket(json!({}))])).to_string().into_bytes();
     let error = read_stream(Broken(Cursor::new(file[..90].to_vec()))).unwrap_err();
-    let ReadError::Problem(problem) = error else {
+    let ReadError::FileFault(problem) = error else {
         panic!("{error:?}");
     };
     assert_eq!(problem.to_string(), "the disk is gone");

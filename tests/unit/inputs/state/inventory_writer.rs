@@ -2,7 +2,7 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::state::{
-    InventoryHeader, InventoryWriter, Problem, ReadError, RowVerdict, State, StateFormat, read,
+    FileFault, InventoryHeader, InventoryWriter, ReadError, RowVerdict, State, StateFormat, read,
     read_stream,
 };
 
@@ -169,12 +169,12 @@ fn a_stream_gives_the_same_rows_as_a_file() {
     for end in (1..STATE.len()).step_by(13) {
         let (stream, file) = read_both(&STATE.as_bytes()[..end]);
         assert_eq!(stream, file, "{end}");
-        assert_eq!(stream, Err(ReadError::Problem(Problem::Truncated)));
+        assert_eq!(stream, Err(ReadError::FileFault(FileFault::Truncated)));
     }
     let inventory = br#"{"version": 1, "resources": []}"#;
     assert_eq!(
         read_stream(&inventory[..]).unwrap_err(),
-        ReadError::Problem(Problem::NotAState)
+        ReadError::FileFault(FileFault::NotAState)
     );
 }
 

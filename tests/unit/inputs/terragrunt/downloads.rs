@@ -54,7 +54,7 @@ fn a_remote_module_is_found_in_the_download_directory_of_its_unit() {
             fs::write(copy.join(name), text).unwrap();
         }
         let snapshot = fixture.snapshot();
-        let stack = &snapshot.stacks[snapshot.stack_id("a").unwrap()];
+        let stack = snapshot.stacks.plan(snapshot.stack_id("a").unwrap());
         let gap = stack.unit.as_ref().unwrap().gap;
         assert_eq!((gap, stack.rows[0].change.action), expected, "{directory}");
         assert!(!is_editable(&copy.join("main.tf")));

@@ -5,7 +5,7 @@ use std::fs;
 
 use gantrycd_analysis::{Analyzer, analyze};
 use gantrycd_base::text::Source;
-use gantrycd_checks::Findings;
+use gantrycd_checks::CheckRunner;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::{Fixture, completions, hover};
 
@@ -67,7 +67,7 @@ fn each_update_gives_the_findings_of_a_fresh_analysis() {
     let fixture = Fixture::new(WORKSPACE);
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let settings = Settings::default();
-    let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &settings);
+    let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &settings);
     let unit = "include { path = find_in_parent_folders(\"root.hcl\") }\n\
                 terraform { source = \"../../modules/bucket\" }\ninputs = { name = \"b\" }\n";
     let stack = "unit \"d\" {\nsource = \"../live/c\"\npath = \"../d\"\n}\n";

@@ -21,7 +21,7 @@ fn assert_action(blocks: &str, rest: &str, expected: Action) {
         "{MODULE}#- live/a/terragrunt.hcl\nterraform {{\nsource = \"../../modules/bucket\"\n{blocks}\n}}\n{rest}\n"
     ))
     .snapshot();
-    let stack = &snapshot.stacks[snapshot.stack_id("live/a").unwrap()];
+    let stack = snapshot.stacks.plan(snapshot.stack_id("live/a").unwrap());
     assert_eq!(stack.rows[0].change.action, expected, "{blocks}{rest}");
 }
 

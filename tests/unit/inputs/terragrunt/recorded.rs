@@ -113,7 +113,9 @@ fn compare_case(case: &Path, comparison: &mut Comparison) {
         let answer = answer.replace("$ROOT", snapshot.root.to_str().unwrap());
         let answer: Json = serde_json::from_str(&answer).unwrap();
         let path = format!("{} {name}", file_name(case));
-        let stack = snapshot.stack_id(name).map(|id| &*snapshot.stacks[id]);
+        let stack = snapshot
+            .stack_id(name)
+            .map(|id| &**snapshot.stacks.plan(id));
         if let Some(render) = answer.get("render") {
             compare_render(&path, &snapshot, name, render, comparison);
         }

@@ -32,7 +32,7 @@ fn names(text: &str) -> Vec<String> {
 /// The gap of `live/a`, and the action on its first row.
 fn outcome(fixture: &Fixture) -> (Option<UnitGap>, Action) {
     let snapshot = fixture.snapshot();
-    let stack = &snapshot.stacks[snapshot.stack_id("live/a").unwrap()];
+    let stack = snapshot.stacks.plan(snapshot.stack_id("live/a").unwrap());
     (
         stack.unit.as_ref().unwrap().gap,
         stack.rows[0].change.action,
@@ -45,8 +45,11 @@ fn a_source_is_a_stack_only_with_a_state_and_then_proves_nothing() {
     assert_eq!(names(&text), ["live/a"]);
     let state = STATE.replace("live/a", "modules/bucket");
     let snapshot = Fixture::new(&format!("{text}{state}")).snapshot();
-    assert_eq!(&*snapshot.stacks[1].name, "modules/bucket");
-    assert_eq!(snapshot.stacks[1].rows[0].change.action, Action::Unknown);
+    assert_eq!(&*snapshot.stacks.plan_at(1).name, "modules/bucket");
+    assert_eq!(
+        snapshot.stacks.plan_at(1).rows[0].change.action,
+        Action::Unknown
+    );
 }
 
 #[test]
@@ -91,7 +94,7 @@ fn a_missing_file_selects_the_fallback_unless_its_path_is_unknown() {
         );
         let snapshot = Fixture::new(&text).snapshot();
         assert_eq!(
-            snapshot.stacks[0].input_variables.values["v"].as_text(),
+            snapshot.stacks.plan_at(0).input_variables.values["v"].as_text(),
             expected,
             "{value}"
         );
@@ -141,7 +144,11 @@ fn a_local_state_needs_an_absolute_path() {
             let state = "#- states/a.tfstate\naws_vpc.v id=x\n";
             let text = format!("{MODULE}{state}#- live/a/terragrunt.hcl\n{SOURCE}{backend}");
             let snapshot = Fixture::new(&text).snapshot();
-            assert_eq!(snapshot.stacks[0].state.is_some(), has_state, "{backend}");
+            assert_eq!(
+                snapshot.stacks.plan_at(0).state.is_some(),
+                has_state,
+                "{backend}"
+            );
             assert_eq!(
                 snapshot.stacks.len(),
                 2 - usize::from(has_state),
@@ -256,7 +263,7 @@ fn files_that_read_each_other_or_grow_without_end_do_no_harm() {
         matches!(gaps[..], [None, Some(UnitGap::Limit(_))]),
         "{gaps:?}"
     );
-    assert!(!snapshot.stacks[0].input_variables.is_complete);
+    assert!(!snapshot.stacks.plan_at(0).input_variables.is_complete);
     assert_eq!(snapshot.unread_stack_files().len(), 1);
 }
 
@@ -270,5 +277,5 @@ fn no_file_outside_of_the_repository_is_read() {
     let mut workspace =
         gantrycd_inputs::project::Workspace::open(&fixture.path("repository"), registry);
     let snapshot = gantrycd_analysis::analyze(&mut workspace);
-    assert!(!snapshot.stacks[0].input_variables.values["v"].is_known());
+    assert!(!snapshot.stacks.plan_at(0).input_variables.values["v"].is_known());
 }

@@ -4,7 +4,7 @@ use gantrycd_support::fixture::Fixture;
 fn copy(text: &str) -> Option<String> {
     let fixture = Fixture::new(text);
     let snapshot = fixture.snapshot();
-    let files = gantrycd_network::internals::copy_backend(&snapshot, &snapshot.stacks[0])?;
+    let files = gantrycd_network::internals::copy_backend(&snapshot, snapshot.stacks.plan_at(0))?;
     let text: String = files
         .iter()
         .map(|file| format!("{}: {} ", file.name, file.text))

@@ -85,9 +85,9 @@ fn the_header_shows_the_other_stack() {
             "reads the state of a; after the next apply: reads the state of b"
         ]
     );
-    let readers = ide::reader_stacks(&snapshot, snapshot.stacks[0].id);
+    let readers = ide::reader_stacks(&snapshot, snapshot.stacks.plan_at(0).id);
     assert_eq!(
         (readers[0].stack, readers[0].data_sources.len()),
-        (snapshot.stacks[2].id, 2)
+        (snapshot.stacks.plan_at(2).id, 2)
     );
 }

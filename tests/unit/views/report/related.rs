@@ -23,7 +23,7 @@ fn a_deleted_resource_and_its_import_are_related() {
                 .map(|related| (related.end.stack(), related.timing)),
         )
     };
-    let [a, b] = [0, 1].map(|at| snapshot.stacks[at].id);
+    let [a, b] = [0, 1].map(|at| snapshot.stacks.plan_at(at).id);
     assert_eq!(related(a), [(b, Timing::AfterApply)]);
     assert_eq!(related(b), [(a, Timing::UntilApply)]);
 }

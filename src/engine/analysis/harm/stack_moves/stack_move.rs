@@ -27,7 +27,7 @@ pub struct StackMove {
     /// Whether a revision shows that `to` had its blocks before, so that they are probably applied.
     pub(super) had_blocks: bool,
     /// Whether `from` is deleted. It then needs no `removed` blocks, and has no next apply.
-    pub is_merge: bool,
+    pub is_absorbed: bool,
     /// A third stack that fits one of the objects equally well.
     pub rival: Option<StackId>,
     /// Whether the base has the move too. A colleague may then have applied the opposite one.

@@ -227,7 +227,7 @@ fn find_future_use(
     used: &RowMention,
     user: &mut Victim,
 ) -> FutureUse {
-    let Some(stack) = snapshot.stacks.get(row.stack) else {
+    let Some(stack) = snapshot.stacks.try_plan(row.stack) else {
         return snapshot.published_use(row, &used.mention);
     };
     let (future, location) = future_use(stack, used).cloned().unzip();

@@ -202,7 +202,7 @@ fn was_passed_over(
         return false;
     };
     let mut tags = question.criteria.iter().filter(|it| it.is_about_tag());
-    let record = snapshot.stacks[stack].record(row);
+    let record = snapshot.stacks.plan(stack).record(row);
     !question.owners.contains(&RowRef { stack, row })
         && tags.any(|tag| tag.matches(&object.properties).is_none())
         && record.is_some_and(|it| ObjectProperties::recorded(&it.row) == object.properties)

@@ -85,7 +85,7 @@ pub(super) fn find_ignored_arguments<'a>(
 ) -> IgnoredArguments<'a> {
     let mut ignored = IgnoredArguments::default();
     for found in &all.moves {
-        let stack = &all.snapshot.stacks[found.to];
+        let stack = all.snapshot.stacks.plan(found.to);
         for object in &found.objects {
             let address = &object.new_address;
             if let Err(refusal) = ignored.add(all.snapshot, stack, address, &object.risks.unread) {
@@ -115,7 +115,7 @@ fn describe_unconfirmed<'a>(all: &DirectoryMove<'a>) -> BTreeMap<&'a Address, St
 
 /// Writes the `import` blocks into the new stack. Returns `None` if no block is missing.
 pub(super) fn write(all: &DirectoryMove, ids: &ImportIds) -> Result<Option<Edit>, MoveRefusal> {
-    let (snapshot, new) = (all.snapshot, &all.snapshot.stacks[all.moves[0].to]);
+    let (snapshot, new) = (all.snapshot, all.snapshot.stacks.plan(all.moves[0].to));
     let Some(first) = ids.keys().next() else {
         return Ok(None);
     };

@@ -79,7 +79,7 @@ fn unprotected_rows(all: &DirectoryMove) -> impl Iterator<Item = RowRef> {
     let rows = all
         .moves
         .iter()
-        .filter(|found| !found.is_merge)
+        .filter(|found| !found.is_absorbed)
         .flat_map(|found| found.objects.iter().map(|it| found.old_row(it)));
     rows.filter(|at| {
         let row = all.snapshot.row(*at);

@@ -69,8 +69,8 @@ fn find_harm(snapshot: &Snapshot, keys: &BTreeSet<SharedKey>) -> Vec<(Harm, Conf
 
 /// Whether a stack imports an object of a deleted stack, whose state no apply can change.
 fn is_merge(snapshot: &Snapshot, conflict: &Conflict) -> bool {
-    let mut merges = snapshot.stack_moves().iter().filter(|it| it.is_merge);
-    merges.any(|found| {
+    let mut absorbed = snapshot.stack_moves().iter().filter(|it| it.is_absorbed);
+    absorbed.any(|found| {
         let stacks = BTreeSet::from_iter(conflict.parties().map(|party| party.stack));
         stacks == BTreeSet::from([found.from, found.to])
     })

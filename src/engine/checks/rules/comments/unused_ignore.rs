@@ -49,7 +49,7 @@ pub(crate) const CHECK: Check = Check {
 
 fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     let has_calls = has_comments(snapshot, stack);
-    let rows = &snapshot.stacks[stack].rows;
+    let rows = &snapshot.stacks.plan(stack).rows;
     if has_calls {
         // Each row is then read, and that is faster for all at once.
         rows.unpack_all();
@@ -58,7 +58,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
         let row = RowRef { stack, row };
         let own = rows
             .resource_id(row.row)
-            .map(|id| snapshot.stacks[stack].resource(id).base());
+            .map(|id| snapshot.stacks.plan(stack).resource(id).base());
         let own = own.filter(|it| !it.file.comments.is_empty() && is_editable(&it.file.path));
         let calls = has_calls.then(|| find_ignored_calls(snapshot, row));
         let blocks = own.into_iter().chain(calls.iter().flatten());

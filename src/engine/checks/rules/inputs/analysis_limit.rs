@@ -61,7 +61,7 @@ pub(crate) const CHECK: Check = Check {
 };
 
 fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
-    let stack = &snapshot.stacks[stack];
+    let stack = snapshot.stacks.plan(stack);
     for (limit, location) in stack.exceeded_limits() {
         if limit.hides_values() {
             findings.report(limit_finding(

@@ -47,7 +47,7 @@ pub(crate) const CHECK: Check = Check {
 };
 
 fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
-    let stack = &snapshot.stacks[stack];
+    let stack = snapshot.stacks.plan(stack);
     for unreadable in &stack.unreadable {
         let consequence = match &stack.state {
             _ if unreadable.is_partly_read => "only its other resources are compared".to_owned(),

@@ -78,7 +78,11 @@ fn check_stack(snapshot: &Snapshot, stack: &LazyStack, moving: &BTreeSet<RowRef>
     let moving = Vec::from_iter(own_rows.take_while(|row| row.stack == stack.id));
     let find = || {
         let snapshot = &snapshot.with_temporary(stack.id);
-        let rows = snapshot.stacks[stack.id].rows_that_lose_data().map(to_row);
+        let rows = snapshot
+            .stacks
+            .plan(stack.id)
+            .rows_that_lose_data()
+            .map(to_row);
         let rows = rows.filter(|row| moving.binary_search(&row).is_err());
         Vec::from_iter(rows.filter_map(|row| finding(snapshot, row)))
     };

@@ -27,21 +27,25 @@ pub(super) fn describe_collision_remedy(
     viewer: StackId,
     noun: &str,
 ) -> String {
-    let Some(stack) = snapshot.stacks.get(cause.stack) else {
+    let Some(stack) = snapshot.stacks.try_plan(cause.stack) else {
         return format!(
             "ask the owners of {} to give their {noun} another name",
             cause.stack
         );
     };
-    let place = if cause.stack == viewer {
+    let whereabouts = if cause.stack == viewer {
         String::new()
     } else {
         format!(" in {}", cause.stack)
     };
     match stack.rows[cause.row].change.action {
-        Action::Replace | Action::Rename => format!("undo the edit that renames the {noun}{place}"),
+        Action::Replace | Action::Rename => {
+            format!("undo the edit that renames the {noun}{whereabouts}")
+        }
         _ if snapshot.knows_all_rows(cause.stack) || snapshot.is_added_by_change(cause) => {
-            format!("rename the new {noun}{place}, or read the existing one with a data source")
+            format!(
+                "rename the new {noun}{whereabouts}, or read the existing one with a data source"
+            )
         }
         _ => describe_rename_remedy(noun),
     }

@@ -188,7 +188,10 @@ fn readers_by_location<'a>(
     let mut readers = BTreeMap::new();
     let parties = conflict.victims.iter().map(|victim| victim.party);
     for reader in parties.filter(|party| !party.stack.is_elsewhere()) {
-        let reads = snapshot.stacks[reader.stack].reads_of_output(&output.state, &output.name);
+        let reads = snapshot
+            .stacks
+            .plan(reader.stack)
+            .reads_of_output(&output.state, &output.name);
         for read in reads.filter(|read| read.is_required || read.fails_if_enabled()) {
             let entry = readers.entry(&read.location);
             let (is_required, stacks) = entry.or_insert((false, Vec::new()));

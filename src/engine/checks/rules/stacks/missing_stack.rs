@@ -194,7 +194,7 @@ fn state_findings(
     };
     let readers = snapshot.claims.states.readers(address).iter();
     let rows = readers.flat_map(|&stack| {
-        let reads = snapshot.stacks[stack].remote_states.iter();
+        let reads = snapshot.stacks.plan(stack).remote_states.iter();
         let rows = reads.filter_map(|read| read.row.filter(|_| read.address == *address));
         rows.map(move |row| RowRef { stack, row })
     });

@@ -54,9 +54,9 @@
 //! aws_s3_bucket.invoices arn=arn:aws:s3:::invoices
 //! ```
 
+mod absorbed_stacks;
 mod harmful_imports;
 mod import_harm;
-mod merged_stacks;
 mod problem;
 
 use crate::remedies::moves::Handover;
@@ -83,7 +83,7 @@ pub(crate) const CHECK: Check = Check {
 
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut findings = harmful_imports::findings(snapshot);
-    findings.extend(merged_stacks::findings(snapshot));
+    findings.extend(absorbed_stacks::findings(snapshot));
     for found in snapshot.stack_moves() {
         let objects = found
             .objects
@@ -105,7 +105,7 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
         // The gate of the old stack must see its destruction, also if the new stack has a worse
         // problem.
         let destruction = problems.iter().find(|it| it.object.is_destroyed);
-        if !found.is_merge {
+        if !found.is_absorbed {
             findings.extend(report.finding(found.from, destruction.unwrap_or(worst)));
         }
         let in_new = problems
@@ -156,7 +156,7 @@ impl MoveReport<'_> {
             .into_iter()
             .next();
         let new = new.or_else(|| snapshot.target_location(*to))?;
-        let old_label = if self.found.is_merge {
+        let old_label = if self.found.is_absorbed {
             format!("the state of {from} has {}", snapshot.address(row))
         } else {
             describe_change(snapshot, row)

@@ -50,7 +50,7 @@ pub(crate) const CHECK: Check = Check {
 };
 
 fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
-    let stack = &snapshot.stacks[stack];
+    let stack = snapshot.stacks.plan(stack);
     let mut counts = tag_keys::ResourceCounts::default();
     let mut check_tags = |tags: &SectionTags, scheme, ignored: &IgnoredTags| {
         for (key, tag) in tags.with_keys(scheme) {

@@ -69,7 +69,7 @@ pub(crate) const CHECK: Check = Check {
 };
 
 fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
-    let stack = &snapshot.stacks[stack_id];
+    let stack = snapshot.stacks.plan(stack_id);
     let effective: BTreeSet<_> = tag_reach::effective_keys(snapshot, stack).collect();
     if stack
         .resource_configs
@@ -204,7 +204,7 @@ pub(crate) fn ignore_all_fix(snapshot: &Snapshot, finding: &Finding) -> Option<F
     };
     let (mut blocks, mut sections) = (BTreeMap::new(), BTreeSet::new());
     for id in stacks {
-        let stack = &snapshot.stacks[id];
+        let stack = snapshot.stacks.plan(id);
         for configured in &stack.resource_configs {
             let block = stack.resource(configured.resource_id).base();
             if block.file.path == *path

@@ -59,7 +59,7 @@ pub(crate) const CHECK: Check = Check {
 };
 
 fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
-    let stack = &snapshot.stacks[stack_id];
+    let stack = snapshot.stacks.plan(stack_id);
     if !stack.uses_emulator {
         return;
     }
@@ -125,8 +125,8 @@ fn is_in_emulator(identity: &Identity) -> bool {
 
 /// Reports the first resource of a stack that is in the account of emulators and has no realm.
 fn account_finding(snapshot: &Snapshot, stack: StackId) -> Option<Finding> {
-    let resolved = &snapshot.stacks[stack].rows;
-    let rows = snapshot.stacks[stack].records_enumerated();
+    let resolved = &snapshot.stacks.plan(stack).rows;
+    let rows = snapshot.stacks.plan(stack).records_enumerated();
     let rows = rows.filter(|(row, _)| resolved[*row].recorded_claim().is_some_and(is_in_emulator));
     let rows = rows.map(|(row, _)| RowRef { stack, row });
     let mut rows: Vec<_> = rows.filter(|it| lacks_realm(snapshot, *it)).collect();

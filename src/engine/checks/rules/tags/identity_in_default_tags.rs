@@ -53,7 +53,7 @@ pub(crate) const CHECK: Check = Check {
 };
 
 fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
-    for provider in tag_keys::supported_providers(snapshot, &snapshot.stacks[stack]) {
+    for provider in tag_keys::supported_providers(snapshot, snapshot.stacks.plan(stack)) {
         let tag = &provider.default_tags.identity;
         if let Some(id) = tag.text().filter(|id| !opts_out(id))
             && let Some(location) = tag.location()

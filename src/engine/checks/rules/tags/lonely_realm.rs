@@ -147,7 +147,7 @@ fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
 
 /// The locations of a realm in a stack: where it is written, or else the blocks that have it.
 fn realm_locations(snapshot: &Snapshot, id: StackId, realm: &str) -> BTreeSet<Location> {
-    let stack = snapshot.stacks[id].temporary();
+    let stack = snapshot.stacks.plan(id).temporary();
     let of_rows = stack
         .rows
         .unpack_all()

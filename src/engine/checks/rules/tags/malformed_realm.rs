@@ -81,7 +81,7 @@ enum RealmUse {
 }
 
 fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
-    let stack = &snapshot.stacks[stack];
+    let stack = snapshot.stacks.plan(stack);
     for configured in &stack.resource_configs {
         for location in configured
             .block_tags
@@ -239,7 +239,7 @@ pub fn describe_malformed_realm(
     block: BlockId,
 ) -> Option<String> {
     snapshot.stacks_of(file).into_iter().find_map(|stack| {
-        let stack = &snapshot.stacks[stack];
+        let stack = snapshot.stacks.plan(stack);
         stack.resource_configs.iter().find_map(|configured| {
             let own = stack.resource(configured.resource_id).base();
             let is_own = own.id() == block && own.file.path == file.path;
@@ -325,7 +325,8 @@ fn realm_use_by_tags(identity: &Tag, ignored: &IgnoredTags) -> RealmUse {
 /// The strictest spelling that the realm at a location must suit.
 fn strictest_scheme(snapshot: &Snapshot, location: &Location) -> Option<&'static TagScheme> {
     let stacks = snapshot.stacks_affected_by(&location.path).into_iter();
-    let schemes = stacks.filter_map(|stack| realm_schemes(&snapshot.stacks[stack]).get(location));
+    let schemes =
+        stacks.filter_map(|stack| realm_schemes(snapshot.stacks.plan(stack)).get(location));
     let strictest = schemes.copied().max_by_key(|it| it.has_strict_values);
     // If no stack evaluates the realm, the keys in its block or variable decide.
     strictest.or_else(|| {
@@ -374,7 +375,7 @@ fn fixes(snapshot: &Snapshot, finding: &Finding) -> Option<Vec<Fix>> {
         return Some(Vec::from_iter(templates::fix(snapshot, scheme, location)));
     }
     let suggestion = if is_empty {
-        let stack = snapshot.stacks.get(finding.stack()?)?;
+        let stack = snapshot.stacks.try_plan(finding.stack()?)?;
         Realm::parse(&tag_fix::realm_from_stack_name(stack, scheme)).ok()
     } else {
         tag_fix::sanitize_realm(written, scheme)

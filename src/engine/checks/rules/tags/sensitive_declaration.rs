@@ -66,7 +66,7 @@ pub(crate) const CHECK: Check = Check {
 const MAX_DEPTH: usize = 16;
 
 fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
-    let stack = &snapshot.stacks[stack];
+    let stack = snapshot.stacks.plan(stack);
     for configured in &stack.resource_configs {
         let scheme = configured.scheme;
         for (key, tag) in configured.own_tags.with_keys(scheme) {

@@ -143,7 +143,7 @@ impl<'a> ResourceCounts<'a> {
 /// Whether a tag key ends up in the default tags of a provider.
 pub(super) fn reaches_default_tags(snapshot: &Snapshot, key: &Location) -> bool {
     let stacks = snapshot.stacks_affected_by(&key.path).into_iter();
-    let mut providers = stacks.flat_map(|stack| &snapshot.stacks[stack].provider_configs);
+    let mut providers = stacks.flat_map(|stack| &snapshot.stacks.plan(stack).provider_configs);
     providers.any(|provider| all_keys(&provider.default_tags).any(|it| it == key))
 }
 

@@ -49,7 +49,7 @@ pub(crate) const CHECK: Check = Check {
 };
 
 fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
-    let stack = &snapshot.stacks[stack];
+    let stack = snapshot.stacks.plan(stack);
     let mut counts = tag_keys::ResourceCounts::default();
     for (tags, scheme, source) in tag_keys::sections(stack) {
         for unrecognized in &tags.unrecognized_keys {
@@ -100,7 +100,7 @@ fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let file = snapshot.file(&location.path)?;
     let found = file.entry_at(location.span)?;
     let stacks = snapshot.stacks_affected_by(&location.path).into_iter();
-    let sections = stacks.flat_map(|stack| tag_keys::sections(&snapshot.stacks[stack]));
+    let sections = stacks.flat_map(|stack| tag_keys::sections(snapshot.stacks.plan(stack)));
     let is_reported = |key: &UnrecognizedKey| key.location == *location;
     let mut sections = sections.filter(|(tags, ..)| tags.unrecognized_keys.iter().any(is_reported));
     let (_, scheme, _) = sections.next()?;

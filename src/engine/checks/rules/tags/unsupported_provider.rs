@@ -64,7 +64,7 @@ pub(crate) const CHECK: Check = Check {
 };
 
 fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
-    let stack = &snapshot.stacks[stack];
+    let stack = snapshot.stacks.plan(stack);
     tag_keys::check_each_key(stack, findings, |configured, key, location| {
         match tag_reach::check_tags_read(snapshot, stack, configured) {
             Err(UnreadTags::UnsupportedProvider(source)) => {

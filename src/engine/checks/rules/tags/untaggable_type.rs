@@ -59,7 +59,7 @@ pub(crate) const CHECK: Check = Check {
 };
 
 fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
-    let stack = &snapshot.stacks[stack_id];
+    let stack = snapshot.stacks.plan(stack_id);
     // A block can have thousands of instances: check their rows once.
     let mut refusals: FxHashMap<ResourceId, Option<NoIdentity>> = FxHashMap::default();
     for configured in &stack.resource_configs {
@@ -164,7 +164,7 @@ fn lacks_tags(snapshot: &Snapshot, block: &BlockRef, resource_type: &str) -> boo
         let (mode, _, name) = block.resource()?;
         let provider = module.provider_of(module.resource(mode, resource_type, name)?)?;
         missing_support(
-            &snapshot.stacks[at.stack],
+            snapshot.stacks.plan(at.stack),
             resource_type,
             &module.provider_source(&provider.name)?,
         )

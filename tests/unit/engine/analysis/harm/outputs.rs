@@ -7,7 +7,7 @@ use gantrycd_analysis::Analyzer;
 use gantrycd_analysis::internals::find_unknown_reads;
 use gantrycd_base::text::Source;
 use gantrycd_checks as checks;
-use gantrycd_checks::{Findings, Severity};
+use gantrycd_checks::{CheckRunner, Severity};
 use gantrycd_inputs::project::StackId;
 use gantrycd_support::fixture::{Fixture, state_json};
 
@@ -450,7 +450,7 @@ fn only_a_new_state_of_the_owner_plans_the_reader_again() {
     let (settings, mut findings) = (Default::default(), None);
     let mut step = |workspace: &mut _| {
         let (snapshot, diff) = analyzer.update(workspace);
-        let findings = findings.get_or_insert_with(|| Findings::new(&snapshot, &settings));
+        let findings = findings.get_or_insert_with(|| CheckRunner::new(&snapshot, &settings));
         findings.update_single_stack(&snapshot, &diff, &settings);
         findings.update_cross_stack(&snapshot);
         let severities = Vec::from_iter(findings.by_file().all().map(|it| it.severity));

@@ -1,5 +1,5 @@
 use gantrycd_analysis::Analyzer;
-use gantrycd_checks::Findings;
+use gantrycd_checks::CheckRunner;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::Fixture;
 
@@ -19,7 +19,7 @@ fn only_the_files_that_the_tool_reads_have_findings() {
             Analyzer::default(),
             Settings::default(),
         );
-        let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &editor);
+        let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &editor);
         for (new_file, content, expected) in [
             (tofu, text, [false, true]),
             (".terraform-version", "1.11.0", [true, false]),
@@ -29,7 +29,7 @@ fn only_the_files_that_the_tool_reads_have_findings() {
             workspace.reload();
             let (snapshot, diff) = analyzer.update(&mut workspace);
             findings.update_single_stack(&snapshot, &diff, &editor);
-            for findings in [&findings, &Findings::new(&snapshot, &editor)] {
+            for findings in [&findings, &CheckRunner::new(&snapshot, &editor)] {
                 let found =
                     [tf, tofu].map(|it| findings.by_file().in_file(&fixture.path(it)).count());
                 assert_eq!(found.map(|it| it > 0), expected, "{tf} {new_file}");

@@ -51,7 +51,11 @@ fn a_partial_snapshot_has_only_final_results() {
     draft.workspace.open_document(&path, Source::new(text));
     draft.update();
     assert!(
-        draft.plan_only([StackId::new("b")].into()).stacks[0].rows[0]
+        draft
+            .plan_only([StackId::new("b")].into())
+            .stacks
+            .plan_at(0)
+            .rows[0]
             .planned_claim()
             .is_none()
     );
@@ -127,7 +131,9 @@ fn dependencies_are_updated_when_an_owner_is_renamed() {
     );
     let fixture = Fixture::new(&text);
     let owners = |snapshot: &gantrycd_analysis::Snapshot| -> Vec<String> {
-        let edges = snapshot.dependencies_of(snapshot.stacks[1].id).iter();
+        let edges = snapshot
+            .dependencies_of(snapshot.stacks.plan_at(1).id)
+            .iter();
         edges
             .map(|dependency| {
                 snapshot
@@ -147,7 +153,7 @@ fn dependencies_are_updated_when_an_owner_is_renamed() {
     std::fs::write(&path, state).unwrap();
     workspace.reload_paths(&BTreeSet::from([path]));
     let (snapshot, diff) = analyzer.update(&mut workspace);
-    assert_eq!(diff.stacks, BTreeSet::from([snapshot.stacks[0].id]));
+    assert_eq!(diff.stacks, BTreeSet::from([snapshot.stacks.plan_at(0).id]));
     assert!(!diff.stacks.is_empty());
     assert_eq!(owners(&snapshot), ["aws_sqs_queue.b", "aws_sqs_queue.z"]);
 }

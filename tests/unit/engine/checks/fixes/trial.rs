@@ -196,7 +196,7 @@ fn a_prediction_replaces_the_real_plan_of_an_edited_stack() {
         "prior_state": { "values": { "root_module": { "resources": [resource] } } },
     });
     let snapshot = Fixture::new(STACKS).snapshot_with_plan("b", &plan);
-    assert!(snapshot.stacks[1].plan.is_some());
+    assert!(snapshot.stacks.plan_at(1).plan.is_some());
     let failure = try_edits(&snapshot, &[edit(&snapshot, ["b/main.tf", "own", "new"])]).err();
     assert_eq!(
         failure.unwrap().to_string(),

@@ -60,7 +60,7 @@ resource "aws_s3_bucket" "b" {{
 aws_s3_bucket.b[{key}] arn=arn:aws:s3:::files
 "#
         ));
-        let action = fixture.snapshot().stacks[0].rows[0].change.action;
+        let action = fixture.snapshot().stacks.plan_at(0).rows[0].change.action;
         assert_eq!(action, expected, "{argument}");
     }
 }

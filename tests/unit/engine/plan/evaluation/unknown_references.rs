@@ -48,7 +48,7 @@ fn unknown(tags: &str) -> Vec<String> {
     let snapshot = fixture.snapshot();
     let address = Address::parse("aws_x.r").unwrap();
     let config = snapshot
-        .declared_config(snapshot.stacks[0].id, &address)
+        .declared_config(snapshot.stacks.plan_at(0).id, &address)
         .unwrap();
     let references = config.own_tags.realm.unknown_references();
     references

@@ -45,7 +45,7 @@ fn a_tag_from_a_json_file_is_planned() {
         MAIN.replace("yaml", "json")
     ))
     .snapshot();
-    let planned = snapshot.stacks[0].rows[0].planned_claim().unwrap();
+    let planned = snapshot.stacks.plan_at(0).rows[0].planned_claim().unwrap();
     assert_eq!(planned.realm.as_ref().unwrap().as_str(), "blue");
 }
 

@@ -7,7 +7,7 @@ fn reason_name(configuration: &str, row: &str) -> &'static str {
     let snapshot = Fixture::new(&text).snapshot();
     snapshot
         .planned_outcome(RowRef {
-            stack: snapshot.stacks[0].id,
+            stack: snapshot.stacks.plan_at(0).id,
             row: 0.into(),
         })
         .change

@@ -12,7 +12,7 @@ aws_sns_topic.t id=Id realm=Now arn=arn:aws:sns:eu-west-1:111122223333:T
 data.aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/v
 "#;
     let snapshot = Fixture::new(text).snapshot();
-    let index = snapshot.stacks[0].search_index();
+    let index = snapshot.stacks.plan_at(0).search_index();
     let names = index
         .iter()
         .map(|name| format!("{:?} {:?} {}", name.row, name.kind, name.text));

@@ -387,14 +387,14 @@ fn a_planned_reader_has_a_dependency_and_no_claim() {
          data \"aws_lb\" \"web\" {{\n  arn = \"{LB}\"\n}}\n"
     );
     let snapshot = Fixture::new(&text).snapshot();
-    let [dependency] = snapshot.dependencies_of(snapshot.stacks[1].id) else {
+    let [dependency] = snapshot.dependencies_of(snapshot.stacks.plan_at(1).id) else {
         panic!("one edge")
     };
     assert_eq!(
         snapshot.dependencies_on(dependency.owner.row().unwrap()),
         [*dependency]
     );
-    assert_eq!(snapshot.dependencies_of(snapshot.stacks[0].id), []);
+    assert_eq!(snapshot.dependencies_of(snapshot.stacks.plan_at(0).id), []);
     let row = snapshot.row(dependency.reader.row().unwrap());
     assert!(
         row.recorded_claim().is_none() && row.lookup.is_none() && row.planned_claim().is_none()

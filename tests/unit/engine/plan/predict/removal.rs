@@ -12,7 +12,7 @@ fn effects(configuration: &str, row: &str) -> [Action; 3] {
         let stack = format!("#- main.tf\n{configuration}\n#- terraform.tfstate\n{row}\n");
         let module = "#- m/main.tf\nresource \"aws_sqs_queue\" \"q\" {}\n";
         let snapshot = Fixture::new(&[tool, &stack, module].concat()).snapshot();
-        snapshot.stacks[0].rows[0].change.action
+        snapshot.stacks.plan_at(0).rows[0].change.action
     })
 }
 
@@ -106,7 +106,7 @@ fn a_file_elsewhere_may_override_an_automatic_value() {
             "#- a/main.tf\n{stack}\n#- a/terraform.tfstate\n{QUEUE}\n#- prod.tfvars\n{more}\n"
         );
         assert_eq!(
-            Fixture::new(&files).snapshot().stacks[0].rows[0]
+            Fixture::new(&files).snapshot().stacks.plan_at(0).rows[0]
                 .change
                 .action,
             expected,
@@ -166,7 +166,10 @@ fn the_missing_target_of_a_link_may_declare_the_resource() {
     for (link, expected) in [("shared.tf", Unknown), (".#main.tf", Destroy)] {
         let fixture = Fixture::new(&format!("#- main.tf\n#- terraform.tfstate\n{QUEUE}\n"));
         std::os::unix::fs::symlink("submodule/shared.tf", fixture.path(link)).unwrap();
-        assert_eq!(fixture.snapshot().stacks[0].rows[0].change.action, expected);
+        assert_eq!(
+            fixture.snapshot().stacks.plan_at(0).rows[0].change.action,
+            expected
+        );
     }
 }
 
@@ -239,7 +242,11 @@ fn the_workspace_file_and_the_lock_file_also_tell_the_tool() {
         ),
     ] {
         let snapshot = Fixture::new(&[file, &stack].concat()).snapshot();
-        assert_eq!(snapshot.stacks[0].rows[0].change.action, expected, "{file}");
+        assert_eq!(
+            snapshot.stacks.plan_at(0).rows[0].change.action,
+            expected,
+            "{file}"
+        );
     }
 }
 

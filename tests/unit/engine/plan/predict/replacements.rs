@@ -57,7 +57,9 @@ fn predict(configuration: &str, state: &str) -> Vec<String> {
     let files = format!("#- terraform.tfstate\n{state}\n#- main.tf\n{configuration}");
     let snapshot = Fixture::new(&files).snapshot();
     Vec::from_iter(
-        snapshot.stacks[0]
+        snapshot
+            .stacks
+            .plan_at(0)
             .rows
             .unpack_all()
             .iter()

@@ -24,7 +24,7 @@ fn each_gap_has_its_reason() {
     for (first, second, expected) in cases {
         let main = "#- a/main.tf\nvariable \"v\" {}\nresource \"aws_vpc\" \"v\" {}\n";
         let snapshot = Fixture::new(&format!("{main}{first}{second}")).snapshot();
-        let found = snapshot.stacks[0].completeness;
+        let found = snapshot.stacks.plan_at(0).completeness;
         let found = format!("{:?} {:?} {:?}", found.files, found.inputs, found.state);
         assert_eq!(found, expected, "{first}{second}");
     }

@@ -337,7 +337,7 @@ module.gone.aws_vpc.v id=f
 "#,
     );
     let snapshot = fixture.snapshot();
-    let stack = &snapshot.stacks[0];
+    let stack = snapshot.stacks.plan_at(0);
     let lines: Vec<_> = stack
         .rows
         .indices()

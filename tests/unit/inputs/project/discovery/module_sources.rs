@@ -31,7 +31,7 @@ fn installed(name: &str) -> String {
 }
 
 fn first_action(snapshot: &Snapshot) -> Action {
-    snapshot.stacks[0].rows[0].change.action
+    snapshot.stacks.plan_at(0).rows[0].change.action
 }
 
 #[test]
@@ -98,7 +98,13 @@ fn an_unknown_source_may_name_each_directory_that_fits_its_known_ends() {
     ] {
         let fixture = workspace(&(app(source, "") + locals), STATE);
         let snapshot = fixture.snapshot();
-        let possible = &snapshot.stacks[0].tree.as_ref().unwrap().possible_modules;
+        let possible = &snapshot
+            .stacks
+            .plan_at(0)
+            .tree
+            .as_ref()
+            .unwrap()
+            .possible_modules;
         let all = [
             "modules/kept",
             "modules/emptied",

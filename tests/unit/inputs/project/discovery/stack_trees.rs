@@ -22,8 +22,8 @@ aws_s3_bucket.b[1] arn=arn:aws:s3:::second
     );
     let mut workspace = fixture.workspace();
     let snapshot = analyze(&mut workspace);
-    let module = snapshot.stacks[0].module().unwrap();
-    let mut unit = snapshot.stacks[1].definition.clone();
+    let module = snapshot.stacks.plan_at(0).module().unwrap();
+    let mut unit = snapshot.stacks.plan_at(1).definition.clone();
     Arc::make_mut(&mut unit).root_module = Some(module.directory.clone());
     let modules = HashMap::from([(module.directory.clone(), module.clone())]);
     let tree = StackTrees::new(&workspace, &modules).get(&unit);

@@ -35,7 +35,7 @@ module.m.aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
         std::fs::write(fixture.path(path), manifest(version)).unwrap();
         workspace.reload();
         let snapshot = gantrycd_analysis::analyze(&mut workspace);
-        let planned = &snapshot.stacks[0].rows[0].change.identity_after;
+        let planned = &snapshot.stacks.plan_at(0).rows[0].change.identity_after;
         assert_eq!(
             matches!(planned, IdentityAfter::Changed(_)),
             changes,

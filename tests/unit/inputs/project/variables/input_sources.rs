@@ -27,7 +27,7 @@ on = false
 aws_s3_bucket.b[0] arn=arn:aws:s3:::files
 {settings}"#
         ));
-        let action = fixture.snapshot().stacks[0].rows[0].change.action;
+        let action = fixture.snapshot().stacks.plan_at(0).rows[0].change.action;
         assert_eq!(action == Action::Destroy, is_destroyed, "{backend} {file}");
     }
 }

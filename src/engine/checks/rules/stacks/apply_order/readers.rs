@@ -79,7 +79,7 @@ fn finding(snapshot: &Snapshot, by_reader: &[Vec<EarlyRead>], cycles: &StackCycl
 
 impl<'a> EarlyRead<'a> {
     fn new(snapshot: &Snapshot, conflict: &'a Conflict) -> Option<Self> {
-        let reader = &snapshot.stacks[conflict.causes[0].stack];
+        let reader = snapshot.stacks.plan(conflict.causes[0].stack);
         let (location, subject) = match &conflict.subject {
             ConflictSubject::Order(WaitReason::NewOutput(state, name)) => {
                 let mut reads = reader.reads_of_output(state, name);

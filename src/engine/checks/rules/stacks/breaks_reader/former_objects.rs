@@ -21,7 +21,7 @@ use gantrycd_language::eval::Location;
 use gantrycd_plan::causes::Likelihood;
 
 use super::CHECK;
-use crate::evidence::places::Place;
+use crate::evidence::anchors::Anchor;
 use crate::evidence::sites::add_known_site;
 use crate::model::{Finding, Severity};
 use crate::remedies::kept_object::{describe_loss_remedy, offer_to_keep};
@@ -116,7 +116,7 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
     let mut causes = former.causes.clone();
     if causes.is_empty() {
         causes.extend(
-            Place::own(&finding)
+            Anchor::own(&finding)
                 .list_edits(snapshot)
                 .into_iter()
                 .take(1),

@@ -34,7 +34,7 @@ fn finding(snapshot: &Snapshot, losses: &[OutputLoss]) -> Option<Finding> {
     // A warning names only the great losses, which come first.
     let losses = losses.chunk_by(|a, b| a.is_small == b.is_small).next()?;
     let (output, first) = (&losses[0].output, losses[0].row);
-    let (owner, name) = (&snapshot.stacks[output.owner], &output.name);
+    let (owner, name) = (snapshot.stacks.plan(output.owner), &output.name);
     let victims = losses.iter().map(|loss| Victim {
         location: snapshot.target_location(loss.row),
         ..Victim::new(loss.row, false)

@@ -30,7 +30,7 @@ pub(super) fn finding(
     conflict: &Conflict,
     output: &MissingOutput,
 ) -> Option<Finding> {
-    let owner = &snapshot.stacks[output.owner];
+    let owner = snapshot.stacks.plan(output.owner);
     let name = output.name.as_str();
     // A real plan also removes a declared output: with `-destroy`, or if its value becomes null.
     let block = owner.module().and_then(|root| root.outputs.get(name));
@@ -115,7 +115,7 @@ fn describe_lost_keys(
     conflict: &Conflict,
     output: &MissingOutput,
 ) -> Option<String> {
-    let owner = &snapshot.stacks[output.owner];
+    let owner = snapshot.stacks.plan(output.owner);
     let lost = find_lost_keys(owner, &output.name);
     let lines = conflict.victims.iter().filter_map(|victim| {
         let location = victim.location.as_ref()?;

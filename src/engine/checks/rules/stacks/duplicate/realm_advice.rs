@@ -69,14 +69,14 @@ impl RealmAdvice {
         } else {
             (format!("the {declaration} of {stack}"), "stack")
         };
-        let place = if is_downloaded(snapshot, row) {
+        let whereabouts = if is_downloaded(snapshot, row) {
             " above the call of the module"
         } else {
             ""
         };
         Self {
             reason: format!("{subject} does not reach {resource_type}"),
-            help: format!("if each {owner} has its own object, add an ignore comment{place}")
+            help: format!("if each {owner} has its own object, add an ignore comment{whereabouts}")
                 .into(),
             needs_comment: true,
         }

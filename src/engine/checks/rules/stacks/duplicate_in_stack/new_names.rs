@@ -22,7 +22,7 @@ use crate::model::{RelatedLocation, StackFindings, limit_related};
 use crate::rules::stacks::harm_wording::describe_rename_remedy;
 
 pub(super) fn check(snapshot: &Snapshot, id: StackId, findings: &mut StackFindings) {
-    let stack = &snapshot.stacks[id];
+    let stack = snapshot.stacks.plan(id);
     let mut groups: FxHashMap<_, Vec<&NewName>> = FxHashMap::default();
     for new in stack.new_names.iter().filter(|new| new.is_exclusive) {
         let group = groups.entry((&new.name, new.configuration));

@@ -25,7 +25,7 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
         conflict.causes[0].stack,
         conflict.victims.first().party.stack,
     );
-    let stack = &snapshot.stacks[id];
+    let stack = snapshot.stacks.plan(id);
     let destroyed = Vec::from_iter(conflict.victims.iter().filter_map(|it| it.part.as_ref()));
     let departure = Departure::prove(snapshot, &[id], (!destroyed.is_empty()).then_some(id), &[]);
     let (title, note) = match destroyed.len() {

@@ -54,7 +54,7 @@ pub(super) fn findings(snapshot: &Snapshot) -> Vec<Finding> {
 
 /// The fix for an import with arguments that it cannot read.
 pub(super) fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
-    let stack = &snapshot.stacks[finding.stack()?];
+    let stack = snapshot.stacks.plan(finding.stack()?);
     let address = Address::parse(finding.address.as_deref()?)?;
     let unread = &stack.imports.by_address.get(&address)?.risks.unread;
     let mut ignored = IgnoredArguments::default();

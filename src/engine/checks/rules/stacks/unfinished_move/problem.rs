@@ -190,7 +190,7 @@ impl<'a> MoveProblem<'a> {
         let object = with_article(noun);
         let known = ResourceType::find(&self.object.new_address.resource_type);
         match self.outcome {
-            MoveOutcome::Abandoned if self.found.is_merge => {
+            MoveOutcome::Abandoned if self.found.is_absorbed => {
                 format!(
                     "{to} creates this {noun} again, although {} has it",
                     from.describe_deleted()

@@ -47,7 +47,9 @@ data.aws_ssm_parameter.p arn=arn:aws:ssm:eu-west-1:111122223333:parameter/orders
 "#
     );
     let snapshot = Fixture::new(&text).snapshot();
-    let row = snapshot.stacks[0]
+    let row = snapshot
+        .stacks
+        .plan_at(0)
         .rows
         .unpack_all()
         .iter()

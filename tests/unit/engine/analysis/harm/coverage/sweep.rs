@@ -89,7 +89,7 @@ fn each_type_gives_a_finding_or_a_gap_or_is_harmless() {
                     .filter_map(|it| it.row()),
             );
         }
-        let (stack, mut silent) = (&snapshot.stacks[1], Vec::new());
+        let (stack, mut silent) = (snapshot.stacks.plan_at(1), Vec::new());
         for row in stack.rows.indices() {
             let resource_type = &stack.address(row).resource_type;
             // Equal lists do not fight, and a shared slot does no harm until one stack leaves it.

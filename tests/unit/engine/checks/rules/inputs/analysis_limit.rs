@@ -60,7 +60,7 @@ fn an_edit_counts_the_instances_of_unchanged_modules() {
     for (count, expected) in [(1, None), (30_000, Some(Limit::Instances)), (2, None)] {
         workspace.open_document(&fixture.path("b/main.tf"), Source::new(&module(count)));
         let snapshot = analyzer.update(&mut workspace).0;
-        let exceeded = snapshot.stacks[0].exceeded_limits();
+        let exceeded = snapshot.stacks.plan_at(0).exceeded_limits();
         assert_eq!(exceeded.into_keys().next(), expected, "{count}");
     }
 }

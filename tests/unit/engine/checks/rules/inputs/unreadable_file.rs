@@ -1,5 +1,5 @@
 use gantrycd_analysis::Analyzer;
-use gantrycd_checks::Findings;
+use gantrycd_checks::CheckRunner;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::Fixture;
 
@@ -10,7 +10,7 @@ fn the_finding_comes_and_goes_with_the_problem() {
     );
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let settings = Settings::default();
-    let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &settings);
+    let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &settings);
     for (file, content, expected) in [
         ("a/more.tf", &b"\xff\xfe#\0\n\0"[..], 1),
         // Terraform accepts such a comment.

@@ -2,7 +2,7 @@
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
-use gantrycd_checks::{FileProblems, Findings, Severity};
+use gantrycd_checks::{CheckRunner, FileProblems, Severity};
 use gantrycd_support::fixture::{Fixture, check, run_without_data_loss};
 use gantrycd_views::report::ApplyOrder;
 
@@ -402,7 +402,7 @@ fn an_edit_of_the_other_stack_updates_the_finding() {
     let reader = stack("b", &format!("{AWS}data {block}"), "");
     let fixture = Fixture::new(&(stack("a", AWS, "") + &reader));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
-    let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &Default::default());
+    let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &Default::default());
     for (text, count) in [(format!("{AWS}resource {block}\n"), 1), (AWS.to_owned(), 0)] {
         let text = text.replace('\'', "\"");
         workspace.open_document(&fixture.path("a/main.tf"), Source::new(&text));

@@ -7,7 +7,7 @@ use Expected::{Error, Information, Quiet, Warning};
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
 use gantrycd_checks as checks;
-use gantrycd_checks::{Findings, Severity};
+use gantrycd_checks::{CheckRunner, Severity};
 use gantrycd_support::fixture::Fixture;
 
 const TOPIC: &str = "aws_sns_topic.t arn=arn:aws:sns:eu-west-1:111122223333:prod-pages";
@@ -350,7 +350,7 @@ fn an_edit_of_a_possible_reader_updates_the_finding() {
     let text = output_stacks(&format!("{source}#- b/use.tf\n{APPLIED}\n"));
     let fixture = Fixture::new(&text.replace('\'', "\""));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
-    let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &Default::default());
+    let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &Default::default());
     for (name, count) in [("old", 1), ("kept", 0), ("old", 1)] {
         let text = format!("locals {{ a = data.terraform_remote_state.a.outputs.{name} }}\n");
         workspace.open_document(&fixture.path("b/use.tf"), Source::new(&text));

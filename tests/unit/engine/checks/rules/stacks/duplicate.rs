@@ -542,7 +542,7 @@ fn a_removed_block_does_not_go_into_a_generated_file() {
     let fix = gantrycd_checks::internals::keep_fix(
         &snapshot,
         RowRef {
-            stack: snapshot.stacks[0].id,
+            stack: snapshot.stacks.plan_at(0).id,
             row: 0.into(),
         },
     )

@@ -3,7 +3,7 @@
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
 use gantrycd_checks as checks;
-use gantrycd_checks::Findings;
+use gantrycd_checks::CheckRunner;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture;
 use gantrycd_support::fixture::Fixture;
@@ -274,7 +274,7 @@ fn updated_results_equal_fresh_ones() {
         Analyzer::default(),
         Settings::default(),
     );
-    let mut findings = Findings::new(&analyzer.update(&mut edited).0, &settings);
+    let mut findings = CheckRunner::new(&analyzer.update(&mut edited).0, &settings);
     let mut steps_with_findings = 0;
     let pairs = versions
         .iter()
@@ -288,7 +288,7 @@ fn updated_results_equal_fresh_ones() {
         let found: Vec<_> = findings.by_file().all().cloned().collect();
         assert_eq!(found, checks::run(&snapshot, &settings), "step {step}");
         for fresh in fixture.snapshot().stacks.plan_all() {
-            let updated = &snapshot.stacks[fresh.id];
+            let updated = snapshot.stacks.plan(fresh.id);
             assert_eq!(updated.output_reads, fresh.output_reads, "step {step}");
             assert_eq!(updated.outputs, fresh.outputs, "step {step}");
         }

@@ -84,7 +84,7 @@ fn backend(directory: &str, key: &str) -> String {
 /// The findings if `a` was fetched from the key `a`, and `b` has a data source with these arguments.
 fn findings_after_refresh(owner: &str, key: &str, arguments: &str) -> Vec<Finding> {
     let before = Fixture::new(&backend("a", "a")).snapshot();
-    let address = before.stacks[0].stored_address("default").unwrap();
+    let address = before.stacks.plan_at(0).stored_address("default").unwrap();
     findings(&format!(
         r#"{owner}{}data "terraform_remote_state" "a" {{
   {arguments}

@@ -1,7 +1,7 @@
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
 use gantrycd_checks as checks;
-use gantrycd_checks::{Finding, Findings};
+use gantrycd_checks::{CheckRunner, Finding};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::Fixture;
 
@@ -255,7 +255,7 @@ fn a_saved_data_file_updates_the_finding() {
     let fixture = Fixture::new(&copies(blocks, ["1", "1"]));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let editor = Settings::default();
-    let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &editor);
+    let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &editor);
     let (data, main) = (fixture.path("b/c.yaml"), fixture.path("a/main.tf"));
     for (text, count) in [("22", 1), ("1", 0)] {
         std::fs::write(&data, text).unwrap();
@@ -419,7 +419,7 @@ fn an_edit_updates_the_finding_in_the_other_directory() {
         Analyzer::default(),
         Settings::default(),
     );
-    let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &editor);
+    let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &editor);
     let other_key = S3.replace("\"k\"", "\"b\"");
     for (backend, blocks, count) in [
         (S3, AUDIT, 0),

@@ -1,6 +1,6 @@
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
-use gantrycd_checks::Findings;
+use gantrycd_checks::CheckRunner;
 use gantrycd_claims::RowRef;
 use gantrycd_support::fixture::{Fixture, check, check_action};
 
@@ -302,7 +302,7 @@ module "tags" { source = "../tags" }
     );
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let settings = Default::default();
-    let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &settings);
+    let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &settings);
     for (tags, code) in [
         ("module.tags.all", "declaration-does-not-reach"),
         ("{}", "untaggable-type"),
@@ -310,7 +310,7 @@ module "tags" { source = "../tags" }
         let queue = format!("resource \"aws_sqs_queue\" \"q\" {{ tags = {tags} }}\n");
         workspace.open_document(&fixture.path("b/queue.tf"), Source::new(&queue));
         let (snapshot, diff) = analyzer.update(&mut workspace);
-        assert_eq!(diff.stacks, [snapshot.stacks[1].id].into());
+        assert_eq!(diff.stacks, [snapshot.stacks.plan_at(1).id].into());
         findings.update_single_stack(&snapshot, &diff, &settings);
         assert_eq!(
             Vec::from_iter(findings.by_file().all().map(|it| it.code)),
@@ -319,7 +319,7 @@ module "tags" { source = "../tags" }
         let in_hover = gantrycd_checks::unreached_tag(
             &snapshot,
             RowRef {
-                stack: snapshot.stacks[0].id,
+                stack: snapshot.stacks.plan_at(0).id,
                 row: 0.into(),
             },
         );

@@ -6,7 +6,7 @@ mod use_tests;
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
 use gantrycd_checks as checks;
-use gantrycd_checks::{Finding, Findings};
+use gantrycd_checks::{CheckRunner, Finding};
 use gantrycd_support::fixture::Fixture;
 
 const ARN: &str = "arn:aws:sns:eu-west-1:111122223333:sales";
@@ -223,7 +223,7 @@ fn a_saved_data_file_updates_the_finding() {
     let b = "resource 'aws_x' 'user' { target = trimspace(file('t.txt')) }\n#- b/t.txt\nARN";
     let fixture = stacks("aws_sns_topic.t arn=ARN", "", b);
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
-    let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &Default::default());
+    let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &Default::default());
     assert_eq!(titles(findings.by_file().all()), DANGLES);
     let path = fixture.path("b/t.txt");
     std::fs::write(&path, "other").unwrap();
@@ -257,7 +257,7 @@ fn google_and_azure_have_readers_too() {
 fn an_edit_in_either_stack_updates_the_finding() {
     let fixture = stacks("aws_sns_topic.t arn=ARN", "", BY_NAME);
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
-    let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &Default::default());
+    let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &Default::default());
     for (path, text, expected) in [
         ("b/main.tf", "locals {}", ""),
         ("b/main.tf", BY_NAME, BREAKS),

@@ -2,7 +2,7 @@ use std::fs;
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_checks as checks;
-use gantrycd_checks::{Finding, Findings, Severity};
+use gantrycd_checks::{CheckRunner, Finding, Severity};
 use gantrycd_support::fixture::{Fixture, check};
 use serde_json::{Value, json};
 
@@ -344,7 +344,7 @@ fn the_finding_follows_the_tag_the_file_behind_it_and_the_search() {
     let fixture = Fixture::new(&single(&vpc("x", MAIN), MAIN, ""));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let settings = Default::default();
-    let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &settings);
+    let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &settings);
     let state = fs::read_to_string(fixture.path("b/terraform.tfstate")).unwrap();
     for (file, text, is_hidden) in [
         ("a/main.tf", &*vpc("x", CORE), true),

@@ -2,7 +2,7 @@
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
-use gantrycd_checks::{Findings, Severity, run};
+use gantrycd_checks::{CheckRunner, Severity, run};
 use gantrycd_support::fixture::{Fixture, actions};
 
 const ONE: &str = "https://s3.one.example.com";
@@ -151,7 +151,7 @@ fn an_edit_of_an_endpoint_changes_the_finding() {
         Fixture::new(&[stack("a", ONE, BUCKET, ROW), stack("b", ONE, BUCKET, ROW)].concat());
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let settings = Default::default();
-    let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &settings);
+    let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &settings);
     let path = fixture.path("b/main.tf");
     let text = std::fs::read_to_string(&path).unwrap().replace(ONE, TWO);
     workspace.open_document(&path, Source::new(&text));

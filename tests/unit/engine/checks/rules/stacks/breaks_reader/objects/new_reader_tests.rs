@@ -2,7 +2,7 @@
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
-use gantrycd_checks::Findings;
+use gantrycd_checks::CheckRunner;
 use gantrycd_support::fixture::{Fixture, run_without_data_loss};
 
 const BREAKS: &str = "error breaks-reader";
@@ -136,7 +136,7 @@ fn a_new_setting_needs_its_parent() {
 fn an_edit_of_the_reader_updates_the_finding() {
     let fixture = stacks(OWN_ROW, "");
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
-    let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &Default::default());
+    let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &Default::default());
     for (text, offset) in [
         (STREAM, Some(0)),
         (&format!("\n{STREAM}"), Some(1)),

@@ -5,7 +5,7 @@ mod edited_users;
 use gantrycd_analysis::{Analyzer, find_conflicts};
 use gantrycd_base::text::Source;
 use gantrycd_checks as checks;
-use gantrycd_checks::{Finding, Findings};
+use gantrycd_checks::{CheckRunner, Finding};
 use gantrycd_claims::{ConflictSubject, RowRef};
 use gantrycd_identity::find_ids;
 use gantrycd_support::fixture::Fixture;
@@ -466,7 +466,8 @@ fn an_edit_in_either_stack_updates_the_finding() {
     ] {
         let fixture = stacks((owner, block), (SERVER, &server("subnet_id = var.x")));
         let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
-        let mut findings = Findings::new(&analyzer.update(&mut workspace).0, &Default::default());
+        let mut findings =
+            CheckRunner::new(&analyzer.update(&mut workspace).0, &Default::default());
         let new = "resource 'aws_spot_instance_request' 'new' { subnet_id = 'subnet-OLD' }";
         for (path, text, expected) in [
             ("a/main.tf", "locals {}", USES),

@@ -90,7 +90,7 @@ fn a_new_resource_in_a_plan_counts_only_if_the_argument_has_its_id() {
         ("[terraform_data.copy.output]", "breaks-reader"),
     ] {
         let snapshot = with_alarm(actions).snapshot_with_plan("b", &plan);
-        assert!(snapshot.stacks[1].plan.is_some());
+        assert!(snapshot.stacks.plan_at(1).plan.is_some());
         assert_eq!(
             codes(&checks::run(&snapshot, &Default::default())),
             [expected]

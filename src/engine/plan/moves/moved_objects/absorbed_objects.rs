@@ -27,7 +27,7 @@ use super::list_new_resources;
 use super::loss::needs_import;
 
 /// A resource of a deleted stack, and a new resource that may have its object.
-pub struct MergedObject {
+pub struct AbsorbedObject {
     pub old_address: Address,
     pub new_address: Address,
     /// Whether both give their object the same name.
@@ -39,7 +39,7 @@ pub struct MergedObject {
 
 /// Pairs the resources in the pasted blocks. It leaves out those whose names, accounts or regions
 /// are known to differ.
-pub fn merged_objects(old: &Stack, new: &Stack, pasted: &[PastedBlock]) -> Vec<MergedObject> {
+pub fn absorbed_objects(old: &Stack, new: &Stack, pasted: &[PastedBlock]) -> Vec<AbsorbedObject> {
     let found = with_evaluations(old, |old| {
         with_evaluations(new, |own| pair_resources(old, own, new, pasted))
     });
@@ -51,7 +51,7 @@ fn pair_resources(
     new: &Evaluations,
     stack: &Stack,
     pasted: &[PastedBlock],
-) -> Vec<MergedObject> {
+) -> Vec<AbsorbedObject> {
     let (old_guesses, new_guesses) = (Guesses::new(old), Guesses::new(new));
     let (resources, mut found) = (list_new_resources(new, stack), Vec::new());
     for block in pasted
@@ -72,7 +72,7 @@ fn pair_resources(
                     None => compare_names(&old_names, &names),
                 };
                 has_other_name |= is_named.is_none();
-                objects.extend(is_named.map(|is_named| MergedObject {
+                objects.extend(is_named.map(|is_named| AbsorbedObject {
                     old_address,
                     new_address: address.clone(),
                     is_named,

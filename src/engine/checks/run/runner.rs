@@ -42,9 +42,9 @@ use crate::rules::stacks::breaks_reader;
 /// A finding that needs more stacks than this is not recomputed before the user stops typing.
 const MAX_STACKS_WHILE_TYPING: usize = 32;
 
-/// All findings of a workspace.
+/// Runs the checks on a workspace, and keeps their findings current after each change.
 #[derive(Clone)]
-pub struct Findings {
+pub struct CheckRunner {
     settings: MergedSettings,
     /// The checks that the settings leave on.
     checks: Vec<&'static Check>,
@@ -61,7 +61,7 @@ pub struct Findings {
     pub interrupt: Interrupt,
 }
 
-impl Findings {
+impl CheckRunner {
     /// Runs all checks. `editor` are the settings of an editor, which override `gantrycd.hcl`.
     pub fn new(snapshot: &Snapshot, editor: &Settings) -> Self {
         Self::empty(snapshot, editor).check_all(snapshot)
@@ -79,20 +79,20 @@ impl Findings {
 
     /// Checks only the objects, keys, states and moves for which a stack is to blame.
     pub fn for_caused_harm(snapshot: &Snapshot) -> Self {
-        let mut findings = Self::empty(snapshot, &Settings::default());
+        let mut runner = Self::empty(snapshot, &Settings::default());
         let keys = snapshot.claim_indexes().flat_map(ClaimIndex::shared_keys);
         let mut keys = BTreeSet::from_iter(keys);
         keys.retain(|key| {
             let conflicts = find_conflicts(snapshot, key);
             conflicts.iter().any(|it| !it.is_mutual())
         });
-        findings.check_shared(snapshot, Vec::from_iter(keys));
-        findings
+        runner.check_shared(snapshot, Vec::from_iter(keys));
+        runner
             .checks
             .retain(|check| [UNFINISHED_MOVE, breaks_reader::CHECK.code].contains(&check.code));
-        findings.check_workspace(snapshot);
-        findings.store.commit(snapshot);
-        findings
+        runner.check_workspace(snapshot);
+        runner.store.commit(snapshot);
+        runner
     }
 
     /// Checks some files, and each stack alone. Leaves out the findings that further stacks could
@@ -102,12 +102,12 @@ impl Findings {
         files: impl IntoIterator<Item = Arc<Path>>,
         editor: &Settings,
     ) -> FindingsByFile {
-        let mut findings = Self::empty(snapshot, editor);
-        findings.checks.retain(|check| !check.is_cross_stack());
-        findings.check_files(snapshot, files.into_iter());
-        findings.check_stacks(snapshot, snapshot.stacks.ids().collect());
-        findings.store.commit(snapshot);
-        findings
+        let mut runner = Self::empty(snapshot, editor);
+        runner.checks.retain(|check| !check.is_cross_stack());
+        runner.check_files(snapshot, files.into_iter());
+        runner.check_stacks(snapshot, snapshot.stacks.ids().collect());
+        runner.store.commit(snapshot);
+        runner
             .by_file()
             .filtered(|it| snapshot.file(&it.location.path).is_some())
     }
@@ -338,7 +338,7 @@ impl Findings {
             self.interrupt.stop_if_outdated();
             let mut findings = StackFindings::new(Some(stack));
             let snapshot = &snapshot.with_temporary(stack);
-            let Some(planned) = snapshot.stacks.get(stack) else {
+            let Some(planned) = snapshot.stacks.try_plan(stack) else {
                 return findings;
             };
             for (check, scope) in self.scopes() {
@@ -506,7 +506,7 @@ fn find_text_edit(
         .first()
         .filter(|_| diff.files.len() == 1 && !diff.stack_list_changed)?;
     let keeps_rows = |stack: &StackId| {
-        let versions = [old, new].map(|it| it.stacks[*stack].temporary());
+        let versions = [old, new].map(|it| it.stacks.plan(*stack).temporary());
         let [old, new] = versions
             .each_ref()
             .map(|it| it.rows.unpack_all().iter().map(|row| &row.address));

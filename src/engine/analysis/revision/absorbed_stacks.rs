@@ -9,14 +9,14 @@
 
 use gantrycd_identity::{Address, ResourceType};
 use gantrycd_inputs::project::StackId;
-use gantrycd_plan::moves::{MergedObject, merged_objects};
+use gantrycd_plan::moves::{AbsorbedObject, absorbed_objects};
 
 use super::Snapshot;
 use crate::harm::stack_moves::allows_new_object;
 use crate::harm::stack_moves::matching::{Candidate, choose_candidates};
 
 /// A deleted stack without a known state, and a stack that gets some of its blocks.
-pub struct MergedStack {
+pub struct AbsorbedStack {
     /// Only the older revision has it.
     pub from: StackId,
     pub to: StackId,
@@ -27,7 +27,7 @@ pub struct MergedStack {
 
 /// Lists the deleted stacks without a state whose objects another stack creates again. With a
 /// state, a deleted stack is the source of a [move](Snapshot::stack_moves) instead.
-pub fn find_merged_stacks(snapshot: &Snapshot) -> Vec<MergedStack> {
+pub fn find_absorbed_stacks(snapshot: &Snapshot) -> Vec<AbsorbedStack> {
     let (pairs, mut candidates) = (compare_pairs(snapshot), Vec::new());
     for (from, to, objects) in &pairs {
         // An object without a name goes where its neighbours go.
@@ -37,7 +37,7 @@ pub fn find_merged_stacks(snapshot: &Snapshot) -> Vec<MergedStack> {
             rank: (object.is_named, object.is_same_place, names),
         }));
     }
-    let (chosen, mut positions, mut merged) = (choose_candidates(&candidates), 0.., Vec::new());
+    let (chosen, mut positions, mut absorbed) = (choose_candidates(&candidates), 0.., Vec::new());
     for (from, to, objects) in pairs {
         let mut created = Vec::new();
         for (object, at) in objects.into_iter().zip(&mut positions) {
@@ -51,14 +51,14 @@ pub fn find_merged_stacks(snapshot: &Snapshot) -> Vec<MergedStack> {
         created.sort_unstable();
         created.sort_by_key(|it| !ResourceType::find(&it.resource_type).is_irreplaceable());
         if !created.is_empty() {
-            merged.push(MergedStack { from, to, created });
+            absorbed.push(AbsorbedStack { from, to, created });
         }
     }
-    merged
+    absorbed
 }
 
 /// The deleted stacks, each with every stack that may have some of its objects.
-fn compare_pairs(snapshot: &Snapshot) -> Vec<(StackId, StackId, Vec<MergedObject>)> {
+fn compare_pairs(snapshot: &Snapshot) -> Vec<(StackId, StackId, Vec<AbsorbedObject>)> {
     let mut pairs = Vec::new();
     let Some(revision) = &snapshot.revision else {
         return pairs;
@@ -77,7 +77,7 @@ fn compare_pairs(snapshot: &Snapshot) -> Vec<(StackId, StackId, Vec<MergedObject
             && new.completeness.is_deployed()
             && new.completeness.is_root_module()
         {
-            pairs.push((from, to, merged_objects(old.force(), new.force(), blocks)));
+            pairs.push((from, to, absorbed_objects(old.force(), new.force(), blocks)));
         }
     }
     pairs

@@ -10,8 +10,8 @@
 //! No apply destroys the old object. But without an `import` block, the apply of `shop` fails, or
 //! creates an empty object beside it.
 
-use crate::remedies::moves::advise_on_merged_stack;
-use gantrycd_analysis::{MergedStack, Snapshot, declaration_locations, find_merged_stacks};
+use crate::remedies::moves::advise_on_absorbed_stack;
+use gantrycd_analysis::{AbsorbedStack, Snapshot, declaration_locations, find_absorbed_stacks};
 use gantrycd_base::text::join_briefly;
 use gantrycd_claims::{Conflict, ConflictSubject, Harm, Timing, Victim};
 use gantrycd_plan::object_noun;
@@ -21,12 +21,12 @@ use crate::model::notes::describe_assumed_apply;
 use crate::model::{Finding, Severity};
 
 pub(super) fn findings(snapshot: &Snapshot) -> Vec<Finding> {
-    let merged = find_merged_stacks(snapshot).into_iter();
-    merged.filter_map(|it| finding(snapshot, &it)).collect()
+    let absorbed = find_absorbed_stacks(snapshot).into_iter();
+    absorbed.filter_map(|it| finding(snapshot, &it)).collect()
 }
 
-fn finding(snapshot: &Snapshot, merged: &MergedStack) -> Option<Finding> {
-    let MergedStack { from, to, created } = merged;
+fn finding(snapshot: &Snapshot, absorbed: &AbsorbedStack) -> Option<Finding> {
+    let AbsorbedStack { from, to, created } = absorbed;
     let (first, others) = created.split_first()?;
     let revision = snapshot.base_of(*from)?;
     let location = declaration_locations(snapshot, *to, first)
@@ -48,7 +48,7 @@ fn finding(snapshot: &Snapshot, merged: &MergedStack) -> Option<Finding> {
         .with_caveats([
             describe_assumed_apply(revision).because(format!("no state of {from} is known"))
         ])
-        .with_help(advise_on_merged_stack(snapshot, merged));
+        .with_help(advise_on_absorbed_stack(snapshot, absorbed));
     let victims = created.iter().map(|address| Victim {
         part: Some(address.to_string().into()),
         ..Victim::new(*to, true)

@@ -1,5 +1,4 @@
-//! The locations of a finding: the texts at which it can be shown, and at which a comment accepts
-//! it.
+//! The anchors of a finding: the texts at which it can be shown, and at which a comment accepts it.
 //!
 //! ```hcl
 //! locals {
@@ -18,7 +17,7 @@ use crate::model::causes::{CallSite, CauseSite, DeletedBlock, Impact};
 use crate::model::{Finding, RelatedLocation, Text};
 
 #[derive(Clone, Debug)]
-pub struct Place<'a> {
+pub struct Anchor<'a> {
     pub finding: &'a Finding,
     pub location: Location,
     pub(crate) role: Role<'a>,
@@ -34,7 +33,7 @@ pub(crate) enum Role<'a> {
     Edit,
 }
 
-impl<'a> Place<'a> {
+impl<'a> Anchor<'a> {
     pub(crate) fn new(finding: &'a Finding, location: &Location, role: Role<'a>) -> Self {
         Self {
             finding,
