@@ -159,7 +159,8 @@ impl Limit {
 impl fmt::Display for Limit {
     /// The maximum and its name: `50,000 instances in one stack`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (maximum, name) = (self.maximum(), self.row().1);
+        let maximum = self.maximum();
+        let name = self.row().1;
         match self {
             Self::FileSize
             | Self::TextLength

@@ -226,7 +226,8 @@ impl Source {
 
     /// Whether both sources were read from the same bytes.
     pub fn is_same(&self, other: &Self) -> bool {
-        let (a, b) = (&self.inner, &other.inner);
+        let a = &self.inner;
+        let b = &other.inner;
         Arc::ptr_eq(a, b)
             || a.text == b.text
                 && a.file_encoding == b.file_encoding

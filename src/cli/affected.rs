@@ -57,7 +57,8 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
         .iter()
         .map(|file| resolve_directories(&current.join(file)));
     let mut files: BTreeSet<_> = files.collect();
-    let (mut deleted, snapshot) = (Vec::new(), loaded.snapshot.clone());
+    let mut deleted = Vec::new();
+    let snapshot = loaded.snapshot.clone();
     let mut before = None;
     if let Some(since) = since {
         let change = since.finish(&loaded.workspace)?;

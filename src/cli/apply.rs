@@ -40,7 +40,8 @@ pub(super) fn apply(
     find: impl Fn(&LoadedWorkspace) -> Vec<Finding>,
 ) -> AppliedFixes {
     let mut findings = find(&read);
-    let (mut changes, mut errors) = (Vec::new(), Vec::new());
+    let mut changes = Vec::new();
+    let mut errors = Vec::new();
     let mut refused = BTreeSet::new();
     for _ in 0..MAX_PASSES {
         let batches = batches(&read.snapshot, &findings, paths, &refused);
@@ -193,7 +194,8 @@ fn write(snapshot: &Snapshot, batch: &Batch) -> Result<(), String> {
     let not_fixed = |path: &Path, error: &dyn std::fmt::Display| {
         format!("{}: not fixed: {error}", snapshot.relative(path))
     };
-    let (mut new, aligned) = (Vec::new(), align_edits(snapshot, batch.edits()));
+    let mut new = Vec::new();
+    let aligned = align_edits(snapshot, batch.edits());
     for (real, path) in &batch.files {
         let bytes = files::read(real).map_err(|error| not_fixed(path, &error))?;
         let edits = aligned
@@ -410,7 +412,8 @@ mod tests {
         let fixture = Fixture::new("#- a.tf\nlocals {}\n#- b.tf\nlocals {}\n");
         let snapshot = fixture.snapshot();
         let path = |name: &str| canonical_path(fixture.path(name)).unwrap();
-        let (a, b) = (path("a.tf"), path("b.tf"));
+        let a = path("a.tf");
+        let b = path("b.tf");
         let batch = Batch {
             fixes: vec![fix(vec![
                 edit(a.to_str().unwrap(), 0, 0, "# "),

@@ -46,7 +46,8 @@ pub(super) struct ExplainArgs {
 
 /// Explains the subject. The exit code is 1 if nothing matches.
 pub(super) fn run(arguments: &ExplainArgs) -> Result<ExitCode, String> {
-    let (subject, stack) = (&arguments.subject, arguments.stack.as_deref());
+    let subject = &arguments.subject;
+    let stack = arguments.stack.as_deref();
     // A check needs no workspace.
     if let Some(check) = Check::by_code(subject).filter(|_| stack.is_none()) {
         super::print_as(arguments.syntax(), &arguments.render_check(check))?;

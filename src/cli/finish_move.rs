@@ -85,7 +85,8 @@ pub(super) fn run(arguments: &FinishMoveArgs) -> Result<ExitCode, String> {
         super::print_coverage(&CoverageReport::new(&Advisor::new(before)));
         return Ok(ExitCode::SUCCESS);
     }
-    let (mut diff, mut edits) = (String::new(), Vec::new());
+    let mut diff = String::new();
+    let mut edits = Vec::new();
     for path in &files {
         let [old, new] =
             [before, &after].map(|it| it.source(path).map_or("", |source| source.text()));
@@ -113,7 +114,8 @@ pub(super) fn run(arguments: &FinishMoveArgs) -> Result<ExitCode, String> {
 /// if a move is refused.
 fn finish_all(before: &Snapshot, path: &Path) -> Option<FinishedMoves> {
     let directory = if path.is_dir() { path } else { path.parent()? };
-    let (mut wanted, mut seen) = (Vec::new(), BTreeSet::new());
+    let mut wanted = Vec::new();
+    let mut seen = BTreeSet::new();
     for found in before.stack_moves().iter().filter(|it| !it.is_finished()) {
         let stacks = [found.from, found.to];
         let directories = stacks.map(|id| &before.stacks.lazy(id).directory);
@@ -176,7 +178,8 @@ fn refuse_merges(snapshot: &Snapshot, path: &Path) -> bool {
     let mut merges = find_absorbed_stacks(snapshot);
     merges.retain(|it| snapshot.stacks.lazy(it.to).directory.starts_with(directory));
     for merged in &merges {
-        let (from, to) = (merged.from, merged.to);
+        let from = merged.from;
+        let to = merged.to;
         print_error(&format!("cannot finish the move from {from} to {to}"));
         print_message(format!(
             "  {}",
@@ -191,7 +194,8 @@ fn refuse_merges(snapshot: &Snapshot, path: &Path) -> bool {
 fn warn_of_remaining_losses(snapshot: &Snapshot) {
     let losses = find_data_losses(snapshot);
     for row in &losses {
-        let (stack, address) = (row.stack, snapshot.address(*row));
+        let stack = row.stack;
+        let address = snapshot.address(*row);
         print_message(format!(
             "warning: the next apply of {stack} still destroys {address}"
         ));
@@ -247,9 +251,11 @@ fn warn_if_likely(found: &StackMove) {
 
 /// One edit for each changed line. The bytes between them stay, also invalid ones.
 fn list_edits(path: &Arc<Path>, old: &str, new: &str) -> Vec<Edit> {
-    let (mut edits, mut offset) = (Vec::new(), 0);
+    let mut edits = Vec::new();
+    let mut offset = 0;
     for change in TextDiff::from_lines(old, new).iter_all_changes() {
-        let (start, line) = (offset, change.value());
+        let start = offset;
+        let line = change.value();
         if change.tag() != ChangeTag::Insert {
             offset += line.len();
         }

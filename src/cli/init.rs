@@ -110,7 +110,8 @@ fn propose(
     proposal: &mut Proposal,
     before: &Snapshot,
 ) -> Result<(SettingsEdit, Snapshot), InitError> {
-    let (mut edit, mut after) = (proposal.edit(before), before.clone());
+    let mut edit = proposal.edit(before);
+    let mut after = before.clone();
     if !edit.blocks.is_empty() {
         after = analyze_edit(before, &edit)?;
     }

@@ -44,7 +44,8 @@ impl Drop for UnsavedCache {
 
 impl LoadedWorkspace {
     pub(super) fn new(mut workspace: Workspace) -> Self {
-        let (start, mut analyzer) = (Instant::now(), Analyzer::default());
+        let start = Instant::now();
+        let mut analyzer = Analyzer::default();
         let (snapshot, _) = analyzer.update(&mut workspace);
         Self {
             stats: Stats::new(&workspace, &snapshot, start.elapsed()),

@@ -279,7 +279,8 @@ fn mention_orphaned_copies(snapshot: &Snapshot) {
     let stacks = snapshot.stacks.iter_lazy();
     for stack in stacks.filter(|stack| stack.orphaned_copy().is_some()) {
         let step = NextStep::DeleteCopy;
-        let (cause, command) = (step.describe_cause(stack), step.command(stack));
+        let cause = step.describe_cause(stack);
+        let command = step.command(stack);
         super::print_message(format!("note: {}: {cause}: run `{command}`", stack.name));
     }
 }

@@ -55,7 +55,8 @@ impl RevisionLookup {
     /// Starts to read the change since the revision `name`, in a thread. `path` is absolute, and in
     /// the workspace.
     pub(super) fn start(path: &Path, name: &str) -> Self {
-        let (root, revision) = (super::workspace_root(path), name.to_owned());
+        let root = super::workspace_root(path);
+        let revision = name.to_owned();
         Self {
             name: name.to_owned(),
             change: thread::Builder::new().spawn(move || GitChange::read(&root, &revision)),
@@ -141,7 +142,8 @@ impl ChangeSince {
             );
         }
         let snapshots = versions.into_iter().map(|files| {
-            let (mut workspace, mut analyzer) = (loaded.workspace.clone(), loaded.analyzer.fork());
+            let mut workspace = loaded.workspace.clone();
+            let mut analyzer = loaded.analyzer.fork();
             let overlay = workspace.build_overlay(files);
             analyzer
                 .analyse_revision(&mut workspace, &self.bases, overlay)

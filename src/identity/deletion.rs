@@ -67,10 +67,8 @@ impl DnsRecordFields {
         record: &StateRow,
         state: impl Iterator<Item = &'a StateRow>,
     ) -> Option<bool> {
-        let (name, key) = (
-            read_value(&self.name, record)?,
-            read_value(&self.zone, record)?,
-        );
+        let name = read_value(&self.name, record)?;
+        let key = read_value(&self.zone, record)?;
         let zones = state.filter(|row| {
             *row.address.resource_type == *self.zone_type
                 && read_value(&self.zone_key, row).is_some_and(|it| it == key)

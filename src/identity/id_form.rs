@@ -64,7 +64,8 @@ impl TryFrom<&'static str> for IdForm {
     type Error = FormError;
 
     fn try_from(form: &'static str) -> Result<Self, FormError> {
-        let (mut parts, mut end) = (Vec::new(), form);
+        let mut parts = Vec::new();
+        let mut end = form;
         while let Some((prefix, rest)) = end.split_once('{') {
             let template;
             let unclosed = || serde::de::Error::custom("a brace is not closed");

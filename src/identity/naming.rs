@@ -97,10 +97,8 @@ pub fn is_id_argument(argument: &str) -> bool {
 /// Whether an id is this name, or ends with it after a separator. Case and the last dot of a domain
 /// do not count.
 pub fn id_has_name(id: &str, name: &str) -> bool {
-    let (id, name) = (
-        id.trim_end_matches('.'),
-        name.trim_end_matches('.').trim_start_matches('/'),
-    );
+    let id = id.trim_end_matches('.');
+    let name = name.trim_end_matches('.').trim_start_matches('/');
     let parts = id
         .len()
         .checked_sub(name.len())

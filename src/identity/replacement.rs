@@ -124,7 +124,9 @@ pub struct StableResults {
 
 impl ComparedArgument {
     fn new(path: &'static str, facts: Vec<TableFact>) -> Self {
-        let (mut traits, mut default, mut effects) = (SmallVec::new(), Vec::new(), None);
+        let mut traits = SmallVec::new();
+        let mut default = Vec::new();
+        let mut effects = None;
         for fact in facts {
             match fact {
                 TableFact::Trait(fact) => traits.push(fact),

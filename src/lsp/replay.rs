@@ -27,7 +27,8 @@ pub(crate) async fn replay(file: &Path, longest_pause: Duration) -> io::Result<(
         .map_err(|error| io::Error::other(format!("{}: {error}", file.display())))?;
     let lines = text.lines().enumerate().map(|(at, line)| {
         serde_json::from_str(line).map_err(|error| {
-            let (file, line) = (file.display(), at + 1);
+            let file = file.display();
+            let line = at + 1;
             io::Error::other(format!(
                 "{file}: line {line} was not written by `--record`: {error}"
             ))

@@ -160,7 +160,8 @@ impl Session {
         let Some(path) = self.activate(&params.text_document.uri) else {
             return;
         };
-        let (version, edits) = (params.text_document.version, &params.content_changes);
+        let version = params.text_document.version;
+        let edits = &params.content_changes;
         let encoding = self.capabilities().encoding;
         // cloned, because a `DashMap` can deadlock if it changes while a reference to an entry is
         // held

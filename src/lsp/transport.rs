@@ -80,7 +80,8 @@ pub(crate) async fn serve(
     let session = &server.session;
     let (client_requests, client_responses) = socket.split();
     let (responses, queued_responses) = mpsc::unbounded_channel();
-    let (uri_normalizer, log) = (Arc::new(UriNormalizer::default()), Arc::new(log));
+    let uri_normalizer = Arc::new(UriNormalizer::default());
+    let log = Arc::new(log);
     let writer = MessageWriter {
         output: BufWriter::with_capacity(OUTPUT_BUFFER_SIZE, output),
         analysis: server.analysis.clone(),
@@ -210,14 +211,16 @@ impl Transport {
             _ => {}
         }
         let must_panic = self.panicking_method.as_ref() == Some(&method);
-        let (id, started) = (request.id().cloned(), Instant::now());
+        let id = request.id().cloned();
+        let started = Instant::now();
         let call = self.service.call(request);
         let call = async move {
             assert!(!must_panic, "{PANIC_VARIABLE} names this method");
             call.await
         };
         let session = self.session.clone();
-        let (responses, log) = (self.responses.clone(), self.log.clone());
+        let responses = self.responses.clone();
+        let log = self.log.clone();
         let mut handling = Box::pin(async move {
             let response = match AssertUnwindSafe(call).catch_unwind().await {
                 // tower-lsp leaves unknown `$/…` requests without an answer
@@ -275,7 +278,8 @@ impl<W: AsyncWrite + Unpin> MessageWriter<W> {
         mut responses: mpsc::UnboundedReceiver<Response>,
         mut requests: ClientRequests,
     ) -> io::Result<()> {
-        let (mut has_requests, mut is_flushed) = (true, true);
+        let mut has_requests = true;
+        let mut is_flushed = true;
         loop {
             tokio::select! {
                 response = responses.recv() => match response {

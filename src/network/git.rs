@@ -125,7 +125,8 @@ impl Git {
         &self,
         names: impl IntoIterator<Item = String>,
     ) -> Result<Vec<PathBuf>, GitFailure> {
-        let (names, mut arguments) = (Vec::from_iter(names), vec!["rev-parse"]);
+        let names = Vec::from_iter(names);
+        let mut arguments = vec!["rev-parse"];
         arguments.extend(names.iter().flat_map(|name| ["--git-path", name]));
         let paths = self.read_text(&arguments)?;
         Ok(paths.lines().map(|it| self.directory.join(it)).collect())

@@ -25,7 +25,8 @@ impl Disk {
 
     /// Asks for each number, and saves. Returns those that were not cached.
     fn run(&self, numbers: Range<u32>) -> Vec<u32> {
-        let (cache, mut computed) = (self.open(), Vec::new());
+        let cache = self.open();
+        let mut computed = Vec::new();
         for number in numbers {
             let value = cache.get_or_insert(Digest::new(number), || {
                 computed.push(number);
@@ -137,7 +138,8 @@ fn an_unwritable_directory_is_left_alone() {
 
 #[test]
 fn stored_bytes_outlast_the_files_of_the_cache() {
-    let (disk, key) = (Disk::new(0..3), Digest::new("key"));
+    let disk = Disk::new(0..3);
+    let key = Digest::new("key");
     let cache = disk.open();
     let new = cache.store(key, b"abcdef".to_vec());
     assert_eq!(new.read(1..3).unwrap(), &b"bc"[..]);

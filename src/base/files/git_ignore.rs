@@ -36,7 +36,8 @@ pub fn find_ignored_directories<'a>(
     has_git_files: impl Fn(&Path) -> bool,
 ) -> BTreeSet<PathBuf> {
     let above = Vec::from_iter(root.ancestors().skip(1)).into_iter().rev();
-    let (mut levels, mut ignored) = (Vec::<(&Path, IgnoreRules)>::new(), Vec::new());
+    let mut levels = Vec::<(&Path, IgnoreRules)>::new();
+    let mut ignored = Vec::new();
     for directory in above.chain(directories) {
         while levels
             .pop_if(|(it, _)| !directory.starts_with(it))
@@ -131,7 +132,8 @@ fn is_excluded(top: &Path, excludes: &[Gitignore], path: &Path, is_directory: bo
     let Ok(below) = path.strip_prefix(top) else {
         return false;
     };
-    let (mut current, mut patterns) = (top.to_owned(), excludes.to_vec());
+    let mut current = top.to_owned();
+    let mut patterns = excludes.to_vec();
     for name in below {
         if let Ok(text) = read_text(&current.join(".gitignore")) {
             patterns.push(compile(&current, text));

@@ -46,7 +46,8 @@ pub fn parse_json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, JsonError> {
 /// Moves to the first `{` that starts a line. Returns the number of lines before it.
 pub fn skip_lines_before(input: impl BufRead) -> Result<usize, DocumentError> {
     let mut input = input.take(MAX_SKIPPED_BYTES);
-    let (mut lines, mut has_text) = (0, false);
+    let mut lines = 0;
+    let mut has_text = false;
     loop {
         match skip_indentation(&mut input)? {
             Some(b'{') => return Ok(lines),

@@ -133,7 +133,8 @@ impl Overlay {
         let FileVersion::Directory(entries) = self.0.as_ref()?.get(&normalize(directory))? else {
             return None;
         };
-        let (mut files, mut count) = (Vec::new(), entries.len());
+        let mut files = Vec::new();
+        let mut count = entries.len();
         for (name, is_directory) in entries.iter() {
             let name = name.to_str()?;
             if !is_directory {

@@ -13,7 +13,9 @@ impl TextChange {
     pub fn new(old: &str, new: &str) -> Self {
         // Whole chunks are much faster to compare than single bytes.
         const CHUNK_SIZES: [usize; 2] = [256, 1];
-        let (mut old, mut new, mut start) = (old.as_bytes(), new.as_bytes(), 0);
+        let mut old = old.as_bytes();
+        let mut new = new.as_bytes();
+        let mut start = 0;
         for size in CHUNK_SIZES {
             let length = equal_length(old.chunks(size).zip(new.chunks(size)));
             (old, new, start) = (&old[length..], &new[length..], start + length);

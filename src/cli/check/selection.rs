@@ -33,7 +33,8 @@ impl<'a> PathSelection<'a> {
         let stacks = snapshot.stacks.iter_lazy();
         let inside = Vec::from_iter(stacks.filter(|stack| is_in_paths(paths, &stack.directory)));
         let stacks = BTreeSet::from_iter(inside.iter().map(|stack| stack.id));
-        let (mut other_files, mut other_stacks) = (BTreeSet::new(), BTreeSet::new());
+        let mut other_files = BTreeSet::new();
+        let mut other_stacks = BTreeSet::new();
         for finding in findings
             .iter()
             .filter(|it| !is_in_paths(paths, &it.location.path))

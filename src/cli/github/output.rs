@@ -21,7 +21,8 @@ pub(super) struct PlanPrinter<'a> {
 
 impl PlanPrinter<'_> {
     pub(super) fn plan_text(&self) -> String {
-        let (repository, path) = (self.repository, self.file.file.path.display());
+        let repository = self.repository;
+        let path = self.file.file.path.display();
         if self.plan.changes.is_empty() {
             return format!("No changes to {repository} from {path}.\n");
         }

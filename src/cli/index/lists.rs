@@ -32,7 +32,8 @@ pub(super) fn print_status(server: &IndexServer) -> Result<(), String> {
         let width = stacks.iter().map(|it| it.name.chars().count()).max();
         for stack in stacks {
             let age = SystemTime::now().duration_since(stack.published_at);
-            let (age, width) = (format_age(age.unwrap_or_default()), width.unwrap_or(0));
+            let age = format_age(age.unwrap_or_default());
+            let width = width.unwrap_or(0);
             out += &format!("  {:width$}  published {age} ago\n", stack.name);
         }
     }

@@ -63,7 +63,8 @@ impl IndexLookup {
         let Some(server) = server else {
             return Ok(None);
         };
-        let (runtime, address) = (new_runtime()?, server.clone());
+        let runtime = new_runtime()?;
+        let address = server.clone();
         let open = async move { IndexConnection::open(&address, ANSWER_TIMEOUT).await };
         Ok(Some(Self {
             opening: Some(runtime.spawn(open)),
@@ -125,7 +126,8 @@ impl IndexLookup {
                  resources only by their backend. Set `index.repository` in gantrycd.hcl",
             );
         }
-        let (mut answers, mut applied) = (self.ask(IndexQuery::default())?, IndexFacts::default());
+        let mut answers = self.ask(IndexQuery::default())?;
+        let mut applied = IndexFacts::default();
         // A stack that gets its published rows has more keys, so it asks again.
         loop {
             let question =

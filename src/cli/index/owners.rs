@@ -52,7 +52,8 @@ pub(crate) fn find_users(
 /// Renders a title and one line for each relation, or nothing if there are no relations.
 pub(crate) fn render_text(relations: &[RelationElsewhere]) -> String {
     let lines = relations.iter().map(|related| {
-        let (phrase, row) = (related.relation.phrase(), describe_with_link(&related.row));
+        let phrase = related.relation.phrase();
+        let row = describe_with_link(&related.row);
         format!("  {phrase} {row}\n")
     });
     let title = (!relations.is_empty()).then(|| "In the organization index:\n".to_owned());
@@ -79,7 +80,8 @@ pub(super) fn describe_with_link(row: &IndexRow) -> String {
     let age = format_age(published_age(row));
     let ask = row.stack.person_to_ask().map(|it| format!(", ask {it}"));
     let link = row.url().or_else(|| row.position());
-    let (ask, link) = (ask.unwrap_or_default(), link.unwrap_or_default());
+    let ask = ask.unwrap_or_default();
+    let link = link.unwrap_or_default();
     let text = format!("{} (published {age} ago{ask}) {link}", row.describe());
     text.trim_end().to_owned()
 }

@@ -85,7 +85,8 @@ pub(crate) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
     }
 
     let mut report = PublishReport::default();
-    let (mut stacks, mut doubts) = (Vec::new(), Vec::new());
+    let mut stacks = Vec::new();
+    let mut doubts = Vec::new();
     let selected = select_stacks(snapshot, arguments)?.into_par_iter();
     let prepared = selected.map(|(id, is_named)| {
         let stack = snapshot.stacks.plan(id);

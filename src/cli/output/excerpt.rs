@@ -23,7 +23,8 @@ pub(super) struct Excerpt {
 
 impl Excerpt {
     pub(super) fn around(text: &str, span: Span) -> Self {
-        let (bytes, span) = (text.as_bytes(), span.range());
+        let bytes = text.as_bytes();
+        let span = span.range();
         let earliest = (span.start.saturating_sub(MAX_CONTEXT)..span.start)
             .find(|at| text.is_char_boundary(*at))
             .unwrap_or(span.start);
@@ -67,7 +68,8 @@ pub(super) fn find_variable_name(
     snapshot: &Snapshot,
     location: &Location,
 ) -> Option<CompactString> {
-    let (file, offset) = (snapshot.file(&location.path)?, location.span.start);
+    let file = snapshot.file(&location.path)?;
+    let offset = location.span.start;
     let body = file.top_level();
     let attribute = body.attributes.iter().find(|attribute| {
         (attribute.name.span.start..=attribute.value.span.end).contains(&offset)

@@ -99,7 +99,8 @@ pub(super) fn render(report: &CheckReport) -> String {
 impl<'a> JsonFinding<'a> {
     /// Converts a finding to its JSON form. `id` is the position of the finding's problem.
     fn new(report: &'a CheckReport, finding: &'a Finding, fixes: &'a [Fix], id: usize) -> Self {
-        let (snapshot, shown) = (report.snapshot, &report.problems[id]);
+        let snapshot = report.snapshot;
+        let shown = &report.problems[id];
         let related = finding.text.related.iter().map(|related| JsonRelated {
             message: &related.message,
             location: JsonLocation::new(snapshot, &related.location),

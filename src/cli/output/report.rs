@@ -41,10 +41,8 @@ impl<'a> CheckReport<'a> {
         outside_paths: ProblemCounts,
         has_details: bool,
     ) -> Self {
-        let (snapshot, advisor) = (
-            workspace.checked_snapshot(),
-            Advisor::new(&workspace.snapshot),
-        );
+        let snapshot = workspace.checked_snapshot();
+        let advisor = Advisor::new(&workspace.snapshot);
         let change = ChangeReach::find(snapshot);
         let coverage = CoverageReport::for_review(&advisor, snapshot, None);
         let (mut gap_lines, mut has_gaps) = match &change {

@@ -265,7 +265,8 @@ fn snippet<'a>(
         Some(source) => {
             // the renderer is slow with long files: give it only the shown lines
             let excerpt = Excerpt::around(source.text(), location.span);
-            let (from, span) = (excerpt.span.range().start, location.span.range());
+            let from = excerpt.span.range().start;
+            let span = location.span.range();
             let underline = kind.span(span.start - from..span.end - from);
             let snippet = Snippet::source(source.slice(excerpt.span))
                 .line_start(line)

@@ -50,7 +50,8 @@ pub(super) fn find_warnings(snapshot: &Snapshot) -> Vec<String> {
     let mut contradictions = find_scope_contradictions(snapshot);
     contradictions.retain(|it| it.shown.setting.source == ScopeSource::CommandLine);
     let warnings = contradictions.iter().map(|contradiction| {
-        let (stack, shown) = (contradiction.stack, contradiction.shown);
+        let stack = contradiction.stack;
+let shown = contradiction.shown;
         let behavior = ProviderRules::for_type(shown.key.provider()).behavior;
         format!(
             "--scope {} is not used for {stack}, because its provider block or its state has the {} {}",

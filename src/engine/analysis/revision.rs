@@ -193,7 +193,8 @@ impl Revision {
         overlay: &Overlay,
     ) -> Self {
         let successors = find_successors([older, current], &diff.stacks);
-        let (mut edited, mut abandoned_states) = (BTreeMap::new(), BTreeMap::new());
+        let mut edited = BTreeMap::new();
+        let mut abandoned_states = BTreeMap::new();
         let mut deleted = BTreeMap::new();
         for (&id, &successor) in &successors {
             if successor.is_none() {

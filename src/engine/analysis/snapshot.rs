@@ -220,7 +220,8 @@ impl Snapshot {
     /// The identity that a dependency is about: the recorded one, or the planned one if the
     /// dependency does not exist yet. `None` if a whole state is read.
     pub fn object_of(&self, dependency: &StackDependency) -> Option<&Identity> {
-        let (owner, is_recorded) = (dependency.owner.row()?, dependency.timing.is_recorded());
+        let owner = dependency.owner.row()?;
+        let is_recorded = dependency.timing.is_recorded();
         match (owner.stack.is_elsewhere(), is_recorded) {
             (false, true) => self.row(owner).recorded_claim(),
             (false, false) => self.row(owner).planned_claim(),
@@ -582,7 +583,8 @@ impl Snapshot {
             return Some(location);
         }
         let stack = self.stack(row);
-        let (address, row) = (self.address(row), self.row(row));
+        let address = self.address(row);
+        let row = self.row(row);
         match (row.resource_id, &row.extras.refactoring_block) {
             (Some(resource_id), _) => self.resource_location(stack, resource_id),
             (None, Some(block)) if stack.unit.is_some() => {
@@ -610,7 +612,8 @@ impl Snapshot {
         let stack = self.stacks.get_lazy(at.stack);
         let stack = stack.filter(|it| it.outline.has_replacements)?.force();
         let row = &stack.rows[at.row];
-        let (resource_id, argument) = (row.resource_id?, row.change.replacement()?.argument);
+        let resource_id = row.resource_id?;
+        let argument = row.change.replacement()?.argument;
         let location = stack.resource(resource_id).locate_argument(argument)?;
         self.shown_location(stack, resource_id.module_node, location)
     }

@@ -142,7 +142,8 @@ impl ClaimIndex {
         stacks: Vec<(StackId, Option<Arc<StackFacts>>)>,
     ) -> BTreeSet<SharedKey> {
         let mut shared = BTreeSet::new();
-        let (mut changes, mut has_possible_reads) = (Vec::new(), false);
+        let mut changes = Vec::new();
+        let mut has_possible_reads = false;
         shared.extend(self.search_keys());
         let ids = BTreeSet::from_iter(stacks.iter().map(|(stack, _)| *stack));
         shared.extend(self.objects_of_new_reads(&ids));
@@ -320,7 +321,8 @@ impl DifferingUses {
     ) -> Self {
         let by_stack = changes.par_iter().map(select).filter_map(|(facts, other)| {
             let facts = facts.as_deref()?;
-            let (mut entries, mut removed) = (Vec::new(), Vec::new());
+            let mut entries = Vec::new();
+            let mut removed = Vec::new();
             for key in differing_keys(facts, other.as_deref()) {
                 entries.push(ClaimEntry {
                     hash: key.hash,

@@ -264,7 +264,8 @@ impl ClaimIndex {
             return false;
         };
         let facts = self.facts(reader.stack);
-        let (mut uses, mut reads) = (facts.uses_of_row(reader.row).iter(), facts.new_reads.iter());
+        let mut uses = facts.uses_of_row(reader.row).iter();
+        let mut reads = facts.new_reads.iter();
         dependency.timing == Timing::UntilApply
             && (self.object_keys(owner)).any(|key| self.removed_objects.contains(&key))
             && (uses.any(|object| object.timing == Timing::UntilApply)

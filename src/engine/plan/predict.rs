@@ -72,7 +72,8 @@ pub(super) fn with_planner<T>(
     action: impl FnOnce(Planner) -> T,
 ) -> Option<T> {
     with_evaluations(stack, |evaluations| {
-        let (tree, evaluation) = (evaluations.tree, evaluations.with_defaults);
+        let tree = evaluations.tree;
+        let evaluation = evaluations.with_defaults;
         action(Planner {
             stack: evaluations.stack,
             tree,

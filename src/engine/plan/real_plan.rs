@@ -74,7 +74,8 @@ pub(crate) fn resolve_rows(
         .as_ref()
         .map(|tree| Evaluation::new(tree, &inputs, stack));
     let mut resolver = ObjectResolver::new(stack, registry, plan, evaluation.as_ref());
-    let (mut resolved, mut positions) = (StackPlan::default(), Vec::new());
+    let mut resolved = StackPlan::default();
+    let mut positions = Vec::new();
     for entry in &plan.changes {
         let position = entry.row.map(RowId::new).unwrap_or_else(|| {
             let (resource_id, block) = find_blocks(&entry.address);
@@ -223,10 +224,8 @@ fn classify_update(entry: &ResourceChange) -> (Action, Option<&'static str>) {
     };
     let mut action = Action::Update;
     for &name in &ResourceType::find(&entry.address.resource_type).renames {
-        let (old, new) = (
-            planned_argument(before, name),
-            planned_argument(after, name),
-        );
+        let old = planned_argument(before, name);
+        let new = planned_argument(after, name);
         if !new.is_known() {
             action = Action::Unknown;
         } else if old

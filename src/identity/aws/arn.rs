@@ -137,7 +137,9 @@ pub(super) fn is_account(text: &str) -> bool {
 /// The prefix in `PREFIX-\w+-\d+`.
 fn region_prefix(region: &str) -> Option<&str> {
     let mut parts = region.as_bytes().rsplitn(3, |byte| *byte == b'-');
-    let (number, area, prefix) = (parts.next()?, parts.next()?, parts.next()?);
+    let number = parts.next()?;
+    let area = parts.next()?;
+    let prefix = parts.next()?;
     let is_word = |byte: &u8| byte.is_ascii_alphanumeric() || *byte == b'_';
     let is_valid = (!area.is_empty() && area.iter().all(is_word))
         && (!number.is_empty() && number.iter().all(u8::is_ascii_digit));

@@ -54,7 +54,8 @@ pub(super) fn read_row(row: &StateRow, part: PlacementPart) -> Option<&str> {
 }
 
 fn find_part(row: &StateRow, part: PlacementPart) -> Option<&str> {
-    let (resource_type, attributes) = (&*row.address.resource_type, &row.attributes);
+    let resource_type = &*row.address.resource_type;
+    let attributes = &row.attributes;
     if let Some(identity) = &attributes.terraform_identity {
         return match part {
             PlacementPart::Partition => partition_of_region(identity.get(REGION)?),

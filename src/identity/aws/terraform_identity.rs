@@ -23,7 +23,8 @@ pub(super) fn to_id(identity: &NamedTexts, keys: &IdentityKeys) -> Result<String
     if let Some(key) = keys.required.iter().find(|key| value(key).is_empty()) {
         return refuse(&format!("it has no {key}"));
     }
-    let (account, region) = (value(ACCOUNT), value(REGION));
+    let account = value(ACCOUNT);
+    let region = value(REGION);
     if !is_account(account) {
         return refuse("its account does not have twelve digits");
     }

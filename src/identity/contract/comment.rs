@@ -117,10 +117,12 @@ fn parse_long_forms(comment: &str) -> Vec<IgnoreDirective> {
 
 fn parse_directive(comment: &str, found: &Captures) -> Option<IgnoreDirective> {
     let group = |name| found.name(name).map_or("", |group| group.as_str());
-    let (key, name) = (found.name("key")?, found.name("name")?);
+    let key = found.name("key")?;
+    let name = found.name("name")?;
     let has_key = key.as_str() == IDENTITY_TAG;
     let is_near = || {
-        let (key, known) = (normalize_key(key.as_str()), normalize_key(IDENTITY_TAG));
+        let key = normalize_key(key.as_str());
+        let known = normalize_key(IDENTITY_TAG);
         // The distance is slow, and at least the difference of the lengths.
         key.chars().count().abs_diff(known.chars().count()) <= 2
             && strsim::damerau_levenshtein(&key, &known) <= 2

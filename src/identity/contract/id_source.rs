@@ -68,7 +68,8 @@ impl IdSource {
 
     /// The fallback for a row that needs it and has it, or else this source.
     pub(crate) fn choose(self, row: &StateRow) -> Self {
-        let (attributes, names) = (&row.attributes, self.attributes());
+        let attributes = &row.attributes;
+        let names = self.attributes();
         match self {
             IdSource::TerraformIdentity(_)
                 if attributes.terraform_identity.is_none()

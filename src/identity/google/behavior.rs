@@ -83,7 +83,8 @@ impl ProviderBehavior for GoogleBehavior {
 fn read_region(text: &str) -> Option<&str> {
     const DIRECTIONS: [&str; 5] = ["central", "east", "north", "south", "west"];
     let mut words = text.split('-');
-    let (area, part) = (words.next()?, words.next()?);
+    let area = words.next()?;
+    let part = words.next()?;
     let is_region = DIRECTIONS.iter().any(|start| part.starts_with(start))
         && part.ends_with(|last: char| last.is_ascii_digit())
         && words.all(|zone| zone.len() == 1);

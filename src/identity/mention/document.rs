@@ -84,7 +84,8 @@ impl FoundId {
     /// Returns the plain name, if the text is one. The host of a longer URL is none, because many
     /// objects share it.
     pub(crate) fn as_name(&self) -> Option<PlainName> {
-        let (id, shape) = (self.id, self.name_shape()?);
+        let id = self.id;
+        let shape = self.name_shape()?;
         (!self.is_part).then_some(PlainName { id, shape })
     }
 
@@ -169,10 +170,8 @@ impl<'a> IdFinder<'a> {
         if text.len() >= MIN_LENGTH && self.add_ids(text) {
             return;
         }
-        let (whole, host) = (
-            PlainName::find(text),
-            find_url_host(text).and_then(PlainName::find),
-        );
+        let whole = PlainName::find(text);
+        let host = find_url_host(text).and_then(PlainName::find);
         if let Some(host) = host {
             let is_part = whole.is_none_or(|whole| whole.id != host.id);
             self.found.push(FoundId {
@@ -212,7 +211,8 @@ impl<'a> IdFinder<'a> {
     }
 
     fn add_document(&mut self, text: &str) {
-        let (start, mut json) = (self.found.len(), serde_json::Deserializer::from_str(text));
+        let start = self.found.len();
+        let mut json = serde_json::Deserializer::from_str(text);
         let result = self.nested().deserialize(&mut json);
         if result.and_then(|_| json.end()).is_err() {
             self.found.truncate(start);
@@ -275,7 +275,8 @@ impl<'a> IdFinder<'a> {
 
     /// Reads the member that may be the label of a value.
     fn read_label<'de, A: MapAccess<'de>>(&mut self, object: &mut A) -> Result<Label, A::Error> {
-        let (start, mut text) = (self.found.len(), CompactString::default());
+        let start = self.found.len();
+        let mut text = CompactString::default();
         object.next_value_seed(IdFinder {
             text: Some(&mut text),
             ..self.nested()
@@ -377,8 +378,10 @@ impl<'de> Visitor<'de> for IdFinder<'_> {
 
     fn visit_map<A: MapAccess<'de>>(mut self, mut object: A) -> Result<bool, A::Error> {
         let first = self.found.len();
-        let (mut effect, mut resources) = (serde_json::Value::Null, first..first);
-        let (mut label, mut values) = (None, None);
+        let mut effect = serde_json::Value::Null;
+        let mut resources = first..first;
+        let mut label = None;
+        let mut values = None;
         while let Some(MemberKey(key)) = object.next_key()? {
             if key == "Effect" {
                 effect = object.next_value()?;

@@ -108,8 +108,10 @@ fn normalize(text: &str) -> Option<&str> {
 
 fn find_shape(name: &str) -> Option<NameShape> {
     // Each text of each state comes here, so one pass finds all kinds of characters.
-    let (mut has_lower, mut has_upper, mut has_digit, mut has_separator) =
-        (false, false, false, false);
+    let mut has_lower = false;
+    let mut has_upper = false;
+    let mut has_digit = false;
+    let mut has_separator = false;
     for byte in name.bytes() {
         match byte {
             b'a'..=b'z' => has_lower = true,

@@ -185,10 +185,8 @@ impl TypeWords {
     };
 
     pub fn new(resource_type: &str) -> Self {
-        let (known, meaning) = (
-            ResourceType::find(resource_type),
-            KeyMeaning::find(resource_type),
-        );
+        let known = ResourceType::find(resource_type);
+        let meaning = KeyMeaning::find(resource_type);
         let usual = known.alias_of.or(known.search.as_ref().map(|it| it.finds));
         let [last_word, last_two_words] = meaning.nouns().map(WordHash::new);
         Self {

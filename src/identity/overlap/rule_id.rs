@@ -63,7 +63,8 @@ impl RuleId {
         let list = rule
             .list
             .or(rule.is_for_larger_ranges().then_some("larger ranges"));
-        let (role, list) = (rule.role.as_str(), list.unwrap_or_default());
+        let role = rule.role.as_str();
+        let list = list.unwrap_or_default();
         stable_hash(
             rule.user_file,
             &[&rule.resource_type, role, &rule.group, list],

@@ -199,10 +199,8 @@ impl ProviderFile {
     fn check_groups(&self) -> FirstMistake {
         let mut lengths = BTreeMap::new();
         for rule in &self.rules {
-            let (group, length) = (
-                rule.group_in_file(),
-                (!rule.joins_paths).then(|| self.templates(rule).count()),
-            );
+            let group = rule.group_in_file();
+            let length = (!rule.joins_paths).then(|| self.templates(rule).count());
             let first = *lengths
                 .entry((rule.role.relation().as_str(), group))
                 .or_insert(length);
@@ -305,7 +303,8 @@ impl ProviderFile {
             )?;
         }
         for rule in &self.rules {
-            let (at, group) = (self.anchor(rule), rule.group_in_file());
+            let at = self.anchor(rule);
+            let group = rule.group_in_file();
             require(
                 load_all_rules().all(|it| *it.group != *group),
                 at,

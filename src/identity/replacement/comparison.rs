@@ -105,7 +105,8 @@ impl Comparison<'_> {
     }
 
     fn judge_new_value(&self, new: ValueDigest) -> ArgumentChange {
-        let (argument, has_several_blocks) = (self.argument, self.configured.blocks > 1);
+        let argument = self.argument;
+        let has_several_blocks = self.configured.blocks > 1;
         let lacks_block = self.recorded == [ValueDigest::NoBlock];
         // The state of an older provider, or of an import, can lack a default.
         let may_lack_default = self.recorded.is_empty() || lacks_block || has_several_blocks;
@@ -142,7 +143,8 @@ impl Comparison<'_> {
 
     /// Judges an argument that gets no new value, but may lose recorded ones.
     fn judge_lost_values(&self) -> ArgumentChange {
-        let (argument, configured) = (self.argument, self.configured);
+        let argument = self.argument;
+        let configured = self.configured;
         let is_lost = |value: &ValueDigest| {
             let is_default = match *value {
                 ValueDigest::False => argument.default.is_empty(),
@@ -162,7 +164,8 @@ impl Comparison<'_> {
         } else {
             ArgumentChange::MayReplace
         };
-        let (is_computed, is_switch) = (argument.has(Trait::Computed), argument.has(Trait::Switch));
+        let is_computed = argument.has(Trait::Computed);
+        let is_switch = argument.has(Trait::Switch);
         match configured.digests[..] {
             [ValueDigest::False] if is_switch => proven,
             [] | [ValueDigest::Empty] if is_computed || !argument.has(Trait::Removed) => {

@@ -45,7 +45,8 @@ impl RecordedArguments {
         let mut digests = SmallVec::<[_; 32]>::new();
         for (position, argument) in (0..).zip(arguments) {
             let (path, blocks) = argument.path_hashes.split_last()?;
-            let (count, is_dynamic) = (digests.len(), argument.has(Trait::Dynamic));
+            let count = digests.len();
+            let is_dynamic = argument.has(Trait::Dynamic);
             let values = values_of_attribute(values, argument.path_hashes[0]);
             for value in values {
                 if value.path == *path || is_dynamic {
@@ -130,7 +131,8 @@ impl RecordedArguments {
 
     /// The form in an inventory: commas separate the arguments, and spaces the digests of one.
     pub fn to_text(&self) -> String {
-        let (mut text, mut previous) = (String::new(), None);
+        let mut text = String::new();
+        let mut previous = None;
         for &(position, digest) in &self.0 {
             if previous == Some(position) {
                 text.push(' ');

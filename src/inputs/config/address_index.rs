@@ -42,7 +42,8 @@ impl AddressIndex {
     }
 
     fn search(&self, steps: &[IndexStep<'_>], has_wildcards: bool) -> Vec<usize> {
-        let (mut nodes, mut found) = (vec![self], Vec::new());
+        let mut nodes = vec![self];
+        let mut found = Vec::new();
         for (name, key) in steps {
             let parents = std::mem::take(&mut nodes).into_iter();
             for by_key in parents.filter_map(|node| node.children.get(*name)) {

@@ -45,7 +45,8 @@ pub(super) fn may_hide(block: &BlockRef, name: &str) -> bool {
     let Some(file) = block.file.syntax() else {
         return true;
     };
-    let (source, span) = (file.source(), file.block_span(block.id()));
+    let source = file.source();
+    let span = file.block_span(block.id());
     // The error may have ended the block too early.
     let rest = source.slice(Span::new(span.range().end, source.text().len()));
     let rest = rest.lines().take_while(|it| !starts_top_level_block(it));

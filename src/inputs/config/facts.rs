@@ -71,7 +71,8 @@ impl ModuleFacts {
     /// Reads the literal sources and versions. Returns the calls in which one is not a literal.
     fn read_calls<'a>(&mut self, calls: &'a NamedBlocks) -> Vec<(&'a str, &'a MergedBlock)> {
         // Many calls usually share a source.
-        let (mut computed, mut texts) = (Vec::new(), FxHashSet::<ArcStr>::default());
+        let mut computed = Vec::new();
+        let mut texts = FxHashSet::<ArcStr>::default();
         let literals = calls.iter().map(|(name, call)| {
             let mut is_computed = false;
             let [source, version] = ["source", "version"].map(|argument| {

@@ -382,7 +382,8 @@ fn unquote(entry: &Expression) -> Cow<'_, Expression> {
 fn find_argument_span(body: &Body, path: &str) -> Option<Span> {
     let (name, rest) = path.split_once('.').unwrap_or((path, ""));
     if let Some(attribute) = body.attributes.iter().find(|it| it.name.text == name) {
-        let (start, end) = (attribute.name.span.range(), attribute.value.span.range());
+        let start = attribute.name.span.range();
+        let end = attribute.value.span.range();
         return Some(Span::new(start.start, end.end));
     }
     let mut blocks = body

@@ -161,7 +161,8 @@ impl Module {
             without_tofu_files,
             digest: OnceLock::new(),
         };
-        let (mut overrides, mut unsorted) = (Vec::new(), UnsortedBlocks::default());
+        let mut overrides = Vec::new();
+        let mut unsorted = UnsortedBlocks::default();
         let files = module.files.clone();
         for file in &files {
             if is_override(file_name(&file.path)) {

@@ -86,7 +86,8 @@ impl MoveEndpoint {
 
     /// The address as the module of its first call writes it. `None` if it has only one step.
     pub(crate) fn inside_first_call(&self) -> Option<Self> {
-        let (module, resource) = (self.module.get(1..)?.to_vec(), self.resource.clone());
+        let module = self.module.get(1..)?.to_vec();
+        let resource = self.resource.clone();
         (!module.is_empty() || resource.is_some()).then_some(Self { module, resource })
     }
 

@@ -58,7 +58,8 @@ impl Module {
 
     /// The references outside of `locals` that need `root.name`, directly or through locals.
     pub fn find_final_uses(&self, root: &str, name: &str) -> Vec<Location> {
-        let (mut uses, mut seen) = (Vec::new(), FxHashSet::default());
+        let mut uses = Vec::new();
+        let mut seen = FxHashSet::default();
         let mut pending = self.references(root).get(name).to_vec();
         while let Some(reference) = pending.pop() {
             match reference.local {
@@ -74,7 +75,8 @@ impl Module {
 
     /// Like [`Self::uses`] for one local. Usually, the first block that names it decides.
     pub(super) fn uses_local(&self, name: &str) -> bool {
-        let (reference, mut first) = (format!("local.{name}"), RootReferences::default());
+        let reference = format!("local.{name}");
+        let mut first = RootReferences::default();
         for file in &self.files {
             let offsets = find_iter(file.source().text().as_bytes(), &reference);
             let mut blocks = offsets.filter_map(|offset| file.block_at(offset as u32));
@@ -88,8 +90,8 @@ impl Module {
 
     fn used_locals(&self) -> &FxHashSet<CompactString> {
         self.used_locals.get_or_init(|| {
-            let (locals, mut by_user) =
-                (self.references("local"), FxHashMap::<_, Vec<_>>::default());
+            let locals = self.references("local");
+            let mut by_user = FxHashMap::<_, Vec<_>>::default();
             for (name, references) in &locals.by_name {
                 for reference in references {
                     by_user
@@ -164,7 +166,8 @@ impl Module {
     }
 
     fn find_references(&self, root: &str) -> RootReferences {
-        let (mut found, finder) = (RootReferences::default(), Finder::new(root));
+        let mut found = RootReferences::default();
+        let finder = Finder::new(root);
         let has_root = |text: &str| finder.find(text.as_bytes()).is_some();
         for file in self.files.iter().filter(|it| has_root(it.source().text())) {
             let is_json = file.syntax().is_none();

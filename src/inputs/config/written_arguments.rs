@@ -110,7 +110,8 @@ impl ArgumentHasher<'_> {
         let mut references = Vec::new();
         add_block_references(expression, &mut references);
         references.sort_unstable();
-        let (mut hasher, mut start) = (FxHasher::default(), expression.span.start);
+        let mut hasher = FxHasher::default();
+        let mut start = expression.span.start;
         let end = Span::empty_at(expression.span.end as usize);
         for gap in references.into_iter().chain([end]) {
             let text = self.source.slice(start.min(gap.start)..gap.start);

@@ -43,7 +43,8 @@ impl StoredDirectory {
         self.listing.get_or_init(|| {
             let mut listing = DirectoryListing::default();
             for entry in fs::read_dir(&self.path).into_iter().flatten().flatten() {
-                let (path, kind): (Arc<Path>, _) = (entry.path().into(), entry.file_type().ok());
+                let path: Arc<Path> = entry.path().into();
+                let kind = entry.file_type().ok();
                 let name = file_name(&path).to_owned();
                 if is_configuration(&name) || is_variables_file(&name) {
                     let is_file = kind.is_some_and(|it| it.is_file());

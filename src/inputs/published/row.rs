@@ -191,7 +191,8 @@ impl IndexRow {
 
     /// `aws_sqs_queue.this of live/orders in github.com/acme/payments`.
     pub fn describe(&self) -> String {
-        let (address, stack) = (self.shown_address(), self.stack.describe());
+        let address = self.shown_address();
+        let stack = self.stack.describe();
         format!("{} of {stack}", address.as_deref().unwrap_or("a resource"))
     }
 
@@ -207,7 +208,8 @@ impl IndexRow {
             Some(template) => template.to_string(),
             None => links::default_template(stack.repository.as_ref()?)?,
         };
-        let (commit, path) = (stack.commit.as_ref()?, self.path.as_ref()?);
+        let commit = stack.commit.as_ref()?;
+        let path = self.path.as_ref()?;
         links::fill(&template, commit, path, self.line?)
     }
 

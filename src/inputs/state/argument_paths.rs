@@ -16,7 +16,8 @@ pub(super) struct ArgumentPaths(BTreeMap<String, Vec<String>>);
 
 impl ArgumentPaths {
     pub(super) fn new<'a>(addresses: impl Iterator<Item = &'a Address>) -> Self {
-        let (mut paths, mut seen) = (BTreeMap::new(), FxHashSet::default());
+        let mut paths = BTreeMap::new();
+        let mut seen = FxHashSet::default();
         for address in addresses.filter(|it| seen.insert((it.mode, &*it.resource_type))) {
             let arguments = ComparedArgument::list(address.mode, &address.resource_type);
             if !arguments.is_empty() {

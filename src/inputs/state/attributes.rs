@@ -58,7 +58,8 @@ pub(super) struct CandidateAttributes {
 /// It is large, so it is filled in its box.
 impl FromJson for Box<CandidateAttributes> {
     fn from_object<'de, A: MapAccess<'de>>(mut object: A) -> Result<Option<Self>, A::Error> {
-        let (mut found, names) = (Self::default(), KnownNames::current());
+        let mut found = Self::default();
+        let names = KnownNames::current();
         while let Some(Key(key)) = object.next_key()? {
             match names.find(&*key) {
                 Some((name, NameKind::Text)) => found.texts.push((name, object.next_value()?)),
@@ -423,7 +424,8 @@ impl ScalarMap {
 
 impl FromJson for ScalarMap {
     fn from_object<'de, A: MapAccess<'de>>(mut object: A) -> Result<Option<Self>, A::Error> {
-        let (mut values, mut is_valid) = (BTreeMap::new(), true);
+        let mut values = BTreeMap::new();
+        let mut is_valid = true;
         while let Some((Key(key), value)) = object.next_entry::<_, Field<Scalar>>()? {
             match value.or_default() {
                 Some(Scalar(value)) => _ = values.insert(key.into(), value),
@@ -441,7 +443,8 @@ pub(super) struct FlatAttributes(CandidateAttributes);
 impl FromJson for FlatAttributes {
     fn from_object<'de, A: MapAccess<'de>>(mut object: A) -> Result<Option<Self>, A::Error> {
         let mut found = CandidateAttributes::default();
-        let (mut tags, mut is_map) = (TagMap::default(), false);
+        let mut tags = TagMap::default();
+        let mut is_map = false;
         while let Some(Key(key)) = object.next_key()? {
             let tag = key.strip_prefix("tags.");
             // Only a map has `%`, the number of its entries.

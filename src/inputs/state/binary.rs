@@ -134,7 +134,8 @@ pub fn encode(state: &State) -> Option<Vec<u8>> {
     let mut bytes = Vec::new();
     let mut chunks = Vec::new();
     for chunk in rows.chunks(ROWS_PER_CHUNK) {
-        let (start, mut previous) = (bytes.len(), None);
+        let start = bytes.len();
+        let mut previous = None;
         for record in chunk {
             let row = &record.row;
             let row = encode_row(row, record.is_ignored_by_comment(), previous.replace(row));
@@ -156,7 +157,8 @@ fn encode_row<'a>(
     is_ignored_by_comment: bool,
     previous: Option<&StateRow>,
 ) -> BinaryRow<'a> {
-    let (address, attributes) = (&row.address, &row.attributes);
+    let address = &row.address;
+    let attributes = &row.attributes;
     let has_new_module = previous.is_none_or(|it| it.address.module != address.module);
     let has_new_provider = previous.is_none_or(|it| it.provider != row.provider);
     BinaryRow {
@@ -242,7 +244,8 @@ impl RowChunks {
 
     /// Takes the bytes in [`Self::byte_range`]. `None` if they are damaged.
     pub(super) fn decode_all(&self, bytes: &[u8]) -> Option<Vec<RecordedRow>> {
-        let (mut interner, mut rows) = (Interner::for_state(), Vec::with_capacity(self.row_count));
+        let mut interner = Interner::for_state();
+        let mut rows = Vec::with_capacity(self.row_count);
         for chunk in 0..self.chunks.len() {
             let bytes = bytes.get(self.offset(chunk)..self.offset(chunk + 1))?;
             self.decode(chunk, bytes, &mut interner, &mut rows)?;

@@ -163,7 +163,8 @@ pub(super) fn is_only_reformatted(inventory: &[u8]) -> bool {
 }
 
 fn remove_white_space(json: &[u8]) -> Vec<u8> {
-    let (mut is_in_text, mut is_escaped) = (false, false);
+    let mut is_in_text = false;
+    let mut is_escaped = false;
     let mut compact = Vec::with_capacity(json.len());
     for &byte in json {
         is_in_text ^= byte == b'"' && !is_escaped;

@@ -65,10 +65,14 @@ impl FromJson for KeyAttribute {
     }
 
     fn from_object<'de, A: MapAccess<'de>>(mut object: A) -> Result<Option<Self>, A::Error> {
-        let (mut all, names) = (Self::default(), KnownNames::current());
-        let (mut dynamic, mut has_type, mut count) = (SmallVec::new(), false, 0);
+        let mut all = Self::default();
+        let names = KnownNames::current();
+        let mut dynamic = SmallVec::new();
+        let mut has_type = false;
+        let mut count = 0;
         while let Some(Key(key)) = object.next_key()? {
-            let (start, paths) = (all.ids.len(), names.nested_paths(&key));
+            let start = all.ids.len();
+            let paths = names.nested_paths(&key);
             if paths.is_empty() && key != DYNAMIC_VALUE {
                 object.next_value_seed(IdFinder::new(&mut all.ids))?;
             } else if let Some(member) = object.next_value::<Field<Self>>()?.get() {

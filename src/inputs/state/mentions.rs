@@ -155,7 +155,8 @@ fn list_mentions(
     found: &[(&str, &FoundId)],
     interner: &mut Interner,
 ) -> Mentions {
-    let (resource_type, mut mentions) = (&*address.resource_type, Mentions::default());
+    let resource_type = &*address.resource_type;
+    let mut mentions = Mentions::default();
     let is_list = SearchType::find(resource_type).is_some_and(|search| search.is_list);
     for of_attribute in found.chunk_by(|a, b| a.0 == b.0) {
         let attribute = of_attribute[0].0;

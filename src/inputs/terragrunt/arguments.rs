@@ -178,7 +178,8 @@ pub(super) fn find_environment(
             let origin = ValueOrigin::computed(location.clone());
             ValueEntry::new(name, Value::text(text).with_origin(origin))
         });
-    let (mut entries, mut may_have_more) = (Vec::from_iter(given), false);
+    let mut entries = Vec::from_iter(given);
+    let mut may_have_more = false;
     for block in blocks {
         let applies = applies_to(block, &["plan", "apply"]);
         let Some(variables) = field(&block.value, "env_vars").filter(|_| applies != Some(false))

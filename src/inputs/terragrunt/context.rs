@@ -298,7 +298,8 @@ impl<'a> UnitContext<'a> {
     /// Like [`Self::entry`], for a function in the file `reader`. Also `None` if a link leads out of
     /// the repository.
     pub(super) fn function_entry(&self, path: &Path, reader: &Arc<Path>) -> Option<Arc<PathEntry>> {
-        let (boundary, overlay) = (&self.shared.file_boundary, &self.shared.files.overlay);
+        let boundary = &self.shared.file_boundary;
+        let overlay = &self.shared.files.overlay;
         let entry = self.entry(path);
         let entry = entry.filter(|it| it.is_inside(boundary, overlay));
         if entry.is_none() {
@@ -371,7 +372,8 @@ impl<'a> UnitContext<'a> {
     /// Notes that Terragrunt cannot parse a file, if it exists.
     pub(super) fn add_broken_file(&self, entry: &Arc<PathEntry>) {
         if entry.is_file() {
-            let (path, content) = (entry.path.clone(), self.config_file(entry));
+            let path = entry.path.clone();
+            let content = self.config_file(entry);
             let broken_files = &mut self.reads.borrow_mut().broken_files;
             broken_files.push(TrackedFile { path, content });
         }
@@ -426,7 +428,8 @@ impl<'a> UnitContext<'a> {
             return Value::unknown();
         }
         self.open_files.borrow_mut().push(id);
-        let (outer_reads, outer_gap) = (self.reads.take(), self.gap.take());
+        let outer_reads = self.reads.take();
+        let outer_gap = self.gap.take();
         let hid_outputs = self.hides_outputs.get();
         let value = evaluate();
         self.hides_outputs.set(hid_outputs);

@@ -187,7 +187,8 @@ fn add_references(
     expression: &Expression,
     found: &mut Vec<(String, ResolvedReference)>,
 ) {
-    let (mut names, mut source) = (Vec::new(), expression);
+    let mut names = Vec::new();
+    let mut source = expression;
     while let ExpressionKind::Attribute(inner, name) = &source.kind {
         names.insert(0, name.text.as_str());
         source = inner;

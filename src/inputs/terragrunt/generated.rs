@@ -83,7 +83,8 @@ impl GeneratedFile {
     pub(super) fn possible_outputs(&self) -> Option<BTreeSet<Box<str>>> {
         let outputs = self.possible_outputs.get_or_init(|| {
             let pieces = Vec::from_iter(self.pieces.iter().map(|(_, piece)| piece.clone()));
-            let (mut names, mut variants) = (BTreeSet::new(), vec![pieces]);
+            let mut names = BTreeSet::new();
+            let mut variants = vec![pieces];
             for _ in 0..MAX_VARIANTS {
                 let Some(pieces) = variants.pop() else {
                     return Some(names);

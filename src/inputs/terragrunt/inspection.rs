@@ -79,10 +79,8 @@ impl<'a> UnitInspection<'a> {
             .values
             .get(directory)?
             .hidden_by_content(&self.secret_texts);
-        let (calls, numbers) = (
-            self.unknown_calls.lock(),
-            value.marks_of_unknown_parts().reference_numbers(),
-        );
+        let calls = self.unknown_calls.lock();
+        let numbers = value.marks_of_unknown_parts().reference_numbers();
         let mut unknown_calls = Vec::from_iter(numbers.map(|number| calls[number].clone()));
         unknown_calls.sort();
         Some(UnitAnswer {

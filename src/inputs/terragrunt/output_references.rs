@@ -95,7 +95,8 @@ fn split_object(object: &Expression) -> Vec<(&str, &Expression)> {
 }
 
 fn find_in_expression(scope: &FileScope, root: &Expression) -> Vec<OutputReference> {
-    let (mut found, mut looked_up) = (Vec::new(), None);
+    let mut found = Vec::new();
+    let mut looked_up = None;
     visit_expression(scope, root, &mut |expression, guards| {
         if looked_up == Some(expression.span) {
             return false;
@@ -141,7 +142,8 @@ fn as_output_reference(
     guards: &Guards,
 ) -> Option<OutputReference> {
     // Each name with the expression before it. The longest reference has a label and three names.
-    let (mut steps, mut root) = (Vec::new(), expression);
+    let mut steps = Vec::new();
+    let mut root = expression;
     while steps.len() < 4
         && let Some(step) = split_last_name(scope, root, guards)
     {

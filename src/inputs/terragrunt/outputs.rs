@@ -68,7 +68,8 @@ impl FurtherOutputs {
 
 impl SourceBranch {
     fn list(context: &UnitContext, source: &Located) -> Option<Vec<Self>> {
-        let (mut found, mut open) = (Vec::new(), Vec::new());
+        let mut found = Vec::new();
+        let mut open = Vec::new();
         open.push(Self {
             pieces: TextPiece::split(&source.value, &source.location),
             conditions: Vec::new(),

@@ -119,7 +119,8 @@ impl Sections {
                     .dependency_paths
                     .extend(located(&block.body, "paths")),
                 "remote_state" => {
-                    let (value, location) = (scope.block_value(block), block.header);
+                    let value = scope.block_value(block);
+                    let location = block.header;
                     let location = scope.file.location(location);
                     sections.remote_state = Some(Located { value, location });
                 }

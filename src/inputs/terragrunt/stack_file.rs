@@ -91,7 +91,8 @@ impl StackContents {
         placement: StackPlacement,
         location: &Location,
     ) -> Result<(), UnreadStack> {
-        let (mounts, added) = (&placement.mounts, placement.added);
+        let mounts = &placement.mounts;
+        let added = placement.added;
         let context = &UnitContext::new(shared, &placement.directory, mounts);
         self.unread.extend(locate_include(context));
         let result = read_components(context, placement.values);

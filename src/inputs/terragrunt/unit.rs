@@ -288,7 +288,8 @@ impl Unit {
     /// The same unit, whose real root module may have other blocks than the downloaded one.
     pub(crate) fn with_outdated_download(&self) -> &Arc<Self> {
         self.outdated.get_or_init(|| {
-            let (directory, files) = (self.module.directory.clone(), self.module.files.clone());
+            let directory = self.module.directory.clone();
+            let files = self.module.files.clone();
             Arc::new(Self {
                 module: Module::new(directory, files, Some(MissingFiles::Terragrunt)).into(),
                 gap: Some(UnitGap::OutdatedDownload),

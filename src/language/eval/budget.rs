@@ -103,7 +103,8 @@ impl Budget {
 
     /// Runs a part of an expression. Its use is `None` if it exceeds a limit.
     pub(super) fn record<T>(&self, work: impl FnOnce() -> T) -> (T, Option<BudgetUse>) {
-        let (steps, bytes) = (self.expression_steps.get(), self.produced_bytes.get());
+        let steps = self.expression_steps.get();
+        let bytes = self.produced_bytes.get();
         let result = work();
         let used = BudgetUse {
             steps: self.expression_steps.get() - steps,

@@ -56,7 +56,8 @@ impl Evaluator<'_> {
         let inspected = is_explained.then(|| arguments.clone());
         let result = match large_encoded_text(call, &arguments) {
             Some((name, text)) => {
-                let (decoder, source) = ((name, Some(self.location(span))), shared_source(text));
+                let decoder = (name, Some(self.location(span)));
+                let source = shared_source(text);
                 self.decode_once(decoder, &source, || apply(arguments))
             }
             None => apply(arguments),

@@ -106,7 +106,8 @@ impl<T: Child> Children<T> {
             return &self.stored;
         };
         reference.applied.get_or_init(|| {
-            let (mut all, contents) = (self.stored.all.clone(), self.stored.contents);
+            let mut all = self.stored.all.clone();
+            let contents = self.stored.contents;
             for child in &mut all {
                 child.value_mut().add_reference(&reference.step);
             }

@@ -127,7 +127,8 @@ impl TextPiece {
     /// if the piece has no branches.
     pub fn expand(pieces: &[Self], position: usize) -> Option<(&Location, [Vec<Self>; 2])> {
         let branches = pieces[position].branches.as_ref()?;
-        let (before, after) = (&pieces[..position], &pieces[position + 1..]);
+        let before = &pieces[..position];
+        let after = &pieces[position + 1..];
         let texts = branches.texts.each_ref();
         let texts = texts.map(|text| [before, text, after].concat());
         Some((&branches.condition, texts))

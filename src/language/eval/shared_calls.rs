@@ -54,10 +54,8 @@ impl Evaluator<'_> {
         frame: Frame<'_>,
     ) -> EvalResult {
         let arguments = call.arguments.iter().map(|it| self.eval_source(it, frame));
-        let (arguments, location) = (
-            arguments.collect::<Result<Vec<_>, _>>()?,
-            self.location(span),
-        );
+        let arguments = arguments.collect::<Result<Vec<_>, _>>()?;
+        let location = self.location(span);
         let is_same = |known: &&SharedCall| {
             known.location == location
                 && known

@@ -106,7 +106,8 @@ impl Evaluator<'_> {
                 let eval_branch = |parts| {
                     self.count_possible_errors(|| self.eval_parts(parts, span, keeps_pieces, frame))
                 };
-                let (then, otherwise) = (eval_branch(then), eval_branch(otherwise));
+                let then = eval_branch(then);
+                let otherwise = eval_branch(otherwise);
                 text.marks |=
                     condition.marks | sensitive_mark(&then.0) | sensitive_mark(&otherwise.0);
                 let (taken, other) = match is_true {

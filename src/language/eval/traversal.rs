@@ -38,7 +38,8 @@ impl Evaluator<'_> {
                 let Some(value) = self.budget.descend(|| self.eval_source(source, frame)) else {
                     return Ok(self.unsupported());
                 };
-                let (value, key) = (value?, self.eval(key, frame)?);
+                let value = value?;
+                let key = self.eval(key, frame)?;
                 let element = index(&value, &key)?;
                 self.note_missing_part(&value, key.as_text(), &element);
                 Ok(element)
@@ -64,7 +65,8 @@ impl Evaluator<'_> {
         key: &Expression,
         frame: Frame<'_>,
     ) -> Result<[Value; 2], EvalError> {
-        let (mut map, key) = (self.eval_source(source, frame)?, self.eval(key, frame)?);
+        let mut map = self.eval_source(source, frame)?;
+        let key = self.eval(key, frame)?;
         let name = convert(&key, &Type::Text).ok();
         let needed = name.and_then(|name| map.pick_entry(name.as_text()?));
         match &mut map.data {

@@ -105,7 +105,8 @@ fn unify_structures(types: &[&Type]) -> Option<Type> {
         Type::Object(attributes) => attributes.iter().map(|(name, _)| name.clone()).collect(),
         _ => Vec::new(),
     };
-    let (first_names, length) = (names(types[0]), types[0].children().count());
+    let first_names = names(types[0]);
+    let length = types[0].children().count();
     let has_same_shape = |ty: &&Type| ty.children().count() == length && names(ty) == first_names;
     if !types.iter().all(has_same_shape) {
         return unify_as_collection(types);

@@ -104,7 +104,8 @@ fn list_columns<'a>(
 }
 
 fn split_lines(text: &str) -> Vec<Line> {
-    let (mut lines, mut start) = (Vec::new(), 0);
+    let mut lines = Vec::new();
+    let mut start = 0;
     while start < text.len() {
         let line = read_line(text, start);
         start = line.end + 1;
@@ -116,7 +117,9 @@ fn split_lines(text: &str) -> Vec<Line> {
 fn read_line(text: &str, start: usize) -> Line {
     let bytes = text.as_bytes();
     let find = |from: usize, mark: &str| text[from..].find(mark).map(|length| from + length);
-    let (mut line, mut at, mut open_brackets) = (Line::default(), start, 0);
+    let mut line = Line::default();
+    let mut at = start;
+    let mut open_brackets = 0;
     loop {
         match bytes[at..] {
             [] | [b'\n', ..] => break,

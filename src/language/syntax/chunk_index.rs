@@ -40,7 +40,8 @@ impl PlainHeader {
     /// the header has another form.
     fn new(block: &Block) -> Option<Self> {
         let length = |span: Span| NonZeroU8::new(span.len().try_into().ok()?);
-        let (mut labels, mut end) = ([None; 2], block.keyword.end);
+        let mut labels = [None; 2];
+        let mut end = block.keyword.end;
         for (at, &LabelSpans { span, text }) in block.labels.iter().enumerate() {
             if span.start != end + 1 || text.len() + 2 != span.len() {
                 return None;
@@ -184,7 +185,8 @@ impl ChunkIndex {
     #[inline]
     pub(super) fn chunk(&self, source: &Source, index: usize) -> Chunk {
         let span = self.span(index);
-        let (start, end) = (span.range().start, span.range().end);
+        let start = span.range().start;
+        let end = span.range().end;
         let text = &source.text().as_bytes()[..end];
         let kind = if let Some((_, body, error)) = self.block(index) {
             let (keyword, labels, header) = match self.items[index].header {

@@ -15,7 +15,8 @@ impl JsonSize {
             values: 1,
             too_deep_at: None,
         };
-        let (mut depth, mut is_in_string) = (0_usize, false);
+        let mut depth = 0_usize;
+        let mut is_in_string = false;
         let mut bytes = text.bytes().enumerate();
         while let Some((at, byte)) = bytes.next() {
             match byte {

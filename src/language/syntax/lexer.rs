@@ -338,7 +338,8 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
     /// A heredoc may hold code with headers. But if another heredoc with the same marker starts
     /// after such a header, then this one cannot reach that far.
     fn is_heredoc_end_lost(&mut self) -> bool {
-        let (text, start) = (self.text, self.pos);
+        let text = self.text;
+        let start = self.pos;
         let innermost = self.innermost();
         let line = &text[start..self.line_end(start)];
         let content = line.trim_ascii();
@@ -392,7 +393,8 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
         let Some(heredoc) = self.heredocs.first() else {
             return Some(StopReason::End);
         };
-        let (stack_index, marker) = (heredoc.stack_index, heredoc.marker);
+        let stack_index = heredoc.stack_index;
+        let marker = heredoc.marker;
         let Some(end) = heredoc.inexact_end else {
             let start = self.stack[stack_index].pos as usize;
             let opener = Span::new(start, marker.range().end);

@@ -307,7 +307,8 @@ impl Splitter<'_> {
     /// Whether a block that is not indented ended before its real end: its last line is not just
     /// `}`. A block on one line counts as complete if a blank line or a comment follows.
     fn ended_early(&self, span: Span) -> bool {
-        let (block, behind) = (&self.text[span.range()], &self.text[span.range().end..]);
+        let block = &self.text[span.range()];
+        let behind = &self.text[span.range().end..];
         if memchr(b'\n', block).is_some() {
             return !block.ends_with(b"\n}");
         }

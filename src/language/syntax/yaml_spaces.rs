@@ -31,7 +31,8 @@ impl SpacedYaml {
         if count == 0 || count / MAX_GROWTH > original.len() {
             return None;
         }
-        let (mut text, mut byte_offsets) = (String::new(), Vec::new());
+        let mut text = String::new();
+        let mut byte_offsets = Vec::new();
         let mut changed_lines = Vec::new();
         let mut spaces = scanner.spaces.into_iter().peekable();
         for (at, letter) in original.char_indices() {

@@ -235,7 +235,8 @@ impl OpenWorkspace {
         loop {
             let version = all.document_versions.get(&path).copied();
             let is_outdated = {
-                let (session, path) = (session.clone(), path.clone());
+                let session = session.clone();
+                let path = path.clone();
                 move || session.documents.get(&path).map(|it| it.version) != version
             };
             tasks::block_on(async {

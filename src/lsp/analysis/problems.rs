@@ -82,7 +82,8 @@ impl WorkspaceView {
         path: &Path,
         fresh: &'a Self,
     ) -> Option<Vec<ShownProblem<'a>>> {
-        let (old, new) = (self.snapshot.source(path)?, fresh.snapshot.source(path)?);
+        let old = self.snapshot.source(path)?;
+        let new = fresh.snapshot.source(path)?;
         let change = TextChange::new(old.text(), new.text());
         let needs_no_stack = |it: &ShownProblem| {
             Check::by_code(it.problem.main().code).is_some_and(Check::needs_no_stack)

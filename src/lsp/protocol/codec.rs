@@ -60,7 +60,8 @@ impl<R: AsyncBufRead + Unpin> MessageReader<R> {
     async fn read_header(&mut self) -> io::Result<Result<u64, Vec<u8>>> {
         let mut text = std::mem::take(&mut self.last_line);
         let reported = text.len();
-        let (mut line_start, mut length) = (0, None);
+        let mut line_start = 0;
+        let mut length = None;
         loop {
             if !text[line_start..].ends_with(b"\n") {
                 self.read_line(u64::MAX, &mut text).await?;
@@ -182,7 +183,8 @@ mod tests {
     fn read(input: &[u8]) -> (Vec<String>, usize) {
         let runtime = tokio::runtime::Builder::new_current_thread().build();
         runtime.unwrap().block_on(async {
-            let (mut messages, mut invalid_count) = (Vec::new(), 0);
+            let mut messages = Vec::new();
+            let mut invalid_count = 0;
             let mut reader = MessageReader::new(input);
             while let Ok(message) = reader.read_message().await {
                 let json = message.as_ref().ok().map(Value::to_string);

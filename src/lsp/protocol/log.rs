@@ -81,7 +81,8 @@ impl SessionLog {
             logged_plans: AtomicU64::new(0),
             redact: options.redact,
         };
-        let (name, version) = ("gantrycd-ls", env!("CARGO_PKG_VERSION"));
+        let name = "gantrycd-ls";
+        let version = env!("CARGO_PKG_VERSION");
         let process = std::process::id();
         log.write_log(format_args!("started {name} {version}, process {process}"));
         Ok(log)

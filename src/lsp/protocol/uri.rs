@@ -50,7 +50,8 @@ fn windows_path(host: &str, path: &str) -> Option<String> {
         return Some(format!("\\\\{host}{path}"));
     }
     let path = path.strip_prefix('\\')?;
-    let (drive, rest) = (path.get(..1)?, path.get(1..)?);
+    let drive = path.get(..1)?;
+    let rest = path.get(1..)?;
     let is_drive = drive.starts_with(|c: char| c.is_ascii_alphabetic()) && rest.starts_with(':');
     is_drive.then(|| format!("{}{rest}", drive.to_ascii_uppercase()))
 }

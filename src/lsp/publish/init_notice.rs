@@ -24,7 +24,8 @@ impl InitNotice {
             if !self.searched_roots.insert(snapshot.root.clone()) {
                 continue;
             }
-            let (snapshot, client) = (snapshot.clone(), session.client.clone());
+            let snapshot = snapshot.clone();
+            let client = session.client.clone();
             tasks::spawn(async move {
                 let search = tasks::in_thread(move || Proposal::if_helpful(&snapshot));
                 if let Ok(Some(proposal)) = search.await {

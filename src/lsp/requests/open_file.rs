@@ -52,7 +52,8 @@ impl<'a> OpenFile<'a> {
 
     /// The span of a range, whose ends may be in any order.
     pub(crate) fn span(&self, range: lsp::Range) -> Span {
-        let (a, b) = (self.offset(range.start), self.offset(range.end));
+        let a = self.offset(range.start);
+        let b = self.offset(range.end);
         (a.min(b)..a.max(b)).into()
     }
 

@@ -41,10 +41,8 @@ pub(crate) async fn rename(
     params: lsp::RenameParams,
 ) -> Result<Option<lsp::WorkspaceEdit>> {
     let compute = || {
-        let (at, name) = (
-            params.text_document_position.clone(),
-            params.new_name.clone(),
-        );
+        let at = params.text_document_position.clone();
+        let name = params.new_name.clone();
         respond(server.clone(), at, move |file, offset| {
             let rename = ide::rename(file.snapshot, &file.path, offset, &name).map_err(refusal)?;
             for edit in rename.iter().flat_map(|rename| &rename.edits) {

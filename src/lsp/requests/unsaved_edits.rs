@@ -222,7 +222,8 @@ pub(crate) fn start_save(server: &Server, path: &Path) -> FilesToSave {
 /// Handles the save of one file of an edit. The other files must follow, so it asks the client to
 /// save them, and warns of those that stay unsaved.
 pub(crate) fn note_save(server: &Arc<Server>, path: &Path) {
-    let (mut to_save, mut is_concerned) = (FilesToSave::default(), false);
+    let mut to_save = FilesToSave::default();
+    let mut is_concerned = false;
     let mut applied = server.unsaved_edits.applied.lock();
     for edit in applied.iter_mut().filter(|edit| edit.concerns(path)) {
         is_concerned = true;
@@ -239,11 +240,13 @@ pub(crate) fn note_save(server: &Arc<Server>, path: &Path) {
     }
     let documents = to_save.before.into_iter().chain(to_save.after);
     let uris: Vec<_> = documents.map(|document| document.uri).collect();
-    let (server, path) = (server.clone(), Arc::from(path));
+    let server = server.clone();
+    let path = Arc::from(path);
     // a handler must not wait for the client
     tasks::spawn(async move {
         if !uris.is_empty() {
-            let (client, params) = (&server.session.client, SaveFilesParams { uris });
+            let client = &server.session.client;
+            let params = SaveFilesParams { uris };
             client
                 .send_notification::<SaveFilesNotification>(params)
                 .await;

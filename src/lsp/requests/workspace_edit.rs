@@ -27,7 +27,8 @@ pub(crate) fn workspace_edit(file: &OpenFile, edits: &[Edit]) -> Option<lsp::Wor
     }
     let edits = &align_edits(file.snapshot, edits);
     note_offer(file, edits);
-    let (session, capabilities) = (file.session, file.session.capabilities());
+    let session = file.session;
+    let capabilities = file.session.capabilities();
     let mut files: Vec<(&Path, Vec<lsp::TextEdit>)> = Vec::new();
     let mut positions = HashMap::new();
     let mut new_files = Vec::new();

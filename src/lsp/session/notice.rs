@@ -38,7 +38,8 @@ pub(crate) async fn ask<'a>(
         title: (*title).to_owned(),
         properties: HashMap::new(),
     });
-    let (client, buttons) = (&session.client, Some(buttons.collect()));
+    let client = &session.client;
+    let buttons = Some(buttons.collect());
     let answer = client.show_message_request(kind, notice_text(message), buttons);
     let chosen = answer.await.ok()??;
     titles.iter().copied().find(|title| *title == chosen.title)

@@ -127,7 +127,8 @@ impl DirectoryWatcher {
                 _ = watcher.unwatch(old);
             }
         }
-        let (mut unread, mut failure) = (BTreeSet::new(), None);
+        let mut unread = BTreeSet::new();
+        let mut failure = None;
         for new in &directories {
             if self.watched.contains(new) && !removed.contains(new) {
                 continue;
@@ -161,7 +162,8 @@ impl DirectoryWatcher {
     }
 
     fn create_watcher(&self) -> notify::Result<RecommendedWatcher> {
-        let (session, removed) = (self.session.clone(), self.removed.clone());
+        let session = self.session.clone();
+        let removed = self.removed.clone();
         let on_event = move |mut event: notify::Result<notify::Event>| {
             if let Ok(event) = &mut event {
                 // macOS reports real paths, also below a root that is a link.

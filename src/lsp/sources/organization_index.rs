@@ -149,7 +149,8 @@ impl<'a> IndexTask<'a> {
             (self.index.requests).send_modify(|it| waiting.append(&mut it.waiting));
             let paths = self.index.analysis.session.open_paths();
             let view = self.index.analysis.view().await;
-            let (revision, snapshots) = (view.revision, Vec::from_iter(view.snapshots().cloned()));
+            let revision = view.revision;
+            let snapshots = Vec::from_iter(view.snapshots().cloned());
             drop(view);
             let mut has_new_keys = false;
             for snapshot in snapshots {
@@ -200,7 +201,8 @@ impl<'a> IndexTask<'a> {
     async fn wait(&mut self, revision: u64, paths: &BTreeSet<Arc<Path>>) {
         let mut views = self.index.analysis.view.subscribe();
         let mut requests = self.index.requests.subscribe();
-        let (mut due, mut has_edit) = (self.link.retry_at(), false);
+        let mut due = self.link.retry_at();
+        let mut has_edit = false;
         loop {
             if !has_edit && views.borrow_and_update().revision > revision {
                 let after_edit = clock::now() + EDIT_DELAY;

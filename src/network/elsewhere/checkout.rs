@@ -140,7 +140,8 @@ pub fn normalize_repository_name(text: &str) -> String {
 /// `host/path` without scheme, user, port and `.git`, in lower case. `None` for a local path.
 fn name_of_remote(remote: &str) -> Option<String> {
     let url = RemoteUrl::parse(remote)?;
-    let (host, path) = (url.host(), url.path);
+    let host = url.host();
+    let path = url.path;
     // A single letter is a drive of Windows. A password with `/` moves its `@` into the path.
     let is_valid = host.len() > 1 && !host.contains('/') && !path.contains('@');
     (is_valid && !path.is_empty()).then(|| format!("{host}/{path}").to_lowercase())

@@ -342,7 +342,8 @@ impl IndexQuestion {
 /// Chooses a free id for a stack of another repository. A hidden stack and its copy have one
 /// description and one lineage, but need two ids.
 fn unused_id(stacks: &BTreeMap<StackId, OtherStack>, stack: &IndexStack) -> StackId {
-    let (name, mut number) = (stack.full_name(), stack.state_key.0.as_fields().0);
+    let name = stack.full_name();
+    let mut number = stack.state_key.0.as_fields().0;
     while stacks.contains_key(&StackId::elsewhere(&name, number)) {
         number = number.wrapping_add(1);
     }

@@ -52,7 +52,8 @@ pub fn copy_backend(snapshot: &Snapshot, stack: &StackInput) -> Option<Vec<Copie
             is_backend_file: extension == ".tfbackend",
         });
     };
-    let (module, mut variables) = (stack.module()?, BTreeSet::new());
+    let module = stack.module()?;
+    let mut variables = BTreeSet::new();
     for file in &module.files {
         for block in file.blocks().filter(|block| block.keyword == "terraform") {
             let text = copier(file).copy_settings(&file.body(block.id), &mut variables)?;

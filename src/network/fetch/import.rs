@@ -69,7 +69,8 @@ fn describe_loss(target: &FetchTarget, state: &State) -> Option<String> {
     {
         return None;
     }
-    let (objects, known) = (ObjectSet::new(state), cached.file.managed_rows());
+    let objects = ObjectSet::new(state);
+    let known = cached.file.managed_rows();
     let (total, lost) = match known.clone().count() {
         // The stack only reads objects of other stacks.
         0 => {

@@ -20,11 +20,10 @@ pub(super) fn write_inventory(
     force: bool,
 ) -> Result<FetchOutcome, FetchFailure> {
     let path = &store::inventory_path(&snapshot.root, &target.name);
-    let (directory, address) = (
-        &relative_directory(snapshot, target),
-        target.stored_address(),
-    );
-    let (cached, now) = (store::read_inventory(path), SystemTime::now());
+    let directory = &relative_directory(snapshot, target);
+    let address = target.stored_address();
+    let cached = store::read_inventory(path);
+    let now = SystemTime::now();
     if !force
         && let Some(cached) = &cached
         && let Some(refusal) = store::refuse_replacement(cached, &state, address.as_ref())

@@ -468,7 +468,8 @@ async fn cache_state(
     if is_empty_state(&state) {
         return FetchOutcome::NoState;
     }
-    let (context, target) = (context.clone(), target.clone());
+    let context = context.clone();
+    let target = target.clone();
     let write = move || write_inventory(&context.snapshot, &target, state, version, context.force);
     match tokio::task::spawn_blocking(write).await {
         Ok(written) => written.unwrap_or_else(FetchOutcome::Failed),
@@ -505,7 +506,8 @@ pub(super) async fn list_workspaces(
 /// Skips the warnings about its own configuration that OpenTofu prints before a state or a list.
 fn skip_warnings(stdout: impl Read) -> io::Result<impl Read> {
     const WARNING: &[u8] = b"\nWarning: ";
-    let (mut rest, mut head) = (BufReader::new(stdout), Vec::new());
+    let mut rest = BufReader::new(stdout);
+    let mut head = Vec::new();
     rest.by_ref()
         .take(WARNING.len() as u64)
         .read_to_end(&mut head)?;

@@ -122,7 +122,8 @@ impl FetchRun {
                 is_listing: true,
             })
         };
-        let (mut accepted, mut refused) = (Vec::new(), Vec::new());
+        let mut accepted = Vec::new();
+        let mut refused = Vec::new();
         for target in self.targets {
             match refuse_overridden_address(&context.snapshot, &target.stack) {
                 Some(failure) => refused.push(StackResult::new(&target, failure.into())),

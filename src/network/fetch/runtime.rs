@@ -31,7 +31,8 @@ pub fn start_runtime(workers: usize, blocking: usize) -> io::Result<Runtime> {
     let gate = Arc::new(RwLock::new(()));
     let _closed = gate.write();
     for _ in 0..blocking {
-        let (gate, (started, has_started)) = (gate.clone(), mpsc::channel());
+        let gate = gate.clone();
+        let (started, has_started) = mpsc::channel();
         runtime.spawn_blocking(move || {
             _ = started.send(());
             drop(gate.read());

@@ -85,7 +85,8 @@ pub(super) fn refuse_replacement(
     if lineage(cached)? != lineage(state)? {
         return Some(ReplacementRefusal::OtherLineage);
     }
-    let (cached_serial, new_serial) = (cached.serial?, state.serial?);
+    let cached_serial = cached.serial?;
+    let new_serial = state.serial?;
     (cached_serial > new_serial).then_some(ReplacementRefusal::CacheIsNewer {
         cached_serial,
         new_serial,

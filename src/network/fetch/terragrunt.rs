@@ -235,7 +235,8 @@ fn find_state(output: &[u8]) -> Result<Option<State>, FetchFailure> {
     struct Candidate {
         lineage: Option<serde::de::IgnoredAny>,
     }
-    let (mut states, mut position) = (Vec::new(), 0);
+    let mut states = Vec::new();
+    let mut position = 0;
     while let Some(found) = memchr::memchr(b'{', &output[position..]) {
         let rest = &output[position + found..];
         let mut objects = serde_json::Deserializer::from_slice(rest).into_iter::<Candidate>();

@@ -193,7 +193,8 @@ fn mask_secrets(text: &str, secrets: &[String]) -> String {
 fn looks_random(word: &str) -> bool {
     let is_random = |part: &str| {
         let count = |is_counted: fn(&u8) -> bool| part.bytes().filter(is_counted).count();
-        let (upper, lower) = (count(u8::is_ascii_uppercase), count(u8::is_ascii_lowercase));
+        let upper = count(u8::is_ascii_uppercase);
+        let lower = count(u8::is_ascii_lowercase);
         let digits = count(u8::is_ascii_digit);
         let is_mixed = upper > 0 && lower > 0 && digits > 0;
         part.len() >= 16 && (is_mixed || (digits >= 2 && upper + lower >= 2))

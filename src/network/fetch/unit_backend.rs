@@ -67,7 +67,8 @@ static ASSIGNED_NAME: LazyLock<Regex> =
 
 /// The name of a setting with which Terragrunt may use another login or workspace than this process.
 pub(super) fn find_own_setting(snapshot: &Snapshot, stack: &StackInput) -> Option<String> {
-    let (unit, backend) = (stack.unit.as_ref()?, stack.backend.as_ref()?);
+    let unit = stack.unit.as_ref()?;
+    let backend = stack.backend.as_ref()?;
     let is_s3 = *backend.kind == *"s3";
     let is_relevant = |name: &str| {
         let has_prefix = variable_prefixes(&backend.kind)

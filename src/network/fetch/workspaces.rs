@@ -75,10 +75,8 @@ pub(super) async fn resolve_workspaces(
     };
     let is_listed =
         |target: &FetchTarget| target.has_all_workspaces || target.scheme != WorkspaceScheme::Plain;
-    let (mut done, total) = (
-        0,
-        defaults.iter().filter(|target| is_listed(target)).count(),
-    );
+    let mut done = 0;
+    let total = defaults.iter().filter(|target| is_listed(target)).count();
     let resolutions = defaults
         .iter()
         .map(|target| async move { (target, resolver.resolve(target).await) });
@@ -498,7 +496,8 @@ impl From<Vec<FetchTarget>> for ResolvedTargets {
 
 impl From<StackResult> for ResolvedTargets {
     fn from(result: StackResult) -> Self {
-        let (targets, results) = (Vec::new(), vec![result]);
+        let targets = Vec::new();
+        let results = vec![result];
         Self { targets, results }
     }
 }

@@ -30,7 +30,8 @@ pub(super) struct DiffEntry<'a> {
 
 /// Reads the output of a diff with `-z --raw --no-renames`.
 pub(super) fn parse_diff(diff: &str) -> Vec<DiffEntry<'_>> {
-    let (mut fields, mut entries) = (diff.split_terminator('\0'), Vec::new());
+    let mut fields = diff.split_terminator('\0');
+    let mut entries = Vec::new();
     while let Some((entry, name)) = fields.next().zip(fields.next()) {
         let words = Vec::from_iter(entry.trim_start_matches(':').split(' '));
         if let [old_mode, new_mode, old_id, new_id, ..] = words[..] {
@@ -98,7 +99,8 @@ impl Blob {
         let Some(size) = size.and_then(|size| size.parse::<u64>().ok()) else {
             return Ok(None);
         };
-        let (mut content, mut bytes) = (output.by_ref().take(size), Vec::new());
+        let mut content = output.by_ref().take(size);
+        let mut bytes = Vec::new();
         let is_read = size <= Limit::FileSize.maximum() as u64 || is_module_file(&self.path);
         if is_read {
             content.read_to_end(&mut bytes)?;

@@ -109,7 +109,8 @@ impl Candidates {
         if self.0.len() < 2 {
             return Ok(self.0.first().map(|it| &*it.reference));
         }
-        let (parents, mut ranked) = (git.parents(), Vec::new());
+        let parents = git.parents();
+        let mut ranked = Vec::new();
         for Candidate {
             reference,
             preference,

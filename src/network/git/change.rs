@@ -142,7 +142,8 @@ impl GitChange {
     }
 
     fn read_tip(&mut self, repository: &GitRepository) -> Result<(), GitError> {
-        let (git, range) = (&repository.git, format!("{}..{}", self.commit, self.tip));
+        let git = &repository.git;
+        let range = format!("{}..{}", self.commit, self.tip);
         self.commits_behind = git.count_commits(&[&range])?;
         let missing = || GitError::MissingFiles(range.clone());
         let diff = git.read_text(&[
@@ -155,7 +156,8 @@ impl GitChange {
             &self.tip,
         ]);
         let diff = diff.map_err(|failure| repository.explain(failure, &range))?;
-        let (mut newer, mut blobs) = (FileVersions::new(), Vec::new());
+        let mut newer = FileVersions::new();
+        let mut blobs = Vec::new();
         for DiffEntry {
             name,
             modes,
@@ -320,7 +322,8 @@ impl GitRepository {
             return Ok(files);
         };
         let index = self.git.read_text(&["ls-files", "-z", "-v", "--stage"])?;
-        let (diff, mut unwatched) = (self.read_diff(commit)?, self.list_unwatched_files(&index));
+        let diff = self.read_diff(commit)?;
+        let mut unwatched = self.list_unwatched_files(&index);
         let mut blobs = Vec::new();
         for DiffEntry {
             name,

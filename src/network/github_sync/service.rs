@@ -55,7 +55,8 @@ pub struct ApiError {
 
 impl ApiError {
     pub(super) fn new(message: impl Into<String>) -> Self {
-        let (message, help) = (message.into(), None);
+        let message = message.into();
+        let help = None;
         Self { message, help }
     }
 

@@ -80,7 +80,8 @@ impl From<tokio_postgres::Error> for IndexError {
                 reason => Self::Unreachable(reason),
             };
         };
-        let (code, message) = (reported.code(), sanitize(reported.message()));
+        let code = reported.code();
+        let message = sanitize(reported.message());
         match *code {
             SqlState::UNDEFINED_TABLE | SqlState::INVALID_SCHEMA_NAME => Self::NoSchema,
             SqlState::INVALID_PASSWORD

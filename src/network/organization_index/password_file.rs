@@ -37,7 +37,8 @@ fn find_in_text(text: &str, login: [&str; 4]) -> Option<String> {
 
 /// Splits a line at each `:`. A backslash protects the next character.
 fn split_fields(line: &str) -> Vec<String> {
-    let (mut fields, mut field) = (Vec::new(), String::new());
+    let mut fields = Vec::new();
+    let mut field = String::new();
     let mut characters = line.chars();
     while let Some(character) = characters.next() {
         match character {

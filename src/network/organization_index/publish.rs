@@ -287,8 +287,10 @@ impl StackWriter<'_> {
             )
             .await?;
         let row = rows.first().ok_or(IndexError::NoSchema)?;
-        let (current, previous): (Uuid, Option<Uuid>) = (row.try_get(0)?, row.try_get(1)?);
-        let (own, serial) = (stack.state_key.0, row.try_get(2)?);
+        let current: Uuid = row.try_get(0)?;
+        let previous: Option<Uuid> = row.try_get(1)?;
+        let own = stack.state_key.0;
+        let serial = row.try_get(2)?;
         let without_lineage = self.publisher.key_without_lineage(&stack.name).0;
         Ok(
             if [current, own].contains(&without_lineage) && serial != stack.serial {

@@ -132,7 +132,8 @@ impl ServerVerifier {
     ) -> Result<(), Error> {
         let mut roots = RootCertStore::empty();
         roots.add_parsable_certificates(current_authorities(&self.roots, now));
-        let (parsed, algorithms) = (end_entity.try_into()?, self.algorithms.all);
+        let parsed = end_entity.try_into()?;
+        let algorithms = self.algorithms.all;
         verify_server_cert_signed_by_trust_anchor(&parsed, &roots, intermediates, now, algorithms)
     }
 
@@ -150,7 +151,8 @@ impl ServerVerifier {
             let parsed = certificates.iter().filter_map(Certificate::parse);
             Vec::from_iter(parsed.filter(|it| it.is_usable(now)))
         };
-        let (roots, intermediates) = (parse_usable(&self.roots), parse_usable(intermediates));
+        let roots = parse_usable(&self.roots);
+        let intermediates = parse_usable(intermediates);
         let is_pinned = server.is_self_issued() && roots.contains(&server);
         if !is_pinned && !server.leads_to(&roots, &intermediates, self.algorithms.all) {
             return None;

@@ -21,7 +21,8 @@ pub(super) fn render(graph: &Graph) -> String {
     let cycle_style =
         |cycle: Option<usize>| cycle.map_or("", |_| ", color=\"#c2410c\", penwidth=2");
     for (at, node) in graph.stacks.iter().enumerate() {
-        let (id, label) = (quote(graph.name(at)), escape(graph.name(at)));
+        let id = quote(graph.name(at));
+        let label = escape(graph.name(at));
         if graph.is_elsewhere(at) {
             let link = graph.url(at).map(|url| format!(", URL={}", quote(&url)));
             let link = link.unwrap_or_default();
@@ -31,7 +32,8 @@ pub(super) fn render(graph: &Graph) -> String {
             );
             continue;
         }
-        let (claims, style) = (graph.caption(at), cycle_style(node.cycle));
+        let claims = graph.caption(at);
+        let style = cycle_style(node.cycle);
         _ = writeln!(out, "  {id} [label=\"{label}\\n{claims}\"{style}]");
     }
     for dependency in &graph.dependencies {
@@ -68,7 +70,8 @@ pub(super) fn render(graph: &Graph) -> String {
         let objects = line.duplicates.iter().map(|index| {
             let group = graph.duplicates[*index];
             let realm = group.key.realm.as_ref().map(|realm| format!(" in {realm}"));
-            let (realm, timing) = (realm.unwrap_or_default(), timing_name(group.shown_timing()));
+            let realm = realm.unwrap_or_default();
+            let timing = timing_name(group.shown_timing());
             format!("{}{realm}, {timing}", group.key.id)
         });
         let objects = objects.chain(line.overlaps.iter().map(|it| graph.describe_overlap(*it)));

@@ -76,7 +76,8 @@ fn reader_json(graph: &Graph, reader: &UnownedReader) -> Value {
 }
 
 fn stack_json(graph: &Graph, at: usize) -> Value {
-    let (snapshot, node) = (graph.snapshot, &graph.stacks[at]);
+    let snapshot = graph.snapshot;
+    let node = &graph.stacks[at];
     let Some(stack) = graph.stack(at) else {
         return graph.neighbour_json(at);
     };
@@ -132,7 +133,8 @@ fn end_json(graph: &Graph, end: &LinkEnd) -> Value {
 
 /// A row or a whole stack, located at its block or at its state.
 fn row_json(graph: &Graph, row: impl Into<RowOrStack>) -> Value {
-    let (snapshot, row) = (graph.snapshot, row.into());
+    let snapshot = graph.snapshot;
+    let row = row.into();
     let location = snapshot.target_location(row);
     let fields = json!({
         "address": row.row().and_then(|row| snapshot.address_text(row)),

@@ -28,7 +28,8 @@ pub(super) fn render(graph: &Graph) -> String {
         _ = writeln!(out, "  n{at}[\"{name}<br>{claims}\"]{class}");
     }
     for dependency in &graph.dependencies {
-        let (reader, owner) = (dependency.reader, dependency.owner);
+        let reader = dependency.reader;
+        let owner = dependency.owner;
         let arrow = if dependency.reads.is_empty() {
             "--o"
         } else {

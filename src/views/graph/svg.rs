@@ -126,7 +126,9 @@ pub(super) fn drawing(graph: &Graph, layout: &Layout, has_links: bool) -> String
 }
 
 fn draw_heading(out: &mut String, class: &str, corner: Point, text: &str) {
-    let (x, y, text) = (corner.x, corner.y + 17.0, escape(text));
+    let x = corner.x;
+    let y = corner.y + 17.0;
+    let text = escape(text);
     _ = writeln!(
         out,
         "<text class=\"{class}\" x=\"{x:.1}\" y=\"{y:.1}\">{text}</text>"
@@ -153,10 +155,8 @@ fn draw_dependency(
     } else {
         ("", "arrow")
     };
-    let (path, title) = (
-        path_data(route),
-        escape(&describe_dependency(graph, dependency)),
-    );
+    let path = path_data(route);
+    let title = escape(&describe_dependency(graph, dependency));
     _ = writeln!(
         out,
         "<path class=\"reads{uses}{cycle}{planned}\" data-at=\"{at}\" marker-end=\"url(#{marker})\" \
@@ -181,7 +181,8 @@ fn describe_dependency(graph: &Graph, dependency: &GraphDependency) -> String {
     };
     let is_declared = reads.iter().any(|read| read.is_declared());
     let kind = if is_declared { " (declared)" } else { "" };
-    let (reader, owner) = (graph.name(dependency.reader), graph.name(dependency.owner));
+    let reader = graph.name(dependency.reader);
+    let owner = graph.name(dependency.owner);
     format!("{reader} {parts} of {owner}{kind}")
 }
 
@@ -208,7 +209,8 @@ fn draw_duplicate(out: &mut String, graph: &Graph, at: usize, line: &DuplicateLi
 }
 
 fn draw_stack(out: &mut String, graph: &Graph, at: usize, layout: &Layout) {
-    let (stack, name) = (graph.stack(at), graph.name(at));
+    let stack = graph.stack(at);
+    let name = graph.name(at);
     let cycle = graph.stacks[at].cycle.map_or("", |_| " cycle");
     let kind = match stack {
         None => " elsewhere",
@@ -216,7 +218,8 @@ fn draw_stack(out: &mut String, graph: &Graph, at: usize, layout: &Layout) {
         Some(_) => " unread",
     };
     let harms = graph.harms_by(at).next().map_or("", |_| " harms");
-    let (width, height) = (layout.box_width, layout.box_height);
+    let width = layout.box_width;
+    let height = layout.box_height;
     let Point { x, y } = layout.stacks[at];
     _ = write!(
         out,
@@ -226,7 +229,8 @@ fn draw_stack(out: &mut String, graph: &Graph, at: usize, layout: &Layout) {
     );
     let mut draw_text = |class: &str, y: f64, text: &str, letter_width: f64| {
         let max_letters = ((width - 12.0) / letter_width) as usize;
-        let (text, middle) = (escape(&shorten(text, max_letters)), width / 2.0);
+        let text = escape(&shorten(text, max_letters));
+        let middle = width / 2.0;
         _ = write!(
             out,
             "<text class=\"{class}\" x=\"{middle:.1}\" y=\"{y}\" text-anchor=\"middle\">{text}</text>"
@@ -259,7 +263,8 @@ fn shorten(text: &str, max_letters: usize) -> String {
         return text.to_owned();
     }
     let kept = max_letters.saturating_sub(1) / 2;
-    let (start, end) = (text.chars().take(kept), text.chars().skip(letters - kept));
+    let start = text.chars().take(kept);
+    let end = text.chars().skip(letters - kept);
     start.chain(['…']).chain(end).collect()
 }
 
@@ -267,7 +272,8 @@ fn shorten(text: &str, max_letters: usize) -> String {
 fn path_data(route: &Route) -> String {
     let mut out = format!("M{:.1} {:.1}", route[0].x, route[0].y);
     for hop in route.windows(2) {
-        let (from, to) = (hop[0], hop[1]);
+        let from = hop[0];
+        let to = hop[1];
         if from.y == to.y {
             _ = write!(out, "H{:.1}", to.x);
             continue;

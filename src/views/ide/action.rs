@@ -182,7 +182,8 @@ pub fn merge_fixes(fixes: impl Iterator<Item = Fix>, path: &Path) -> Option<Fix>
     for fix in fixes {
         let fits = |new: &Edit| {
             let overlaps = |old: &Edit| {
-                let (old, new) = (old.location.span, new.location.span);
+                let old = old.location.span;
+                let new = new.location.span;
                 // the order of two insertions at one offset would be undefined
                 old.start == new.start || (old.start < new.end && new.start < old.end)
             };

@@ -72,7 +72,8 @@ pub(super) fn declared_owners_at(
     file: &ConfigFile,
     offset: u32,
 ) -> Option<(Span, Vec<StackId>)> {
-    let (mut span, mut owners) = (None, BTreeSet::new());
+    let mut span = None;
+    let mut owners = BTreeSet::new();
     let units = snapshot.units_reading(&file.path);
     for dependency in units.flat_map(|(_, unit)| &unit.dependencies) {
         let mut locations = [&dependency.location, &dependency.path_location].into_iter();

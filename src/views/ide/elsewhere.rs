@@ -39,7 +39,8 @@ pub(super) fn hover_text(
 }
 
 fn hover_line(related: &RelationElsewhere) -> String {
-    let (row, phrase) = (&related.row, capitalize(related.relation.phrase()));
+    let row = &related.row;
+    let phrase = capitalize(related.relation.phrase());
     let stack = if row.stack.is_hidden() {
         row.stack.describe()
     } else {

@@ -103,7 +103,9 @@ fn find_hover(
     file: &Arc<ConfigFile>,
     offset: u32,
 ) -> Option<Hover> {
-    let (snapshot, link, path) = (printer.snapshot, printer.link, &*file.path);
+    let snapshot = printer.snapshot;
+    let link = printer.link;
+    let path = &*file.path;
     if let Some(repository) = snapshot.github().of_file(path)
         && let Some(hover) = super::github::hover(snapshot, repository, file, offset, link)
     {
@@ -330,7 +332,8 @@ impl<'a> HoverPrinter<'a> {
     /// `a, b of x, c of y`: only the last row of a stack names it.
     fn row_links(&self, rows: &[&RelatedRow]) -> String {
         let links = rows.iter().enumerate().map(|(position, related)| {
-            let (end, next) = (&related.end, rows.iter().take(MAX_NAMES).nth(position + 1));
+            let end = &related.end;
+            let next = rows.iter().take(MAX_NAMES).nth(position + 1);
             let mut name = code(end_name(end, self.snapshot));
             if next.is_none_or(|next| next.end.stack() != end.stack()) {
                 name += &format!(" of {}", stack_name(end.stack().name()));

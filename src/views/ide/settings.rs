@@ -34,10 +34,8 @@ pub(super) fn hover(
     link: LinkBuilder,
 ) -> Option<Hover> {
     if let Some((cursor, position)) = find_in_scopes(file, offset) {
-        let (markdown, span) = (
-            position.describe(snapshot, cursor.text())?,
-            cursor.word.span,
-        );
+        let markdown = position.describe(snapshot, cursor.text())?;
+        let span = cursor.word.span;
         return Some(Hover { markdown, span });
     }
     let (cursor, position) = find_cursor(file, offset)?;
@@ -61,7 +59,8 @@ fn describe_check(settings: &Settings, check: &Check, link: LinkBuilder) -> Stri
         Some(location) => format!("set {}", markdown::link("here", &link(location))),
         None => "set by the editor".to_owned(),
     };
-    let (default, in_editor) = (check.severity.as_str(), check.severity_in_editor().as_str());
+    let default = check.severity.as_str();
+    let in_editor = check.severity_in_editor().as_str();
     let check_settings = settings.check(check.code);
     let mut text = match check_settings.and_then(|it| it.severity) {
         Some(severity) => {

@@ -117,7 +117,8 @@ fn find_needed_objects(
 ) -> (BTreeSet<LaterAndEarlier>, BTreeSet<LaterAndEarlier>) {
     let mut users = Vec::from_iter(stacks.iter().copied());
     users.retain(|stack| snapshot.claims.has_stack(*stack));
-    let (mut certain, mut possible) = (BTreeSet::new(), BTreeSet::new());
+    let mut certain = BTreeSet::new();
+    let mut possible = BTreeSet::new();
     // A single stack needs no order, and listing the links is slow.
     if users.len() < 2 {
         return (certain, possible);
@@ -152,7 +153,9 @@ fn find_indirect_owners(
     stacks: &BTreeSet<StackId>,
     reader: StackId,
 ) -> Vec<StackId> {
-    let (mut owners, mut pending, mut seen) = (Vec::new(), vec![reader], BTreeSet::from([reader]));
+    let mut owners = Vec::new();
+    let mut pending = vec![reader];
+    let mut seen = BTreeSet::from([reader]);
     while let Some(stack) = pending.pop() {
         for dependency in snapshot.dependencies_of(stack) {
             let owner = dependency.owner.stack;
@@ -220,7 +223,8 @@ fn add_preferences(graph: &mut DiGraphMap<StackId, ()>, pairs: BTreeSet<LaterAnd
 
 /// Puts each stack into the first wave after all stacks that it waits for.
 fn sort_into_waves(graph: &DiGraphMap<StackId, ()>) -> Vec<Vec<StackId>> {
-    let (mut waves, mut positions) = (Vec::<Vec<StackId>>::new(), BTreeMap::new());
+    let mut waves = Vec::<Vec<StackId>>::new();
+    let mut positions = BTreeMap::new();
     // Each component follows those to which it points.
     for component in tarjan_scc(graph) {
         let earlier = component.iter().flat_map(|stack| graph.neighbors(*stack));

@@ -118,9 +118,8 @@ impl BlockObjects {
                 }
             }
             let call_of_block = |block: &LinkedBlock| find_call(&parse_module_path(block)?);
-            let (configured, is_inside) = (configured_uses(snapshot), |block: &LinkedBlock| {
-                call_of_block(block).is_some()
-            });
+            let configured = configured_uses(snapshot);
+            let is_inside = |block: &LinkedBlock| call_of_block(block).is_some();
             for link in snapshot
                 .claims
                 .links_to_blocks(stack, configured, is_inside)

@@ -289,7 +289,8 @@ impl ConfiguredTags {
     /// Reads the tags of a resource. No tag is effective if its type has no tags.
     fn new(snapshot: &Snapshot, stack: StackId, config: &ResourceConfig, has_tags: bool) -> Self {
         let [identity_key, realm_key] = config.scheme.keys();
-        let (own, default) = (&config.own_tags, &config.provider.default_tags);
+        let own = &config.own_tags;
+        let default = &config.provider.default_tags;
         let tag = |section, key, tag: &Tag, overriding: Option<&Tag>| ConfiguredTag {
             section,
             key,

@@ -119,7 +119,8 @@ pub fn row_name(snapshot: &Snapshot, row: impl Into<RowOrStack>) -> String {
 
 /// `READER of STACK reads OWNER of STACK`.
 pub fn describe_dependency(snapshot: &Snapshot, dependency: &StackDependency) -> String {
-    let (reader, stack) = (snapshot.reader_name(dependency), dependency.reader.stack);
+    let reader = snapshot.reader_name(dependency);
+    let stack = dependency.reader.stack;
     format!(
         "{reader} of {stack} reads {}",
         row_name(snapshot, dependency.owner)

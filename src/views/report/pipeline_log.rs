@@ -25,7 +25,8 @@ pub enum OutputSyntax {
 /// Escapes pipeline commands, and control characters that are not part of the layout.
 pub fn escape_output(output: &str, syntax: OutputSyntax) -> String {
     let bytes = output.as_bytes();
-    let (mut escaped, mut copied) = (String::with_capacity(output.len()), 0);
+    let mut escaped = String::with_capacity(output.len());
+    let mut copied = 0;
     for position in find_suspects(output) {
         if position >= copied {
             let start = memrchr(b'\n', &bytes[..position]).map_or(0, |at| at + 1);

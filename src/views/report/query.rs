@@ -437,7 +437,8 @@ impl<'a> ResourceQuery<'a> {
 
 /// Whether an address is the wanted one. A missing key matches all keys.
 pub fn address_matches(wanted: &Address, address: &Address) -> bool {
-    let (ours, theirs) = (wanted.module.steps(), address.module.steps());
+    let ours = wanted.module.steps();
+    let theirs = address.module.steps();
     let mut steps = ours.iter().zip(theirs);
     wanted.mode == address.mode
         && wanted.resource_type == address.resource_type

@@ -173,7 +173,8 @@ pub(super) fn linked_to_address(
     stack: StackId,
     address: &Address,
 ) -> Vec<RelatedRow> {
-    let (address, configured) = (address.to_string(), configured_uses(snapshot));
+    let address = address.to_string();
+    let configured = configured_uses(snapshot);
     let is_own = |block: &LinkedBlock| *block.address == address;
     let users = snapshot.claims.links_to_blocks(stack, configured, is_own);
     let mut used = snapshot.claims.links_from(&[stack], configured);

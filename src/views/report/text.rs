@@ -82,7 +82,8 @@ impl ReportPrinter<'_> {
     /// Writes a text behind `lead`, with escaped control characters. Its other lines start in the
     /// same column.
     fn write_wrapped(&mut self, lead: &str, text: &str) {
-        let (indent, text) = (lead.chars().count(), escape_control_characters(text));
+        let indent = lead.chars().count();
+        let text = escape_control_characters(text);
         for (index, line) in wrap_words(&text, WIDTH - indent).iter().enumerate() {
             let lead = if index == 0 { lead } else { "" };
             self.write_line(&format!("{lead:<indent$}{line}"));

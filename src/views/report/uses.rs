@@ -47,7 +47,8 @@ pub(crate) fn describe_link(link: &Link, snapshot: &Snapshot) -> String {
 
 /// `uses OWNER in ATTRIBUTE`
 pub(crate) fn describe_use(link: &Link, snapshot: &Snapshot) -> String {
-    let (verb, owner) = (link.grade.verb(), end_name(&link.owner, snapshot));
+    let verb = link.grade.verb();
+    let owner = end_name(&link.owner, snapshot);
     format!(
         "{verb} {owner} {}",
         link.grade.describe_place(&link.attribute)

@@ -94,7 +94,8 @@ impl CoverageReport {
     }
 
     pub fn for_stack(advisor: &Advisor, stack: StackId) -> Self {
-        let (snapshot, now) = (advisor.snapshot, SystemTime::now());
+        let snapshot = advisor.snapshot;
+        let now = SystemTime::now();
         Self::from_coverage(
             advisor,
             &count_stack_coverage(snapshot, stack, &advisor.settings, now),
@@ -275,7 +276,8 @@ impl GapReport {
 
 /// The size of a gap with its main causes, or else with its main stacks.
 pub(super) fn describe_extent(gap: &Gap) -> String {
-    let (mut text, causes) = (describe_size(gap), &gap.main_causes);
+    let mut text = describe_size(gap);
+    let causes = &gap.main_causes;
     if !causes.is_empty() {
         text += &format!(" ({})", join_first(MAX_CAUSES, causes.len(), causes));
     } else if !gap.stacks.is_empty() {
@@ -300,10 +302,8 @@ fn describe_size(gap: &Gap) -> String {
         // The state can have further resources.
         GapReason::NoState if gap.extent.resources > 0 => {
             let count = gap.extent.resources;
-            let (resources, verb) = (
-                count_noun(count, "resource"),
-                if count == 1 { "is" } else { "are" },
-            );
+            let resources = count_noun(count, "resource");
+            let verb = if count == 1 { "is" } else { "are" };
             return format!("At least {resources} {verb} not compared in {stacks} without a state");
         }
         GapReason::NoState => (IN, format!("{stacks} without a state")),

@@ -230,7 +230,8 @@ impl Proposal {
 
     /// Asks for the variables that the `var_files` of the new settings leave without a value.
     pub fn ask_for_values(&mut self, with_settings: &Snapshot) {
-        let (mut names, mut directories) = (BTreeSet::new(), BTreeSet::new());
+        let mut names = BTreeSet::new();
+        let mut directories = BTreeSet::new();
         for stack in with_settings
             .stacks
             .iter_lazy()

@@ -253,7 +253,8 @@ impl ScopeExample {
 
 impl fmt::Display for ScopeExample {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (label, key) = (string_literal(&self.label), format_key(&self.key));
+        let label = string_literal(&self.label);
+        let key = format_key(&self.key);
         let value = self.placeholder;
         write!(
             out,

@@ -46,7 +46,8 @@ pub(super) fn propose_scope_blocks(snapshot: &Snapshot, gap: &Gap) -> Option<(Ve
     }
     let mut groups = Vec::from_iter(groups);
     groups.sort_by_key(|(_, stacks)| Reverse(count_resources(stacks)));
-    let (mut texts, mut gain) = (Vec::new(), 0);
+    let mut texts = Vec::new();
+    let mut gain = 0;
     for (environment, stacks) in groups.iter().take(MAX_GROUPS) {
         let blocks = write_blocks(snapshot, environment, stacks);
         // All stacks would take too long.
@@ -128,7 +129,8 @@ fn write_blocks(
                 format_key(&ScopeKey::new(key, None))
             )
         });
-        let (label, entries) = (string_literal(&label), Vec::from_iter(entries).join(", "));
+        let label = string_literal(&label);
+        let entries = Vec::from_iter(entries).join(", ");
         blocks.push(format!("stack {label} {{ scopes = {{ {entries} }} }}"));
     }
     blocks

@@ -75,7 +75,8 @@ impl Proposal {
     pub fn add_scopes(&mut self, snapshot: &Snapshot) -> Option<SettingsEdit> {
         let evidence = ScopeEvidence::new(snapshot, usize::MAX);
         let mut guesses: BTreeMap<ScopeGuess, BTreeSet<&str>> = BTreeMap::new();
-        let (mut open_keys, mut open_stacks) = (BTreeSet::new(), BTreeSet::new());
+        let mut open_keys = BTreeSet::new();
+        let mut open_stacks = BTreeSet::new();
         for stack in snapshot.stacks.iter_lazy() {
             let names = stack.force().new_names.iter();
             let keys = names.flat_map(|name| &name.missing_scope);
@@ -151,10 +152,12 @@ fn write_guesses(
                 .map(|(label, count)| (label, count, guess)),
         );
     }
-    let (mut scopes, mut blocks) = (NewScopes::new(), Vec::new());
+    let mut scopes = NewScopes::new();
+    let mut blocks = Vec::new();
     for (label, count, guess) in &labelled {
         let entries = BTreeMap::from([(guess.key, guess.value)]);
-        let (stacks, block) = (count_noun(*count, "stack"), scope_block(label, &entries));
+        let stacks = count_noun(*count, "stack");
+        let block = scope_block(label, &entries);
         blocks.push(format!("# {stacks}, from {}\n{block}", guess.evidence));
         scopes.entry(label).or_default().extend(entries);
     }

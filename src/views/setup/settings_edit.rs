@@ -134,7 +134,8 @@ impl Proposal {
     ) -> BTreeMap<BlockContent<'a>, BTreeSet<&'a str>> {
         let mut groups: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
         for (selector, settings) in &self.settings {
-            let (blocks, label) = (&snapshot.settings().stack, selector.label());
+            let blocks = &snapshot.settings().stack;
+            let label = selector.label();
             // An environment also uses the block of its directory.
             let old = if settings.backend_config.is_empty() {
                 blocks.find(&[&label])
@@ -213,7 +214,8 @@ impl BlockEditor<'_> {
             .blocks()
             .filter(|it| it.keyword == "stack" && it.label() == Some(label))
             .last()?;
-        let (after_label, end) = (block.header.range().end, block.span.range().end);
+        let after_label = block.header.range().end;
+        let end = block.span.range().end;
         let text = file.source().text();
         let start = after_label + text[after_label..end].find('{')?;
         Some(OldBlock {
@@ -299,7 +301,8 @@ impl BlockEditor<'_> {
 
     /// Whether a block has only patterns of backend files, and they match nothing in a directory.
     fn has_no_effect(&self, content: &BlockContent, directory: &str) -> bool {
-        let (root, settings) = (&self.snapshot.root, content.settings);
+        let root = &self.snapshot.root;
+        let settings = content.settings;
         let matcher = PatternMatcher::new(root, Overlay::default());
         let is_unused = |pattern: &String| {
             !is_literal(pattern)

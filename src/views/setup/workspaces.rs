@@ -27,7 +27,8 @@ pub(super) struct WorkspaceChoice {
 
 pub(super) fn choose(repository: &Repository, directory: &StackDirectory) -> WorkspaceChoice {
     let mut choice = WorkspaceChoice::default();
-    let (stacks, blocks) = (&directory.stacks, &repository.snapshot.settings().stack);
+    let stacks = &directory.stacks;
+    let blocks = &repository.snapshot.settings().stack;
     if directory
         .stack
         .backend

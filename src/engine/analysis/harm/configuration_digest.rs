@@ -116,7 +116,8 @@ impl ConfigurationDigest {
         instances: &[Repetition],
         evaluate: &dyn Fn(&Repetition, Argument) -> Value,
     ) {
-        let (header, file) = (block.base().block(), &block.base().file);
+        let header = block.base().block();
+        let file = &block.base().file;
         let labels = Vec::from_iter(header.labels.iter().map(|label| label.text));
         let alias = block
             .attribute("alias")
@@ -181,7 +182,8 @@ fn hash_blocks(file: &ConfigFile, module: &Module) -> Vec<u64> {
         hashes.push(hash((name, text)));
     };
     for block in file.blocks() {
-        let (label, body) = (block.label().unwrap_or_default(), file.body(block.id));
+        let label = block.label().unwrap_or_default();
+        let body = file.body(block.id);
         match block.keyword {
             // An empty `provider` block changes nothing.
             "provider" if is_empty(&body) => {}

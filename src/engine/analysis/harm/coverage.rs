@@ -50,7 +50,8 @@ impl Gap {
         stacks: Vec<StackId>,
     ) -> Self {
         let find_part = |id: &StackId| snapshot.stacks.lazy(*id).outline.coverage.gaps.get(&reason);
-        let (mut weights, mut without_cause) = (BTreeMap::<&str, usize>::new(), 0);
+        let mut weights = BTreeMap::<&str, usize>::new();
+        let mut without_cause = 0;
         for part in stacks.iter().filter_map(find_part) {
             if part.causes.is_empty() {
                 without_cause += part.resources;
@@ -146,7 +147,8 @@ pub fn count_stack_coverage(
     settings: &StateSettings,
     now: SystemTime,
 ) -> Coverage {
-    let (mut sum, stack) = (CoverageSum::default(), snapshot.stacks.lazy(stack));
+    let mut sum = CoverageSum::default();
+    let stack = snapshot.stacks.lazy(stack);
     sum.add_stack(
         snapshot,
         stack,
@@ -223,7 +225,8 @@ impl CoverageSum<'_> {
     /// Moves the resources that an apply may replace, and that other stacks need, into a gap.
     fn add_possible_replacements(&mut self, snapshot: &Snapshot, stack: &LazyStack) {
         for (row, address) in &stack.outline.coverage.doubtful_rows {
-            let (stack, row) = (stack.id, *row);
+            let stack = stack.id;
+            let row = *row;
             if is_needed_by_others(snapshot, RowRef { stack, row }) {
                 self.compared -= 1;
                 let gap = self.gap(GapReason::MayReplace, Some(stack));

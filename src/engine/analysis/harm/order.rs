@@ -57,7 +57,8 @@ fn add_waits_for_imports(snapshot: &Snapshot, conflicts: &mut Vec<Conflict>) {
     let mut waits =
         DiGraphMap::<_, ()>::from_edges(conflicts.iter().flat_map(Conflict::stack_pairs));
     for found in snapshot.stack_moves() {
-        let (from, to) = (waits.add_node(found.from), waits.add_node(found.to));
+        let from = waits.add_node(found.from);
+        let to = waits.add_node(found.to);
         // The other order destroys nothing. So it wins if the new stack needs it, for example for
         // a new output.
         // A deleted stack has no apply that could wait.
@@ -106,8 +107,10 @@ fn waiting_for_users(snapshot: &Snapshot) -> Vec<Conflict> {
 /// such as a permission, can name a future object.
 fn waiting_for_new_ids(snapshot: &Snapshot, removal: &Conflict) -> impl Iterator<Item = Conflict> {
     removal.victims.iter().filter_map(|victim| {
-        let (user, argument) = (victim.party.row()?, victim.part.as_ref()?);
-        let (stack, address) = (snapshot.stack(user), snapshot.planned_address(user));
+        let user = victim.party.row()?;
+        let argument = victim.part.as_ref()?;
+        let stack = snapshot.stack(user);
+        let address = snapshot.planned_address(user);
         let value = argument_values(stack, [address], argument).next()??;
         let owner = removal.causing_row()?;
         let hashes = bound_ids(&value, address, argument);
@@ -127,10 +130,8 @@ fn waiting_for_new_ids(snapshot: &Snapshot, removal: &Conflict) -> impl Iterator
 /// Whether the states prove that the cause must wait. Without a whole state, each resource looks
 /// new. Equal ids in two realms are two objects.
 fn is_wait_proven(snapshot: &Snapshot, conflict: &Conflict) -> bool {
-    let (cause, victim) = (
-        conflict.causes[0].stack,
-        conflict.victims.first().party.stack,
-    );
+    let cause = conflict.causes[0].stack;
+    let victim = conflict.victims.first().party.stack;
     let realms = |stack| &snapshot.stacks.lazy(stack).outline.realms;
     match &conflict.subject {
         ConflictSubject::Order(WaitReason::Overlap(used)) if !used.is_new() => true,
@@ -140,7 +141,8 @@ fn is_wait_proven(snapshot: &Snapshot, conflict: &Conflict) -> bool {
                 || moves.any(|it| (it.from, it.to) == (victim, cause) && it.seems_new())
         }
         ConflictSubject::Order(WaitReason::NewObject(read)) => {
-            let (own, other) = (realms(cause), realms(victim));
+            let own = realms(cause);
+            let other = realms(victim);
             snapshot.knows_all_rows(victim)
                 && (read.previous.is_some() || own == other || !own.is_disjoint(other))
         }

@@ -226,10 +226,8 @@ fn find_passed_outputs(snapshot: &Snapshot, id: StackId, depth: usize) -> Passed
     if depth == 0 || !snapshot.claims.has_stack(id) || list_owners(snapshot, id).is_empty() {
         return PassedOutputs::default();
     }
-    let (stack, given) = (
-        snapshot.stacks.lazy(id),
-        digest_given_outputs(snapshot, id, depth - 1),
-    );
+    let stack = snapshot.stacks.lazy(id);
+    let given = digest_given_outputs(snapshot, id, depth - 1);
     snapshot.query(("passed outputs", given), stack, || {
         let mut passed = PassedOutputs::default();
         let earlier = list_given_outputs(snapshot, id, depth - 1, &mut passed.limits);
@@ -268,7 +266,8 @@ fn digest_given_outputs(snapshot: &Snapshot, reader: StackId, depth: usize) -> D
 
 /// Plans a reader with the next outputs, and blames one output for each further removal.
 fn find_losses(snapshot: &Snapshot, stack: &LazyStack) -> Limited<Vec<OutputLoss>> {
-    let (depth, mut limits) = (Limit::PassingStacks.maximum(), ExceededLimits::new());
+    let depth = Limit::PassingStacks.maximum();
+    let mut limits = ExceededLimits::new();
     let given = list_given_outputs(snapshot, stack.id, depth, &mut limits);
     let later = plan_later(snapshot, stack, &given);
     limits.extend(later.limits.clone());
@@ -327,13 +326,13 @@ fn list_given_outputs(
     let mut given = Vec::new();
     for (state, owner) in list_owners(snapshot, reader) {
         let is_used = |name: &ArcStr| snapshot.claims.facts(reader).may_use_output(state, name);
-        let (stack, changes) = (
-            snapshot.stacks.lazy(owner),
-            find_output_changes(snapshot, owner),
-        );
-        let (names, mut causes) = (changes.list_telling(), Vec::new());
+        let stack = snapshot.stacks.lazy(owner);
+        let changes = find_output_changes(snapshot, owner);
+        let names = changes.list_telling();
+        let mut causes = Vec::new();
         for &name in names.iter().filter(|name| is_used(name)) {
-            let (state, name) = (state.clone(), name.clone());
+            let state = state.clone();
+            let name = name.clone();
             causes.push((name.clone(), OutputRef { owner, state, name }));
         }
         let passed = find_passed_outputs(snapshot, owner, depth);
@@ -382,10 +381,8 @@ fn plan_later(snapshot: &Snapshot, stack: &LazyStack, given: &[GivenOutputs]) ->
     let removed = removed
         .map(|row| (row, later.rows.change(row).action))
         .collect();
-    let (changes, own) = (
-        OutputChanges::find(&later),
-        find_output_changes(snapshot, stack.id).list_telling(),
-    );
+    let changes = OutputChanges::find(&later);
+    let own = find_output_changes(snapshot, stack.id).list_telling();
     let names = changes.list_telling();
     let passed_on = BTreeSet::from_iter(names.difference(&own).map(|name| (*name).clone()));
     let mut plan = LaterPlan {

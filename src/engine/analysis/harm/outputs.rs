@@ -62,7 +62,8 @@ pub(crate) fn add_failing_readers(
     let Some(owner) = find_applied_owner(snapshot, state) else {
         return;
     };
-    let (mut victims, mut misfits) = (BTreeMap::<_, Vec<_>>::new(), Vec::new());
+    let mut victims = BTreeMap::<_, Vec<_>>::new();
+    let mut misfits = Vec::new();
     let has_changes = !find_output_changes(snapshot, owner).changed.is_empty();
     for &reader in readers
         .iter()
@@ -130,7 +131,8 @@ pub fn find_unknown_reads(snapshot: &Snapshot, reader: StackId) -> Vec<String> {
     if !snapshot.claims.has_stack(reader) {
         return Vec::new();
     }
-    let (facts, verdicts) = (snapshot.claims.facts(reader), rehearse(snapshot, reader));
+    let facts = snapshot.claims.facts(reader);
+    let verdicts = rehearse(snapshot, reader);
     let mut unknown = Vec::new();
     for state in BTreeSet::from_iter(facts.read_states()) {
         let Some(owner) = find_output_owner(snapshot, state) else {
@@ -183,16 +185,15 @@ fn find_verdicts(snapshot: &Snapshot, reader: StackId) -> ReadVerdicts {
     if !snapshot.claims.has_stack(reader) {
         return ReadVerdicts::default();
     }
-    let (facts, mut changed) = (snapshot.claims.facts(reader), BTreeMap::new());
+    let facts = snapshot.claims.facts(reader);
+    let mut changed = BTreeMap::new();
     let mut edited = BTreeSet::new();
     for state in facts.read_states() {
         let Some(owner) = find_applied_owner(snapshot, state) else {
             continue;
         };
-        let (changes, owner) = (
-            find_output_changes(snapshot, owner),
-            snapshot.claims.facts(owner),
-        );
+        let changes = find_output_changes(snapshot, owner);
+        let owner = snapshot.claims.facts(owner);
         let mut names = BTreeSet::from_iter(changes.changed.keys());
         names.retain(|name| facts.needs_rehearsal(owner, state, name));
         let is_reviewed = is_reviewed(snapshot, state, reader);
@@ -253,7 +254,8 @@ pub(super) fn digest_read_outputs(
     state: &StateAddress,
     outputs: &OutputChanges,
 ) -> Digest {
-    let (stack, facts) = (snapshot.stacks.lazy(reader), snapshot.claims.facts(reader));
+    let stack = snapshot.stacks.lazy(reader);
+    let facts = snapshot.claims.facts(reader);
     let may_read_any = !facts.names_all_reads()
         || stack.outline.coverage.gaps.contains_key(&GapReason::Limit)
         || stack
@@ -357,7 +359,8 @@ pub fn unstable_output_owners(snapshot: &Snapshot, row: RowRef) -> BTreeSet<Stac
 fn find_unstable_rows(snapshot: &Snapshot, stack: StackId) -> Option<UnstableRows> {
     // A real plan has read the recorded outputs too.
     let stack = snapshot.stacks.get_lazy(stack)?;
-    let (mut states, mut owners) = (stack.readable_states.clone(), BTreeSet::new());
+    let mut states = stack.readable_states.clone();
+    let mut owners = BTreeSet::new();
     for (address, state) in stack.readable_states.iter() {
         let lasting = match address {
             StateAddress::Parameter(_) if is_parameter_kept(snapshot, state.owner, address) => None,

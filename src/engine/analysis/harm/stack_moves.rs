@@ -191,7 +191,8 @@ fn compare_stacks(
     signs: &[MoveSign],
     cuts: &mut CutSearches,
 ) -> Option<StackMove> {
-    let (old, new) = (snapshot.stacks.lazy(from), snapshot.stacks.lazy(to));
+    let old = snapshot.stacks.lazy(from);
+    let new = snapshot.stacks.lazy(to);
     let is_absorbed = is_absorbed_by(snapshot, old, new);
     // A whole stack that moves needs its state, and no imports.
     if may_be_one_stack(snapshot, from, to) && !is_one_of_several_sources(snapshot, old, new)
@@ -408,7 +409,8 @@ pub fn declaration_locations(
     let Some(tree) = &stack.tree else {
         return locations;
     };
-    let (mut blocks, mut node) = (Vec::new(), Some(NodeId::ROOT));
+    let mut blocks = Vec::new();
+    let mut node = Some(NodeId::ROOT);
     for (call, _) in address.module.steps() {
         let Some(caller) = node else { break };
         blocks.extend(stack.node_module(caller).calls.get(call));
@@ -449,7 +451,8 @@ fn keep_best(snapshot: &Snapshot, moves: &mut [StackMove]) {
             keeps_environment,
         );
         for object in &found.objects {
-            let (old, new) = (snapshot.address(found.old_row(object)), &object.new_address);
+            let old = snapshot.address(found.old_row(object));
+            let new = &object.new_address;
             // A resource that gives no warning must not hide an equal one that does.
             let counts = found.is_credible(object) && !allows_new_object(snapshot, found.to, new);
             candidates.push(Candidate {

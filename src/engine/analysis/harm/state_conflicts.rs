@@ -99,7 +99,8 @@ fn compare_owners(snapshot: &Snapshot, address: &StateAddress) -> Vec<Conflict> 
                 conflicts_with_all = false;
                 continue;
             };
-            let (a, b) = (first.stack.id, second.stack.id);
+            let a = first.stack.id;
+            let b = second.stack.id;
             losses.entry(a).or_default().insert(b, by_first);
             losses.entry(b).or_default().insert(a, by_second);
         }

@@ -36,7 +36,8 @@ impl<'a> CopiedPrefixes<'a> {
         }
         let unique = users.values().filter(|it| it.len() == 1).count();
         let copied = users.into_iter().filter(|(prefix, directories)| {
-            let (copies, name) = (directories.len() - 1, prefix.rsplit('/').next());
+            let copies = directories.len() - 1;
+            let name = prefix.rsplit('/').next();
             let named = directories.iter().filter(|it| Some(file_name(it)) == name);
             copies > 0 && (copies <= unique || named.count() == 1)
         });

@@ -80,10 +80,8 @@ impl Snapshot {
                 is_exact: true,
             });
         }
-        let (old, new) = (
-            from.source(from.follow_rename(path))?,
-            to.source(to.follow_rename(path))?,
-        );
+        let old = from.source(from.follow_rename(path))?;
+        let new = to.source(to.follow_rename(path))?;
         let mut moved = move_with_lines([old, new], *span);
         // Blocks have many equal lines, so a diff can pair those of two different ones.
         moved.is_exact &=

@@ -52,7 +52,8 @@ pub(super) fn merge_texts(path: &Path, texts: [&str; 3]) -> MergedText {
         .each_ref()
         .map(|it| HashMap::<_, _>::from_iter(it.iter().copied()));
     let [base, own, tip] = &blocks;
-    let (mut result, mut seen) = (MergedText::default(), HashSet::new());
+    let mut result = MergedText::default();
+    let mut seen = HashSet::new();
     let mut older_blocks = HashMap::new();
     for (key, _) in own.iter().chain(tip).filter(|(key, _)| seen.insert(*key)) {
         result.append(
@@ -95,8 +96,10 @@ impl MergedText {
 /// Splits the text of a file into its blocks. Each block has the comments above it. The rest of the
 /// file follows with an empty name.
 fn split_blocks(file: &ConfigFile) -> Vec<(BlockKey<'_>, &str)> {
-    let (text, mut start) = (file.source().text(), 0);
-    let (mut blocks, mut counts) = (Vec::new(), HashMap::new());
+    let text = file.source().text();
+    let mut start = 0;
+    let mut blocks = Vec::new();
+    let mut counts = HashMap::new();
     for block in file.blocks() {
         let name = match block.keyword {
             "import" | "moved" | "removed" => file.source().slice(block.span),

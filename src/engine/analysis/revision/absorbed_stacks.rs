@@ -28,7 +28,8 @@ pub struct AbsorbedStack {
 /// Lists the deleted stacks without a state whose objects another stack creates again. With a
 /// state, a deleted stack is the source of a [move](Snapshot::stack_moves) instead.
 pub fn find_absorbed_stacks(snapshot: &Snapshot) -> Vec<AbsorbedStack> {
-    let (pairs, mut candidates) = (compare_pairs(snapshot), Vec::new());
+    let pairs = compare_pairs(snapshot);
+    let mut candidates = Vec::new();
     for (from, to, objects) in &pairs {
         // An object without a name goes where its neighbours go.
         let names = objects.iter().filter(|object| object.is_named).count();
@@ -37,7 +38,9 @@ pub fn find_absorbed_stacks(snapshot: &Snapshot) -> Vec<AbsorbedStack> {
             rank: (object.is_named, object.is_same_place, names),
         }));
     }
-    let (chosen, mut positions, mut absorbed) = (choose_candidates(&candidates), 0.., Vec::new());
+    let chosen = choose_candidates(&candidates);
+    let mut positions = 0..;
+    let mut absorbed = Vec::new();
     for (from, to, objects) in pairs {
         let mut created = Vec::new();
         for (object, at) in objects.into_iter().zip(&mut positions) {

@@ -261,7 +261,8 @@ impl<'a> AssumedStacks<'a> {
 /// The other stacks for which the harm of a row's change depends on whether they are applied.
 #[deny(clippy::wildcard_enum_match_arm)]
 fn list_users(snapshot: &Snapshot, owner: RowRef) -> BTreeSet<StackId> {
-    let (stack, mut users) = (snapshot.stack(owner), BTreeSet::new());
+    let stack = snapshot.stack(owner);
+    let mut users = BTreeSet::new();
     for user in users_of(snapshot, owner) {
         users.extend(match user {
             User::Manager(row) | User::IgnoredManager(row) | User::Content(row, _) => {
@@ -357,7 +358,8 @@ impl OlderSnapshot {
 
     /// The rows of an edited stack whose users may lose something because of the change.
     pub(super) fn list_harmful_rows(&self, planned: &Snapshot, id: StackId) -> Vec<RowRef> {
-        let (old, new) = (&self.revision.edited[&id], planned.stacks.lazy(id));
+        let old = &self.revision.edited[&id];
+        let new = planned.stacks.lazy(id);
         if new.state.is_none() || new.plan.is_none() && old.has_same_changes(new) {
             return Vec::new();
         }

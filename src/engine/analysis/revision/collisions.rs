@@ -26,7 +26,8 @@ impl OlderSnapshot {
     /// The resources that may have failed, with their contents: Terraform creates no policy of a
     /// bucket after the bucket has failed.
     pub(super) fn find_collided_resources(&self, old: &Stack) -> BTreeSet<Address> {
-        let (claims, mut found) = (&self.snapshot.claims, BTreeSet::new());
+        let claims = &self.snapshot.claims;
+        let mut found = BTreeSet::new();
         for row in old.rows.indices().map(|row| RowRef { stack: old.id, row }) {
             let duplicates = claims
                 .duplicates_of_row(row)
@@ -65,7 +66,8 @@ impl OlderSnapshot {
     }
 
     fn may_have_failed(&self, row: RowRef, conflict: &Conflict) -> bool {
-        let (older, claims) = (&self.snapshot, &self.current.claims);
+        let older = &self.snapshot;
+        let claims = &self.current.claims;
         let is_kept = match &conflict.subject {
             ConflictSubject::Duplicate(key) => claims
                 .rows_with_object(key)

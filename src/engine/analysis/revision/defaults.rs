@@ -123,10 +123,8 @@ fn confirm(
     if !is_predicted {
         return BTreeSet::new();
     }
-    let (mut names, edits) = (
-        find_edited_values([old, new]),
-        UnplannedEdits::find(snapshot, [old, new]),
-    );
+    let mut names = find_edited_values([old, new]);
+    let edits = UnplannedEdits::find(snapshot, [old, new]);
     // Most edits change no removal and no doubt, and need no plan here.
     if names.is_empty() && edits.is_empty() && old.has_same_changes(new) {
         return names;

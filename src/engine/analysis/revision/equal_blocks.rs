@@ -79,7 +79,8 @@ pub(super) fn find_pasted_blocks(
     successors: &BTreeMap<StackId, Option<StackId>>,
     cuts: &mut CutSearches,
 ) -> PastedBlocks {
-    let (mut deleted, mut predecessors) = (BTreeMap::new(), BTreeMap::new());
+    let mut deleted = BTreeMap::new();
+    let mut predecessors = BTreeMap::new();
     for (&id, &successor) in successors {
         let new = successor.and_then(|it| find_tree(current, it));
         let stack = successor.unwrap_or(id);
@@ -91,7 +92,8 @@ pub(super) fn find_pasted_blocks(
         successors,
         deleted,
     };
-    let (cut, mut pasted) = (search.index_deleted_blocks(), PastedBlocks::new());
+    let cut = search.index_deleted_blocks();
+    let mut pasted = PastedBlocks::new();
     if cut.is_empty() {
         // Most changes delete no block, and need no list of their new ones.
         return pasted;

@@ -82,10 +82,8 @@ pub(super) fn find_former_objects(older: &OlderSnapshot, reviewed: &Snapshot) ->
             old,
             new,
         };
-        let (mut gone, mut leaving) = (
-            VictimsByAddress::new(),
-            find_former_outputs(older, reviewed, owner),
-        );
+        let mut gone = VictimsByAddress::new();
+        let mut leaving = find_former_outputs(older, reviewed, owner);
         let mut second = VictimsByAddress::new();
         let mut values = VictimsByAddress::new();
         if new.state.is_none() && older.lacks_state([old, new]) {

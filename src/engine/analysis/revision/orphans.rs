@@ -52,7 +52,8 @@ pub(super) fn find_orphaned_uses(
     if deleted.is_empty() {
         return Vec::new();
     }
-    let (search, mut found) = (ReaderSearch::new(snapshots), BTreeMap::new());
+    let search = ReaderSearch::new(snapshots);
+    let mut found = BTreeMap::new();
     for object in deleted
         .iter()
         .flat_map(|id| OlderObject::list(older.stacks.plan(*id)))
@@ -107,7 +108,8 @@ pub(super) fn find_uses(
     users: Vec<User>,
 ) -> Vec<OrphanedUse> {
     let to_use = |row, is_read, doubt| OrphanedUse::for_row(current, object, row, is_read, doubt);
-    let (mut found, mut contents) = (Vec::new(), Vec::new());
+    let mut found = Vec::new();
+    let mut contents = Vec::new();
     let mut ids = IdUsers::new(current, None, &object.key.resource_type, &object.key.id);
     for user in users {
         match user {

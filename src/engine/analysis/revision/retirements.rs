@@ -95,7 +95,8 @@ pub(super) fn find_retirements(
         .claims
         .links_between([&edited, &owners], configured_uses(older), is_wanted)
     {
-        let (owner, user) = (link.owner.party, link.user.party);
+        let owner = link.owner.party;
+        let user = link.user.party;
         // A reader of an output that now has another object needs the owner's apply first.
         let mut carried = configured_uses(current).carried_from(owner).iter();
         if !carried.any(|it| it.user == user && it.is_certain()) {

@@ -114,7 +114,8 @@ impl StackPairs<'_> {
         }
         let mut pairs = Vec::new();
         for old in self.older.iter().map(|it| it.stack) {
-            let (content, mut shared) = (hash_content(old), vec![0; contents.len()]);
+            let content = hash_content(old);
+            let mut shared = vec![0; contents.len()];
             let positions = content.iter().filter_map(|part| owners.get(part));
             positions.flatten().for_each(|at| shared[*at] += 1);
             for (position, count) in shared.into_iter().enumerate() {

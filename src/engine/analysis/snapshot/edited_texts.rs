@@ -270,7 +270,8 @@ fn skip_block(file: &ConfigFile, offset: u32) -> u32 {
 /// of an edit.
 fn find_hunks(old: &str, new: &str) -> Vec<Hunk> {
     let [(old_lines, old_starts), (new_lines, new_starts)] = [old, new].map(|text| {
-        let (mut lines, mut starts) = (Vec::new(), vec![0]);
+        let mut lines = Vec::new();
+        let mut starts = vec![0];
         for line in text.split_inclusive('\n') {
             lines.push(String::from_iter(line.split_whitespace()));
             starts.push(starts[starts.len() - 1] + line.len());

@@ -85,7 +85,8 @@ impl Snapshot {
 
     /// Records the new version of a file. The snapshot must still have the previous one.
     pub(crate) fn track_edit(&mut self, path: &Arc<Path>, file: Option<&TrackedConfigFile>) {
-        let (previous, new) = (self.files.get(path), file.and_then(|it| it.file()));
+        let previous = self.files.get(path);
+        let new = file.and_then(|it| it.file());
         match file {
             Some(file) if file.unsaved().is_some() => {
                 (self.edits.unsaved).insert(path, file.on_disk.clone(), new.cloned());
@@ -127,9 +128,11 @@ impl Snapshot {
     /// The line at which the user deleted the block of a row, the call of its module, or the block
     /// that has kept its object.
     pub fn deletion_location(&self, row: RowRef) -> Option<Location> {
-        let (tree, address) = (self.stack(row).tree.as_ref()?, self.planned_address(row));
+        let tree = self.stack(row).tree.as_ref()?;
+        let address = self.planned_address(row);
         let find = |node: NodeId, header: &[&str], from: [&str; 2]| {
-            let (directory, from) = (&tree.nodes()[node].module.directory, from.join("."));
+            let directory = &tree.nodes()[node].module.directory;
+            let from = from.join(".");
             let headers = [&["removed", &from][..], &["moved", &from], header];
             (headers.iter()).find_map(|header| self.deleted_block_location(directory, header))
         };
@@ -140,7 +143,8 @@ impl Snapshot {
                 None => return find(node, &["module", call], ["module", call]),
             }
         }
-        let (resource_type, name) = (address.resource_type.as_str(), address.name.as_str());
+        let resource_type = address.resource_type.as_str();
+        let name = address.name.as_str();
         find(
             node,
             &["resource", resource_type, name],

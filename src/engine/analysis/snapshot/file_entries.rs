@@ -81,7 +81,8 @@ impl FileEntries<'_> {
         if stamps.is_empty() {
             return Some(key);
         }
-        let (boundary, overlay) = (self.stack.file_boundary(), &self.stack.overlay);
+        let boundary = self.stack.file_boundary();
+        let overlay = &self.stack.overlay;
         let mut builder = DigestBuilder::default();
         builder.add(key);
         for (path, stamp) in stamps {

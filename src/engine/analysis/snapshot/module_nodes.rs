@@ -21,7 +21,8 @@ impl Snapshot {
             return;
         }
         for &id in changed {
-            let (before, after) = (previous.lazy(id), self.stacks.lazy(id));
+            let before = previous.lazy(id);
+            let after = self.stacks.lazy(id);
             update_module_nodes(&mut self.module_nodes, id, before, after);
         }
     }
@@ -78,7 +79,8 @@ fn update_module_nodes(
     before: &StackInput,
     after: &StackInput,
 ) {
-    let (before, after) = (nodes_by_directory(before), nodes_by_directory(after));
+    let before = nodes_by_directory(before);
+    let after = nodes_by_directory(after);
     if before == after {
         return;
     }

@@ -195,7 +195,8 @@ fn find_destination<'s>(
     is_edited_entry: &dyn Fn(&ValueEntry) -> bool,
     destination: &'s mut TagDestination,
 ) {
-    let (stack, tree) = (&edited.stack.context(), &*edited.tree);
+    let stack = &edited.stack.context();
+    let tree = &*edited.tree;
     let inputs = with_empty_maps(&edited.inputs, tree.root_module());
     let evaluation = Evaluation::new(tree, &inputs, stack);
     let has_edited_entry = |node, block: &MergedBlock, tags: Argument| {

@@ -47,7 +47,8 @@ impl UnitIndex {
         versions: [&Stacks; 2],
         changed: impl Iterator<Item = StackId>,
     ) -> Option<Self> {
-        let (mut generated, mut readers) = (self.generated.clone(), self.readers.clone());
+        let mut generated = self.generated.clone();
+        let mut readers = self.readers.clone();
         for stack in changed {
             let [old, new] =
                 versions.map(|it| generated_files(it.lazy(stack)).map(|(path, _)| path));

@@ -366,7 +366,8 @@ impl AnalysisCache {
         previous: &Stacks,
         changed: impl Iterator<Item = StackId>,
     ) {
-        let (old, stacks) = (&self.snapshot.units, &self.snapshot.stacks);
+        let old = &self.snapshot.units;
+        let stacks = &self.snapshot.stacks;
         let updated = if changes.units || !previous.has_same_ids(stacks) || self.is_new {
             None
         } else if changes.edited_units.is_empty() {

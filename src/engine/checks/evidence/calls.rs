@@ -64,7 +64,8 @@ pub(crate) fn is_shown_at_calls(finding: &Finding) -> bool {
 
 /// The call of a module that is not downloaded, for one of its rows.
 pub(crate) fn find_unread_call(snapshot: &Snapshot, row: RowRef) -> Option<Location> {
-    let (stack, address) = (snapshot.stacks.get_lazy(row.stack)?, snapshot.address(row));
+    let stack = snapshot.stacks.get_lazy(row.stack)?;
+    let address = snapshot.address(row);
     if stack.tree.as_ref()?.find(&address.module).is_some() {
         return None;
     }

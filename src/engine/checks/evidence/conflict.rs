@@ -101,7 +101,8 @@ impl Finding {
         let harmed = victims.clone().filter(|victim| victim.is_harmed());
         let harmed = BTreeSet::from_iter(harmed.map(|victim| victim.party.stack));
         let victims = victims.filter(|it| it.is_harmed() || !harmed.contains(&it.party.stack));
-        let (mut caveats, mut needless) = (BTreeSet::new(), BTreeSet::new());
+        let mut caveats = BTreeSet::new();
+        let mut needless = BTreeSet::new();
         for victim in victims {
             let is_needless = match &snapshot.revision {
                 // The finding rests on the harm of another stack.
@@ -156,7 +157,8 @@ impl Finding {
         let describe = |party: RowOrStack| {
             let owners = unstable_output_owners(snapshot, party.row()?);
             (!owners.is_empty()).then(|| {
-                let (reader, owners) = (party.stack, join_briefly(owners.len(), &owners));
+                let reader = party.stack;
+let owners = join_briefly(owners.len(), &owners);
                 format!("{reader} takes a value from an output, which the next apply of {owners} may change")
             })
         };

@@ -47,7 +47,8 @@ impl Impact {
 
 impl NamedChange {
     pub(super) fn for_row(snapshot: &Snapshot, row: RowRef) -> Self {
-        let (stack, address) = (snapshot.stack(row), snapshot.address(row));
+        let stack = snapshot.stack(row);
+        let address = snapshot.address(row);
         let resolved = snapshot.row(row);
         let verb = match resolved.change.action {
             Action::Destroy => ChangeVerb::Destroy,
@@ -145,7 +146,8 @@ impl DeletedBlock {
 
     /// The first call on the way to an address that is gone, or else the resource.
     fn find(stack: &Stack, address: &Address) -> Option<Self> {
-        let (tree, mut node) = (stack.tree.as_ref()?, NodeId::ROOT);
+        let tree = stack.tree.as_ref()?;
+        let mut node = NodeId::ROOT;
         let mut header = vec!["resource", &address.resource_type, &address.name];
         for (call, _) in address.module.steps() {
             let Some(child) = tree.child(node, call) else {

@@ -132,8 +132,8 @@ impl<'a> FindingGroup<'a> {
     /// The findings about a missing output whose locations the main finding does not list.
     pub fn further_reads(&self) -> impl Iterator<Item = &Finding> {
         self.others.iter().copied().filter(|finding| {
-            let (conflict, mut related) =
-                (finding.conflict.as_ref(), self.main.text.related.iter());
+            let conflict = finding.conflict.as_ref();
+            let mut related = self.main.text.related.iter();
             conflict.is_some_and(|conflict| conflict.missing_output().is_some())
                 && !related.any(|related| related.location == finding.location)
         })

@@ -50,7 +50,8 @@ pub fn align_edits<'a>(
 /// them. Returns `None` if the edits do not fit the text.
 fn align_file(old: &str, mut edits: Vec<&mut Edit>) -> Option<Vec<(Span, String)>> {
     edits.sort_by_key(|edit| edit.location.span);
-    let (mut new, mut copied) = (String::new(), 0);
+    let mut new = String::new();
+    let mut copied = 0;
     let mut new_ranges: Vec<Range<usize>> = Vec::new();
     for edit in &edits {
         let range = edit.location.span.range();
@@ -64,7 +65,8 @@ fn align_file(old: &str, mut edits: Vec<&mut Edit>) -> Option<Vec<(Span, String)
     let mut further = Vec::new();
     // From the end, so that a corrected gap moves no other one.
     for gap in find_misaligned_gaps(old, &new).iter().rev() {
-        let (Range { start, end }, spaces) = (gap.span.range(), " ".repeat(gap.spaces));
+        let Range { start, end } = gap.span.range();
+        let spaces = " ".repeat(gap.spaces);
         let next = new_ranges.partition_point(|range| range.end <= start);
         match new_ranges.get(next).filter(|range| range.start < end) {
             Some(range) if range.start <= start && end <= range.end => {

@@ -20,7 +20,8 @@ use gantrycd_inputs::project::{StackId, is_editable, is_path};
 
 /// Whether a block is a `module` block with a remote source, or gives a unit such a source.
 pub fn calls_download(snapshot: &Snapshot, block: &BlockRef) -> bool {
-    let (file, header) = (&block.file, block.block());
+    let file = &block.file;
+    let header = block.block();
     if snapshot.is_terragrunt_file(&file.path) {
         let is_source = header.keyword == "terraform" && block.body().attribute("source").is_some();
         return snapshot.units_reading(&file.path).any(|(_, unit)| {

@@ -49,7 +49,8 @@ pub(super) struct RemovalEdits {
 impl RemovalEdits {
     /// Forgets the resource of a row, or its whole module call if that is gone.
     pub(super) fn add(&mut self, snapshot: &Snapshot, at: RowRef) -> Result<(), ForgetObstacle> {
-        let (stack, row) = (snapshot.stack(at), snapshot.row(at));
+        let stack = snapshot.stack(at);
+        let row = snapshot.row(at);
         let address = row.planned_address();
         if self.has_call_of(address) && row.extras.refactoring_block.is_none() {
             return Ok(());
@@ -240,7 +241,8 @@ struct GoneCall<'a> {
 impl<'a> GoneCall<'a> {
     /// Finds the outermost such call that contains an address.
     fn find(stack: &'a Stack, address: &Address) -> Option<Self> {
-        let (tree, steps) = (stack.tree.as_ref()?, address.module.steps());
+        let tree = stack.tree.as_ref()?;
+        let steps = address.module.steps();
         let mut node = NodeId::ROOT;
         for (depth, (name, _)) in steps.iter().enumerate() {
             let module = stack.node_module(node);
@@ -312,7 +314,8 @@ fn replace_unused_block(
 ) -> Option<Edit> {
     let stack = snapshot.stack(at);
     let resource = stack.resource(id);
-    let (block, module) = (resource.base(), stack.node_module(id.module_node));
+    let block = resource.base();
+    let module = stack.node_module(id.module_node);
     resource.attribute("count")?;
     if stack
         .rows_of_resource(id)
@@ -350,7 +353,8 @@ fn replace_with_removed_block(
 /// Sets `destroy = false` in a `removed` block. Returns `None` if the file takes no such edit.
 fn turn_off_destroy(snapshot: &Snapshot, removed: &BlockRef) -> Option<Edit> {
     const LIFECYCLE: &str = "lifecycle {\n  destroy = false\n}";
-    let (file, body) = (&removed.file, removed.body());
+    let file = &removed.file;
+    let body = removed.body();
     let is_lasting = is_editable(&file.path)
         && snapshot.generator(&file.path).is_none()
         && !is_ignored_by_git(snapshot.top_of(&file.path), &file.path);
@@ -364,7 +368,8 @@ fn turn_off_destroy(snapshot: &Snapshot, removed: &BlockRef) -> Option<Edit> {
         return Some(Edit::in_file(file, destroy.span, "false"));
     }
     file.syntax()?;
-    let (text, header_end) = (file.source().text(), lifecycle.header.range().end);
+    let text = file.source().text();
+    let header_end = lifecycle.header.range().end;
     let start = header_end + text[header_end..].find('{')? + 1;
     let rest = text[start..].trim_start_matches([' ', '\t']);
     let end = if rest.starts_with(['\r', '\n']) {
@@ -388,7 +393,8 @@ pub(super) fn append_lines(block: &BlockRef, text: &str) -> Option<Edit> {
     }
     let file = &block.file;
     let body = file.syntax()?.block(block.id()).body?;
-    let (argument, added) = (file.source().slice(body).trim(), text.replace('\n', "\n  "));
+    let argument = file.source().slice(body).trim();
+    let added = text.replace('\n', "\n  ");
     Some(write_lines(
         file,
         body,
@@ -435,7 +441,8 @@ fn insert_block(file: &ConfigFile, line: Span, block: &str) -> Option<Edit> {
 
 /// Deletes a block with the blank lines before it, so that [`append_block`] can edit the same file.
 pub(super) fn delete_block(snapshot: &Snapshot, block: &BlockRef) -> Option<Edit> {
-    let (file, span) = (&block.file, block.block().span.range());
+    let file = &block.file;
+    let span = block.block().span.range();
     let text = file.source().text();
     let start = text[..span.start].trim_end().len();
     let mut end = span.end;

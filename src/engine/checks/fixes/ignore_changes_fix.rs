@@ -146,10 +146,12 @@ fn write_comment(unread: &[UnreadUse]) -> String {
 /// Adds the missing entries to `ignore_changes`, with a comment. The comment stands above
 /// `lifecycle`, where it cannot change how `fmt` aligns the arguments.
 fn write_entries(block: &MergedBlock, unread: &[UnreadUse]) -> Option<Vec<Edit>> {
-    let (file, body) = (&block.base().file, block.base().body());
+    let file = &block.base().file;
+    let body = block.base().body();
     let mut entries = find_entries(unread);
     entries.retain(|entry| !block.may_ignore_path(entry));
-    let (comment, entries) = (write_comment(unread), Vec::from_iter(entries).join(", "));
+    let comment = write_comment(unread);
+    let entries = Vec::from_iter(entries).join(", ");
     let Some(lifecycle) = body.blocks("lifecycle").next() else {
         let lines = format!("{comment}\nlifecycle {{\n  ignore_changes = [{entries}]\n}}");
         return Some(vec![append_lines(block.base(), &lines)?]);

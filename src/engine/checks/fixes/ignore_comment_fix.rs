@@ -33,7 +33,8 @@ pub fn ignore_comment_fix(snapshot: &Snapshot, block: &BlockRef) -> Option<Fix> 
         return None;
     }
     let title = describe_ignore_fix(snapshot, block)?;
-    let (file, block) = (&block.file, block.block());
+    let file = &block.file;
+    let block = block.block();
     let syntax = file.syntax()?;
     let source = file.source();
     let indent = indent_before(source, block.span.start)?;
@@ -93,7 +94,8 @@ pub(crate) fn remove_comment_fix(snapshot: &Snapshot, location: &Location) -> Op
     let line_start = source.line_start(span.start as u32) as usize;
     let rest_of_line = text[span.end..].split_inclusive('\n').next();
     let line_end = span.end + rest_of_line.map_or(0, str::len);
-    let (before, after) = (&text[line_start..span.start], &text[span.end..line_end]);
+    let before = &text[line_start..span.start];
+    let after = &text[span.end..line_end];
     if is_only_markers(before) && after.trim().is_empty() && !before.contains("/*") {
         span = line_start..line_end;
     } else if !after.trim().is_empty() {

@@ -47,15 +47,14 @@ pub(crate) fn is_key_used(snapshot: &Snapshot, path: &Path, key: &str) -> bool {
 
 fn has_use(code: &str, key: &str) -> bool {
     code.match_indices(key).any(|(start, _)| {
-        let (before, after) = (&code[..start], &code[start + key.len()..]);
+        let before = &code[..start];
+        let after = &code[start + key.len()..];
         if after.starts_with(|it: char| it.is_alphanumeric() || "-_".contains(it)) {
             return false;
         }
         let is_padding = |it: char| it.is_whitespace() || "\"\\".contains(it);
-        let (lead, after) = (
-            before.trim_end_matches(is_padding),
-            after.trim_start_matches(is_padding),
-        );
+        let lead = before.trim_end_matches(is_padding);
+        let after = after.trim_start_matches(is_padding);
         let value = after.strip_prefix('=').unwrap_or_default().trim_start();
         before.ends_with('.')
             || lead.ends_with(['[', ',']) && after.starts_with([']', ',', ')'])

@@ -105,7 +105,8 @@ impl<'a> DirectoryMove<'a> {
 
     /// The stacks of both directories. All of them get the blocks.
     pub fn stacks(&self) -> impl Iterator<Item = &'a LazyStack> {
-        let (all, directories) = (self.snapshot.stacks.iter_lazy(), self.directories());
+        let all = self.snapshot.stacks.iter_lazy();
+        let directories = self.directories();
         all.filter(move |it| directories.contains(&&*it.directory))
             .map(|it| &**it)
     }
@@ -339,7 +340,8 @@ impl<'a> BlockTarget<'a> {
             Self::Module(file) => return append_block(file, blocks),
             Self::Unit(file) => file,
         };
-        let (mut label, mut number) = (name.to_owned(), 1);
+        let mut label = name.to_owned();
+        let mut number = 1;
         while file.source().text().contains(&format!("\"{label}\"")) {
             number += 1;
             label = format!("{name}_{number}");

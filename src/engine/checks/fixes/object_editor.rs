@@ -80,7 +80,8 @@ impl<'a> ObjectEditor<'a> {
         let entry = &self.entries[index];
         let key = entry.key.span();
         let text = self.source.text();
-        let (start, end) = (key.start as usize, entry.value.span.end as usize);
+        let start = key.start as usize;
+        let end = entry.value.span.end as usize;
         let after_value = text[end..].trim_start_matches([' ', '\t']);
         let after_comma = after_value.strip_prefix(',').unwrap_or(after_value);
         let rest = after_comma.trim_start_matches([' ', '\t']);
@@ -114,7 +115,8 @@ impl<'a> ObjectEditor<'a> {
     /// has several lines and other code is before its closing brace.
     pub(crate) fn insert(&self, key: &str, value: &str) -> Option<Vec<Edit>> {
         let text = self.source.text();
-        let (open, close) = (self.span.start as usize + 1, self.span.end as usize - 1);
+        let open = self.span.start as usize + 1;
+        let close = self.span.end as usize - 1;
         if self.line(self.span.start) == self.line(close as u32) {
             let inner = text[open..close].trim_end();
             let at = open + inner.len();
@@ -140,7 +142,8 @@ impl<'a> ObjectEditor<'a> {
         let indent = last_key
             .and_then(|offset| indent_before(self.source, offset))
             .map_or_else(|| format!("{close_indent}  "), str::to_owned);
-        let (gap, line_end) = (" ".repeat(spaces), self.source.line_ending());
+        let gap = " ".repeat(spaces);
+        let line_end = self.source.line_ending();
         let close_line = self.source.line_start(close as u32) as usize;
         let new_text = format!("{indent}{key}{gap}= {value}{line_end}");
         edits.push(self.edit(Span::empty_at(close_line), new_text));

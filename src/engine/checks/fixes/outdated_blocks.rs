@@ -42,7 +42,8 @@ pub(super) fn prepare_move(
     let mut edits = continue_chain(snapshot, tree, &new)?;
     // The state has the object, so its import is done.
     for (node, block) in tree.refactoring_blocks("import") {
-        let (root, target) = (ModulePath::default(), MoveEndpoint::from_target(block)?);
+        let root = ModulePath::default();
+        let target = MoveEndpoint::from_target(block)?;
         let address = target.instance_address(&root)?;
         let is_gone = tree.declares(node, &target) == Some(false)
             && new.from.matches_resource(&root, &address);

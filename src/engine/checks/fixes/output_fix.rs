@@ -103,7 +103,8 @@ fn is_respelling(old: &str, new: &str) -> bool {
 /// Whether a name only makes another more precise, as `main_vpc` and `vpc_id` do for `vpc`. One
 /// common word is too little: `vpc_cidr` does not replace `vpc_id`.
 fn extends(short: &str, long: &str) -> bool {
-    let (prefix, suffix) = (long.strip_suffix(short), long.strip_prefix(short));
+    let prefix = long.strip_suffix(short);
+    let suffix = long.strip_prefix(short);
     prefix.is_some_and(|it| it.ends_with(['_', '-']))
         || matches!(suffix, Some("_id" | "_arn" | "_name"))
 }
@@ -201,7 +202,8 @@ fn rename_fix(snapshot: &Snapshot, output: &MissingOutput) -> Option<Fix> {
             )
         })
         .collect();
-    let (old, owners) = (&output.name, join_briefly(owners.len(), owners));
+    let old = &output.name;
+    let owners = join_briefly(owners.len(), owners);
     let title = format!("Update the readers of {old} to {name} (apply {owners} first)");
     let edits = Vec::from_iter(edited.into_iter().map(|location| Edit::new(location, name)));
     (!edits.is_empty()).then(|| Fix::new(title, edits))

@@ -84,7 +84,8 @@ impl<'a> ReadableResource<'a> {
         });
         rows.retain(|row| snapshot.row(*row).change.identity_after != IdentityAfter::Gone);
         let first = *rows.first()?;
-        let (stack, id) = (snapshot.stack(first), snapshot.row(first).resource_id?);
+        let stack = snapshot.stack(first);
+        let id = snapshot.row(first).resource_id?;
         Some(Self {
             snapshot,
             module: stack.node_module(id.module_node),
@@ -159,7 +160,9 @@ impl<'a> ReadableResource<'a> {
     /// Replaces the block, updates its references and deletes its imports. Returns `None` if a data
     /// source cannot safely replace the resource.
     fn edits(&self) -> Option<Vec<Edit>> {
-        let (snapshot, module, block) = (self.snapshot, self.module, self.resource.base());
+        let snapshot = self.snapshot;
+        let module = self.module;
+        let block = self.resource.base();
         let (_, resource_type, name) = block.resource()?;
         let nodes = snapshot.nodes_of_file(&block.file);
         let mut stacks = nodes.iter().map(|it| &**snapshot.stacks.plan(it.stack));
@@ -199,7 +202,8 @@ impl<'a> ReadableResource<'a> {
     /// repeats the fix for each instance.
     fn replace_block(&self, text: &str) -> Vec<Edit> {
         let base = self.resource.base();
-        let (file, block) = (&base.file, base.block().span);
+        let file = &base.file;
+        let block = base.block().span;
         let around_keys = self.resource.attribute("for_each").and_then(|each| {
             let keys = self.source_text("for_each")?;
             let (before, after) = text
@@ -320,7 +324,8 @@ impl<'a> ReadableResource<'a> {
     }
 
     fn planned_arn(&self, at: RowRef) -> Option<&'a str> {
-        let (stack, row) = (self.snapshot.stack(at), self.snapshot.row(at));
+        let stack = self.snapshot.stack(at);
+        let row = self.snapshot.row(at);
         let arn = match row.planned_claim()? {
             claim if claim.origin != IdOrigin::Declared => &claim.id,
             _ => stack.record(at.row)?.row.attributes.arn.as_ref()?,

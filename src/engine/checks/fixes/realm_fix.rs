@@ -67,7 +67,8 @@ pub(crate) fn computed_realm_fix(
     if let Some(edits) = edits.filter(|_| reaches_only_realms(snapshot, file, expression)) {
         let mut text = file.source().slice(expression.span).to_owned();
         for edit in edits.iter().rev() {
-            let (start, span) = (expression.span.range().start, edit.location.span.range());
+            let start = expression.span.range().start;
+            let span = edit.location.span.range();
             text.replace_range(span.start - start..span.end - start, &edit.new_text);
         }
         let title = Vec::from_iter(text.split_whitespace()).join(" ");
@@ -184,7 +185,8 @@ fn is_realm_tag(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> bool {
 
 /// Whether a name that passes the literal on to a tag is also used in another way.
 fn has_other_use(snapshot: &Snapshot, literal: &Location, tags: &[&Tag]) -> bool {
-    let (mut names, mut steps) = (BTreeSet::new(), BTreeSet::new());
+    let mut names = BTreeSet::new();
+    let mut steps = BTreeSet::new();
     for tag in tags {
         let Some(origin) = tag.origin() else {
             continue;
@@ -226,7 +228,8 @@ fn find_uses(file: &ConfigFile, root: &str, name: &str) -> Vec<Span> {
     if !file.source().text().contains(name) {
         return Vec::new();
     }
-    let (code, mut uses) = (file.code(), Vec::new());
+    let code = file.code();
+    let mut uses = Vec::new();
     // Terragrunt reaches the values of another file through `locals` and `inputs`.
     for root in [root, "locals", "inputs"] {
         for (start, found) in code.match_indices(&format!("{root}.{name}")) {

@@ -42,7 +42,8 @@ pub(crate) fn list_restorable_names(snapshot: &Snapshot, at: RowRef) -> Vec<(&st
     if replacement.is_some_and(|it| it.origin.is_some()) {
         return Vec::new();
     }
-    let (edited, recorded) = (edited_arguments(stack, at.row), &record.row);
+    let edited = edited_arguments(stack, at.row);
+    let recorded = &record.row;
     let arguments =
         ResourceType::find(&recorded.address.resource_type).recorded_arguments(recorded);
     let arguments = arguments.into_iter().filter(|it| edited.contains(&it.0));
@@ -55,7 +56,8 @@ pub(crate) fn restore_fix(snapshot: &Snapshot, at: RowRef) -> Option<Fix> {
     if names.is_empty() || removed_rows(snapshot.stack(at)).nth(MAX_REMOVALS).is_some() {
         return None;
     }
-    let (stack, address) = (snapshot.stack(at), snapshot.planned_address(at));
+    let stack = snapshot.stack(at);
+    let address = snapshot.planned_address(at);
     let replacement = stack.rows[at.row].change.replacement();
     let is_only_name = names.len() == 1;
     names.into_iter().find_map(|(argument, name)| {

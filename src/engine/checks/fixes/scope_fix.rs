@@ -41,7 +41,8 @@ pub fn add_scopes(snapshot: &Snapshot, top: &Path, scopes: &NewScopes) -> Option
     }
     let text = file.map_or("", |file| file.source().text());
     let line_ending = file.map_or("\n", |file| file.source().line_ending());
-    let (mut edits, mut blocks) = (Vec::new(), Vec::new());
+    let mut edits = Vec::new();
+    let mut blocks = Vec::new();
     for (label, entries) in scopes {
         match file.and_then(|file| Some((file, find_block(file, label)?))) {
             Some((file, block)) => edits.extend(extend_block(file, block, entries)?),
@@ -64,7 +65,8 @@ pub fn add_scopes(snapshot: &Snapshot, top: &Path, scopes: &NewScopes) -> Option
 
 /// The text of a block with only `scopes`.
 pub fn scope_block(label: &str, entries: &BTreeMap<&ScopeKey, &str>) -> String {
-    let (label, entries) = (string_literal(label), format_entries(entries));
+    let label = string_literal(label);
+    let entries = format_entries(entries);
     format!("stack {label} {{\n  scopes = {{ {entries} }}\n}}\n")
 }
 
@@ -80,7 +82,8 @@ fn extend_block(
     id: BlockId,
     entries: &BTreeMap<&ScopeKey, &str>,
 ) -> Option<Vec<Edit>> {
-    let (body, source) = (file.body(id), file.source());
+    let body = file.body(id);
+    let source = file.source();
     let attribute = format!("{{ {} }}", format_entries(entries));
     match body.attribute("scopes") {
         Some(old) if matches!(old.kind, ExpressionKind::Null) => {
@@ -97,7 +100,8 @@ fn extend_block(
         }
         None => {
             let block = file.find_block(id)?;
-            let (start, end) = (block.header.range().end, block.span.range().end);
+            let start = block.header.range().end;
+            let end = block.span.range().end;
             let open = start + source.text()[start..end].find('{')? + 1;
             let inner = source.text()[open..end].strip_suffix('}')?;
             let line_ending = source.line_ending();

@@ -69,7 +69,8 @@ pub(crate) fn default_realm_fix(snapshot: &Snapshot, finding: &Finding) -> Optio
         return None;
     }
     let realm = realm_from_stack_name(stack, scheme);
-    let (key, value) = (string_literal(scheme.realm_key), string_literal(&realm));
+    let key = string_literal(scheme.realm_key);
+    let value = string_literal(&realm);
     let body = block.body();
     let mut default_tags = body.blocks("default_tags");
     let edits = match (scheme.defaults, default_tags.next(), default_tags.next()) {
@@ -181,7 +182,8 @@ impl<'a> TaggableResource<'a> {
     }
 
     fn add_tag(&self, key: &str, value: &str) -> Option<Vec<Edit>> {
-        let (key, value) = (string_literal(key), string_literal(value));
+        let key = string_literal(key);
+        let value = string_literal(value);
         if let Some(Argument { file, value: tags }) = self.resource.attribute(self.scheme.own) {
             return add_entry(file, &tags, &key, &value);
         }
@@ -233,7 +235,8 @@ fn add_entry(
 /// Adds lines at the end of a block's body, after a blank line. Returns `None` if the closing brace
 /// is not on its own line.
 pub(crate) fn append_to_body(block: &BlockRef, text: &str) -> Option<Edit> {
-    let (file, block) = (&block.file, block.block());
+    let file = &block.file;
+    let block = block.block();
     let body = file.syntax()?.block(block.id).body?;
     let source = file.source();
     let line_end = source.line_ending();

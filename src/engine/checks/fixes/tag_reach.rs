@@ -145,7 +145,8 @@ pub(crate) fn find_unreached_tag(
         return None;
     }
     let (tagging, evidence) = find_missing_support(snapshot, stack, configured)?;
-    let (scheme, provider) = (configured.scheme, configured.provider.block.as_ref());
+    let scheme = configured.scheme;
+    let provider = configured.provider.block.as_ref();
     let defaults = configured.provider.default_tags.with_keys(scheme);
     let defaults = defaults.map(|tag| (tag, provider));
     let block = stack.resource(configured.resource_id).base();
@@ -185,7 +186,8 @@ pub(crate) fn find_separating_declaration(
     snapshot: &Snapshot,
     rows: &[RowRef],
 ) -> Option<(RowRef, String)> {
-    let (mut first, mut seen) = (None, BTreeSet::new());
+    let mut first = None;
+    let mut seen = BTreeSet::new();
     for &row in rows.iter().filter(|row| !row.stack.is_elsewhere()) {
         let declaration = find_missed_declaration(snapshot, row);
         if declaration.as_deref() != Some(OPT_OUT) && !seen.insert(declaration.clone()) {

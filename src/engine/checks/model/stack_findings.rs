@@ -300,7 +300,8 @@ impl MergedFindings {
     pub(crate) fn merged(&self, key: &FindingKey) -> Option<Finding> {
         let Verdicts(verdicts) = self.verdicts.get(key)?;
         let mut findings = Vec::new();
-        let (mut resources, mut stacks) = (0, 0);
+        let mut resources = 0;
+        let mut stacks = 0;
         for (reporter, verdict) in verdicts {
             match verdict {
                 _ if matches!(reporter, Reporter::File(_)) && verdicts.len() > 1 => {}

@@ -102,10 +102,8 @@ pub(super) fn tell(anchors: &[Anchor], comment_target: &str) -> (Text, Account) 
         return (text, Account::Finding);
     }
     let story = Story::new(anchors, parts);
-    let (mut effects, failures) = (
-        story.effects.describe(&story.changed_objects()),
-        story.describe_failures(),
-    );
+    let mut effects = story.effects.describe(&story.changed_objects());
+    let failures = story.describe_failures();
     let has_result = !failures.is_empty() || loss_note.is_some();
     let worst_effect = (!has_result && !effects.is_empty()).then(|| effects.remove(0));
     let acceptable_codes = story.list_acceptable_codes();
@@ -182,8 +180,9 @@ impl<'a> Story<'a> {
             .1
             .first()
             .verb;
-        let (mut leaders, mut seen, mut effects) =
-            (Vec::new(), HashSet::new(), StackEffects::default());
+        let mut leaders = Vec::new();
+        let mut seen = HashSet::new();
+        let mut effects = StackEffects::default();
         for (finding, impact) in &parts {
             let first = impact.first();
             if may_lead(finding) && first.verb == verb && seen.insert((impact.stack, &first.name)) {
@@ -243,7 +242,8 @@ impl<'a> Story<'a> {
             1 => "The next apply".to_owned(),
             count => format!("The applies of {count} stacks"),
         };
-        let (verb, victims) = (self.verb(), self.effects.stacks());
+        let verb = self.verb();
+        let victims = self.effects.stacks();
         let who = match victims.len() {
             0..=2 => join_briefly(victims.len(), &victims),
             count => count_noun(count, "stack"),
@@ -381,16 +381,16 @@ impl<'a> Story<'a> {
     }
 
     fn advise_on(&self, worst: Effect) -> Phrase {
-        let (first, stacks) = (self.first(), self.effects.stacks());
-        let (who, is_one) = (name_stacks(&stacks), self.leaders.len() == 1);
-        let (noun, old) = (
-            &first.noun,
-            if is_one {
-                format!("the {}", first.noun)
-            } else {
-                "them".to_owned()
-            },
-        );
+        let first = self.first();
+        let stacks = self.effects.stacks();
+        let who = name_stacks(&stacks);
+        let is_one = self.leaders.len() == 1;
+        let old = if is_one {
+            format!("the {}", first.noun)
+        } else {
+            "them".to_owned()
+        };
+        let noun = &first.noun;
         let words = match (worst, first.verb) {
             (Effect::FindsEmpty, _) => {
                 "undo the edit, or back up the data and restore it after the apply".to_owned()

@@ -53,7 +53,8 @@ pub(crate) fn describe_loss_remedy(snapshot: &Snapshot, at: RowRef) -> String {
     if let Some(help) = describe_keep_fix(snapshot, at) {
         return help;
     }
-    let (id, address) = (stack.id, stack.address(at.row));
+    let id = stack.id;
+    let address = stack.address(at.row);
     let command = state_rm_command(stack, &address.to_string());
     let remedy = if !can_forget(stack) {
         format!(

@@ -93,8 +93,8 @@ impl Baseline {
     /// Removes the findings that the baseline accepts. Returns whether one of them may have victims
     /// that are new, because the baseline is too old to tell.
     pub fn remove_known(&self, snapshot: &Snapshot, findings: &mut Vec<Finding>) -> bool {
-        let (mut known, mut is_uncertain) =
-            (self.find_known(snapshot, findings).into_iter(), false);
+        let mut known = self.find_known(snapshot, findings).into_iter();
+        let mut is_uncertain = false;
         findings.retain(|finding| {
             let is_known = known.next() == Some(true);
             is_uncertain |= is_known && self.conflicts.is_none() && has_unhashed_victims(finding);

@@ -63,7 +63,8 @@ impl Reviewer<'_> {
         if files.is_empty() {
             return Ok(None);
         }
-        let (mut by_stack, mut versions) = (BTreeMap::<_, Vec<_>>::new(), self.files.clone());
+        let mut by_stack = BTreeMap::<_, Vec<_>>::new();
+        let mut versions = self.files.clone();
         for stack in stacks {
             for path in stack.used_paths(&files) {
                 by_stack.entry(stack.id).or_default().push(path.clone());

@@ -133,7 +133,8 @@ impl FindingStore {
         if findings.is_empty() {
             return;
         }
-        let (source, mut files) = (Arc::new(source.clone()), Vec::new());
+        let source = Arc::new(source.clone());
+        let mut files = Vec::new();
         for finding in findings.into_iter().map(Arc::new) {
             for path in list_files(&finding) {
                 let sources = self.by_source.entry(path.clone()).or_default();

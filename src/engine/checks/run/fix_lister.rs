@@ -290,8 +290,11 @@ fn list_in_file(snapshot: &Snapshot, findings: &[Finding]) -> Vec<MarkedFixes> {
 
 /// The first fixes that need plans, each once, and the number of the others.
 fn select_trials<'a>(findings: &[Finding], untried: &'a [MarkedFixes]) -> (Vec<&'a Fix>, usize) {
-    let (mut selected, mut seen, mut omitted) = (Vec::new(), HashSet::new(), HashSet::new());
-    let (mut counts, mut for_notes) = (HashMap::<&Path, usize>::new(), 0);
+    let mut selected = Vec::new();
+    let mut seen = HashSet::new();
+    let mut omitted = HashSet::new();
+    let mut counts = HashMap::<&Path, usize>::new();
+    let mut for_notes = 0;
     for (fixes, finding) in untried.iter().zip(findings) {
         let is_note = finding.severity < Severity::Warning;
         for (fix, is_contained) in fixes {

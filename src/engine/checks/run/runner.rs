@@ -220,7 +220,8 @@ impl CheckRunner {
         let sources = diff.files.iter().flat_map(|it| self.store.sources(it));
         let sources: HashSet<_> = sources.cloned().collect();
         let edit = LazyCell::new(|| find_text_edit(&self.snapshot, snapshot, diff));
-        let (mut keys, mut is_workspace_due) = (Vec::new(), false);
+        let mut keys = Vec::new();
+        let mut is_workspace_due = false;
         for source in sources {
             let stack_count = match &source {
                 FindingSource::Shared(key) if self.pending_keys.contains(key) => {
@@ -512,7 +513,8 @@ fn find_text_edit(
             .map(|it| it.rows.unpack_all().iter().map(|row| &row.address));
         old.len() <= new.len() && old.zip(new).all(|(old, new)| old == new)
     };
-    let (before, after) = (old.source(path)?.text(), new.source(path)?.text());
+    let before = old.source(path)?.text();
+    let after = new.source(path)?.text();
     (diff.stacks.len() <= MAX_STACKS_WHILE_TYPING && diff.stacks.iter().all(keeps_rows))
         .then(|| (path.clone(), TextChange::new(before, after)))
 }

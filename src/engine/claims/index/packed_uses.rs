@@ -56,8 +56,10 @@ pub(crate) struct UseKey {
 
 impl PackedUses {
     pub(crate) fn new(uses: &[ObjectUse]) -> Self {
-        let (mut realms, mut positions) = (Vec::new(), FxHashMap::default());
-        let (mut keys, mut bytes) = (Vec::with_capacity(uses.len()), Vec::new());
+        let mut realms = Vec::new();
+        let mut positions = FxHashMap::default();
+        let mut keys = Vec::with_capacity(uses.len());
+        let mut bytes = Vec::new();
         for used in uses {
             let start = bytes.len() as u32;
             bytes = postcard::to_extend(&(&used.id, &used.address, &used.role), bytes)

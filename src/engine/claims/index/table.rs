@@ -90,14 +90,16 @@ impl ClaimTable {
     }
 
     pub(crate) fn of_stack(&self, hash: u64, is_reader: bool, stack: StackId) -> &[ClaimEntry] {
-        let (all, wanted) = (self.with_hash(hash), (is_reader, stack));
+        let all = self.with_hash(hash);
+        let wanted = (is_reader, stack);
         let rest = &all[all.partition_point(|it| (it.is_reader, it.stack) < wanted)..];
         &rest[..rest.partition_point(|it| (it.is_reader, it.stack) == wanted)]
     }
 
     /// The entries that may have this id, in any realm and of any type.
     pub(crate) fn with_id(&self, id: &str) -> &[ClaimEntry] {
-        let (hash, lower_half) = (object_hash(id, None, ""), u64::from(u32::MAX));
+        let hash = object_hash(id, None, "");
+        let lower_half = u64::from(u32::MAX);
         self.in_range(hash & !lower_half, hash | lower_half)
     }
 

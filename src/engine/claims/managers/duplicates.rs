@@ -241,7 +241,8 @@ impl DuplicateSearch<'_> {
         };
         let by_harm = self.causes.chunk_by(|a, b| a.1 == b.1);
         let mut conflicts = Vec::from_iter(by_harm.map(|causes| {
-            let (harm, keepers) = (causes[0].1, self.keepers.iter().copied());
+            let harm = causes[0].1;
+            let keepers = self.keepers.iter().copied();
             let victims = match causes {
                 [(only, _)] if harm.is_loss() => keepers.filter(|it| it.row() != *only).collect(),
                 _ if harm.is_loss() => keepers.collect(),

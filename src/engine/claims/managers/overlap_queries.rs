@@ -31,7 +31,8 @@ impl ClaimIndex {
             if !self.is_between_repositories {
                 return Some(overlap);
             }
-            let (cause, victims) = (overlap.causes[0].stack, overlap.victims.iter());
+            let cause = overlap.causes[0].stack;
+            let victims = overlap.victims.iter();
             let compared = victims.filter(|victim| self.compares(cause, victim.party.stack));
             overlap.victims = compared.cloned().collect();
             (!overlap.victims.is_empty()).then_some(overlap)

@@ -372,7 +372,8 @@ impl<'a> KeyUser<'a> {
     /// or takes the slot over, an applied one overwrites the others, and a deleted one empties the
     /// slot for all.
     fn slot_overlap(&self, users: &KeyUsers<'a>, candidates: &[usize]) -> Option<Conflict> {
-        let (action, effect) = (self.used.action, self.used.effect);
+        let action = self.used.action;
+        let effect = self.used.effect;
         let is_loss = action == Action::Destroy;
         // A stack that fills the slot again has no certain order for the two steps.
         if is_loss && (self.used.is_renamed() || self.starts_again(&users.all))

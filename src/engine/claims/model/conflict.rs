@@ -200,7 +200,8 @@ impl Conflict {
 
     /// A conflict between the owners of some objects and the searches that have found only these.
     pub fn with_searches(owners: &[RowRef], searches: Vec<Victim>) -> Option<Self> {
-        let (subject, harm) = (ConflictSubject::SearchedObjects, Some(Harm::Breaks));
+        let subject = ConflictSubject::SearchedObjects;
+        let harm = Some(Harm::Breaks);
         Some(Self {
             causes: owners.iter().map(|owner| (*owner).into()).collect(),
             ..Self::with_readers(subject, (*owners.first()?).into(), harm, searches)?

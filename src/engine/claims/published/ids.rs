@@ -91,10 +91,8 @@ impl ScopedId {
             IdRole::Owner => "owner",
             IdRole::User => "user",
         };
-        let (hash, realm) = (
-            self.hash.to_string(),
-            self.realm.as_ref().map_or("", Realm::as_str),
-        );
+        let hash = self.hash.to_string();
+        let realm = self.realm.as_ref().map_or("", Realm::as_str);
         let placement = self.placement.iter().flatten().map(ArcStr::as_str);
         let place = self.place.map(|place| match place.scope {
             Some(PlaceScope::Id(scope)) => format!("{}:{:x}", place.provider, u32::from(scope)),

@@ -236,7 +236,8 @@ impl ClaimIndex {
             HarmDoubt::Use(Doubt::EmptyState)
         };
         self.doubt_empty_states(&mut readers, &empty_state);
-        let (owner, harm) = (output.owner.into(), harm(Action::Destroy, Usage::Reads));
+        let owner = output.owner.into();
+        let harm = harm(Action::Destroy, Usage::Reads);
         Conflict::with_readers(ConflictSubject::Output(output), owner, harm, readers)
     }
 

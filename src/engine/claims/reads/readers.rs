@@ -160,7 +160,8 @@ impl ClaimIndex {
     /// A reader of a removed object, with its doubt. `None` if it no longer asks for the object, or
     /// certainly finds a successor.
     fn as_victim(&self, owner: &Claimant, reader: &Reader) -> Option<Victim> {
-        let (stack, wanted) = (self.facts(reader.party.stack), reader.name.as_ref()?);
+        let stack = self.facts(reader.party.stack);
+        let wanted = reader.name.as_ref()?;
         let succession = if self.empties_object(owner.row()) {
             Succession::Impossible
         } else {

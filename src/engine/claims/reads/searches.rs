@@ -89,7 +89,8 @@ impl SearchResult {
 impl SearchFacts {
     pub(crate) fn new(stack: &Stack) -> Self {
         let results = stack.records_enumerated().filter_map(|(id, record)| {
-            let (row, found) = (&stack.rows[id], record.row.attributes.mentioned_ids());
+            let row = &stack.rows[id];
+            let found = record.row.attributes.mentioned_ids();
             let is_search = row.address.mode == Mode::Data
                 && found.clone().next().is_some()
                 && SearchType::find(&row.address.resource_type).is_some();

@@ -36,7 +36,8 @@ impl ClaimIndex {
         owner: &NameOwner,
         configured: &ConfiguredUses,
     ) -> bool {
-        let (name, stack) = (owner.name.id, owner.facts.id);
+        let name = owner.name.id;
+        let stack = owner.facts.id;
         let count = self.name_entries.with_hash(name.into()).len()
             + configured.names_with(name).take(FEW_NAMESAKES + 1).count();
         count > FEW_NAMESAKES

@@ -209,10 +209,8 @@ impl ClaimIndex {
         configured: &ConfiguredUses,
         is_wanted: impl Fn(IdHash) -> bool,
     ) -> Vec<Link> {
-        let (mut links, users) = (
-            self.links_by_ids(stacks, configured, is_wanted),
-            FxHashSet::from_iter(stacks),
-        );
+        let mut links = self.links_by_ids(stacks, configured, is_wanted);
+        let users = FxHashSet::from_iter(stacks);
         for used in configured
             .carried
             .iter()

@@ -261,7 +261,8 @@ impl ClaimIndex {
 
     /// Decides whether a new object gets the id of a row's object.
     fn succession(&self, owner: RowRef) -> Succession {
-        let (facts, key) = (self.facts(owner.stack), self.removed_object(owner));
+        let facts = self.facts(owner.stack);
+        let key = self.removed_object(owner);
         if (key.as_ref()).is_some_and(|key| self.has_equal_successor(owner, key)) {
             return Succession::Certain;
         }

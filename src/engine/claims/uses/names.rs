@@ -212,7 +212,8 @@ impl ClaimIndex {
         configured: &'a ConfiguredUses,
         also: Option<NameOwner<'a>>,
     ) -> Vec<(NameOwner<'a>, Grade)> {
-        let (mut best, mut winners) = (None, Vec::new());
+        let mut best = None;
+        let mut winners = Vec::new();
         let known = self.list_candidates(used.mention.id, configured);
         let others = known.filter(|owner| also.is_none_or(|also| !also.is_same(owner)));
         let is_crowded = self.is_crowded(used.mention.id);
@@ -274,7 +275,8 @@ impl ClaimIndex {
         owner: NameOwner,
         configured: &ConfiguredUses,
     ) -> Option<Grade> {
-        let (id, user) = (used.mention.id, self.facts(used.user.stack));
+        let id = used.mention.id;
+        let user = self.facts(used.user.stack);
         let (rank, grade) = self.rank(used, &owner, configured)?;
         if self.is_own(used, &owner) || grade.is_only_equal() && self.is_crowded(id) {
             return None;
@@ -558,10 +560,8 @@ fn find_grade(
 /// Keeps the objects that are nearest to the user, and marks them as possible. A new object beside
 /// a recorded one is no tie, because it can be its successor.
 fn break_ties(user: StackId, winners: &mut Vec<(NameOwner, Grade)>) {
-    let (total, new_count) = (
-        winners.len(),
-        winners.iter().filter(|it| it.0.block.is_some()).count(),
-    );
+    let total = winners.len();
+    let new_count = winners.iter().filter(|it| it.0.block.is_some()).count();
     let is_tie = |owner: &NameOwner| match owner.block {
         Some(_) => new_count > 1,
         None => total - new_count > 1,

@@ -105,7 +105,8 @@ fn to_argument(
     is_alone: bool,
 ) -> (IdArgument, Grade) {
     let carried = object.recorded.map(|(_, carried)| carried);
-    let (read, held) = (reference.carrier.path.len(), object.carrier.path.len());
+    let read = reference.carrier.path.len();
+    let held = object.carrier.path.len();
     let arrives = !reference.is_selection && read <= held || is_alone && read >= held;
     let grade = if reference.is_uncertain || !arrives {
         Grade::Possible(Uncertainty::SeveralObjects)

@@ -180,7 +180,8 @@ impl ClaimIndex {
 
     /// Whether two stacks have different states and a common realm.
     pub fn may_share_objects(&self, owner: StackId, user: StackId) -> bool {
-        let (owner, user) = (self.facts(owner), self.facts(user));
+        let owner = self.facts(owner);
+        let user = self.facts(user);
         owner.id != user.id
             && !user.state.is_same(&owner.state)
             && owner.may_be_in_realm_of(None, user)

@@ -57,10 +57,8 @@ impl<'a> Digester<'a> {
         depth: usize,
     ) -> Option<u64> {
         let evaluation = &self.evaluation;
-        let (value, mut hasher) = (
-            evaluation.argument_or_blocks(block, name),
-            FxHasher::default(),
-        );
+        let value = evaluation.argument_or_blocks(block, name);
+        let mut hasher = FxHasher::default();
         if value.is_null() {
             return None;
         }

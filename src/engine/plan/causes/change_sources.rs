@@ -82,7 +82,8 @@ pub fn locate_replacing_argument(stack: &Stack, row: RowId) -> Option<Location> 
 /// Lists the texts that may decide the change of a row, the likeliest first. The row must [change
 /// its object](changes_object).
 pub(super) fn search_sources(stack: &Stack, row: RowId, files: FileLookup) -> Vec<ChangeSource> {
-    let (address, change) = (stack.rows[row].planned_address(), &stack.rows[row].change);
+    let address = stack.rows[row].planned_address();
+    let change = &stack.rows[row].change;
     let Some(tree) = &stack.tree else {
         return Vec::new();
     };
@@ -385,7 +386,8 @@ impl<'a> ChangeSearch<'a> {
     /// Whether a variable or a local still has the recorded value. The block may then have switched
     /// to another one.
     fn has_symbol_with(&self, is_recorded: impl Fn(&Value) -> bool) -> bool {
-        let (evaluation, instance) = (self.evaluation, self.resource.module_instance);
+        let evaluation = self.evaluation;
+        let instance = self.resource.module_instance;
         let module = self.stack.node_module(evaluation.module_node(instance));
         let variables = module.variables.names();
         let variables = variables.filter_map(|name| evaluation.variable_value(instance, name));

@@ -22,17 +22,13 @@ use super::argument_digests::Digester;
 /// Both versions must have the same variables and data files.
 pub(super) fn find_reached_nodes(old: &Digester, new: &Digester) -> Option<BTreeSet<NodeId>> {
     let trees = [old, new].map(|it| it.evaluation.tree);
-    let (old_nodes, nodes) = (
-        list_edited_nodes(trees[0], trees[1]),
-        list_edited_nodes(trees[1], trees[0]),
-    );
+    let old_nodes = list_edited_nodes(trees[0], trees[1]);
+    let nodes = list_edited_nodes(trees[1], trees[0]);
     if nodes.contains(&NodeId::ROOT) {
         return None;
     }
-    let (before, after) = (
-        digest_outputs(old, &old_nodes)?,
-        digest_outputs(new, &nodes)?,
-    );
+    let before = digest_outputs(old, &old_nodes)?;
+    let after = digest_outputs(new, &nodes)?;
     // No unedited block names a new output.
     before
         .iter()
@@ -57,7 +53,8 @@ fn digest_outputs<'a>(
     digester: &Digester<'a>,
     nodes: &BTreeSet<NodeId>,
 ) -> Option<BTreeMap<(ModulePath, &'a str), Option<u64>>> {
-    let (evaluation, mut digests) = (&digester.evaluation, BTreeMap::new());
+    let evaluation = &digester.evaluation;
+    let mut digests = BTreeMap::new();
     for &node in nodes {
         for (name, block) in evaluation.tree.nodes()[node].module.outputs.iter() {
             for (module_instance, path) in evaluation.module_instances(node)? {

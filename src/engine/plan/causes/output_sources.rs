@@ -48,7 +48,8 @@ pub fn find_leader_of_output(stack: &Stack, name: &str) -> Option<RowId> {
 
 /// The text outside of an `output` block that decides its change.
 pub fn find_output_sources(stack: &Stack, name: &str, files: FileLookup) -> Option<ChangeSource> {
-    let (tree, block) = (stack.tree.as_ref()?, stack.module()?.outputs.get(name)?);
+    let tree = stack.tree.as_ref()?;
+    let block = stack.module()?.outputs.get(name)?;
     let headers = Vec::from_iter(stack.unit.iter().map(|unit| unit.location.clone()));
     let locator = SourceLocator {
         block,

@@ -75,7 +75,9 @@ impl SourceLocator<'_> {
     /// The text of the only suspect outside of the module, or else the header of a call. Without
     /// such suspects, it is the only local or default that is one.
     pub(super) fn locate(&self, suspects: &[Suspect]) -> Option<Location> {
-        let (mut outside, mut in_module, mut headers) = (Vec::new(), Vec::new(), Vec::new());
+        let mut outside = Vec::new();
+        let mut in_module = Vec::new();
+        let mut headers = Vec::new();
         for Suspect { text, .. } in suspects {
             match text {
                 SuspectText::Omitted(header) if is_editable(&header.path) => {

@@ -101,11 +101,10 @@ impl StackEdits {
         is_wanted: impl Fn(&ResourceEdit) -> bool,
     ) -> Self {
         let [old_inputs, new_inputs] = hide_lost_values(old.context, new);
-        let (before, after) = (
-            Revision::new(old.context, &old_inputs, old.plan),
-            Revision::new(new, &new_inputs, new),
-        );
-        let (mut older_resources, mut edits) = (before.list_resources(), Self::default());
+        let before = Revision::new(old.context, &old_inputs, old.plan);
+        let after = Revision::new(new, &new_inputs, new);
+        let mut older_resources = before.list_resources();
+        let mut edits = Self::default();
         let reached = match (&before.digester, &after.digester) {
             (Some(before), Some(after)) if old.has_same_inputs => find_reached_nodes(before, after),
             _ => None,
@@ -201,10 +200,8 @@ fn hide_lost_values<'a>(
 }
 
 fn has_known_value(stack: &StackContext, name: &str) -> bool {
-    let (inputs, block) = (
-        &stack.input_variables,
-        stack.module().and_then(|root| root.variables.get(name)),
-    );
+    let inputs = &stack.input_variables;
+    let block = stack.module().and_then(|root| root.variables.get(name));
     match inputs.values.get(name) {
         Some(value) => value.is_known(),
         None => {

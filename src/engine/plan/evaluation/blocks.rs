@@ -149,10 +149,8 @@ impl<'a> Evaluation<'a> {
         wanted: Option<&ProviderRef>,
     ) -> ServingBlock<'a> {
         let lookup = |provider: &ProviderRef| {
-            let (node, mut known) = (
-                self.module_node(instance),
-                self.provider_blocks.borrow_mut(),
-            );
+            let node = self.module_node(instance);
+            let mut known = self.provider_blocks.borrow_mut();
             let find = || self.tree.lookup_provider(node, provider.clone());
             known
                 .entry((node, provider.clone()))

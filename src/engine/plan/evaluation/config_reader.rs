@@ -52,7 +52,8 @@ type ProviderBlockKey = (InstanceId, usize, BlockId, Option<InstanceKey>);
 
 fn provider_block_key(provider: &BlockInstance) -> ProviderBlockKey {
     let block = provider.block.base();
-    let (file, key) = (Arc::as_ptr(&block.file) as usize, provider.repetition.key());
+    let file = Arc::as_ptr(&block.file) as usize;
+    let key = provider.repetition.key();
     (provider.module_instance, file, block.id(), key.cloned())
 }
 
@@ -103,8 +104,9 @@ impl<'a> StackConfigReader<'a> {
         block: &BlockInstance,
         row: Option<RowId>,
     ) -> ResourceConfig {
-        let (resource, instance, repetition) =
-            (block.block, block.module_instance, &block.repetition);
+        let resource = block.block;
+        let instance = block.module_instance;
+        let repetition = &block.repetition;
         let scheme = resource.tag_scheme();
         let own_tags = self.tags_argument(resource, (scheme.own, scheme), instance, repetition);
         let wanted = self.evaluation.provider_of(block);

@@ -39,7 +39,8 @@ impl<'a> Evaluations<'a> {
     pub(crate) fn find_resource(&self, address: &Address) -> Option<ResourceId> {
         let node = self.module_context(&address.module).module_node?;
         let module = &self.tree.nodes()[node].module;
-        let (resource_type, name) = (&*address.resource_type, &*address.name);
+        let resource_type = &*address.resource_type;
+        let name = &*address.name;
         let resource = module.resource_index(address.mode, resource_type, name)?;
         Some(ResourceId::new(node, resource))
     }
@@ -239,7 +240,8 @@ impl<'a> Evaluations<'a> {
             &Option<InstanceKey>,
         ) -> Option<bool>,
     ) -> Option<bool> {
-        let (evaluation, mut module) = (self.with_defaults, InstanceId::ROOT);
+        let evaluation = self.with_defaults;
+        let mut module = InstanceId::ROOT;
         for step @ (name, key) in address.module.steps() {
             let caller = &self.tree.nodes()[evaluation.module_node(module)].module;
             if !has_instance(evaluation, module, caller.calls.get(name)?, key)? {

@@ -141,11 +141,13 @@ impl<'a> Evaluations<'a> {
         doubt: impl FnOnce() -> Doubt,
     ) -> Vec<Evaluated<T>> {
         let value = evaluate(self.without_defaults);
-        let (certain, mut is_known) = (find(&value), value.is_wholly_known());
+        let certain = find(&value);
+        let mut is_known = value.is_wholly_known();
         let mut by_default = Vec::new();
         if !is_known && self.have_defaults() {
             let value = evaluate(self.with_defaults);
-            let (mut likely, known) = (find(&value), FxHashSet::from_iter(&certain));
+            let mut likely = find(&value);
+            let known = FxHashSet::from_iter(&certain);
             likely.retain(|part| !known.contains(part));
             if (value.is_wholly_known() || !likely.is_empty()) && self.accepts(false) {
                 (by_default, is_known) = (likely, value.is_wholly_known());
@@ -206,7 +208,8 @@ impl<'a> Evaluations<'a> {
 
     /// Takes the record of everything that the results so far depend on.
     pub(crate) fn take_footprint(&self) -> Footprint {
-        let (both, other) = (self.with_defaults, self.without_defaults);
+        let both = self.with_defaults;
+        let other = self.without_defaults;
         Footprint {
             data_files: both.data_files.take(),
             unset_variables: both.find_unset_variables(other),

@@ -126,7 +126,8 @@ pub(super) fn recorded_identity(row: &StateRow) -> Option<Identity> {
 
 /// Converts the row of a data source to the row that a resource for its object would have.
 fn to_managed_row(row: &StateRow) -> Option<StateRow> {
-    let (resource_type, mut managed) = (&row.address.resource_type, row.clone());
+    let resource_type = &row.address.resource_type;
+    let mut managed = row.clone();
     if row.address.mode == Mode::Data
         && let Some(name) = EndpointObject::find(resource_type)?.data_id()
     {
@@ -141,10 +142,8 @@ fn to_managed_row(row: &StateRow) -> Option<StateRow> {
 impl NamedObject<'_> {
     /// Whether a known argument of the block or of its provider names another object.
     fn contradicts(&self, row: &StateRow, provider: &PlacedProvider) -> bool {
-        let (known, behavior) = (
-            ResourceType::find(self.resource_type()),
-            provider.rules.behavior,
-        );
+        let known = ResourceType::find(self.resource_type());
+        let behavior = provider.rules.behavior;
         let argument = |name: &str| self.argument(name);
         let own = behavior.configured_placement(&argument);
         let part = |part| own.get(part).or(provider.configured.get(part)).cloned();

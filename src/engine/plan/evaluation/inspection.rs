@@ -176,7 +176,8 @@ impl Evaluation<'_> {
     fn explain_value(&self, value: Value) -> InspectedValue {
         // A reference to a repeated resource reads all its arguments, also if it selects only an
         // id.
-        let (texts, ids) = (value.list_texts(), &self.recorded_ids);
+        let texts = value.list_texts();
+        let ids = &self.recorded_ids;
         let has_other_text = texts.iter().any(|text| !ids.is_id(text));
         let is_recorded = texts.iter().any(|text| ids.is_in(text));
         InspectedValue {

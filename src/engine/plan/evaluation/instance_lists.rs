@@ -23,7 +23,8 @@ pub(crate) enum Instance {
 impl Evaluations<'_> {
     /// The instances of a resource block if all variables keep their defaults.
     pub(crate) fn instances(&self, id: ResourceId) -> Vec<Instance> {
-        let (evaluation, node) = (self.with_defaults, id.module_node);
+        let evaluation = self.with_defaults;
+        let node = id.module_node;
         evaluation.list_instances(node, &evaluation.module_instances(node), self.resource(id))
     }
 
@@ -123,7 +124,8 @@ impl Evaluation<'_> {
 /// Builds the address of one instance of a block. A `provider` or a `module` block gets its keyword
 /// as the type, so it prints as `provider.NAME`.
 fn to_address(block: &MergedBlock, module: &ModulePath, key: Option<&InstanceKey>) -> Address {
-    let (header, labels) = (block.base().block(), block.base().resource_or_ephemeral());
+    let header = block.base().block();
+    let labels = block.base().resource_or_ephemeral();
     let keyword = header.keyword.to_string();
     let (mode, resource_type, name) =
         labels.unwrap_or((Mode::Managed, &keyword, header.label().unwrap_or_default()));

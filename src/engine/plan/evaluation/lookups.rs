@@ -93,7 +93,8 @@ impl<'a> Lookup<'a> {
     /// Builds the text that takes the place of the id. Returns `None` if an argument or the
     /// placement is unknown, or if the provider may use an emulator.
     fn stand_in(&self) -> Option<String> {
-        let (object, data_type) = (&self.object, self.object.resource_type());
+        let object = &self.object;
+        let data_type = self.object.resource_type();
         // An endpoint can have several owners or namespaces.
         let behavior = object
             .id_provider()

@@ -112,7 +112,8 @@ impl Evaluation<'_> {
     }
 
     fn parse_manifest(&self, text: &str) -> Manifest {
-        let (budget, source) = (self.budget(), Source::new(text));
+        let budget = self.budget();
+        let source = Source::new(text);
         if !budget.spend_stack_steps(text.len() / YAML_BYTES_PER_STEP)
             || find_ignored_yaml(&source).is_some()
         {

@@ -171,7 +171,8 @@ impl<'a> Moves<'a> {
             return None;
         }
         let module = &self.tree.nodes()[node].module;
-        let (resource_type, name) = (&*address.resource_type, &*address.name);
+        let resource_type = &*address.resource_type;
+        let name = &*address.name;
         let resource = module.resource(address.mode, resource_type, name)?;
         let key = recounted_key(resource, &address.key)?;
         let has_move_block = self.blocks_of_resource(address).any(|block| {

@@ -73,7 +73,8 @@ impl<'a> Evaluation<'a> {
                 Some(self.argument(resource, argument)).filter(|it| it.as_text().is_some())
             }
             (_, Some(argument)) => {
-                let (instance, repetition) = (resource.module_instance, &resource.repetition);
+                let instance = resource.module_instance;
+                let repetition = &resource.repetition;
                 Some(self.attribute_value(instance, repetition, resource.block, argument))
             }
             (_, None) => {

@@ -104,7 +104,8 @@ impl Evaluation<'_> {
         resource: &BlockInstance,
         paths: &[&str],
     ) -> (Vec<OwnName>, bool) {
-        let (mut names, mut is_complete) = (Vec::new(), true);
+        let mut names = Vec::new();
+        let mut is_complete = true;
         for path in paths {
             let value = self.argument_at(resource, path);
             is_complete &= value.is_known();

@@ -176,7 +176,8 @@ impl<'a> Evaluation<'a> {
         if let Some(value) = self.evident_placement(provider, part) {
             return Some(value);
         }
-        let (cache, key) = (&self.placements.by_provider, (provider.rules.name, part));
+        let cache = &self.placements.by_provider;
+        let key = (provider.rules.name, part);
         if !cache.borrow().contains_key(&key) {
             // The key of a provider may depend on a placement. Such a cycle ends here.
             cache.borrow_mut().insert(key, FxHashMap::default());
@@ -197,7 +198,8 @@ impl<'a> Evaluation<'a> {
         if let Some(configured) = provider.configured.get(part) {
             return Some(configured.clone());
         }
-        let (cache, key) = (&self.placements.of_stack, (provider.rules.name, part));
+        let cache = &self.placements.of_stack;
+        let key = (provider.rules.name, part);
         if let Some(known) = cache.borrow().get(&key) {
             return known.clone();
         }
@@ -342,7 +344,8 @@ impl<'a> Evaluation<'a> {
             ServingBlock::Known(provider)
                 if !matches!(provider.repetition, Repetition::Unknown) =>
             {
-                let (instance, key) = (provider.module_instance, provider.repetition.key());
+                let instance = provider.module_instance;
+                let key = provider.repetition.key();
                 let module = &self.tree.nodes()[self.module_node(instance)].module;
                 let mut blocks = module.providers().iter();
                 let position = blocks.position(|block| std::ptr::eq(block, provider.block))?;

@@ -82,7 +82,8 @@ impl Evaluations<'_> {
 impl Evaluation<'_> {
     fn find_resource_place(&self, resource: &BlockInstance) -> Option<Place> {
         let provider = self.placed_provider(resource)?;
-        let (mut place, behavior) = (self.find_provider_place(&provider), provider.rules.behavior);
+        let mut place = self.find_provider_place(&provider);
+        let behavior = provider.rules.behavior;
         let read = |part| {
             let value = self.argument(resource, behavior.placement_argument(part)?);
             (!value.is_null()).then(|| value.to_visible_text())

@@ -72,9 +72,8 @@ pub(crate) trait PlannedObject {
 
     /// Whether the arguments would decide the id if its provider and placement were known.
     fn lacks_only_placement(&self) -> bool {
-        let (known, argument) = (ResourceType::find(self.resource_type()), |name: &str| {
-            self.argument(name)
-        });
+        let known = ResourceType::find(self.resource_type());
+        let argument = |name: &str| self.argument(name);
         let placement = |part| self.placement(part).or_else(|| Some("any".into()));
         self.predict_id().is_none() && known.fill_id(&argument, &placement).is_some()
     }

@@ -87,7 +87,8 @@ pub fn find_recorded_reads(stack: &StackContext) -> BTreeSet<PossibleRead> {
 }
 
 fn find_recorded_state(stack: &StackContext, row: &StateRow) -> Option<StateAddress> {
-    let (data_type, recorded) = (&row.address.resource_type, &row.attributes);
+    let data_type = &row.address.resource_type;
+    let recorded = &row.attributes;
     let backend = match OutputSource::from_type(data_type)? {
         OutputSource::RemoteState => OverlapType::recorded_reference(recorded, "backend")?,
         OutputSource::TfeOutputs => "remote",
@@ -136,7 +137,8 @@ fn confirm(recorded: Value, pattern: Option<TextPattern>) -> Option<Value> {
 
 /// The entries of `config`. `tfe_outputs` has them as arguments.
 fn read_recorded_config(recorded: &RowAttributes, data_type: &str) -> Vec<ValueEntry> {
-    let (mut config, mut workspaces) = (Vec::new(), Vec::new());
+    let mut config = Vec::new();
+    let mut workspaces = Vec::new();
     for path in &ResourceType::find(data_type).state_address {
         let Some(value) = OverlapType::recorded_reference(recorded, path).map(Value::text) else {
             continue;

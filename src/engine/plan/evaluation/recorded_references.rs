@@ -64,7 +64,8 @@ impl<'a> RecordedReferences<'a> {
     fn read_id(&self, address: Address, attribute: &str) -> Value {
         let row = self.rows.get(&address);
         let id = row.and_then(|(_, row)| row.find_id_text(attribute));
-        let (id, mut read_ids) = (id.unwrap_or_default(), self.read_ids.borrow_mut());
+        let id = id.unwrap_or_default();
+        let mut read_ids = self.read_ids.borrow_mut();
         read_ids.push((address, id.len()));
         Value::opaque_after(id, &(read_ids.len() - 1).to_string())
     }

@@ -137,7 +137,8 @@ impl Evaluation<'_> {
     /// The scope on which all resources agree that inherit it from the provider. It applies only to
     /// a provider whose resources can set their own scope, such as `project`.
     fn inherited_scope(&self, provider: &PlacedProvider) -> Option<Arc<str>> {
-        let (rules, part) = (provider.rules, PlacementPart::Account);
+        let rules = provider.rules;
+        let part = PlacementPart::Account;
         rules.behavior.placement_argument(part)?;
         if let Some(known) = &*provider.inherited_scope.borrow() {
             return known.clone();

@@ -83,7 +83,8 @@ impl SecretSources {
         let mut receivers = Vec::new();
         // An input of a call is a receiver if its variable is sensitive, or reaches a receiver.
         for child in tree.nodes()[node].children() {
-            let (called, inner) = (&tree.nodes()[child], sources_of(child));
+            let called = &tree.nodes()[child];
+            let inner = sources_of(child);
             let Some((_, call)) = &called.caller else {
                 continue;
             };

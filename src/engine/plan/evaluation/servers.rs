@@ -81,7 +81,8 @@ impl<'a> ServerFinder<'a> {
 
     /// Finds the server that has the object of a row. Returns `None` if it is unknown.
     fn find(&mut self, row: &ResolvedRow) -> Option<Server> {
-        let (evaluation, address) = (self.evaluation, row.planned_address());
+        let evaluation = self.evaluation;
+        let address = row.planned_address();
         let provider = ProviderRules::for_type(&address.resource_type);
         let rules = provider.behavior.endpoints()?;
         let identity = row

@@ -45,7 +45,8 @@ impl Evaluation<'_> {
         file: &ConfigFile,
         mut reference: &Expression,
     ) -> Option<Vec<InstanceKey>> {
-        let (instance, repetition) = (resource.module_instance, &resource.repetition);
+        let instance = resource.module_instance;
+        let repetition = &resource.repetition;
         let mut steps = Vec::new();
         loop {
             let step;

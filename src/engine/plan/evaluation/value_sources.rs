@@ -88,7 +88,8 @@ impl SourceAttribute {
 
     /// Whether it is a name or an id of the object, and so lasts as long as that object.
     pub(crate) fn names_object(&self) -> bool {
-        let (resource_type, name) = (&self.address.resource_type, self.attribute());
+        let resource_type = &self.address.resource_type;
+        let name = self.attribute();
         is_name_argument(resource_type, name)
             || ResourceType::find(resource_type).names.contains(&name)
             || OverlapType::find(resource_type)
@@ -127,7 +128,9 @@ impl Evaluation<'_> {
 
     /// The sources of all expressions in a module.
     pub(crate) fn find_module_sources(&self, node: NodeId) -> Vec<SourceAttribute> {
-        let (mut found, instance, flow) = (Vec::new(), self.any_instance(node), &Flow::default());
+        let mut found = Vec::new();
+        let instance = self.any_instance(node);
+        let flow = &Flow::default();
         for file in &self.tree.nodes()[node].module.files {
             let scope = EvaluationScope {
                 evaluation: self,
@@ -163,7 +166,8 @@ impl Evaluation<'_> {
     ) -> ValueSources {
         let mut search = SourceSearch::new(self, enters_templates);
         let (name, rest) = path.split_once('.').unwrap_or((path, ""));
-        let (block, flow) = (resource.block, &Flow::default());
+        let block = resource.block;
+        let flow = &Flow::default();
         let in_file = |file| SourceContext {
             scope: self.scope(resource, file),
             block: Some(block),
@@ -221,7 +225,8 @@ impl<'a> SourceContext<'a> {
 
     fn evaluate_source(&self, expression: &Expression) -> Rc<SourceValue> {
         let evaluation = self.scope.evaluation;
-        let (file, span) = (self.scope.file, expression.span);
+        let file = self.scope.file;
+        let span = expression.span;
         let code = match expression.kind {
             ExpressionKind::Attribute(..) => SourceCode::Text(file.source().slice(span).into()),
             _ => SourceCode::Location(std::ptr::from_ref(file) as usize, span),

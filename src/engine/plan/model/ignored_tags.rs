@@ -47,7 +47,8 @@ impl IgnoredTags {
             }
             found
         };
-        let (keys, prefixes) = (texts(keys), texts(prefixes));
+        let keys = texts(keys);
+        let prefixes = texts(prefixes);
         Self {
             keys,
             prefixes,

@@ -110,10 +110,8 @@ impl RowLinks {
     /// Links an object with the settings whose identity names it.
     fn add_settings(&mut self, stack: &Stack) {
         let members = destroyed_rows(stack).filter_map(|(id, row)| {
-            let (resource_type, claim) = (
-                &*row.address.resource_type,
-                stack.rows[id].recorded_claim()?,
-            );
+            let resource_type = &*row.address.resource_type;
+            let claim = stack.rows[id].recorded_claim()?;
             let parent = ParentObject::for_claim(resource_type, &claim.id)?;
             Some((parent.resource_type == resource_type, (parent, id)))
         });

@@ -82,7 +82,8 @@ struct SuccessorIndex {
 
 impl SuccessorIndex {
     fn new(all: &[Successor]) -> Self {
-        let (mut index, mut patterns) = (Self::default(), Vec::new());
+        let mut index = Self::default();
+        let mut patterns = Vec::new();
         for (position, successor) in all.iter().enumerate() {
             let mut add = |key| index.by_name.entry(key).or_default().push(position);
             match &successor.name {
@@ -205,7 +206,8 @@ impl SuccessorName {
 
 /// Whether an id may end with a partly known name. [`id_has_name`] tests a known name.
 pub(crate) fn may_be_named(id: &str, name: &TextPattern) -> bool {
-    let (id, mut name) = (id.trim_end_matches('.').to_ascii_lowercase(), name.clone());
+    let id = id.trim_end_matches('.').to_ascii_lowercase();
+    let mut name = name.clone();
     name.make_lowercase();
     let separators = id.match_indices([':', '/']);
     let starts = separators.flat_map(|(position, _)| [position, position + 1]);

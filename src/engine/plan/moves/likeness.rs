@@ -73,7 +73,8 @@ pub(super) fn compare_arguments(
     row: &StateRow,
     new: &Address,
 ) -> Option<Likeness> {
-    let (likely, certain) = (evaluations.with_defaults, evaluations.without_defaults);
+    let likely = evaluations.with_defaults;
+    let certain = evaluations.without_defaults;
     let Some((block, certain_block)) = likely.resource_at(new).zip(certain.resource_at(new)) else {
         return Some(Likeness {
             has_unknown_name: true,

@@ -214,7 +214,8 @@ impl MoveSearch<'_, '_, '_> {
     }
 
     fn pair_by_signs(&mut self) {
-        let (old, mut arriving) = (self.old, FxHashMap::<_, BTreeSet<_>>::default());
+        let old = self.old;
+        let mut arriving = FxHashMap::<_, BTreeSet<_>>::default();
         for (sign, address) in self.new.arriving_signs() {
             arriving.entry(sign).or_default().insert(address);
         }

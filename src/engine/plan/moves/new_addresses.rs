@@ -273,7 +273,8 @@ impl AddressSearch<'_> {
         mut instances: impl Iterator<Item = (&'m ModulePath, Option<&'m ModulePath>)> + Clone,
     ) -> Option<Move> {
         let (old, new) = instances.clone().next()?;
-        let (from, to) = (without_key(old), without_key(new?));
+        let from = without_key(old);
+        let to = without_key(new?);
         let keeps_key = |old: &ModulePath, new: &ModulePath| {
             let key = |module: &ModulePath| module.steps().last().map(|(_, key)| key.clone());
             without_key(new) == to && key(old) == key(new)
@@ -299,7 +300,8 @@ impl AddressSearch<'_> {
         }
         for (rows, new) in by_type.values() {
             let pairings = pair(self.evaluations, rows, new, |row, new| {
-                let (old, likeness) = (self.old_address(*row), self.compare_resources(*row, new)?);
+                let old = self.old_address(*row);
+                let likeness = self.compare_resources(*row, new)?;
                 let is_near = old.module == new.module || old.name == new.name;
                 (likeness.is_named || is_near).then_some(likeness)
             });
@@ -319,7 +321,8 @@ impl AddressSearch<'_> {
     }
 
     fn new_address(&self, row: RowId, new: &Address, is_named: bool) -> NewAddress {
-        let (resolved, old) = (&self.stack.rows[row], self.old_address(row));
+        let resolved = &self.stack.rows[row];
+        let old = self.old_address(row);
         // Terraform refuses to move a whole block that is still declared.
         let is_declared = resolved.resource_id.is_some() && old.key.is_none() && new.key.is_none();
         // A `moved` block turns off the move that follows from a new `count`.

@@ -150,7 +150,8 @@ impl Stack {
 
     /// The signs of the object of a leaving row, the strongest first.
     pub(crate) fn leaving_signs(&self, row: RowId) -> Vec<MoveSign> {
-        let (address, claim) = (self.address(row), self.rows[row].recorded_claim());
+        let address = self.address(row);
+        let claim = self.rows[row].recorded_claim();
         let mut signs = Vec::from_iter(claim.map(|it| MoveSign::for_identity(address, it)));
         if let Some(record) = self.record(row) {
             signs.extend(

@@ -110,7 +110,8 @@ fn blame_suspects<'a>(
     }
     let is_suspect = |position: usize| !blames[position].failures.is_empty();
     if !(0..count).all(is_suspect) {
-        let (alone, others) = (run(&is_suspect), run(&|position| !is_suspect(position)));
+        let alone = run(&is_suspect);
+        let others = run(&|position| !is_suspect(position));
         let mut failures = new.expressions.iter();
         if failures.any(|(part, failure)| !alone.has(part, failure) || others.has(part, failure)) {
             return None;

@@ -143,7 +143,8 @@ impl OutputTracer<'_> {
         instance: InstanceId,
         (mode, doubt): (ReadMode, Option<Doubt>),
     ) {
-        let (node, module) = (self.evaluation.module_node(instance), self.module(instance));
+        let node = self.evaluation.module_node(instance);
+        let module = self.module(instance);
         let doubt = doubt.or_else(|| self.find_module_doubt(node));
         let carriers = match self.rehearsal {
             Some(_) if mode != ReadMode::Required => return,
@@ -220,7 +221,8 @@ impl OutputTracer<'_> {
     /// Records the references of a file with syntax errors that the parser has lost.
     fn visit_unparsed_text(&self, scope: TraceScope) {
         let parsed = self.reads.take();
-        let (code, scope) = (scope.file.code(), self.unless_broken(false, &scope));
+        let code = scope.file.code();
+        let scope = self.unless_broken(false, &scope);
         for reference in REFERENCE.find_iter(&code) {
             self.trace_text(reference.as_str(), reference.start(), &scope);
         }
@@ -292,7 +294,8 @@ impl OutputTracer<'_> {
 
     fn visit_top_level(&self, block: &BlockRef, scope: &TraceScope) {
         self.iterations.set(0);
-        let (module, header) = (self.module(scope.instance), block.block());
+        let module = self.module(scope.instance);
+        let header = block.block();
         let label = header.label().unwrap_or_default();
         let evaluated = match header.keyword {
             "locals" => return self.visit_locals(block, scope),
@@ -448,7 +451,8 @@ impl OutputTracer<'_> {
     }
 
     fn visit_nested(&self, block: &NestedBlock, scope: &TraceScope) {
-        let (keyword, body) = (&*block.keyword.text, &block.body);
+        let keyword = &*block.keyword.text;
+        let body = &block.body;
         let scope = &TraceScope {
             nested_keyword: Some(keyword),
             ..scope.clone()

@@ -272,7 +272,8 @@ impl OutputPrediction {
         rows: &LastingRows,
         evaluations: &Evaluations,
     ) -> Self {
-        let (stack, objects) = (evaluations.stack, rows.to_objects(evaluations.stack));
+        let stack = evaluations.stack;
+        let objects = rows.to_objects(evaluations.stack);
         let [certain, likely] = [evaluations.without_defaults, evaluations.with_defaults]
             .map(|evaluation| evaluation.with_objects(objects.clone()));
         let evaluate = |evaluation: &Evaluation, name: &str| {
@@ -315,13 +316,11 @@ impl OutputPrediction {
         certain: impl Fn(&str) -> Option<Value>,
         likely: impl Fn(&str) -> Option<Value>,
     ) -> Self {
-        let (
-            Self {
-                mut changes,
-                mut planned,
-            },
-            mut lasting,
-        ) = (Self::default(), Vec::new());
+        let Self {
+            mut changes,
+            mut planned,
+        } = Self::default();
+        let mut lasting = Vec::new();
         for (name, shape) in state.output_shapes.iter() {
             let Some(mut value) = certain(name) else {
                 lasting.push((name.clone(), shape.clone()));
@@ -412,10 +411,8 @@ pub(crate) fn compare_with_recorded_shape(
     name: &str,
 ) -> Option<ShapeDifference> {
     let state = &stack.state.as_ref()?.file;
-    let (shape, value) = (
-        state.output_shapes.get(name)?,
-        evaluation.root_output(name)?,
-    );
+    let shape = state.output_shapes.get(name)?;
+    let value = evaluation.root_output(name)?;
     let mut comparison = ShapeComparison::new(&state.rows);
     let lasting = comparison.lasting_parts(shape, &value.map_all(&mut to_visible_part));
     Some(ShapeDifference {
@@ -526,10 +523,8 @@ impl<'a> ShapeComparison<'a> {
         shapes: &[OutputShape],
         planned: &Value,
     ) -> OutputShape {
-        let (elements, is_set) = (
-            planned.elements(),
-            matches!(planned.data, ValueData::Set(..)),
-        );
+        let elements = planned.elements();
+        let is_set = matches!(planned.data, ValueData::Set(..));
         if elements.len() < shapes.len() {
             self.add_change(ShapeChange::FewerElements);
         } else if elements.len() > shapes.len() {

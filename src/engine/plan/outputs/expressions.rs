@@ -49,7 +49,8 @@ struct SelectedKey<'a> {
 impl OutputTracer<'_> {
     /// Records the reads in an expression, and returns the trace of its value.
     pub(super) fn trace(&self, expression: &Expression, scope: &TraceScope) -> OutputTrace {
-        let (budget, selections) = (self.evaluation.budget(), self.selections.get());
+        let budget = self.evaluation.budget();
+        let selections = self.selections.get();
         let trace = if budget.spend_stack_steps(STEPS_PER_NODE) {
             budget.descend(|| self.dispatch(expression, scope))
         } else {
@@ -220,7 +221,8 @@ impl OutputTracer<'_> {
                     && !outputs.may_have_default(key.text);
                 let doubt = outputs.doubt.as_ref().or(scope.doubt.as_ref());
                 let doubt = doubt.filter(|_| may_fail).cloned();
-                let (state, name) = (outputs.state.clone(), key.text.into());
+                let state = outputs.state.clone();
+                let name = key.text.into();
                 let location = Location::new(&scope.file.path, key.span);
                 if !outputs.is_glob {
                     self.reads.borrow_mut().push(OutputRead {

@@ -294,11 +294,9 @@ impl OutputTracer<'_> {
     }
 
     fn test_unit(&self, unit: &Unit) {
-        let (stack, budget, mut failures) = (
-            self.stack,
-            self.evaluation.budget(),
-            self.failures.borrow_mut(),
-        );
+        let stack = self.stack;
+        let budget = self.evaluation.budget();
+        let mut failures = self.failures.borrow_mut();
         for input in &unit.dependent_inputs {
             let variable = unit.module.variables.get(&input.name);
             let refuses = |value: &Value| {
@@ -315,7 +313,8 @@ impl OutputTracer<'_> {
             .iter()
             .filter(|it| it.need != OutputNeed::Optional)
         {
-            let (at, inputs) = (&read.output.location, unit.open_inputs.iter().flatten());
+            let at = &read.output.location;
+            let inputs = unit.open_inputs.iter().flatten();
             let mut inputs = inputs
                 .chain(unit.dependent_inputs.iter())
                 .map(|it| it.location());

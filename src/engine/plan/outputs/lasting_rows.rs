@@ -26,7 +26,8 @@ impl LastingRows {
     pub(super) fn find(stack: &Stack, evaluations: &Evaluations) -> Self {
         let configuration =
             StackConfiguration::new(stack, stack.rows.unpack_all(), evaluations, false);
-        let (objects, mut found) = (configuration.lasting_objects(), Self::default());
+        let objects = configuration.lasting_objects();
+        let mut found = Self::default();
         for (id, record) in stack.records_enumerated() {
             let address = stack.rows[id].planned_address();
             // A deposed object has the address of the current one.

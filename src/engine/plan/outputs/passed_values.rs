@@ -54,7 +54,8 @@ impl PassedValue {
 
 pub(crate) fn find_passed_values(stack: &Stack) -> Limited<BTreeMap<RowId, PassedValue>> {
     search_stack(stack, |evaluations| {
-        let (mut found, start) = (BTreeMap::new(), stack.start_value_digest());
+        let mut found = BTreeMap::new();
+        let start = stack.start_value_digest();
         for (id, _) in stack.records_enumerated() {
             let row = &stack.rows[id];
             if row.address.mode == Mode::Managed
@@ -65,7 +66,8 @@ pub(crate) fn find_passed_values(stack: &Stack) -> Limited<BTreeMap<RowId, Passe
                 && evaluations.find_unread_block(row).is_none()
                 && let Some(value) = read_value(evaluations, row.planned_address())
             {
-                let (address, mut digest) = (row.planned_address().clone(), start.clone());
+                let address = row.planned_address().clone();
+                let mut digest = start.clone();
                 digest.add(value);
                 found.insert(
                     id,

@@ -38,7 +38,8 @@ fn explain_targets(
     id: ResourceId,
     has_rows: bool,
 ) -> Vec<(Option<Address>, ReadTarget)> {
-    let (evaluation, block) = (evaluations.with_defaults, evaluations.resource(id));
+    let evaluation = evaluations.with_defaults;
+    let block = evaluations.resource(id);
     let Some(source) = OutputSource::from_block(block) else {
         return Vec::new();
     };
@@ -47,7 +48,8 @@ fn explain_targets(
     }
     evaluation.collect_unknown_references();
 
-    let (mut targets, mut has_unknown_instances) = (Vec::new(), false);
+    let mut targets = Vec::new();
+    let mut has_unknown_instances = false;
     for instance in evaluations.instances(id) {
         let Instance::Known(address) = instance else {
             has_unknown_instances = true;

@@ -101,7 +101,8 @@ impl NextOutputs {
             let state = &owner.state.as_ref()?.file;
             Some(state.output_shapes.get(name)?.to_value(&state.rows, true))
         };
-        let (mut values, mut changed) = (BTreeMap::new(), BTreeMap::new());
+        let mut values = BTreeMap::new();
+        let mut changed = BTreeMap::new();
         for name in outputs.actions.keys() {
             let old = recorded(name).unwrap_or_else(Value::unknown);
             let new = planned.get(name).cloned();
@@ -161,7 +162,8 @@ impl Rehearsal {
     /// evidence, a result that needs them is only a doubt.
     pub fn perform(&self, reader: &StackInput) -> ReadVerdicts {
         let find = |defaults| self.judge(&|version| self.run(reader, version, defaults));
-        let (mut verdicts, inputs) = (find(Defaults::Assumed), &*reader.input_variables);
+        let mut verdicts = find(Defaults::Assumed);
+        let inputs = &*reader.input_variables;
         if reader
             .module()
             .is_none_or(|root| inputs.without_defaults(root) == *inputs)
@@ -204,7 +206,8 @@ impl Rehearsal {
 
     /// Runs the reader with the next outputs, and tells the new failures from the old ones.
     fn judge(&self, run: Run) -> ReadVerdicts {
-        let (mut after, mut old) = (run(OutputVersion::Next), BTreeMap::new());
+        let mut after = run(OutputVersion::Next);
+        let mut old = BTreeMap::new();
         if !after.expressions.is_empty() || !after.reshaped.is_empty() {
             let before = run(OutputVersion::Recorded);
             let all = std::mem::take(&mut after.expressions).into_iter();

@@ -45,7 +45,8 @@ fn plan_remote_state(
     mut recorded: RowsByAddress,
     plan: &mut StackPlan,
 ) {
-    let (evaluation, block) = (evaluations.with_defaults, evaluations.resource(resource_id));
+    let evaluation = evaluations.with_defaults;
+    let block = evaluations.resource(resource_id);
     let mut has_instances = !recorded.is_empty();
     let mut found = Vec::new();
     for instance in evaluations.instances(resource_id) {

@@ -142,7 +142,8 @@ impl OutputTrace {
 
     /// The outputs at any depth.
     pub(crate) fn all_parts(&self) -> OutputParts {
-        let (mut parts, mut seen) = (OutputParts::new(), BTreeSet::new());
+        let mut parts = OutputParts::new();
+        let mut seen = BTreeSet::new();
         let mut pending = Vec::from_iter(self.alternatives());
         while let Some(trace) = pending.pop() {
             // Each local can contain the one before it twice.

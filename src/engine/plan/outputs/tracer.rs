@@ -329,7 +329,9 @@ impl<'a> OutputTracer<'a> {
         data: &BlockInstance,
         address: impl Fn() -> String,
     ) -> Option<RemoteOutputs> {
-        let (stack, evaluation, block) = (self.stack, self.evaluation, data.block);
+        let stack = self.stack;
+        let evaluation = self.evaluation;
+        let block = data.block;
         let (state, is_glob, doubt) = if !block.is_complete() {
             let doubt = Doubt::for_syntax_error(stack, &block.base().file.path);
             (

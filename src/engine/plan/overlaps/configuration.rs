@@ -87,7 +87,8 @@ impl<'a> StackConfiguration<'a> {
     }
 
     pub(super) fn recorded_rows(&self) -> impl Iterator<Item = OverlapRow<'a>> + use<'a> {
-        let (stack, rows) = (self.stack, self.rows.iter_enumerated());
+        let stack = self.stack;
+        let rows = self.rows.iter_enumerated();
         rows.take(stack.record_count())
             .map(move |(id, row)| OverlapRow::new(stack, id, row))
     }
@@ -242,7 +243,8 @@ impl<'a> StackConfiguration<'a> {
             || self.evaluations.with_defaults.with_objects(objects)
         });
         for (record, row) in self.stack.records().zip(self.rows) {
-            let (address, attributes) = (row.planned_address(), &record.row.attributes);
+            let address = row.planned_address();
+            let attributes = &record.row.attributes;
             if address.mode == Mode::Data
                 && attributes.full_id().is_some()
                 && attributes.arguments.is_some()

@@ -250,8 +250,8 @@ impl<'a, 'c> NameReader<'a, 'c> {
         if self.is_absent(values::split_path(path).0) {
             return KeyValues::new();
         }
-        let (evaluations, (name, rest)) =
-            (self.configuration.evaluations, values::split_path(path));
+        let evaluations = self.configuration.evaluations;
+        let (name, rest) = values::split_path(path);
         let found = evaluations.prove(
             |found: &KeyValues| !found.contains(&None),
             |evaluation| match evaluation.object_at(self.address) {

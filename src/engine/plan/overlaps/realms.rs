@@ -238,7 +238,8 @@ fn recorded_tags(recorded: &StateRow, planned: Option<&Identity>) -> Option<KeyT
 }
 
 fn configured_tags(identity: &Tag, realm: &Tag) -> Option<KeyTags> {
-    let (identity, realm) = (identity.planned_value()?, realm.planned_value()?);
+    let identity = identity.planned_value()?;
+    let realm = realm.planned_value()?;
     if identity.as_deref().is_some_and(opts_out) {
         return None;
     }

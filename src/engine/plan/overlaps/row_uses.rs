@@ -94,13 +94,15 @@ struct RowReader<'a, 'c> {
 impl<'a> RowReader<'a, '_> {
     /// Adds a use for each key that the row has under one rule, before or after the apply.
     fn add_uses(&self, id: RuleId, uses: &mut SmallVec<[OverlapUse; 4]>) {
-        let (rule, action) = (id.rule(), self.row.resolved.change.action);
+        let rule = id.rule();
+        let action = self.row.resolved.change.action;
         // Nearly all resources that could have a list have none.
         let list = self.list_entries(rule);
         if rule.role == OverlapRole::List && list.is_none() && !rule.clears {
             return;
         }
-        let (recorded, planned) = (|it| self.recorded(it), |it| self.planned(it));
+        let recorded = |it| self.recorded(it);
+        let planned = |it| self.planned(it);
         let mut old = match self.row.record {
             Some(_) => rule.keys(&recorded),
             None => Keys::new(),
@@ -445,7 +447,8 @@ impl<'a> RowReader<'a, '_> {
     /// Lists the entries that the resource gives to the list of a rule. Returns `None` unless it
     /// certainly owns that list after its next apply.
     fn list_entries(&self, rule: &OverlapRule) -> Option<Vec<ListEntry>> {
-        let (name, row) = (rule.list?, self.row.resolved);
+        let name = rule.list?;
+        let row = self.row.resolved;
         if row.change.action == Action::Unknown || row.change.identity_after == IdentityAfter::Gone
         {
             return None;

@@ -126,10 +126,8 @@ fn find_deciding_variables(
     // The evaluation records each variable that these results need.
     let evaluation = evaluations.with_defaults;
     for &id in rows {
-        let (address, record) = (
-            stack.rows[id].planned_address(),
-            stack.record(id).map(|it| &it.row),
-        );
+        let address = stack.rows[id].planned_address();
+        let record = stack.record(id).map(|it| &it.row);
         compare_facts(evaluation, address, record);
         if let Some((row, resource)) = record.zip(evaluation.resource_at(address)) {
             evaluation.argument(&resource, resource.block.tag_scheme().own);

@@ -53,7 +53,8 @@ pub(crate) fn planned_identity(
     configured: &ResourceConfig,
     (id, shows_tags): (&str, bool),
 ) -> Option<Identity> {
-    let (own, default) = (&configured.own_tags, &configured.provider.default_tags);
+    let own = &configured.own_tags;
+    let default = &configured.provider.default_tags;
     // An opt-out, an invalid identity, or a declared id.
     if !own.identity.is_absent() || !default.identity.is_absent() {
         return None;

@@ -233,10 +233,8 @@ impl Planner<'_> {
         };
         let recorded = resource.record.row.attributes.tags_all.iter();
         let mut recorded = recorded.flat_map(|tags| tags.identity.iter().chain(&tags.realm));
-        let (provider, scheme) = (
-            evaluation.provider_of(&instance),
-            instance.block.tag_scheme(),
-        );
+        let provider = evaluation.provider_of(&instance);
+        let scheme = instance.block.tag_scheme();
         recorded.any(|tag| tag.is_empty())
             || may_be_empty(evaluation.argument(&instance, scheme.own))
             || match evaluation.serving_block(instance.module_instance, provider.as_ref()) {

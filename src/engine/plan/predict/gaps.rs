@@ -149,7 +149,8 @@ impl Planner<'_> {
     ///
     /// An evaluation knows only which variables it has read at all, so this needs a new one.
     fn explain_refused_defaults(&self, address: &Address, key_arguments: &[&str]) -> IdentityGap {
-        let (root, inputs) = (self.tree.root_module(), &self.stack.input_variables);
+        let root = self.tree.root_module();
+        let inputs = &self.stack.input_variables;
         let certain = inputs.without_defaults(root);
         let evaluation = Evaluation::new(self.tree, &certain, self.stack);
         if let Some(resource) = evaluation.resource_at(address) {
@@ -207,7 +208,8 @@ impl Planner<'_> {
             else {
                 return true;
             };
-            let (evaluation, row) = (self.evaluation, &record.row);
+            let evaluation = self.evaluation;
+            let row = &record.row;
             let block = ComparedBlock {
                 evaluation,
                 row,

@@ -223,7 +223,8 @@ impl ComparedBlock<'_> {
 
     /// The argument that decides a name, and whether it keeps that name. `None` if that is unknown.
     fn compare_name(&self, name: &RecordedName) -> (&'static str, Option<bool>) {
-        let (evaluation, resource) = (self.evaluation, &self.resource);
+        let evaluation = self.evaluation;
+        let resource = &self.resource;
         if self.proof == NameProof::KnownParts
             && let Some(pattern) = evaluation.argument_pattern(resource, name.argument)
             // Without any text, the value may be null, which stands for the default.

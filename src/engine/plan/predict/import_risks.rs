@@ -108,7 +108,8 @@ fn is_password_of_resource(
     id: ResourceId,
     argument: UnreadArgument,
 ) -> bool {
-    let (rule, module) = (argument.rule, evaluations.stack.node_module(id.module_node));
+    let rule = argument.rule;
+    let module = evaluations.stack.node_module(id.module_node);
     let written = evaluations.resource(id).attribute(argument.path);
     rule.effect == ImportEffect::Overwrites
         && rule.may

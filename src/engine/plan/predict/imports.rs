@@ -163,10 +163,8 @@ impl<'a> Planner<'a> {
                 self.imported_claim(&address, configured, expanded)
             });
         if self.stack.is_ignored(resource_id) {
-            let (claim, identity) = (
-                claim?,
-                IdentityAfter::Changed(Err(NoIdentity::OptedOutByComment)),
-            );
+            let claim = claim?;
+            let identity = IdentityAfter::Changed(Err(NoIdentity::OptedOutByComment));
             let change = Change::predicted(Action::Import, identity, PlanReason::OnlyKeys);
             let mut row = ResolvedRow::planned(address, change, resource_id);
             row.extras

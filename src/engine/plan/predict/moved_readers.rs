@@ -25,7 +25,8 @@ impl Planner<'_> {
     /// Writes the new address of each moved data source into `moved`. `moved` has an element for
     /// each recorded row, or is empty if none moves.
     pub(super) fn add_moved_readers(&self, moved: &mut Vec<Option<Address>>) {
-        let (mut taken, mut gone) = (FxHashSet::default(), BTreeMap::<_, Vec<_>>::new());
+        let mut taken = FxHashSet::default();
+        let mut gone = BTreeMap::<_, Vec<_>>::new();
         for (at, record) in self.stack.records().enumerate() {
             let address = moved
                 .get(at)

@@ -66,7 +66,8 @@ impl<'a> Planner<'a> {
     /// Adds the instances that have no row, if they will certainly claim or read a known object.
     /// Returns the other new resources that may have keys for overlaps.
     pub(super) fn plan_new_instances(&mut self, plan: &mut StackPlan) -> Vec<ResolvedRow> {
-        let (mut new, blocks) = (NewRows::default(), group_by_block(&plan.rows));
+        let mut new = NewRows::default();
+        let blocks = group_by_block(&plan.rows);
         for (module_node, node) in self.tree.current_nodes() {
             let evaluation = self.evaluation;
             let modules = LazyCell::new(|| evaluation.module_instances(module_node));
@@ -233,7 +234,8 @@ impl<'a> Planner<'a> {
         new: &mut NewRows,
     ) {
         let attributes = predict_attributes(self.evaluations, &address);
-        let (is_ignored, mut ignored_claim) = (self.stack.is_ignored(Some(id)), None);
+        let is_ignored = self.stack.is_ignored(Some(id));
+        let mut ignored_claim = None;
         if attributes.is_some() || self.needs_tags() {
             let configured = self.reader.instance_config(id, instance, None);
             let claim = if self.stack.completeness.lacks_var_files() {

@@ -35,7 +35,8 @@ impl Planner<'_> {
         mut without_identity: Vec<ResolvedRow>,
         plan: &mut StackPlan,
     ) {
-        let (stack, uses) = (self.stack, &mut plan.overlap_uses);
+        let stack = self.stack;
+        let uses = &mut plan.overlap_uses;
         let configuration = StackConfiguration::new(
             stack,
             &plan.rows,
@@ -47,7 +48,8 @@ impl Planner<'_> {
         let blocks =
             FxHashSet::from_iter(without_identity.iter().filter_map(|row| row.resource_id));
         let mut add_uses = |id: RowId, row: &ResolvedRow| {
-            let (count, is_new) = (uses.len(), stack.record(id).is_none());
+            let count = uses.len();
+            let is_new = stack.record(id).is_none();
             finder.add_uses(&OverlapRow::new(stack, id, row), uses);
             if is_new && uses.len() > count {
                 match row.address.mode {
@@ -97,7 +99,8 @@ impl Planner<'_> {
 
     /// Adds a doubt to the uses of a new data source that may have no instance.
     fn mark_possible_reader(&self, row: &ResolvedRow, uses: &mut [OverlapUse]) {
-        let (evaluations, address) = (self.evaluations, &row.address);
+        let evaluations = self.evaluations;
+        let address = &row.address;
         let is_declared = |id| evaluations.is_declared_with_defaults(address, id);
         if !row.resource_id.is_some_and(is_declared) || !evaluations.is_certainly_created(address) {
             let doubt = Arc::new(Doubt::UnknownInstances(address.to_string().into()));

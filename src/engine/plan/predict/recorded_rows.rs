@@ -32,7 +32,8 @@ use super::existing_resources::ExistingResource;
 
 impl Planner<'_> {
     pub(super) fn plan_recorded_rows(&mut self) -> StackPlan {
-        let (stack, mut plan) = (self.stack, StackPlan::default());
+        let stack = self.stack;
+        let mut plan = StackPlan::default();
         plan.rows.reserve(stack.record_count());
         let old = stack.records().map(|record| &record.row.address);
         let mut moved = Moves::new(self.tree, stack)
@@ -219,7 +220,8 @@ impl Planner<'_> {
     /// The stored change of any row, always with its configuration.
     pub(crate) fn explain_outcome(&mut self, at: RowId, row: &ResolvedRow) -> PlannedOutcome {
         self.evaluation.collect_unknown_references();
-        let (stack, address) = (self.stack, row.planned_address());
+        let stack = self.stack;
+        let address = row.planned_address();
         let change = row.change.clone();
         let mut outcome = match stack.record(at).filter(|_| change.reason().is_some()) {
             // The planned tags behind a prediction are not stored.

@@ -147,7 +147,8 @@ impl Planner<'_> {
 /// file.
 pub(crate) fn find_destroy_flag(evaluations: &Evaluations, id: ResourceId) -> Option<bool> {
     const FLAG: (&str, bool) = ("destroy", true);
-    let (block, evaluation) = (evaluations.resource(id), evaluations.with_defaults);
+    let block = evaluations.resource(id);
+    let evaluation = evaluations.with_defaults;
     let merged = lifecycle_flag(evaluations, id, FLAG);
     if !block.has_overrides() {
         return merged;

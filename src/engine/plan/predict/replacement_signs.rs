@@ -144,7 +144,8 @@ impl<'a> SignFinder<'a> {
             self.compare(&compared, &outer.1, &mut |kind| {
                 // The rules for names have their own doubt.
                 if !is_name || !matches!(kind, SignKind::Doubt(_)) {
-                    let (row, argument) = (at, argument.path);
+                    let row = at;
+                    let argument = argument.path;
                     signs.push(Sign {
                         row,
                         argument,
@@ -252,7 +253,8 @@ impl<'a> SignFinder<'a> {
 
     /// Whether the provider of a row behaves like the one that its table comes from.
     fn fits_table(&self, at: RowId) -> bool {
-        let (address, evaluation) = (self.rows[at].planned_address(), self.planner.evaluation);
+        let address = self.rows[at].planned_address();
+        let evaluation = self.planner.evaluation;
         let Some(table) = ReplacementTable::for_type(&address.resource_type) else {
             // Terraform itself manages the types with hand-written arguments.
             return true;
@@ -266,7 +268,8 @@ impl<'a> SignFinder<'a> {
 
     /// Whether the apply certainly creates a new object at an address that the state lacks.
     fn is_created(&self, address: &Address) -> bool {
-        let (planner, stack) = (self.planner, self.planner.stack);
+        let planner = self.planner;
+        let stack = self.planner.stack;
         let may_move_there = |row: &ResolvedRow| {
             row.change.action == Action::Unknown
                 && row.address.resource_type == address.resource_type
@@ -323,7 +326,8 @@ impl<'a> SignFinder<'a> {
     /// The rows in the arguments of a data source. After a replacement of one of them, it is read
     /// only during the apply, so the plan knows none of its results.
     fn find_inputs_of_read(&self, at: RowId) -> Vec<RowId> {
-        let (address, evaluation) = (self.rows[at].planned_address(), self.planner.evaluation);
+        let address = self.rows[at].planned_address();
+        let evaluation = self.planner.evaluation;
         let is_read = address.mode == Mode::Data;
         let Some(data) = is_read.then(|| evaluation.resource_at(address)).flatten() else {
             return Vec::new();

@@ -25,7 +25,8 @@ impl<'a> ObjectResolver<'a> {
         positions: &[RowId],
         evaluation: Option<&'a Evaluation<'a>>,
     ) {
-        let (stack, uses_tags) = (self.stack, self.uses_tags());
+        let stack = self.stack;
+        let uses_tags = self.uses_tags();
         // The plan has the values of all variables.
         let evaluations =
             evaluation.map(|evaluation| Evaluations::new([evaluation; 2], |_, _, _| false));
@@ -35,7 +36,8 @@ impl<'a> ObjectResolver<'a> {
         let mut finder = OverlapFinder::new(stack, self.registry, configuration.as_ref());
         let entries: FxHashMap<_, _> = positions.iter().zip(&self.plan.changes).collect();
 
-        let (mut uses, mut names) = (Vec::new(), Vec::new());
+        let mut uses = Vec::new();
+        let mut names = Vec::new();
         for (position, resolved) in resolved.rows.iter_enumerated() {
             // If the plan found the object missing, the state of another stack is outdated.
             if self.plan.vanished.contains(&resolved.address) {

@@ -32,7 +32,8 @@ impl ObjectResolver<'_> {
         rows: &IndexSlice<RowId, [ResolvedRow]>,
         positions: &[RowId],
     ) -> Vec<Successor> {
-        let (types, mut successors) = (removed_types(rows), Vec::new());
+        let types = removed_types(rows);
+        let mut successors = Vec::new();
         for (entry, row) in self
             .plan
             .changes

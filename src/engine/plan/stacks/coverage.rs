@@ -229,7 +229,8 @@ impl StackCoverage {
 
 impl Stack {
     pub fn row_coverage(&self, id: RowId, registry: &IdentityRegistry) -> ResourceCoverage {
-        let (row, record) = (&self.rows[id], self.record(id));
+        let row = &self.rows[id];
+        let record = self.record(id);
         let is_deposed = record.is_some_and(|it| it.row.deposed.is_some());
         if row.address.mode == Mode::Data || is_deposed || self.is_ignored(row.resource_id) {
             return ResourceCoverage::LeftOut;

@@ -65,7 +65,8 @@ impl Deref for LazyStack {
 
 impl LazyStack {
     pub fn planned(stack: Stack, registry: &IdentityRegistry, digest: Option<Digest>) -> Self {
-        let (input, outline) = (stack.input.clone(), StackOutline::new(&stack, registry));
+        let input = stack.input.clone();
+        let outline = StackOutline::new(&stack, registry);
         Self::new(input, outline, digest, Planning::Done(stack.into()))
     }
 

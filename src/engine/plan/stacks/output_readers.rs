@@ -48,7 +48,8 @@ impl Stack {
 
 /// Whether a row has all results of the `wanted` row that can conflict with another stack.
 fn has_results_of((stack, id): (&Stack, RowId), (wanted, wanted_id): (&Stack, RowId)) -> bool {
-    let (row, wanted_row) = (&stack.rows[id], &wanted.rows[wanted_id]);
+    let row = &stack.rows[id];
+    let wanted_row = &wanted.rows[wanted_id];
     let uses = overlap_uses_of_row(&stack.overlap_uses, id);
     let mut wanted_uses = overlap_uses_of_row(&wanted.overlap_uses, wanted_id).iter();
     let has_uses = wanted_uses.all(|wanted| {

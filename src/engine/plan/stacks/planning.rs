@@ -51,7 +51,8 @@ pub(super) fn plan_in_context(stack: StackContext, registry: &IdentityRegistry) 
 }
 
 fn plan_configuration(mut planner: Planner, registry: &IdentityRegistry) -> StackPlan {
-    let (mut plan, evaluations) = (planner.plan_rows(), planner.evaluations);
+    let mut plan = planner.plan_rows();
+    let evaluations = planner.evaluations;
     plan.new_reads = find_new_reads(evaluations, registry, &plan);
     plan_remote_states(evaluations, &mut plan);
     plan.provider_configs.extend(planner.provider_configs());
@@ -85,10 +86,8 @@ fn plan_without_configuration(stack: &StackContext, registry: &IdentityRegistry)
 }
 
 fn keep_recorded_rows(stack: &StackContext, registry: &IdentityRegistry) -> StackPlan {
-    let (mut plan, mut finder) = (
-        StackPlan::default(),
-        OverlapFinder::new(stack, registry, None),
-    );
+    let mut plan = StackPlan::default();
+    let mut finder = OverlapFinder::new(stack, registry, None);
     for (id, record) in stack.records_enumerated() {
         let mut row = ResolvedRow::recorded(registry, record, None, record.is_ignored_by_comment());
         // Only a stack with a directory is expected to have a configuration.

@@ -146,7 +146,8 @@ fn find_supplied_object(
     source: &SourceAttribute,
     id: IdHash,
 ) -> Option<SuppliedObject> {
-    let (evaluation, address) = (evaluations.without_defaults, &source.address);
+    let evaluation = evaluations.without_defaults;
+    let address = &source.address;
     if !source.names_object() {
         return None;
     }
@@ -164,7 +165,8 @@ fn find_supplied_object(
         // The row of a data source has the ids of its object, but not the unique names.
         && !source.may_be_unique_name()
     {
-        let (row, found) = (&stack.rows[at], &record.row.attributes);
+        let row = &stack.rows[at];
+        let found = &record.row.attributes;
         let lacks_id = if found.mentions.iter().any(|mention| mention.id == id) {
             asks_for_other_object(evaluations, row)
         } else {

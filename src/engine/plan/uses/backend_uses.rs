@@ -45,7 +45,8 @@ pub(super) fn find_backend_uses(evaluations: &Evaluations, stack: &Stack) -> Vec
         location: stack.backend_location(),
     });
     let rules_name = format!("{}_backend", cloud.unwrap_or_default());
-    let (rules, mut uses) = (ReferringType::new(Mode::Managed, &rules_name), Vec::new());
+    let rules = ReferringType::new(Mode::Managed, &rules_name);
+    let mut uses = Vec::new();
     for (name, value) in &backend.arguments {
         let found = find_ids_in_json(value.clone().unwrap_or(Json::Null));
         let mut mentions = to_mentions(&found, &rules, name);

@@ -116,7 +116,8 @@ impl CarriedObject {
 
 pub(super) fn find_carried_objects(evaluations: &Evaluations, stack: &Stack) -> Vec<CarriedObject> {
     let evaluation = evaluations.with_defaults.without_resources();
-    let (state, mut found) = (stack.state.as_ref().map(|state| &state.file), Vec::new());
+    let state = stack.state.as_ref().map(|state| &state.file);
+    let mut found = Vec::new();
     let applied = state.and_then(|state| state.outputs.as_ref());
     let own_state = StateIdentity::new(stack, stack.state_address.clone());
     for (name, block) in evaluations.tree.root_module().outputs.iter() {
@@ -230,7 +231,8 @@ fn list_objects(
 
 /// Whether a source is a whole resource, or an attribute that leads to its object, unlike a port.
 pub(super) fn is_object(source: &SourceAttribute) -> bool {
-    let (resource_type, attribute) = (&source.address.resource_type, source.attribute());
+    let resource_type = &source.address.resource_type;
+    let attribute = source.attribute();
     has_objects(resource_type)
         && (attribute.is_empty()
             || source.names_object()

@@ -47,7 +47,8 @@ struct ArgumentParts {
 pub fn find_use_edit(versions: [&Stack; 2], used: &RowMention) -> Option<UseEdit> {
     let [old, new] =
         versions.map(|stack| with_evaluations(stack, |it| read_parts(it, stack, used))?);
-    let (old, new) = (old?, new?);
+    let old = old?;
+    let new = new?;
     if new.has_id || !old.suppliers.is_disjoint(&new.unknown) {
         return None;
     }
@@ -66,11 +67,9 @@ fn read_parts(
     stack: &Stack,
     used: &RowMention,
 ) -> Option<ArgumentParts> {
-    let (evaluation, id, name) = (
-        evaluations.with_defaults,
-        used.mention.id,
-        &used.mention.attribute,
-    );
+    let evaluation = evaluations.with_defaults;
+    let id = used.mention.id;
+    let name = &used.mention.attribute;
     let resource = evaluation.resource_at(stack.rows[used.row].planned_address())?;
     let value = evaluation.argument_or_blocks(&resource, name);
     let mut parts = ArgumentParts {

@@ -29,13 +29,15 @@ pub(crate) fn find_ended_names(
     evaluations: &Evaluations,
     plan: &StackPlan,
 ) -> Vec<(RowId, IdHash)> {
-    let (stack, mut ended) = (evaluations.stack, Vec::new());
+    let stack = evaluations.stack;
+    let mut ended = Vec::new();
     if stack.saved_plan().is_some() {
         return ended;
     }
     let guesses = LazyCell::new(|| Guesses::new(evaluations));
     for ((id, record), row) in stack.records_enumerated().zip(&plan.rows) {
-        let (recorded, is_replaced) = (&record.row, row.change.action == Action::Replace);
+        let recorded = &record.row;
+        let is_replaced = row.change.action == Action::Replace;
         let Some(block) = row.resource_id.map(|id| evaluations.resource(id)) else {
             continue;
         };
@@ -95,9 +97,11 @@ pub(crate) fn find_ended_names(
 
 /// The recorded objects that get another name if the defaults count.
 pub(crate) fn list_likely_renamed(evaluations: &Evaluations) -> Vec<Address> {
-    let (guesses, mut renamed) = (Guesses::new(evaluations), Vec::new());
+    let guesses = Guesses::new(evaluations);
+    let mut renamed = Vec::new();
     for record in evaluations.stack.records() {
-        let (address, names) = (&record.row.address, list_written_names(&record.row));
+        let address = &record.row.address;
+        let names = list_written_names(&record.row);
         if address.mode == Mode::Managed
             && names.iter().any(|name| name.form != NameForm::Generated)
             // The plan shows its doubt about a name in an id.

@@ -104,7 +104,8 @@ fn find_future_uses(evaluations: &Evaluations, stack: &Stack) -> FutureUses {
 
 /// Decides whether one recorded mention lasts, by its block or by a real plan.
 fn decide(evaluations: &Evaluations, stack: &Stack, used: &UsingRow) -> FutureUse {
-    let (row, name) = (used.row, &*used.mention.attribute);
+    let row = used.row;
+    let name = &*used.mention.attribute;
     let address = row.planned_address();
     let block = row.resource_id.map(|id| evaluations.resource(id));
     if block.is_some_and(|it| it.may_ignore_changes(&|ignored, _| ignored == name)) {
@@ -189,7 +190,8 @@ fn decide_by_argument(
     used: &UsingRow,
     value: &Value,
 ) -> FutureUse {
-    let (address, mention) = (used.row.planned_address(), used.mention);
+    let address = used.row.planned_address();
+    let mention = used.mention;
     let recorded = used.record.row.attributes.mentions.iter();
     // Providers repeat an argument in a second attribute.
     let mut names = recorded.filter(|other| other.id == mention.id);
@@ -218,7 +220,8 @@ fn has_id(evaluation: &Evaluation, used: &UsingRow, argument: &str) -> bool {
 
 impl UsingRow<'_> {
     fn unknown_argument(&self) -> Doubt {
-        let (address, name) = (self.row.planned_address(), &self.mention.attribute);
+        let address = self.row.planned_address();
+        let name = &self.mention.attribute;
         Doubt::UnknownArgument(format!("{address}.{name}").into())
     }
 }

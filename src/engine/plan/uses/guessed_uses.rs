@@ -76,7 +76,8 @@ pub(super) fn find_wanted_tag(
         tags.into_iter().min_by_key(|tag| tag.key != NAME_TAG)
     };
     let is_known = |tag: &Option<WantedTag>| tag.as_ref().is_some_and(|it| it.value.is_some());
-    let (mut tag, mut guess) = (evaluations.prove(is_known, find), None);
+    let mut tag = evaluations.prove(is_known, find);
+    let mut guess = None;
     for (next, evaluation) in guesses.iter() {
         if !is_known(&tag) {
             (tag, guess) = (find(evaluation), Some(next));

@@ -171,7 +171,8 @@ struct SearchedBlock<'b> {
 impl SearchedBlock<'_> {
     fn end(&self, evaluations: &Evaluations) -> &(Arc<LinkedBlock>, Place) {
         self.end.get_or_init(|| {
-            let (block, address) = (self.block, &self.instance.address);
+            let block = self.block;
+            let address = &self.instance.address;
             (
                 block.to_link_end(evaluations, address),
                 block.find_place(evaluations, address),
@@ -182,7 +183,8 @@ impl SearchedBlock<'_> {
 
 impl IdSearch<'_, '_> {
     fn add_block(&mut self, block: &UsingBlock) {
-        let (evaluations, stack) = (self.evaluations, self.stack);
+        let evaluations = self.evaluations;
+        let stack = self.stack;
         // A real plan has the values of all resources, also of those in unread modules.
         let is_planned = stack.plan.is_some() && block.manages_objects();
         if is_planned || block.is_unused_alias(evaluations, stack) {
@@ -227,7 +229,8 @@ impl IdSearch<'_, '_> {
 
     /// Corrects the names of a data source that a rule knows. They begin at `start`.
     fn apply_rule_for_reads(&mut self, searched: &SearchedBlock, start: usize) {
-        let (block, address) = (searched.block, &searched.instance.address);
+        let block = searched.block;
+        let address = &searched.instance.address;
         let known = ResourceType::find(&address.resource_type);
         if !known.is_read_by_name() {
             return;
@@ -252,7 +255,8 @@ impl IdSearch<'_, '_> {
     }
 
     fn add_own_names(&mut self, searched: &SearchedBlock) {
-        let (block, instance) = (searched.block, searched.instance);
+        let block = searched.block;
+        let instance = searched.instance;
         let search = NameSearch {
             evaluations: self.evaluations,
             guesses: self.guesses,
@@ -279,7 +283,8 @@ impl IdSearch<'_, '_> {
     /// Adds the tag that a new reader asks for, or else the doubt about its name. Its arguments
     /// begin at `start`.
     fn add_question(&mut self, searched: &SearchedBlock, start: usize) {
-        let (block, instance) = (searched.block, searched.instance);
+        let block = searched.block;
+        let instance = searched.instance;
         if let Some((mention, guess)) =
             find_wanted_tag(self.evaluations, self.guesses, block, &instance.address)
         {
@@ -317,8 +322,11 @@ impl IdSearch<'_, '_> {
 
     /// Adds the ids and names of one argument that the state lacks, each with its evidence.
     fn add_argument(&mut self, searched: &SearchedBlock, name: &str) {
-        let (evaluations, block, instance) = (self.evaluations, searched.block, searched.instance);
-        let (address, is_recorded) = (&instance.address, searched.is_recorded);
+        let evaluations = self.evaluations;
+        let block = searched.block;
+        let instance = searched.instance;
+        let address = &instance.address;
+        let is_recorded = searched.is_recorded;
         let evaluate = |evaluation: &Evaluation| match evaluation.instance_at(address, block.block)
         {
             Some(found) => evaluation.argument_or_blocks(&found, name),
@@ -329,7 +337,8 @@ impl IdSearch<'_, '_> {
         let parts = evaluations.evaluate_parts(evaluate, find, doubt);
 
         let recorded = LazyCell::new(|| list_recorded_mentions(self.stack, block, instance, name));
-        let (mut ids, mut is_unknown) = (BTreeMap::new(), false);
+        let mut ids = BTreeMap::new();
+        let mut is_unknown = false;
         for part in &parts {
             match part {
                 Evaluated::Certain(mention) => _ = ids.insert(mention.clone(), Evidence::Used),
@@ -395,7 +404,9 @@ impl IdSearch<'_, '_> {
         evidence: Evidence,
         guess: Option<Guess>,
     ) {
-        let (block, instance, name) = (searched.block, searched.instance, &*mention.attribute);
+        let block = searched.block;
+        let instance = searched.instance;
+        let name = &*mention.attribute;
         let is_gap = evidence == Evidence::Possible || instance.is_off_by_default;
         let is_read = block.kind == BlockKind::Reader && !block.is_document();
         // A guess says too little about a block that is probably off, or that only passes an input on.
@@ -474,7 +485,8 @@ fn list_possible_mentions(
     searched: &SearchedBlock,
     name: &str,
 ) -> Vec<Mention> {
-    let (block, address) = (searched.block, &searched.instance.address);
+    let block = searched.block;
+    let address = &searched.instance.address;
     let Some(instance) = evaluation.instance_at(address, block.block) else {
         return Vec::new();
     };

@@ -155,10 +155,8 @@ impl StackIds {
                 continue;
             };
             let mention = &record.row.attributes.mentions[position as usize];
-            let (change, is_read) = (
-                &stack.rows[row].change,
-                record.row.address.mode == Mode::Data,
-            );
+            let change = &stack.rows[row].change;
+            let is_read = record.row.address.mode == Mode::Data;
             let is_ended = change.action == Action::Destroy
                 || is_read && change.identity_after == IdentityAfter::Gone
                 || changes.get(&row).is_some_and(|it| ends(it, mention));
@@ -340,7 +338,8 @@ fn find_planned_mentions(stack: &Stack, changes: &Changes, owned: &OwnedIds) -> 
 /// Whether a mention counts. It does not if its row has an ignore comment, or if its attribute only
 /// repeats other objects.
 fn counts(stack: &Stack, used: &RowMention) -> bool {
-    let (row, attribute) = (&stack.rows[used.row], &*used.mention.attribute);
+    let row = &stack.rows[used.row];
+    let attribute = &*used.mention.attribute;
     let resource_type = &*row.address.resource_type;
     let block = row.resource_id.map(|id| stack.resource(id));
     let is_set = || block.is_some_and(|block| sets_attribute(block, attribute));
@@ -354,10 +353,8 @@ fn counts(stack: &Stack, used: &RowMention) -> bool {
             || is_set()
             || row.has_unread_block();
     }
-    let (known, search) = (
-        ResourceType::find(resource_type),
-        SearchType::find(resource_type),
-    );
+    let known = ResourceType::find(resource_type);
+    let search = SearchType::find(resource_type);
     // A lookup by name and a search have their own rules, which know more.
     let has_rule = row.extras.lookup_name.is_some()
         || match search {
@@ -411,7 +408,8 @@ fn is_ignored(stack: &Stack, row: &ResolvedRow) -> bool {
 
 /// Finds the ids and names that the next apply takes from the object of a row.
 fn find_lost_ids(stack: &Stack, at: RowId, changes: &Changes, owned: &OwnedIds) -> Option<LostIds> {
-    let (row, change) = (&stack.rows[at], changes.get(&at));
+    let row = &stack.rows[at];
+    let change = changes.get(&at);
     let ended = &stack.ended_names[stack.ended_names.partition_point(|(row, _)| *row < at)..];
     let ended = &ended[..ended.partition_point(|(row, _)| *row == at)];
     let keeps_id = (row.recorded_claim().zip(row.planned_claim()))

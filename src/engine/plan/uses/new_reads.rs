@@ -78,7 +78,8 @@ pub(crate) fn find_new_reads(
         .filter(|(_, row)| row.change.identity_after != IdentityAfter::Gone);
     let with_rows = FxHashSet::from_iter(staying.filter_map(|(_, row)| row.resource_id));
     for block in list_reading_blocks(evaluations) {
-        let (data_source, declared) = (block.data_source(), block.find(evaluations.stack));
+        let data_source = block.data_source();
+        let declared = block.find(evaluations.stack);
         // Nothing shows that a pipeline turns it on. If one may, `ArgumentIds` gives a gap.
         if evaluations.is_off_by_default(block.node(), declared) {
             continue;
@@ -185,10 +186,8 @@ fn predict_read_id(
     fallback: PlacementFallback,
 ) -> Option<ArcStr> {
     let object = evaluation.object(evaluation.instance_at(address, block)?);
-    let (provider, behavior) = (
-        evaluation.placed_provider(&object.resource)?,
-        object.id_provider()?,
-    );
+    let provider = evaluation.placed_provider(&object.resource)?;
+    let behavior = object.id_provider()?;
     let known = ResourceType::find(&address.resource_type);
     let argument = |name: &str| object.argument(known.reading_argument(name));
     let placement = |part| {
@@ -220,7 +219,8 @@ fn find_read_placements(
     evaluations: &Evaluations,
     plan: &StackPlan,
 ) -> Vec<(Rc<PlacedProvider>, PlacementPart, Arc<str>)> {
-    let (evaluation, mut found) = (evaluations.with_defaults, Vec::new());
+    let evaluation = evaluations.with_defaults;
+    let mut found = Vec::new();
     for (row, record) in plan.rows.iter().zip(evaluations.stack.records()) {
         if let Some(object) = &row.lookup
             && record.inventory_verdict().is_none()

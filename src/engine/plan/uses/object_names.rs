@@ -179,7 +179,8 @@ impl<'a> RecordedPlaces<'a> {
 
     /// The place of the names of a row.
     pub(super) fn find_for_own_names(&self, row: &StateRow) -> Place {
-        let (mut place, [scope, region]) = (self.find(row), read_parts(row));
+        let mut place = self.find(row);
+        let [scope, region] = read_parts(row);
         // An id with an account and no region belongs to all regions.
         if row.attributes.full_id().is_some() && scope.is_some() && region.is_none() {
             place.region = WordHash::default();
@@ -224,10 +225,8 @@ fn find_unknown_place(row: &StateRow) -> Place {
 fn read_parts(row: &StateRow) -> [Option<&str>; 2] {
     let behavior = ProviderRules::behavior_for(&row.provider);
     let in_attribute = || {
-        let (name, attributes) = (
-            behavior.placement_argument(PlacementPart::Account)?,
-            &row.attributes,
-        );
+        let name = behavior.placement_argument(PlacementPart::Account)?;
+        let attributes = &row.attributes;
         let text = attributes
             .text(name)
             .or(attributes.import_values.get(name))?;

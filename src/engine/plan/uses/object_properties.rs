@@ -101,10 +101,8 @@ pub(crate) fn new_properties(change: &ResourceChange) -> Option<ObjectProperties
 
 fn planned_properties(object: &ChangedObject) -> Option<ObjectProperties> {
     let resource_type = &object.row.address.resource_type;
-    let (search_type, scheme) = (
-        SearchType::find(resource_type)?,
-        TagScheme::for_type(resource_type),
-    );
+    let search_type = SearchType::find(resource_type)?;
+    let scheme = TagScheme::for_type(resource_type);
     let is_unknown = |name: &str| object.unknown_attributes.iter().any(|it| **it == *name);
     let known = object.row.attributes.properties.as_deref()?;
     let has_tags = known.iter().any(|it| it.kind != PropertyKind::Attribute);

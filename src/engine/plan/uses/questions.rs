@@ -77,7 +77,8 @@ impl Question {
             old_place.compare(place) != PlaceMatch::Apart || self.1.follows(old_place, place)
         };
         let mut kept = owner.records_enumerated().filter(|(id, record)| {
-            let (address, row) = (&record.row.address, &owner.rows[*id]);
+            let address = &record.row.address;
+            let row = &owner.rows[*id];
             (address.mode, &address.resource_type) == (Mode::Managed, &old.address.resource_type)
                 && !row.change.action.removes_object()
                 && is_in_reach(places.find(&record.row))
@@ -107,7 +108,8 @@ fn list_new_objects(
     wanted: &str,
     is_in_reach: impl Fn(Place) -> bool,
 ) -> Vec<FxHashSet<IdHash>> {
-    let (evaluation, mut objects) = (evaluations.with_defaults, Vec::new());
+    let evaluation = evaluations.with_defaults;
+    let mut objects = Vec::new();
     for (node, module_node) in evaluations.tree.current_nodes() {
         for (position, block) in module_node.module.resources().iter().enumerate() {
             if !matches!(block.base().resource(), Some((Mode::Managed, name, _)) if name == wanted)

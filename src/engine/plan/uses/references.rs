@@ -284,7 +284,8 @@ impl ReferenceSearch<'_> {
             if read.location.path != input.path || !input.span.contains(read.reference) {
                 continue;
             }
-            let (mut path, mut flow) = (vec![InstanceKey::Name(read.name.clone())], flow.clone());
+            let mut path = vec![InstanceKey::Name(read.name.clone())];
+            let mut flow = flow.clone();
             if read.reference == input.span {
                 path.extend_from_slice(keys);
             } else {

@@ -85,7 +85,8 @@ pub(crate) fn list_exact_searches(stack: &Stack) -> Limited<Vec<ExactSearch>> {
 }
 
 fn read_exact_search(evaluations: &Evaluations, stack: &Stack, at: RowId) -> Option<ExactSearch> {
-    let (row, record) = (&stack.rows[at], stack.record(at)?);
+    let row = &stack.rows[at];
+    let record = stack.record(at)?;
     let search_type = SearchType::find(&row.address.resource_type)?;
     if row.address.mode != Mode::Data
         || search_type.is_list
@@ -275,10 +276,8 @@ fn list_searchable_blocks(evaluations: &Evaluations) -> Vec<(ResourceId, &'stati
 /// whether a resource has it. The list is empty if the resource's block was not read, or if a
 /// nested block is unknown. No search with switches meets an empty list.
 pub(super) fn list_switches(evaluations: &Evaluations, address: &Address) -> Vec<bool> {
-    let (evaluation, search) = (
-        evaluations.without_defaults,
-        SearchType::find(&address.resource_type),
-    );
+    let evaluation = evaluations.without_defaults;
+    let search = SearchType::find(&address.resource_type);
     let blocks = search
         .into_iter()
         .flat_map(|search| search.switches.values());

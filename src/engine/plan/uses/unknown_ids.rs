@@ -171,7 +171,8 @@ fn list_provider_candidates(
     );
     for (file, nested) in provider.block.blocks(name) {
         for attribute in &nested.body.attributes {
-            let (module, repetition) = (provider.module_instance, &provider.repetition);
+            let module = provider.module_instance;
+            let repetition = &provider.repetition;
             let pattern = evaluation.pattern_in(module, repetition, file, &attribute.value);
             patterns.push((attribute.name.text.as_str().into(), pattern));
         }

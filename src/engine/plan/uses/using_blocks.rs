@@ -176,7 +176,8 @@ impl UsingBlock<'_> {
         }
         let is_off_by_default =
             LazyCell::new(|| evaluations.is_off_by_default(self.node, self.block));
-        let (mut instances, mut unknown) = (Vec::new(), Vec::new());
+        let mut instances = Vec::new();
+        let mut unknown = Vec::new();
         for instance in evaluations.possible_instances(self.node, self.block) {
             match instance {
                 Instance::Known(address) => instances.push(UsingInstance {

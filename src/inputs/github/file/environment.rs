@@ -88,7 +88,8 @@ impl Environment {
 
     /// The settings after a declaration is applied to this environment.
     pub fn updated_by(&self, declared: &Self) -> Self {
-        let (old, new) = (self.clone(), declared.clone());
+        let old = self.clone();
+        let new = declared.clone();
         // `prevent_self_review` is a part of the rule that GitHub removes with the last reviewer
         let removes_rule = new.reviewers.as_ref().is_some_and(Vec::is_empty);
         let prevent_self_review = old.prevent_self_review.map(|is_on| is_on && !removes_rule);

@@ -53,7 +53,8 @@ pub struct SettingsFile {
 
 /// A mistake in a settings file, its consequence and the help, as sentences.
 pub fn rejection_message(problem: &SettingsProblem) -> String {
-    let (title, help) = (&problem.title, end_sentence(capitalize(&problem.details())));
+    let title = &problem.title;
+    let help = end_sentence(capitalize(&problem.details()));
     format!("{title}, so `github apply` rejects the file. {help}")
 }
 

@@ -40,7 +40,8 @@ impl SettingsFile {
             validator,
         };
         let settings = reader.read_settings();
-        let (provenance, mut problems) = (reader.provenance, reader.validator.problems);
+        let provenance = reader.provenance;
+        let mut problems = reader.validator.problems;
         problems.sort_by_key(|problem| problem.span);
         Self {
             file: file.clone(),
@@ -87,7 +88,8 @@ impl<'a> ValidSetting<'a> {
 
 impl<'a> SettingsReader<'a> {
     fn read_settings(&mut self) -> RepositorySettings {
-        let (written, keys) = (self.tree, keys::keys());
+        let written = self.tree;
+        let keys = keys::keys();
         let is_empty_yaml = matches!(written.kind, ExpressionKind::Null);
         if is_empty_yaml || !self.validator.expect_object("The file", keys, written) {
             return RepositorySettings::default();
@@ -137,7 +139,8 @@ impl<'a> SettingsReader<'a> {
         name: &str,
         read_item: impl Fn(&mut Self, &SettingPath, ValidSetting) -> Option<T>,
     ) -> Option<SettingsSection<T>> {
-        let (section, path) = (root.get(name)?, SettingPath::new(name));
+        let section = root.get(name)?;
+        let path = SettingPath::new(name);
         let (list, written) = match section.value {
             Value::Array(_) => (section, path.clone()),
             _ => (section.get("items")?, path.join("items")),
@@ -207,7 +210,8 @@ impl<'a> SettingsReader<'a> {
             let help = "set `environments.prune` instead";
             self.report(prune.key.span(), "`prune` is not allowed here", help);
         }
-        let (list, path) = (environment.get("variables")?, path.join("variables"));
+        let list = environment.get("variables")?;
+        let path = path.join("variables");
         let written = self.provenance.resolve(&path);
         let variables = self.read_items(&path, &written, list, Self::read_variable);
         self.check_variables(&path, &variables, MAX_VARIABLES_OF_ENVIRONMENT);
@@ -219,7 +223,8 @@ impl<'a> SettingsReader<'a> {
         path: &SettingPath,
         environment: ValidSetting,
     ) -> Option<Vec<Reviewer>> {
-        let (list, path) = (environment.get("reviewers")?, path.join("reviewers"));
+        let list = environment.get("reviewers")?;
+        let path = path.join("reviewers");
         if let Some(extra) = list.written.elements().get(MAX_REVIEWERS) {
             let title = format!("An environment can have at most {MAX_REVIEWERS} reviewers");
             self.report(extra.span, &title, "remove some, or use a team");

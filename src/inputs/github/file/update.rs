@@ -73,7 +73,8 @@ impl SettingsFile {
 /// Whether an edit has left all texts outside of its span unchanged. In YAML, the empty lines and
 /// comments below a block can be part of its text.
 fn has_same_texts_around(edit: Span, old: &Expression, new: &Expression) -> bool {
-    let (old, new) = (texts(old), texts(new));
+    let old = texts(old);
+    let new = texts(new);
     let before = old.iter().filter(|(_, span)| span.end <= edit.start);
     let after = old.iter().filter(|(_, span)| span.start >= edit.end);
     let mut pairs = before.zip(&new).chain(after.rev().zip(new.iter().rev()));

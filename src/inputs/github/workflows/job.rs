@@ -57,7 +57,8 @@ pub(super) fn find_applies(
     source: &Source,
     scripts: &mut ScriptReader,
 ) -> (Vec<StackApply>, Vec<BTreeSet<CommandDirectory>>) {
-    let (mut runs, mut reached_by_job) = (Vec::new(), Vec::new());
+    let mut runs = Vec::new();
+    let mut reached_by_job = Vec::new();
     for job in list_jobs(workflow) {
         // A reusable workflow is not followed.
         let mut reached =

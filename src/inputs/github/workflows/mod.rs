@@ -134,7 +134,8 @@ impl JobEnvironment {
 impl Workflow {
     /// Reads a YAML file, and the scripts that it runs. `repository` is the root of its repository.
     pub fn read(file: &Arc<ConfigFile>, repository: &Path) -> Self {
-        let (root, source) = (file.yaml().expect("a workflow is YAML"), file.source());
+        let root = file.yaml().expect("a workflow is YAML");
+        let source = file.source();
         let triggers = root.get("on").map(|triggers| source.slice(triggers.span));
         let is_reusable =
             triggers.is_some_and(|it| without_hash_comments(it).contains("workflow_call"));

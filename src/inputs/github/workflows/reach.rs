@@ -30,7 +30,8 @@ pub(super) fn find_reached(
     start: Option<&CommandDirectory>,
     checkouts: &[StepCheckout],
 ) -> BTreeSet<CommandDirectory> {
-    let (mut reached, mut changes) = (BTreeSet::new(), Vec::new());
+    let mut reached = BTreeSet::new();
+    let mut changes = Vec::new();
     for words in split_commands(script) {
         let program = words[0].as_str();
         if let Some(target) = read_directory_change(&words) {

@@ -182,7 +182,8 @@ fn read_plan_or_apply(
     arguments: &[String],
     mut options: InputOptions,
 ) -> Option<TerraformCommand> {
-    let (mut written_plan, mut applied_plan) = (None, None);
+    let mut written_plan = None;
+    let mut applied_plan = None;
     let mut arguments = arguments.iter();
     while let Some(argument) = arguments.next() {
         let Some(option) = argument.strip_prefix('-') else {

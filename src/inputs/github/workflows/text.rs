@@ -113,7 +113,8 @@ fn evaluate_text(
     contexts: &dyn Contexts,
 ) -> Vec<TextPart> {
     let mut parts = Vec::new();
-    let (mut start, mut inserted) = (0, 0);
+    let mut start = 0;
+    let mut inserted = 0;
     for range in expression_ranges(text) {
         // the text before `${{`
         if start < range.start - 3 {

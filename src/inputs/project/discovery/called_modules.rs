@@ -39,7 +39,8 @@ impl<'a> AvailableModules<'a> {
         request: &ModuleRequest,
         call_path: impl FnOnce() -> String,
     ) -> Option<CalledModule<'a>> {
-        let (source, version) = (request.source.as_deref(), request.version.as_deref());
+        let source = request.source.as_deref();
+        let version = request.version.as_deref();
         let find_installed = || self.manifest?.find(&call_path());
         if let Some(directory) = source.and_then(|it| source_directory(caller, it)) {
             // The last `init` shows which module the stack really calls.

@@ -36,11 +36,9 @@ pub(super) fn add_declared(workspace: &Workspace, stacks: &mut Vec<FoundStack>) 
     {
         return;
     }
-    let (base, directory, module) = (
-        default.name.clone(),
-        default.directory.clone(),
-        default.module,
-    );
+    let base = default.name.clone();
+    let directory = default.directory.clone();
+    let module = default.module;
     let listed = workspace
         .layout
         .blocks_at(&directory)

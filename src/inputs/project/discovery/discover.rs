@@ -80,7 +80,8 @@ impl<'a> FoundStack<'a> {
         id: StackId,
         in_directory: Option<&DirectoryStacks>,
     ) -> StackDefinition {
-        let (origin, mut unreadable) = (self.origin, self.unreadable);
+        let origin = self.origin;
+        let mut unreadable = self.unreadable;
         unreadable.extend(self.state.as_ref().and_then(StackState::malformed_part));
         let mut state = self.state;
         let absent_state = state.take_if(|state| state.file.is_absent);

@@ -98,10 +98,8 @@ fn has_path_of_copy(
 
 /// Whether the user passes a plan for a stack, or has a `stack` block for its ignored tree.
 fn is_named(workspace: &Workspace, stack: &StackDefinition) -> bool {
-    let (ignored, blocks) = (
-        &workspace.listing.ignored_directories,
-        workspace.layout.blocks_at(&stack.directory),
-    );
+    let ignored = &workspace.listing.ignored_directories;
+    let blocks = workspace.layout.blocks_at(&stack.directory);
     let tree = stack
         .directory
         .ancestors()

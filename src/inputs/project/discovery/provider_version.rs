@@ -32,7 +32,8 @@ pub fn choose_version<'a>(
     constraints: impl Iterator<Item = &'a str>,
     known: ProviderVersion,
 ) -> ProviderVersion {
-    let (mut lowest, mut highest) = (LOWEST, known.end_of_major());
+    let mut lowest = LOWEST;
+    let mut highest = known.end_of_major();
     for part in constraints.flat_map(|constraint| constraint.split(',')) {
         if let Some([lower, upper]) = read_bounds(part.trim()) {
             (lowest, highest) = (lowest.max(lower), highest.min(upper));

@@ -400,7 +400,8 @@ impl ModuleTree {
     /// above it. Those of the root module come first.
     pub fn refactorings_of(&self, keyword: &str, address: &Address) -> Vec<&BlockRef> {
         let steps = address.module.steps();
-        let (mut found, mut node) = (Vec::new(), NodeId::ROOT);
+        let mut found = Vec::new();
+        let mut node = NodeId::ROOT;
         for depth in 0..=steps.len() {
             let module = &self.nodes[node].module;
             if !module.refactorings.is_empty() {

@@ -76,7 +76,9 @@ impl Listing {
             ignored_directories: walk.find_ignored(root, layout),
             ..Self::default()
         };
-        let (mut config_files, mut json, mut hcl) = (Vec::new(), Vec::new(), Vec::new());
+        let mut config_files = Vec::new();
+        let mut json = Vec::new();
+        let mut hcl = Vec::new();
         let mut with_backend_files = BTreeSet::new();
         for entry in walk.into_entries(root, layout) {
             let Some(entry) = check_entry(entry, &mut listing.unreadable_directories) else {
@@ -342,7 +344,8 @@ pub fn check_entry(
         Ok(entry) => return Some(entry),
         Err(error) => error,
     };
-    let (kind, path) = (error.io_error()?.kind(), error_path(&error)?);
+    let kind = error.io_error()?.kind();
+    let path = error_path(&error)?;
     let is_absent = matches!(kind, ErrorKind::NotFound | ErrorKind::NotADirectory);
     if !is_absent || path.is_symlink() {
         // The error's own text repeats the path.

@@ -249,7 +249,8 @@ impl BackendFiles {
         let Some(backend) = backend else {
             return Self::default();
         };
-        let (layout, base) = (&workspace.layout, relative(&workspace.root, directory));
+        let layout = &workspace.layout;
+        let base = relative(&workspace.root, directory);
         let patterns = layout.backend_patterns(directory, &base);
         let files = |name: &str| {
             let paths = patterns.iter().filter_map(|pattern| {

@@ -104,6 +104,7 @@ fn is_sparse(repository: &Path, root: &Path) -> Option<bool> {
     for pattern in patterns.lines() {
         included.add_line(None, pattern).ok()?;
     }
-    let (included, new_file) = (included.build().ok()?, root.join("new stack/main.tf"));
+    let included = included.build().ok()?;
+    let new_file = root.join("new stack/main.tf");
     Some(!(included.matched_path_or_any_parents(new_file, false)).is_ignore())
 }

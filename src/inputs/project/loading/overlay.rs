@@ -151,7 +151,8 @@ impl Workspace {
         if !self.is_config_file(path) {
             return None;
         }
-        let (stamp, unread) = (overlay.stamp(path)?, TrackedConfigFile::default());
+        let stamp = overlay.stamp(path)?;
+        let unread = TrackedConfigFile::default();
         Some(parse_config_file(
             path,
             overlay.read(path),

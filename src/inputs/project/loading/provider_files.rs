@@ -18,10 +18,8 @@ impl Workspace {
     /// Loads the provider files before a workspace exists. The reader of plans needs their rules.
     pub fn preload_provider_files(root: &Path) {
         if let Some(file) = read(&root.join(WORKSPACE_FILE)) {
-            let (layout, no_stacks) = (
-                WorkspaceLayout::new(&Settings::read_file(&file)),
-                BTreeSet::new(),
-            );
+            let layout = WorkspaceLayout::new(&Settings::read_file(&file));
+            let no_stacks = BTreeSet::new();
             let files =
                 PassedFiles::find((root, &Overlay::default()), &layout, &no_stacks, &no_stacks);
             add_files(&files.provider_files);

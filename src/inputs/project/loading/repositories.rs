@@ -29,7 +29,8 @@ impl Repositories {
             let paths = markers.iter().filter(move |path| path.ends_with(name));
             BTreeSet::from_iter(paths.filter_map(|path| path.parent()))
         };
-        let (mut repositories, with_settings) = (with_marker(".git"), with_marker(WORKSPACE_FILE));
+        let mut repositories = with_marker(".git");
+        let with_settings = with_marker(WORKSPACE_FILE);
         repositories.retain(|it| !tops.contains(it));
         let copies = find_copies(root, &extent, &repositories);
         // As in the repository itself, only its outermost settings count.
@@ -138,7 +139,8 @@ impl Workspace {
     /// A directory of each repository with configuration, the outer ones first. A submodule has its
     /// versions from the repository around it.
     pub fn versioned_roots(&self) -> Vec<PathBuf> {
-        let (mut roots, mut repositories) = (Vec::new(), Vec::new());
+        let mut roots = Vec::new();
+        let mut repositories = Vec::new();
         for root in self.repositories().store_roots(&self.root) {
             let mut following = self.config_files.range(Arc::from(root)..);
             let has_files = following.next().is_some_and(|(it, _)| it.starts_with(root));

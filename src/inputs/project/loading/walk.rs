@@ -28,9 +28,11 @@ pub struct Walk(Vec<Entry>);
 impl Walk {
     /// Enters all nested repositories, because only the walk shows which ones exist.
     pub fn new(root: &Path, layout: &WorkspaceLayout) -> Self {
-        let (walk_root, walk_layout) = (root.to_path_buf(), layout.without_nested());
+        let walk_root = root.to_path_buf();
+        let walk_layout = layout.without_nested();
         let is_wanted = Arc::new(move |entry: &DirEntry| {
-            let (name, path) = (entry.file_name().to_string_lossy(), entry.path());
+            let name = entry.file_name().to_string_lossy();
+            let path = entry.path();
             let is_skipped = name != ".git" && SKIPPED_DIRECTORIES.contains(&&*name)
                 || path
                     .parent()
@@ -131,7 +133,8 @@ fn walk_below(
     is_wanted: &Arc<impl Fn(&DirEntry) -> bool + Send + Sync + 'static>,
     parts: usize,
 ) -> Vec<Entry> {
-    let (filter, is_split) = (is_wanted.clone(), parts > 1);
+    let filter = is_wanted.clone();
+    let is_split = parts > 1;
     let walk = WalkBuilder::new(directory)
         .standard_filters(false)
         .max_depth(is_split.then_some(1))

@@ -71,7 +71,8 @@ impl StackDefinition {
 }
 
 fn compare_states(known: &StackState, given: &GivenPlan) -> Option<PlanMisfit> {
-    let (plan, prior) = (&given.saved, ObjectSet::new(&given.prior_state));
+    let plan = &given.saved;
+    let prior = ObjectSet::new(&given.prior_state);
     if known.file.has_content() && !given.prior_state.has_content() && plan.vanished.is_empty() {
         return Some(PlanMisfit::NoState);
     }
@@ -125,7 +126,8 @@ fn find_deleted_block(tree: &ModuleTree, known: &State, plan: &SavedPlan) -> Opt
 
 /// Whether the repository certainly has no block for a resource.
 fn lacks_block(tree: &ModuleTree, address: &Address) -> bool {
-    let (mut node, mut calls) = (Some(NodeId::ROOT), address.module.steps().iter());
+    let mut node = Some(NodeId::ROOT);
+    let mut calls = address.module.steps().iter();
     while let Some((parent, module)) = node.and_then(|it| Some((it, own_module(tree, it)?))) {
         let Some((call, _)) = calls.next() else {
             let block = module.resource(address.mode, &address.resource_type, &address.name);

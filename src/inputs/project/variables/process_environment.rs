@@ -34,7 +34,8 @@ impl StackInput {
         &self,
         find_file: impl Fn(&Path) -> Option<&'a ConfigFile>,
     ) -> Option<(Arc<BackendConfig>, BTreeSet<String>)> {
-        let (mut words, mut used) = (Vec::new(), BTreeSet::new());
+        let mut words = Vec::new();
+        let mut used = BTreeSet::new();
         for name in OPTION_VARIABLES {
             if let Ok(text) = std::env::var(name) {
                 words.extend(split_commands(&text).concat());
@@ -68,7 +69,8 @@ impl StackInput {
         words: &[String],
         used: &mut BTreeSet<String>,
     ) -> Option<BackendConfig> {
-        let (module, used) = (self.module()?, RefCell::new(used));
+        let module = self.module()?;
+        let used = RefCell::new(used);
         let block = module.backend()?;
         if self.unit.is_some() || !block.config.has_unknown_arguments() {
             return None;

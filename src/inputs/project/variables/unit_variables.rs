@@ -74,7 +74,8 @@ impl StackInput {
                 .ok()
         });
         let objects = Vec::from_iter(objects.map(|it| it.unwrap_or_else(Value::unknown)));
-        let (mut entries, mut may_have_more) = (Vec::new(), false);
+        let mut entries = Vec::new();
+        let mut may_have_more = false;
         let names = layers.module.variables.names();
         for name in names.filter(|name| !self.input_variables.values.contains_key(*name)) {
             let mut lookups = objects.iter().map(|object| object.get(name));

@@ -24,7 +24,9 @@ impl<'a> SettingsValidator<'a> {
     }
 
     fn read_argument(&mut self, item: SettingsItem, written: &Expression) -> Option<Value> {
-        let (name, known, source) = (item.name, backend_argument_names(), self.file.source());
+        let name = item.name;
+        let known = backend_argument_names();
+        let source = self.file.source();
         if !known.contains(name) {
             self.report(item.span, &format!("No backend has the argument `{name}`"))
                 .suggest(source, name, known, Quotes::None);

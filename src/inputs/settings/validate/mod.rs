@@ -107,7 +107,8 @@ impl<'a> SettingsValidator<'a> {
 
     fn read_items(&mut self, holder: KeyHolder, items: &[SettingsItem<'a>]) -> SettingsMap {
         let mut values = SettingsMap::new();
-        let (mut seen, mut seen_in_blocks) = (HashSet::new(), HashSet::new());
+        let mut seen = HashSet::new();
+        let mut seen_in_blocks = HashSet::new();
         let mut unknown_keys = Vec::new();
         for item in items {
             let Some(key) = holder.keys.find(item.name) else {
@@ -161,12 +162,14 @@ impl<'a> SettingsValidator<'a> {
         label: Option<SettingsLabel>,
         block: &'a NestedBlock,
     ) -> Option<Value> {
-        let (name, span) = (&*block.keyword.text, block.header);
+        let name = &*block.keyword.text;
+        let span = block.header;
         if let Some(extra) = block.labels.get(usize::from(label.is_some())) {
             let allowed = label.map_or("no label", |_| "one label");
             self.report(extra.span, &format!("`{name}` takes {allowed}"));
         }
-        let (holder, items) = (KeyHolder { name, span, keys }, body_items(&block.body));
+        let holder = KeyHolder { name, span, keys };
+        let items = body_items(&block.body);
         let Some(label) = label else {
             return Some(Value::Object(self.read_items(holder, &items)));
         };
@@ -187,7 +190,8 @@ impl<'a> SettingsValidator<'a> {
     }
 
     fn report_unknown_key(&mut self, holder: KeyHolder, item: &SettingsItem, all: &[SettingsItem]) {
-        let (name, keys) = (item.name, holder.keys);
+        let name = item.name;
+        let keys = holder.keys;
         if let Some(source) = keys.other_source(name) {
             let problem = self.report(item.span, &format!("`{name}` can only be set in {source}"));
             if (holder.name, name) == ("index", "server") {

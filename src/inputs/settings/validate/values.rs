@@ -131,7 +131,8 @@ impl<'a> SettingsValidator<'a> {
     }
 
     fn read_object(&mut self, name: &str, keys: SettingsKeys, object: &'a Expression) -> Value {
-        let (span, items) = (object.span, self.object_items(object.entries()));
+        let span = object.span;
+        let items = self.object_items(object.entries());
         Value::Object(self.read_items(KeyHolder { name, span, keys }, &items))
     }
 
@@ -261,7 +262,8 @@ impl<'a> SettingsValidator<'a> {
             if let (SettingsSource::File, ItemContent::Value(value)) = (self.source, item.content)
                 && let Some(span) = find_unknown(value, self.file)
             {
-                let (name, unknown) = (item.name, self.text(self.file.source().first_line(span)));
+                let name = item.name;
+                let unknown = self.text(self.file.source().first_line(span));
                 let title =
                     format!("The value of `{name}` must be constant, but `{unknown}` is not");
                 self.report(span, &title).consequence = "the variable is unknown to gantrycd-ls";

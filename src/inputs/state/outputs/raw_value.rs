@@ -127,7 +127,8 @@ impl RawValue {
                 // A plan lists an unknown entry only among the marks.
                 let keys = BTreeSet::from_iter(self.keys().chain(unknown.keys()));
                 let entries = keys.into_iter().map(|key| {
-                    let (value, marks) = (self.member(key), unknown.member(key));
+                    let value = self.member(key);
+                    let marks = unknown.member(key);
                     (
                         key.into(),
                         value.to_planned_shape(ty.member_type(key), marks),

@@ -73,7 +73,8 @@ impl OutputShape {
 
     /// Each reference after the keys that lead to it. The key of an element is its index as a text.
     pub fn list_references(&self) -> Vec<(Vec<KeyHash>, &RowReference)> {
-        let (mut references, mut pending) = (Vec::new(), vec![(Vec::new(), self)]);
+        let mut references = Vec::new();
+        let mut pending = vec![(Vec::new(), self)];
         while let Some((path, shape)) = pending.pop() {
             let below = |key| [&path[..], &[key]].concat();
             match shape {

@@ -33,7 +33,8 @@ pub(super) struct ParsedPieces {
 }
 
 pub(super) fn parse(path: &Arc<Path>, pieces: &[TextPiece]) -> ParsedPieces {
-    let (mut text, mut spans) = (String::new(), Vec::with_capacity(pieces.len()));
+    let mut text = String::new();
+    let mut spans = Vec::with_capacity(pieces.len());
     for piece in pieces {
         let start = text.len();
         // A `Source` would drop a byte order mark, and so move all spans.
@@ -50,7 +51,9 @@ pub(super) fn parse(path: &Arc<Path>, pieces: &[TextPiece]) -> ParsedPieces {
         .zip(&spans)
         .enumerate()
         .filter(|(_, (it, _))| it.known_text().is_none());
-    let (mut replacements, mut may_have_more, mut outer_hole) = (Vec::new(), false, None);
+    let mut replacements = Vec::new();
+    let mut may_have_more = false;
+    let mut outer_hole = None;
     for (position, (piece, hole)) in holes {
         let is_directive = piece.text == PieceText::UnknownDirective;
         let block = probed.block_at(hole.start);

@@ -14,7 +14,8 @@ impl GeneratedFile {
     /// The written text behind a span. Within one interpolated value, this is the literal that the
     /// value comes from. Otherwise it is a part of the template.
     pub fn locate(&self, span: Span, sources: SourceLookup) -> Option<Location> {
-        let (first, last) = (self.piece_at(span.start)?, self.last_piece(span)?);
+        let first = self.piece_at(span.start)?;
+        let last = self.last_piece(span)?;
         let within = |(piece, _): &(Span, TextPiece)| {
             let start = span.start.clamp(piece.start, piece.end) - piece.start;
             let end = span.end.clamp(piece.start, piece.end) - piece.start;
@@ -58,7 +59,8 @@ fn locate_in_template(piece: &TextPiece, part: Span, sources: SourceLookup) -> L
         return locate_in(text, part, location, sources);
     }
     let with_braces = sources(&location.path).and_then(|source| {
-        let (text, range) = (source.text(), location.span.range());
+        let text = source.text();
+        let range = location.span.range();
         let is_padding = |c: char| c.is_whitespace() || c == '~';
         let before = text.get(..range.start)?.trim_end_matches(is_padding);
         let after = text.get(range.end..)?.trim_start_matches(is_padding);
@@ -80,7 +82,8 @@ fn locate_in(text: &str, part: Span, written: &Location, sources: SourceLookup) 
 /// escapes. `None` if `written` is no such form.
 fn align(text: &str, part: Span, written: &str) -> Option<Span> {
     let mut rest = written;
-    let (mut start, mut end) = (None, 0);
+    let mut start = None;
+    let mut end = 0;
     for (offset, wanted) in text.char_indices() {
         let length = loop {
             let mut next = rest.chars();

@@ -95,7 +95,8 @@ fn contains(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
 }
 
 fn element(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
-    let (count, index) = (args[0].child_count(), integer(&args[1])?);
+    let count = args[0].child_count();
+    let index = integer(&args[1])?;
     if !is_sequence(&args[0]) || count == 0 {
         return Err(EvalError);
     }

@@ -75,7 +75,8 @@ fn csvdecode(evaluator: &Evaluator<'_>, text: &str) -> Option<Value> {
     if text.contains('\r') || !evaluator.reserve_values(text.matches([',', '\n']).count()) {
         return None;
     }
-    let (mut records, mut rest) = (Vec::new(), text.trim_start_matches('\n'));
+    let mut records = Vec::new();
+    let mut rest = text.trim_start_matches('\n');
     while !rest.is_empty() {
         records.push(read_record(&mut rest)?);
         rest = rest.trim_start_matches('\n');

@@ -146,7 +146,8 @@ fn pad(evaluator: &Evaluator<'_>, text: String, width: &str) -> Option<String> {
 }
 
 fn formatlist(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
-    let (template, args) = (text(&args[0])?, &args[1..]);
+    let template = text(&args[0])?;
+    let args = &args[1..];
     let is_unknown = |arg: &Value| match &arg.data {
         ValueData::Unknown(ty) => !ty.is_primitive(),
         _ => arg.is_uncertain_set(),

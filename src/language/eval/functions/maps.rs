@@ -150,7 +150,8 @@ fn merge(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
 }
 
 fn zipmap(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
-    let (keys, values) = (args[0].elements(), args[1].elements());
+    let keys = args[0].elements();
+    let values = args[1].elements();
     if !is_sequence(&args[1]) || args[0].is_wholly_known() && keys.len() != values.len() {
         return Err(EvalError);
     }

@@ -119,7 +119,8 @@ fn subnets(network: IpNet, args: &[Value]) -> Option<Value> {
     if network.addr().is_unspecified() {
         return None;
     }
-    let (mut found, mut offset) = (Vec::new(), 0_u128);
+    let mut found = Vec::new();
+    let mut offset = 0_u128;
     for new_bits in args {
         let (size, length) = measure(network, new_bits.as_integer().filter(|bits| *bits > 0)?)?;
         offset = offset.next_multiple_of(size);

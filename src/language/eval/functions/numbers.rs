@@ -30,7 +30,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
 ];
 
 fn log(args: &[Value]) -> Option<Value> {
-    let (number, base) = (args[0].as_integer()?, args[1].as_integer()?);
+    let number = args[0].as_integer()?;
+    let base = args[1].as_integer()?;
     let exponent = number.checked_ilog(base)?;
     // `log(1000, 10)` is less than 3, and `log(536870912, 2)` is more than 29.
     let is_exact = base.pow(exponent) == number && (exponent <= 1 || base == 2 && exponent < 29);

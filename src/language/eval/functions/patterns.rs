@@ -137,7 +137,9 @@ fn regexall(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
 
 /// Replaces a text, or a pattern between slashes.
 fn replace(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
-    let (whole, searched, by) = (text(&args[0])?, text(&args[1])?, text(&args[2])?);
+    let whole = text(&args[0])?;
+    let searched = text(&args[1])?;
+    let by = text(&args[2])?;
     let pattern = searched
         .strip_prefix('/')
         .and_then(|it| it.strip_suffix('/'));

@@ -73,7 +73,8 @@ fn matchkeys(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
         return Ok(Value::unknown());
     }
     let ty = unify(&[args[1].ty(), args[2].ty()]).ok_or(EvalError)?;
-    let (keys, mut wanted) = (convert(&args[1], &ty)?, ValueSet::default());
+    let keys = convert(&args[1], &ty)?;
+    let mut wanted = ValueSet::default();
     if args[1].elements().len() != args[0].elements().len() {
         return Err(EvalError);
     }
@@ -143,7 +144,8 @@ fn distinct(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     if !args[0].is_wholly_known() {
         return Ok(Value::unknown());
     }
-    let (mut found, mut seen) = (Vec::new(), ValueSet::default());
+    let mut found = Vec::new();
+    let mut seen = ValueSet::default();
     for element in args[0].elements() {
         match seen.contains(evaluator, element) {
             Some(true) => {}

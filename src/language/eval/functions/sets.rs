@@ -93,7 +93,8 @@ fn setproduct(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     let mut marks: Marks = args.iter().map(|arg| arg.marks).collect();
     let mut types = Vec::new();
     let mut product: Vec<Vec<Value>> = vec![Vec::new()];
-    let (mut values, mut bytes) = (0_usize, 0_usize);
+    let mut values = 0_usize;
+    let mut bytes = 0_usize;
     for arg in args {
         let ValueData::List(ty, elements) = convert(arg, &Type::list(Type::Any))?.data else {
             return Ok(Value::unknown().with_marks(marks));

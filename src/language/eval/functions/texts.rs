@@ -128,10 +128,8 @@ fn title(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
 }
 
 fn indent(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
-    let (width, lines) = (
-        usize::try_from(integer(&args[0])?).map_err(|_| EvalError)?,
-        text(&args[1])?,
-    );
+    let width = usize::try_from(integer(&args[0])?).map_err(|_| EvalError)?;
+    let lines = text(&args[1])?;
     if !evaluator.allows_text(width.saturating_mul(lines.split('\n').count())) {
         return Ok(Value::unknown());
     }
@@ -141,7 +139,8 @@ fn indent(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
 }
 
 fn join(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
-    let (separator, lists) = (text(&args[0])?, &args[1..]);
+    let separator = text(&args[0])?;
+    let lists = &args[1..];
     if lists.is_empty() {
         return Err(EvalError);
     }
@@ -158,7 +157,8 @@ fn join(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
 }
 
 fn split(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
-    let (separator, whole) = (text(&args[0])?, text(&args[1])?);
+    let separator = text(&args[0])?;
+    let whole = text(&args[1])?;
     let parts = whole.matches(separator).take(Limit::ValueSize.maximum());
     if !evaluator.reserve_values(parts.count() + 1) {
         return Ok(Value::unknown());
@@ -173,7 +173,8 @@ fn split(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
 }
 
 fn substr(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
-    let (offset, length) = (integer(&args[1])?, integer(&args[2])?);
+    let offset = integer(&args[1])?;
+    let length = integer(&args[2])?;
     let Some(characters) = graphemes(evaluator, text(&args[0])?) else {
         return Ok(Value::unknown());
     };

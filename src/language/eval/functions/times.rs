@@ -31,7 +31,8 @@ fn parse_time(value: &Value) -> Option<Timestamp> {
 }
 
 fn timeadd(args: &[Value]) -> Option<Value> {
-    let (mut time, duration) = (parse_time(&args[0])?, args[1].as_text()?);
+    let mut time = parse_time(&args[0])?;
+    let duration = args[1].as_text()?;
     let sign = if duration.starts_with('-') { -1 } else { 1 };
     let parts = duration.strip_prefix(['-', '+']).unwrap_or(duration);
     let mut total = TimeDelta::zero();
@@ -53,8 +54,10 @@ fn timeadd(args: &[Value]) -> Option<Value> {
 }
 
 fn formatdate(args: &[Value]) -> Option<Value> {
-    let (mut rest, time) = (args[0].as_text()?, parse_time(&args[1])?);
-    let (mut result, mut is_quoted) = (String::new(), false);
+    let mut rest = args[0].as_text()?;
+    let time = parse_time(&args[1])?;
+    let mut result = String::new();
+    let mut is_quoted = false;
     while let Some(first) = rest.chars().next() {
         let mut length = first.len_utf8();
         if rest.starts_with("''") {

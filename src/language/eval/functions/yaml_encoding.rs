@@ -101,7 +101,8 @@ impl YamlWriter<'_> {
     fn write_quoted(&mut self, text: &str, indent: Option<usize>) -> Option<()> {
         self.push("\"");
         for (at, character) in text.char_indices() {
-            let (before, after) = (&text[..at], &text[at + character.len_utf8()..]);
+            let before = &text[..at];
+            let after = &text[at + character.len_utf8()..];
             match (character, indent) {
                 (' ', Some(indent))
                     if self.column > LINE_WIDTH

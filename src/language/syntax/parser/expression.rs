@@ -63,7 +63,8 @@ impl Parser<'_> {
         self.eat_colon()?;
         let otherwise = self.parse_expression()?;
         self.add_level(height.max(self.height))?;
-        let (start, end) = (predicate.span.start, otherwise.span.range().end);
+        let start = predicate.span.start;
+        let end = otherwise.span.range().end;
         let kind = ExpressionKind::Conditional(Box::new([predicate, then, otherwise]));
         Ok(new_expression(start, end, kind))
     }
@@ -90,7 +91,8 @@ impl Parser<'_> {
                 pending.pop_if(|(.., operator)| binds_before_next(*operator))
             {
                 self.add_level(height.max(self.height))?;
-                let (start, end) = (left.span.start, right.span.range().end);
+                let start = left.span.start;
+                let end = right.span.range().end;
                 let kind = ExpressionKind::Binary(operator, Box::new(left), Box::new(right));
                 right = new_expression(start, end, kind);
             }
@@ -208,7 +210,8 @@ impl Parser<'_> {
     }
 
     fn parse_index(&mut self, source: Expression, open: usize) -> ParseResult<Expression> {
-        let (start, height) = (source.span.start, self.height);
+        let start = source.span.start;
+        let height = self.height;
         let key = self.parse_enclosed(open, b']');
         let kind = ExpressionKind::Index(Box::new(source), Box::new(key));
         self.build(start, height, kind)
@@ -287,7 +290,8 @@ impl Parser<'_> {
 
     fn parse_number(&mut self) -> ParseResult<Expression> {
         let start = self.pos;
-        let (mut at, mut end) = (start, start);
+        let mut at = start;
+        let mut end = start;
         loop {
             at += match self.text[at..] {
                 [b'0'..=b'9', ..] => 1,

@@ -151,7 +151,8 @@ impl Parser<'_> {
     /// this form, which needs no tokens. After `None`, the position is anywhere in the string.
     fn parse_plain_string(&mut self, quote: usize) -> Option<Expression> {
         let is_special = |byte: &u8| matches!(byte, b'"' | b'\\' | b'$' | b'%' | ..b' ');
-        let (mut parts, mut height) = (Vec::new(), 0);
+        let mut parts = Vec::new();
+        let mut height = 0;
         loop {
             let start = self.pos;
             self.pos += self.text.get(start..)?.iter().position(is_special)?;

@@ -82,7 +82,8 @@ impl<'a> IndexLink<'a> {
 
     /// Shows the time of an answer in the status, if it is the latest one.
     pub(super) fn remember_answer(&self, time: Option<SystemTime>) {
-        let (status, answered_at) = (self.index.status(), time.and_then(seconds));
+        let status = self.index.status();
+        let answered_at = time.and_then(seconds);
         if answered_at > status.answered_at {
             self.index.set_status(IndexStatus {
                 answered_at,

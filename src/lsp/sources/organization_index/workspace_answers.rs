@@ -75,7 +75,8 @@ impl WorkspaceAnswers {
         question: &Arc<IndexQuestion>,
         is_outdated: bool,
     ) -> Option<IndexFacts> {
-        let (question, answers) = (question.clone(), self.answers.clone());
+        let question = question.clone();
+        let answers = self.answers.clone();
         run_blocking(move || {
             let answered_at = question.answered_at(&answers).filter(|_| is_outdated);
             let age = answered_at.map(|time| format_age(time.elapsed().unwrap_or_default()));
@@ -87,7 +88,8 @@ impl WorkspaceAnswers {
     /// Adds new answers, and stores all answers for the next session.
     pub(super) async fn add(&mut self, answers: IndexAnswers) {
         Arc::make_mut(&mut self.answers).merge(answers);
-        let (answers, file) = (self.answers.clone(), self.file.clone());
+        let answers = self.answers.clone();
+        let file = self.file.clone();
         // Without the file, the next session only waits for its first answer.
         run_blocking(move || file?.write(&answers).ok()).await;
     }

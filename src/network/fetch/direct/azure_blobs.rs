@@ -149,7 +149,8 @@ impl<'a> BlobContainer<'a> {
 
     /// The workspaces with the versions of their states.
     async fn read_list(&self) -> DirectResult<ListedVersions> {
-        let (mut names, mut marker) = (ListedVersions::default(), String::new());
+        let mut names = ListedVersions::default();
+        let mut marker = String::new();
         for _ in 0..MAX_PAGES {
             let fields = [
                 ("comp", "list"),

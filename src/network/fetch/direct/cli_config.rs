@@ -74,7 +74,8 @@ fn default_paths() -> Vec<PathBuf> {
     } else {
         [".terraformrc", ".tofurc", ".terraform.d"]
     };
-    let (mut paths, mut directories) = (Vec::new(), Vec::new());
+    let mut paths = Vec::new();
+    let mut directories = Vec::new();
     if let Some(settings) = variable(&["XDG_CONFIG_HOME"]).map(PathBuf::from) {
         paths.push(settings.join("opentofu/tofurc"));
         directories.push(settings.join("opentofu"));

@@ -105,7 +105,8 @@ impl<'a> StorageBucket<'a> {
 
     /// The workspaces with the versions of their states.
     async fn read_list(&self) -> DirectResult<ListedVersions> {
-        let (mut names, mut page_token) = (ListedVersions::default(), String::new());
+        let mut names = ListedVersions::default();
+        let mut page_token = String::new();
         for _ in 0..MAX_PAGES {
             let query = query(&[
                 ("delimiter", "/"),

@@ -93,8 +93,10 @@ impl ServiceResponse {
     }
 
     async fn into_coded_error(self, kind: FailureKind) -> (DirectError, Option<String>) {
-        let (status, host) = (self.status(), self.host().to_owned());
-        let (mut message, code) = (format!("{host} answered {status}"), self.error_code().await);
+        let status = self.status();
+        let host = self.host().to_owned();
+        let mut message = format!("{host} answered {status}");
+        let code = self.error_code().await;
         // AWS answers an expired login with 400.
         let kind = match code.as_deref() {
             Some("ExpiredToken" | "InvalidToken") => FailureKind::NoCredentials,

@@ -72,7 +72,8 @@ async fn download_and_save(
         return Ok(PackageOutcome::Cancelled);
     }
     let root = find_root(&output).ok_or_else(|| describe_failure(context, tool, &output))?;
-    let (workspace, force) = (context.root.clone(), context.force);
+    let workspace = context.root.clone();
+    let force = context.force;
     let saved = tokio::task::spawn_blocking(move || {
         let files = temporary.path().join(INSTALL_DIRECTORY);
         let download = FinishedDownload {
@@ -117,7 +118,8 @@ fn write_call(package: &Package) -> io::Result<TempDir> {
     };
     let (source, version) = package.to_call(ABSENT_DIRECTORY);
     let version = version.map(|it| format!("  version = {}\n", quote(it)));
-    let (source, version) = (quote(&source), version.unwrap_or_default());
+    let source = quote(&source);
+    let version = version.unwrap_or_default();
     let directory = private_temporary_directory()?;
     let text = format!("module \"package\" {{\n  source = {source}\n{version}}}\n");
     std::fs::write(directory.path().join("main.tf"), text)?;

@@ -61,8 +61,10 @@ impl PackageRun {
             secrets: environment_secrets(),
         };
         let first_store = self.snapshot.packages.reload(&context.root);
-        let (mut store, mut requests) = (first_store.clone(), self.requests);
-        let (mut seen, mut nested) = (BTreeSet::new(), NestedSources::default());
+        let mut store = first_store.clone();
+        let mut requests = self.requests;
+        let mut seen = BTreeSet::new();
+        let mut nested = NestedSources::default();
         let mut results = Vec::new();
         // Each round reveals the sources of the next one.
         while !requests.is_empty() {
@@ -127,7 +129,8 @@ async fn has_pinned_copy(
     let Some(record) = store.record(&package.key()).cloned() else {
         return false;
     };
-    let (root, package) = (context.root.clone(), package.clone());
+    let root = context.root.clone();
+    let package = package.clone();
     let verify = move || save::discard_if_damaged(&root, &package, &record) && record.is_pinned;
     tokio::task::spawn_blocking(verify).await.unwrap_or(false)
 }

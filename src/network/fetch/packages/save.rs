@@ -116,7 +116,8 @@ impl PackageCopier<'_> {
         let mut names = names.collect::<io::Result<Vec<_>>>()?;
         names.retain(|name| !self.is_left_out(name));
         for name in names {
-            let (entry, to) = (from.join(&name), to.join(&name));
+            let entry = from.join(&name);
+            let to = to.join(&name);
             let is_link = entry.is_symlink();
             let real = if is_link {
                 self.follow(&entry)

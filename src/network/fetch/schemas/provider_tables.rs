@@ -80,7 +80,8 @@ impl RealSchema {
         let schemas = printed["provider_schemas"].as_object_mut().unwrap();
         let schemas = schemas.iter_mut().map(|(source, schema)| {
             let version = text(&versions["provider_selections"][source]).to_owned();
-            let (name, schema) = (source.rsplit('/').next().unwrap(), schema.take());
+            let name = source.rsplit('/').next().unwrap();
+            let schema = schema.take();
             (name.to_owned(), Self { version, schema })
         });
         schemas.collect()
@@ -119,9 +120,11 @@ impl RealSchema {
     /// Writes `tags.json`, unless that would lose the types of a newer version.
     fn update_tags(&self, provider: &str) {
         let old = read_tags(provider);
-        let (rows, old_version) = (self.tag_rows(provider), text(&old["version"]));
+        let rows = self.tag_rows(provider);
+        let old_version = text(&old["version"]);
         if parse_version(&self.version) < parse_version(old_version) {
-            let (version, count) = (&self.version, rows.len());
+            let version = &self.version;
+            let count = rows.len();
             println!(
                 "{provider}/tags.json stays at {old_version}. Of {count} types in {version}, these differ:"
             );
@@ -154,7 +157,8 @@ impl RealSchema {
 /// Whether a block has `name` or `outer.inner`. The outer part is a block, or an attribute with objects.
 fn has_path(block: &Json, path: &str) -> bool {
     let (name, rest) = path.split_once('.').unwrap_or((path, ""));
-    let (attribute, nested) = (&block["attributes"][name], &block["block_types"][name]);
+    let attribute = &block["attributes"][name];
+    let nested = &block["block_types"][name];
     if rest.is_empty() {
         return !attribute.is_null() || !nested.is_null();
     }

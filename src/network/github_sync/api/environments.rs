@@ -288,7 +288,8 @@ impl GithubClient {
 
     /// Creates new patterns before it deletes old ones, so that deployments stay possible.
     fn write_patterns(&self, before: &Environment, after: &Environment) -> ApiResult<()> {
-        let (old, new) = (before.patterns(), after.patterns());
+        let old = before.patterns();
+        let new = after.patterns();
         let url = self.patterns_url(&after.name);
         let exists = |pattern: (&str, &str)| {
             let existing = self.read_patterns(&after.name, Fresh)?;

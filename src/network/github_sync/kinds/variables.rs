@@ -45,7 +45,8 @@ impl SettingKind for VariablesKind {
     }
 
     fn apply(api: &dyn SettingsApi, _: &Self::Desired, change: &SettingChange) -> ApiResult<()> {
-        let (scope, name) = (&change.scope, &change.name);
+        let scope = &change.scope;
+        let name = &change.name;
         let value = change.fields[0].after.as_str().unwrap_or_default();
         match change.action {
             ChangeAction::Create => api.create_variable(scope, name, value),
@@ -114,7 +115,8 @@ fn diff_scope(
     let mut undeclared = current.clone();
     for (index, declared) in managed.variables.items.iter().enumerate() {
         let name = stored_variable_name(&declared.name);
-        let (before, after) = (undeclared.remove(&name), Some(declared.value.clone()));
+        let before = undeclared.remove(&name);
+        let after = Some(declared.value.clone());
         if before != after {
             changes.push(change(name, Some(managed.path.join(index)), before, after));
         }

@@ -58,7 +58,8 @@ impl<'a> TableColumns<'a> {
         let mut columns = Self::default();
         let mut counts = HashMap::new();
         for row in rows {
-            let (position, object) = (row.position.as_ref(), row.object.as_ref());
+            let position = row.position.as_ref();
+            let object = row.object.as_ref();
             let count = counts.entry(row.key).or_insert(0);
             columns.keys.push(row.key.0);
             columns.ordinals.push(*count);
@@ -129,7 +130,8 @@ impl ResourceTable {
     fn insert(self) -> String {
         const COMMON: &str = "identity_key, ordinal, line, address, path, details";
         const OBJECT: &str = ", type, cloud_identity_id, cloud_identity_realm";
-        let (table, object) = (self.name(), if self == Self::Use { "" } else { OBJECT });
+        let table = self.name();
+        let object = if self == Self::Use { "" } else { OBJECT };
         // The id of a key changes when its name becomes sensitive.
         let (same_id, set_id) = match self {
             Self::Use => ("", ""),

@@ -149,7 +149,8 @@ impl Certificate {
     pub(super) fn verify_name(&self, host: &ServerName<'_>) -> Result<(), CertificateError> {
         let alternatives = self.body().get::<SubjectAltName>();
         let alternatives = alternatives.map_err(|_| CertificateError::BadEncoding)?;
-        let (mut names, mut addresses) = (Vec::new(), Vec::new());
+        let mut names = Vec::new();
+        let mut addresses = Vec::new();
         for name in alternatives.into_iter().flat_map(|(_, names)| names.0) {
             match name {
                 GeneralName::DnsName(name) => names.push(name.to_string()),

@@ -100,7 +100,8 @@ pub fn lay_out(ranks: &Ranks, box_width: f64) -> LayoutPart {
             middles[vertex] = across;
         }
     }
-    let (mut top, mut bottom) = (f64::INFINITY, f64::NEG_INFINITY);
+    let mut top = f64::INFINITY;
+    let mut bottom = f64::NEG_INFINITY;
     for (middle, (_, (height, _))) in middles.iter().zip(&input.vertices) {
         top = top.min(middle - height / 2.0);
         bottom = bottom.max(middle + height / 2.0);

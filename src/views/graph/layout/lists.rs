@@ -118,7 +118,8 @@ fn fill_columns<'a>(groups: &'a NameGroups, height: usize) -> Vec<Vec<LabelledLi
     let mut columns: Vec<(usize, Vec<LabelledList>)> = Vec::new();
     for (ends, members) in groups {
         for members in members.chunks(height - 1) {
-            let (label, rows) = (format_label(*ends), members.len() + 1);
+            let label = format_label(*ends);
+            let rows = members.len() + 1;
             let list = LabelledList { label, members };
             match columns.iter_mut().find(|(used, _)| used + rows <= height) {
                 Some((used, lists)) => {

@@ -58,7 +58,8 @@ pub struct Point {
 
 impl Point {
     fn moved(self, right: f64, down: f64) -> Self {
-        let (x, y) = (self.x + right, self.y + down);
+        let x = self.x + right;
+        let y = self.y + down;
         Self { x, y }
     }
 }
@@ -162,7 +163,8 @@ impl Layout {
         let row_width = widest.max((total_area * ASPECT).sqrt());
         parts.sort_by(|a, b| b.size.y.total_cmp(&a.size.y));
         let mut passed_columns = BTreeMap::new();
-        let (mut left, mut top) = (MARGIN, MARGIN);
+        let mut left = MARGIN;
+        let mut top = MARGIN;
         self.size.y = MARGIN;
         for part in parts {
             if left > MARGIN && left + part.size.x > MARGIN + row_width {
@@ -187,7 +189,8 @@ impl Layout {
         if stacks.is_empty() {
             return;
         }
-        let (across, down) = (self.box_width + COLUMN_GAP, BOX_HEIGHT + ROW_GAP);
+        let across = self.box_width + COLUMN_GAP;
+        let down = BOX_HEIGHT + ROW_GAP;
         let square = (stacks.len() as f64 * down / across * ASPECT).sqrt().ceil();
         let available = ((self.size.x - MARGIN + COLUMN_GAP) / across).floor();
         let columns = available.max(square).max(1.0) as usize;

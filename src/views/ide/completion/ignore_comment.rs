@@ -81,7 +81,8 @@ fn opts_out_block(
     (span, new_text, closer): (Span, &str, &str),
 ) -> Option<bool> {
     let text = file.source().text();
-    let (before, behind) = (&text[..span.range().start], &text[span.range().end..]);
+    let before = &text[..span.range().start];
+    let behind = &text[span.range().end..];
     let changed = [before, new_text, closer, behind].concat();
     let edited_file = Arc::new(ConfigFile::parse(file.path.clone(), Source::new(&changed)));
     let at = Span::new(span.range().start, span.range().start + new_text.len());

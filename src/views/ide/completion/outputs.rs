@@ -101,7 +101,8 @@ fn find_dependency_states(
 /// enough, the block ends after the name, with its open string and brackets closed.
 fn repair_block(file: &ConfigFile, span: Span) -> Option<BlockRef> {
     let text = file.source().text();
-    let (before, after) = (&text[..span.range().start], &text[span.range().end..]);
+    let before = &text[..span.range().start];
+    let after = &text[span.range().end..];
     let context = file
         .syntax()
         .and_then(|syntax| syntax.cursor_context(span.start));

@@ -76,7 +76,8 @@ struct ProbedFile {
 
 impl TagCompleter<'_> {
     fn complete_keys(&self, snapshot: &Snapshot) -> Option<Vec<Completion>> {
-        let (word, typed) = (self.word(), self.typed_text());
+        let word = self.word();
+        let typed = self.typed_text();
         if !all_keys(snapshot).any(|key| key.starts_with(typed)) || self.is_before_quote() {
             return None;
         }
@@ -112,7 +113,8 @@ impl TagCompleter<'_> {
     fn complete_values(&self, snapshot: &Snapshot, key: CursorWord) -> Option<Vec<Completion>> {
         let name = self.source.slice(key.span);
         let is_text = matches!(key.kind, WordKind::Text(true) | WordKind::Name);
-        let (word, typed) = (self.word(), self.typed_text());
+        let word = self.word();
+        let typed = self.typed_text();
         let in_quotes = matches!(word.kind, WordKind::Text(_));
         // a word without quotes is the start of a reference
         let accepts_literal = in_quotes || typed.is_empty() || "null".starts_with(typed);
@@ -266,7 +268,8 @@ impl TagCompleter<'_> {
         for closer in once("").chain(closers(self.cursor)) {
             closing.push_str(closer);
             let edited = |source: &Source| {
-                let (text, range) = (source.text(), span.range());
+                let text = source.text();
+                let range = span.range();
                 let changed = [&text[..range.start], entry, &closing, &text[range.end..]].concat();
                 ConfigFile::parse(self.path.clone(), Source::new(&changed))
             };

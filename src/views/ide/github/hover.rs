@@ -62,7 +62,8 @@ pub(in crate::ide) fn hover(
 
 fn describe_key(file: &ConfigFile, offset: u32) -> Option<Hover> {
     let (cursor, position) = find_cursor(file, offset)?;
-    let (markdown, span) = (cursor.describe(position)?.to_owned(), cursor.word.span);
+    let markdown = cursor.describe(position)?.to_owned();
+    let span = cursor.word.span;
     Some(Hover { markdown, span })
 }
 

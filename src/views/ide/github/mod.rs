@@ -132,7 +132,8 @@ fn symbols_at<'a>(
         .iter()
         .find(|it| is_at_cursor(&it.value_location))
     {
-        let (scope, variable) = (declared.scope.clone(), Some(&*declared.name));
+        let scope = declared.scope.clone();
+        let variable = Some(&*declared.name);
         return Some((
             declared.value_location.span,
             vec![GithubSymbol { scope, variable }],

@@ -33,7 +33,8 @@ impl HoverPrinter<'_> {
 
     /// The result of [`Self::name`] for a variable, a local or the name of an argument.
     pub(super) fn plain_value(&self, file: &ConfigFile, offset: u32) -> Option<Hover> {
-        let (body, block) = (read_body(file), file.block_at(offset)?);
+        let body = read_body(file);
+        let block = file.block_at(offset)?;
         if block.keyword == "variable" && block.header.touches(offset) {
             return self.header(file, &body, offset);
         }
@@ -110,7 +111,8 @@ impl HoverPrinter<'_> {
             .module
             .calls
             .get(name)?;
-        let (mut lines, mut rows) = (Vec::new(), BTreeSet::new());
+        let mut lines = Vec::new();
+        let mut rows = BTreeSet::new();
         for at in nodes.iter().take(MAX_NODES) {
             let stack = self.snapshot.stacks.plan(at.stack);
             let instances = match self

@@ -105,10 +105,8 @@ impl HoverPrinter<'_> {
         let source = match Declaration::overlay(own, all).realm {
             Some((_, Section::Own)) => format!(" from its own {}s", scheme.noun),
             Some((_, Section::Default)) => {
-                let (name, location) = (
-                    scheme.defaults_name(),
-                    self.default_realm_location(at, realm),
-                );
+                let name = scheme.defaults_name();
+                let location = self.default_realm_location(at, realm);
                 format!(" from {}", self.markdown_link(name.to_owned(), location))
             }
             None => String::new(),
@@ -156,7 +154,8 @@ impl HoverPrinter<'_> {
         {
             lines.push("No stack of this workspace owns it".to_owned());
             for other in report.other_realms().iter().take(MAX_NAMES) {
-                let (name, relation) = (self.row_link(other.row), prose(&other.describe()));
+                let name = self.row_link(other.row);
+                let relation = prose(&other.describe());
                 lines.push(format!("Another realm: {name} {relation}"));
             }
         }

@@ -38,7 +38,8 @@ pub(super) fn hover(
             let (_, resource_type, _) = block.resource().filter(|_| !block.is_opted_out)?;
             let source = configured.provider.source.as_deref()?;
             let (tagging, evidence) = missing_support(stack, resource_type, source)?;
-            let (noun, tagging) = (configured.scheme.noun, tagging.describe(resource_type));
+            let noun = configured.scheme.noun;
+            let tagging = tagging.describe(resource_type);
             hover.get_or_insert_with(|| Hover {
                 markdown: prose(&format!(
                     "This {noun} has no effect: {resource_type} {tagging} ({}).",

@@ -294,7 +294,8 @@ fn is_in_secret(path: &SyntaxPath) -> bool {
 /// The first names of the references in an expression. `None` if it depends on a `for` or a splat
 /// around it, so that it has no single value.
 fn list_outer_variables<'a>(path: &SyntaxPath<'a>) -> Option<Vec<&'a str>> {
-    let (own, argument) = (path.expression.span, path.attribute.value.span);
+    let own = path.expression.span;
+    let argument = path.attribute.value.span;
     let is_start = |it: &Expression| {
         matches!(
             it.kind,

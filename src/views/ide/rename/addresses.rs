@@ -44,7 +44,8 @@ impl CodeIndex<'_> {
         code: &Code,
         address: &Expression,
     ) -> Vec<AddressStep> {
-        let (mut steps, mut next) = (Vec::new(), Some(start.to_owned()));
+        let mut steps = Vec::new();
+        let mut next = Some(start.to_owned());
         let mut names = list_names(address);
         while let Some(directory) = next.take()
             && let Some((namespace, (name, span))) = Namespace::split_reference(&names)

@@ -38,7 +38,8 @@ impl Renamer<'_> {
     }
 
     pub(super) fn check_editable(&self, location: &Location) -> Outcome {
-        let (snapshot, path) = (self.snapshot, &location.path);
+        let snapshot = self.snapshot;
+        let path = &location.path;
         let obstacle =
             if snapshot.is_generated_in_memory(path) || snapshot.generator(path).is_some() {
                 Obstacle::GeneratedCode

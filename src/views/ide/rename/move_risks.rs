@@ -75,7 +75,8 @@ impl Renamer<'_> {
     /// Refuses to rename a call if a downloaded module below it may store `path.module`. Terraform
     /// downloads a module into a directory that is named after the calls above it.
     pub(super) fn check_downloads(&mut self) -> Outcome {
-        let (mut downloads, mut has_unread_module) = (BTreeMap::new(), false);
+        let mut downloads = BTreeMap::new();
+        let mut has_unread_module = false;
         for at in self.nodes() {
             let Some(tree) = &self.snapshot.stacks.lazy(at.stack).tree else {
                 continue;
@@ -127,7 +128,8 @@ fn find_implied_moves(tree: &ModuleTree, address: &Address) -> Vec<bool> {
                 .then_some(InstanceKey::Index(0))
         })
     };
-    let (mut node, mut found) = (NodeId::ROOT, Vec::new());
+    let mut node = NodeId::ROOT;
+    let mut found = Vec::new();
     for (name, key) in address.module.steps() {
         found.push(is_implied(tree.nodes()[node].module.calls.get(name), key));
         match tree.child(node, name) {

@@ -125,7 +125,8 @@ impl Renamer<'_> {
     /// and runs before the new block. A move of a part out of it gets the new name, and runs after
     /// the new block.
     fn update_partial_moves(&mut self, moves: &[WrittenMove]) -> Outcome {
-        let (mut has_incoming, mut outgoing) = (false, None);
+        let mut has_incoming = false;
+        let mut outgoing = None;
         for block in moves.iter().filter(|block| block.as_rename().is_none()) {
             match block.steps_named(self.old) {
                 [Some(from), to] => {
@@ -143,7 +144,8 @@ impl Renamer<'_> {
 
 /// Adds a `moved` block below the line on which a block ends.
 fn insert_move(block: &BlockRef, addresses @ [from, to]: &[String; 2]) -> Vec<Edit> {
-    let (file, end) = (&block.file, block.block().span.range().end);
+    let file = &block.file;
+    let end = block.block().span.range().end;
     if file.syntax().is_none() {
         return insert_json_move(file, addresses);
     }
@@ -165,10 +167,8 @@ fn insert_move(block: &BlockRef, addresses @ [from, to]: &[String; 2]) -> Vec<Ed
 
 /// Extends the property `moved`, or adds it as the first one.
 fn insert_json_move(file: &ConfigFile, [from, to]: &[String; 2]) -> Vec<Edit> {
-    let (text, moved) = (
-        file.source().text(),
-        format!(r#"{{"from": "{from}", "to": "{to}"}}"#),
-    );
+    let text = file.source().text();
+    let moved = format!(r#"{{"from": "{from}", "to": "{to}"}}"#);
     let Some(last) = file
         .blocks()
         .filter(|block| block.keyword == "moved")
@@ -183,7 +183,8 @@ fn insert_json_move(file: &ConfigFile, [from, to]: &[String; 2]) -> Vec<Edit> {
         )];
     };
     let value = text[last.header.range().end..].trim_start_matches(|it| !matches!(it, '[' | '{'));
-    let (start, end) = (text.len() - value.len(), last.span.range().end);
+    let start = text.len() - value.len();
+    let end = last.span.range().end;
     if value.starts_with('[') {
         vec![insert(file, end, format!(", {moved}"))]
     } else {

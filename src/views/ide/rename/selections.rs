@@ -112,7 +112,9 @@ impl AttributeSelection {
 
 /// All uses of the object at the end of a route. All of `module` shares its locals.
 pub(super) fn find_selections(module: &[Code], route: Route) -> Vec<AttributeSelection> {
-    let (mut found, mut pending, mut seen) = (Vec::new(), vec![route], FxHashSet::default());
+    let mut found = Vec::new();
+    let mut pending = vec![route];
+    let mut seen = FxHashSet::default();
     while let Some(mut route) = pending.pop() {
         if seen.insert(route.clone())
             && let Some(RouteStep::Name(root)) = route.take_step()
@@ -186,7 +188,8 @@ impl<'a> RouteFollower<'a> {
         inner: &Expression,
         route: Route,
     ) -> RouteEffect {
-        let (parent, is_inner) = (path.expression, |it: &Expression| ptr::eq(it, inner));
+        let parent = path.expression;
+        let is_inner = |it: &Expression| ptr::eq(it, inner);
         if let Some(found) = parent.loops().iter().find(|it| is_inner(it.collection)) {
             return self.follow_loop(&found.value.text, inner, route.to_element());
         }

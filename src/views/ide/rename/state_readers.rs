@@ -49,7 +49,8 @@ impl<'a> Renamer<'a> {
         }
         self.check_readers_elsewhere()?;
         self.check_broken_files("outputs")?;
-        let (index, edit_count) = (self.index, self.edits.len());
+        let index = self.index;
+        let edit_count = self.edits.len();
         for directory in index.directories() {
             for (_, block) in index.modules(directory).flat_map(|it| it.data_sources()) {
                 self.rename_in_reader(&owners, directory, block)?;

@@ -149,7 +149,8 @@ pub(super) fn line_of_neighbour(
 
 /// A part of a long list, starting with entry `from`.
 pub(super) fn line_of_page(list: &TreeNode, from: usize, lines: &[TreeLine]) -> TreeLine {
-    let (first, last) = (&lines[0].label, &lines[lines.len() - 1].label);
+    let first = &lines[0].label;
+    let last = &lines[lines.len() - 1].label;
     let label = format!("{} to {}", from + 1, from + lines.len());
     let node = TreeNode::Page(Box::new(list.clone()), from);
     TreeLine {
@@ -252,10 +253,8 @@ pub(super) fn line_of_dependency(
     from_reader: bool,
 ) -> TreeLine {
     let owner = dependency.owner;
-    let [reader_name, owner_name] = [
-        snapshot.reader_name(dependency),
-        name_in_stack(snapshot, owner),
-    ];
+    let reader_name = snapshot.reader_name(dependency);
+    let owner_name = name_in_stack(snapshot, owner);
     let (kind, label, location, description) = if from_reader {
         let location = snapshot.reader_location(dependency);
         (

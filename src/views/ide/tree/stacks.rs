@@ -58,7 +58,8 @@ fn common_directory(
     }
     // names are sorted: all share what the first and the last share
     let all = snapshot.stacks.iter_lazy().as_slice();
-    let (first, last) = (&*all[stacks.start].name, &*all[stacks.end - 1].name);
+    let first = &*all[stacks.start].name;
+    let last = &*all[stacks.end - 1].name;
     let common_bytes = first.bytes().zip(last.bytes());
     let common_length = common_bytes.take_while(|(a, b)| a == b).count();
     let slash = first.as_bytes()[..common_length]

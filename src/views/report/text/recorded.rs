@@ -56,7 +56,8 @@ impl ReportPrinter<'_> {
                 Some(index) => self.dim(&format!("  (see {})", index + 1)),
                 None => String::new(),
             };
-            let (number, question) = (index + 1, (step.rule.question)(explanation.scheme()));
+            let number = index + 1;
+            let question = (step.rule.question)(explanation.scheme());
             self.write_line(&format!(
                 "   {number:>2}  {question:<46}  {answer}{same_as}"
             ));

@@ -53,7 +53,8 @@ impl ReportPrinter<'_> {
         }
         self.write_field("state", status);
         if stack.state.is_some() {
-            let (rows, claims) = (stack.record_count(), report.claim_count());
+            let rows = stack.record_count();
+            let claims = report.claim_count();
             self.write_field("resources", &format!("{rows}, {claims} with an identity"));
         }
         for (index, line) in coverage.iter().enumerate() {
@@ -63,7 +64,8 @@ impl ReportPrinter<'_> {
             self.write_heading("  Findings");
         }
         for finding in &report.findings {
-            let (severity, code) = (finding.severity.as_str(), finding.code);
+            let severity = finding.severity.as_str();
+            let code = finding.code;
             self.write_wrapped(
                 "    ",
                 &format!("{severity}[{code}]: {}", finding.text.title),

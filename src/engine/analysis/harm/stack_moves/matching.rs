@@ -36,8 +36,9 @@ pub(crate) fn choose_candidates(
     let mut order = Vec::from_iter(0..candidates.len());
     order.sort_by_key(|&at| Reverse((&candidates[at].rank, nearness[at])));
     let keys = |at: usize| [0, 1].map(|side| (side, candidates[at].ends[side]));
-    let (mut chosen, mut winners, mut losers) =
-        (FxHashMap::default(), FxHashMap::default(), Vec::new());
+    let mut chosen = FxHashMap::default();
+    let mut winners = FxHashMap::default();
+    let mut losers = Vec::new();
     for at in order {
         if keys(at).iter().any(|key| winners.contains_key(key)) {
             losers.push(at);

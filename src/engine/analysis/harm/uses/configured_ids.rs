@@ -142,11 +142,13 @@ fn list_loss_keys(snapshot: &Snapshot, ids: &ArgumentIds) -> Vec<SharedKey> {
 
 /// The unknown arguments by which a stack may use an object that another stack removes.
 pub fn find_unknown_uses(snapshot: &Snapshot, user: StackId) -> Vec<&str> {
-    let (stack, claims) = (snapshot.stacks.lazy(user), &snapshot.claims);
+    let stack = snapshot.stacks.lazy(user);
+    let claims = &snapshot.claims;
     if claims.losses().next().is_none() || !claims.has_stack(user) || !reports_unknown_ids(stack) {
         return Vec::new();
     }
-    let (ids, mut found) = (stack.argument_ids(), Vec::new());
+    let ids = stack.argument_ids();
+    let mut found = Vec::new();
     let is_loss =
         |owner, id| claims.can_use(user.into(), owner, id) && claims.lost_ids(owner).is_some();
     for argument in ids.known.iter() {

@@ -74,8 +74,10 @@ fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec
     for user in list_result_users(snapshot, owner, &users, &lost) {
         ids.add_staying(user);
     }
-    let (mut readers, mut searches) = (Vec::new(), BTreeSet::new());
-    let (mut mentions, mut arguments) = (Vec::new(), Vec::new());
+    let mut readers = Vec::new();
+    let mut searches = BTreeSet::new();
+    let mut mentions = Vec::new();
+    let mut arguments = Vec::new();
     for user in users {
         match user {
             User::Reader(reader) => readers.push(reader),
@@ -142,7 +144,8 @@ fn list_lost_hashes(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> 
     let Some(lost) = claims.lost_ids(owner) else {
         return Default::default();
     };
-    let (mut gone, mut emptied) = (lost.ids.to_vec(), Vec::new());
+    let mut gone = lost.ids.to_vec();
+    let mut emptied = Vec::new();
     if may_copy_ids(snapshot, owner) {
         gone.retain(|id| !has_other_owner(snapshot, *id));
     }

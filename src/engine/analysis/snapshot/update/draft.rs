@@ -43,7 +43,8 @@ impl Draft {
 
     /// Gives new inputs to the stacks that the changes of the workspace concern.
     pub fn update(&mut self) {
-        let (workspace, analysis) = (&mut self.workspace, &mut self.analysis);
+        let workspace = &mut self.workspace;
+        let analysis = &mut self.analysis;
         if workspace.pending_changes.is_empty() && !analysis.is_new {
             return;
         }

@@ -70,7 +70,8 @@ impl AnalysisCache {
             if paths.is_empty() {
                 return InputChanges::None;
             }
-            let (old, new) = (&snapshot.sources.workspace_file, &workspace.workspace_file);
+            let old = &snapshot.sources.workspace_file;
+            let new = &workspace.workspace_file;
             if paths.iter().all(|path| path.ends_with(WORKSPACE_FILE))
                 && old.agrees_with(new, Settings::gives_same_inputs)
             {

@@ -56,7 +56,8 @@ fn repeat_a_block(fixes: &[Fix]) -> bool {
 
 /// Joins the edits of several fixes. Blocks that go to one location become one edit.
 fn merge_edits(snapshot: &Snapshot, fixes: &[Fix]) -> Vec<Edit> {
-    let (mut merged, mut earlier) = (Vec::<Edit>::new(), BTreeMap::new());
+    let mut merged = Vec::<Edit>::new();
+    let mut earlier = BTreeMap::new();
     for fix in fixes {
         let start = merged.len();
         for edit in &fix.edits {

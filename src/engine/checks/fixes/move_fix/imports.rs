@@ -115,7 +115,8 @@ fn describe_unconfirmed<'a>(all: &DirectoryMove<'a>) -> BTreeMap<&'a Address, St
 
 /// Writes the `import` blocks into the new stack. Returns `None` if no block is missing.
 pub(super) fn write(all: &DirectoryMove, ids: &ImportIds) -> Result<Option<Edit>, MoveRefusal> {
-    let (snapshot, new) = (all.snapshot, all.snapshot.stacks.plan(all.moves[0].to));
+    let snapshot = all.snapshot;
+    let new = all.snapshot.stacks.plan(all.moves[0].to);
     let Some(first) = ids.keys().next() else {
         return Ok(None);
     };
@@ -134,7 +135,8 @@ pub(super) fn write(all: &DirectoryMove, ids: &ImportIds) -> Result<Option<Edit>
             "these `import` blocks. They need version 1.5, and 1.7 with `for_each`",
         ));
     }
-    let (mut comments, mut blocks) = (describe_unconfirmed(all), Vec::new());
+    let mut comments = describe_unconfirmed(all);
+    let mut blocks = Vec::new();
     for (address, by_stack) in ids {
         let block = match &selector {
             Some(selector) => selector.import_block(address, by_stack),
@@ -218,7 +220,8 @@ impl StackSelector {
                 string_literal(id)
             )
         });
-        let (entries, expression) = (Vec::from_iter(entries).join(", "), &self.expression);
+        let entries = Vec::from_iter(entries).join(", ");
+        let expression = &self.expression;
         format!(
             "import {{\n  for_each = {{ for name, id in {{ {entries} }} : name => id if name == {expression} }}\n  \
              to       = {address}\n  id       = each.value\n}}"

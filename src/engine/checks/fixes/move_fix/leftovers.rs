@@ -27,7 +27,8 @@ use crate::model::Edit;
 
 /// Deletes the `removed` blocks. A `moved` block is an obstacle, because a state may still need it.
 pub(super) fn delete_old_blocks(all: &DirectoryMove, obstacles: &mut Obstacles) -> Vec<Edit> {
-    let (snapshot, new) = (all.snapshot, all.moves[0].to);
+    let snapshot = all.snapshot;
+    let new = all.moves[0].to;
     let Some(tree) = &snapshot.stacks.lazy(new).tree else {
         return Vec::new();
     };
@@ -42,7 +43,8 @@ pub(super) fn delete_old_blocks(all: &DirectoryMove, obstacles: &mut Obstacles) 
             removals.entry(from.to_string()).or_default().push(block);
         }
     }
-    let (root, mut edits) = (ModulePath::default(), Vec::new());
+    let root = ModulePath::default();
+    let mut edits = Vec::new();
     for object in all.moves.iter().flat_map(|found| &found.objects) {
         let address = &object.new_address;
         if moves.iter().any(|it| it.apply(&root, address).is_some()) {
@@ -67,7 +69,8 @@ pub(super) fn delete_old_blocks(all: &DirectoryMove, obstacles: &mut Obstacles) 
 /// The addresses by which a `removed` block can name a resource: each call on its way, and its
 /// block.
 fn list_names(address: &Address) -> Vec<String> {
-    let (mut names, mut prefix) = (Vec::new(), String::new());
+    let mut names = Vec::new();
+    let mut prefix = String::new();
     for (call, _) in address.module.steps() {
         names.push(format!("{prefix}module.{call}"));
         prefix = format!("{prefix}module.{call}.");

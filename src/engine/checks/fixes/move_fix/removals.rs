@@ -33,9 +33,11 @@ pub(super) fn find_removals(
     all: &DirectoryMove,
     obstacles: &mut Obstacles,
 ) -> Result<RemovalEdits, MoveRefusal> {
-    let (mut removals, mut instances) = (RemovalEdits::default(), BTreeSet::new());
+    let mut removals = RemovalEdits::default();
+    let mut instances = BTreeSet::new();
     for at in unprotected_rows(all) {
-        let (old, row) = (all.snapshot.stack(at), all.snapshot.row(at));
+        let old = all.snapshot.stack(at);
+        let row = all.snapshot.row(at);
         if !can_forget(old) {
             return Err(MoveRefusal::OldTool(
                 old.id,
@@ -51,11 +53,13 @@ pub(super) fn find_removals(
     // A `removed` block cannot name one instance, but it can name the address that the instance
     // gets from a `moved` block.
     let taken = LazyCell::new(|| list_taken_labels(all));
-    let (mut given, mut numbers) = (BTreeSet::new(), BTreeMap::new());
+    let mut given = BTreeSet::new();
+    let mut numbers = BTreeMap::new();
     for address in instances {
         // The keys `a.b` and `a-b` have one spelling, and so have all keys without Latin letters.
         let spelled = spell_as_label(address);
-        let (mut name, number) = (spelled.clone(), numbers.entry(spelled.clone()).or_insert(1));
+        let mut name = spelled.clone();
+        let number = numbers.entry(spelled.clone()).or_insert(1);
         while taken.contains(&name) || !given.insert((&address.resource_type, name.clone())) {
             *number += 1;
             name = format!("{spelled}_{number}");
@@ -113,7 +117,8 @@ fn spell_as_label(address: &Address) -> String {
 }
 
 pub(super) fn write(all: &DirectoryMove, removals: RemovalEdits) -> Result<Vec<Edit>, MoveRefusal> {
-    let (mut edits, blocks) = (removals.edits, removals.new_blocks.join("\n\n"));
+    let mut edits = removals.edits;
+    let blocks = removals.new_blocks.join("\n\n");
     if let Some(first) = unprotected_rows(all).next()
         && !blocks.is_empty()
     {

@@ -77,7 +77,8 @@ impl<'a> EditedBlock<'a> {
     /// edits are in one block.
     fn new(snapshot: &'a Snapshot, edits: &[&Edit]) -> Option<Self> {
         let old = snapshot.block_at(&edits[0].location)?;
-        let (path, span) = (&old.file.path, old.block().span);
+        let path = &old.file.path;
+        let span = old.block().span;
         let is_inside =
             |edit: &&Edit| edit.location.path == *path && span.contains(edit.location.span);
         if !edits.iter().all(is_inside) || !is_module_file(path) || snapshot.has_other_names(path) {

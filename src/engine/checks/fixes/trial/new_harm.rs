@@ -91,7 +91,8 @@ fn party_key(snapshot: &Snapshot, conflict: &Conflict, party: RowOrStack) -> Par
 /// Whether the edits change only the declared identity of a row. Its harm then existed before, and
 /// a wrong realm or an opt-out hid it.
 fn is_revealed(before: &Snapshot, after: &Snapshot, at: RowRef) -> bool {
-    let (stack, new) = (before.stack(at), after.row(at));
+    let stack = before.stack(at);
+    let new = after.row(at);
     let old = match stack.record(at.row) {
         Some(_) => Some(&stack.rows[at.row]),
         None => stack

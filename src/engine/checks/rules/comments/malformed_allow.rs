@@ -56,7 +56,8 @@ fn check_comment(file: &ConfigFile, comment: &AllowComment) -> Option<Finding> {
         let finding = CHECK.finding(location, super::NO_EFFECT);
         return Some(finding.with_label("it names no check").with_help(usage));
     }
-    let (source, mut codes) = (file.source(), comment.codes.iter().copied());
+    let source = file.source();
+    let mut codes = comment.codes.iter().copied();
     let span = codes.find(|span| Check::by_code(source.slice(*span)).is_none())?;
     let code = source.slice(span);
     let location = Location::new(&file.path, span);

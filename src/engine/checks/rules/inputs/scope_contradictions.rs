@@ -44,7 +44,8 @@ fn finding(location: &Location, contradictions: &[ScopeContradiction]) -> Findin
         other,
     } = &contradictions[0];
     let behavior = ProviderRules::for_type(shown.key.provider()).behavior;
-    let (noun, id) = (behavior.scope_noun(), &shown.id);
+    let noun = behavior.scope_noun();
+    let id = &shown.id;
     let finding = match other {
         Some((other, other_id)) => CHECK
             .finding(

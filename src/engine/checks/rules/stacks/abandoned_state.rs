@@ -237,7 +237,8 @@ fn describe_addresses(
     new_addresses: &str,
     is_empty: bool,
 ) -> String {
-    let (former, old) = (state.former, &state.address);
+    let former = state.former;
+    let old = &state.address;
     let new_state = if is_empty {
         "no resources are recorded"
     } else {

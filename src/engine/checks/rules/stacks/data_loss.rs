@@ -115,10 +115,8 @@ fn digest_surroundings(snapshot: &Snapshot, stack: &LazyStack) -> Option<Digest>
 
 fn finding(snapshot: &Snapshot, row: RowRef) -> Option<Finding> {
     let resource_type = &snapshot.address(row).resource_type;
-    let (known, noun) = (
-        ResourceType::find(resource_type),
-        object_noun(resource_type),
-    );
+    let known = ResourceType::find(resource_type);
+    let noun = object_noun(resource_type);
     let is_replaced = snapshot.row(row).change.action == Action::Replace;
     let verb = if is_replaced { "replaces" } else { "destroys" };
     let (result, note) = if known.is_key {

@@ -62,7 +62,8 @@ pub(crate) const CHECK: Check = Check {
 };
 
 fn finding(wording: &OverlapWording) -> Option<Finding> {
-    let (used, noun) = (wording.used, wording.noun());
+    let used = wording.used;
+    let noun = wording.noun();
     let (count, stacks) = wording.stack_names();
     let is_imported = |row| wording.snapshot.row(row).change.action == Action::Import;
     if !wording.has_recorded_victim() && !wording.conflict.victim_rows().any(is_imported) {
@@ -82,7 +83,8 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
     }
     let is_replaced = wording.snapshot.row(wording.cause).change.action != Action::Destroy;
     let verb = if is_replaced { "replace" } else { "destroy" };
-    let (object, ending) = (with_article(noun), if count == 1 { "s" } else { "" });
+    let object = with_article(noun);
+    let ending = if count == 1 { "s" } else { "" };
     let title = match wording.conflict.harm? {
         Harm::Fails => format!("The next apply fails to {verb} {object} that {stacks} use{ending}"),
         _ => format!("The next apply {verb}s {object} that {stacks} need{ending}"),

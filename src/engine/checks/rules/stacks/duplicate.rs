@@ -76,7 +76,8 @@ pub(crate) fn findings(
     let realm_advice = RealmAdvice::find(snapshot, group, &here);
     let objects = ClaimedObjects::find(snapshot, &group.key, rows);
     let shared_block = SharedBlock::find(snapshot, rows.iter().copied());
-    let (claimants, owners) = (NamedRows::new(rows), find_owners(snapshot, group));
+    let claimants = NamedRows::new(rows);
+    let owners = find_owners(snapshot, group);
     let newcomer = find_newcomer(snapshot, rows);
     let to_finding = |(location, own): (&Location, Vec<&Claim>)| {
         let claim = own[0];

@@ -90,7 +90,8 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
 
 /// Builds the finding at the resource that a list removes, if that list is in another repository.
 fn child_finding(snapshot: &Snapshot, conflict: &Conflict, child: RowRef) -> Option<Finding> {
-    let (list, rule) = (conflict.causes[0], conflict.overlap_use()?.rule());
+    let list = conflict.causes[0];
+    let rule = conflict.overlap_use()?.rule();
     let address = snapshot.address(child);
     let noun = rule
         .noun
@@ -110,7 +111,8 @@ fn child_finding(snapshot: &Snapshot, conflict: &Conflict, child: RowRef) -> Opt
 }
 
 fn finding(wording: &OverlapWording) -> Option<Finding> {
-    let (used, noun) = (wording.used, wording.noun());
+    let used = wording.used;
+    let noun = wording.noun();
     let (_, stacks) = wording.stack_names();
     let apply = if wording.has_recorded_victim() {
         "The next apply"

@@ -96,7 +96,8 @@ fn reader_findings(
     conflict: &Conflict,
     output: &MissingOutput,
 ) -> Vec<Finding> {
-    let (owner, name) = (output.owner, &output.name);
+    let owner = output.owner;
+    let name = &output.name;
     let title = if output.is_recorded {
         format!("The next apply of {owner} removes the output {name}")
     } else {
@@ -143,7 +144,8 @@ fn reader_findings(
 
 /// Reports the expressions whose names, keys or types do not fit the outputs that they read.
 fn misfit_findings(snapshot: &Snapshot, conflict: &Conflict) -> impl Iterator<Item = Finding> {
-    let (owner, mut locations) = (conflict.causes[0].stack, BTreeMap::<_, Vec<_>>::new());
+    let owner = conflict.causes[0].stack;
+    let mut locations = BTreeMap::<_, Vec<_>>::new();
     for victim in conflict.victims.iter() {
         if let Some(location) = &victim.location {
             locations.entry(location).or_default().push(victim.party);

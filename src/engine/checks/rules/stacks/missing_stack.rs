@@ -136,7 +136,8 @@ fn unit_findings(snapshot: &Snapshot, address: &StateAddress, directory: &Path) 
     if snapshot.may_be_unit(directory) {
         return Vec::new();
     }
-    let (name, mut findings) = (snapshot.relative(directory), Vec::new());
+    let name = snapshot.relative(directory);
+    let mut findings = Vec::new();
     for &reader in snapshot.claims.states.readers(address) {
         let unit = snapshot.stacks.lazy(reader).unit.iter();
         let dependencies = unit
@@ -174,7 +175,8 @@ fn state_findings(
     address: &StateAddress,
     former: &FormerOwner,
 ) -> Vec<Finding> {
-    let (owner, name) = (former.stack, address.describe(&snapshot.root));
+    let owner = former.stack;
+    let name = address.describe(&snapshot.root);
     let (label, help) = match former.heirs.len() {
         1 if takes_other_state(snapshot, &former.heirs) => (
             format!("{owner} had the state {name}, but now has that of another stack"),
@@ -225,7 +227,8 @@ fn object_findings(snapshot: &Snapshot) -> Vec<Finding> {
         return Vec::new();
     };
     let findings = revision.orphaned_uses.iter().map(|used| {
-        let (user, owner) = (used.user, used.owner);
+        let user = used.user;
+let owner = used.owner;
         let object = with_article(object_noun(&used.object_type));
         let (verb, action, result) = if used.is_read {
             ("reads", "reading", "each plan fails")

@@ -120,7 +120,8 @@ impl<'a> OverlapWording<'a> {
     }
 
     fn describe_endpoint(&self) -> Option<String> {
-        let (snapshot, cause) = (self.snapshot, self.cause);
+        let snapshot = self.snapshot;
+        let cause = self.cause;
         let noun = ProviderRules::for_type(&snapshot.address(cause).resource_type)
             .endpoint()?
             .scope_noun();
@@ -140,7 +141,8 @@ impl<'a> OverlapWording<'a> {
 
     /// The address of a resource in a module. Editors and reports show the call or the stack.
     fn describe_resource(&self) -> Option<String> {
-        let (snapshot, cause) = (self.snapshot, self.cause);
+        let snapshot = self.snapshot;
+        let cause = self.cause;
         let is_in_module = !snapshot.address(cause).module.steps().is_empty();
         (is_in_module && self.causes.len() == 1 && snapshot.row(cause).resource_id.is_some())
             .then(|| format!("the resource is {}", snapshot.describe_party(cause)))
@@ -148,11 +150,13 @@ impl<'a> OverlapWording<'a> {
 
     /// Adds the change that destroys the object, and the fix that keeps it.
     pub(super) fn with_removal(&self, finding: Finding) -> Finding {
-        let (snapshot, cause) = (self.snapshot, self.cause);
+        let snapshot = self.snapshot;
+        let cause = self.cause;
         let label = if snapshot.row(cause).change.action.removes_object() {
             describe_change(snapshot, cause)
         } else {
-            let (stack, address) = (cause.stack, snapshot.address(cause));
+            let stack = cause.stack;
+            let address = snapshot.address(cause);
             let verb = if self.used.is_renamed() {
                 "renames"
             } else {

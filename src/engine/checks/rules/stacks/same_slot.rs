@@ -76,7 +76,8 @@ pub(crate) const CHECK: Check = Check {
 };
 
 fn finding(wording: &OverlapWording) -> Option<Finding> {
-    let (used, noun) = (wording.used, wording.noun());
+    let used = wording.used;
+    let noun = wording.noun();
     if used.rule().is_range && used.action == Action::Create {
         return Some(range_finding(wording));
     }
@@ -165,7 +166,8 @@ fn with_lookup_doubt(finding: Finding) -> Finding {
 /// The help for a new resource whose slot another stack fills. A slot can be a name or a setting,
 /// and a setting has no name to change.
 fn describe_slot_remedy(wording: &OverlapWording) -> String {
-    let (noun, (_, stacks)) = (wording.noun(), wording.stack_names());
+    let noun = wording.noun();
+    let (_, stacks) = wording.stack_names();
     if wording.snapshot.knows_all_rows(wording.cause.stack) {
         format!(
             "remove this new block and edit the {noun} in {stacks}, or use another name or target"

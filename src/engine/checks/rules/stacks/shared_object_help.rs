@@ -44,7 +44,8 @@ impl<'a> SharedBlock<'a> {
                 block.base().id(),
             )
         };
-        let (mut rows, mut stacks) = (vec![first], BTreeSet::from([first.stack]));
+        let mut rows = vec![first];
+        let mut stacks = BTreeSet::from([first.stack]);
         for row in others {
             if header(find_block(snapshot, row)?) != header(block) || !stacks.insert(row.stack) {
                 return None;
@@ -70,7 +71,8 @@ impl<'a> SharedBlock<'a> {
         noun: &str,
         arguments: impl Iterator<Item = &'static str>,
     ) -> String {
-        let (snapshot, names) = (self.snapshot, self.select_names(arguments));
+        let snapshot = self.snapshot;
+        let names = self.select_names(arguments);
         let workspaces = self.rows.iter().map(|row| &snapshot.stack(*row).workspace);
         let source = if BTreeSet::from_iter(workspaces).len() == self.rows.len() {
             "`terraform.workspace`"

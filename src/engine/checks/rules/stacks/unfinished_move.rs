@@ -147,8 +147,10 @@ struct MoveReport<'a> {
 impl MoveReport<'_> {
     /// The finding in one of the two stacks. It speaks about `main`, and lists the other objects.
     fn finding(&self, stack: StackId, main: &MoveProblem) -> Option<Finding> {
-        let (snapshot, StackMove { from, to, .. }) = (self.snapshot, self.found);
-        let (row, address) = (self.found.old_row(main.object), &main.object.new_address);
+        let snapshot = self.snapshot;
+        let StackMove { from, to, .. } = self.found;
+        let row = self.found.old_row(main.object);
+        let address = &main.object.new_address;
         let old = snapshot
             .change_location(row)
             .or_else(|| snapshot.state_location(row))?;

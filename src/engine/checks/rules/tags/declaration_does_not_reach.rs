@@ -202,7 +202,8 @@ pub(crate) fn ignore_all_fix(snapshot: &Snapshot, finding: &Finding) -> Option<F
         FixData::UnreachedIn(stacks) => stacks.clone(),
         _ => BTreeSet::from_iter(finding.stack()),
     };
-    let (mut blocks, mut sections) = (BTreeMap::new(), BTreeSet::new());
+    let mut blocks = BTreeMap::new();
+    let mut sections = BTreeSet::new();
     for id in stacks {
         let stack = snapshot.stacks.plan(id);
         for configured in &stack.resource_configs {
@@ -221,7 +222,8 @@ pub(crate) fn ignore_all_fix(snapshot: &Snapshot, finding: &Finding) -> Option<F
         .into_values()
         .filter_map(|block| fixes::ignore_comment_fix(snapshot, block));
     let edits = Vec::from_iter(comments.flat_map(|fix| fix.edits));
-    let (count, sections) = (edits.len(), Vec::from_iter(sections).join(" and "));
+    let count = edits.len();
+    let sections = Vec::from_iter(sections).join(" and ");
     let title = format!("Ignore all {count} resources of this file that {sections} do not reach");
     (count > 1).then(|| Fix::new(title, edits))
 }

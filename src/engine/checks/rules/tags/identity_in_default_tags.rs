@@ -59,7 +59,8 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
             && let Some(location) = tag.location()
             && let Some(location) = tag_keys::editable_location(location, provider)
         {
-            let (defaults, own) = (provider.scheme.defaults_name(), provider.scheme.own);
+            let defaults = provider.scheme.defaults_name();
+            let own = provider.scheme.own;
             let mut finding = CHECK
                 .finding(
                     location,

@@ -106,7 +106,8 @@ fn ignored_change(
     if record.inventory_verdict().is_some() || attributes.tags_all.is_none() {
         return None;
     }
-    let (scheme, noun) = (configured.scheme, configured.scheme.noun);
+    let scheme = configured.scheme;
+    let noun = configured.scheme.noun;
     let own = attributes.tags.as_deref().cloned().unwrap_or_default();
     let (recorded, planned) = if key == scheme.identity_key {
         (own.identity, configured.own_tags.identity.text()?)

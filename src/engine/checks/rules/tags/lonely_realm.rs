@@ -137,7 +137,8 @@ fn finding(
 }
 
 fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
-    let (location, usages) = (&finding.location, find_usages(snapshot));
+    let location = &finding.location;
+    let usages = find_usages(snapshot);
     let written = snapshot.file(&location.path)?.source().slice(location.span);
     // A computed realm is not written there.
     let (realm, _) = usages.get_key_value(written)?;

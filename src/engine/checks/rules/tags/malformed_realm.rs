@@ -91,7 +91,8 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
             findings.mark_harmless(location.clone());
         }
         let realm_use = || resource_realm_use(snapshot, stack, configured);
-        let (tag, scheme) = (configured.realm_tag(), configured.scheme);
+        let tag = configured.realm_tag();
+        let scheme = configured.scheme;
         let Some(mut finding) = check_tag(tag, scheme, realm_use, findings) else {
             continue;
         };
@@ -109,7 +110,8 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
     // Also report providers without resources.
     for provider in &stack.provider_configs {
         let realm_use = || provider_realm_use(snapshot, stack, provider);
-        let (tag, scheme) = (&provider.default_tags.realm, provider.scheme);
+        let tag = &provider.default_tags.realm;
+        let scheme = provider.scheme;
         if let Some(finding) = check_tag(tag, scheme, realm_use, findings)
             && is_editable(&finding.location.path)
         {

@@ -43,7 +43,8 @@ pub(super) fn declared_default_keys(
 pub(super) fn sections(
     stack: &Stack,
 ) -> impl Iterator<Item = (&SectionTags, &'static TagScheme, Option<&str>)> {
-    let (resources, providers) = (stack.resource_configs.iter(), stack.provider_configs.iter());
+    let resources = stack.resource_configs.iter();
+    let providers = stack.provider_configs.iter();
     let own = resources.map(|it| (&*it.own_tags, it.scheme, it.provider.source.as_deref()));
     let defaults = providers.map(|it| (&*it.default_tags, it.scheme, it.source.as_deref()));
     own.chain(defaults)
@@ -129,7 +130,8 @@ impl<'a> ResourceCounts<'a> {
             for configured in
                 resources.filter(|config| check_tags_read(snapshot, stack, config).is_ok())
             {
-                let (own, defaults) = (&configured.own_tags, &configured.provider.default_tags);
+                let own = &configured.own_tags;
+                let defaults = &configured.provider.default_tags;
                 for key in BTreeSet::from_iter(all_keys(own).chain(all_keys(defaults))) {
                     *by_key.entry(key).or_default() += 1;
                 }

@@ -73,7 +73,8 @@ fn finding(unrecognized: &UnrecognizedKey, scheme: &TagScheme) -> Finding {
         Some(intended) => format!("did you mean {intended}?"),
         None => format!("write {}", scheme.keys().join(" or ")),
     };
-    let (noun, key) = (scheme.noun, &unrecognized.key);
+    let noun = scheme.noun;
+    let key = &unrecognized.key;
     let consequence = if scheme.has_strict_values && key.contains(':') {
         "the apply would fail, because a key cannot contain `:`"
     } else {

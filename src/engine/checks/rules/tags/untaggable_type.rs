@@ -174,7 +174,8 @@ fn lacks_tags(snapshot: &Snapshot, block: &BlockRef, resource_type: &str) -> boo
 
 /// Deletes an argument from `ignore_changes`, where Terraform refuses it too.
 fn stop_ignoring(block: &BlockRef, name: &str) -> Option<Edit> {
-    let (source, body) = (block.file.source(), block.body());
+    let source = block.file.source();
+    let body = block.body();
     let list = body
         .blocks("lifecycle")
         .next()?
@@ -195,7 +196,8 @@ fn stop_ignoring(block: &BlockRef, name: &str) -> Option<Edit> {
 
 /// Deletes an argument with the blank lines before it. `None` for JSON.
 fn delete_argument(block: &BlockRef, name: &str) -> Option<Edit> {
-    let (source, body) = (block.file.syntax()?.source(), block.body());
+    let source = block.file.syntax()?.source();
+    let body = block.body();
     let argument = body.attributes.iter().find(|it| it.name.text == name)?;
     let start = source.slice(0..argument.name.span.start).trim_end().len() as u32;
     let location = Location::new(&block.file.path, (start..argument.value.span.end).into());

@@ -204,7 +204,8 @@ impl SourceSearch<'_> {
         expression: &Expression,
         path: &[InstanceKey],
     ) -> Option<()> {
-        let (flow, operands) = (context.flow, expression.children());
+        let flow = context.flow;
+        let operands = expression.children();
         let flow = match &expression.kind {
             ExpressionKind::Object(_) | ExpressionKind::Tuple(_) => {
                 return self.add_parts(context, expression);

@@ -28,7 +28,9 @@ impl SourceSearch<'_> {
         root: &str,
         path: &[InstanceKey],
     ) -> Option<()> {
-        let (evaluation, instance, flow) = (self.evaluation, context.scope.instance, context.flow);
+        let evaluation = self.evaluation;
+        let instance = context.scope.instance;
+        let flow = context.flow;
         let module = &evaluation.tree.nodes()[evaluation.module_node(instance)].module;
         let (name, rest) = split_name(path)?;
         match root {
@@ -66,11 +68,9 @@ impl SourceSearch<'_> {
         call: &MergedBlock,
         path: &[InstanceKey],
     ) -> Option<()> {
-        let (evaluation, caller, name) = (
-            self.evaluation,
-            context.scope.instance,
-            call.base().block().label()?,
-        );
+        let evaluation = self.evaluation;
+        let caller = context.scope.instance;
+        let name = call.base().block().label()?;
         if evaluation.tree.nodes()[evaluation.called_node(caller, name)?].is_outdated {
             return None;
         }
@@ -120,7 +120,8 @@ impl SourceSearch<'_> {
                     self.add_argument((&resource, name), rest, context.flow)?;
                 }
                 _ if self.enters_templates && source.is_template() => {
-                    let (base, flow) = (block.base(), &context.flow.reshaped());
+                    let base = block.base();
+                    let flow = &context.flow.reshaped();
                     let scope = self.evaluation.scope(&resource, &base.file);
                     self.add_body(
                         SourceContext {

@@ -52,13 +52,16 @@ fn pair_resources(
     stack: &Stack,
     pasted: &[PastedBlock],
 ) -> Vec<AbsorbedObject> {
-    let (old_guesses, new_guesses) = (Guesses::new(old), Guesses::new(new));
-    let (resources, mut found) = (list_new_resources(new, stack), Vec::new());
+    let old_guesses = Guesses::new(old);
+    let new_guesses = Guesses::new(new);
+    let resources = list_new_resources(new, stack);
+    let mut found = Vec::new();
     for block in pasted
         .iter()
         .filter(|it| it.likeness >= BlockLikeness::Likely)
     {
-        let (mut objects, mut has_other_name) = (Vec::new(), false);
+        let mut objects = Vec::new();
+        let mut has_other_name = false;
         for address in resources.keys() {
             if let Some(old_address) = block.find_old_address(address)
                 && let Some((old_place, old_names)) = describe(old, &old_guesses, &old_address)

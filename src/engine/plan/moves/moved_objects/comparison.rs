@@ -45,7 +45,8 @@ impl MoveSearch<'_, '_, '_> {
         address: &Address,
         sign: Option<MoveSign>,
     ) -> Option<MovedObject> {
-        let (evaluations, recorded) = (self.new_evaluations, &self.old.record(row)?.row);
+        let evaluations = self.new_evaluations;
+        let recorded = &self.old.record(row)?.row;
         let new_row = self.free.get(address).copied().flatten();
         let placement @ [scope, _] = [PlacementPart::Account, PlacementPart::Region]
             .map(|part| self.compare_placement(recorded, address, part));
@@ -120,7 +121,8 @@ impl MoveSearch<'_, '_, '_> {
 
     /// Adds the results that do not decide whether a row and a resource are a pair.
     pub(super) fn add_harm(&self, mut object: MovedObject) -> MovedObject {
-        let (evaluations, address) = (self.new_evaluations, &object.new_address);
+        let evaluations = self.new_evaluations;
+        let address = &object.new_address;
         object.loss = find_loss(evaluations, address);
         object.risks = match self.new.imports.by_address.get(address) {
             Some(import) if self.new.plan.is_some() => import.risks.clone(),
@@ -333,10 +335,8 @@ fn find_import_id(
     row: &StateRow,
     address: &Address,
 ) -> Result<String, ImportRefusal> {
-    let (evaluation, block) = (
-        evaluations.without_defaults,
-        evaluations.without_defaults.resource_at(address),
-    );
+    let evaluation = evaluations.without_defaults;
+    let block = evaluations.without_defaults.resource_at(address);
     let id = row.import_id_for_block(&|path| {
         let (name, rest) = split_path(path);
         let value = block

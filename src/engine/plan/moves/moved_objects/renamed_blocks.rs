@@ -29,7 +29,8 @@ impl MoveSearch<'_, '_, '_> {
     /// first.
     pub(super) fn pair_pasted_blocks(&mut self, pasted: &[PastedBlock]) -> Vec<RowId> {
         // Most rows are paired by now, and a split can have thousands of blocks.
-        let (unpaired, mut refuted) = (self.unpaired_rows(), Vec::new());
+        let unpaired = self.unpaired_rows();
+        let mut refuted = Vec::new();
         for block in pasted {
             if block.likeness == BlockLikeness::OtherDescription {
                 self.doubt_addresses_in(block);

@@ -94,7 +94,8 @@ impl<'a> OverlapFinder<'a> {
         if found.is_empty() {
             return;
         }
-        let (start, tags) = (uses.len(), self.realms.find(row));
+        let start = uses.len();
+        let tags = self.realms.find(row);
         uses.extend(found.iter().filter_map(|used| tags.as_ref()?.apply(used)));
         if let Some(ignored) = self.realms.find_ignored(row) {
             // `Stack::new` sets these apart from the others.

@@ -21,7 +21,8 @@ impl RowReader<'_, '_> {
     /// Lists the slots that the data source reads under one rule. Its block decides, and the
     /// recorded key counts only if the key of the block is unknown.
     pub(super) fn find_reads(&self, id: RuleId) -> Vec<OverlapUse> {
-        let (rule, row) = (id.rule(), self.row);
+        let rule = id.rule();
+        let row = self.row;
         if row.resolved.change.identity_after == IdentityAfter::Gone {
             return Vec::new();
         }

@@ -65,11 +65,13 @@ impl<'a> AddressReader<'a> {
         let names: Vec<Cow<str>> = match kind {
             "local" => return Some(self.read_file()),
             "s3" => {
-                let (bucket, key) = (self.required("bucket"), self.required("key"));
+                let bucket = self.required("bucket");
+                let key = self.required("key");
                 vec![bucket.into(), self.key_in_workspace(key, "env:")]
             }
             "oci" => {
-                let (bucket, key) = (self.required("bucket"), self.optional("key", DEFAULT_KEY));
+                let bucket = self.required("bucket");
+                let key = self.optional("key", DEFAULT_KEY);
                 vec![bucket.into(), self.key_in_workspace(key, "tf-state-env")]
             }
             "gcs" => {
@@ -79,7 +81,8 @@ impl<'a> AddressReader<'a> {
             }
             "azurerm" => {
                 let account = self.required("storage_account_name");
-                let (container, key) = (self.required("container_name"), self.required("key"));
+                let container = self.required("container_name");
+                let key = self.required("key");
                 vec![
                     account.into(),
                     container.into(),
@@ -225,7 +228,8 @@ impl<'a> AddressReader<'a> {
     fn identify_server(&mut self) -> String {
         let server = match &*self.backend.kind {
             "s3" => {
-                let (endpoints, deprecated) = (self.value("endpoints"), self.value("endpoint"));
+                let endpoints = self.value("endpoints");
+                let deprecated = self.value("endpoint");
                 let endpoint = endpoints["s3"].as_str().or(deprecated.as_str());
                 // The name of a bucket is unique in one partition.
                 let region = self.backend.text("region").unwrap_or_default();
@@ -251,7 +255,8 @@ impl<'a> AddressReader<'a> {
     }
 
     fn identify_cluster(&mut self) -> Json {
-        let (path, paths) = (self.value("config_path"), self.value("config_paths"));
+        let path = self.value("config_path");
+        let paths = self.value("config_paths");
         let paths = paths.as_array().into_iter().flatten().chain([path]);
         let files = paths.filter_map(Json::as_str).map(|path| {
             if path.starts_with('~') {

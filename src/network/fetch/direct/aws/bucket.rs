@@ -213,7 +213,8 @@ impl<'a> S3Bucket<'a> {
 
     async fn list(&self, prefix: &str, max_pages: usize) -> DirectResult<Arc<BucketList>> {
         let read = async {
-            let (mut list, mut token) = (BucketList::default(), String::new());
+            let mut list = BucketList::default();
+            let mut token = String::new();
             for _ in 0..max_pages {
                 let query = query(&[
                     ("continuation-token", &token),

@@ -241,7 +241,8 @@ impl LoginSearch<'_> {
     }
 
     fn assume(&self, source: AwsLogin, role: AwsRole) -> DirectResult<AwsLogin> {
-        let (source, server) = (Box::new(source), self.endpoints.sts()?);
+        let source = Box::new(source);
+        let server = self.endpoints.sts()?;
         Ok(AwsLogin::Role {
             source,
             role,

@@ -29,7 +29,8 @@ pub(super) fn write_table(provider: &str, real: &RealSchema) {
             *types.entry(resource_type).or_insert(true) &= is_computed;
         });
     }
-    let (mut except, mut only) = (Vec::new(), Vec::new());
+    let mut except = Vec::new();
+    let mut only = Vec::new();
     for (name, types) in attributes {
         let (computed, configured): (BTreeSet<&str>, _) = types.keys().partition(|it| types[*it]);
         if computed.len() > configured.len() {
@@ -38,7 +39,9 @@ pub(super) fn write_table(provider: &str, real: &RealSchema) {
             only.push(format!("\"{name}\":{}", json!(computed)));
         }
     }
-    let (version, except, only) = (&real.version, except.join(",\n"), only.join(",\n"));
+    let version = &real.version;
+    let except = except.join(",\n");
+    let only = only.join(",\n");
     let kept = list_kept_arguments(real).join(",\n");
     let table = format!(
         "{{\"version\":\"{version}\",\n\"except\":{{\n{except}\n}},\n\"only\":{{\n{only}\n}},\n\

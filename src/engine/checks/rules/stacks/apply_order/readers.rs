@@ -57,7 +57,8 @@ pub(super) fn findings(
 }
 
 fn finding(snapshot: &Snapshot, by_reader: &[Vec<EarlyRead>], cycles: &StackCycles) -> Finding {
-    let (first, further) = (&by_reader[0][0], &by_reader[0][1..]);
+    let first = &by_reader[0][0];
+    let further = &by_reader[0][1..];
     let owner = first.conflict.victims.first().party.stack;
     let readers = Vec::from_iter(by_reader.iter().map(|reads| reads[0].conflict.causes[0]));
     let names = join_briefly(readers.len(), readers.iter().map(|reader| reader.stack));

@@ -49,7 +49,8 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
     let mut stacks = Vec::from_iter(worst.map(|victim| victim.party.stack));
     stacks.sort_unstable();
     stacks.dedup();
-    let (names, users) = (join_briefly(stacks.len(), &stacks), name_stacks(&stacks));
+    let names = join_briefly(stacks.len(), &stacks);
+    let users = name_stacks(&stacks);
     let ending = if stacks.len() == 1 { "s" } else { "" };
     let object = match (address.strip_prefix("output."), Address::parse(address)) {
         (Some(name), _) => format!("the output {name}"),

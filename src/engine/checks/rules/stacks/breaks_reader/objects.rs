@@ -43,7 +43,8 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
     let is_asked_for = argument.is_none() || is_search(snapshot, first);
     let is_read = is_asked_for || first.is_read;
     let is_renamed = !action.removes_object() && first.grade != Grade::Proven;
-    let (noun, user) = (snapshot.noun(owner), first.party.stack);
+    let noun = snapshot.noun(owner);
+    let user = first.party.stack;
     // The title must not state a possible use as a certain one.
     let alike = victims
         .iter()

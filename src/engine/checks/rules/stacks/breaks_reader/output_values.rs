@@ -33,8 +33,10 @@ pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
 fn finding(snapshot: &Snapshot, losses: &[OutputLoss]) -> Option<Finding> {
     // A warning names only the great losses, which come first.
     let losses = losses.chunk_by(|a, b| a.is_small == b.is_small).next()?;
-    let (output, first) = (&losses[0].output, losses[0].row);
-    let (owner, name) = (snapshot.stacks.plan(output.owner), &output.name);
+    let output = &losses[0].output;
+    let first = losses[0].row;
+    let owner = snapshot.stacks.plan(output.owner);
+    let name = &output.name;
     let victims = losses.iter().map(|loss| Victim {
         location: snapshot.target_location(loss.row),
         ..Victim::new(loss.row, false)

@@ -56,7 +56,9 @@ pub(crate) fn owner_finding(
     output: &MissingOutput,
     location: Location,
 ) -> Finding {
-    let (owner, name, is_doubtful) = (output.owner, &output.name, conflict.is_doubtful());
+    let owner = output.owner;
+    let name = &output.name;
+    let is_doubtful = conflict.is_doubtful();
     // The victims that are left out here get their own notes.
     let victims = conflict.victims.iter();
     let victims = victims.filter(|victim| is_doubtful || victim.doubt.is_none());
@@ -71,7 +73,8 @@ pub(crate) fn owner_finding(
     } else {
         ("breaks", "fails")
     };
-    let (names, users) = (join_briefly(readers.len(), &readers), name_stacks(&readers));
+    let names = join_briefly(readers.len(), &readers);
+    let users = name_stacks(&readers);
     let (verb, label, help) = match output.shape_change {
         Some(change) => (
             "changes",

@@ -45,7 +45,8 @@ fn finding(snapshot: &Snapshot, harms: &[ValueHarm]) -> Option<Finding> {
         },
     });
     let conflict = Conflict::breaking(ConflictSubject::PassedValue, owner, victims.collect())?;
-    let (stacks, noun) = (conflict.victim_stacks(), snapshot.noun(owner));
+    let stacks = conflict.victim_stacks();
+    let noun = snapshot.noun(owner);
     let names = join_briefly(stacks.len(), &stacks);
     let (title, consequence) = match harms[0].effect {
         ValueEffect::Fails(..) => (

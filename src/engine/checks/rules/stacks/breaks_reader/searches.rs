@@ -32,11 +32,10 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
     let reader = first.party.row()?;
     let search_type = SearchType::find(&snapshot.address(reader).resource_type)?;
     let is_removed = snapshot.row(owner).change.action.removes_object();
-    let (noun, stacks) = (object_noun(search_type.finds), conflict.victim_stacks());
-    let (names, ending) = (
-        join_briefly(stacks.len(), &stacks),
-        if stacks.len() == 1 { "s" } else { "" },
-    );
+    let noun = object_noun(search_type.finds);
+    let stacks = conflict.victim_stacks();
+    let names = join_briefly(stacks.len(), &stacks);
+    let ending = if stacks.len() == 1 { "s" } else { "" };
     let title = match (search_type.is_list, is_removed) {
         (true, _) => format!("The next apply empties a list that {names} read{ending}"),
         (false, true) => format!(

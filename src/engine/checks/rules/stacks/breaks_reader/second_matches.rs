@@ -28,14 +28,17 @@ pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
 }
 
 fn finding(snapshot: &Snapshot, links: &[Link]) -> Option<Finding> {
-    let (owner, reader) = (&links[0].owner, links[0].user.row()?);
-    let (block, stack) = (owner.block.as_ref()?, owner.stack());
+    let owner = &links[0].owner;
+    let reader = links[0].user.row()?;
+    let block = owner.block.as_ref()?;
+    let stack = owner.stack();
     let victims = links.iter().map(|link| Victim {
         location: snapshot.target_location(link.user.party),
         ..Victim::new(link.user.party, false)
     });
     let conflict = Conflict::breaking(ConflictSubject::SecondMatch, stack, victims.collect())?;
-    let (stacks, noun) = (conflict.victim_stacks(), snapshot.noun(reader));
+    let stacks = conflict.victim_stacks();
+    let noun = snapshot.noun(reader);
     let names = join_briefly(stacks.len(), &stacks);
     let ending = if stacks.len() == 1 { "s" } else { "" };
     let location = block

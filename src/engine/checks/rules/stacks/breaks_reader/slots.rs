@@ -28,8 +28,10 @@ pub(super) fn findings(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Findi
 }
 
 fn finding(wording: &OverlapWording) -> Finding {
-    let (noun, (count, stacks)) = (wording.noun(), wording.stack_names());
-    let (used, ending) = (wording.used, if count == 1 { "s" } else { "" });
+    let noun = wording.noun();
+    let (count, stacks) = wording.stack_names();
+    let used = wording.used;
+    let ending = if count == 1 { "s" } else { "" };
     let (verb, participle) = match used.role() {
         OverlapRole::Parent => ("use", "used"),
         _ => ("read", "read"),

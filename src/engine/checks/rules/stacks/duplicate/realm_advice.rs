@@ -60,7 +60,8 @@ impl RealmAdvice {
     }
 
     fn for_untaggable_type(snapshot: &Snapshot, row: RowRef, declaration: &str) -> Self {
-        let (stack, resource_type) = (row.stack, &snapshot.address(row).resource_type);
+        let stack = row.stack;
+        let resource_type = &snapshot.address(row).resource_type;
         let (subject, owner) = if snapshot.stack(row).uses_emulator {
             (
                 format!("{stack} uses an emulator, but its {declaration}"),

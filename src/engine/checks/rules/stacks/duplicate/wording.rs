@@ -125,7 +125,8 @@ impl DuplicateWording<'_> {
 
     /// The finding for an apply that destroys or renames the object.
     fn loss(&self, cause: RowRef, harm: Harm) -> Finding {
-        let (verb, noun) = (harm.as_str(), self.noun());
+        let verb = harm.as_str();
+        let noun = self.noun();
         let change = describe_change(self.snapshot, cause);
         let finding = if cause == self.row {
             let victims = Vec::from_iter(self.conflict.victim_rows());
@@ -145,7 +146,9 @@ impl DuplicateWording<'_> {
     /// The finding for an apply that creates or imports an object which another resource has or
     /// creates.
     fn collision(&self, cause: RowRef, harm: Harm) -> Finding {
-        let (noun, apply, fails) = (self.noun(), self.apply_of(cause), harm == Harm::Fails);
+        let noun = self.noun();
+        let apply = self.apply_of(cause);
+        let fails = harm == Harm::Fails;
         let older = if self.newcomer.is_some() {
             self.claimants.rows
         } else {
@@ -306,7 +309,8 @@ impl DuplicateWording<'_> {
     fn also_managed(&self) -> String {
         let (count, others) = self.names(self.claimants);
         if !self.group.claimants().across_stacks {
-            let (own, noun) = (self.snapshot.address(self.row), self.noun());
+            let own = self.snapshot.address(self.row);
+            let noun = self.noun();
             return if self.has_identity_tag() || self.objects == ClaimedObjects::OneEach {
                 format!("{own} has the same identity tag as {others}")
             } else {

@@ -22,7 +22,8 @@ pub(super) fn findings(snapshot: &Snapshot) -> Vec<Finding> {
     for stack in snapshot.stacks.iter_lazy() {
         let units = stack.unit.iter().filter(|unit| !unit.is_excluded);
         for (directory, name) in units.flat_map(|unit| &unit.absent_units) {
-            let (reader, owner) = (stack.id, describe_stack(&snapshot.relative(directory)));
+            let reader = stack.id;
+            let owner = describe_stack(&snapshot.relative(directory));
             let title = format!(
                 "{reader} reads the unit {}, which {owner} does not declare",
                 name.text

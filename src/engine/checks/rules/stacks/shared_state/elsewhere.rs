@@ -21,10 +21,8 @@ use super::{CHECK, describe_backend_files, locate_address};
 use crate::model::Finding;
 
 pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Finding> {
-    let (id, other) = (
-        conflict.causes[0].stack,
-        conflict.victims.first().party.stack,
-    );
+    let id = conflict.causes[0].stack;
+    let other = conflict.victims.first().party.stack;
     let stack = snapshot.stacks.plan(id);
     let destroyed = Vec::from_iter(conflict.victims.iter().filter_map(|it| it.part.as_ref()));
     let departure = Departure::prove(snapshot, &[id], (!destroyed.is_empty()).then_some(id), &[]);

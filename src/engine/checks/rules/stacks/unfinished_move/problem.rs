@@ -106,7 +106,8 @@ impl<'a> MoveProblem<'a> {
 
     /// The severity in the stack that causes the problem.
     fn severity(&self) -> Severity {
-        let (object, is_new) = (self.object, self.found.is_new);
+        let object = self.object;
+        let is_new = self.found.is_new;
         let is_harm = match self.outcome {
             // The creation writes the values of the block, which `ignore_changes` does not prevent.
             MoveOutcome::Adopted => self.found.seems_new() && self.has_outside_value(),
@@ -223,7 +224,8 @@ impl<'a> MoveProblem<'a> {
     }
 
     pub(super) fn describe_arrival(&self) -> String {
-        let (stack, address) = (self.found.to, &self.object.new_address);
+        let stack = self.found.to;
+        let address = &self.object.new_address;
         match self.import_harm() {
             Some(harm) => harm.describe_cause(stack, address),
             None if self.object.has_import() => format!("{stack} imports {address}"),
@@ -256,7 +258,8 @@ impl<'a> MoveProblem<'a> {
     }
 
     pub(super) fn describe_doubts(&self) -> Vec<FindingNote> {
-        let (stack, mut notes) = (self.found.to, Vec::new());
+        let stack = self.found.to;
+        let mut notes = Vec::new();
         let evidence = match self.object.evidence {
             MoveEvidence::Id => None,
             _ if self.object.mismatch == Some(Mismatch::OtherValues) => None,

@@ -55,7 +55,8 @@ pub(super) fn check_file(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding>
 
 /// Whether the arguments outside of blocks set variables, and no known file overrides them.
 fn has_root_variables(snapshot: &Snapshot, file: &ConfigFile) -> bool {
-    let (path, name) = (&*file.path, file_name(&file.path));
+    let path = &*file.path;
+    let name = file_name(&file.path);
     if is_variables_file(name) {
         // A stack evaluates the files that it certainly reads, in their order.
         let is_automatic =
