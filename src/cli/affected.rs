@@ -91,7 +91,7 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
     let unused: Vec<_> = unused
         .map(|(path, kind)| (snapshot.relative(path), kind))
         .collect();
-    let edited = BTreeSet::from_iter(uses.iter().map(|(stack, _)| stack.id));
+    let edited: BTreeSet<_> = uses.iter().map(|(stack, _)| stack.id).collect();
     let mut listed = edited.clone();
     if arguments.dependents {
         // Without a state, only the older revision has the links to a deleted block.
@@ -119,11 +119,11 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
     match arguments.format {
         OutputFormat::Text if arguments.order => super::print(&render_waves(&order))?,
         OutputFormat::Text => {
-            let mut names = Vec::from_iter(stacks.clone().map(|stack| &*stack.name));
+            let mut names: Vec<_> = stacks.clone().map(|stack| &*stack.name).collect();
             names.extend(deleted.iter().copied());
             names.sort_unstable();
             let lines = names.iter().map(|it| escape_control_characters(it) + "\n");
-            super::print(&String::from_iter(lines))?;
+            super::print(&lines.into_iter().collect::<String>())?;
         }
         OutputFormat::Json => {
             let waves = order.wave_numbers();
@@ -131,7 +131,7 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
                 let wave = json!({ "wave": waves[&stack.id], "is_dependent": !edited.contains(&stack.id) });
                 merge_objects([invocation_json(&snapshot, stack), wave])
             });
-            let names = |cycle: &Vec<StackId>| Vec::from_iter(cycle.iter().map(|it| it.name()));
+            let names = |cycle: &Vec<StackId>| cycle.iter().map(|it| it.name()).collect::<Vec<_>>();
             super::print_json(&json!({
                 "version": FORMAT_VERSION,
                 "stacks": Vec::from_iter(stacks),
@@ -182,13 +182,15 @@ fn find_dependents(snapshot: &Snapshot, owner: StackId) -> Vec<StackId> {
     let readers = snapshot
         .dependencies_on_stack(owner)
         .map(|it| it.reader.stack);
-    Vec::from_iter(readers.chain(links.iter().map(|link| link.user.stack())))
+    readers
+        .chain(links.iter().map(|link| link.user.stack()))
+        .collect()
 }
 
 fn render_waves(order: &ApplyOrder) -> String {
     let lines = order.waves.iter().map(|wave| {
         let names = wave.iter().map(|it| escape_control_characters(it.name()));
-        Vec::from_iter(names).join(" ") + "\n"
+        names.into_iter().collect::<Vec<_>>().join(" ") + "\n"
     });
     lines.collect()
 }

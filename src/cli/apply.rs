@@ -74,7 +74,11 @@ pub(super) fn apply(
 /// A file cannot be written, or has changed since the snapshot. The message names it.
 pub(super) fn write_edits(snapshot: &Snapshot, edits: Vec<Edit>) -> Result<(), String> {
     let mut files = FixFiles::new();
-    for path in BTreeSet::from_iter(edits.iter().map(|edit| &edit.location.path)) {
+    for path in edits
+        .iter()
+        .map(|edit| &edit.location.path)
+        .collect::<BTreeSet<_>>()
+    {
         // A symbolic link may lead out of the workspace.
         let real = canonical_path(path)
             .ok()

@@ -256,7 +256,7 @@ fn warn_of_skipped_copies(read: &LoadedWorkspace, paths: &[PathBuf]) {
         paths.iter().any(|path| path.starts_with(copy))
             || copy.parent().and_then(find_repository_root).is_none()
     });
-    let names = Vec::from_iter(meant.map(|copy| snapshot.relative(copy)));
+    let names: Vec<_> = meant.map(|copy| snapshot.relative(copy)).collect();
     if !names.is_empty() {
         super::print_message(format!(
             "warning: skipped as a copy: {}",
@@ -312,7 +312,9 @@ impl CheckArgs {
                 && !self.exclude.iter().any(matches)
         });
         let selection = PathSelection::new(snapshot, paths, &findings);
-        let outside = Vec::from_iter(findings.extract_if(.., |it| !selection.contains(it)));
+        let outside: Vec<_> = findings
+            .extract_if(.., |it| !selection.contains(it))
+            .collect();
         let result = SelectionResult {
             outside_paths: ProblemCounts::without_reported(snapshot, outside, &findings),
             may_hide_victims,

@@ -104,11 +104,10 @@ fn matching_stacks(snapshot: &Snapshot, arguments: &ExplainArgs, current: &Path)
     let subject = &arguments.subject;
     match find_resources(snapshot, subject, current, arguments.stack.as_deref()) {
         Ok(found) => found.matches.iter().map(|it| it.stack).collect(),
-        Err(_) => Vec::from_iter(
-            find_stacks(snapshot, subject, current)
-                .iter()
-                .map(|it| it.id),
-        ),
+        Err(_) => find_stacks(snapshot, subject, current)
+            .iter()
+            .map(|it| it.id)
+            .collect(),
     }
 }
 
@@ -249,7 +248,7 @@ impl ExplainArgs {
             let coverage = |stack: &Stack| {
                 let report = CoverageReport::for_stack(&advisor, stack.id);
                 let gaps = report.messages().map(String::from);
-                Vec::from_iter([report.share()].into_iter().chain(gaps))
+                [report.share()].into_iter().chain(gaps).collect::<Vec<_>>()
             };
             let is_coloured = super::is_stdout_coloured();
             return render_stacks(snapshot, &reports, status, coverage, is_coloured);

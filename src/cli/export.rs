@@ -87,7 +87,7 @@ fn stack_json(snapshot: &Snapshot, stack: &Stack) -> Value {
 fn recorded_duplicates(snapshot: &Snapshot) -> impl Iterator<Item = (&Duplicate, Vec<RowRef>)> {
     snapshot.duplicates().filter_map(|group| {
         let rows = group.recorded.rows.iter().copied();
-        let rows = Vec::from_iter(rows.filter(|row| !is_ignored(snapshot, *row)));
+        let rows: Vec<_> = rows.filter(|row| !is_ignored(snapshot, *row)).collect();
         (rows.len() > 1).then_some((group, rows))
     })
 }

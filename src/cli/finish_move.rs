@@ -138,11 +138,10 @@ impl FinishedMoves {
     /// move is refused. Returns whether none is.
     fn add(&mut self, wanted: &[[StackId; 2]]) -> bool {
         let before = self.after.clone();
-        let moves = Vec::from_iter(
-            wanted
-                .iter()
-                .filter_map(|it| DirectoryMove::between(&before, *it)),
-        );
+        let moves: Vec<_> = wanted
+            .iter()
+            .filter_map(|it| DirectoryMove::between(&before, *it))
+            .collect();
         if moves.is_empty() {
             return true;
         }
@@ -239,7 +238,7 @@ fn warn_if_likely(found: &StackMove) {
         ));
     }
     let likely = found.objects.iter().filter(|object| !object.is_certain());
-    let addresses = Vec::from_iter(likely.map(|object| &object.new_address));
+    let addresses: Vec<_> = likely.map(|object| &object.new_address).collect();
     if !addresses.is_empty() {
         let addresses = join_briefly(addresses.len(), addresses);
         print_message(format!(

@@ -17,7 +17,10 @@ pub(super) fn print_message(message: impl Display) {
 /// Prints the error that ends a command. Each line after the first must be indented. Any other line
 /// break counts as part of a name.
 pub(super) fn print_error(error: &str) {
-    let lines = Vec::from_iter(error.split(CONTINUATION).map(escape_control_characters));
+    let lines: Vec<_> = error
+        .split(CONTINUATION)
+        .map(escape_control_characters)
+        .collect();
     print_rendered(&format!("error: {}\n", lines.join(CONTINUATION)));
 }
 

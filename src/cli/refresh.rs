@@ -158,7 +158,7 @@ fn load_without_plans(directory: &Path) -> Result<Option<Snapshot>, String> {
         workspace.load_inventory_headers();
         workspace
     });
-    let warnings = Vec::from_iter(workspace.warnings());
+    let warnings: Vec<_> = workspace.warnings().into_iter().collect();
     let snapshot = Snapshot::without_plans(workspace);
     if snapshot
         .stacks

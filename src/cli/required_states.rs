@@ -54,7 +54,7 @@ pub(super) fn require_states(loaded: &LoadedWorkspace) -> Result<(), MissingStat
     });
     let external = loaded.workspace.external_problems();
     let external = external.map(|problem| escape_control_characters(&problem));
-    let reasons = Vec::from_iter(reasons.chain(external));
+    let reasons: Vec<_> = reasons.chain(external).collect();
     if !reasons.is_empty() {
         return Err(MissingStates::Stacks(reasons));
     }

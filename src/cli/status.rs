@@ -25,12 +25,11 @@ pub(super) fn run(arguments: &WorkspaceArgs) -> Result<ExitCode, String> {
     let settings = snapshot.merged_settings(&Settings::default()).states;
     let advisor = Advisor::new(&snapshot);
     let coverage = CoverageReport::new(&advisor);
-    let copies = Vec::from_iter(
-        snapshot
-            .skipped_copies
-            .iter()
-            .map(|it| snapshot.relative(it)),
-    );
+    let copies: Vec<_> = snapshot
+        .skipped_copies
+        .iter()
+        .map(|it| snapshot.relative(it))
+        .collect();
     if arguments.format == OutputFormat::Json {
         let states = stack_states_json(&snapshot, &settings, SystemTime::now());
         let stacks = states.into_iter().zip(snapshot.stacks.plan_all());
@@ -46,7 +45,7 @@ pub(super) fn run(arguments: &WorkspaceArgs) -> Result<ExitCode, String> {
     let lines = lines
         .iter()
         .map(|line| escape_control_characters(line) + "\n");
-    super::print(&String::from_iter(lines))?;
+    super::print(&lines.into_iter().collect::<String>())?;
     let step = coverage.recommend(&advisor);
     super::print_gaps(&coverage, coverage.messages_above(step.as_ref()));
     let step = step.map(|step| step.to_string()).unwrap_or_default();
@@ -88,8 +87,9 @@ pub(super) fn run(arguments: &WorkspaceArgs) -> Result<ExitCode, String> {
 /// One line for each stack. Of the stacks that lack the same, only the first has the advice.
 fn list_stacks(snapshot: &Snapshot, advisor: &Advisor, settings: &StateSettings) -> Vec<String> {
     let stacks = snapshot.stacks.plan_all();
-    let stacks =
-        Vec::from_iter(stacks.map(|stack| (stack, StackAdvice::new(snapshot, advisor, stack))));
+    let stacks: Vec<_> = stacks
+        .map(|stack| (stack, StackAdvice::new(snapshot, advisor, stack)))
+        .collect();
     let groups = group_by_key(&stacks, |(stack, advice)| {
         let step = advisor.next_step(snapshot.stacks.lazy(stack.id));
         (!advice.causes.is_empty()).then(|| (step, advice.causes.clone()))

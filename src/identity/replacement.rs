@@ -93,9 +93,11 @@ pub struct ArgumentList(pub Box<[ComparedArgument]>);
 impl From<BTreeMap<&'static str, Vec<TableFact>>> for ArgumentList {
     fn from(arguments: BTreeMap<&'static str, Vec<TableFact>>) -> Self {
         let arguments = arguments.into_iter();
-        Self(Box::from_iter(
-            arguments.map(|(path, facts)| ComparedArgument::new(path, facts)),
-        ))
+        Self(
+            arguments
+                .map(|(path, facts)| ComparedArgument::new(path, facts))
+                .collect(),
+        )
     }
 }
 

@@ -221,7 +221,12 @@ impl ResourceType {
         for name in self.stable_results.iter().flat_map(|it| &it.lists) {
             self.keys.keep(Mode::Data, name, &[]);
         }
-        for name in Vec::from_iter(self.parts.iter().flat_map(|it| self.part_settings(it))) {
+        for name in self
+            .parts
+            .iter()
+            .flat_map(|it| self.part_settings(it))
+            .collect::<Vec<_>>()
+        {
             self.keys.keep(Mode::Managed, name, &[]);
         }
         if !matches!(&self.id[..], [form] if form.has_scope()) {
@@ -514,7 +519,8 @@ impl ResourceType {
         row: &'a StateRow,
     ) -> BTreeMap<&'a str, Option<&'a str>> {
         let names = self.recorded_names(row).into_iter();
-        let mut arguments = BTreeMap::from_iter(names.map(|name| (name.argument, name.spelling())));
+        let mut arguments: BTreeMap<_, _> =
+            names.map(|name| (name.argument, name.spelling())).collect();
         for (name, _) in row.attributes.others.iter() {
             let text = OverlapType::recorded_reference(&row.attributes, name);
             // Several lines are the elements of a list.

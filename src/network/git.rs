@@ -93,7 +93,7 @@ impl Git {
         let message = String::from_utf8_lossy(&output.stderr);
         Err(GitFailure::Failed {
             command: arguments[0].to_owned(),
-            message: Vec::from_iter(message.split_whitespace()).join(" "),
+            message: message.split_whitespace().collect::<Vec<_>>().join(" "),
         })
     }
 
@@ -125,7 +125,7 @@ impl Git {
         &self,
         names: impl IntoIterator<Item = String>,
     ) -> Result<Vec<PathBuf>, GitFailure> {
-        let names = Vec::from_iter(names);
+        let names: Vec<_> = names.into_iter().collect();
         let mut arguments = vec!["rev-parse"];
         arguments.extend(names.iter().flat_map(|name| ["--git-path", name]));
         let paths = self.read_text(&arguments)?;

@@ -35,7 +35,12 @@ pub fn find_ignored_directories<'a>(
     directories: impl Iterator<Item = &'a Path>,
     has_git_files: impl Fn(&Path) -> bool,
 ) -> BTreeSet<PathBuf> {
-    let above = Vec::from_iter(root.ancestors().skip(1)).into_iter().rev();
+    let above = root
+        .ancestors()
+        .skip(1)
+        .collect::<Vec<_>>()
+        .into_iter()
+        .rev();
     let mut levels = Vec::<(&Path, IgnoreRules)>::new();
     let mut ignored = Vec::new();
     for directory in above.chain(directories) {
@@ -117,7 +122,9 @@ pub fn read_ignore_patterns<'a>(
 }
 
 fn read_excludes(repository: &Path, git: &GitDirectory) -> Vec<Gitignore> {
-    Vec::from_iter(read_exclude_texts(git).map(|text| compile(repository, text)))
+    read_exclude_texts(git)
+        .map(|text| compile(repository, text))
+        .collect()
 }
 
 /// The patterns of the user and of the clone, the weaker ones first.

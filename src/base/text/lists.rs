@@ -36,14 +36,18 @@ pub fn name_stacks(stacks: &[impl Display]) -> String {
 /// A list that stands on its own: the first [`MAX_NAMES`] names, then `and 7 more`.
 pub fn join_names(names: impl ExactSizeIterator<Item: Display>, separator: &str) -> String {
     let omitted = names.len().saturating_sub(MAX_NAMES);
-    let mut listed = Vec::from_iter(names.take(MAX_NAMES).map(|it| it.to_string()));
+    let mut listed: Vec<_> = names.take(MAX_NAMES).map(|it| it.to_string()).collect();
     listed.extend((omitted > 0).then(|| format!("and {omitted} more")));
     listed.join(separator)
 }
 
 /// A list within a sentence: `a, b and c`, or `a, b or c`.
 pub fn join_with(conjunction: &str, names: impl IntoIterator<Item: Display>) -> String {
-    match &Vec::from_iter(names.into_iter().map(|it| it.to_string()))[..] {
+    match &names
+        .into_iter()
+        .map(|it| it.to_string())
+        .collect::<Vec<_>>()[..]
+    {
         [first @ .., last] if !first.is_empty() => {
             format!("{} {conjunction} {last}", first.join(", "))
         }

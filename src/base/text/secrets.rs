@@ -40,7 +40,7 @@ fn may_be_credential(name: &str) -> bool {
         label lookup managed map object parameter partition project pub public range region \
         route s3 shard sort state subnet tag tfstate topology vpc zone";
     let words = split_words(name.rsplit('.').next().unwrap_or(name));
-    let words = Vec::from_iter(words.iter().map(|word| word.as_str()));
+    let words: Vec<_> = words.iter().map(|word| word.as_str()).collect();
     let is_public = |word: &&str| PUBLIC_KEYS.split(' ').any(|public| public == *word);
     let is_password = |word: &&str| {
         word.ends_with("pass") && !matches!(*word, "bypass" | "compass")

@@ -31,8 +31,10 @@ impl<'a> PathSelection<'a> {
     /// `findings` are examined.
     pub fn new(snapshot: &'a Snapshot, paths: &'a [PathBuf], findings: &[Finding]) -> Self {
         let stacks = snapshot.stacks.iter_lazy();
-        let inside = Vec::from_iter(stacks.filter(|stack| is_in_paths(paths, &stack.directory)));
-        let stacks = BTreeSet::from_iter(inside.iter().map(|stack| stack.id));
+        let inside: Vec<_> = stacks
+            .filter(|stack| is_in_paths(paths, &stack.directory))
+            .collect();
+        let stacks: BTreeSet<_> = inside.iter().map(|stack| stack.id).collect();
         let mut other_files = BTreeSet::new();
         let mut other_stacks = BTreeSet::new();
         for finding in findings
@@ -61,7 +63,7 @@ impl<'a> PathSelection<'a> {
             .filter(|it| it.is_file())
             .filter_map(|it| it.parent());
         let nodes = directories.flat_map(|it| snapshot.nodes_of_directory(it));
-        let beside = BTreeSet::from_iter(nodes.map(|node| node.stack));
+        let beside: BTreeSet<_> = nodes.map(|node| node.stack).collect();
         let changed = (other_stacks.difference(&stacks))
             .filter_map(|id| snapshot.stacks.get_lazy(*id))
             .filter(|stack| {
@@ -133,7 +135,7 @@ fn list_files(
     paths: &[PathBuf],
     stacks: &[&Arc<LazyStack>],
 ) -> BTreeSet<PathBuf> {
-    let own = BTreeSet::from_iter(stacks.iter().map(|stack| &*stack.directory));
+    let own: BTreeSet<_> = stacks.iter().map(|stack| &*stack.directory).collect();
     let (mut directories, mut files): (Vec<_>, Vec<_>) =
         paths.iter().cloned().partition(|path| path.is_dir());
     directories.retain(|directory| !own.contains(&**directory));
@@ -145,7 +147,7 @@ fn list_files(
     }
     // A directory also stands for the files that were deleted from it.
     directories.retain(|directory| !own.iter().any(|it| it.starts_with(directory)));
-    let targets = Vec::from_iter(files.iter().flat_map(canonical_path));
+    let targets: Vec<_> = files.iter().flat_map(canonical_path).collect();
     files
         .into_iter()
         .chain(targets)

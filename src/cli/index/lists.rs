@@ -20,7 +20,9 @@ pub(super) fn print_status(server: &IndexServer) -> Result<(), String> {
         note_old_schema(index).await?;
         Ok((index.schema_version().await?, index.list_stacks().await?))
     })?;
-    let repositories = Vec::from_iter(stacks.chunk_by(|a, b| a.repository == b.repository));
+    let repositories: Vec<_> = stacks
+        .chunk_by(|a, b| a.repository == b.repository)
+        .collect();
     let mut out = format!(
         "{server}: version {version}, {} in {}\n",
         count_noun(stacks.len(), "stack"),
@@ -52,7 +54,9 @@ fn describe_shared_states(stacks: &[ListedStack]) -> String {
     let section = |title: &str, has_address: bool| {
         let shared = by_state.iter();
         let shared = shared.filter(|((_, backend), _)| backend.is_some() == has_address);
-        let mut lines = Vec::from_iter(shared.map(|(_, it)| format!("  {}\n", it.join(", "))));
+        let mut lines: Vec<_> = shared
+            .map(|(_, it)| format!("  {}\n", it.join(", ")))
+            .collect();
         lines.sort();
         (!lines.is_empty()).then(|| format!("\n{title}:\n{}", lines.concat()))
     };

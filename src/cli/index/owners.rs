@@ -25,13 +25,13 @@ pub(crate) fn find_users(
     };
     let id = normalize_azure_id(id).unwrap_or_else(|_| id.into());
     let keys = known_resource_types().map(|name| IndexKey::for_object(name, None, &id));
-    let mut keys = BTreeSet::from_iter(keys);
+    let mut keys: BTreeSet<_> = keys.into_iter().collect();
     find_ids(&id, &mut |hash, _| {
         let scoped = ScopedId::unscoped(hash);
         keys.extend(scoped.map(|id| IndexSubject::Id(id, IdRole::User).key()));
     });
     let query = IndexQuery {
-        keys: Vec::from_iter(keys),
+        keys: keys.into_iter().collect(),
         ..IndexQuery::default()
     };
     let answers = lookup.ask_once(query)?.unwrap_or_default();

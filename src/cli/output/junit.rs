@@ -45,7 +45,7 @@ pub(super) fn render(checked: &CheckReport, failing: Severity) -> Result<String,
     }
     let coverage = &checked.summary.coverage;
     let lines = [format!("Compared {}", coverage.share())].into_iter();
-    let lines = Vec::from_iter(lines.chain(coverage.summary_lines()));
+    let lines: Vec<_> = lines.chain(coverage.summary_lines()).collect();
     report.test_suites[0].set_system_out(replace_controls(&lines.join("\n")));
     report.to_string().map_err(|it| it.to_string())
 }

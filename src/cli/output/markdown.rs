@@ -36,7 +36,7 @@ pub(super) fn render(report: &CheckReport, redaction: &Redaction) -> String {
         links: SourceLinks::find(report.snapshot),
         paths: RepositoryPaths::new(report.snapshot),
     };
-    let mut problems = Vec::from_iter(&report.problems);
+    let mut problems: Vec<_> = report.problems.iter().collect();
     problems.sort_by_key(|problem| Reverse((problem.severity, problem.main().harm())));
     let touched = touched::list_unreported(report);
     let summary = summary_line(report, ProblemCounts::from_problems(&report.problems));
@@ -58,7 +58,9 @@ fn headline(report: &CheckReport, touched: usize) -> String {
         .iter()
         .filter(|finding| finding.harm().is_some());
     let conflicts = harmful.filter_map(|finding| finding.conflict.as_ref());
-    let stacks = BTreeSet::from_iter(conflicts.flat_map(|conflict| conflict.victim_stacks()));
+    let stacks: BTreeSet<_> = conflicts
+        .flat_map(|conflict| conflict.victim_stacks())
+        .collect();
     match (stacks.len(), report.problems.len()) {
         (0, 0) if report.summary.stacks == 0 => "no stack was found".to_owned(),
         (0, 0) if report.has_gaps || report.summary.index.has_failed() => {
@@ -158,7 +160,9 @@ impl SummaryPage<'_> {
         let order = ApplyOrder::for_waiting_stacks(self.report.snapshot);
         let losses = order.losses.iter().map(|loss| loss.message.clone());
         let problems = order.describe_cycles().chain(losses);
-        let mut lines = Vec::from_iter(problems.map(|text| format!("- {}\n", self.prose(&text))));
+        let mut lines: Vec<_> = problems
+            .map(|text| format!("- {}\n", self.prose(&text)))
+            .collect();
         if order.is_safe() {
             lines.extend(order.waves.iter().zip(1..).map(|(wave, number)| {
                 let names = wave.iter().map(|stack| self.code(stack.name()));

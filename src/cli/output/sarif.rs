@@ -95,7 +95,7 @@ fn message(paths: &RepositoryPaths, text: &Text) -> String {
         format!("[{path}:{line}]({id})")
     });
     let text = escape_message(&text.message());
-    match &Vec::from_iter(links)[..] {
+    match &links.into_iter().collect::<Vec<_>>()[..] {
         [] => text,
         links => format!("{text} See {}.", links.join(", ")),
     }

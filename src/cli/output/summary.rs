@@ -61,7 +61,9 @@ fn describe_older(report: &CheckReport) -> Option<String> {
         (notes, "note"),
     ];
     let counts = counts.iter().filter(|(count, _)| *count > 0);
-    let counts = Vec::from_iter(counts.map(|(count, noun)| count_noun(*count, noun)));
+    let counts: Vec<_> = counts
+        .map(|(count, noun)| count_noun(*count, noun))
+        .collect();
     let revision = escape_control_characters(&since.revision);
     (!counts.is_empty()).then(|| format!(" Already in {revision}: {}.", counts.join(", ")))
 }

@@ -258,7 +258,12 @@ fn snippet<'a>(
                 .char_column(start.character as usize + 1);
             let variable =
                 find_variable_name(snapshot, location).map(|name| format!("in `{name}`"));
-            let note = Vec::from_iter(variable.as_deref().into_iter().chain(label)).join(": ");
+            let note = variable
+                .as_deref()
+                .into_iter()
+                .chain(label)
+                .collect::<Vec<_>>()
+                .join(": ");
             let note = (!note.is_empty()).then(|| footer(Level::NOTE, &note));
             [origin.into()].into_iter().chain(note).collect()
         }

@@ -29,7 +29,7 @@ pub(super) fn list_unreported<'a>(report: &'a CheckReport) -> Vec<&'a TouchedObj
         |party: RowOrStack| Some((party.stack, report.snapshot.address_text(party.row()?)?));
     for problem in &report.problems {
         let conflicts = problem.findings().filter_map(|it| it.conflict.as_ref());
-        let stacks = BTreeSet::from_iter(conflicts.flat_map(|it| it.victim_stacks()));
+        let stacks: BTreeSet<_> = conflicts.flat_map(|it| it.victim_stacks()).collect();
         for finding in problem.findings().filter(|it| it.is_cause()) {
             let causes = finding.conflict.iter().flat_map(|it| it.causes.iter());
             let rows = causes.copied().filter_map(identify);
@@ -42,7 +42,7 @@ pub(super) fn list_unreported<'a>(report: &'a CheckReport) -> Vec<&'a TouchedObj
             .findings()
             .filter(|finding| finding.is_about_order());
         for conflict in waits.filter_map(|finding| finding.conflict.as_ref()) {
-            let stacks = BTreeSet::from_iter(conflict.parties().map(|party| party.stack));
+            let stacks: BTreeSet<_> = conflict.parties().map(|party| party.stack).collect();
             for key in conflict.parties().filter_map(identify) {
                 victims.entry(key).or_default().extend(&stacks);
             }

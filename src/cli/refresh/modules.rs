@@ -46,7 +46,7 @@ fn select_stacks(arguments: &RefreshArgs, snapshot: &Snapshot) -> Result<StackFi
         return Ok(StackFilter::All);
     }
     let resolve = |it: &String| resolve_argument(snapshot, &arguments.workspace.directory, it);
-    let names = Vec::from_iter(arguments.stacks.iter().map(resolve));
+    let names: Vec<_> = arguments.stacks.iter().map(resolve).collect();
     for name in &names {
         find_stacks(snapshot, name).map_err(|it| it.to_string())?;
     }

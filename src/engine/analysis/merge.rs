@@ -117,7 +117,7 @@ fn use_files(workspace: &mut Workspace, previous: &Snapshot, merge: &Merge) {
 /// Lists the tip's files of each stack that the merge upgrades to a module which is not installed.
 /// Without its module, a stack would hide the harm of the user's own edit.
 fn find_upgrades(branch: Branch, merged: &Snapshot, diff: &SnapshotDiff) -> Vec<PathBuf> {
-    let mut newer = BTreeSet::from_iter(branch.newer.keys().cloned());
+    let mut newer: BTreeSet<_> = branch.newer.keys().cloned().collect();
     newer.remove(&merged.root.join(WORKSPACE_FILE));
     let mut upgrades = Vec::new();
     for id in &diff.stacks {
@@ -152,7 +152,7 @@ impl Merge {
         stacks: impl Iterator<Item = StackId>,
         paths: &BTreeSet<PathBuf>,
     ) -> BTreeSet<StackId> {
-        let mut users = BTreeSet::from_iter(stacks);
+        let mut users: BTreeSet<_> = stacks.into_iter().collect();
         users.retain(|id| {
             let stack = self.checkout.stacks.get_lazy(*id);
             stack.is_some_and(|it| !it.used_paths(paths).is_empty())

@@ -213,7 +213,7 @@ impl Revision {
             let address = old.find_state_address().filter(is_given_up);
             abandoned_states.extend(address.map(|address| (address, id)));
         }
-        let mut added_stacks = Vec::from_iter(current.stacks.ids());
+        let mut added_stacks: Vec<_> = current.stacks.ids().collect();
         added_stacks.retain(|id| older.stacks.get_lazy(*id).is_none() && !edited.contains_key(id));
         let mut edited_files = EditedTexts::default();
         for path in overlay.paths() {
@@ -267,7 +267,7 @@ impl Revision {
     pub fn heirs(&self, older: StackId) -> Vec<StackId> {
         match self.inherited_states.iter().find(|it| it.former == older) {
             Some(state) => state.heirs.clone(),
-            None => Vec::from_iter(self.successor(older)),
+            None => self.successor(older).into_iter().collect(),
         }
     }
 
@@ -354,7 +354,7 @@ impl OlderSnapshot {
 fn is_edited([old, new]: [&LazyStack; 2], overlay: &Overlay) -> bool {
     let modules = |stack: &StackInput| {
         let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
-        Vec::from_iter(nodes.map(|node| node.module.digest()))
+        nodes.map(|node| node.module.digest()).collect::<Vec<_>>()
     };
     modules(old) != modules(new) || has_other_inputs([old, new], overlay)
 }

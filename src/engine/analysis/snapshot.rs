@@ -357,7 +357,7 @@ impl Snapshot {
         let is_used = |link: &Arc<ConfigFile>| {
             !self.nodes_of_file(link).is_empty() && link.source().is_same(file.source())
         };
-        let mut links = Vec::from_iter(self.links_to(path));
+        let mut links: Vec<_> = self.links_to(path).collect();
         links.retain(|link| self.file(link).is_some_and(is_used));
         links.sort();
         links
@@ -452,7 +452,7 @@ impl Snapshot {
                     .iter()
                     .filter_map(|at| self.resource_id(*at, file, block.as_ref()?));
                 let rows = resources.flat_map(|id| self.stacks.plan(stack).rows_of_resource(id));
-                let mut rows = SmallVec::<[_; 4]>::from_iter(rows.map(|row| RowRef { stack, row }));
+                let mut rows: SmallVec<[_; 4]> = rows.map(|row| RowRef { stack, row }).collect();
                 rows.sort_unstable();
                 rows
             })
@@ -500,7 +500,7 @@ impl Snapshot {
     }
 
     pub fn stack(&self, row: RowRef) -> &Stack {
-        &self.stacks.plan(row.stack)
+        self.stacks.plan(row.stack)
     }
 
     pub fn row(&self, row: RowRef) -> &ResolvedRow {

@@ -145,7 +145,7 @@ impl ClaimIndex {
         let mut changes = Vec::new();
         let mut has_possible_reads = false;
         shared.extend(self.search_keys());
-        let ids = BTreeSet::from_iter(stacks.iter().map(|(stack, _)| *stack));
+        let ids: BTreeSet<_> = stacks.iter().map(|(stack, _)| *stack).collect();
         shared.extend(self.objects_of_new_reads(&ids));
         for (stack, new) in stacks {
             self.searched_stacks.forget_rows(stack, new.is_none());
@@ -195,7 +195,9 @@ impl ClaimIndex {
         }
         let mut objects = before.relevant_objects(old);
         objects.append(&mut self.relevant_objects(new));
-        let updates = Vec::from_iter(&objects)
+        let updates = objects
+            .iter()
+            .collect::<Vec<_>>()
             .into_par_iter()
             .with_min_len(OBJECTS_PER_TASK);
         let updates = updates.map(|key| (key, self.examine_object(key)));
@@ -287,7 +289,11 @@ impl ClaimIndex {
             return Vec::new();
         }
         let uses = self.object_uses(key);
-        let mut stacks = Vec::from_iter(uses.managers.iter().map(|manager| manager.stack.id));
+        let mut stacks: Vec<_> = uses
+            .managers
+            .iter()
+            .map(|manager| manager.stack.id)
+            .collect();
         if self.removed_objects.contains(key) {
             stacks.extend(uses.readers.iter().map(|reader| reader.stack.id));
             stacks.extend(self.ignored_managers(key).map(|manager| manager.stack.id));

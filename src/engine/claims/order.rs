@@ -106,8 +106,8 @@ impl ClaimIndex {
         if !self.has_several_stacks(key) {
             return Vec::new();
         }
-        let users = Vec::from_iter(self.key_users(key));
-        let leaving = Vec::from_iter(users.iter().filter(|user| user.is_leaving()));
+        let users: Vec<_> = self.key_users(key).collect();
+        let leaving: Vec<_> = users.iter().filter(|user| user.is_leaving()).collect();
         let [new_slots, new_parents] =
             [OverlapRole::Slot, OverlapRole::Parent].map(|role| find_creators(&users, role));
         let conflicts = users.iter().filter_map(|cause| {
@@ -126,7 +126,7 @@ impl ClaimIndex {
             let others = others
                 .iter()
                 .filter(|it| it.used.role() == role && cause.can_meet(it));
-            let mut rows = Vec::from_iter(others.map(|other| other.row().into()));
+            let mut rows: Vec<_> = others.map(|other| other.row().into()).collect();
             rows.dedup();
             let reason = WaitReason::Overlap(cause.used.clone());
             Conflict::waiting(reason, cause.row().into(), rows)
@@ -149,7 +149,10 @@ impl ClaimIndex {
                 && old.role.action.removes_object()
                 && !new.stack.state.is_same(&old.stack.state)
                 && !new.server().is_apart_from(old.server());
-            let victims = Vec::from_iter(is_handed_over.then(|| old.row().into()));
+            let victims: Vec<_> = is_handed_over
+                .then(|| old.row().into())
+                .into_iter()
+                .collect();
             let reason = WaitReason::SameObject(object.clone());
             Conflict::waiting(reason, new.row().into(), victims)
         });
@@ -275,7 +278,10 @@ impl ClaimIndex {
 
 /// The users with a role, if their object exists only after one of them is applied.
 fn find_creators<'u, 'a>(users: &'u [KeyUser<'a>], role: OverlapRole) -> Vec<&'u KeyUser<'a>> {
-    let mut creators = Vec::from_iter(users.iter().filter(|user| user.used.role() == role));
+    let mut creators: Vec<_> = users
+        .iter()
+        .filter(|user| user.used.role() == role)
+        .collect();
     if !creators.iter().all(|user| user.stack.creates(user.used)) {
         creators.clear();
     }

@@ -150,7 +150,9 @@ impl<'a> Planner<'a> {
     /// The evaluated tags of all provider blocks.
     pub(super) fn provider_configs(&mut self) -> Vec<ProviderConfig> {
         let nodes = self.tree.nodes().indices();
-        Vec::from_iter(nodes.flat_map(|node| self.reader.provider_configs(node)))
+        nodes
+            .flat_map(|node| self.reader.provider_configs(node))
+            .collect()
     }
 
     fn predict_rows(&mut self) -> StackPlan {

@@ -132,7 +132,7 @@ impl KeyMeaning {
     fn new(key: &str) -> Self {
         let all = split_words(key.strip_suffix("_all").unwrap_or(key));
         let last = all.last().map_or("", CompactString::as_str);
-        let mut words = Vec::from_iter(all.iter().map(|word| to_singular(word)));
+        let mut words: Vec<_> = all.iter().map(|word| to_singular(word)).collect();
         let is_filler = |word: &CompactString| WORDS.fillers.contains(word.as_str());
         let takes_name = words.last().is_some_and(is_filler);
         words.retain(|word| !is_filler(word));

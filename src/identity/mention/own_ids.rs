@@ -87,7 +87,7 @@ pub fn find_further_ids<'a, Texts: Iterator<Item = &'a str>>(
     let known = ResourceType::find(&address.resource_type);
     let paths = known.names.iter();
     let names = paths.flat_map(|path| texts(path)).filter_map(Name::find);
-    let mut ids = OwnIds::from_iter(names.map(|name| name.id));
+    let mut ids: OwnIds = names.map(|name| name.id).collect();
     // Older providers lack some hosts, and an emulator has other ones than the code of their users.
     if ids.is_empty()
         && !known.name_forms.is_empty()

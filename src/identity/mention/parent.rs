@@ -19,7 +19,7 @@ impl ReferringType<'_> {
         if known.has_global_name {
             return SmallVec::new();
         }
-        let mut arguments = SmallVec::<[_; 4]>::from_iter(known.used_arguments());
+        let mut arguments: SmallVec<[_; 4]> = known.used_arguments().collect();
         for rule in known.keys.rules.iter().map(|id| id.rule()) {
             let key = || rule.naming_arguments();
             // A search finds an object without its parent.

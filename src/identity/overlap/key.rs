@@ -165,8 +165,12 @@ impl OverlapRule {
     }
 
     pub fn find_missing_part(&self, source: KeySource) -> Option<MissingPart> {
-        let [key, scope] = [&self.key, &self.scope_parts]
-            .map(|parts| Vec::from_iter(parts.iter().map(|it| it.evaluate(source, key_value))));
+        let [key, scope] = [&self.key, &self.scope_parts].map(|parts| {
+            parts
+                .iter()
+                .map(|it| it.evaluate(source, key_value))
+                .collect::<Vec<_>>()
+        });
         if !self.applies(source) || key.iter().any(SmallVec::is_empty) {
             None
         } else if scope.iter().any(SmallVec::is_empty) {

@@ -78,12 +78,11 @@ impl OverlapType {
 
     /// The attributes in its keys, each once.
     pub fn naming_attributes(&self) -> impl Iterator<Item = &'static str> {
-        BTreeSet::from_iter(
-            self.rules
-                .iter()
-                .flat_map(|id| id.rule().naming_attributes()),
-        )
-        .into_iter()
+        self.rules
+            .iter()
+            .flat_map(|id| id.rule().naming_attributes())
+            .collect::<BTreeSet<_>>()
+            .into_iter()
     }
 
     /// The values of an attribute as they stand in a key.

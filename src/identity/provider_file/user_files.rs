@@ -93,9 +93,13 @@ impl UserFile {
 
     /// A digest of all loaded files and of the ids of their rules.
     pub fn digest_all() -> Digest {
-        Digest::new(Vec::from_iter(
-            FILES.read().iter().map(|it| (it.digest, it.table.number)),
-        ))
+        Digest::new(
+            FILES
+                .read()
+                .iter()
+                .map(|it| (it.digest, it.table.number))
+                .collect::<Vec<_>>(),
+        )
     }
 }
 

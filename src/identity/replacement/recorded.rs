@@ -109,7 +109,7 @@ impl RecordedArguments {
         let mut digests = std::mem::take(&mut self.0).into_vec();
         for (position, digest) in &mut digests {
             let path = arguments[usize::from(*position)].path.split('.');
-            if is_sensitive(&SmallVec::<[_; 3]>::from_iter(path)) {
+            if is_sensitive(&path.into_iter().collect::<SmallVec<[_; 3]>>()) {
                 *digest = ValueDigest::Unknown;
             }
         }
@@ -150,7 +150,7 @@ impl RecordedArguments {
         stored_paths: &[String],
         text: &str,
     ) -> Option<Self> {
-        let stored = SmallVec::<[_; 32]>::from_iter(text.split(','));
+        let stored: SmallVec<[_; 32]> = text.split(',').collect();
         let mut digests = SmallVec::new();
         for (position, argument) in (0..).zip(arguments) {
             match stored_paths.binary_search_by(|path| path.as_str().cmp(argument.path)) {

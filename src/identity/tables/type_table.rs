@@ -152,9 +152,12 @@ impl RowContext {
         facts.is_listed = name != "*";
         facts.complete(self.provider, self.general);
         let mut rules = take(&mut facts.overlaps);
-        rules.extend(Vec::from_iter(
-            rules.iter().filter_map(OverlapRule::for_larger_ranges),
-        ));
+        rules.extend(
+            rules
+                .iter()
+                .filter_map(OverlapRule::for_larger_ranges)
+                .collect::<Vec<_>>(),
+        );
         for rule in &mut rules {
             rule.complete(self.provider.scope_name(), name, self.scopes);
         }

@@ -122,7 +122,7 @@ pub(crate) fn normalize<'a>(text: Cow<'a, str>, forms: &[NormalForm]) -> KeyValu
 
 fn to_slug(text: &str) -> String {
     let words = text.split(|it: char| !it.is_ascii_alphanumeric() && it != '_');
-    let words = Vec::from_iter(words.filter(|word| !word.is_empty()));
+    let words: Vec<_> = words.filter(|word| !word.is_empty()).collect();
     words.join("-").to_ascii_lowercase()
 }
 

@@ -380,7 +380,11 @@ impl ConfigFile {
             let start = block.header.range().start;
             Arc::new(syntax::NestedBlock {
                 keyword: name(block.keyword, Span::new(start, start + block.keyword.len())),
-                labels: Vec::from_iter(block.labels.iter().map(|it| name(it.text, it.span))),
+                labels: block
+                    .labels
+                    .iter()
+                    .map(|it| name(it.text, it.span))
+                    .collect(),
                 header: block.header,
                 body: Arc::unwrap_or_clone(self.parse_body_uncached(block.id)),
             })

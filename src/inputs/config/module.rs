@@ -297,7 +297,7 @@ impl Module {
     /// Stands for the directory and its files.
     pub fn digest(&self) -> Digest {
         *self.digest.get_or_init(|| {
-            let files = Vec::from_iter(self.files.iter().map(|file| file.digest()));
+            let files: Vec<_> = self.files.iter().map(|file| file.digest()).collect();
             Digest::new((&self.directory, files, self.missing_files))
         })
     }

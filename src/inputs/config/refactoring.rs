@@ -65,7 +65,7 @@ impl std::fmt::Display for MoveEndpoint {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self.instance_address(&ModulePath::default()) {
             Some(address) => address.fmt(f),
-            None => ModulePath::from_iter(self.module.iter().cloned()).fmt(f),
+            None => self.module.iter().cloned().collect::<ModulePath>().fmt(f),
         }
     }
 }

@@ -123,7 +123,7 @@ impl ArgumentHasher<'_> {
                 WrittenDetail::None
             });
             let visible = text.bytes().filter(|byte| !byte.is_ascii_whitespace());
-            Vec::from_iter(visible).hash(&mut hasher);
+            visible.into_iter().collect::<Vec<_>>().hash(&mut hasher);
             start = gap.end;
         }
         hasher.finish()

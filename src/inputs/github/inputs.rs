@@ -283,6 +283,6 @@ impl GithubRepository {
         let scopes = self
             .variables_named(name)
             .map(|variable| variable.scope.key());
-        mentions > BTreeSet::from_iter(scopes).len()
+        mentions > scopes.into_iter().collect::<BTreeSet<_>>().len()
     }
 }

@@ -87,7 +87,7 @@ impl GithubRepositories {
             let below = by_root
                 .values_mut()
                 .filter(|it| it.root.starts_with(top) || top.starts_with(&it.root));
-            if let [only] = &mut Vec::from_iter(below)[..] {
+            if let [only] = &mut below.into_iter().collect::<Vec<_>>()[..] {
                 only.cache = Some(cache.clone());
             }
         }

@@ -93,8 +93,10 @@ impl StoredDirectory {
     pub fn module(&self) -> Option<&Arc<Module>> {
         let build = || {
             let all = self.files().iter();
-            let all = Vec::from_iter(all.filter(|(path, _)| is_configuration(file_name(path))));
-            let files = Vec::from_iter(all.iter().filter_map(|(_, file)| file.clone()));
+            let all: Vec<_> = all
+                .filter(|(path, _)| is_configuration(file_name(path)))
+                .collect();
+            let files: Vec<_> = all.iter().filter_map(|(_, file)| file.clone()).collect();
             let missing_files = (files.len() < all.len()).then_some(MissingFiles::Unreadable);
             let module = || Arc::new(Module::new(self.path.clone(), files, missing_files));
             (!all.is_empty()).then(module)

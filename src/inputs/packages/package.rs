@@ -39,7 +39,7 @@ impl Package {
                 version.trim_start_matches(['=', 'v']).to_owned()
             }
             Self::Url { query, .. } => {
-                let mut arguments = Vec::from_iter(split_query(query));
+                let mut arguments: Vec<_> = split_query(query).collect();
                 arguments.retain(|(name, _)| !TRANSPORT_ARGUMENTS.contains(name));
                 arguments.sort_unstable();
                 let arguments = arguments.iter();

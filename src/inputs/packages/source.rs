@@ -84,7 +84,9 @@ impl RemoteSource {
         let inner = self.subdirectory.split('/').filter(|step| *step != ".");
         let steps = address.split(['/', ':']).filter(|step| !step.is_empty());
         let steps = steps.chain(inner);
-        Vec::from_iter(steps.map(|step| step.strip_suffix(".git").unwrap_or(step)))
+        steps
+            .map(|step| step.strip_suffix(".git").unwrap_or(step))
+            .collect()
     }
 }
 

@@ -62,7 +62,7 @@ impl PackageStore {
         let entries = fs::read_dir(&store.path).into_iter().flatten().flatten();
         let (directories, files): (Vec<_>, Vec<_>) =
             entries.partition(|entry| entry.file_type().is_ok_and(|it| it.is_dir()));
-        let directories = BTreeSet::from_iter(directories.iter().map(|it| it.file_name()));
+        let directories: BTreeSet<_> = directories.iter().map(|it| it.file_name()).collect();
         for path in files.iter().map(|entry| entry.path()) {
             let key = file_name(&path).strip_suffix(".json");
             let Some(key) = key.filter(|_| !is_companion(&path)) else {

@@ -23,7 +23,7 @@ impl StackBlocks {
         let mut arguments = outer.unwrap_or_default();
         let directory = &*self.local_name(directory);
         let full = environment.map(|name| format!("{directory}@{name}"));
-        let names = Vec::from_iter([directory].into_iter().chain(full.as_deref()));
+        let names: Vec<_> = [directory].into_iter().chain(full.as_deref()).collect();
         let blocks = self.matching_blocks(&names, |block| !block.backend_config.is_empty());
         for (name, text) in blocks.into_iter().flat_map(|block| &block.backend_config) {
             match text {
@@ -67,8 +67,9 @@ impl StackBlocks {
         has_setting: fn(&StackSettings) -> bool,
     ) -> Vec<&StackSettings> {
         let blocks = self.iter().filter(|block| has_setting(block));
-        let mut blocks =
-            Vec::from_iter(blocks.filter(|it| names.iter().any(|name| it.matches(name))));
+        let mut blocks: Vec<_> = blocks
+            .filter(|it| names.iter().any(|name| it.matches(name)))
+            .collect();
         blocks.sort_by_key(|block| names.iter().position(|name| block.label == *name));
         blocks
     }

@@ -89,7 +89,9 @@ impl Settings {
     /// Lists these settings, and then the settings around them. The first that sets a key decides
     /// it.
     pub(crate) fn layers(&self) -> impl DoubleEndedIterator<Item = &Self> {
-        Vec::from_iter(successors(Some(self), |layer| layer.outer.as_deref())).into_iter()
+        successors(Some(self), |layer| layer.outer.as_deref())
+            .collect::<Vec<_>>()
+            .into_iter()
     }
 
     pub(crate) fn harmless_hooks(&self) -> &[String] {

@@ -88,7 +88,7 @@ impl SettingsProblem {
     /// The label and the help, as one text.
     pub fn details(&self) -> String {
         let parts = self.label.iter().chain(&self.help);
-        Vec::from_iter(parts.map(String::as_str)).join(": ")
+        parts.map(String::as_str).collect::<Vec<_>>().join(": ")
     }
 
     /// The mistake and its consequence, as two sentences.

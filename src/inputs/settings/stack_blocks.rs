@@ -72,7 +72,7 @@ impl From<hcl::Map<String, StackSettings>> for StackBlocks {
             label,
             ..block
         });
-        let mut blocks = Vec::from_iter(blocks);
+        let mut blocks: Vec<_> = blocks.into_iter().collect();
         let with_scopes = blocks.iter().filter(|block| block.scopes.is_some());
         let with_scopes = with_scopes.cloned().collect();
         blocks.retain(|block| !block.has_only_scopes());
@@ -190,12 +190,18 @@ impl StackBlocks {
     pub(super) fn matching_scopes(&self, names: &[&str]) -> Vec<(&str, &ScopeValues)> {
         let names = self.local_names(names);
         let rank = |block: &StackSettings| names.iter().position(|name| block.label == *name);
-        let mut blocks = Vec::from_iter(self.with_scopes.iter().filter(|block| {
-            rank(block).is_some() || names.iter().any(|name| block.names.is_match(name))
-        }));
+        let mut blocks: Vec<_> = self
+            .with_scopes
+            .iter()
+            .filter(|block| {
+                rank(block).is_some() || names.iter().any(|name| block.names.is_match(name))
+            })
+            .collect();
         blocks.sort_by_key(|block| rank(block));
         let blocks = blocks.into_iter();
-        Vec::from_iter(blocks.filter_map(|block| Some((&*block.label, block.scopes.as_ref()?))))
+        blocks
+            .filter_map(|block| Some((&*block.label, block.scopes.as_ref()?)))
+            .collect()
     }
 
     pub(super) fn all_scopes(&self) -> impl Iterator<Item = &ScopeValues> {

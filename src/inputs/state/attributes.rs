@@ -145,7 +145,12 @@ impl StateAttributes {
         let is_marked = |attribute: &str| marked.contains(attribute);
         let texts = self.candidates.texts.iter().filter(|it| is_marked(it.0));
         let texts = texts.filter_map(|(_, text)| Some(PlainName::find(text.value()?)?.id));
-        let names = Vec::from_iter(self.candidates.mentions.names_in(is_marked).chain(texts));
+        let names: Vec<_> = self
+            .candidates
+            .mentions
+            .names_in(is_marked)
+            .chain(texts)
+            .collect();
         hide_names(attributes, marked, &names);
         if !has_objects(&address.resource_type) {
             let values = self.values.iter().flatten();
@@ -271,7 +276,7 @@ impl CandidateAttributes {
         attributes.further_ids = find_further_ids(address, attributes, |it| self.key_texts(it));
         let texts = self.texts.iter();
         let texts = texts.filter_map(|(name, text)| Some((*name, text.value()?.as_str())));
-        let texts = SmallVec::<[_; 8]>::from_iter(texts);
+        let texts: SmallVec<[_; 8]> = texts.into_iter().collect();
         self.mentions.select(address, &texts, attributes, interner);
         let parts = &ResourceType::find(&address.resource_type).parts;
         if address.mode == Mode::Managed

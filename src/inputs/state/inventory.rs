@@ -312,7 +312,7 @@ impl InventoryRow {
         }
         // `select` takes each attribute that the writer left out for one that is not set.
         let import_values = self.import_values.or_default()?;
-        attributes.import_values = interner.intern_texts(&Vec::from_iter(import_values.iter()));
+        attributes.import_values = interner.intern_texts(&import_values.iter().collect::<Vec<_>>());
         let mentions = self.mentions.or_default()?.into_iter();
         let mentions = mentions.chain(self.mentioned_names.or_default()?);
         attributes.mentions = sort_entries(mentions.map(|it| it.get()?.into_mention(interner)))?;

@@ -99,11 +99,13 @@ impl InventoryWriter<'_> {
             .iter()
             .map(|record| &record.row)
             .zip(self.verdicts);
-        let mut rows = Vec::from_iter(rows.map(|(row, verdict)| StoredRow {
-            address: row.address.to_text(),
-            row,
-            verdict,
-        }));
+        let mut rows: Vec<_> = rows
+            .map(|(row, verdict)| StoredRow {
+                address: row.address.to_text(),
+                row,
+                verdict,
+            })
+            .collect();
         rows.sort_by(|a, b| (&a.address, &a.row.deposed).cmp(&(&b.address, &b.row.deposed)));
         let outputs = self.state.outputs.as_deref();
         let address = self.address.as_ref();

@@ -111,7 +111,7 @@ impl CandidateMentions {
         for (attribute, text) in texts.iter().filter(|(name, _)| is_searched(*name)) {
             further.add(attribute, &mut IdFinder::search_text(text));
         }
-        let found = SmallVec::<[_; 32]>::from_iter(self.list().chain(further.list()));
+        let found: SmallVec<[_; 32]> = self.list().chain(further.list()).collect();
         let rules = ReferringType::new(address.mode, resource_type);
         let Mentions { all, mut stored } = list_mentions(address, &rules, &found, interner);
         if address.mode == Mode::Managed {

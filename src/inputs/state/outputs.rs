@@ -44,7 +44,7 @@ impl OutputShapes {
             let rest = room.checked_sub(value.walk().count());
             rest.inspect(|rest| room = *rest).is_some()
         });
-        let outputs = Vec::from_iter(fitting);
+        let outputs: Vec<_> = fitting.into_iter().collect();
         let values = outputs.iter().flat_map(|(_, value, _)| value.walk());
         let references = RowReferences::new(values.filter_map(RawValue::as_text), rows);
         let shapes = outputs.iter().map(|(name, value, ty)| {
@@ -116,7 +116,7 @@ fn list_references<'a>(
 
 impl FromIterator<(ArcStr, OutputShape)> for OutputShapes {
     fn from_iter<T: IntoIterator<Item = (ArcStr, OutputShape)>>(shapes: T) -> Self {
-        let mut shapes = Vec::from_iter(shapes);
+        let mut shapes: Vec<_> = shapes.into_iter().collect();
         shapes.retain(|(_, shape)| *shape != OutputShape::Unknown);
         shapes.sort_by(|a, b| a.0.cmp(&b.0));
         Self(shapes.into())

@@ -33,14 +33,17 @@ impl PropertySources<'_> {
                 to_attribute_form(value),
             ))
         });
-        let mut properties = Vec::from_iter(attributes);
+        let mut properties: Vec<_> = attributes.into_iter().collect();
         if search.is_list {
             // The id of a list is its region.
             properties.retain(|property| property.name != TextHash::new(GENERATED_ATTRIBUTE));
             properties.extend((self.tags)(search.tags_argument.unwrap_or(scheme.own)));
         } else {
             // A data source for one object records the values of that object.
-            properties = Vec::from_iter(properties.iter().map(with_kind(PropertyKind::Attribute)));
+            properties = properties
+                .iter()
+                .map(with_kind(PropertyKind::Attribute))
+                .collect::<Vec<_>>();
             let own = (self.tags)(scheme.own);
             let all = scheme.all.map_or(&[][..], self.tags).iter();
             let default = all.filter(|tag| own.iter().all(|own| own.name != tag.name));

@@ -259,7 +259,7 @@ impl Field<SensitivityMarks> {
         let marked = match &self {
             Field::Value(SensitivityMarks::Parts(parts)) => {
                 let marked = parts.iter().filter(|(_, part)| part.has_mark());
-                let marked = Vec::from_iter(marked.map(|(name, _)| name.clone()));
+                let marked: Vec<_> = marked.map(|(name, _)| name.clone()).collect();
                 attributes.has_sensitive_name =
                     has_name(address, marked.iter().map(ArcStr::as_str));
                 MarkedAttributes::Some(marked)

@@ -58,7 +58,10 @@ fn parse_options(block: &LabeledBlock, names: &[&str]) -> Vec<CommandOption> {
     let Some(arguments) = field(&block.value, "arguments") else {
         return Vec::new();
     };
-    let mut options = Vec::from_iter((!arguments.is_known()).then_some(CommandOption::Unknown));
+    let mut options: Vec<_> = (!arguments.is_known())
+        .then_some(CommandOption::Unknown)
+        .into_iter()
+        .collect();
     let mut words = arguments.elements().iter();
     while let Some(word) = words.next() {
         let Some(text) = word.as_text() else {
@@ -125,18 +128,23 @@ pub(super) fn find_variable_arguments(
             && may_mention(&variable.value, "-var")
     };
     let has_more = environment.entries().iter().any(sets_variables);
-    let mut found = Vec::from_iter(has_more.then_some(VariableArgument::Unknown));
+    let mut found: Vec<_> = has_more
+        .then_some(VariableArgument::Unknown)
+        .into_iter()
+        .collect();
     for block in blocks {
         let applies = applies_to(block, &["plan", "apply"]);
         if applies == Some(false) {
             continue;
         }
         let options = parse_options(block, &["var", "var-file"]).into_iter();
-        let mut own = Vec::from_iter(options.filter_map(|option| match option {
-            CommandOption::Known(name, path) if *name == *"var-file" => read(&path, true),
-            CommandOption::Known(_, pair) => Some(parse_assignment(&pair)),
-            CommandOption::Unknown => Some(VariableArgument::Unknown),
-        }));
+        let mut own: Vec<_> = options
+            .filter_map(|option| match option {
+                CommandOption::Known(name, path) if *name == *"var-file" => read(&path, true),
+                CommandOption::Known(_, pair) => Some(parse_assignment(&pair)),
+                CommandOption::Unknown => Some(VariableArgument::Unknown),
+            })
+            .collect();
         for (list, is_required) in [("required_var_files", true), ("optional_var_files", false)] {
             let Some(paths) = field(&block.value, list) else {
                 continue;
@@ -178,7 +186,7 @@ pub(super) fn find_environment(
             let origin = ValueOrigin::computed(location.clone());
             ValueEntry::new(name, Value::text(text).with_origin(origin))
         });
-    let mut entries = Vec::from_iter(given);
+    let mut entries: Vec<_> = given.into_iter().collect();
     let mut may_have_more = false;
     for block in blocks {
         let applies = applies_to(block, &["plan", "apply"]);

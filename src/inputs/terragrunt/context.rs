@@ -235,7 +235,7 @@ impl<'a> UnitContext<'a> {
     pub(super) fn text_at(&self, location: &Location) -> Option<String> {
         let file = self.config_file(&self.real_entry(&location.path)?)?;
         let text = file.source().text().get(location.span.range())?;
-        Some(Vec::from_iter(text.split_whitespace()).join(" "))
+        Some(text.split_whitespace().collect::<Vec<_>>().join(" "))
     }
 
     pub(super) fn take_reads(&self) -> Reads {

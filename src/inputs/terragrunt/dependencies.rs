@@ -129,7 +129,7 @@ impl UnitDependencies {
             let read = DependencyRead::new(context, block, &dependency, reference)?;
             Some((read, reference.member.as_ref()))
         });
-        let reads = Vec::from_iter(reads);
+        let reads: Vec<_> = reads.into_iter().collect();
         let dependencies = match find_stack_members(context, &target) {
             Some(members) => {
                 self.add_stack_reads(&members, reads);

@@ -142,13 +142,13 @@ fn lists(manifest: &[u8], suffix: &[u8]) -> bool {
 
 /// The content of the version file for a query.
 fn hash_query(query: &str) -> String {
-    let mut parameters = Vec::from_iter(split_query(query));
+    let mut parameters: Vec<_> = split_query(query).collect();
     parameters.sort_by_key(|(name, _)| *name);
     let encoded = parameters.iter().map(|(name, value)| {
         let value = percent_decode_str(value).decode_utf8_lossy();
         format!("{name}={}", utf8_percent_encode(&value, ESCAPED))
     });
-    hash_text(&Vec::from_iter(encoded).join("&"))
+    hash_text(&encoded.into_iter().collect::<Vec<_>>().join("&"))
 }
 
 pub fn hash_text(text: &str) -> String {

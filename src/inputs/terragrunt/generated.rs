@@ -82,7 +82,7 @@ impl GeneratedFile {
     /// The outputs that any branch of its text declares. `None` if an unknown value may declare one.
     pub(super) fn possible_outputs(&self) -> Option<BTreeSet<Box<str>>> {
         let outputs = self.possible_outputs.get_or_init(|| {
-            let pieces = Vec::from_iter(self.pieces.iter().map(|(_, piece)| piece.clone()));
+            let pieces: Vec<_> = self.pieces.iter().map(|(_, piece)| piece.clone()).collect();
             let mut names = BTreeSet::new();
             let mut variants = vec![pieces];
             for _ in 0..MAX_VARIANTS {

@@ -95,7 +95,7 @@ fn may_precede_apply(commands: &Value, is_before: bool) -> bool {
 
 /// The effect that the `execute` list of a hook may have. `None` if it is harmless.
 fn find_hook_gap(command: &Value) -> Option<UnitGap> {
-    let words = Vec::from_iter(command.elements().iter().map(Value::as_text));
+    let words: Vec<_> = command.elements().iter().map(Value::as_text).collect();
     match words.first().copied().flatten() {
         Some("aws" | "az" | "gcloud") => may_download(&words).then_some(UnitGap::ChangedFiles),
         Some("terraform" | "tofu") => may_edit_state(&words).then_some(UnitGap::ChangedState),

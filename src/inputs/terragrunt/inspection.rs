@@ -59,7 +59,7 @@ impl<'a> UnitInspection<'a> {
         }
         Self {
             question,
-            secret_texts: Vec::from_iter(texts),
+            secret_texts: texts.into_iter().collect(),
             values: DashMap::new(),
             unknown_calls: Mutex::default(),
         }
@@ -81,7 +81,7 @@ impl<'a> UnitInspection<'a> {
             .hidden_by_content(&self.secret_texts);
         let calls = self.unknown_calls.lock();
         let numbers = value.marks_of_unknown_parts().reference_numbers();
-        let mut unknown_calls = Vec::from_iter(numbers.map(|number| calls[number].clone()));
+        let mut unknown_calls: Vec<_> = numbers.map(|number| calls[number].clone()).collect();
         unknown_calls.sort();
         Some(UnitAnswer {
             value,
@@ -104,7 +104,7 @@ pub fn list_marked_texts(value: &Value) -> Vec<String> {
     }
     let mut texts = BTreeSet::new();
     collect_texts(value, &mut texts);
-    Vec::from_iter(texts)
+    texts.into_iter().collect()
 }
 
 fn collect_texts(value: &Value, texts: &mut BTreeSet<String>) {

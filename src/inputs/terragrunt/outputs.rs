@@ -114,7 +114,7 @@ impl SourceBranch {
             let word = if *result { "if" } else { "unless" };
             format!("{word} `{text}`")
         });
-        Vec::from_iter(conditions).join(" and ")
+        conditions.into_iter().collect::<Vec<_>>().join(" and ")
     }
 }
 

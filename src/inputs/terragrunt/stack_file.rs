@@ -275,11 +275,10 @@ impl Component {
             source: source.and_then(|it| it.to_visible_text()),
             may_be_disabled: enabled.is_some_and(|it| it.as_bool() != Some(true)),
             values: scope.attribute(&block.body, "values"),
-            added: Vec::from_iter(
-                nested
-                    .filter(|it| is_component(it))
-                    .map(|it| Self::read(scope, it)),
-            ),
+            added: nested
+                .filter(|it| is_component(it))
+                .map(|it| Self::read(scope, it))
+                .collect(),
             autoinclude: autoinclude.map(|body| {
                 let sections = Sections::read(scope, body);
                 Sections {

@@ -195,9 +195,9 @@ impl Units {
         // Neighbours read the same files.
         outdated.sort_unstable_by_key(|(path, _)| path.as_os_str());
         let tops = extent.tops(root).into_iter();
-        let shared = BTreeMap::from_iter(
-            tops.map(|top| (top, SharedContext::new([root, top], settings, &self.files))),
-        );
+        let shared: BTreeMap<_, _> = tops
+            .map(|top| (top, SharedContext::new([root, top], settings, &self.files)))
+            .collect();
         let evaluate = |(path, file): (&Arc<Path>, &mut Option<EntryFile>)| {
             let old = file.replace(EntryFile::read(
                 shared.get(extent.top_of(root, path))?,
@@ -349,7 +349,7 @@ impl UnitFiles {
         let mut shared = SharedContext::new([root, top], &self.settings, &self.files);
         shared.inspection = Some(&inspection);
         let paths = units.iter().flat_map(|unit| unit.read_files());
-        let entries = BTreeSet::from_iter(paths.filter(|it| is_entry_file(file_name(it))));
+        let entries: BTreeSet<_> = paths.filter(|it| is_entry_file(file_name(it))).collect();
         entries
             .into_par_iter()
             .flat_map_iter(|path| EntryFile::read(&shared, path).units)

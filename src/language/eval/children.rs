@@ -125,7 +125,7 @@ impl Children<Value> {
     pub(super) fn search_text(&self, text: &str) -> Option<Result<usize, Absent>> {
         let StoredChildren { all, by_text, .. } = &*self.stored;
         let sorted = by_text.get_or_init(|| {
-            let mut positions = Box::from_iter(0..all.len());
+            let mut positions: Box<[_]> = (0..all.len()).collect();
             positions.sort_unstable_by_key(|at| (all[*at].as_text(), *at));
             all.iter()
                 .all(|it| it.as_text().is_some())
@@ -266,7 +266,7 @@ impl<T: Child> From<Vec<T>> for Children<T> {
 
 impl<T: Child> FromIterator<T> for Children<T> {
     fn from_iter<I: IntoIterator<Item = T>>(children: I) -> Self {
-        Vec::from_iter(children).into()
+        children.into_iter().collect::<Vec<_>>().into()
     }
 }
 

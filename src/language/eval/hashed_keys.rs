@@ -24,7 +24,9 @@ impl HashedEntries {
 impl Value {
     /// An object or a map with exactly these entries.
     pub fn with_hashed_keys(entries: impl Iterator<Item = (KeyHash, Value)>) -> Self {
-        let mut entries = Vec::from_iter(entries.map(|(hash, it)| (hash, ValueEntry::new("", it))));
+        let mut entries: Vec<_> = entries
+            .map(|(hash, it)| (hash, ValueEntry::new("", it)))
+            .collect();
         entries.sort_unstable_by_key(|(hash, _)| *hash);
         ValueData::Partial(Arc::new(PartialObject {
             entries: Default::default(),

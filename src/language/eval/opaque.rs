@@ -68,7 +68,7 @@ impl Value {
 
     fn split_at_marks(&self) -> Option<[&str; 3]> {
         let text = self.as_text().filter(|_| self.is_opaque())?;
-        Vec::from_iter(text.split(MARK)).try_into().ok()
+        text.split(MARK).collect::<Vec<_>>().try_into().ok()
     }
 }
 
@@ -78,8 +78,12 @@ pub(super) fn join_peers(function: &str, result: Value) -> Value {
     {
         return result;
     }
-    let names = BTreeSet::from_iter(result.elements().iter().flat_map(Value::opaque_names));
-    let peers = String::from_iter(names.iter().map(|name| format!("{PEER}{name}")));
+    let names: BTreeSet<_> = result
+        .elements()
+        .iter()
+        .flat_map(Value::opaque_names)
+        .collect();
+    let peers: String = names.iter().map(|name| format!("{PEER}{name}")).collect();
     result.with_data(result.map_children(&mut |element| {
         let Some([before, own, after]) = element.split_opaque() else {
             return element.clone();

@@ -44,8 +44,10 @@ impl Value {
     fn without_common_entries(&self, versions: &[&Self]) -> Self {
         let mut differing = Vec::new();
         for entry in self.entries() {
-            let others =
-                Vec::from_iter(versions.iter().filter_map(|it| it.entry_value(&entry.key)));
+            let others: Vec<_> = versions
+                .iter()
+                .filter_map(|it| it.entry_value(&entry.key))
+                .collect();
             let text = entry.value.preview();
             if others.len() < versions.len() || others.iter().any(|it| it.preview() != text) {
                 differing.push(entry.with_value(entry.value.without_common_entries(&others)));
@@ -64,7 +66,7 @@ impl Value {
                 .map_or_else(|_| string_literal(&entry.key), |it| it.to_string());
             format!("{key} = {}", entry.value.preview())
         });
-        match &Vec::from_iter(entries.chain(rest.map(String::from)))[..] {
+        match &entries.chain(rest.map(String::from)).collect::<Vec<_>>()[..] {
             [] => "{}".to_owned(),
             entries => format!("{{ {} }}", entries.join(", ")),
         }

@@ -21,7 +21,7 @@ pub struct Gap {
 /// misaligned before keep the layout of their author.
 pub fn find_misaligned_gaps(old: &str, new: &str) -> Vec<Gap> {
     let old_columns = find_misaligned_columns(old);
-    let kept = HashSet::<_>::from_iter(old_columns.iter().flatten().map(|cell| cell.line));
+    let kept: HashSet<_> = old_columns.iter().flatten().map(|cell| cell.line).collect();
     let mut gaps = Vec::new();
     for column in find_misaligned_columns(new) {
         let is_kept = |cell: &Cell| cell.gap.span.is_empty() || kept.contains(cell.line);

@@ -336,7 +336,7 @@ impl Template {
     pub(super) fn literal(text: &str, inner: Span, is_heredoc: bool) -> Self {
         let part = (!text.is_empty()).then(|| TemplatePart::Literal(text.into(), inner));
         Self {
-            parts: Vec::from_iter(part),
+            parts: part.into_iter().collect(),
             inner,
             is_heredoc,
         }

@@ -55,7 +55,7 @@ impl Expression {
             ExpressionKind::Call(call) => call.parts().collect(),
             ExpressionKind::For(node) => {
                 let results = node.result_key.iter().chain([&node.result]);
-                let mut body = Vec::from_iter(results.map(Part::Plain));
+                let mut body: Vec<_> = results.map(Part::Plain).collect();
                 if let Some(condition) = &node.condition {
                     let results = Part::Guarded(Guard::Equals(condition, true), body);
                     body = vec![Part::Plain(condition), results];

@@ -116,7 +116,7 @@ impl OpenWorkspace {
         };
         let snapshot = &self.view.snapshot;
         let read = snapshot.stacks.iter_lazy().flat_map(|it| it.read_paths());
-        let read = HashSet::<_>::from_iter(read.map(|it| normalize(&it)));
+        let read: HashSet<_> = read.map(|it| normalize(&it)).collect();
         let is_needed = |path: &&PathBuf| {
             roots.contains(path)
                 || snapshot.file(path).is_some()

@@ -92,10 +92,12 @@ impl WorkspaceView {
             .list_problems(path)
             .into_iter()
             .filter(|it| !needs_no_stack(it));
-        let mut shown = Vec::from_iter(kept.filter_map(|old| {
-            let span = change.move_span(old.span)?;
-            Some(ShownProblem { span, ..old })
-        }));
+        let mut shown: Vec<_> = kept
+            .filter_map(|old| {
+                let span = change.move_span(old.span)?;
+                Some(ShownProblem { span, ..old })
+            })
+            .collect();
         for new in fresh.list_problems(path) {
             let is_same = |it: &ShownProblem| {
                 it.problem.main().code == new.problem.main().code && it.span == new.span

@@ -60,7 +60,7 @@ impl Roots {
         }
         self.0 = chosen;
         let mut unused = std::mem::take(open);
-        let mut waiting = BTreeSet::from_iter(self.0.keys().cloned());
+        let mut waiting: BTreeSet<_> = self.0.keys().cloned().collect();
         while !waiting.is_empty() {
             let (root, extent) = self.group(&waiting);
             let is_same = |it: &Workspace| it.root == root && it.repositories().extent == extent;
@@ -119,7 +119,10 @@ impl RootChoice<'_> {
     fn add<'p>(&mut self, directories: impl Iterator<Item = &'p Path>, are_folders: bool) {
         let uncovered = directories.filter(|it| !self.covers(it));
         // The outer root comes first, because a workspace includes those in its subdirectories.
-        for (root, directory) in BTreeSet::from_iter(uncovered.map(|it| (find_root(it), it))) {
+        for (root, directory) in uncovered
+            .map(|it| (find_root(it), it))
+            .collect::<BTreeSet<_>>()
+        {
             if self.covers(directory) {
                 continue;
             }

@@ -153,17 +153,17 @@ impl OpenWorkspaces {
 
     fn update_bases(&mut self, session: &Session, result: &mut AnalysisResult) {
         let since = &self.view.editor_settings.since;
-        let mut roots = Vec::from_iter(
-            self.workspaces
-                .iter()
-                .map(|it| it.workspace.versioned_roots()),
-        );
+        let mut roots: Vec<_> = self
+            .workspaces
+            .iter()
+            .map(|it| it.workspace.versioned_roots())
+            .collect();
         if !session.is_trusted() || since == OFF {
             roots.fill(Vec::new());
         }
         self.view
             .bases
-            .follow(BTreeSet::from_iter(roots.concat()), since);
+            .follow(roots.concat().into_iter().collect::<BTreeSet<_>>(), since);
         for (open, roots) in self.workspaces.iter_mut().zip(roots) {
             open.set_bases(self.view.bases.select(&roots), result);
         }

@@ -134,7 +134,7 @@ fn diagnostic(session: &Session, shown: &ShownProblem, source: Option<&Source>) 
         code: Some(lsp::NumberOrString::String(problem.main().code.into())),
         source: Some("gantrycd".into()),
         code_description: help_page.map(|uri| lsp::CodeDescription { href: uri.clone() }),
-        message: Vec::from_iter(lines).join("\n"),
+        message: lines.into_iter().collect::<Vec<_>>().join("\n"),
         tags: is_unnecessary.then(|| vec![lsp::DiagnosticTag::UNNECESSARY]),
         related_information: capabilities.related_information.then(|| related.collect()),
         data: problem.headline()

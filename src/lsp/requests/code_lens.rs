@@ -52,7 +52,7 @@ pub(crate) fn lenses(file: &OpenFile) -> Option<Vec<lsp::CodeLens>> {
     let capabilities = file.session.capabilities();
     let mut lenses = Vec::new();
     let findings = file.workspace.list_problems(&file.path);
-    let mut worst_first = Vec::from_iter(findings.iter());
+    let mut worst_first: Vec<_> = findings.iter().collect();
     worst_first.sort_by_key(|shown| Reverse(shown.problem.severity));
     let mut lines = HashSet::new();
     for shown in worst_first {
@@ -91,9 +91,9 @@ fn harm_lens(file: &OpenFile, shown: &ShownProblem) -> Option<lsp::CodeLens> {
     let link = problem.main().link_elsewhere();
     let range = file.range(shown.span);
     let related = problem.text.related.iter();
-    let locations = Vec::from_iter(
-        related.filter_map(|it| locations::location(file.session, shown.snapshot, &it.location)),
-    );
+    let locations: Vec<_> = related
+        .filter_map(|it| locations::location(file.session, shown.snapshot, &it.location))
+        .collect();
     Some(lsp::CodeLens {
         range,
         command: Some(lens_command(file, title, link, range.start, &locations)),
@@ -134,16 +134,17 @@ pub(crate) fn resolve_lens(
 
 /// One command for all relations of a block.
 fn find_command(file: &OpenFile, start: u32, relations: &[RowRelation]) -> Option<lsp::Command> {
-    let parts = Vec::from_iter(
-        relations
-            .iter()
-            .filter_map(|&relation| ide::lens(file.snapshot, &file.path, start, relation)),
-    );
+    let parts: Vec<_> = relations
+        .iter()
+        .filter_map(|&relation| ide::lens(file.snapshot, &file.path, start, relation))
+        .collect();
     let position = file.range(parts.first()?.span).start;
     let mut seen = HashSet::new();
     let targets = parts.iter().flat_map(|part| &part.targets);
     let targets = targets.filter(|target| seen.insert(&target.location));
-    let locations = Vec::from_iter(targets.filter_map(|it| file.location(&it.location)));
+    let locations: Vec<_> = targets
+        .filter_map(|it| file.location(&it.location))
+        .collect();
     let link = parts.iter().find_map(|part| part.link.clone());
     let link = if locations.is_empty() { link } else { None };
     let title = ide::join_lens_titles(&parts);

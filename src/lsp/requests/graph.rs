@@ -57,7 +57,7 @@ pub(crate) async fn execute(server: Arc<Server>, params: ShowGraphParams) -> Res
         .as_ref()
         .and_then(|it| server.session.path_of(it))
         .unwrap_or_default();
-    let mut globs = Vec::from_iter(params.stack.clone());
+    let mut globs: Vec<_> = params.stack.clone().into_iter().collect();
     let repository = view
         .find_repository(&path)
         .or(view.repositories().find(|it| !it.stacks.is_empty()));

@@ -44,7 +44,10 @@ pub(crate) fn references(
     }
     targets.sort();
     targets.dedup();
-    let locations = Vec::from_iter(targets.iter().filter_map(|it| file.location(&it.location)));
+    let locations: Vec<_> = targets
+        .iter()
+        .filter_map(|it| file.location(&it.location))
+        .collect();
     (!locations.is_empty()).then_some(locations)
 }
 

@@ -160,7 +160,13 @@ pub(crate) fn describe_states(file: &OpenFile, span: Span) -> Option<String> {
         let last = lines.pop().map(end_sentence)?;
         lines.push(format!("{last} Quick fix: \"{title}\""));
     }
-    Some(Vec::from_iter(lines.iter().map(|line| prose(line))).join("  \n"))
+    Some(
+        lines
+            .iter()
+            .map(|line| prose(line))
+            .collect::<Vec<_>>()
+            .join("  \n"),
+    )
 }
 
 /// Whether no fetch can find the state of a file's stack. The hover then names the command that helps.
@@ -181,10 +187,10 @@ pub(super) fn has_other_remedy(file: &OpenFile) -> bool {
 fn describe_own_states(file: &OpenFile, own: &BTreeSet<StackId>) -> Vec<String> {
     let snapshot = file.snapshot;
     let mut lines = Vec::new();
-    let mut old = Vec::from_iter(
-        own.intersection(&file.workspace.problems.old_states)
-            .copied(),
-    );
+    let mut old: Vec<_> = own
+        .intersection(&file.workspace.problems.old_states)
+        .copied()
+        .collect();
     // Only a commit that changes a stack leads to its apply.
     let newer = file
         .workspace
@@ -194,7 +200,7 @@ fn describe_own_states(file: &OpenFile, own: &BTreeSet<StackId>) -> Vec<String> 
     let nodes = newer
         .filter_map(|it| it.parent())
         .flat_map(|it| snapshot.nodes_of_directory(it));
-    let changed = BTreeSet::from_iter(nodes.map(|it| it.stack));
+    let changed: BTreeSet<_> = nodes.map(|it| it.stack).collect();
     old.retain(|id| changed.contains(id) || is_config_newer(snapshot, snapshot.stacks.lazy(*id)));
     if let Some((age, base)) =
         describe_age(snapshot, &old).zip(file.workspace.bases.find(&file.path))
@@ -205,7 +211,7 @@ fn describe_own_states(file: &OpenFile, own: &BTreeSet<StackId>) -> Vec<String> 
     let names = own
         .iter()
         .map(|id| snapshot.name_in_repository(snapshot.stacks.lazy(*id)));
-    let own = BTreeSet::from_iter(names.map(|it| StackId::new(&it)));
+    let own: BTreeSet<_> = names.map(|it| StackId::new(&it)).collect();
     let snapshot = file.view.find_repository(&file.path).unwrap_or(snapshot);
     let history = file.server.fetcher.history(&snapshot.root);
     if let Some((id, obstacle)) = history

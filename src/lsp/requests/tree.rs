@@ -77,7 +77,7 @@ pub(crate) fn items(
 }
 
 fn workspace_item(view: &WorkspaceView) -> Value {
-    let names = Vec::from_iter(view.shown_roots.iter().map(|it| file_name(it)));
+    let names: Vec<_> = view.shown_roots.iter().map(|it| file_name(it)).collect();
     json!({
         "id": node_id(view, None),
         "label": names.join(", "),

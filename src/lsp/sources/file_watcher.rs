@@ -75,7 +75,7 @@ impl DirectoryWatcher {
         directories: BTreeSet<PathBuf>,
         folders: BTreeSet<PathBuf>,
     ) {
-        self.listed = FxHashSet::from_iter(directories);
+        self.listed = directories.into_iter().collect();
         self.folders = folders;
         self.update();
     }
@@ -84,7 +84,7 @@ impl DirectoryWatcher {
     /// hidden directories, and outside of the workspace.
     pub(crate) fn watch_read_paths(&mut self, view: &AnalysisView) {
         let stacks = view.snapshots().flat_map(|it| it.stacks.iter_lazy());
-        let paths = FxHashSet::from_iter(stacks.flat_map(|stack| stack.read_paths()));
+        let paths: FxHashSet<_> = stacks.flat_map(|stack| stack.read_paths()).collect();
         let is_listed = |path: &Path| path.ancestors().take(2).any(|it| self.listed.contains(it));
         let unlisted = paths
             .into_iter()
@@ -95,7 +95,7 @@ impl DirectoryWatcher {
             let directory = path.ancestors().take(2).find(|it| it.is_dir())?;
             canonical_path(directory).ok()
         });
-        let read = BTreeSet::from_iter(directories);
+        let read: BTreeSet<_> = directories.into_iter().collect();
         if read != self.read {
             self.read = read;
             self.update();
@@ -104,7 +104,7 @@ impl DirectoryWatcher {
 
     /// Watches each directory, unless the client watches it.
     fn update(&mut self) {
-        let mut directories = BTreeSet::from_iter(self.listed.iter().chain(&self.read).cloned());
+        let mut directories: BTreeSet<_> = self.listed.iter().chain(&self.read).cloned().collect();
         if self.session.capabilities().watches_files {
             directories.retain(|path| !path.ancestors().any(|above| self.folders.contains(above)));
         }
@@ -167,7 +167,7 @@ impl DirectoryWatcher {
         let on_event = move |mut event: notify::Result<notify::Event>| {
             if let Ok(event) = &mut event {
                 // macOS reports real paths, also below a root that is a link.
-                let respelled = Vec::from_iter(event.paths.iter().map(|it| session.respell(it)));
+                let respelled: Vec<_> = event.paths.iter().map(|it| session.respell(it)).collect();
                 event.paths.extend(respelled);
             }
             let changes = changes_from_event(event);
@@ -186,9 +186,9 @@ impl DirectoryWatcher {
 }
 
 fn list_outermost(directories: BTreeSet<PathBuf>) -> BTreeSet<PathBuf> {
-    let mut sorted = Vec::from_iter(directories);
+    let mut sorted: Vec<_> = directories.into_iter().collect();
     sorted.dedup_by(|inner, outer| inner.starts_with(outer));
-    BTreeSet::from_iter(sorted)
+    sorted.into_iter().collect()
 }
 
 fn describe_failure(error: &notify::Error) -> String {

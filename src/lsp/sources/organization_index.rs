@@ -150,7 +150,7 @@ impl<'a> IndexTask<'a> {
             let paths = self.index.analysis.session.open_paths();
             let view = self.index.analysis.view().await;
             let revision = view.revision;
-            let snapshots = Vec::from_iter(view.snapshots().cloned());
+            let snapshots: Vec<_> = view.snapshots().cloned().collect();
             drop(view);
             let mut has_new_keys = false;
             for snapshot in snapshots {

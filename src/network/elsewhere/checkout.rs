@@ -36,12 +36,11 @@ impl IndexedCheckout {
 
     /// One for each repository of a window.
     pub fn list(snapshot: &Snapshot) -> Vec<Self> {
-        Vec::from_iter(
-            snapshot
-                .tops()
-                .iter()
-                .map(|top| Self::find_at(&snapshot.root, top)),
-        )
+        snapshot
+            .tops()
+            .iter()
+            .map(|top| Self::find_at(&snapshot.root, top))
+            .collect()
     }
 
     fn find_at(workspace: &Arc<Path>, top: &Path) -> Self {

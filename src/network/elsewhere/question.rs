@@ -148,7 +148,7 @@ impl IndexQuestion {
     pub fn open_query(&self, answers: &IndexAnswers, since: SystemTime) -> IndexQuery {
         let keys = self.subjects.keys().copied();
         let stacks = self.wanted_stacks(answers).flat_map(|(_, keys)| keys);
-        let stacks = BTreeSet::from_iter(stacks).into_iter();
+        let stacks = stacks.into_iter().collect::<BTreeSet<_>>().into_iter();
         let with_state = self.own_stacks.iter().filter(|(_, has_state)| **has_state);
         IndexQuery {
             keys: keys.filter(|key| !answers.has_key(*key, since)).collect(),

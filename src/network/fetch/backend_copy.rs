@@ -168,12 +168,14 @@ impl BlockCopier<'_> {
             .filter(|it| VARIABLE_ARGUMENTS.contains(&&*it.name.text))
             .map(|it| (&it.name.text, self.file.source().slice(it.value.span)));
         if self.file.syntax().is_some() {
-            let lines =
-                String::from_iter(arguments.map(|(key, value)| format!("{key} = {value}\n")));
+            let lines: String = arguments
+                .map(|(key, value)| format!("{key} = {value}\n"))
+                .collect();
             return format!("variable \"{name}\" {{\n{lines}}}\n");
         }
-        let properties =
-            Vec::from_iter(arguments.map(|(key, value)| format!("\"{key}\": {value}")));
+        let properties: Vec<_> = arguments
+            .map(|(key, value)| format!("\"{key}\": {value}"))
+            .collect();
         format!(
             "{{\"variable\": {{\"{name}\": {{{}}}}}}}",
             properties.join(", ")
@@ -233,7 +235,7 @@ impl BlockCopier<'_> {
             _ => {
                 let literal = value.literal();
                 let path = literal.and_then(|(text, _)| absolute_path(self.directory, name, text));
-                Vec::from_iter(path.map(|path| (value.span, path)))
+                path.map(|path| (value.span, path)).into_iter().collect()
             }
         }
     }

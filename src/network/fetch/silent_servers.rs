@@ -49,5 +49,8 @@ fn identify_server(target: &FetchTarget) -> Option<Digest> {
     backend.text("bucket")?;
     let arguments = backend.arguments.iter();
     let shared = arguments.filter(|(name, _)| !STATE_ARGUMENTS.contains(&&***name));
-    Some(Digest::new((&backend.kind, Vec::from_iter(shared))))
+    Some(Digest::new((
+        &backend.kind,
+        shared.into_iter().collect::<Vec<_>>(),
+    )))
 }

@@ -218,7 +218,10 @@ fn check_version(output: &str) -> Result<(), FetchFailure> {
         .nth(1)
         .and_then(|it| it.split_whitespace().next());
     let version = version.unwrap_or_default().trim_start_matches('v');
-    let numbers = Vec::from_iter(version.split('.').map_while(|it| it.parse::<u32>().ok()));
+    let numbers: Vec<_> = version
+        .split('.')
+        .map_while(|it| it.parse::<u32>().ok())
+        .collect();
     if numbers.len() < 2 || numbers[..2] >= OLDEST_VERSION[..] {
         return Ok(());
     }

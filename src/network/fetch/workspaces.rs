@@ -80,7 +80,7 @@ pub(super) async fn resolve_workspaces(
     let resolutions = defaults
         .iter()
         .map(|target| async move { (target, resolver.resolve(target).await) });
-    let resolutions = Vec::from_iter(resolutions);
+    let resolutions: Vec<_> = resolutions.into_iter().collect();
     let mut resolutions = stream::iter(resolutions).buffer_unordered(context.parallelism);
     while let Some((target, resolved)) = resolutions.next().await {
         if is_listed(target) {
@@ -129,7 +129,7 @@ pub(super) async fn discard_unlisted_workspaces(
 ) {
     let prefix = format!("{}@", default.name);
     let is_own = |name: &str| *name == *default.name || name.starts_with(&prefix);
-    let own = Vec::from_iter(results.iter_mut().filter(|it| is_own(&it.name)));
+    let own: Vec<_> = results.iter_mut().filter(|it| is_own(&it.name)).collect();
     let is_done = |outcome: &FetchOutcome| {
         !matches!(outcome, FetchOutcome::Failed(_) | FetchOutcome::Cancelled)
     };
@@ -138,7 +138,7 @@ pub(super) async fn discard_unlisted_workspaces(
     if !has_list || !own.iter().all(|result| is_done(&result.outcome)) {
         return;
     }
-    let listed = BTreeSet::from_iter(own.iter().map(|result| result.name.clone()));
+    let listed: BTreeSet<_> = own.iter().map(|result| result.name.clone()).collect();
     let Some(first) = own.into_iter().next() else {
         return;
     };
@@ -352,7 +352,9 @@ impl WorkspaceResolver<'_> {
         let stacks = self.context.snapshot.stacks.iter_lazy();
         let named = stacks
             .filter(|it| it.directory == target.directory && *it.workspace != *DEFAULT_WORKSPACE);
-        let mut targets = Vec::from_iter(named.map(|it| default.with_workspace(&it.workspace)));
+        let mut targets: Vec<_> = named
+            .map(|it| default.with_workspace(&it.workspace))
+            .collect();
         default.note = Some(describe_unlisted(denial));
         targets.push(default);
         targets.into()

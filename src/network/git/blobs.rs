@@ -33,7 +33,7 @@ pub(super) fn parse_diff(diff: &str) -> Vec<DiffEntry<'_>> {
     let mut fields = diff.split_terminator('\0');
     let mut entries = Vec::new();
     while let Some((entry, name)) = fields.next().zip(fields.next()) {
-        let words = Vec::from_iter(entry.trim_start_matches(':').split(' '));
+        let words: Vec<_> = entry.trim_start_matches(':').split(' ').collect();
         if let [old_mode, new_mode, old_id, new_id, ..] = words[..] {
             entries.push(DiffEntry {
                 name,
@@ -61,7 +61,7 @@ impl Git {
         let mut child = command.stderr(Stdio::null()).spawn()?;
         let pipes = child.stdin.take().zip(child.stdout.take());
         let (mut input, output) = pipes.ok_or(io::Error::from(io::ErrorKind::BrokenPipe))?;
-        let ids = String::from_iter(blobs.iter().flat_map(|blob| [&blob.id, "\n"]));
+        let ids: String = blobs.iter().flat_map(|blob| [&blob.id, "\n"]).collect();
         let result = thread::scope(|scope| {
             // If git ends early, its answers show that.
             let write = move || input.write_all(ids.as_bytes());

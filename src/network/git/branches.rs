@@ -52,7 +52,7 @@ impl Candidates {
     pub(super) fn list(git: &Git) -> Result<Self, GitError> {
         let format = "--format=%(refname) %(symref) %(upstream) %(HEAD)";
         let lines = git.read_text(&["for-each-ref", format, "refs/heads", "refs/remotes"])?;
-        let all = Vec::from_iter(lines.lines().filter_map(Reference::parse));
+        let all: Vec<_> = lines.lines().filter_map(Reference::parse).collect();
         let own = all.iter().find(|it| it.is_checked_out);
         let has_remote = all.iter().any(Reference::is_remote);
         let mut candidates = Vec::new();

@@ -398,7 +398,7 @@ impl GitRepository {
         // Unlike `diff`, this command never writes the index. To find edits in a submodule, it would
         // run the filters of that one.
         let options = "diff-index -z --raw --no-renames --ignore-submodules=dirty";
-        let arguments = Vec::from_iter(options.split(' ').chain([commit, "--"]));
+        let arguments: Vec<_> = options.split(' ').chain([commit, "--"]).collect();
         let diff = self.git.without_filters()?.read_text(&arguments);
         diff.map_err(|failure| self.explain(failure, commit))
     }
@@ -417,7 +417,7 @@ impl GitRepository {
         let mut unwatched = BTreeMap::new();
         let entries = index.split_terminator('\0');
         for (entry, name) in entries.filter_map(|entry| entry.split_once('\t')) {
-            let [tag, mode, id, _] = Vec::from_iter(entry.split(' '))[..] else {
+            let [tag, mode, id, _] = entry.split(' ').collect::<Vec<_>>()[..] else {
                 continue;
             };
             if mode == SUBMODULE_MODE {

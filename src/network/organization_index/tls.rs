@@ -149,7 +149,7 @@ impl ServerVerifier {
         let server = Certificate::parse(end_entity).filter(|it| it.is_usable(now))?;
         let parse_usable = |certificates: &[CertificateDer<'_>]| {
             let parsed = certificates.iter().filter_map(Certificate::parse);
-            Vec::from_iter(parsed.filter(|it| it.is_usable(now)))
+            parsed.filter(|it| it.is_usable(now)).collect::<Vec<_>>()
         };
         let roots = parse_usable(&self.roots);
         let intermediates = parse_usable(intermediates);

@@ -127,7 +127,10 @@ impl GraphDependency {
             (possible, "possible use"),
         ];
         let counts = counts.into_iter().filter(|(count, _)| *count > 0);
-        Vec::from_iter(counts.map(|(count, noun)| count_noun(count, noun))).join(", ")
+        counts
+            .map(|(count, noun)| count_noun(count, noun))
+            .collect::<Vec<_>>()
+            .join(", ")
     }
 
     fn is_only_possible(&self) -> bool {

@@ -31,7 +31,7 @@ pub(super) fn find_overlaps<'a>(
         (
             it.causes[0],
             relation_name(it),
-            Vec::from_iter(it.victim_rows()),
+            it.victim_rows().collect::<Vec<_>>(),
         )
     });
     overlaps
@@ -94,7 +94,10 @@ impl DuplicateLine {
             (self.overlaps.len(), "overlap"),
         ];
         let counts = counts.into_iter().filter(|(count, _)| *count > 0);
-        Vec::from_iter(counts.map(|(count, noun)| count_noun(count, noun))).join(", ")
+        counts
+            .map(|(count, noun)| count_noun(count, noun))
+            .collect::<Vec<_>>()
+            .join(", ")
     }
 }
 

@@ -172,7 +172,12 @@ fn describe_dependency(graph: &Graph, dependency: &GraphDependency) -> String {
         objects if objects == reads.len() => count_noun(objects, "object"),
         objects => format!("the state and {}", count_noun(objects, "object")),
     };
-    let used = BTreeSet::from_iter(dependency.uses.iter().map(|used| &used.owner)).len();
+    let used = dependency
+        .uses
+        .iter()
+        .map(|used| &used.owner)
+        .collect::<BTreeSet<_>>()
+        .len();
     let parts = match (reads.len(), used) {
         (_, 0) => format!("reads {read}"),
         _ if dependency.is_only_possible() => format!("may use {}", count_noun(used, "object")),

@@ -36,7 +36,7 @@ impl Graph<'_> {
                 (!is_owned).then(|| UnownedReader {
                     stack: stack.id,
                     location: stack.resource(block).base().header_location(),
-                    reasons: Vec::from_iter(reasons),
+                    reasons: reasons.into_iter().collect(),
                 })
             });
             let units = stack.unit.iter();

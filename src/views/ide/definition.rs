@@ -85,7 +85,7 @@ pub(super) fn declared_owners_at(
         }
     }
     let span = span.filter(|_| !owners.is_empty())?;
-    Some((span, Vec::from_iter(owners)))
+    Some((span, owners.into_iter().collect::<Vec<_>>()))
 }
 
 /// The resources of other stacks that own what the data sources of a block read.

@@ -39,7 +39,11 @@ pub fn stacks_at(
     };
     let nodes = snapshot.nodes_of_file(file).iter().map(|it| it.stack);
     let units = snapshot.units_reading(path).map(|(stack, _)| stack);
-    let stacks = Vec::from_iter(nodes.chain(units).collect::<BTreeSet<_>>());
+    let stacks: Vec<_> = nodes
+        .chain(units)
+        .collect::<BTreeSet<_>>()
+        .into_iter()
+        .collect();
     let location = Location::new(&file.path, block.header);
     Some((stacks, NavigationTarget::new(snapshot, location)))
 }

@@ -274,7 +274,8 @@ impl<'a> HoverPrinter<'a> {
             [] => {
                 let mut related = related_to_block(self.snapshot, file, block);
                 related.extend(used_by_block(self.snapshot, file, block));
-                let mut lines = Vec::from_iter(self.resource_without_row(file, block));
+                let mut lines: Vec<_> =
+                    self.resource_without_row(file, block).into_iter().collect();
                 lines.extend(self.describe_related(related));
                 (!lines.is_empty()).then(|| lines.join("  \n"))
             }

@@ -41,7 +41,7 @@ pub fn lens_spans(snapshot: &Snapshot, path: &Path) -> Vec<(Span, RowRelation)> 
     let Some(file) = snapshot.file(path) else {
         return Vec::new();
     };
-    let objects = Vec::from_iter(BlockObjects::list(snapshot, file));
+    let objects: Vec<_> = BlockObjects::list(snapshot, file).collect();
     let spans = objects.iter().flat_map(|(block, objects)| {
         let related = objects.related(snapshot);
         let relations = RowRelation::WITH_LENS.into_iter();
@@ -93,7 +93,7 @@ pub fn lens(snapshot: &Snapshot, path: &Path, start: u32, relation: RowRelation)
 
 /// The text of the one lens of a block, such as `read and used by web; also managed by legacy`.
 pub fn join_lens_titles(parts: &[Lens]) -> String {
-    let mut titles = Vec::from_iter(parts.iter().map(|part| part.title.clone()));
+    let mut titles: Vec<_> = parts.iter().map(|part| part.title.clone()).collect();
     if let [first, second, ..] = parts
         && (first.relation, second.relation) == (RowRelation::Reader, RowRelation::User)
         && first.only_stack == second.only_stack
@@ -125,7 +125,10 @@ fn count_stacks(
     let states = ReadStates::new(snapshot, &objects.rows)
         .into_iter()
         .flat_map(|it| it.0.into_keys());
-    BTreeSet::from_iter(stacks.chain(states.map(|owner| owner.stack))).len()
+    stacks
+        .chain(states.map(|owner| owner.stack))
+        .collect::<BTreeSet<_>>()
+        .len()
 }
 
 fn lens_within_workspace(

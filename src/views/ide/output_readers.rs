@@ -33,7 +33,7 @@ pub(super) fn lens_spans(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Span> {
 /// The number of stacks that read an `output` block.
 pub(super) fn count_stacks(snapshot: &Snapshot, file: &ConfigFile, name: &str) -> usize {
     let reads = find_reads(snapshot, file, name).into_iter();
-    BTreeSet::from_iter(reads.map(|(stack, _)| stack)).len()
+    reads.map(|(stack, _)| stack).collect::<BTreeSet<_>>().len()
 }
 
 /// The title and the targets of the lens of an `output` block.
@@ -45,7 +45,7 @@ pub(super) fn lens(
     let reads = find_reads(snapshot, file, block.label()?).into_iter();
     let (stacks, targets): (BTreeSet<_>, BTreeSet<_>) = reads.unzip();
     let title = format!("read by {}", name_or_count(&stacks));
-    (!stacks.is_empty()).then(|| (title, Vec::from_iter(targets)))
+    (!stacks.is_empty()).then(|| (title, targets.into_iter().collect::<Vec<_>>()))
 }
 
 /// The references to the output whose header or reference is at byte `offset`, sorted.
@@ -74,7 +74,7 @@ pub(super) fn references(
     if with_declaration && !targets.is_empty() {
         targets.extend(declarations);
     }
-    Some(Vec::from_iter(targets))
+    Some(targets.into_iter().collect())
 }
 
 /// The reads of an output of a file, each with its stack.

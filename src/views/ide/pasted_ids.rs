@@ -47,7 +47,10 @@ fn find_links(snapshot: &Snapshot, file: &ConfigFile, text: &str, is_name: bool)
     if found.is_empty() {
         return Vec::new();
     }
-    let mut stacks = Vec::from_iter(snapshot.stacks_affected_by(&file.path));
+    let mut stacks: Vec<_> = snapshot
+        .stacks_affected_by(&file.path)
+        .into_iter()
+        .collect();
     stacks.retain(|stack| snapshot.claims.has_stack(*stack));
     let is_wanted = |id| found.iter().any(|it| it.id == id);
     (snapshot.claims).links_by_ids(&stacks, configured_uses(snapshot), is_wanted)

@@ -52,11 +52,10 @@ pub fn references(
     related.retain(|it| {
         (it.relation == RowRelation::Reader || !is_data) && !it.is_among(snapshot, &declared)
     });
-    let mut locations = Vec::from_iter(
-        related
-            .iter()
-            .filter_map(|it| locate_end(&it.end, snapshot)),
-    );
+    let mut locations: Vec<_> = related
+        .iter()
+        .filter_map(|it| locate_end(&it.end, snapshot))
+        .collect();
     if declaration && !related.is_empty() {
         // A call or a unit declares itself, and not each of its resources.
         if declared.is_empty() || block.resource().is_none() {

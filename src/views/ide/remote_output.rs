@@ -25,7 +25,7 @@ pub(super) fn output_definition(
     });
     let targets =
         blocks.map(|block| NavigationTarget::new(snapshot, block.base().header_location()));
-    let targets = Vec::from_iter(targets.collect::<BTreeSet<_>>());
+    let targets: Vec<_> = targets.collect::<BTreeSet<_>>().into_iter().collect();
     (!targets.is_empty()).then_some(Definition { span, targets })
 }
 

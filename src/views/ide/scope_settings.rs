@@ -38,8 +38,11 @@ impl<'a> ScopePosition<'a> {
     /// Completes the provider configurations of all stacks, or the known ids and labels.
     pub(super) fn complete(&self, snapshot: &Snapshot, cursor: &KeyCursor) -> Vec<Completion> {
         let Self::Value(key) = self else {
-            let keys = BTreeSet::from_iter(list_logins(snapshot).map(|(_, login)| &login.key));
-            return Vec::from_iter(keys.into_iter().map(|key| complete_key(cursor, key)));
+            let keys: BTreeSet<_> = list_logins(snapshot).map(|(_, login)| &login.key).collect();
+            return keys
+                .into_iter()
+                .map(|key| complete_key(cursor, key))
+                .collect();
         };
         let provider = key.split(['.', '-']).next().unwrap_or_default();
         let mut values: BTreeMap<&str, String> = BTreeMap::new();
@@ -80,7 +83,9 @@ impl<'a> ScopePosition<'a> {
             let value = stack.scopes.get(key).and_then(|it| it.value.as_deref());
             value == Some(word)
         });
-        let names = Vec::from_iter(stacks.map(|stack| markdown::stack_name(&stack.name)));
+        let names: Vec<_> = stacks
+            .map(|stack| markdown::stack_name(&stack.name))
+            .collect();
         let meaning = if names.is_empty() && word == "null" {
             return Some(format!("Names that need this {noun} are not compared."));
         } else if provider_rules(key).behavior.is_scope_id(word) {

@@ -71,7 +71,12 @@ fn describe_check(settings: &Settings, check: &Check, link: LinkBuilder) -> Stri
         None => format!("Default severity `{default}`, in editors `{in_editor}`"),
     };
     if let Some(exclude) = check_settings.and_then(|it| it.exclude.as_ref()) {
-        let globs = Vec::from_iter(exclude.texts.iter().map(markdown::code)).join(", ");
+        let globs = exclude
+            .texts
+            .iter()
+            .map(markdown::code)
+            .collect::<Vec<_>>()
+            .join(", ");
         text += &format!("  \nHidden in {globs}, {}", source("exclude"));
     }
     format!("{text}\n\n{}", check.description())

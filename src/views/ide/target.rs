@@ -73,7 +73,9 @@ pub(super) fn sorted_targets(
     snapshot: &Snapshot,
     locations: impl Iterator<Item = Location>,
 ) -> Vec<NavigationTarget> {
-    let mut targets = Vec::from_iter(locations.map(|it| NavigationTarget::new(snapshot, it)));
+    let mut targets: Vec<_> = locations
+        .map(|it| NavigationTarget::new(snapshot, it))
+        .collect();
     targets.sort();
     targets.dedup();
     targets

@@ -115,7 +115,7 @@ fn find_needed_objects(
     snapshot: &Snapshot,
     stacks: &BTreeSet<StackId>,
 ) -> (BTreeSet<LaterAndEarlier>, BTreeSet<LaterAndEarlier>) {
-    let mut users = Vec::from_iter(stacks.iter().copied());
+    let mut users: Vec<_> = stacks.iter().copied().collect();
     users.retain(|stack| snapshot.claims.has_stack(*stack));
     let mut certain = BTreeSet::new();
     let mut possible = BTreeSet::new();
@@ -176,7 +176,7 @@ fn find_losses(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -> Vec<MoveLoss>
     let moves = snapshot.stack_moves().iter();
     let own = moves.filter(|it| stacks.contains(&it.from) || stacks.contains(&it.to));
     let losses = own.filter_map(|found| {
-        let mut lost = Vec::from_iter(found.lost_objects());
+        let mut lost: Vec<_> = found.lost_objects().collect();
         lost.sort_by_key(|object| !object.is_irreplaceable());
         let loses_data = lost.first()?.is_irreplaceable();
         let addresses = join_briefly(lost.len(), lost.iter().map(|it| &it.new_address));
@@ -198,8 +198,8 @@ fn find_losses(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -> Vec<MoveLoss>
 /// Finds the pairs of stacks in which one apply must wait for the other, sorted and each once.
 fn find_waits(snapshot: &Snapshot) -> Vec<LaterAndEarlier> {
     let conflicts = find_order_conflicts(snapshot);
-    let pairs = BTreeSet::from_iter(conflicts.iter().flat_map(Conflict::stack_pairs));
-    Vec::from_iter(pairs)
+    let pairs: BTreeSet<_> = conflicts.iter().flat_map(Conflict::stack_pairs).collect();
+    pairs.into_iter().collect()
 }
 
 /// Adds each pair that contradicts none of the pairs so far.

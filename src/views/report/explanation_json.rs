@@ -29,11 +29,12 @@ pub fn explanation_json(snapshot: &Snapshot, explanation: &Explanation) -> Value
             .related
             .iter()
             .filter(|it| it.relation == relation);
-        Value::from_iter(rows.map(|related| {
+        rows.map(|related| {
             let attributes =
                 json!({ "attributes": related.attributes, "grade": related.grade.as_str() });
             merge_objects([end_json(&related.end, snapshot), attributes])
-        }))
+        })
+        .collect::<Value>()
     };
     let record = explanation.record();
     let report = explanation.report.as_ref();

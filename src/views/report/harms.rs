@@ -14,12 +14,12 @@ pub fn summarise_harms(harms: impl IntoIterator<Item = Harm>) -> Option<String> 
     }
     let parts = counts.iter().rev();
     let parts = parts.map(|(harm, count)| count_noun(*count, harm_noun(*harm)));
-    (!counts.is_empty()).then(|| Vec::from_iter(parts).join(", "))
+    (!counts.is_empty()).then(|| parts.into_iter().collect::<Vec<_>>().join(", "))
 }
 
 /// The findings at the causes of harm, the worst first.
 pub(crate) fn harmful_findings<'a>(all: impl Iterator<Item = &'a Finding>) -> Vec<&'a Finding> {
-    let mut findings = Vec::from_iter(all.filter(|it| it.caused_harm().is_some()));
+    let mut findings: Vec<_> = all.filter(|it| it.caused_harm().is_some()).collect();
     findings.sort_by_key(|finding| std::cmp::Reverse(finding.harm()));
     findings
 }

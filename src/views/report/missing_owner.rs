@@ -164,7 +164,11 @@ fn with_causes(message: String, references: &[UnknownReference]) -> String {
     let causes = references
         .iter()
         .map(|it| format!("{} {}", it.reference, it.reason));
-    let causes = Vec::from_iter(BTreeSet::from_iter(causes));
+    let causes: Vec<_> = causes
+        .into_iter()
+        .collect::<BTreeSet<_>>()
+        .into_iter()
+        .collect();
     if causes.is_empty() {
         message
     } else {

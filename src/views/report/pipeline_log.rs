@@ -48,7 +48,7 @@ fn find_suspects(text: &str) -> Vec<usize> {
         before.is_empty() || before.ends_with('\n')
     };
     let colons = memmem::find_iter(bytes, "::").filter(starts_line);
-    let mut suspects = Vec::from_iter(colons.chain(memmem::find_iter(bytes, "##")));
+    let mut suspects: Vec<_> = colons.chain(memmem::find_iter(bytes, "##")).collect();
     let is_plain = |byte: u8| matches!(byte, b'\n' | b' '..=b'~');
     for (run, start) in bytes.chunks(RUN).zip((0..).step_by(RUN)) {
         // Without an early exit, it compares many bytes at once.

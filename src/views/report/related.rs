@@ -122,15 +122,20 @@ pub(crate) fn related_and_used_rows(snapshot: &Snapshot, own: &[RowRef]) -> Vec<
 
 /// The rows whose objects `own` uses.
 pub(crate) fn used_by_rows(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelatedRow> {
-    let stacks = Vec::from_iter(BTreeSet::from_iter(own.iter().map(|row| row.stack)));
+    let stacks: Vec<_> = own
+        .iter()
+        .map(|row| row.stack)
+        .collect::<BTreeSet<_>>()
+        .into_iter()
+        .collect();
     let mut links = snapshot
         .claims
         .links_from(&stacks, configured_uses(snapshot));
-    let rows = BTreeSet::from_iter(own);
+    let rows: BTreeSet<_> = own.iter().collect();
     let addresses = own
         .iter()
         .map(|row| (row.stack, snapshot.planned_address(*row).to_text()));
-    let addresses = BTreeSet::from_iter(addresses);
+    let addresses: BTreeSet<_> = addresses.into_iter().collect();
     links.retain(|link| match &link.user.block {
         // The configuration of a data source is linked as a block, also if it has a row.
         Some(block) => addresses.contains(&(link.user.stack(), block.address.to_string())),
@@ -179,13 +184,17 @@ pub(super) fn linked_to_address(
     let users = snapshot.claims.links_to_blocks(stack, configured, is_own);
     let mut used = snapshot.claims.links_from(&[stack], configured);
     used.retain(|link| link.user.block.as_deref().is_some_and(is_own));
-    Vec::from_iter(
-        group_links(users, RowRelation::User).chain(group_links(used, RowRelation::Used)),
-    )
+    group_links(users, RowRelation::User)
+        .chain(group_links(used, RowRelation::Used))
+        .collect()
 }
 
 pub(super) fn list_stacks(snapshot: &Snapshot, file: &ConfigFile) -> Vec<StackId> {
-    let mut stacks = Vec::from_iter(snapshot.nodes_of_file(file).iter().map(|node| node.stack));
+    let mut stacks: Vec<_> = snapshot
+        .nodes_of_file(file)
+        .iter()
+        .map(|node| node.stack)
+        .collect();
     stacks.dedup();
     stacks.retain(|stack| snapshot.claims.has_stack(*stack));
     stacks

@@ -12,8 +12,12 @@ pub(super) fn not_found_message<'a>(
     let with_stack = text.contains('/');
     let addresses = stacks.clone().flat_map(|stack| {
         let rows = stack.temporary().rows;
-        let rows =
-            Vec::from_iter(rows.unpack_all().iter().map(|row| row.address.to_string())).into_iter();
+        let rows = rows
+            .unpack_all()
+            .iter()
+            .map(|row| row.address.to_string())
+            .collect::<Vec<_>>()
+            .into_iter();
         let name = move |address| {
             if with_stack {
                 format!("{}/{address}", stack.name)
@@ -27,17 +31,16 @@ pub(super) fn not_found_message<'a>(
     let mut found = find_nearest(text, resource_type, addresses);
     if address.is_none() {
         let ids = stacks.flat_map(|stack| {
-            Vec::from_iter(
-                stack
-                    .temporary()
-                    .rows
-                    .unpack_all()
-                    .iter()
-                    .filter_map(|row| {
-                        let recorded = row.recorded_claim().or(row.lookup.as_deref());
-                        recorded.or(row.planned_claim()).map(Identity::to_string)
-                    }),
-            )
+            stack
+                .temporary()
+                .rows
+                .unpack_all()
+                .iter()
+                .filter_map(|row| {
+                    let recorded = row.recorded_claim().or(row.lookup.as_deref());
+                    recorded.or(row.planned_claim()).map(Identity::to_string)
+                })
+                .collect::<Vec<_>>()
         });
         let found_id = find_nearest(text, None, ids);
         found = found.into_iter().chain(found_id).min_by_key(|it| it.1);

@@ -65,8 +65,11 @@ impl<'a> ValueReport<'a> {
         inspected: &InspectedExpression,
         marks: Marks,
     ) -> Self {
-        let stacks = Vec::from_iter(nodes.iter().take(MAX_NODES).map(|at| at.stack));
-        let inputs = BTreeMap::from_iter(snapshot.inspect_units(&stacks, UnitQuestion::Inputs));
+        let stacks: Vec<_> = nodes.iter().take(MAX_NODES).map(|at| at.stack).collect();
+        let inputs: BTreeMap<_, _> = snapshot
+            .inspect_units(&stacks, UnitQuestion::Inputs)
+            .into_iter()
+            .collect();
         let evaluated = nodes.par_iter().take(MAX_NODES);
         let values = evaluated.map(|at| {
             (
@@ -140,32 +143,35 @@ impl<'a> ValueReport<'a> {
         let (stack, address) = query
             .rsplit_once('/')
             .map_or((stack, query), |it| (Some(it.0), it.1));
-        let names = Vec::from_iter(address.split('.'));
+        let names: Vec<_> = address.split('.').collect();
         let [ref calls @ .., root @ ("local" | "var"), name] = names[..] else {
             return None;
         };
         let stacks = snapshot.stacks.iter_lazy();
         let stacks = stacks
             .filter(|it| stack.is_none_or(|name| *it.name == *name || it.base_name() == name));
-        let nodes = Vec::from_iter(stacks.clone().filter_map(|stack| {
-            let tree = stack.tree.as_ref()?;
-            let node = calls
-                .chunks(2)
-                .try_fold(NodeId::ROOT, |node, step| match step {
-                    ["module", call] => tree.child(node, call),
-                    _ => None,
-                })?;
-            let module = stack.node_module(node);
-            let is_declared = if root == "var" {
-                module.variables.contains(name)
-            } else {
-                module.local(name).is_some()
-            };
-            is_declared.then_some(ModuleNodeRef {
-                stack: stack.id,
-                node,
+        let nodes: Vec<_> = stacks
+            .clone()
+            .filter_map(|stack| {
+                let tree = stack.tree.as_ref()?;
+                let node = calls
+                    .chunks(2)
+                    .try_fold(NodeId::ROOT, |node, step| match step {
+                        ["module", call] => tree.child(node, call),
+                        _ => None,
+                    })?;
+                let module = stack.node_module(node);
+                let is_declared = if root == "var" {
+                    module.variables.contains(name)
+                } else {
+                    module.local(name).is_some()
+                };
+                is_declared.then_some(ModuleNodeRef {
+                    stack: stack.id,
+                    node,
+                })
             })
-        }));
+            .collect();
         if !nodes.is_empty() {
             return Some(Self::for_reference(
                 snapshot,
@@ -199,11 +205,10 @@ impl<'a> ValueReport<'a> {
             inspected.value = self.hide_secrets(&inspected.value, marks);
         }
         self.unused.extend(values.is_empty().then_some(stack));
-        let texts = Vec::from_iter(
-            values
-                .iter()
-                .map(|it| self.snapshot.stacks.redaction().apply(it.value.preview())),
-        );
+        let texts: Vec<_> = values
+            .iter()
+            .map(|it| self.snapshot.stacks.redaction().apply(it.value.preview()))
+            .collect();
         let has_one_value = texts.iter().all(|text| *text == texts[0]);
         for (value, text) in values.into_iter().zip(texts) {
             let user = if has_one_value {
@@ -212,7 +217,7 @@ impl<'a> ValueReport<'a> {
                 describe_instance(stack, &value)
             };
             let overridable = value.inputs.iter().filter(|input| input.is_overridable);
-            let overridable = BTreeSet::from_iter(overridable.map(|it| it.name.to_string()));
+            let overridable: BTreeSet<_> = overridable.map(|it| it.name.to_string()).collect();
             let is_same = |line: &&mut ValueLine| {
                 line.value == text && line.first.unknown_references == value.unknown_references
             };
@@ -249,13 +254,14 @@ impl<'a> ValueReport<'a> {
             return lines.iter().map(|line| line.value.clone()).collect();
         }
         let values = lines.iter().map(|line| &line.first.value);
-        let maps = Vec::from_iter(
-            values
-                .clone()
-                .filter(|it| !it.entries().is_empty() && !it.is_sensitive()),
-        );
+        let maps: Vec<_> = values
+            .clone()
+            .filter(|it| !it.entries().is_empty() && !it.is_sensitive())
+            .collect();
         let texts = values.map(|value| value.preview_differences(&maps));
-        let texts = Vec::from_iter(texts.map(|it| self.snapshot.stacks.redaction().apply(it)));
+        let texts: Vec<_> = texts
+            .map(|it| self.snapshot.stacks.redaction().apply(it))
+            .collect();
         texts
             .iter()
             .map(|text| cut_at_difference(text, &texts))
@@ -399,7 +405,7 @@ fn cut_at_difference(text: &str, all: &[String]) -> String {
     });
     match common.max() {
         Some(length @ MAX_VALUE_LENGTH..) => {
-            let rest = String::from_iter(text.chars().skip(length - CONTEXT_LENGTH));
+            let rest: String = text.chars().skip(length - CONTEXT_LENGTH).collect();
             format!("…{}", shorten(&rest, MAX_VALUE_LENGTH))
         }
         _ => shorten(text, MAX_VALUE_LENGTH),
@@ -414,7 +420,11 @@ fn describe_instance(stack: StackId, value: &InspectedValue) -> String {
         value.module.to_string(),
         key.unwrap_or_default(),
     ];
-    Vec::from_iter(parts.into_iter().filter(|it| !it.is_empty())).join(" ")
+    parts
+        .into_iter()
+        .filter(|it| !it.is_empty())
+        .collect::<Vec<_>>()
+        .join(" ")
 }
 
 /// Hides the entries that have the name of a sensitive variable, also short and partly known ones.

@@ -122,7 +122,7 @@ fn to_script(step: &Expression) -> Option<String> {
         .get("extra_args")?
         .elements();
     let arguments = arguments.iter().filter_map(|it| Some(it.literal()?.0));
-    Some(Vec::from_iter(arguments).join(" "))
+    Some(arguments.into_iter().collect::<Vec<_>>().join(" "))
 }
 
 fn substitute(script: String, variables: [(&str, &str); 3]) -> String {

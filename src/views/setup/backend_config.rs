@@ -32,7 +32,7 @@ pub(super) fn choose(
     directory: &StackDirectory,
     backend: &mut BackendChoice,
 ) -> Result<ArgumentChoice, FileQuestion> {
-    let runs = Vec::from_iter(directory.runs_with_arguments());
+    let runs: Vec<_> = directory.runs_with_arguments().collect();
     if directory.has_backend_arguments() {
         assign_to_stacks(directory, &runs, backend);
         return Ok(ArgumentChoice::default());
@@ -109,7 +109,7 @@ fn ask_for_unknown_values(
 ) -> Result<Option<FileQuestion>, FileQuestion> {
     let arguments = runs.iter().flat_map(|run| &run.arguments);
     let unknown = arguments.filter(|(_, value)| value.is_none());
-    let unknown = BTreeSet::from_iter(unknown.map(|(name, _)| name.as_str()));
+    let unknown: BTreeSet<_> = unknown.map(|(name, _)| name.as_str()).collect();
     if unknown.is_empty() {
         return Ok(None);
     }
@@ -164,7 +164,10 @@ fn name_by_values(
     let choices = all[0].keys().filter_map(|argument| {
         let values = all.iter().map(|it| it.get(argument)?.as_deref());
         let names = differing_words(&values.collect::<Option<Vec<_>>>()?);
-        let valid = BTreeSet::from_iter(names.iter().filter(|name| is_environment_name(name)));
+        let valid: BTreeSet<_> = names
+            .iter()
+            .filter(|name| is_environment_name(name))
+            .collect();
         (valid.len() == all.len()).then_some(names)
     });
     let names = choices.min_by_key(|names| names.concat().len());
@@ -176,7 +179,11 @@ fn name_by_values(
 }
 
 fn distinct_arguments<'a>(runs: &[&'a PipelineRun]) -> Vec<&'a PassedArguments> {
-    Vec::from_iter(BTreeSet::from_iter(runs.iter().map(|run| &run.arguments)))
+    runs.iter()
+        .map(|run| &run.arguments)
+        .collect::<BTreeSet<_>>()
+        .into_iter()
+        .collect()
 }
 
 /// The texts without the words with which all of them start and end.
@@ -185,7 +192,10 @@ fn differing_words<'a>(texts: &[&'a str]) -> Vec<&'a str> {
     let first = texts[0];
     let mut starts = separators(first).map(|at| &first[..=at]);
     let start = starts.rfind(|start| texts.iter().all(|text| text.starts_with(start)));
-    let rests = Vec::from_iter(texts.iter().map(|text| &text[start.map_or(0, str::len)..]));
+    let rests: Vec<_> = texts
+        .iter()
+        .map(|text| &text[start.map_or(0, str::len)..])
+        .collect();
     let first = rests[0];
     let mut ends = separators(first).map(|at| &first[at..]);
     let end = ends.find(|end| rests.iter().all(|rest| rest.ends_with(end)));
@@ -207,7 +217,11 @@ fn split_by_environment(
             .or_default()
             .insert(argument.to_owned(), text);
     };
-    for argument in BTreeSet::from_iter(by_name.values().flat_map(|it| it.keys())) {
+    for argument in by_name
+        .values()
+        .flat_map(|it| it.keys())
+        .collect::<BTreeSet<_>>()
+    {
         let values = by_name
             .iter()
             .filter_map(|(name, it)| Some((name, it.get(argument)?.as_ref()?)));
@@ -219,7 +233,10 @@ fn split_by_environment(
                 None => (*value).clone(),
             });
         let literals = values.iter().map(|(_, value)| (*value).clone());
-        let choices = [BTreeSet::from_iter(patterns), BTreeSet::from_iter(literals)];
+        let choices = [
+            patterns.into_iter().collect::<BTreeSet<_>>(),
+            literals.into_iter().collect::<BTreeSet<_>>(),
+        ];
         let common = choices
             .into_iter()
             .find(|it| it.len() == 1 && values.len() == by_name.len());

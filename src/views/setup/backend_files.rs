@@ -333,7 +333,9 @@ impl<'a> BackendSearch<'a> {
             let files = self
                 .files_at(home)
                 .filter(|file| file.names.contains(argument));
-            Vec::from_iter(files.filter(|file| self.may_share(file, home)))
+            files
+                .filter(|file| self.may_share(file, home))
+                .collect::<Vec<_>>()
         };
         let own = with_argument(self.directory.path);
         if !own.is_empty() {

@@ -181,7 +181,7 @@ impl CoverageReport {
                 .filter(|gap| is_open(gap))
                 .count();
         let shown = (self.gaps.iter().enumerate()).filter(|(at, gap)| *at < room || is_open(gap));
-        let mut lines = Vec::from_iter(shown.map(|(_, gap)| describe(gap).clone()));
+        let mut lines: Vec<_> = shown.map(|(_, gap)| describe(gap).clone()).collect();
         if let omitted @ 1.. = self.gaps.len() - lines.len() {
             let reasons = count_noun(omitted, "more reason");
             lines.push(format!("`gantrycd-ls status` lists {reasons}"));
@@ -249,7 +249,7 @@ pub fn describe_unchecked_edits(edits: &[UncheckedEdit], names_all: bool) -> Vec
 
 impl GapReport {
     fn new(advisor: &Advisor, gap: &Gap) -> Self {
-        let stack_names = Vec::from_iter(gap.stacks.iter().map(|stack| stack.name()));
+        let stack_names: Vec<_> = gap.stacks.iter().map(|stack| stack.name()).collect();
         let mut message = describe_extent(gap);
         let without_remedy = message.clone();
         let advice = advisor.advise(gap);

@@ -68,7 +68,7 @@ impl GeneratorSearch {
 /// The position of the first generator whose project has its root in a directory.
 fn find_marker(directory: &Path) -> Option<usize> {
     let entries = directory.read_dir().ok()?.flatten();
-    let names = Vec::from_iter(entries.map(|entry| entry.file_name()));
+    let names: Vec<_> = entries.map(|entry| entry.file_name()).collect();
     let exists = |marker: &&str| {
         let first = marker.split('/').next().unwrap_or(marker);
         names.iter().any(|name| name == first) && directory.join(marker).is_file()

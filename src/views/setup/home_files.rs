@@ -38,7 +38,9 @@ impl HomeFiles {
         let mut files = Self::default();
         for (position, file) in all.iter().enumerate() {
             let path = path_from(home, &file.path);
-            let names = Vec::from_iter(steps(&path).filter(|step| stack_names.contains(*step)));
+            let names: Vec<_> = steps(&path)
+                .filter(|step| stack_names.contains(*step))
+                .collect();
             let has_common_path =
                 file.is_variables_file() && names.iter().all(|name| COMMON_NAMES.contains(name));
             let backends = file
@@ -80,8 +82,9 @@ impl HomeFiles {
         let named = names
             .filter_map(|name| self.by_stack_name.get(name))
             .flatten();
-        let positions =
-            BTreeSet::from_iter(named.chain(self.general.get(&used).into_iter().flatten()));
+        let positions: BTreeSet<_> = named
+            .chain(self.general.get(&used).into_iter().flatten())
+            .collect();
         positions
             .into_iter()
             .map(|position| &self.all[*position])

@@ -30,7 +30,7 @@ impl<'a> LabelIndex<'a> {
         is_harmless: impl Fn(&str) -> bool,
         is_taken: impl Fn(&str) -> bool,
     ) -> Vec<(String, usize)> {
-        let globs = BTreeSet::from_iter(wanted.iter().flat_map(|it| matching_globs(it)));
+        let globs: BTreeSet<_> = wanted.iter().flat_map(|it| matching_globs(it)).collect();
         let globs = globs
             .iter()
             .filter(|it| !is_taken(it))
@@ -105,7 +105,7 @@ fn matching_globs(directory: &str) -> Vec<String> {
             .iter()
             .enumerate()
             .map(|(at, step)| if is_star(at) { "*" } else { step });
-        Vec::from_iter(steps).join("/")
+        steps.into_iter().collect::<Vec<_>>().join("/")
     });
     let below = (1..steps.len()).map(|length| format!("{}/**", steps[..length].join("/")));
     with_stars.chain(below).collect()

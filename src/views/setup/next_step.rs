@@ -125,7 +125,7 @@ impl<'a> Advisor<'a> {
     pub fn describe_missing_states(&self) -> Option<String> {
         let stacks = self.snapshot.stacks.iter_lazy();
         let missing = stacks.filter(|it| it.state.is_none() && self.next_step(it).is_some());
-        let missing = Vec::from_iter(missing.map(|stack| stack.id));
+        let missing: Vec<_> = missing.map(|stack| stack.id).collect();
         let stacks = count_noun(missing.len(), "stack");
         let advice = self
             .advise_on_states(&missing)
@@ -235,10 +235,15 @@ pub fn environment_advice<'a>(stacks: impl Iterator<Item = &'a LazyStack>) -> Op
         *readers.entry(name).or_default() += 1;
     }
     // No secret belongs into the settings.
-    let mut names = Vec::from_iter(readers.into_iter().filter(|(it, _)| !is_secret_name(it)));
+    let mut names: Vec<_> = readers
+        .into_iter()
+        .filter(|(it, _)| !is_secret_name(it))
+        .collect();
     names.sort_by_key(|(_, count)| Reverse(*count));
     let entries = names.iter().take(MAX_ENVIRONMENT_VARIABLES);
-    let entries = Vec::from_iter(entries.map(|(name, _)| format!("{name} = \"VALUE\"")));
+    let entries: Vec<_> = entries
+        .map(|(name, _)| format!("{name} = \"VALUE\""))
+        .collect();
     (!entries.is_empty()).then(|| GapRemedy::SetEnvironment(entries.join(", ")))
 }
 

@@ -147,7 +147,11 @@ fn find_computed_directories(
         (is_open && stack.directory.starts_with(root))
             .then(|| (stack.directory.to_path_buf(), steps.to_owned()))
     });
-    Vec::from_iter(BTreeSet::from_iter(directories))
+    directories
+        .into_iter()
+        .collect::<BTreeSet<_>>()
+        .into_iter()
+        .collect()
 }
 
 /// The arguments of a call that belong into the settings. `steps` are the computed steps of its

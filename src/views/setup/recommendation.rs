@@ -50,7 +50,9 @@ impl Recommendation {
             });
         }
         let gaps = coverage.gaps.iter().filter(|gap| gap.reason.is_of_setup());
-        let mut steps = Vec::from_iter(gaps.filter_map(|gap| find_step(advisor, coverage, gap)));
+        let mut steps: Vec<_> = gaps
+            .filter_map(|gap| find_step(advisor, coverage, gap))
+            .collect();
         // Of two equal steps, the states come first, because only they show what exists.
         steps.sort_by_key(|step| Reverse((step.gain, step.needs_credentials)));
         let mut steps = steps.into_iter();
@@ -132,7 +134,7 @@ fn count_state_gain(advisor: &Advisor, coverage: &Coverage, states: &Gap) -> usi
         return states.extent.resources;
     }
     let reasons = coverage.gaps.iter().map(|gap| gap.reason);
-    let reasons = Vec::from_iter(reasons.filter(|reason| reason.is_of_unknown_id()));
+    let reasons: Vec<_> = reasons.filter(|reason| reason.is_of_unknown_id()).collect();
     let mut gain = states.extent.resources;
     for stack in &states.stacks {
         let gaps = &advisor.snapshot.stacks.lazy(*stack).outline.coverage.gaps;

@@ -120,7 +120,10 @@ impl<'a> Repository<'a> {
         });
         let directories: Vec<_> = directories.collect();
         let names = directories.iter().flat_map(|it| it.name.split('/'));
-        let own_names = HashSet::from_iter(directories.iter().map(|it| it.own_name().to_owned()));
+        let own_names: HashSet<_> = directories
+            .iter()
+            .map(|it| it.own_name().to_owned())
+            .collect();
         let files = files
             .into_iter()
             .map(|(home, files)| (home.clone(), HomeFiles::new(&home, files, &own_names)));

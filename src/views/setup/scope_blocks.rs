@@ -44,7 +44,7 @@ pub(super) fn propose_scope_blocks(snapshot: &Snapshot, gap: &Gap) -> Option<(Ve
             .or_default()
             .push(stack);
     }
-    let mut groups = Vec::from_iter(groups);
+    let mut groups: Vec<_> = groups.into_iter().collect();
     groups.sort_by_key(|(_, stacks)| Reverse(count_resources(stacks)));
     let mut texts = Vec::new();
     let mut gain = 0;
@@ -82,7 +82,7 @@ pub(crate) fn list_group_fixes(snapshot: &Snapshot, id: StackId) -> Vec<Fix> {
                 && own.has_same_login(&key, it, Some(&key))
         });
         let ids = stacks.filter_map(|it| repository.stack_id(&snapshot.name_in_repository(it)));
-        let stacks = Vec::from_iter(ids.map(|id| &**repository.stacks.lazy(id)));
+        let stacks: Vec<_> = ids.map(|id| &**repository.stacks.lazy(id)).collect();
         // The finding has its own fix for two stacks.
         if stacks.len() < 3 {
             return None;
@@ -121,7 +121,7 @@ fn write_blocks(
             |name: &str| name == label || glob.as_ref().is_some_and(|it| it.is_match(name));
         let selected = stacks.iter().filter(|stack| is_selected(&stack.name));
         let keys = selected.filter_map(|stack| find_extent(stack));
-        let keys = BTreeSet::from_iter(keys.flat_map(|extent| &extent.causes));
+        let keys: BTreeSet<_> = keys.flat_map(|extent| &extent.causes).collect();
         let entries = keys.into_iter().map(|key| {
             let placeholder = environment.write_placeholder(key);
             format!(
@@ -130,7 +130,7 @@ fn write_blocks(
             )
         });
         let label = string_literal(&label);
-        let entries = Vec::from_iter(entries).join(", ");
+        let entries = entries.into_iter().collect::<Vec<_>>().join(", ");
         blocks.push(format!("stack {label} {{ scopes = {{ {entries} }} }}"));
     }
     blocks
@@ -163,7 +163,7 @@ fn add_blocks(snapshot: &Snapshot, blocks: &[String]) -> Settings {
     let old = snapshot
         .workspace_file()
         .map_or("", |file| file.source().text());
-    let new = String::from_iter(blocks.iter().map(|block| format!("\n{block}\n")));
+    let new: String = blocks.iter().map(|block| format!("\n{block}\n")).collect();
     let path = snapshot.root.join(WORKSPACE_FILE).into();
     Settings::read_file(&ConfigFile::parse(
         path,
@@ -196,7 +196,7 @@ impl<'a> Environment<'a> {
     /// Writes the placeholder for a scope, such as `ID_OF_STATES_PROD`. An alias often has another
     /// account, so it gets its own.
     fn write_placeholder(&self, key: &str) -> String {
-        let mut parts = Vec::from_iter(self.store);
+        let mut parts: Vec<_> = self.store.into_iter().collect();
         parts.extend(self.words.iter().filter(|word| self.suffix != Some(word)));
         parts.extend(self.suffix);
         parts.extend(key.split_once('.').map(|(_, alias)| alias));

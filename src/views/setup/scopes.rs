@@ -81,7 +81,10 @@ impl Proposal {
             let names = stack.force().new_names.iter();
             let keys = names.flat_map(|name| &name.missing_scope);
             let keys = keys.chain(&stack.force().key_gaps.missing_scopes);
-            for key in BTreeSet::from_iter(keys.chain(find_keys_in_gaps(stack))) {
+            for key in keys
+                .chain(find_keys_in_gaps(stack))
+                .collect::<BTreeSet<_>>()
+            {
                 match evidence.guess(stack, key) {
                     Some(guess) => _ = guesses.entry(guess).or_default().insert(&stack.name),
                     None => {
@@ -176,7 +179,11 @@ impl<'a> ScopeEvidence<'a> {
     /// states, none of them counts, because the others may disagree.
     fn new(snapshot: &'a Snapshot, max_states: usize) -> Self {
         let mut shown: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        let applied = Vec::from_iter(snapshot.stacks.iter_lazy().filter(|it| it.state.is_some()));
+        let applied: Vec<_> = snapshot
+            .stacks
+            .iter_lazy()
+            .filter(|it| it.state.is_some())
+            .collect();
         for &stack in applied.iter().filter(|_| applied.len() <= max_states) {
             for login in stack.logins() {
                 let scopes = shown.entry((login.key.provider(), login.digest));

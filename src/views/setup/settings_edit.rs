@@ -49,7 +49,13 @@ impl Proposal {
                 && selector.suffix.is_empty()
                 && labels.any(|it| it.contains('@') && !is_literal(it))
         };
-        for selector in Vec::from_iter(self.settings.keys().filter(hides_block).cloned()) {
+        for selector in self
+            .settings
+            .keys()
+            .filter(hides_block)
+            .cloned()
+            .collect::<Vec<_>>()
+        {
             let lines = self
                 .settings
                 .remove(&selector)
@@ -253,8 +259,12 @@ impl BlockEditor<'_> {
     /// The label, the body and the number of directories of each block.
     fn new_blocks(&self, groups: &[BlockGroup]) -> Vec<(String, String, usize)> {
         let unused = self.unused_modules();
-        let with_stacks =
-            BTreeSet::from_iter(self.snapshot.stacks.plan_all().map(|it| it.base_name()));
+        let with_stacks: BTreeSet<_> = self
+            .snapshot
+            .stacks
+            .plan_all()
+            .map(|it| it.base_name())
+            .collect();
         let index = LabelIndex::new(with_stacks.into_iter().chain(unused.iter().map(|it| &**it)));
         let incomplete = self.incomplete_directories();
         let old_blocks = self.snapshot.settings().stack.iter();
@@ -368,7 +378,7 @@ impl NewSettings {
             let arguments = arguments.map(|(name, text)| (name.as_str(), string_literal(text)));
             lines.push("backend_config = {".to_owned());
             lines.extend(
-                align(&Vec::from_iter(arguments))
+                align(&arguments.into_iter().collect::<Vec<_>>())
                     .iter()
                     .map(|it| format!("  {it}")),
             );

@@ -107,13 +107,16 @@ impl VariableSearch<'_> {
                 return Err(FileQuestion::DifferentVariableFiles);
             }
         }
-        let mut lists = VarFileLists::from_iter(by_name.remove("").map(|it| (String::new(), it)));
+        let mut lists: VarFileLists = by_name
+            .remove("")
+            .map(|it| (String::new(), it))
+            .into_iter()
+            .collect();
         let generalise = |(name, files): (&&str, &Vec<String>)| {
-            Vec::from_iter(
-                files
-                    .iter()
-                    .map(|it| with_wildcard(it, name).unwrap_or(it.clone())),
-            )
+            files
+                .iter()
+                .map(|it| with_wildcard(it, name).unwrap_or(it.clone()))
+                .collect::<Vec<_>>()
         };
         let patterns: BTreeSet<_> = by_name.iter().map(generalise).collect();
         // The block of the directory serves its workspaces, unless `default` needs it.
@@ -232,7 +235,7 @@ impl VariableSearch<'_> {
             let names = join_names(unclear.iter().map(|it| self.path_to(it)), ", ");
             return Err(FileQuestion::UnassignedVariableFiles(names));
         }
-        let backend_files = BTreeSet::from_iter(self.backend_patterns());
+        let backend_files: BTreeSet<_> = self.backend_patterns().collect();
         Ok(chosen
             .into_iter()
             .map(|(.., path)| path)

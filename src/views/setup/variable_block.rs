@@ -24,7 +24,7 @@ pub(super) fn propose_variable_block(snapshot: &Snapshot, gap: &Gap) -> Option<S
             return None;
         }
         if let Some(patterns) = block.var_files.as_ref().filter(|_| is_hidden) {
-            let patterns = Vec::from_iter(patterns.iter().map(|it| string_literal(it)));
+            let patterns: Vec<_> = patterns.iter().map(|it| string_literal(it)).collect();
             repeated = format!("  var_files = [{}]\n", patterns.join(", "));
         }
     }
@@ -33,7 +33,7 @@ pub(super) fn propose_variable_block(snapshot: &Snapshot, gap: &Gap) -> Option<S
     let names = names
         .filter(|name| !is_secret_name(name))
         .take(MAX_VARIABLES);
-    let entries = Vec::from_iter(names.map(|name| format!("{name} = \"VALUE\"")));
+    let entries: Vec<_> = names.map(|name| format!("{name} = \"VALUE\"")).collect();
     let label = string_literal(&stack.name);
     let variables = format!("  variables = {{ {} }}\n", entries.join(", "));
     (!entries.is_empty()).then(|| format!("stack {label} {{\n{repeated}{variables}}}"))

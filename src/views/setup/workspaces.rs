@@ -153,7 +153,11 @@ fn needs_workspaces(directory: &StackDirectory) -> bool {
 
 /// The workspaces in which Atlantis and the workflows apply a directory, unless that is only `default`.
 fn find_selected(repository: &Repository, directory: &StackDirectory) -> BTreeSet<String> {
-    let mut names = BTreeSet::from_iter(directory.runs.iter().map(|it| it.workspace.clone()));
+    let mut names: BTreeSet<_> = directory
+        .runs
+        .iter()
+        .map(|it| it.workspace.clone())
+        .collect();
     let github = repository.snapshot.github().applying(directory.path);
     for selected in github
         .into_iter()

@@ -165,7 +165,9 @@ fn find_abandoned_copies(snapshot: &Snapshot) -> Vec<AbandonedState> {
     let written = LazyCell::new(|| {
         let stacks = snapshot.stacks.iter_lazy();
         let addresses = stacks.filter_map(|stack| stack.stored_address(&stack.workspace));
-        HashSet::<_>::from_iter(addresses.map(|address| address.digest))
+        addresses
+            .map(|address| address.digest)
+            .collect::<HashSet<_>>()
     });
     let mut states = Vec::new();
     for stack in snapshot.stacks.iter_lazy() {

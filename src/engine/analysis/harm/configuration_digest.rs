@@ -48,8 +48,9 @@ impl ConfigurationDigest {
                     digest.add_inputs(stack, &node.module);
                 }
                 let files = node.module.files.iter();
-                let mut hashes =
-                    Vec::from_iter(files.flat_map(|file| hash_blocks(file, &node.module)));
+                let mut hashes: Vec<_> = files
+                    .flat_map(|file| hash_blocks(file, &node.module))
+                    .collect();
                 hashes.sort_unstable();
                 digest.add(("blocks", tree.call_path(position)), hashes);
                 for (instance, path) in evaluation.module_instances(position).unwrap_or_default() {
@@ -118,7 +119,7 @@ impl ConfigurationDigest {
     ) {
         let header = block.base().block();
         let file = &block.base().file;
-        let labels = Vec::from_iter(header.labels.iter().map(|label| label.text));
+        let labels: Vec<_> = header.labels.iter().map(|label| label.text).collect();
         let alias = block
             .attribute("alias")
             .filter(|_| header.keyword == "provider");
@@ -126,7 +127,7 @@ impl ConfigurationDigest {
         let position = hash((module, header.keyword, labels, alias));
         self.add(
             position,
-            Vec::from_iter(instances.iter().map(Repetition::key)),
+            instances.iter().map(Repetition::key).collect::<Vec<_>>(),
         );
         // The keys stand for `for_each`, which is too large to evaluate for each of them.
         let mut body = Body::clone(&block.base().body());

@@ -326,9 +326,9 @@ impl CoverageSum<'_> {
 
     fn finish(self, snapshot: &Snapshot) -> Coverage {
         let gaps = self.gaps.into_iter();
-        let mut gaps = Vec::from_iter(
-            gaps.map(|(reason, (extent, stacks))| Gap::new(snapshot, reason, extent, stacks)),
-        );
+        let mut gaps: Vec<_> = gaps
+            .map(|(reason, (extent, stacks))| Gap::new(snapshot, reason, extent, stacks))
+            .collect();
         gaps.sort_by_key(|gap| Reverse(gap.extent.resources));
         Coverage {
             compared: self.compared,

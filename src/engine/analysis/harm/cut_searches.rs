@@ -75,7 +75,11 @@ impl CutSearches {
 /// Collects the cuts of all searches. It runs the searches that no check has run yet.
 pub(crate) fn find_cut_searches(snapshot: &Snapshot) -> CutSearches {
     let mut cuts = CutSearches::default();
-    let mut owners = BTreeSet::from_iter(snapshot.claims.losses().map(|(owner, _)| owner.stack));
+    let mut owners: BTreeSet<_> = snapshot
+        .claims
+        .losses()
+        .map(|(owner, _)| owner.stack)
+        .collect();
     for stack in snapshot.stacks.ids() {
         add_cut_reads(snapshot, stack, &mut cuts);
         if snapshot.claims.is_searched(stack) {

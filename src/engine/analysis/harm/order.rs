@@ -29,11 +29,10 @@ use crate::Snapshot;
 pub fn find_order_conflicts(snapshot: &Snapshot) -> Vec<Conflict> {
     let mut conflicts = snapshot.claims.waiting_resources();
     let removals = waiting_for_users(snapshot);
-    let switches = Vec::from_iter(
-        removals
-            .iter()
-            .flat_map(|it| waiting_for_new_ids(snapshot, it)),
-    );
+    let switches: Vec<_> = removals
+        .iter()
+        .flat_map(|it| waiting_for_new_ids(snapshot, it))
+        .collect();
     conflicts.extend(removals.into_iter().chain(switches));
     for stack in snapshot.stacks.iter_lazy() {
         let is_never_applied = stack.is_never_applied() && stack.plan.is_none();
@@ -65,9 +64,13 @@ fn add_waits_for_imports(snapshot: &Snapshot, conflicts: &mut Vec<Conflict>) {
         if found.is_absorbed || has_path_connecting(&waits, to, from, None) {
             continue;
         }
-        let mut forgotten = Vec::from_iter(found.objects.iter().filter(|object| {
-            !object.is_destroyed && (object.has_import() || found.is_credible(object))
-        }));
+        let mut forgotten: Vec<_> = found
+            .objects
+            .iter()
+            .filter(|object| {
+                !object.is_destroyed && (object.has_import() || found.is_credible(object))
+            })
+            .collect();
         forgotten.sort_by_key(|object| !object.is_irreplaceable());
         if let Some(first) = forgotten.first() {
             let reason = WaitReason::Import {
@@ -94,8 +97,9 @@ fn waiting_for_users(snapshot: &Snapshot) -> Vec<Conflict> {
         users.any(|(user, _)| user.stack != owner.stack)
             || snapshot.overview.retirements.users.contains_key(owner)
     });
-    let mut conflicts =
-        Vec::from_iter(mentioned.flat_map(|(owner, _)| find_harmed_users(snapshot, owner)));
+    let mut conflicts: Vec<_> = mentioned
+        .flat_map(|(owner, _)| find_harmed_users(snapshot, owner))
+        .collect();
     conflicts.retain(|it| it.is_resolved() && it.parties().all(|it| !it.stack.is_elsewhere()));
     conflicts
 }

@@ -136,11 +136,13 @@ pub(crate) fn find_output_losses(snapshot: &Snapshot, cuts: &mut CutSearches) ->
 
 /// The states that a stack reads from other stacks, with their owners.
 fn list_owners(snapshot: &Snapshot, reader: StackId) -> Vec<(&StateAddress, StackId)> {
-    let states = BTreeSet::from_iter(snapshot.claims.facts(reader).read_states());
+    let states: BTreeSet<_> = snapshot.claims.facts(reader).read_states().collect();
     let owners = states
         .into_iter()
         .filter_map(|state| Some((state, find_applied_owner(snapshot, state)?)));
-    Vec::from_iter(owners.filter(|(_, owner)| !snapshot.is_same_state(*owner, reader)))
+    owners
+        .filter(|(_, owner)| !snapshot.is_same_state(*owner, reader))
+        .collect()
 }
 
 /// The stacks that may get other values, also through stacks that pass them on.
@@ -188,7 +190,11 @@ fn find_unfollowed_outputs(snapshot: &Snapshot, stack: StackId) -> BTreeSet<ArcS
     let depth = Limit::PassingStacks.maximum();
     let [followed, all] = [depth, depth + 1].map(|depth| {
         let passed = find_passed_outputs(snapshot, stack, depth);
-        BTreeSet::from_iter(passed.causes.into_iter().map(|(name, _)| name))
+        passed
+            .causes
+            .into_iter()
+            .map(|(name, _)| name)
+            .collect::<BTreeSet<_>>()
     });
     &all - &followed
 }
@@ -292,11 +298,10 @@ fn find_losses(snapshot: &Snapshot, stack: &LazyStack) -> Limited<Vec<OutputLoss
 
 /// The first output that removes the object alone, or else the first of all.
 fn blame(snapshot: &Snapshot, row: RowRef, given: &[GivenOutputs]) -> Option<OutputRef> {
-    let causes = Vec::from_iter(
-        given
-            .iter()
-            .flat_map(|outputs| outputs.causes.iter().map(move |it| (outputs, it))),
-    );
+    let causes: Vec<_> = given
+        .iter()
+        .flat_map(|outputs| outputs.causes.iter().map(move |it| (outputs, it)))
+        .collect();
     let removes_alone = |(outputs, (name, _)): &&(&GivenOutputs, &(ArcStr, OutputRef))| {
         let value = outputs.hide_other_causes(name);
         let alone = GivenOutputs {
@@ -384,7 +389,7 @@ fn plan_later(snapshot: &Snapshot, stack: &LazyStack, given: &[GivenOutputs]) ->
     let changes = OutputChanges::find(&later);
     let own = find_output_changes(snapshot, stack.id).list_telling();
     let names = changes.list_telling();
-    let passed_on = BTreeSet::from_iter(names.difference(&own).map(|name| (*name).clone()));
+    let passed_on: BTreeSet<_> = names.difference(&own).map(|name| (*name).clone()).collect();
     let mut plan = LaterPlan {
         removed,
         outputs: None,
@@ -422,9 +427,9 @@ pub(crate) fn list_further_removals(
 ) -> Vec<RowId> {
     let removes = |stack: &Stack, row: RowId| stack.rows.change(row).action.removes_object();
     let recorded = (0..usual.record_count()).map(RowId::new);
-    let mut rows = Vec::from_iter(
-        recorded.filter(|row| removes(later, *row) && !removes(usual.force(), *row)),
-    );
+    let mut rows: Vec<_> = recorded
+        .filter(|row| removes(later, *row) && !removes(usual.force(), *row))
+        .collect();
     // The second plan is a prediction, which also differs from a real plan with `-target`.
     if usual.plan.is_some() && !rows.is_empty() {
         let predicted = plan_with(snapshot, usual, &[]);

@@ -107,7 +107,7 @@ pub(crate) fn add_failing_readers(
     let named = conflicts
         .iter()
         .filter(|conflict| conflict.missing_output().is_some());
-    let named = BTreeSet::from_iter(named.flat_map(Conflict::victim_stacks));
+    let named: BTreeSet<_> = named.flat_map(Conflict::victim_stacks).collect();
     misfits.retain(|victim| !named.contains(&victim.party.stack));
     conflicts.extend(snapshot.claims.unfit_outputs(owner, misfits));
 }
@@ -134,7 +134,7 @@ pub fn find_unknown_reads(snapshot: &Snapshot, reader: StackId) -> Vec<String> {
     let facts = snapshot.claims.facts(reader);
     let verdicts = rehearse(snapshot, reader);
     let mut unknown = Vec::new();
-    for state in BTreeSet::from_iter(facts.read_states()) {
+    for state in facts.read_states().collect::<BTreeSet<_>>() {
         let Some(owner) = find_output_owner(snapshot, state) else {
             continue;
         };
@@ -194,7 +194,7 @@ fn find_verdicts(snapshot: &Snapshot, reader: StackId) -> ReadVerdicts {
         };
         let changes = find_output_changes(snapshot, owner);
         let owner = snapshot.claims.facts(owner);
-        let mut names = BTreeSet::from_iter(changes.changed.keys());
+        let mut names: BTreeSet<_> = changes.changed.keys().collect();
         names.retain(|name| facts.needs_rehearsal(owner, state, name));
         let is_reviewed = is_reviewed(snapshot, state, reader);
         let is_concerned = !names.is_empty()
@@ -210,7 +210,7 @@ fn find_verdicts(snapshot: &Snapshot, reader: StackId) -> ReadVerdicts {
         return ReadVerdicts::default();
     }
     let mut states = Vec::new();
-    for state in BTreeSet::from_iter(facts.read_states()) {
+    for state in facts.read_states().collect::<BTreeSet<_>>() {
         if let Some(owner) = find_output_owner(snapshot, state) {
             let values = digest_read_outputs(
                 snapshot,

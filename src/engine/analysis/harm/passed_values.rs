@@ -124,7 +124,11 @@ fn find_value(snapshot: &Snapshot, row: RowRef) -> Option<Value> {
     let values = owner.answers.get_or_init(|| {
         let passed = &owner.passed_values().found;
         let values = PassedValue::evaluate_all(&owner.evaluation_context(), passed.values());
-        BTreeMap::from_iter(passed.keys().copied().zip(values))
+        passed
+            .keys()
+            .copied()
+            .zip(values)
+            .collect::<BTreeMap<_, _>>()
     });
     values.get(&row.row)?.clone()
 }
@@ -135,11 +139,10 @@ fn try_values(
     stack: &LazyStack,
     reads: &[ValueRead],
 ) -> Limited<Vec<ValueHarm>> {
-    let values = Vec::from_iter(
-        reads
-            .iter()
-            .filter_map(|read| Some((*read, find_value(snapshot, read.owner)?))),
-    );
+    let values: Vec<_> = reads
+        .iter()
+        .filter_map(|read| Some((*read, find_value(snapshot, read.owner)?)))
+        .collect();
     let mut limits = ExceededLimits::new();
     let mut find = |values: &[_]| find_effects(snapshot, stack, values, &mut limits);
     let effects = find(&values);
@@ -186,10 +189,12 @@ fn find_effects(
     let later = plan_stack(input, &snapshot.registry, None);
     limits.extend(later.exceeded_limits());
     let removed = list_further_removals(snapshot, stack, &later).into_iter();
-    Vec::from_iter(removed.map(|row| {
-        ValueEffect::Removes(RowRef {
-            stack: stack.id,
-            row,
+    removed
+        .map(|row| {
+            ValueEffect::Removes(RowRef {
+                stack: stack.id,
+                row,
+            })
         })
-    }))
+        .collect()
 }

@@ -93,7 +93,7 @@ pub(super) fn may_be_separate(snapshot: &Snapshot, key: &ObjectKey, rows: [RowRe
 /// The realms that the types with tags have in a stack. `None` if they opt out, or if the realm is
 /// unknown.
 fn list_realms(stack: &Stack) -> Option<BTreeSet<&str>> {
-    let mut realms = BTreeSet::from_iter(stack.realms.iter().map(Realm::as_str));
+    let mut realms: BTreeSet<_> = stack.realms.iter().map(Realm::as_str).collect();
     for tags in stack
         .provider_configs
         .iter()

@@ -71,7 +71,7 @@ fn has_unpaired_rows(snapshot: &Snapshot, stack: StackId, moves: &[StackMove]) -
     let objects = own
         .take_while(|it| it.from == stack)
         .flat_map(|it| &it.objects);
-    let paired = FxHashSet::from_iter(objects.map(|object| object.old_row));
+    let paired: FxHashSet<_> = objects.map(|object| object.old_row).collect();
     paired.is_empty()
         || snapshot
             .stacks
@@ -97,7 +97,7 @@ fn compare_pairs(
     pairs.retain(|&(from, to), _| is_wanted([from, to]));
     let compare =
         |((from, to), signs): (_, Vec<_>)| compare_stacks(snapshot, from, to, &signs, cuts);
-    Vec::from_iter(pairs.into_iter().filter_map(compare))
+    pairs.into_iter().filter_map(compare).collect()
 }
 
 /// Finds the signs that leave one stack and arrive in another, by the old and the new stack.
@@ -405,7 +405,7 @@ pub fn declaration_locations(
 ) -> Vec<Location> {
     let stack = snapshot.stacks.lazy(stack);
     let unit = stack.unit.iter().filter(|unit| unit.source.is_some());
-    let mut locations = Vec::from_iter(unit.map(|unit| unit.location.clone()));
+    let mut locations: Vec<_> = unit.map(|unit| unit.location.clone()).collect();
     let Some(tree) = &stack.tree else {
         return locations;
     };

@@ -286,7 +286,7 @@ fn conflict_elsewhere(stack: &Stack, other: StackId, published: &[OtherUse]) -> 
                 && !record.row.is_tainted
                 && is_loss(row.change.action)
         });
-    let lost = Vec::from_iter(lost);
+    let lost: Vec<_> = lost.into_iter().collect();
     // The first published row is the backend.
     let victim = Victim::new(
         RowRef {
@@ -299,10 +299,12 @@ fn conflict_elsewhere(stack: &Stack, other: StackId, published: &[OtherUse]) -> 
         row.recorded_claim()
             .is_some_and(|it| managed.contains(&it.id))
     });
-    let destroyed = Vec::from_iter(destroyed.map(|(record, _)| Victim {
-        part: Some(record.row.address.to_string().into()),
-        ..victim.clone()
-    }));
+    let destroyed: Vec<_> = destroyed
+        .map(|(record, _)| Victim {
+            part: Some(record.row.address.to_string().into()),
+            ..victim.clone()
+        })
+        .collect();
     let mut new = stack.rows.unpack_all().iter().skip(stack.record_count());
     let (harm, victims) = if !destroyed.is_empty() {
         (Harm::Destroys, destroyed)

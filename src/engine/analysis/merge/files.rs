@@ -182,10 +182,10 @@ fn find_most_similar(
     old: &str,
     candidates: FileVersions,
 ) -> Option<(PathBuf, String)> {
-    let old = HashSet::<_>::from_iter(old.lines());
+    let old: HashSet<_> = old.lines().collect();
     let ranked = candidates.into_iter().filter_map(|(candidate, version)| {
         let text = to_text(&version)?;
-        let new = HashSet::from_iter(text.lines());
+        let new: HashSet<_> = text.lines().collect();
         let percent =
             (100 * old.intersection(&new).count()).checked_div(old.len().max(new.len()))?;
         let names = path.iter().rev().zip(candidate.iter().rev());

@@ -104,7 +104,7 @@ impl Snapshot {
 
 fn move_with_lines([old, new]: [&Source; 2], span: Span) -> MovedSpan {
     let [old_lines, new_lines] =
-        [old, new].map(|it| Vec::from_iter(it.text().lines().map(String::from)));
+        [old, new].map(|it| it.text().lines().map(String::from).collect::<Vec<_>>());
     let changes = find_changed_lines(&old_lines, &new_lines);
     let [start, end] = [span.start, span.end].map(|offset| old.position(offset, Encoding::Utf32));
     let first = start.line as usize;

@@ -50,7 +50,7 @@ pub(super) fn merge_texts(path: &Path, texts: [&str; 3]) -> MergedText {
     let blocks = files.each_ref().map(split_blocks);
     let by_key = blocks
         .each_ref()
-        .map(|it| HashMap::<_, _>::from_iter(it.iter().copied()));
+        .map(|it| it.iter().copied().collect::<HashMap<_, _>>());
     let [base, own, tip] = &blocks;
     let mut result = MergedText::default();
     let mut seen = HashSet::new();

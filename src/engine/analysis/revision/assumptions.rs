@@ -203,7 +203,7 @@ impl<'a> AssumedStacks<'a> {
     fn add_readers(&mut self, search: &ReaderSearch, planned: &Snapshot, changed: &ChangedObjects) {
         let old = &self.older.revision.edited[&changed.owner];
         let unscoped = OlderObject::list(old.force()).filter(|it| it.missing_scope.is_some());
-        let mut unscoped = BTreeMap::from_iter(unscoped.map(|it| (it.address, it)));
+        let mut unscoped: BTreeMap<_, _> = unscoped.map(|it| (it.address, it)).collect();
         for &row in &changed.rows {
             let Some(claim) = planned.row(row).recorded_claim() else {
                 continue;
@@ -363,10 +363,10 @@ impl OlderSnapshot {
         if new.state.is_none() || new.plan.is_none() && old.has_same_changes(new) {
             return Vec::new();
         }
-        let mut rows = Vec::from_iter(new.force().losing_rows());
+        let mut rows: Vec<_> = new.force().losing_rows().collect();
 
         if new.plan.is_none() && old.has_same_state(new) {
-            let earlier = BTreeSet::from_iter(old.force().losing_rows());
+            let earlier: BTreeSet<_> = old.force().losing_rows().collect();
             rows.retain(|row| !earlier.contains(row));
         }
         rows.into_iter()

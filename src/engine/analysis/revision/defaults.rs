@@ -144,7 +144,7 @@ fn find_doubted_variables(
     is_open: RowFilter,
     edits: &UnplannedEdits,
 ) -> Vec<Box<str>> {
-    let mut doubtful = Vec::from_iter(new.rows.indices().take(new.record_count()));
+    let mut doubtful: Vec<_> = new.rows.indices().take(new.record_count()).collect();
     doubtful.retain(|id| {
         let rows @ [_, after] = [old, new].map(|stack| &stack.rows.unpack_all()[*id]);
         is_open(rows) || edits.objects.contains(&after.address)

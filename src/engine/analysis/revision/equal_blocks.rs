@@ -211,7 +211,7 @@ impl PasteSearch<'_> {
         let [calls @ .., resource_type, name] = &new.labels[..] else {
             return false;
         };
-        let calls = String::from_iter(calls.iter().map(|call| format!("module.{call}.")));
+        let calls: String = calls.iter().map(|call| format!("module.{call}.")).collect();
         let address = Address::parse(&format!("{calls}{resource_type}.{name}"));
         let tree = find_tree(self.snapshots[1], new.stack);
         (tree.zip(address))

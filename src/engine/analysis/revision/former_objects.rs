@@ -190,8 +190,13 @@ impl<'a> StackEdit<'a> {
     /// The names and ids of the older revision that no state and no block has now, by their block.
     fn list_ended_names(&self) -> BTreeMap<&'a ArcStr, Vec<&'a DeclaredName>> {
         let mut ended = BTreeMap::<_, Vec<_>>::new();
-        let kept =
-            BTreeSet::from_iter(self.new.argument_ids().declared.iter().map(|it| it.name.id));
+        let kept: BTreeSet<_> = self
+            .new
+            .argument_ids()
+            .declared
+            .iter()
+            .map(|it| it.name.id)
+            .collect();
         for name in self.old.argument_ids().declared.iter() {
             if !kept.contains(&name.name.id)
                 && !self.current.claims.has_heir(

@@ -35,7 +35,10 @@ pub(super) fn find_former_outputs(
         .claims
         .facts(older.revision.edited[&owner].id)
         .outputs;
-    let deleted = BTreeSet::from_iter(old.planned().filter(|name| facts.outputs.will_lack(name)));
+    let deleted: BTreeSet<_> = old
+        .planned()
+        .filter(|name| facts.outputs.will_lack(name))
+        .collect();
     let mut found = VictimsByAddress::new();
     if deleted.is_empty() {
         return found;
@@ -44,7 +47,10 @@ pub(super) fn find_former_outputs(
     let keys = facts.state.addresses().cloned().map(SharedKey::State);
     let conflicts = keys.flat_map(|key| find_conflicts(reviewed, &key));
     let failing = conflicts.filter(|it| it.output_name().is_some());
-    let skipped = BTreeSet::from_iter(failing.flat_map(|it| it.victim_stacks()).chain([owner]));
+    let skipped: BTreeSet<_> = failing
+        .flat_map(|it| it.victim_stacks())
+        .chain([owner])
+        .collect();
     let mut readers = list_possible_readers(reviewed, owner, &deleted);
     readers.retain(|(_, victim)| !skipped.contains(&victim.party.stack));
     for state in facts.state.addresses() {

@@ -36,13 +36,17 @@ pub(super) fn find_inherited_states(
     snapshots @ [older, current]: [&Snapshot; 2],
     changed: &BTreeSet<StackId>,
 ) -> Vec<AbandonedState> {
-    let mut states = Vec::from_iter(revision.successors.iter().filter_map(|(old, new)| {
-        find_abandoned_workspaces(
-            current,
-            older.stacks.lazy(*old),
-            current.stacks.lazy((*new)?),
-        )
-    }));
+    let mut states: Vec<_> = revision
+        .successors
+        .iter()
+        .filter_map(|(old, new)| {
+            find_abandoned_workspaces(
+                current,
+                older.stacks.lazy(*old),
+                current.stacks.lazy((*new)?),
+            )
+        })
+        .collect();
     if revision.abandoned_states.is_empty() {
         return states;
     }
@@ -126,7 +130,7 @@ fn find_added_stacks<'a>(
     current: &'a Snapshot,
     changed: &BTreeSet<StackId>,
 ) -> Vec<AddedStack<'a>> {
-    let successors = BTreeSet::from_iter(revision.successors.values().flatten().copied());
+    let successors: BTreeSet<_> = revision.successors.values().flatten().copied().collect();
     let stacks = changed
         .difference(&successors)
         .filter_map(|id| current.stacks.get_lazy(*id));

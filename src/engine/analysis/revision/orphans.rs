@@ -48,7 +48,7 @@ pub(super) fn find_orphaned_uses(
     revision: &Revision,
     snapshots @ [older, current]: [&Snapshot; 2],
 ) -> Vec<OrphanedUse> {
-    let deleted = Vec::from_iter(revision.deleted_stacks());
+    let deleted: Vec<_> = revision.deleted_stacks().collect();
     if deleted.is_empty() {
         return Vec::new();
     }
@@ -73,7 +73,7 @@ pub(super) fn find_orphaned_uses(
 
 /// The deleted stacks that lack a state, and whose configuration does not show all their objects.
 pub(super) fn find_stacks_without_ids(revision: &Revision, older: &Snapshot) -> Vec<StackId> {
-    let mut deleted = Vec::from_iter(revision.deleted_stacks());
+    let mut deleted: Vec<_> = revision.deleted_stacks().collect();
     deleted.retain(|id| {
         let stack = older.stacks.lazy(*id);
         let mut gaps = stack.outline.coverage.gaps.iter();

@@ -28,7 +28,7 @@ pub(super) fn find_added_signs(
     let predecessors = successors
         .iter()
         .filter_map(|(old, new)| Some(((*new)?, *old)));
-    let predecessors = BTreeMap::from_iter(predecessors);
+    let predecessors: BTreeMap<_, _> = predecessors.into_iter().collect();
     let mut added = AddedSigns::new();
     for stack in changed.iter().filter_map(|id| current.stacks.get_lazy(*id)) {
         let old = predecessors.get(&stack.id).map(|id| older.stacks.lazy(*id));

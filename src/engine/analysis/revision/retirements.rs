@@ -53,15 +53,14 @@ pub(super) fn find_retirements(
         .edited
         .iter()
         .filter(|(id, old)| old.id == **id && old.has_same_state(current.stacks.lazy(**id)));
-    let edited = Vec::from_iter(edited.map(|(id, _)| *id));
+    let edited: Vec<_> = edited.map(|(id, _)| *id).collect();
     if edited.len() < 2 {
         return found;
     }
-    let deleted = BTreeMap::from_iter(
-        edited
-            .iter()
-            .map(|id| (*id, list_deleted_blocks(*id, [older, current]))),
-    );
+    let deleted: BTreeMap<_, _> = edited
+        .iter()
+        .map(|id| (*id, list_deleted_blocks(*id, [older, current])))
+        .collect();
     let mut owners = edited.clone();
     owners.retain(|id| !deleted[id].is_empty() || assumed.stacks.lazy(*id).outline.removes_objects);
     if owners.is_empty() {
@@ -137,11 +136,10 @@ fn list_deleted_blocks(stack: StackId, revisions: [&Snapshot; 2]) -> BTreeSet<&s
         let ids = snapshot.stacks.lazy(stack).argument_ids();
         let named = ids.declared.iter().map(|it| it.block.address.as_str());
         let carried = ids.carried.iter().map(|it| it.block.address.as_str());
-        BTreeSet::from_iter(
-            named
-                .chain(carried)
-                .chain(snapshot.claims.facts(stack).outputs.planned()),
-        )
+        named
+            .chain(carried)
+            .chain(snapshot.claims.facts(stack).outputs.planned())
+            .collect::<BTreeSet<_>>()
     });
     if new.is_subset(&old) {
         &old - &new

@@ -53,7 +53,7 @@ pub(super) fn resolve_searches<'a>(
             .filter(|it| lost.contains(&(id, &it.address)));
         changed.extend(objects.chain(replaced).map(|object| (id, object)));
     }
-    let types = BTreeSet::from_iter(changed.iter().map(|(_, it)| it.object_type));
+    let types: BTreeSet<_> = changed.iter().map(|(_, it)| it.object_type).collect();
     let mut resolved = Vec::new();
     for reader in older.snapshot.stacks.iter_lazy() {
         for search in list_searches(reader, &types) {
@@ -173,13 +173,15 @@ pub(super) fn list_retagged(snapshot: &Snapshot, [old, new]: [&LazyStack; 2]) ->
     if !may_be_found {
         return BTreeSet::new();
     }
-    let edited = BTreeMap::from_iter(list_own_objects(new, old).map(|it| (&it.address, it)));
+    let edited: BTreeMap<_, _> = list_own_objects(new, old)
+        .map(|it| (&it.address, it))
+        .collect();
     let pairs = list_own_objects(old, new).filter_map(|it| Some([it, edited.get(&it.address)?]));
-    let pairs = Vec::from_iter(pairs);
+    let pairs: Vec<_> = pairs.into_iter().collect();
     if pairs.is_empty() {
         return BTreeSet::new();
     }
-    let types = BTreeSet::from_iter(pairs.iter().map(|[it, _]| it.object_type));
+    let types: BTreeSet<_> = pairs.iter().map(|[it, _]| it.object_type).collect();
     let mut retagged = BTreeSet::new();
     for reader in snapshot.stacks.iter_lazy().filter(|it| it.id != new.id) {
         for search in list_searches(reader, &types) {

@@ -37,10 +37,12 @@ pub(super) fn find_successors(
             .iter()
             .filter_map(|id| snapshot.stacks.get_lazy(*id));
         let stacks = stacks.filter(|stack| has_configuration(stack));
-        Vec::from_iter(stacks.map(|stack| UnpairedStack {
-            stack,
-            address: stack.find_state_address(),
-        }))
+        stacks
+            .map(|stack| UnpairedStack {
+                stack,
+                address: stack.find_state_address(),
+            })
+            .collect::<Vec<_>>()
     });
     // Without its backend file, the stored state of `a@prod` looks like a Terraform workspace.
     older.retain(|old| {
@@ -84,7 +86,7 @@ impl StackPairs<'_> {
     fn join_equal<Key: Ord>(&mut self, key: impl Fn(&UnpairedStack) -> Option<Key>) {
         let current = self.current.iter().rev();
         let current = current.filter_map(|new| Some((key(new)?, new.stack.id)));
-        let mut by_key = BTreeMap::from_iter(current);
+        let mut by_key: BTreeMap<_, _> = current.into_iter().collect();
         let pairs = self.older.iter();
         let pairs = pairs.filter_map(|old| Some((old.stack.id, by_key.remove(&key(old)?)?)));
         self.join(pairs.collect());
@@ -108,7 +110,11 @@ impl StackPairs<'_> {
     /// Joins the stacks that share at least half of their content, the most similar ones first.
     fn join_similar(&mut self) {
         let mut owners: FxHashMap<u64, Vec<usize>> = FxHashMap::default();
-        let contents = Vec::from_iter(self.current.iter().map(|it| hash_content(it.stack)));
+        let contents: Vec<_> = self
+            .current
+            .iter()
+            .map(|it| hash_content(it.stack))
+            .collect();
         for (position, content) in contents.iter().enumerate() {
             (content.iter()).for_each(|part| owners.entry(*part).or_default().push(position));
         }

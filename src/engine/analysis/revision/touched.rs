@@ -65,7 +65,7 @@ impl ChangeReach {
         let stacks = snapshot.stacks.iter_lazy();
         let changed =
             stacks.filter(|it| it.plan.is_some() || revision.is_some_and(|all| all.edits(it.id)));
-        let changed = Vec::from_iter(changed);
+        let changed: Vec<_> = changed.into_iter().collect();
         if changed.is_empty() && revision.is_none() {
             return None;
         }
@@ -110,7 +110,7 @@ impl ChangeReach {
         let is_new_gap = |reason: &&GapReason| {
             old.is_none_or(|old| old.outline.coverage.gaps.get(reason) != gaps.get(reason))
         };
-        let mut reasons = Vec::from_iter(gaps.keys().filter(is_new_gap).copied());
+        let mut reasons: Vec<_> = gaps.keys().filter(is_new_gap).copied().collect();
         reasons.extend(
             edits
                 .resources
@@ -265,10 +265,12 @@ impl<'a> UserSearch<'a> {
             .resources
             .iter()
             .filter(|edit| edit.action == Action::Create);
-        let created = BTreeSet::from_iter(created.filter_map(|edit| edit.row));
+        let created: BTreeSet<_> = created.filter_map(|edit| edit.row).collect();
         for edit in edits.resources.iter().filter(|edit| !is_only_tagged(edit)) {
-            for parent in
-                BTreeSet::from_iter(self.list_parents(edit).filter(|row| !created.contains(row)))
+            for parent in self
+                .list_parents(edit)
+                .filter(|row| !created.contains(row))
+                .collect::<BTreeSet<_>>()
             {
                 let address = self.stack.rows[*parent].planned_address();
                 let object = objects
@@ -414,7 +416,7 @@ impl<'a> UserSearch<'a> {
 
     fn others(&self, mut stacks: BTreeSet<StackId>) -> Vec<StackId> {
         stacks.remove(&self.stack.id);
-        Vec::from_iter(stacks)
+        stacks.into_iter().collect()
     }
 }
 
@@ -438,10 +440,10 @@ fn is_part(content: &OverlapRule, [own_type, parent_type]: [&str; 2]) -> bool {
         // It has contents of its own, like a subnet.
         return false;
     }
-    let key = BTreeSet::from_iter(content.naming_attributes());
+    let key: BTreeSet<_> = content.naming_attributes().collect();
     rules(own_type).any(|rule| match rule.role {
         OverlapRole::Slot => {
-            !key.is_empty() && BTreeSet::from_iter(rule.naming_attributes()) == key
+            !key.is_empty() && rule.naming_attributes().collect::<BTreeSet<_>>() == key
         }
         // The list of `google_storage_bucket_iam_member` has a resource type of its own.
         OverlapRole::Child => {

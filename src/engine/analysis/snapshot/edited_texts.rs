@@ -145,9 +145,9 @@ impl EditedText {
         let file = self.new.as_ref()?;
         let extent = find_extent(file, location.span);
         let hunks = self.hunks().iter();
-        let mut inside = Vec::from_iter(
-            hunks.filter(|it| it.new.start < extent.end && extent.start < it.new.end),
-        );
+        let mut inside: Vec<_> = hunks
+            .filter(|it| it.new.start < extent.end && extent.start < it.new.end)
+            .collect();
         let is_header = file
             .block_at(extent.start)
             .is_some_and(|block| block.header == location.span);
@@ -273,7 +273,7 @@ fn find_hunks(old: &str, new: &str) -> Vec<Hunk> {
         let mut lines = Vec::new();
         let mut starts = vec![0];
         for line in text.split_inclusive('\n') {
-            lines.push(String::from_iter(line.split_whitespace()));
+            lines.push(line.split_whitespace().collect::<String>());
             starts.push(starts[starts.len() - 1] + line.len());
         }
         (lines, starts)

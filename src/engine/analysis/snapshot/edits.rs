@@ -223,7 +223,7 @@ pub fn locate_deletion(
     directory: &Path,
     header: &[Box<str>],
 ) -> Option<Location> {
-    let header = Vec::from_iter(header.iter().map(|word| &**word));
+    let header: Vec<_> = header.iter().map(|word| &**word).collect();
     let mut files = snapshot.changed_texts()?.in_directory(directory);
     files.find_map(|(path, edited)| Some(Location::new(path, edited.locate_deletion(&header)?)))
 }

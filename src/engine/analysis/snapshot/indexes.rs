@@ -26,8 +26,8 @@ impl Snapshot {
             .take_while(|_| stack_list_changed)
             .filter(|id| self.stacks.get_lazy(*id).is_none());
         let facts = facts.into_iter().map(|facts| (facts.id, Some(facts)));
-        let facts = Vec::from_iter(facts.chain(removed.map(|id| (id, None))));
-        let changed = BTreeSet::from_iter(facts.iter().map(|(id, _)| *id));
+        let facts: Vec<_> = facts.chain(removed.map(|id| (id, None))).collect();
+        let changed: BTreeSet<_> = facts.iter().map(|(id, _)| *id).collect();
         self.update_node_index(previous, &changed);
         let mut shared = self.claims.update(facts);
         let resolved = self.claims.resolve_short_ids(|id| self.stacks.plan(id));

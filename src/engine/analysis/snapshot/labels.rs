@@ -73,7 +73,7 @@ fn occurs_without_label(
     let mut ids = shown
         .map(|(_, shown)| &*shown.id)
         .chain(list_set_scopes(snapshot));
-    let new_facts = FxHashMap::from_iter(new_facts.iter().map(|facts| (facts.id, facts)));
+    let new_facts: FxHashMap<_, _> = new_facts.iter().map(|facts| (facts.id, facts)).collect();
     let others = snapshot
         .stacks
         .iter_lazy()

@@ -84,7 +84,7 @@ fn update_module_nodes(
     if before == after {
         return;
     }
-    let touched = BTreeSet::from_iter(before.iter().chain(&after).map(|(path, _)| path));
+    let touched: BTreeSet<_> = before.iter().chain(&after).map(|(path, _)| path).collect();
     for directory in touched {
         let others = module_nodes.get(directory).into_iter().flat_map(|it| &**it);
         let mut all: Vec<_> = others.filter(|node| node.stack != at).copied().collect();

@@ -113,7 +113,7 @@ impl Snapshot {
         let with_removal = self.stacks.iter_lazy().filter(|stack| {
             stack.outline.removes_objects || self.claims.broken_reads_of(stack.id).next().is_some()
         });
-        let mut stacks = FxHashSet::from_iter(with_removal.map(|stack| stack.id));
+        let mut stacks: FxHashSet<_> = with_removal.map(|stack| stack.id).collect();
         for claims in self.claim_indexes() {
             let duplicates = claims.duplicates.values().flat_map(|it| &it.conflicts);
             let overlaps = claims.overlaps.values().flat_map(|it| it.iter());

@@ -26,7 +26,7 @@ pub(crate) fn find_skipped_files<'a>(
             && !snapshot.sources.is_passed(path)
             && snapshot.units_reading(path).next().is_none()
     };
-    let mut skipped = BTreeSet::from_iter(ignored.iter().filter(is_unused).cloned());
+    let mut skipped: BTreeSet<_> = ignored.iter().filter(is_unused).cloned().collect();
     for module in modules {
         let Some(for_terraform) = &module.without_tofu_files else {
             continue;

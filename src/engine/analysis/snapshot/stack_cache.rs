@@ -144,7 +144,7 @@ impl<'a> StackCache<'a> {
         let mut analysed = AnalysedStack::new(stack, self.registry, None);
         let AnalysedStack { stack, facts } = &mut analysed;
         let data_files = stack.data_files().into_iter().flatten();
-        let data_paths = Vec::from_iter(data_files.map(|(path, _)| &**path));
+        let data_paths: Vec<_> = data_files.map(|(path, _)| &**path).collect();
         let entry = (&stack.outline, facts, data_paths);
         stack.digest = self.entries(stack).insert(key, &entry);
         analysed

@@ -134,7 +134,9 @@ fn with_speculative_edit<'s>(
     let directory = file.path.parent().unwrap_or(Path::new(""));
     if snapshot.is_terragrunt_file(&file.path) {
         let units = snapshot.units_reading(&file.path).take(MAX_STACKS);
-        return Vec::from_iter(units.filter_map(|(stack, _)| edit_unit(snapshot, stack, file)));
+        return units
+            .filter_map(|(stack, _)| edit_unit(snapshot, stack, file))
+            .collect();
     }
     if !is_module_file(&file.path) {
         let sources = snapshot.sources.with_file(file);

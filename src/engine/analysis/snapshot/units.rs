@@ -53,7 +53,7 @@ impl UnitIndex {
             let [old, new] =
                 versions.map(|it| generated_files(it.lazy(stack)).map(|(path, _)| path));
             old.eq(new).then_some(())?;
-            let [old, new] = versions.map(|it| BTreeSet::from_iter(read_paths(it.lazy(stack))));
+            let [old, new] = versions.map(|it| read_paths(it.lazy(stack)).collect::<BTreeSet<_>>());
             if old != new {
                 readers = Arc::default();
             }
@@ -184,7 +184,9 @@ impl Snapshot {
             settings.or_else(|| Some(other()?.id)) == Some(block.id)
         };
         let units = self.units_reading(&file.path);
-        Vec::from_iter(units.filter_map(|(stack, unit)| is_unit(unit).then_some(stack)))
+        units
+            .filter_map(|(stack, unit)| is_unit(unit).then_some(stack))
+            .collect()
     }
 
     /// The stack files, and the blocks in them, whose units are not known.

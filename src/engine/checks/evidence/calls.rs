@@ -124,7 +124,10 @@ fn find_call(
 fn list_calls(snapshot: &Snapshot, row: RowRef) -> Vec<Location> {
     let stack = snapshot.stacks.lazy(row.stack);
     let calls = stack.module_call_locations(snapshot.planned_address(row));
-    let mut calls = Vec::from_iter(calls.into_iter().map(|it| snapshot.written_location(it)));
+    let mut calls: Vec<_> = calls
+        .into_iter()
+        .map(|it| snapshot.written_location(it))
+        .collect();
     if let Some(unit) = &stack.unit
         && calls
             .first()
@@ -151,10 +154,12 @@ fn list_other_claims(
         Some(_) => "manages the same object",
         None => "has the same id",
     };
-    Vec::from_iter(located.map(|(row, location)| {
-        RelatedLocation::new(
-            format!("{} {relation}", snapshot.describe_party(row)),
-            location,
-        )
-    }))
+    located
+        .map(|(row, location)| {
+            RelatedLocation::new(
+                format!("{} {relation}", snapshot.describe_party(row)),
+                location,
+            )
+        })
+        .collect()
 }

@@ -99,7 +99,7 @@ impl Finding {
         let cause = conflict.causes[0].stack;
         // A weak use says nothing about a stack that is harmed in another way.
         let harmed = victims.clone().filter(|victim| victim.is_harmed());
-        let harmed = BTreeSet::from_iter(harmed.map(|victim| victim.party.stack));
+        let harmed: BTreeSet<_> = harmed.map(|victim| victim.party.stack).collect();
         let victims = victims.filter(|it| it.is_harmed() || !harmed.contains(&it.party.stack));
         let mut caveats = BTreeSet::new();
         let mut needless = BTreeSet::new();
@@ -198,7 +198,7 @@ let owners = join_briefly(owners.len(), &owners);
             return self;
         }
         let rows = conflict.parties().filter_map(RowOrStack::row);
-        let mut rows = Vec::from_iter(rows.filter(|row| row.stack.is_elsewhere()));
+        let mut rows: Vec<_> = rows.filter(|row| row.stack.is_elsewhere()).collect();
         if rows.is_empty() {
             return self;
         }
@@ -216,7 +216,7 @@ let owners = join_briefly(owners.len(), &owners);
             Severity::Information
         });
         let notes = self.elsewhere.iter().take(MAX_NOTES);
-        let sources = Vec::from_iter(notes.map(|row| describe_source(row)));
+        let sources: Vec<_> = notes.map(|row| describe_source(row)).collect();
         let outdated = snapshot.index_outdated_by();
         self.with_caveats(sources).with_caveats(outdated.map(|age| {
             FindingNote::from("the index does not answer")

@@ -69,7 +69,7 @@ fn list_edited_parties(snapshot: &Snapshot, finding: &Finding) -> Vec<Location> 
 /// The edits in the stacks of a finding. The list is empty if they have several that may be to
 /// blame.
 fn find_own_edits(snapshot: &Snapshot, finding: &Finding) -> Vec<Location> {
-    let stacks = BTreeSet::from_iter(finding.responsible_stacks());
+    let stacks: BTreeSet<_> = finding.responsible_stacks().collect();
     let is_used = |path: &Path| {
         snapshot.file(path).is_some_and(|file| {
             let users = snapshot.nodes_of_linked_file(file).map(|node| node.stack);

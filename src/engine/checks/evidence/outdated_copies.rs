@@ -28,7 +28,7 @@ pub(crate) fn awaits_fetch(stack: &LazyStack) -> bool {
 }
 
 pub(crate) fn append_outdated_copies(snapshot: &Snapshot, finding: &mut Finding) {
-    let sources = BTreeSet::from_iter(finding.source_stacks().take(MAX_PARTIES));
+    let sources: BTreeSet<_> = finding.source_stacks().take(MAX_PARTIES).collect();
     // This explains why the fixes are missing. The finding of a move has it in its help.
     if finding.conflict.is_some() && finding.code != UNFINISHED_MOVE {
         for state in sources

@@ -51,7 +51,7 @@ impl<'a> FindingGroup<'a> {
         findings: impl IntoIterator<Item = &'a Finding>,
         cause: impl Fn(&Finding) -> Option<&'c Candidate<'c>>,
     ) -> Vec<Self> {
-        let findings = Vec::from_iter(findings);
+        let findings: Vec<_> = findings.into_iter().collect();
         let output = |finding: &'a Finding| {
             let output = finding.conflict.as_ref()?.missing_output()?;
             Some((output.owner, &output.name))
@@ -110,19 +110,23 @@ impl<'a> FindingGroup<'a> {
             .as_ref()
             .is_some_and(|it| it.subject == ConflictSubject::ReplacedImport)
         {
-            let addresses = Vec::from_iter(self.others.iter().filter_map(|it| it.address.as_ref()));
+            let addresses: Vec<_> = self
+                .others
+                .iter()
+                .filter_map(|it| it.address.as_ref())
+                .collect();
             let names = join_names(addresses.iter(), ", ");
             return (!addresses.is_empty()).then(|| format!("likewise for {names}"));
         }
         if self.main.problem_id.is_some() {
-            let mut stacks = BTreeSet::from_iter(self.others.iter().filter_map(|it| it.stack()));
+            let mut stacks: BTreeSet<_> = self.others.iter().filter_map(|it| it.stack()).collect();
             stacks.remove(&self.main.stack()?);
             let names = join_names(stacks.iter(), ", ");
             return (!stacks.is_empty()).then(|| format!("likewise in {names}"));
         }
         let owner = |finding: &Finding| Some(finding.conflict.as_ref()?.missing_output()?.owner);
         let first = owner(self.main)?;
-        let mut owners = BTreeSet::from_iter(self.others.iter().copied().filter_map(owner));
+        let mut owners: BTreeSet<_> = self.others.iter().copied().filter_map(owner).collect();
         owners.remove(&first);
         let names = join_names(owners.iter(), ", ");
         (!owners.is_empty())

@@ -78,7 +78,7 @@ pub(crate) fn add_cause_sites(snapshot: &Snapshot, finding: &mut Finding) {
         let sites = sources
             .iter()
             .filter_map(|it| to_site(snapshot, finding, &changing, &impact, it));
-        let sites = Vec::from_iter(sites);
+        let sites: Vec<_> = sites.into_iter().collect();
         finding.causes.sites.extend(sites);
         finding.causes.impact.get_or_insert(impact);
     }
@@ -104,7 +104,7 @@ fn find_sources(
         let source = find_output_sources(stack, output?, &files);
         return Some((
             Impact::new(snapshot, finding, own, (stack.id, None)),
-            Vec::from_iter(source),
+            source.into_iter().collect::<Vec<_>>(),
         ));
     };
     let first = RowRef {

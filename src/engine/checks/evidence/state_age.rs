@@ -38,11 +38,12 @@ pub(crate) fn append_state_age(
     let stacks = finding
         .source_stacks()
         .filter(|id| settings.is_old(snapshot.stacks.lazy(*id), now).is_some());
-    let old = Vec::from_iter(
-        BTreeSet::from_iter(stacks)
-            .into_iter()
-            .map(|id| snapshot.stacks.lazy(id)),
-    );
+    let old: Vec<_> = stacks
+        .into_iter()
+        .collect::<BTreeSet<_>>()
+        .into_iter()
+        .map(|id| snapshot.stacks.lazy(id))
+        .collect();
     let modified = old
         .iter()
         .filter_map(|stack| stack.state.as_ref()?.modified);

@@ -23,7 +23,7 @@ pub fn align_edits<'a>(
     snapshot: &Snapshot,
     edits: impl IntoIterator<Item = &'a Edit>,
 ) -> Vec<Edit> {
-    let mut edits = Vec::from_iter(edits.into_iter().cloned());
+    let mut edits: Vec<_> = edits.into_iter().cloned().collect();
     let mut by_file: BTreeMap<_, Vec<&mut Edit>> = BTreeMap::new();
     for edit in &mut edits {
         let path = edit.location.path.clone();

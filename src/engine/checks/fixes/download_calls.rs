@@ -54,7 +54,10 @@ fn find_calls(snapshot: &Snapshot, row: RowRef) -> Vec<BlockRef> {
     }
     let mut locations = stack.module_call_locations(snapshot.address(row));
     locations.extend(stack.unit.as_ref().map(|unit| unit.location.clone()));
-    let mut calls = Vec::from_iter(locations.iter().filter_map(|it| snapshot.block_at(it)));
+    let mut calls: Vec<_> = locations
+        .iter()
+        .filter_map(|it| snapshot.block_at(it))
+        .collect();
     let includes = stack.unit.iter().flat_map(|unit| &unit.includes);
     // An included `source` counts only if the unit has none of its own.
     if calls

@@ -96,13 +96,16 @@ impl<'a> IgnoredArguments<'a> {
 
 /// Names the arguments for a message: `` `a` and `b` ``.
 pub(crate) fn describe_paths<'a>(unread: impl Iterator<Item = &'a UnreadUse>) -> String {
-    let paths = BTreeSet::from_iter(unread.map(|used| used.argument.path));
+    let paths: BTreeSet<_> = unread.map(|used| used.argument.path).collect();
     join_with("and", paths.iter().map(|path| format!("`{path}`")))
 }
 
 /// Lists the arguments as entries of `ignore_changes`: `a, b[0].c`.
 pub(crate) fn list_entries(unread: &[UnreadUse]) -> String {
-    Vec::from_iter(find_entries(unread)).join(", ")
+    find_entries(unread)
+        .into_iter()
+        .collect::<Vec<_>>()
+        .join(", ")
 }
 
 fn find_entries(unread: &[UnreadUse]) -> BTreeSet<&'static str> {
@@ -128,7 +131,7 @@ fn write_comment(unread: &[UnreadUse]) -> String {
         (ImportEffect::Replaces, "replace the object"),
         (ImportEffect::Overwrites, "overwrite the current value"),
     ] {
-        let uses = Vec::from_iter(has_effect(unread, effect));
+        let uses: Vec<_> = has_effect(unread, effect).collect();
         if uses.is_empty() {
             continue;
         }
@@ -151,7 +154,7 @@ fn write_entries(block: &MergedBlock, unread: &[UnreadUse]) -> Option<Vec<Edit>>
     let mut entries = find_entries(unread);
     entries.retain(|entry| !block.may_ignore_path(entry));
     let comment = write_comment(unread);
-    let entries = Vec::from_iter(entries).join(", ");
+    let entries = entries.into_iter().collect::<Vec<_>>().join(", ");
     let Some(lifecycle) = body.blocks("lifecycle").next() else {
         let lines = format!("{comment}\nlifecycle {{\n  ignore_changes = [{entries}]\n}}");
         return Some(vec![append_lines(block.base(), &lines)?]);

@@ -22,7 +22,10 @@ use crate::model::{Finding, Fix};
 /// Adds an ignore comment to the block with the finding.
 pub(crate) fn ignore_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
     let block = snapshot.block_at(&finding.location);
-    Vec::from_iter(block.and_then(|it| ignore_comment_fix(snapshot, &it)))
+    block
+        .and_then(|it| ignore_comment_fix(snapshot, &it))
+        .into_iter()
+        .collect()
 }
 
 /// Adds an ignore comment above a block and above its other comments. `None` if the block is

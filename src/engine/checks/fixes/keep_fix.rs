@@ -145,7 +145,7 @@ impl<'a> KeptObjects<'a> {
             ..
         } = self.removals;
         let moved = self.moves.iter().map(|it| it.to_block());
-        let blocks = Vec::from_iter(moved.chain(new_blocks));
+        let blocks: Vec<_> = moved.chain(new_blocks).collect();
         // The blocks become one edit, because they go to one location.
         if !blocks.is_empty() {
             edits.push(add_to_stack(snapshot, at, &blocks.join("\n\n"))?);

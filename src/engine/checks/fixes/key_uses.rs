@@ -68,7 +68,7 @@ pub(super) fn configuration_paths<'a>(
     snapshot: &'a Snapshot,
     path: &Path,
 ) -> BTreeSet<&'a Arc<Path>> {
-    let mut paths = BTreeSet::from_iter(snapshot.github().paths());
+    let mut paths: BTreeSet<_> = snapshot.github().paths().iter().collect();
     for id in snapshot.stacks_affected_by(path) {
         paths.extend(list_paths(snapshot.stacks.lazy(id)));
     }

@@ -114,7 +114,7 @@ impl<'a> DirectoryMove<'a> {
     /// Describes the moves: `3 resources from live/shop to live/orders`.
     pub fn describe(&self) -> String {
         let list = |end: fn(&StackMove) -> StackId| {
-            let stacks = BTreeSet::from_iter(self.moves.iter().map(|it| end(it)));
+            let stacks: BTreeSet<_> = self.moves.iter().map(|it| end(it)).collect();
             join_briefly(stacks.len(), stacks)
         };
         let count = self.moves.iter().map(|it| it.objects.len()).sum();
@@ -239,7 +239,7 @@ impl<'a> DirectoryMove<'a> {
             .filter(|it| it.plan.is_none())
         {
             for (row, _) in old.records_enumerated() {
-                let [was_forgotten, is_forgotten] = [old, &after.stacks.plan(old.id)]
+                let [was_forgotten, is_forgotten] = [old, after.stacks.plan(old.id)]
                     .map(|it| it.rows[row].change.action == Action::Forget);
                 if is_forgotten
                     && !was_forgotten

@@ -130,7 +130,7 @@ impl<'a> ObjectEditor<'a> {
             return Some(vec![self.edit(Span::empty_at(at), new_text)]);
         }
         let close_indent = indent_before(self.source, close as u32)?;
-        let mut edits = Vec::from_iter(self.missing_comma(close));
+        let mut edits: Vec<_> = self.missing_comma(close).into_iter().collect();
         let line_above = self.line(close as u32) - 1;
         let layouts = self.entry_layouts();
         let mut spaces = 1;

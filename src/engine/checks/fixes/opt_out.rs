@@ -82,12 +82,13 @@ pub(crate) fn has_correct_caller(snapshot: &Snapshot, duplicate: &Location) -> b
     let is_call = calls_download(snapshot, &block);
     snapshot.stacks_of(&block.file).into_iter().any(|stack| {
         if is_call {
-            return are_correct(&Vec::from_iter(rows_of_call(snapshot, &block, |id| {
-                *id == stack
-            })));
+            return are_correct(
+                &rows_of_call(snapshot, &block, |id| *id == stack).collect::<Vec<_>>(),
+            );
         }
-        let rows =
-            Vec::from_iter(snapshot.rows_in_stacks(&block.file, block.id(), |id| id == stack));
+        let rows: Vec<_> = snapshot
+            .rows_in_stacks(&block.file, block.id(), |id| id == stack)
+            .collect();
         let call = |row: &RowRef| snapshot.row(*row).resource_id;
         rows.chunk_by(|a, b| call(a) == call(b)).any(are_correct)
     })

@@ -51,7 +51,12 @@ pub(crate) fn edit_location(snapshot: &Snapshot, output: &MissingOutput) -> Opti
 /// may be null, or unrelated.
 pub(crate) fn find_new_name<'a>(snapshot: &'a Snapshot, output: &MissingOutput) -> Option<&'a str> {
     let owner = snapshot.stacks.try_plan(output.owner)?;
-    let mut names = Vec::from_iter(owner.outputs.unrecorded.iter().map(|name| name.as_str()));
+    let mut names: Vec<_> = owner
+        .outputs
+        .unrecorded
+        .iter()
+        .map(|name| name.as_str())
+        .collect();
     if let Some(block) = deletion_location(snapshot, output).and_then(|it| snapshot.block_at(&it))
         && snapshot.is_relabelled(&block.file, &block.block(), ["output", &output.name])
         && let Some(name) = names.iter().find(|it| block.block().label() == Some(it))
@@ -64,12 +69,11 @@ pub(crate) fn find_new_name<'a>(snapshot: &'a Snapshot, output: &MissingOutput) 
         return None;
     }
     let has_value = |name: &str| owner.has_output_value([&output.name, name]);
-    let equal = Vec::from_iter(
-        names
-            .iter()
-            .copied()
-            .filter(|it| has_value(it) == Some(true)),
-    );
+    let equal: Vec<_> = names
+        .iter()
+        .copied()
+        .filter(|it| has_value(it) == Some(true))
+        .collect();
     if let Some(first) = equal.first() {
         return find_related_name(&output.name, &equal).or(Some(first));
     }
@@ -81,7 +85,7 @@ fn find_related_name<'a>(old: &str, names: &[&'a str]) -> Option<&'a str> {
     let related = names
         .iter()
         .filter(|new| extends(old, new) || extends(new, old) || is_respelling(old, new));
-    match Vec::from_iter(related)[..] {
+    match related.into_iter().collect::<Vec<_>>()[..] {
         [only] => Some(only),
         _ => None,
     }
@@ -151,9 +155,12 @@ fn spelling_fix(
 ) -> Option<Fix> {
     let name = suggest_name(snapshot, output)?;
     let reads = reader.reads_of_output(&output.state, &output.name);
-    let mut locations = BTreeSet::from_iter(reads.map(|read| &read.location));
+    let mut locations: BTreeSet<_> = reads.map(|read| &read.location).collect();
     locations.retain(|location| *location.path == *path && can_rename(snapshot, location, name));
-    let edits = Vec::from_iter(locations.into_iter().map(|it| Edit::new(it.clone(), name)));
+    let edits: Vec<_> = locations
+        .into_iter()
+        .map(|it| Edit::new(it.clone(), name))
+        .collect();
     (!edits.is_empty()).then(|| Fix::new(format!("Change to {name}"), edits))
 }
 
@@ -205,7 +212,10 @@ fn rename_fix(snapshot: &Snapshot, output: &MissingOutput) -> Option<Fix> {
     let old = &output.name;
     let owners = join_briefly(owners.len(), owners);
     let title = format!("Update the readers of {old} to {name} (apply {owners} first)");
-    let edits = Vec::from_iter(edited.into_iter().map(|location| Edit::new(location, name)));
+    let edits: Vec<_> = edited
+        .into_iter()
+        .map(|location| Edit::new(location, name))
+        .collect();
     (!edits.is_empty()).then(|| Fix::new(title, edits))
 }
 

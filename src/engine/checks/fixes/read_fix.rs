@@ -259,7 +259,12 @@ impl<'a> ReadableResource<'a> {
         lookup.extend(kept(&["region"]));
         let paragraphs = [kept(&["provider", "count", "for_each"]), lookup];
         let paragraphs = paragraphs.iter().filter(|it| !it.is_empty());
-        Some(Vec::from_iter(paragraphs.map(format_arguments)).join("\n"))
+        Some(
+            paragraphs
+                .map(format_arguments)
+                .collect::<Vec<_>>()
+                .join("\n"),
+        )
     }
 
     fn source_text(&self, name: &str) -> Option<String> {

@@ -71,7 +71,7 @@ pub(crate) fn computed_realm_fix(
             let span = edit.location.span.range();
             text.replace_range(span.start - start..span.end - start, &edit.new_text);
         }
-        let title = Vec::from_iter(text.split_whitespace()).join(" ");
+        let title = text.split_whitespace().collect::<Vec<_>>().join(" ");
         return Some(Fix::replacing(
             format!("Write {title}"),
             expression.clone(),
@@ -102,7 +102,11 @@ pub(crate) fn computed_realm_fix(
 
 /// Whether an expression reads the realm from a map of tags.
 fn is_realm_read(snapshot: &Snapshot, origin: &Location) -> bool {
-    let realm_keys = BTreeSet::from_iter(snapshot.registry.tag_schemes().map(|it| it.realm_key));
+    let realm_keys: BTreeSet<_> = snapshot
+        .registry
+        .tag_schemes()
+        .map(|it| it.realm_key)
+        .collect();
     let mut keys = realm_keys.into_iter();
     keys.any(|key| is_key_used(snapshot, &origin.path, key))
 }
@@ -116,20 +120,21 @@ fn reaches_only_realms(snapshot: &Snapshot, file: &ConfigFile, origin: &Location
         return true;
     }
     let tags = realm_tags(snapshot, &origin.path).filter(|it| has_origin(it, origin));
-    !has_other_use(snapshot, origin, &Vec::from_iter(tags))
+    !has_other_use(snapshot, origin, &tags.into_iter().collect::<Vec<_>>())
 }
 
 /// The values of the tags that get their realm from `origin`. Returns `None` unless each gets only
 /// this one.
 fn find_tag_values(snapshot: &Snapshot, origin: &Location) -> Option<Vec<Location>> {
-    let tags =
-        Vec::from_iter(realm_tags(snapshot, &origin.path).filter(|it| has_origin(it, origin)));
+    let tags: Vec<_> = realm_tags(snapshot, &origin.path)
+        .filter(|it| has_origin(it, origin))
+        .collect();
     let keys: BTreeSet<&Location> = tags
         .iter()
         .map(|it| it.key.as_ref())
         .collect::<Option<_>>()?;
     // A tag in a module can get another realm from each caller.
-    let paths = BTreeSet::from_iter(keys.iter().map(|key| &key.path));
+    let paths: BTreeSet<_> = keys.iter().map(|key| &key.path).collect();
     let mut neighbours = paths
         .into_iter()
         .flat_map(|path| realm_tags(snapshot, path));

@@ -47,7 +47,9 @@ pub(crate) fn list_restorable_names(snapshot: &Snapshot, at: RowRef) -> Vec<(&st
     let arguments =
         ResourceType::find(&recorded.address.resource_type).recorded_arguments(recorded);
     let arguments = arguments.into_iter().filter(|it| edited.contains(&it.0));
-    Vec::from_iter(arguments.filter_map(|(argument, name)| Some((argument, name?))))
+    arguments
+        .filter_map(|(argument, name)| Some((argument, name?)))
+        .collect()
 }
 
 /// Finds one edit that keeps the object, and removes no other.
@@ -62,9 +64,9 @@ pub(crate) fn restore_fix(snapshot: &Snapshot, at: RowRef) -> Option<Fix> {
     let is_only_name = names.len() == 1;
     names.into_iter().find_map(|(argument, name)| {
         let literals = literal_edits(stack, address, argument, name).into_iter();
-        let mut edits = Vec::from_iter(
-            literals.filter_map(|literal| edit_literal(snapshot, at.stack, literal)),
-        );
+        let mut edits: Vec<_> = literals
+            .filter_map(|literal| edit_literal(snapshot, at.stack, literal))
+            .collect();
         let noun = replacement.map_or("name", |_| argument);
         let title = format!("Restore the recorded {noun} {name:?} of {address}");
         if let Some(whole) = replace_argument(snapshot, at, argument, name) {
@@ -133,6 +135,10 @@ fn count_removals_after(snapshot: &Snapshot, at: RowRef, edit: &Edit) -> Option<
     if removed_rows(after.stack(at)).any(|row| row == at.row) {
         return None;
     }
-    let count = |id: StackId| BTreeSet::from_iter(removed_rows(after.stacks.plan(id))).len();
+    let count = |id: StackId| {
+        removed_rows(after.stacks.plan(id))
+            .collect::<BTreeSet<_>>()
+            .len()
+    };
     Some(stacks.into_iter().map(count).sum())
 }

@@ -120,7 +120,7 @@ fn format_entries(entries: &BTreeMap<&ScopeKey, &str>) -> String {
     let entries = entries.iter();
     let entries =
         entries.map(|(key, value)| format!("{} = {}", format_key(key), string_literal(value)));
-    Vec::from_iter(entries).join(", ")
+    entries.into_iter().collect::<Vec<_>>().join(", ")
 }
 
 /// Writes a key of `scopes`. A key with an alias needs quotes: `"aws.dns"`.

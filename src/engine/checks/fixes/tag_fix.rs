@@ -122,7 +122,7 @@ pub(crate) fn realm_from_stack_name(stack: &Stack, scheme: &TagScheme) -> String
 
 /// The stack that uses a file, if there is only one.
 fn single_stack<'a>(snapshot: &'a Snapshot, file: &ConfigFile) -> Option<&'a Stack> {
-    let stacks = Vec::from_iter(snapshot.stacks_of(file));
+    let stacks: Vec<_> = snapshot.stacks_of(file).into_iter().collect();
     let [stack] = stacks[..] else {
         return None;
     };

@@ -184,7 +184,11 @@ fn edit_files(snapshot: &Snapshot, edits: &[Edit]) -> Result<EditedFiles, TrialF
     }
     let mut files = EditedFiles::new();
     for (target, edits) in by_file {
-        let names = Vec::from_iter(snapshot.links_to(target).cloned().chain([target.into()]));
+        let names: Vec<_> = snapshot
+            .links_to(target)
+            .cloned()
+            .chain([target.into()])
+            .collect();
         let misfit = || TrialFailure::Misfit(snapshot.relative(target));
         // The target of a link can be outside of the workspace.
         let mut known = [&edits[0].location.path].into_iter().chain(&names);

@@ -286,7 +286,7 @@ impl MergedFindings {
         let dependent = changed
             .iter()
             .filter_map(|key| self.conditional_keys.get(key));
-        let dependent = Vec::from_iter(dependent.flatten().cloned());
+        let dependent: Vec<_> = dependent.flatten().cloned().collect();
         changed.extend(dependent);
     }
 

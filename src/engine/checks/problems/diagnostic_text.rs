@@ -36,18 +36,18 @@ impl Text {
             notes.map(|note| note.whole().describe(Medium::Editor))
         };
         let mut seen = HashSet::new();
-        let mut full_caveats = Vec::from_iter(&self.notes);
+        let mut full_caveats: Vec<_> = self.notes.iter().collect();
         full_caveats.retain(|note| note.is_caveat() && seen.insert(&note.fact));
-        let caveats = Vec::from_iter(
-            full_caveats
-                .first()
-                .map(|note| note.fact.describe(Medium::Editor)),
-        );
+        let caveats: Vec<_> = full_caveats
+            .first()
+            .map(|note| note.fact.describe(Medium::Editor))
+            .into_iter()
+            .collect();
 
         let mut others = notes(Audience::All)
             .chain(notes(Audience::Editors))
             .peekable();
-        let mut parts = Vec::from_iter(notes(Audience::Essential));
+        let mut parts: Vec<_> = notes(Audience::Essential).collect();
         if parts.is_empty() {
             // A note with several ids of Azure would push the help out of sight.
             parts.extend(others.next_if(|note| note.len() <= 2 * LINE_WIDTH));

@@ -151,7 +151,7 @@ impl<'a> ObjectList<'a> {
     }
 
     fn describe_with(&self, describe: impl Fn(&str, &BTreeSet<ObjectName>) -> String) -> String {
-        let mut nouns = Vec::from_iter(&self.0);
+        let mut nouns: Vec<_> = self.0.iter().collect();
         nouns.sort_by_key(|(_, names)| std::cmp::Reverse(names.len()));
         let mut parts = Vec::new();
         for (noun, names) in nouns.iter().take(MAX_NOUNS) {
@@ -283,7 +283,7 @@ impl<'a> StackEffects<'a> {
             };
             sentences.push(format!("{names}{each} {}", join_clauses(clauses.collect())));
         }
-        let omitted = Vec::from_iter(by_words.values().skip(MAX_SENTENCES).flatten());
+        let omitted: Vec<_> = by_words.values().skip(MAX_SENTENCES).flatten().collect();
         if !omitted.is_empty() {
             let names = join_first(MAX_STACKS, omitted.len(), &omitted);
             sentences.push(format!("this also affects {names}"));

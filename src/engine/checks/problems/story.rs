@@ -157,8 +157,8 @@ fn describe_losses(losses: &[&(&Finding, &Impact)], harm: &Impact) -> Option<Str
         }
         _ => {}
     }
-    let stacks = BTreeSet::from_iter(losses.iter().map(|(_, it)| it.stack));
-    let mut names = Vec::from_iter(losses.iter().map(|(_, it)| &it.own.name));
+    let stacks: BTreeSet<_> = losses.iter().map(|(_, it)| it.stack).collect();
+    let mut names: Vec<_> = losses.iter().map(|(_, it)| &it.own.name).collect();
     let mut seen = HashSet::new();
     names.retain(|name| seen.insert(*name));
     let mut objects = join_briefly(names.len(), names);
@@ -274,7 +274,11 @@ impl<'a> Story<'a> {
     fn label(&self) -> String {
         let stacks = self.causing_stacks();
         let reason = &self.first().reason;
-        let names = BTreeSet::from_iter(self.leaders.iter().map(|(_, leader)| &leader.name));
+        let names: BTreeSet<_> = self
+            .leaders
+            .iter()
+            .map(|(_, leader)| &leader.name)
+            .collect();
         let change = format!(
             "{} {} {}",
             join_briefly(stacks.len(), &stacks),
@@ -316,11 +320,11 @@ impl<'a> Story<'a> {
 
     /// The results for the apply itself.
     fn describe_failures(&self) -> Vec<String> {
-        let mut notes = Vec::from_iter(self.effects.blocked_noun().map(|noun| {
+        let mut notes: Vec<_> = self.effects.blocked_noun().map(|noun| {
             format!(
                 "the apply fails halfway, because the {noun} cannot be deleted while it is in use"
             )
-        }));
+        }).into_iter().collect();
         let collides = |harm: Harm| {
             let mut conflicts = self.parts.iter().filter_map(|(it, _)| it.conflict.as_ref());
             conflicts.any(|it| it.is_about_managed_object() && it.harm == Some(harm))
@@ -448,7 +452,12 @@ impl<'a> Story<'a> {
             return None;
         }
         let findings = self.parts.iter().filter(|(it, _)| !it.is_about_order());
-        let codes = Vec::from_iter(BTreeSet::from_iter(findings.map(|(it, _)| it.code))).join(", ");
+        let codes = findings
+            .map(|(it, _)| it.code)
+            .collect::<BTreeSet<_>>()
+            .into_iter()
+            .collect::<Vec<_>>()
+            .join(", ");
         Some(codes.into())
     }
 
@@ -458,7 +467,7 @@ impl<'a> Story<'a> {
             .anchors
             .iter()
             .map(|anchor| anchor.related().into_iter().enumerate());
-        let mut all = Vec::from_iter(lists.flatten());
+        let mut all: Vec<_> = lists.flatten().collect();
         all.sort_by_key(|(position, related)| (related.is_declaration, *position));
         let mut seen = HashSet::new();
         let distinct = all

@@ -34,7 +34,7 @@ pub(super) fn limit_to_revision(snapshot: &Snapshot, finding: &mut Finding) -> b
     let stacks = parties.chain(finding.parties.iter().copied());
     let stacks = stacks.filter_map(|party| snapshot.stacks.get_lazy(party.stack));
     let assumed = stacks.filter_map(|stack| Some((stack.id, stack.assumed.as_ref()?)));
-    let assumed = BTreeMap::from_iter(assumed);
+    let assumed: BTreeMap<_, _> = assumed.into_iter().collect();
     if assumed.is_empty() {
         return true;
     }

@@ -41,17 +41,18 @@ impl Reviewer<'_> {
         retain_unversioned: impl FnOnce(&mut BTreeSet<PathBuf>) -> Result<(), E>,
     ) -> Result<Option<UnversionedFiles>, E> {
         let snapshot = all.snapshot();
-        let parties = BTreeSet::from_iter(all.by_file().all().flat_map(list_parties));
-        let stacks = Vec::from_iter(
-            parties
-                .iter()
-                .filter_map(|id| snapshot.stacks.get_lazy(*id)),
-        );
+        let parties: BTreeSet<_> = all.by_file().all().flat_map(list_parties).collect();
+        let stacks: Vec<_> = parties
+            .iter()
+            .filter_map(|id| snapshot.stacks.get_lazy(*id))
+            .collect();
         if stacks.is_empty() {
             return Ok(None);
         }
-        let mut files =
-            BTreeSet::from_iter(snapshot.editable_files().map(|it| it.path.to_path_buf()));
+        let mut files: BTreeSet<_> = snapshot
+            .editable_files()
+            .map(|it| it.path.to_path_buf())
+            .collect();
         let read = stacks.iter().flat_map(|stack| stack.read_paths());
         files.extend(
             read.map(|path| normalize(&path))
@@ -108,7 +109,10 @@ impl UnversionedFiles {
     /// one.
     fn describe(&self, finding: &Finding) -> Option<String> {
         let files = list_parties(finding).filter_map(|stack| self.by_stack.get(&stack));
-        let names = BTreeSet::from_iter(files.flatten().map(|it| self.older.snapshot.relative(it)));
+        let names: BTreeSet<_> = files
+            .flatten()
+            .map(|it| self.older.snapshot.relative(it))
+            .collect();
         if names.is_empty() {
             return None;
         }

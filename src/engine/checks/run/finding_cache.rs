@@ -26,9 +26,9 @@ impl FindingCache {
     /// Opens the cache for the enabled checks. Returns `None` if no finding can be cached.
     pub(super) fn new(snapshot: &Snapshot, checks: &[&Check]) -> Option<Self> {
         let cache = snapshot.cache.clone()?;
-        let codes = Vec::from_iter(checks.iter().map(|check| check.code));
+        let codes: Vec<_> = checks.iter().map(|check| check.code).collect();
         let directories = snapshot.editable_files().filter_map(|it| it.path.parent());
-        let links = BTreeMap::from_iter(&*snapshot.symlinks);
+        let links: BTreeMap<_, _> = (*snapshot.symlinks).iter().collect();
         Some(Self {
             cache,
             workspace: Digest::new((codes, links, read_ignore_patterns(directories))),

@@ -194,11 +194,16 @@ impl FindingStore {
 
     /// Updates the lists of the files whose findings were replaced. Leaves out allowed findings.
     pub(super) fn commit(&mut self, snapshot: &Snapshot) {
-        let paths = Vec::from_iter(std::mem::take(&mut self.uncommitted_files));
+        let paths: Vec<_> = std::mem::take(&mut self.uncommitted_files)
+            .into_iter()
+            .collect();
         let lists = paths.into_par_iter().with_min_len(16).map(|path| {
             let sources = self.by_source.get(&path).into_iter().flatten();
             let all = sources.flat_map(|(_, findings)| findings);
-            let mut shown = Vec::from_iter(all.clone().filter(|it| !is_accepted(snapshot, it)));
+            let mut shown: Vec<_> = all
+                .clone()
+                .filter(|it| !is_accepted(snapshot, it))
+                .collect();
             drop_notes_at_duplicates(&mut shown);
             shown.sort_by(|a, b| a.sort_key().cmp(&b.sort_key()));
             let has_changed = !shown.iter().copied().eq(self.by_file.list(&path));

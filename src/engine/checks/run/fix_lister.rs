@@ -174,11 +174,10 @@ impl<'a> FixLister<'a> {
         if let Some(known) = self.repeated.get(&source) {
             return known.clone();
         }
-        let fixes = Vec::from_iter(
-            list_untried(self.snapshot, finding)
-                .into_iter()
-                .skip(own_count),
-        );
+        let fixes: Vec<_> = list_untried(self.snapshot, finding)
+            .into_iter()
+            .skip(own_count)
+            .collect();
         let small = fixes.iter().filter(|fix| size(fix) <= MAX_REPEATED_BYTES);
         self.repeated.insert(source, small.cloned().collect());
         fixes
@@ -262,7 +261,7 @@ pub fn list_fixes(snapshot: &Snapshot, findings: &[Finding]) -> ListedFixes {
     let passed: HashSet<Vec<Edit>> = passed.map(|fix| fix.edits.clone()).collect();
     let fixes = untried.into_iter().map(|mut fixes| {
         fixes.retain(|(fix, is_contained)| *is_contained || passed.contains(&fix.edits));
-        Vec::from_iter(fixes.into_iter().map(|(fix, _)| fix))
+        fixes.into_iter().map(|(fix, _)| fix).collect::<Vec<_>>()
     });
     ListedFixes {
         by_finding: fixes.collect(),
@@ -303,7 +302,7 @@ fn select_trials<'a>(findings: &[Finding], untried: &'a [MarkedFixes]) -> (Vec<&
             }
             let locations = fix.edits.iter().map(|edit| &edit.location);
             let paths = locations.chain([&finding.location]).map(|it| &*it.path);
-            let paths = HashSet::<&Path>::from_iter(paths);
+            let paths: HashSet<&Path> = paths.into_iter().collect();
             let is_full = |path| counts.get(path) == Some(&MAX_TRIALS_PER_FILE);
             if selected.len() == MAX_TRIALS
                 || is_note && for_notes == MAX_TRIALS_FOR_NOTES
@@ -335,7 +334,9 @@ fn mark_contained(
         let is_contained = *proofs.entry(fix.edits.clone()).or_insert_with(prove);
         (fix, is_contained)
     };
-    Vec::from_iter(by_finding.map(|fixes| fixes.into_iter().map(&mut mark).collect()))
+    by_finding
+        .map(|fixes| fixes.into_iter().map(&mut mark).collect())
+        .collect()
 }
 
 /// Whether the finding is at one of many readers of an output, but not at the first.

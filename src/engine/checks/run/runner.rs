@@ -81,12 +81,12 @@ impl CheckRunner {
     pub fn for_caused_harm(snapshot: &Snapshot) -> Self {
         let mut runner = Self::empty(snapshot, &Settings::default());
         let keys = snapshot.claim_indexes().flat_map(ClaimIndex::shared_keys);
-        let mut keys = BTreeSet::from_iter(keys);
+        let mut keys: BTreeSet<_> = keys.into_iter().collect();
         keys.retain(|key| {
             let conflicts = find_conflicts(snapshot, key);
             conflicts.iter().any(|it| !it.is_mutual())
         });
-        runner.check_shared(snapshot, Vec::from_iter(keys));
+        runner.check_shared(snapshot, keys.into_iter().collect::<Vec<_>>());
         runner
             .checks
             .retain(|check| [UNFINISHED_MOVE, breaks_reader::CHECK.code].contains(&check.code));
@@ -211,7 +211,7 @@ impl CheckRunner {
                 }));
             }
         }
-        self.check_shared(snapshot, Vec::from_iter(keys));
+        self.check_shared(snapshot, keys.into_iter().collect::<Vec<_>>());
     }
 
     /// Updates the findings between stacks that an edited file shows. A finding that needs many
@@ -377,7 +377,9 @@ impl CheckRunner {
             .flat_map(|(reporter, findings)| self.merged.replace(&reporter, findings))
             .collect();
         self.merged.add_dependent_keys(&mut changed_keys);
-        let findings = Vec::from_iter(changed_keys)
+        let findings = changed_keys
+            .into_iter()
+            .collect::<Vec<_>>()
             .into_par_iter()
             .with_min_len(256)
             .map(|key| {

@@ -81,7 +81,7 @@ impl PackedUses {
             });
         }
         let managed = keys.iter().filter(|key| !key.is_reader);
-        let managed = BTreeSet::from_iter(managed.map(|key| key.realm as usize));
+        let managed: BTreeSet<_> = managed.map(|key| key.realm as usize).collect();
         Self {
             managed_realms: managed.into_iter().map(|at| realms[at].clone()).collect(),
             keys: keys.into(),

@@ -69,7 +69,7 @@ impl ClaimIndex {
                 })?;
                 Some((row, self.object_keys(owner).next()?))
             });
-            let resolved = Vec::from_iter(resolved);
+            let resolved: Vec<_> = resolved.into_iter().collect();
             (resolved != short_ids.resolved).then(|| {
                 let facts = StackFacts::with_short_ids(plan_stack(stack), resolved);
                 (stack, Some(facts.into()))
@@ -82,7 +82,7 @@ impl ClaimIndex {
 impl StackFacts {
     fn with_short_ids(stack: &Stack, resolved: Vec<(RowId, ObjectKey)>) -> Self {
         let mut facts = Self::new(&stack.temporary());
-        let mut objects = Vec::from_iter(facts.objects.unpack_all());
+        let mut objects: Vec<_> = facts.objects.unpack_all().collect();
         let named = resolved.iter();
         let named =
             named.filter(|(row, key)| stack.address(*row).resource_type == key.resource_type);

@@ -126,8 +126,10 @@ impl ClaimTable {
 
     /// Removes `old` and inserts `new`.
     pub fn replace(&mut self, old: &SortedEntries, new: &SortedEntries) {
-        let mut changes =
-            Vec::from_iter(old.by_shard().map(|(shard, part)| (shard, (part, &[][..]))));
+        let mut changes: Vec<_> = old
+            .by_shard()
+            .map(|(shard, part)| (shard, (part, &[][..])))
+            .collect();
         let old_count = changes.len();
         for (shard, part) in new.by_shard() {
             match changes[..old_count].binary_search_by_key(&shard, |(shard, _)| *shard) {

@@ -58,7 +58,7 @@ impl Duplicate {
     pub(crate) fn new(key: &ObjectKey, managers: &[Claimant]) -> Option<Self> {
         let mut group = Self::on_one_server(key, managers)?;
         let servers = managers.iter().map(Claimant::server);
-        let servers = BTreeSet::from_iter(servers.filter(|it| **it != Server::Unknown));
+        let servers: BTreeSet<_> = servers.filter(|it| **it != Server::Unknown).collect();
         if servers.len() > 1 {
             group.separate(managers, &servers);
         }
@@ -67,12 +67,15 @@ impl Duplicate {
 
     /// Keeps only the harm between claims that may be on one server.
     fn separate(&mut self, managers: &[Claimant], servers: &BTreeSet<&Server>) {
-        let parts = Vec::from_iter(servers.iter().filter_map(|server| {
-            let claims = managers
-                .iter()
-                .filter(|it| !it.server().is_apart_from(server));
-            Self::on_one_server(&self.key, &Vec::from_iter(claims.copied()))
-        }));
+        let parts: Vec<_> = servers
+            .iter()
+            .filter_map(|server| {
+                let claims = managers
+                    .iter()
+                    .filter(|it| !it.server().is_apart_from(server));
+                Self::on_one_server(&self.key, &claims.copied().into_iter().collect::<Vec<_>>())
+            })
+            .collect();
         if parts.is_empty() {
             let claims = self.claimants().clone();
             self.conflicts = vec![Conflict {
@@ -90,9 +93,9 @@ impl Duplicate {
             return;
         }
         let claims = || parts.iter().map(Self::claimants);
-        let rows = BTreeSet::from_iter(claims().flat_map(|it| &it.rows).copied());
+        let rows: BTreeSet<_> = claims().flat_map(|it| &it.rows).copied().collect();
         self.named = Some(Claimants {
-            rows: Vec::from_iter(rows),
+            rows: rows.into_iter().collect(),
             across_stacks: claims().any(|it| it.across_stacks),
         });
         self.conflicts = parts.into_iter().flat_map(|it| it.conflicts).collect();
@@ -240,16 +243,20 @@ impl DuplicateSearch<'_> {
             Timing::Always | Timing::AfterApply => self.planned,
         };
         let by_harm = self.causes.chunk_by(|a, b| a.1 == b.1);
-        let mut conflicts = Vec::from_iter(by_harm.map(|causes| {
-            let harm = causes[0].1;
-            let keepers = self.keepers.iter().copied();
-            let victims = match causes {
-                [(only, _)] if harm.is_loss() => keepers.filter(|it| it.row() != *only).collect(),
-                _ if harm.is_loss() => keepers.collect(),
-                _ => keepers.filter(is_blameless).collect(),
-            };
-            self.conflict(causes.iter().map(|it| it.0), Some(harm), victims, claims)
-        }));
+        let mut conflicts: Vec<_> = by_harm
+            .map(|causes| {
+                let harm = causes[0].1;
+                let keepers = self.keepers.iter().copied();
+                let victims = match causes {
+                    [(only, _)] if harm.is_loss() => {
+                        keepers.filter(|it| it.row() != *only).collect()
+                    }
+                    _ if harm.is_loss() => keepers.collect(),
+                    _ => keepers.filter(is_blameless).collect(),
+                };
+                self.conflict(causes.iter().map(|it| it.0), Some(harm), victims, claims)
+            })
+            .collect();
         // A further stack that creates the object changes nothing for those that share it already.
         let concerns_all = (self.causes.first())
             .is_some_and(|(_, harm)| harm.is_loss() || self.timing == Timing::AfterApply);
@@ -339,9 +346,9 @@ fn distinct_claims<'a>(
     let separate = LazyCell::new(|| {
         let flags = StateIdentity::find_separate(all.iter().map(|it| &it.stack.state));
         let claims = all.iter().zip(flags);
-        FxHashSet::from_iter(
-            claims.filter_map(|(claim, is_separate)| is_separate.then_some(claim.stack.id)),
-        )
+        claims
+            .filter_map(|(claim, is_separate)| is_separate.then_some(claim.stack.id))
+            .collect::<FxHashSet<_>>()
     });
     claims.retain(|claim| {
         claim.role.presence != StatePresence::New

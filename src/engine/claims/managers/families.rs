@@ -89,7 +89,7 @@ impl ClaimIndex {
 /// and the next apply treats them alike. A setting that the apply destroys needs its own error and
 /// fix.
 fn lists(parent: &Duplicate, setting: &Duplicate) -> bool {
-    let stacks = |rows: &[RowRef]| BTreeSet::from_iter(rows.iter().map(|it| it.stack));
+    let stacks = |rows: &[RowRef]| rows.iter().map(|it| it.stack).collect::<BTreeSet<_>>();
     parent.timing() == setting.timing()
         && stacks(&parent.claimants().rows) == stacks(&setting.claimants().rows)
         && !setting.is_loss()

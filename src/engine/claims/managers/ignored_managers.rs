@@ -44,10 +44,10 @@ impl ClaimIndex {
         key: &ObjectKey,
         are_separate: impl Fn([RowRef; 2]) -> bool,
     ) -> Vec<Conflict> {
-        let keepers = Vec::from_iter(
-            self.ignored_managers(key)
-                .filter(|keeper| keeper.role.action != Action::Create),
-        );
+        let keepers: Vec<_> = self
+            .ignored_managers(key)
+            .filter(|keeper| keeper.role.action != Action::Create)
+            .collect();
         // A duplicate reports the same loss as an error.
         if keepers.is_empty()
             || self
@@ -62,10 +62,12 @@ impl ClaimIndex {
             let harmed = keepers.iter().filter(|keeper| {
                 self.is_other_resource(cause, keeper) && !are_separate([cause.row(), keeper.row()])
             });
-            let victims = Vec::from_iter(harmed.map(|keeper| Victim {
-                doubt: Some(HarmDoubt::Ignored),
-                ..Victim::new(keeper.row(), !keeper.object.timing.is_recorded())
-            }));
+            let victims: Vec<_> = harmed
+                .map(|keeper| Victim {
+                    doubt: Some(HarmDoubt::Ignored),
+                    ..Victim::new(keeper.row(), !keeper.object.timing.is_recorded())
+                })
+                .collect();
             (!victims.is_empty()).then(|| Conflict {
                 subject: ConflictSubject::IgnoredObject(key.clone()),
                 causes: [cause.row().into()].into(),

@@ -89,7 +89,7 @@ impl ClaimIndex {
             let parents = uses.filter(|it| it.is_removal() && it.role() == OverlapRole::Parent);
             removed.extend(parents.map(|parent| (facts.id, parent.rule)));
         }
-        Vec::from_iter(removed)
+        removed.into_iter().collect()
     }
 
     /// The slots that a row harms.
@@ -113,7 +113,7 @@ impl ClaimIndex {
                     let parents = self
                         .key_users(content.key)
                         .filter(|it| is_parent(it) && it.has_identity_of(&own));
-                    let managers = FxHashSet::from_iter(parents.map(|parent| parent.stack.id));
+                    let managers: FxHashSet<_> = parents.map(|parent| parent.stack.id).collect();
                     overlap
                         .victim_rows()
                         .all(|victim| managers.contains(&victim.stack))

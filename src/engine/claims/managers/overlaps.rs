@@ -79,7 +79,7 @@ impl<'a> KeyUsers<'a> {
     fn new(mut all: Vec<KeyUser<'a>>) -> Self {
         if all.len() > MAX_PAIRED_USERS {
             let by_stack = all.chunk_by(|a, b| a.stack.id == b.stack.id);
-            let states = Vec::from_iter(by_stack.map(|users| &users[0].stack.state));
+            let states: Vec<_> = by_stack.map(|users| &users[0].stack.state).collect();
             let separate = StateIdentity::find_separate(states.into_iter());
             for (users, is_separate) in all
                 .chunk_by_mut(|a, b| a.stack.id == b.stack.id)
@@ -151,7 +151,7 @@ impl ClaimIndex {
             .flat_map(|it| differing_entries(&it.old, &it.new));
         let new = changes
             .par_iter()
-            .map(|it| Vec::from_iter(differing_entries(&it.new, &it.old)));
+            .map(|it| differing_entries(&it.new, &it.old).collect::<Vec<_>>());
         let old_entries = SortedEntries::new(old.clone().collect());
         let new_entries = SortedEntries::new(new.collect::<Vec<_>>().concat());
         self.key_entries.replace(&old_entries, &new_entries);
@@ -247,7 +247,9 @@ impl ClaimIndex {
     ) -> Option<KeyUsers<'a>> {
         users.iter().find(|user| user.used.is_removal())?;
         let ignored = self.ignored_key_users(key);
-        let mut all = Vec::from_iter(ignored.filter(|user| user.used.action != Action::Create));
+        let mut all: Vec<_> = ignored
+            .filter(|user| user.used.action != Action::Create)
+            .collect();
         if all.is_empty() {
             return None;
         }
@@ -296,7 +298,7 @@ impl ClaimIndex {
             .staying
             .iter()
             .filter(|at| !users.all[**at].keeps_unique_name());
-        let unsettled = LazyCell::new(|| Vec::from_iter(unsettled.copied()));
+        let unsettled = LazyCell::new(|| unsettled.copied().collect::<Vec<_>>());
         let conflicts = users.all.iter().flat_map(|cause| {
             let conflict = match cause.used.role() {
                 OverlapRole::Slot if cause.keeps_unique_name() => {
@@ -435,8 +437,9 @@ impl<'a> KeyUser<'a> {
             .map(|at| &users.all[*at])
             .filter(|it| self.can_meet(it));
         let doubt = |user: &Self| user.used.doubt.as_deref().cloned();
-        let victims = Vec::from_iter(readers.clone().map(|reader| {
-            Victim {
+        let victims: Vec<_> = readers
+            .clone()
+            .map(|reader| Victim {
                 doubt: (reader
                     .stack
                     .has_empty_state
@@ -444,8 +447,8 @@ impl<'a> KeyUser<'a> {
                 .or_else(|| doubt(reader).map(HarmDoubt::Use))
                 .or_else(|| doubt(self).map(HarmDoubt::Successor)),
                 ..Victim::new(reader.row(), reader.used.is_new())
-            }
-        }));
+            })
+            .collect();
         let effects = readers.map(|reader| reader.used.effect);
         let effect = effects.max_by_key(|effect| *effect == OverlapEffect::Fails)?;
         Some(Conflict {

@@ -165,17 +165,22 @@ impl ClaimIndex {
                 ids.entry(end).or_default().push(name);
             }
         }
-        let hashes = FxHashSet::from_iter(users.keys().map(|name| match name {
-            UniqueName::Id { id, .. } => short_hash(last_name(id)),
-            UniqueName::Slot(key) => short_hash(key),
-        }));
+        let hashes: FxHashSet<_> = users
+            .keys()
+            .map(|name| match name {
+                UniqueName::Id { id, .. } => short_hash(last_name(id)),
+                UniqueName::Slot(key) => short_hash(key),
+            })
+            .collect();
         let known = self
             .all_facts()
             .filter(|facts| facts.scoped_names.0.iter().any(|it| hashes.contains(it)));
-        let known = Vec::from_iter(known).into_par_iter();
+        let known = known.into_iter().collect::<Vec<_>>().into_par_iter();
         let known = known.flat_map_iter(|facts| {
             let names = scoped_ids(facts, &ids, &hashes).chain(scoped_slots(facts, &users));
-            Vec::from_iter(names.map(|(name, scope)| (name, facts.id, scope)))
+            names
+                .map(|(name, scope)| (name, facts.id, scope))
+                .collect::<Vec<_>>()
         });
         for (name, stack, scope) in known.collect::<Vec<_>>() {
             users.entry(name).or_default().push(NameUser {
@@ -249,7 +254,7 @@ fn largest_collision<'a>(
         let names = wanted.clone();
         let names =
             names.filter(|it| it.key == *key && users[&it.name].binary_search(&user).is_ok());
-        let mut addresses = Vec::from_iter(names.map(|unscoped| &unscoped.address));
+        let mut addresses: Vec<_> = names.map(|unscoped| &unscoped.address).collect();
         addresses.sort_unstable();
         addresses.dedup();
         PossibleCollision {

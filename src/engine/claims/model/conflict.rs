@@ -248,7 +248,11 @@ impl Conflict {
 
     /// The stacks of the victims, sorted, each once.
     pub fn victim_stacks(&self) -> Vec<StackId> {
-        let mut stacks = Vec::from_iter(self.victims.iter().map(|victim| victim.party.stack));
+        let mut stacks: Vec<_> = self
+            .victims
+            .iter()
+            .map(|victim| victim.party.stack)
+            .collect();
         stacks.sort_unstable();
         stacks.dedup();
         stacks

@@ -102,7 +102,7 @@ impl Victims {
 
 impl FromIterator<Victim> for Victims {
     fn from_iter<T: IntoIterator<Item = Victim>>(victims: T) -> Self {
-        let list = Arc::<[_]>::from_iter(victims);
+        let list: Arc<[_]> = victims.into_iter().collect();
         let ranges = std::iter::once(0..list.len()).collect();
         Self { list, ranges }
     }
@@ -110,7 +110,7 @@ impl FromIterator<Victim> for Victims {
 
 impl From<Vec<Victim>> for Victims {
     fn from(victims: Vec<Victim>) -> Self {
-        Self::from_iter(victims)
+        victims.into_iter().collect()
     }
 }
 
@@ -138,7 +138,7 @@ impl Hash for Victims {
 
 impl Serialize for Victims {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        Vec::from_iter(self.iter()).serialize(serializer)
+        self.iter().collect::<Vec<_>>().serialize(serializer)
     }
 }
 

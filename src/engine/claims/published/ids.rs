@@ -71,13 +71,16 @@ impl RecordedAs<'_> {
             scopes.push(None);
         }
         let provider = place.provider;
-        Vec::from_iter(scopes.into_iter().map(|scope| {
-            Some(Place {
-                provider,
-                scope,
-                ..Place::default()
+        scopes
+            .into_iter()
+            .map(|scope| {
+                Some(Place {
+                    provider,
+                    scope,
+                    ..Place::default()
+                })
             })
-        }))
+            .collect()
     }
 }
 
@@ -144,7 +147,7 @@ impl StackFacts {
         let regional = accounts.iter().flat_map(|account| {
             (regions.iter()).map(|region| Some([account.clone(), region.clone()]))
         });
-        let regional = Vec::from_iter(regional);
+        let regional: Vec<_> = regional.into_iter().collect();
         let mut ids = Vec::new();
         for (row, hash, role) in self.list_shared_hashes() {
             let own_realm = match (role, self.uses_of_row(row).first()) {
@@ -180,12 +183,12 @@ impl StackFacts {
     /// data sources that they know.
     fn list_shared_hashes(&self) -> Vec<(RowId, IdHash, RecordedAs<'_>)> {
         let ids = &self.ids;
-        let mut all = Vec::from_iter(
-            ids.owned
-                .ids
-                .iter()
-                .map(|&(row, id)| (row, id, RecordedAs::OwnId)),
-        );
+        let mut all: Vec<_> = ids
+            .owned
+            .ids
+            .iter()
+            .map(|&(row, id)| (row, id, RecordedAs::OwnId))
+            .collect();
         for (row, name) in &ids.owned.names {
             let place = name.place.completed_by(&ids.provider_places);
             all.push((
@@ -211,11 +214,11 @@ impl StackFacts {
     fn recorded_realms(&self) -> Vec<Option<Realm>> {
         let keys = self.objects.keys().iter();
         let recorded = keys.filter(|key| key.timing.is_recorded() && !key.is_reader);
-        let mut realms = BTreeSet::from_iter(recorded.map(|key| self.objects.realm(key)));
+        let mut realms: BTreeSet<_> = recorded.map(|key| self.objects.realm(key)).collect();
         if realms.is_empty() {
             realms.insert(None);
         }
-        Vec::from_iter(realms.into_iter().map(Option::<&Realm>::cloned))
+        realms.into_iter().map(Option::<&Realm>::cloned).collect()
     }
 }
 

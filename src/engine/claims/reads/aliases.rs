@@ -21,7 +21,9 @@ impl ClaimIndex {
     /// The removed aliases that a data source of a stack may ask for.
     pub(crate) fn aliases_for(&self, facts: &StackFacts) -> impl Iterator<Item = SharedKey> {
         let readers = facts.objects.select(|key| key.is_reader);
-        let types = FxHashSet::from_iter(readers.map(|it| it.address.resource_type.as_str()));
+        let types: FxHashSet<_> = readers
+            .map(|it| it.address.resource_type.as_str())
+            .collect();
         let aliases = self.removed_objects.iter().filter(move |key| {
             let object_type = ResourceType::find(&key.resource_type).alias_of;
             object_type.is_some_and(|it| types.contains(it))
@@ -53,8 +55,8 @@ impl ClaimIndex {
                 && !self.removed_objects.contains(&used.key())
         };
         let readers = uses.filter(|(_, used)| is_needed(used));
-        Vec::from_iter(readers.map(|(stack, used)| {
-            Reader {
+        readers
+            .map(|(stack, used)| Reader {
                 party: RowRef {
                     stack,
                     row: used.row,
@@ -63,8 +65,8 @@ impl ClaimIndex {
                 is_new: !used.timing.is_recorded(),
                 new_read: None,
                 name: Some(LookupName::certain(alias.id.clone())),
-            }
-        }))
+            })
+            .collect()
     }
 }
 

@@ -53,11 +53,11 @@ impl ClaimIndex {
         key: &ObjectKey,
         rows: &[ObjectUser<&ObjectReader>],
     ) -> Vec<Reader<'_>> {
-        let with_rows = BTreeSet::from_iter(
-            rows.iter()
-                .filter(|it| it.role.name.is_some())
-                .map(|it| (it.stack.id, &it.object.address)),
-        );
+        let with_rows: BTreeSet<_> = rows
+            .iter()
+            .filter(|it| it.role.name.is_some())
+            .map(|it| (it.stack.id, &it.object.address))
+            .collect();
         let reads = self
             .new_reads_of(key)
             .filter(|(stack, read)| !with_rows.contains(&(stack.id, &read.address)));

@@ -70,7 +70,10 @@ pub(crate) fn output_uses(stack: &Stack) -> Box<[OutputUse]> {
         is_mocked_without_outputs: read.is_mocked_without_outputs,
         doubt: read.doubt.clone(),
     });
-    BTreeSet::from_iter(uses).into_iter().collect()
+    uses.into_iter()
+        .collect::<BTreeSet<_>>()
+        .into_iter()
+        .collect()
 }
 
 /// The possible reads of a stack, sorted, each once.
@@ -261,7 +264,7 @@ impl ClaimIndex {
     pub fn keys_of_readers(&self, owners: &BTreeSet<StackId>) -> Vec<SharedKey> {
         let existing = owners.iter().filter(|owner| self.has_stack(**owner));
         let states = existing.flat_map(|owner| self.facts(*owner).state.addresses());
-        let mut readers = BTreeSet::from_iter(states.flat_map(|it| self.states.readers(it)));
+        let mut readers: BTreeSet<_> = states.flat_map(|it| self.states.readers(it)).collect();
         readers.retain(|reader| !owners.contains(*reader));
         if readers.is_empty() {
             return Vec::new();

@@ -59,12 +59,15 @@ impl ClaimIndex {
     /// The readers of one identity of an object in other stacks.
     pub fn readers_of(&self, object: &OwnedObject, key: &ObjectKey) -> Vec<Reader<'_>> {
         let rows = self.object_uses(key).readers;
-        let mut readers = Vec::from_iter(rows.iter().map(|reader| Reader {
-            party: reader.row().into(),
-            is_new: !reader.object.timing.is_recorded(),
-            new_read: None,
-            name: reader.role.name.as_deref().cloned(),
-        }));
+        let mut readers: Vec<_> = rows
+            .iter()
+            .map(|reader| Reader {
+                party: reader.row().into(),
+                is_new: !reader.object.timing.is_recorded(),
+                new_read: None,
+                name: reader.role.name.as_deref().cloned(),
+            })
+            .collect();
         readers.extend(self.alias_readers(key));
         readers.extend(self.new_readers(key, &rows));
         readers.retain(|reader| self.can_reach(reader.party, object.owner, object.row));

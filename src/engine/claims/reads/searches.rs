@@ -135,7 +135,7 @@ impl ClaimIndex {
             results.map(move |result| (stack, result))
         });
         let owners = owners.flat_map(|(stack, result)| self.found_owners(stack, result));
-        for stack in BTreeSet::from_iter(owners.map(|owner| owner.stack)) {
+        for stack in owners.map(|owner| owner.stack).collect::<BTreeSet<_>>() {
             self.searched_stacks.add(stack);
         }
         readers
@@ -246,7 +246,8 @@ impl ClaimIndex {
                 changed.filter(|row| *row >= owner)
             });
             let owners: BTreeSet<_> = owners.collect::<Option<_>>()?;
-            (owners.first() == Some(&owner)).then(|| (reader, Vec::from_iter(owners)))
+            (owners.first() == Some(&owner))
+                .then(|| (reader, owners.into_iter().collect::<Vec<_>>()))
         });
         endangered.collect()
     }

@@ -85,6 +85,6 @@ impl ClaimIndex {
         };
         let known = self.pointing_mentions.entry((name.id, name.words));
         let entries = known.or_insert_with(search).clone();
-        Vec::from_iter(entries.iter().map(|entry| self.mention_at(entry)))
+        entries.iter().map(|entry| self.mention_at(entry)).collect()
     }
 }

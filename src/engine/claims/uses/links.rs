@@ -100,7 +100,7 @@ impl ClaimIndex {
         let ids = facts.ids.owned.ids.iter().map(|(row, _)| *row);
         let names = facts.ids.owned.names.iter().map(|(row, _)| *row);
         let mut links = Vec::new();
-        for row in FxHashSet::from_iter(ids.chain(names)) {
+        for row in ids.chain(names).collect::<FxHashSet<_>>() {
             let owner = facts.row(row);
             links.extend(self.to_links(
                 self.users_of(&self.object_of(owner), configured),
@@ -124,7 +124,9 @@ impl ClaimIndex {
         let declared = configured.names_of(stack).iter();
         let declared = declared.filter(|name| name.row.is_none() && is_wanted(&name.block));
         let owners = declared.map(|name| NameOwner::declared(self.facts(stack), name));
-        let mut links = Vec::from_iter(owners.flat_map(|it| self.links_to_name(it, configured)));
+        let mut links: Vec<_> = owners
+            .flat_map(|it| self.links_to_name(it, configured))
+            .collect();
         for used in configured.carried_from(stack.into()) {
             if is_wanted(&used.block) && self.may_share_objects(stack, used.user.stack) {
                 let owner = LinkEnd::new(used.owner, Some(&used.block));
@@ -162,7 +164,7 @@ impl ClaimIndex {
     /// All links of the workspace, sorted by user.
     pub fn all_links(&self, configured: &ConfiguredUses) -> Vec<Link> {
         self.links_from(
-            &Vec::from_iter(self.all_facts().map(|it| it.id)),
+            &self.all_facts().map(|it| it.id).collect::<Vec<_>>(),
             configured,
         )
     }
@@ -210,7 +212,7 @@ impl ClaimIndex {
         is_wanted: impl Fn(IdHash) -> bool,
     ) -> Vec<Link> {
         let mut links = self.links_by_ids(stacks, configured, is_wanted);
-        let users = FxHashSet::from_iter(stacks);
+        let users: FxHashSet<_> = stacks.iter().collect();
         for used in configured
             .carried
             .iter()
@@ -323,7 +325,9 @@ impl ClaimIndex {
         });
         // A guess adds nothing to an attribute whose object is known.
         let known = links.iter().filter(|link| link.grade == Grade::Proven);
-        let known = FxHashSet::from_iter(known.map(|it| (it.user.clone(), it.attribute.clone())));
+        let known: FxHashSet<_> = known
+            .map(|it| (it.user.clone(), it.attribute.clone()))
+            .collect();
         links.retain(|link| {
             let is_needless = link.grade == Grade::Possible(Uncertainty::UnknownValues)
                 && known.contains(&(link.user.clone(), link.attribute.clone()));

@@ -30,11 +30,14 @@ impl ClaimIndex {
     /// Updates the table of mentioned and lost ids.
     pub(crate) fn update_mentions(&mut self, changes: &[FactsChange]) {
         let none = StackIds::default();
-        let changes = Vec::from_iter(changes.iter().filter(|change| {
-            let [old, new] =
-                [&change.old, &change.new].map(|facts| facts.as_ref().map_or(&none, |it| &it.ids));
-            old != new
-        }));
+        let changes: Vec<_> = changes
+            .iter()
+            .filter(|change| {
+                let [old, new] = [&change.old, &change.new]
+                    .map(|facts| facts.as_ref().map_or(&none, |it| &it.ids));
+                old != new
+            })
+            .collect();
         let old = changes.iter().filter_map(|change| change.old.as_deref());
         let new = changes.iter().filter_map(|change| change.new.as_deref());
         self.id_entries.replace(
@@ -164,7 +167,7 @@ impl ClaimIndex {
         let mentions = facts.ids.mentions.iter().map(|used| used.mention.id);
         // A name can mean its object in place of a removed one.
         let names = facts.ids.owned.names.iter().map(|(_, name)| name.id);
-        let ids = FxHashSet::from_iter(mentions.chain(names));
+        let ids: FxHashSet<_> = mentions.chain(names).collect();
         let mentioned = ids.into_iter().flat_map(|id| self.loss_keys_of_id(id));
         let own = facts.ids.lost.iter();
         let own = own.map(|lost| self.loss_key(facts.row(lost.row)));
@@ -281,7 +284,7 @@ impl ClaimIndex {
     /// doubts that the facts show.
     pub fn harmed_users(&self, owner: RowRef, mut users: Vec<Victim>) -> Vec<Victim> {
         let overlaps = self.overlaps_caused_by(owner);
-        let mut named = BTreeSet::from_iter(overlaps.flat_map(|it| it.victim_stacks()));
+        let mut named: BTreeSet<_> = overlaps.flat_map(|it| it.victim_stacks()).collect();
         let key = self.removed_object(owner);
         let managers = key.iter().flat_map(|key| self.managers_of(key));
         named.extend(managers.map(|manager| manager.stack.id));

@@ -192,10 +192,13 @@ struct Rank {
 impl ClaimIndex {
     /// Updates the table of the names that states own.
     pub(crate) fn update_names(&mut self, changes: &[FactsChange]) {
-        let changes = Vec::from_iter(changes.iter().filter(|change| {
-            let [old, new] = [&change.old, &change.new].map(|it| Some(&it.as_ref()?.ids.owned));
-            old != new
-        }));
+        let changes: Vec<_> = changes
+            .iter()
+            .filter(|change| {
+                let [old, new] = [&change.old, &change.new].map(|it| Some(&it.as_ref()?.ids.owned));
+                old != new
+            })
+            .collect();
         let old = changes.iter().filter_map(|change| change.old.as_deref());
         let new = changes.iter().filter_map(|change| change.new.as_deref());
         self.name_entries.replace(
@@ -569,11 +572,14 @@ fn break_ties(user: StackId, winners: &mut Vec<(NameOwner, Grade)>) {
     if !winners.iter().any(|(owner, _)| is_tie(owner)) {
         return;
     }
-    let stacks = BTreeSet::from_iter(winners.iter().map(|it| it.0.facts.id));
+    let stacks: BTreeSet<_> = winners.iter().map(|it| it.0.facts.id).collect();
     let nearest = stacks.iter().map(|it| measure_nearness(user, *it)).max();
     let is_nearest = |stack: StackId| Some(measure_nearness(user, stack)) == nearest;
     // Only the paths of parallel directories, such as environments, can be compared.
-    let depths = BTreeSet::from_iter(stacks.iter().map(|it| it.name().matches('/').count()));
+    let depths: BTreeSet<_> = stacks
+        .iter()
+        .map(|it| it.name().matches('/').count())
+        .collect();
     let is_decided = depths.len() == 1 && stacks.iter().filter(|it| is_nearest(**it)).count() == 1;
     winners.retain_mut(|(owner, grade)| {
         // Each block alone is a guess, and at most one of them is right.

@@ -55,7 +55,7 @@ pub struct OwnedObject<'a> {
 impl<'a> OwnedObject<'a> {
     /// Keeps only one identity. A replaced row has two objects.
     pub fn with_key(mut self, key: Option<ObjectKey>) -> Self {
-        self.keys = Vec::from_iter(key);
+        self.keys = key.into_iter().collect();
         self
     }
 
@@ -164,7 +164,7 @@ impl ClaimIndex {
         let mentions = if self.is_crowded(owner.name.id) {
             self.rows_pointing_to(&owner.name)
         } else {
-            Vec::from_iter(self.rows_mentioning(owner.name.id))
+            self.rows_mentioning(owner.name.id).collect::<Vec<_>>()
         };
         for (row, used) in mentions {
             let grade = find_grade(NameUse::in_row(row.stack, used));

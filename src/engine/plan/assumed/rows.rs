@@ -51,7 +51,7 @@ pub(super) fn add_rows(
     let claims = planned
         .clone()
         .filter_map(|row| Some((row.planned_address(), row.planned_claim()?)));
-    let claims = BTreeMap::from_iter(claims);
+    let claims: BTreeMap<_, _> = claims.into_iter().collect();
     let guesses = Guesses::new(evaluations);
     for instance in list_instances(evaluations) {
         let (Instance::Known(address) | Instance::Any(address, _)) = &instance;

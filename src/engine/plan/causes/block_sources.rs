@@ -65,7 +65,12 @@ impl SourceSearches {
             .filter(|row| changes_object(stack, *row))
         {
             let address = stack.address(row);
-            let calls = Vec::from_iter(address.module.steps().iter().map(|(name, _)| name));
+            let calls: Vec<_> = address
+                .module
+                .steps()
+                .iter()
+                .map(|(name, _)| name)
+                .collect();
             let block = (calls, &address.resource_type, &address.name);
             let action = stack.rows.change(row).action;
             by_block.entry((block, action)).or_default().push(row);

@@ -107,7 +107,12 @@ pub(super) fn search_sources(stack: &Stack, row: RowId, files: FileLookup) -> Ve
         // The `removed` block has the finding.
         None if change.reason() == Some(PlanReason::Removed) => Vec::new(),
         // The call has a new `source`, or its module has lost the block.
-        None => Vec::from_iter(headers.last().cloned().map(ChangeSource::confirmed)),
+        None => headers
+            .last()
+            .cloned()
+            .map(ChangeSource::confirmed)
+            .into_iter()
+            .collect::<Vec<_>>(),
     };
     for location in headers {
         if sources.iter().all(|it| it.location.path != location.path) {
@@ -123,7 +128,7 @@ pub(super) fn search_sources(stack: &Stack, row: RowId, files: FileLookup) -> Ve
 /// Lists the `source` of the unit and the headers of the module calls that lead to an address.
 fn list_headers(stack: &Stack, address: &Address) -> Vec<Location> {
     let unit = stack.unit.iter().filter(|unit| unit.source.is_some());
-    let mut headers = Vec::from_iter(unit.map(|unit| unit.location.clone()));
+    let mut headers: Vec<_> = unit.map(|unit| unit.location.clone()).collect();
     headers.extend(stack.module_call_locations(address));
     headers
 }
@@ -146,13 +151,13 @@ impl<'a> ChangeSearch<'a> {
                 self.explain_exclusion()
             }
             (Action::Replace, None) => {
-                let mut arguments = Vec::from_iter(replacing_arguments(self.stack, row));
+                let mut arguments: Vec<_> = replacing_arguments(self.stack, row).collect();
                 arguments.extend(self.naming_arguments());
                 self.explain_new_name(row, &arguments)
             }
             _ => self.explain_new_name(row, &edited_arguments(self.stack, row)),
         };
-        Vec::from_iter(source)
+        source.into_iter().collect()
     }
 
     fn explain_creation(&self) -> Vec<ChangeSource> {
@@ -203,7 +208,7 @@ impl<'a> ChangeSearch<'a> {
             // In an applied module, only a new block adds a single resource.
             None
         };
-        Vec::from_iter(input.map(ChangeSource::possible))
+        input.map(ChangeSource::possible).into_iter().collect()
     }
 
     /// Locates the text that adds an instance to a block. `has_siblings` says that the state has
@@ -272,7 +277,7 @@ impl<'a> ChangeSearch<'a> {
             block.block.attribute("for_each"),
             block.block.lifecycle("enabled"),
         ];
-        let arguments = Vec::from_iter(arguments.into_iter().flatten());
+        let arguments: Vec<_> = arguments.into_iter().flatten().collect();
         let recorded = RecordedFact::Presence(is_recorded);
         let search = SuspectSearch::new(self.evaluation, self.files, recorded, &evaluate);
         let mut suspects = search.find_suspects(&arguments);
@@ -349,7 +354,12 @@ impl<'a> ChangeSearch<'a> {
         }
         let recorded = RecordedFact::Name(old_name);
         let search = SuspectSearch::new(self.evaluation, self.files, recorded, &evaluate);
-        let expression = Vec::from_iter(self.resource.block.attribute(argument));
+        let expression: Vec<_> = self
+            .resource
+            .block
+            .attribute(argument)
+            .into_iter()
+            .collect();
         let mut suspects = search.find_suspects(&expression);
         // These are also the parts of templates, and the values of `each`.
         let literals = find_literal_edits(self.evaluation, self.resource, argument, old_name);
@@ -391,7 +401,11 @@ impl<'a> ChangeSearch<'a> {
         let module = self.stack.node_module(evaluation.module_node(instance));
         let variables = module.variables.names();
         let variables = variables.filter_map(|name| evaluation.variable_value(instance, name));
-        let bodies = Vec::from_iter(module.locals_blocks().iter().map(|block| block.body()));
+        let bodies: Vec<_> = module
+            .locals_blocks()
+            .iter()
+            .map(|block| block.body())
+            .collect();
         let names = bodies.iter().flat_map(|body| &body.attributes);
         let locals = names.filter_map(|attribute| module.local(&attribute.name.text));
         let locals = locals.map(|local| evaluation.evaluate(instance, &Repetition::Single, local));
@@ -402,9 +416,8 @@ impl<'a> ChangeSearch<'a> {
     fn calls(&self) -> Vec<BlockInstance<'a>> {
         let caller = |instance: InstanceId| self.evaluation.calling_block(instance);
         let innermost = caller(self.resource.module_instance);
-        let mut calls = Vec::from_iter(std::iter::successors(innermost, |it| {
-            caller(it.module_instance)
-        }));
+        let mut calls: Vec<_> =
+            std::iter::successors(innermost, |it| caller(it.module_instance)).collect();
         calls.reverse();
         calls
     }

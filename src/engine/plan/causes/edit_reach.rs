@@ -37,7 +37,11 @@ pub(super) fn find_reached_nodes(old: &Digester, new: &Digester) -> Option<BTree
 }
 
 fn list_edited_nodes(tree: &ModuleTree, other: &ModuleTree) -> BTreeSet<NodeId> {
-    let known = BTreeSet::from_iter(other.nodes().iter().map(|node| node.module.digest()));
+    let known: BTreeSet<_> = other
+        .nodes()
+        .iter()
+        .map(|node| node.module.digest())
+        .collect();
     let nodes = tree.nodes().indices();
     nodes
         .filter(|node| {

@@ -50,7 +50,11 @@ pub fn find_leader_of_output(stack: &Stack, name: &str) -> Option<RowId> {
 pub fn find_output_sources(stack: &Stack, name: &str, files: FileLookup) -> Option<ChangeSource> {
     let tree = stack.tree.as_ref()?;
     let block = stack.module()?.outputs.get(name)?;
-    let headers = Vec::from_iter(stack.unit.iter().map(|unit| unit.location.clone()));
+    let headers: Vec<_> = stack
+        .unit
+        .iter()
+        .map(|unit| unit.location.clone())
+        .collect();
     let locator = SourceLocator {
         block,
         headers: &headers,

@@ -232,7 +232,7 @@ fn index_rows(stack: &Stack) -> BTreeMap<&Address, RowId> {
 }
 
 fn list_differences(old: &ArgumentDigests, new: &ArgumentDigests) -> Vec<Box<str>> {
-    let names = BTreeSet::from_iter(old.keys().chain(new.keys()));
+    let names: BTreeSet<_> = old.keys().chain(new.keys()).collect();
     names
         .into_iter()
         .filter(|name| old.get(*name) != new.get(*name))

@@ -166,13 +166,16 @@ impl<'a> SuspectSearch<'a> {
     /// trials always has the same effect.
     fn list_symbols(&self) -> Vec<ReadSymbol> {
         let cache = self.evaluation.symbol_values.borrow();
-        let mut symbols = Vec::from_iter(cache.iter().filter_map(|((instance, symbol), value)| {
-            Some(ReadSymbol {
-                instance: *instance,
-                symbol: symbol.clone(),
-                value: value.clone()?,
+        let mut symbols: Vec<_> = cache
+            .iter()
+            .filter_map(|((instance, symbol), value)| {
+                Some(ReadSymbol {
+                    instance: *instance,
+                    symbol: symbol.clone(),
+                    value: value.clone()?,
+                })
             })
-        }));
+            .collect();
         symbols.retain(|it| !matches!(it.symbol, ModuleSymbol::Output(_)));
         symbols.sort_by(|a, b| (a.instance, &a.symbol).cmp(&(b.instance, &b.symbol)));
         symbols
@@ -181,7 +184,10 @@ impl<'a> SuspectSearch<'a> {
     /// The texts that a condition may compare with, and the keys that a lookup may find.
     fn collect_choices(&self, arguments: &[Argument], symbols: &[ReadSymbol]) -> BTreeSet<String> {
         let mut texts = BTreeSet::new();
-        let definitions = Vec::from_iter(symbols.iter().filter_map(|it| self.definition(it)));
+        let definitions: Vec<_> = symbols
+            .iter()
+            .filter_map(|it| self.definition(it))
+            .collect();
         for argument in arguments.iter().chain(&definitions) {
             collect_texts(&argument.value, &mut texts);
         }

@@ -214,7 +214,11 @@ fn nest(value: &Value, paths: &[&str]) -> Value {
     if paths == [""] {
         return value.clone();
     }
-    let names = BTreeSet::from_iter(paths.iter().map(|path| split_path(path).0)).into_iter();
+    let names = paths
+        .iter()
+        .map(|path| split_path(path).0)
+        .collect::<BTreeSet<_>>()
+        .into_iter();
     let entries = names
         .map(|name| ValueEntry::new(name, nest(value, &paths_below(paths.iter().copied(), name))));
     Value::tuple([Value::partial(entries.collect(), true)])

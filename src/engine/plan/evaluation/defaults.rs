@@ -147,13 +147,13 @@ impl<'a> Evaluations<'a> {
         if !is_known && self.have_defaults() {
             let value = evaluate(self.with_defaults);
             let mut likely = find(&value);
-            let known = FxHashSet::from_iter(&certain);
+            let known: FxHashSet<_> = certain.iter().collect();
             likely.retain(|part| !known.contains(part));
             if (value.is_wholly_known() || !likely.is_empty()) && self.accepts(false) {
                 (by_default, is_known) = (likely, value.is_wholly_known());
             }
         }
-        let mut parts = Vec::from_iter(certain.into_iter().map(Evaluated::Certain));
+        let mut parts: Vec<_> = certain.into_iter().map(Evaluated::Certain).collect();
         parts.extend(by_default.into_iter().map(Evaluated::ByDefault));
         if !is_known {
             parts.push(Evaluated::Unknown(doubt()));

@@ -75,7 +75,10 @@ impl Evaluation<'_> {
     fn endpoint_addresses(&self, rules: &EndpointRules, provider: &BlockInstance) -> Vec<Value> {
         let mut names = provider.block.attribute_names();
         names.retain(|name| (rules.is_endpoint_argument)(name));
-        let mut addresses = Vec::from_iter(names.iter().map(|name| self.argument(provider, name)));
+        let mut addresses: Vec<_> = names
+            .iter()
+            .map(|name| self.argument(provider, name))
+            .collect();
         if let Some(keyword) = rules.block {
             for (file, block) in provider.block.blocks(keyword) {
                 addresses.extend(block.body.attributes.iter().map(|attribute| {

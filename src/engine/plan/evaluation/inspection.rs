@@ -197,10 +197,15 @@ impl Evaluation<'_> {
 
     pub(crate) fn list_read_inputs(&self) -> Vec<ReadInput> {
         let symbols = self.symbol_values.borrow();
-        let mut variables = Vec::from_iter(symbols.iter().filter_map(|(key, value)| match key {
-            (instance, ModuleSymbol::Variable(name)) => Some((*instance, name, value.as_ref()?)),
-            _ => None,
-        }));
+        let mut variables: Vec<_> = symbols
+            .iter()
+            .filter_map(|(key, value)| match key {
+                (instance, ModuleSymbol::Variable(name)) => {
+                    Some((*instance, name, value.as_ref()?))
+                }
+                _ => None,
+            })
+            .collect();
         variables.sort_by_key(|&(instance, name, _)| (instance, name));
         variables
             .into_iter()

@@ -115,7 +115,7 @@ impl<'a> Moves<'a> {
                 let to = block.moved.apply(&block.enclosing_module(from)?, from)?;
                 (!is_declared(from) && occupied.is_free(&block.moved, &to)).then_some((row, to))
             });
-            for (row, to) in Vec::from_iter(moved) {
+            for (row, to) in moved.into_iter().collect::<Vec<_>>() {
                 occupied.add(new[row].as_ref().unwrap_or(old[row]), -1);
                 occupied.add(&to, 1);
                 let blocks = self.index.find(&to).into_iter();

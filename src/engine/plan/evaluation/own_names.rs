@@ -70,11 +70,10 @@ impl Evaluations<'_> {
         let usual = arguments.iter().map(|name| &**name);
         let listed = rules.listed_names().iter().copied();
         let is_set = |path: &&str| arguments.iter().any(|name| **name == *split_path(path).0);
-        let paths = Vec::from_iter(
-            usual
-                .filter(|name| rules.is_usual_name(name))
-                .chain(listed.filter(is_set)),
-        );
+        let paths: Vec<_> = usual
+            .filter(|name| rules.is_usual_name(name))
+            .chain(listed.filter(is_set))
+            .collect();
         self.prove_or_guess_names(guesses, |evaluation| {
             let Some(resource) = evaluation.instance_at(address, block) else {
                 return (Vec::new(), true);

@@ -176,13 +176,15 @@ impl Evaluation<'_> {
     /// The configurations of the clouds in the root module, also those without a block.
     pub(super) fn root_providers(&self) -> Vec<ProviderRef> {
         let blocks = self.tree.root_module().providers().iter();
-        let mut references = Vec::from_iter(blocks.map(|block| {
-            let instance = self.block_instance(InstanceId::ROOT, block, &None);
-            ProviderRef {
-                alias: self.argument(&instance, "alias").as_text().map(Into::into),
-                ..ProviderRef::from_name(provider_name(block))
-            }
-        }));
+        let mut references: Vec<_> = blocks
+            .map(|block| {
+                let instance = self.block_instance(InstanceId::ROOT, block, &None);
+                ProviderRef {
+                    alias: self.argument(&instance, "alias").as_text().map(Into::into),
+                    ..ProviderRef::from_name(provider_name(block))
+                }
+            })
+            .collect();
         for default in CLOUDS.iter().map(|it| ProviderRef::from_name(it.name)) {
             if !references.contains(&default) {
                 references.push(default);
@@ -213,9 +215,9 @@ impl Evaluation<'_> {
                 ServingBlock::Known(block) if provider.endpoint.is_some() => {
                     vec![("", self.whole_login(&block))]
                 }
-                ServingBlock::Known(block) => {
-                    Vec::from_iter(names.filter_map(|it| Some((*it, self.login(&block, it)?))))
-                }
+                ServingBlock::Known(block) => names
+                    .filter_map(|it| Some((*it, self.login(&block, it)?)))
+                    .collect::<Vec<_>>(),
                 ServingBlock::Implicit | ServingBlock::Unknown => Vec::new(),
             };
             Some(ProviderLogin {
@@ -241,7 +243,11 @@ impl Evaluation<'_> {
                 name,
             )
         });
-        LoginValue::Known(Digest::new(Vec::from_iter(values)).to_hex().into())
+        LoginValue::Known(
+            Digest::new(values.into_iter().collect::<Vec<_>>())
+                .to_hex()
+                .into(),
+        )
     }
 
     /// Evaluates an argument that decides a login, such as `profile`. `path` can be `keyword.name`.

@@ -117,7 +117,10 @@ impl SecretSources {
         }
         let mut search = SourceSearch {
             module,
-            receivers: Vec::from_iter(receivers.iter().map(|(argument, ..)| locate(argument))),
+            receivers: receivers
+                .iter()
+                .map(|(argument, ..)| locate(argument))
+                .collect(),
             found: Self::default(),
             pending: Vec::new(),
         };
@@ -173,7 +176,7 @@ fn collect_arguments<'a>(
         return;
     };
     for attribute in body.attributes.iter().filter(|it| it.name.text == *name) {
-        let keys = SecretPath::from_iter(rest.iter().map(|key| Some((*key).into())));
+        let keys: SecretPath = rest.iter().map(|key| Some((*key).into())).collect();
         let argument = Argument {
             file,
             value: attribute.value.clone(),

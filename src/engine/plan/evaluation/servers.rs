@@ -59,7 +59,7 @@ fn may_set_endpoints(tree: &ModuleTree) -> bool {
     let keywords = CLOUDS
         .iter()
         .filter_map(|it| it.behavior.endpoints()?.block);
-    let keywords = Vec::from_iter(keywords);
+    let keywords: Vec<_> = keywords.into_iter().collect();
     let mut blocks = tree.nodes().iter().flat_map(|node| node.module.providers());
     blocks.any(|block| block.has_blocks(&keywords) || !block.is_complete())
 }

@@ -130,6 +130,6 @@ impl Doubt {
 /// The address of a module node, or of a call in it, such as `module.net.module.dns`.
 pub(crate) fn module_address(stack: &StackInput, node: NodeId, call: Option<&str>) -> ArcStr {
     let calls = stack.tree.iter().flat_map(|tree| tree.call_path(node));
-    let path = Vec::from_iter(calls.chain(call.map(Box::from)));
+    let path: Vec<_> = calls.chain(call.map(Box::from)).collect();
     format!("module.{}", path.join(".module.")).into()
 }

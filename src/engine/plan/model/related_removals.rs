@@ -50,7 +50,7 @@ impl Stack {
                 parts.extend(self.related_removals().group(*row));
             }
         }
-        let used = FxHashSet::from_iter(rows.iter().flat_map(|row| self.used_ids(*row)));
+        let used: FxHashSet<_> = rows.iter().flat_map(|row| self.used_ids(*row)).collect();
         let needed = destroyed_rows(self).filter(|(id, row)| {
             !rows.contains(id) && (parts.contains(id) || row.own_ids().any(|it| used.contains(&it)))
         });

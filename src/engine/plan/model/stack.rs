@@ -198,8 +198,9 @@ impl Stack {
             }
         }
         let rows = plan.rows.iter_enumerated();
-        let mut declared =
-            Vec::from_iter(rows.filter_map(|(id, row)| Some((row.resource_id?, id))));
+        let mut declared: Vec<_> = rows
+            .filter_map(|(id, row)| Some((row.resource_id?, id)))
+            .collect();
         declared.sort_unstable();
         let ignored_overlap_uses = plan
             .overlap_uses
@@ -402,5 +403,9 @@ fn list_read_states(stack: &StackContext, plan: &StackPlan) -> Arc<[StateAddress
                 .cloned()
                 .map(StateAddress::Parameter),
         );
-    BTreeSet::from_iter(addresses).into_iter().collect()
+    addresses
+        .into_iter()
+        .collect::<BTreeSet<_>>()
+        .into_iter()
+        .collect()
 }

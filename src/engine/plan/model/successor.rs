@@ -125,14 +125,16 @@ impl SuccessorIndex {
     fn find(&self, wanted: &LookupName) -> BTreeSet<usize> {
         let segment = last_segment(&wanted.text);
         let names = [&*segment].into_iter().chain(wanted.template.as_deref());
-        let mut lists = Vec::from_iter(names.filter_map(|name| self.by_name.get(name)));
+        let mut lists: Vec<_> = names.filter_map(|name| self.by_name.get(name)).collect();
         // A pattern can have the final dot of a host name.
         let id = wanted.text.to_ascii_lowercase() + ".";
         if id.is_ascii() {
             for &length in self.part_lengths.range(..=id.len()) {
                 let parts = (0..=id.len() - length).map(|start| &id[start..start + length]);
                 lists.extend(
-                    BTreeSet::from_iter(parts)
+                    parts
+                        .into_iter()
+                        .collect::<BTreeSet<_>>()
                         .into_iter()
                         .filter_map(|it| self.by_part.get(it)),
                 );

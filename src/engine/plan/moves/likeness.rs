@@ -140,7 +140,7 @@ pub(super) fn compare_arguments(
     if names.is_empty() && !known.loses_nothing() {
         // No rule shows the name of such an object, but its row has a hash of it.
         let old = row.own_names();
-        let mut paths = Vec::from_iter(old.iter().map(|name| &*name.path));
+        let mut paths: Vec<_> = old.iter().map(|name| &*name.path).collect();
         paths.retain(|path| !block.block.may_ignore_path(path));
         let (new, _) = certain.read_names(&certain_block, &paths);
         likeness.has_rare_value |= compare_names(&old, &new)?;
@@ -207,8 +207,8 @@ pub(super) fn pair<'n, Old, New>(
             .report_stack_limit(Limit::ResourcePairs);
         return old.iter().map(|_| Pairing::Unknown).collect();
     }
-    let compare_all = |old| Vec::from_iter(new.iter().map(|new| compare(old, new)));
-    let table = Vec::from_iter(old.iter().map(compare_all));
+    let compare_all = |old| new.iter().map(|new| compare(old, new)).collect::<Vec<_>>();
+    let table: Vec<_> = old.iter().map(compare_all).collect();
     let choose = |row: &Vec<Option<Likeness>>| {
         let best = row
             .iter()

@@ -98,7 +98,7 @@ fn find_moved_objects(
         .keys()
         .filter(|it| generates_new_values(evaluations, it))
         .map(block_name);
-    let mut regenerated = BTreeSet::from_iter(created);
+    let mut regenerated: BTreeSet<_> = created.into_iter().collect();
     // A reference shows no module instance, so it may also mean a recorded block with that name.
     if !regenerated.is_empty() {
         for (row, _) in new.records_enumerated() {
@@ -138,7 +138,7 @@ fn list_new_resources(
     stack: &Stack,
 ) -> BTreeMap<Address, Option<RowId>> {
     let imported = stack.imports.by_address.keys();
-    let mut new = BTreeMap::from_iter(imported.map(|address| (address.clone(), None)));
+    let mut new: BTreeMap<_, _> = imported.map(|address| (address.clone(), None)).collect();
     for instance in stack
         .unidentified_blocks()
         .flat_map(|block| evaluations.instances(block))
@@ -206,7 +206,7 @@ impl MoveSearch<'_, '_, '_> {
 
     /// The rows without a partner whose address leaves the old stack.
     fn unpaired_rows(&self) -> Vec<RowId> {
-        let mut rows = Vec::from_iter(self.old.leaving_rows());
+        let mut rows: Vec<_> = self.old.leaving_rows().collect();
         rows.retain(|row| {
             !self.found.contains_key(row) && self.old.rows[*row].change.action != Action::Replace
         });
@@ -246,7 +246,7 @@ impl MoveSearch<'_, '_, '_> {
         let rows = self.unpaired_rows().into_iter();
         let rows = rows.filter(|row| !self.free.is_empty() || may_be_declared(row));
         let targets = rows.map(|row| (row, self.old.rows[row].planned_address().clone()));
-        let targets = Vec::from_iter(targets);
+        let targets: Vec<_> = targets.into_iter().collect();
         let compare = |search: &Self, row, address: &Address| {
             search.compare(row, address, Some(MoveSign::for_block(address)))
         };
@@ -286,7 +286,7 @@ impl MoveSearch<'_, '_, '_> {
     fn drop_contents_of(&mut self, mut refuted: Vec<RowId>) {
         while !refuted.is_empty() {
             let records = refuted.drain(..).filter_map(|row| self.old.record(row));
-            let ids = FxHashSet::from_iter(records.flat_map(|record| record.row.own_ids()));
+            let ids: FxHashSet<_> = records.flat_map(|record| record.row.own_ids()).collect();
             self.found.retain(|row, object| {
                 if object.is_certain() || !self.old.used_ids(*row).any(|id| ids.contains(&id)) {
                     return true;
@@ -311,7 +311,7 @@ impl MoveSearch<'_, '_, '_> {
             let old = self.old.rows[object.old_row].planned_address();
             (old.module.steps(), object.new_address.module.clone())
         });
-        let modules = FxHashMap::from_iter(modules);
+        let modules: FxHashMap<_, _> = modules.into_iter().collect();
         for row in self.unpaired_rows() {
             let old = self.old.rows[row].planned_address();
             let steps = old.module.steps();

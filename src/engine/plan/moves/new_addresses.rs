@@ -83,7 +83,7 @@ fn find_new_addresses(evaluations: &Evaluations, stack: &Stack) -> NewAddresses 
             && row.extras.refactoring_block.is_none()
             && record.row.deposed.is_none()
     });
-    let destroyed = Vec::from_iter(destroyed.map(|(id, _)| id));
+    let destroyed: Vec<_> = destroyed.map(|(id, _)| id).collect();
     let mut search = AddressSearch {
         evaluations,
         stack,
@@ -106,13 +106,13 @@ fn created_resources(
     let types = destroyed
         .iter()
         .map(|id| &*stack.address(*id).resource_type);
-    let types = FxHashSet::from_iter(types);
+    let types: FxHashSet<_> = types.into_iter().collect();
     let planned = stack
         .rows
         .unpack_all()
         .iter()
         .filter(|row| row.change.action == Action::Create);
-    let mut created = BTreeSet::from_iter(planned.map(|row| row.address.clone()));
+    let mut created: BTreeSet<_> = planned.map(|row| row.address.clone()).collect();
     for (module_node, node) in evaluations
         .tree
         .current_nodes()
@@ -149,7 +149,7 @@ fn find_retyped_rows(stack: &Stack) -> impl Iterator<Item = RowId> {
     };
     let type_of = |row| &stack.address(row).resource_type;
     let failing = slots(Action::Create).filter(|it| it.effect == OverlapEffect::Fails);
-    let new_types = FxHashMap::from_iter(failing.map(|it| (it.key, type_of(it.row))));
+    let new_types: FxHashMap<_, _> = failing.map(|it| (it.key, type_of(it.row))).collect();
     slots(Action::Destroy)
         .filter(move |it| {
             new_types
@@ -171,7 +171,7 @@ fn find_namesakes<'a>(stack: &'a Stack, destroyed: &[RowId]) -> FxHashMap<RowId,
             &row.address,
         ))
     });
-    let by_id = FxHashMap::from_iter(by_id);
+    let by_id: FxHashMap<_, _> = by_id.into_iter().collect();
     let find = |row: RowId| {
         let id = &stack.rows[row].recorded_claim()?.id;
         let resource_type = &stack.address(row).resource_type;
@@ -198,10 +198,12 @@ impl AddressSearch<'_> {
             self.compare_modules(old, rows, new)
         });
         let pairs = gone.iter().zip(pairings);
-        let pairs = Vec::from_iter(pairs.map(|((old, rows), pairing)| match pairing {
-            Pairing::One(new, _) => (old, rows, Some(new)),
-            Pairing::None | Pairing::Unknown => (old, rows, None),
-        }));
+        let pairs: Vec<_> = pairs
+            .map(|((old, rows), pairing)| match pairing {
+                Pairing::One(new, _) => (old, rows, Some(new)),
+                Pairing::None | Pairing::Unknown => (old, rows, None),
+            })
+            .collect();
         let mut found = NewAddresses::new();
         for instances in pairs.chunk_by(|a, b| without_key(a.0) == without_key(b.0)) {
             let whole_call =
@@ -243,9 +245,13 @@ impl AddressSearch<'_> {
             }
         }
         let modules = self.created.iter().flat_map(enclosing_modules);
-        let new =
-            BTreeSet::from_iter(modules.filter(|module| !has_staying_row.contains_key(module)));
-        (Vec::from_iter(gone), Vec::from_iter(new))
+        let new: BTreeSet<_> = modules
+            .filter(|module| !has_staying_row.contains_key(module))
+            .collect();
+        (
+            gone.into_iter().collect::<Vec<_>>(),
+            new.into_iter().collect::<Vec<_>>(),
+        )
     }
 
     /// Rates how well a new module instance fits an old one. Returns `None` unless it declares each
@@ -294,7 +300,7 @@ impl AddressSearch<'_> {
                 None => by_type.entry(&old.resource_type).or_default().0.push(row),
             }
         }
-        let taken = FxHashSet::from_iter(self.namesakes.values().copied());
+        let taken: FxHashSet<_> = self.namesakes.values().copied().collect();
         for new in self.created.iter().filter(|new| !taken.contains(new)) {
             by_type.entry(&new.resource_type).or_default().1.push(new);
         }

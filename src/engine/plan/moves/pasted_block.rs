@@ -54,7 +54,7 @@ impl PastedBlock {
 
 fn replace_labels(address: &Address, from: &[Box<str>], to: &[Box<str>]) -> Option<Address> {
     let inner = strip_labels(address, from)?;
-    let labels = Vec::from_iter(to.iter().map(|it| &**it).chain(inner));
+    let labels: Vec<_> = to.iter().map(|it| &**it).chain(inner).collect();
     let [calls @ .., _, name] = &labels[..] else {
         return None;
     };
@@ -70,7 +70,12 @@ fn replace_labels(address: &Address, from: &[Box<str>], to: &[Box<str>]) -> Opti
         .rev()
         .map(|call| ((*call).into(), keys.next().flatten()));
     Some(Address {
-        module: Vec::from_iter(steps).into_iter().rev().collect(),
+        module: steps
+            .into_iter()
+            .collect::<Vec<_>>()
+            .into_iter()
+            .rev()
+            .collect(),
         name: (*name).into(),
         ..address.clone()
     })
@@ -78,7 +83,9 @@ fn replace_labels(address: &Address, from: &[Box<str>], to: &[Box<str>]) -> Opti
 
 pub(crate) fn block_labels(address: &Address) -> Vec<&str> {
     let calls = address.module.steps().iter().map(|(name, _)| &**name);
-    Vec::from_iter(calls.chain([&*address.resource_type, &*address.name]))
+    calls
+        .chain([&*address.resource_type, &*address.name])
+        .collect()
 }
 
 /// The labels of a resource below those of a block. `None` if it is not in that block.

@@ -152,7 +152,10 @@ impl Stack {
     pub(crate) fn leaving_signs(&self, row: RowId) -> Vec<MoveSign> {
         let address = self.address(row);
         let claim = self.rows[row].recorded_claim();
-        let mut signs = Vec::from_iter(claim.map(|it| MoveSign::for_identity(address, it)));
+        let mut signs: Vec<_> = claim
+            .map(|it| MoveSign::for_identity(address, it))
+            .into_iter()
+            .collect();
         if let Some(record) = self.record(row) {
             signs.extend(
                 record
@@ -221,7 +224,7 @@ impl Stack {
         let with_rows = self
             .arriving_rows()
             .map(|row| MoveSign::for_block(self.address(row)));
-        let mut signs = Vec::from_iter(with_rows);
+        let mut signs: Vec<_> = with_rows.into_iter().collect();
         let Some(tree) = self.tree.as_ref().filter(|_| self.plan.is_none()) else {
             return signs;
         };
@@ -270,7 +273,7 @@ impl Stack {
                 calls.remove(&call);
             }
         }
-        Vec::from_iter(calls)
+        calls.into_iter().collect()
     }
 }
 

@@ -48,7 +48,7 @@ pub(super) fn blame_changes<'a>(
     run: RunWith,
 ) -> Vec<Blame<'a>> {
     let mut blames = vec![Blame::default(); count];
-    let mut open = Vec::from_iter(&new.expressions);
+    let mut open: Vec<_> = new.expressions.iter().collect();
     if open.is_empty() {
         return blames;
     }
@@ -63,7 +63,7 @@ pub(super) fn blame_changes<'a>(
         let bits = 0..count.next_power_of_two().ilog2();
         let halves =
             bits.map(|bit| [0, 1].map(|side| run(&|position| (position >> bit) & 1 == side)));
-        let halves = Vec::from_iter(halves);
+        let halves: Vec<_> = halves.into_iter().collect();
         open.retain(|&(part, failure)| {
             let cause = find_single_cause(&halves, part, failure).and_then(|it| blames.get_mut(it));
             cause

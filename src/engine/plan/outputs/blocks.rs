@@ -64,7 +64,7 @@ pub(super) fn find_output_reads<'a>(
         }
     }
     reads.shrink_to_fit();
-    (reads, Vec::from_iter(possible_reads))
+    (reads, possible_reads.into_iter().collect::<Vec<_>>())
 }
 
 /// A read whose state has `*` for each unknown part of its address.
@@ -227,7 +227,7 @@ impl OutputTracer<'_> {
             self.trace_text(reference.as_str(), reference.start(), &scope);
         }
         let mut lost = self.reads.take();
-        let locations = FxHashSet::from_iter(parsed.iter().map(|read| &read.location));
+        let locations: FxHashSet<_> = parsed.iter().map(|read| &read.location).collect();
         lost.retain(|read| !locations.contains(&read.location));
         self.reads.replace([parsed, lost].concat());
     }

@@ -144,8 +144,10 @@ impl OutputChanges {
             .changed
             .iter()
             .filter(|(_, change)| change.shape != Some(ShapeChange::Unrecorded));
-        let mut names =
-            BTreeSet::from_iter(changed.map(|(name, _)| name).chain(&self.known_values));
+        let mut names: BTreeSet<_> = changed
+            .map(|(name, _)| name)
+            .chain(&self.known_values)
+            .collect();
         names.retain(|name| self.changed.get(*name).is_none_or(|it| !it.needs_default));
         names
     }
@@ -222,7 +224,7 @@ impl OutputPrediction {
                 && !self.changes.changed.contains_key(*name)
                 && (was_sensitive || is_sensitive_output(stack, name) && !is_assumed)
         });
-        let names = Vec::from_iter(sensitive.map(|(name, _)| name.clone()));
+        let names: Vec<_> = sensitive.map(|(name, _)| name.clone()).collect();
         if names.is_empty() {
             return;
         }
@@ -533,7 +535,9 @@ impl<'a> ShapeComparison<'a> {
             self.add_change(ShapeChange::OtherType);
         }
         let pairs = shapes.iter().zip(elements);
-        let lasting = Box::from_iter(pairs.map(|(shape, value)| self.lasting_parts(shape, value)));
+        let lasting: Box<[_]> = pairs
+            .map(|(shape, value)| self.lasting_parts(shape, value))
+            .collect();
         if elements.len() == shapes.len() {
             OutputShape::Sequence(kind, lasting)
         } else {
@@ -547,7 +551,9 @@ impl<'a> ShapeComparison<'a> {
         planned: &Value,
     ) -> OutputShape {
         let entries = planned.entries().iter();
-        let mut values = BTreeMap::from_iter(entries.map(|it| (KeyHash::new(&it.key), &it.value)));
+        let mut values: BTreeMap<_, _> = entries
+            .map(|it| (KeyHash::new(&it.key), &it.value))
+            .collect();
         let has_all_keys = !matches!(&planned.data, ValueData::Partial(it) if !it.all_keys_known());
         let kept = shapes.iter().filter(|(key, _)| values.contains_key(key));
         let loss = if kept.count() < values.len() {

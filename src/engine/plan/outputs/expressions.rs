@@ -249,7 +249,7 @@ impl OutputTracer<'_> {
     /// Records the reads in a reference such as `local.net.vpc_id` that is only known as text.
     /// `start` is its offset in the file.
     pub(super) fn trace_text(&self, reference: &str, start: usize, scope: &TraceScope) {
-        let names = Vec::from_iter(reference.split('.'));
+        let names: Vec<_> = reference.split('.').collect();
         let length = if names[0] == "data" { 3 } else { 2 };
         let Some((symbol, keys)) = names.split_at_checked(length) else {
             return;
@@ -419,8 +419,16 @@ impl OutputTracer<'_> {
                 )
                 .or(default);
         }
-        let traces = Vec::from_iter(call.parts().map(|part| self.trace_part(&part, scope)));
-        let all_parts = || OutputParts::from_iter(traces.iter().flat_map(OutputTrace::all_parts));
+        let traces: Vec<_> = call
+            .parts()
+            .map(|part| self.trace_part(&part, scope))
+            .collect();
+        let all_parts = || {
+            traces
+                .iter()
+                .flat_map(OutputTrace::all_parts)
+                .collect::<OutputParts>()
+        };
         let from_keys =
             |source: &OutputTrace| self.escape(source.own_parts(None), reference, scope);
         match (function, &traces[..]) {

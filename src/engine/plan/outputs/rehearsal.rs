@@ -230,12 +230,14 @@ impl Rehearsal {
         run: Run,
     ) -> BTreeMap<(StateAddress, ArcStr), ReadVerdict> {
         let states = self.states.iter();
-        let changes = Vec::from_iter(states.flat_map(|(state, outputs)| {
-            outputs
-                .changed
-                .iter()
-                .map(move |(name, (change, _))| ((state, name), change))
-        }));
+        let changes: Vec<_> = states
+            .flat_map(|(state, outputs)| {
+                outputs
+                    .changed
+                    .iter()
+                    .map(move |(name, (change, _))| ((state, name), change))
+            })
+            .collect();
         let find_position = |state: &StateAddress, name: &ArcStr| {
             changes
                 .binary_search_by(|(output, _)| output.cmp(&(state, name)))

@@ -144,7 +144,7 @@ impl OutputTrace {
     pub(crate) fn all_parts(&self) -> OutputParts {
         let mut parts = OutputParts::new();
         let mut seen = BTreeSet::new();
-        let mut pending = Vec::from_iter(self.alternatives());
+        let mut pending: Vec<_> = self.alternatives().iter().collect();
         while let Some(trace) = pending.pop() {
             // Each local can contain the one before it twice.
             if !seen.insert(std::ptr::from_ref(trace)) {

@@ -91,7 +91,7 @@ impl OverlapFinder<'_> {
         {
             return Vec::new();
         }
-        let mut found = Vec::from_iter(reader.id_name(self.registry));
+        let mut found: Vec<_> = reader.id_name(self.registry).into_iter().collect();
         let rules = OverlapType::find(resource_type).into_iter();
         for id in rules.flat_map(|known| &known.rules) {
             reader.add_slot_names(id.rule(), &mut found);

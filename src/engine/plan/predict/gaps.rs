@@ -199,7 +199,9 @@ impl Planner<'_> {
                 Mode::Managed => row.keeps_object() && row.change.action != Action::Rename,
                 Mode::Data => row.has_certain_lookup(),
             });
-            FxHashMap::from_iter(lasting.map(|(row, record)| (row.planned_address(), &record.row)))
+            lasting
+                .map(|(row, record)| (row.planned_address(), &record.row))
+                .collect::<FxHashMap<_, _>>()
         });
         doubts.retain(|(at, doubt)| {
             let resource = self.evaluation.resource_at(rows[*at].planned_address());

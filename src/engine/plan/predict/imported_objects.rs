@@ -272,7 +272,12 @@ pub(crate) fn explain_regenerated_name(
             continue;
         }
         for cause in evaluation.unknown_references(value.all_marks()) {
-            let block = Vec::from_iter(cause.reference.split(['.', '[']).take(2)).join(".");
+            let block = cause
+                .reference
+                .split(['.', '['])
+                .take(2)
+                .collect::<Vec<_>>()
+                .join(".");
             if regenerated.contains(&block) {
                 return Some(format!("{argument} gets a new value from {block}"));
             }
@@ -295,7 +300,7 @@ fn find_other_slot(
     // In a cloud, other arguments can have several spellings.
     let is_cloud = ProviderRules::for_type(&address.resource_type).has_identities();
     let searched = SearchType::find(&address.resource_type).into_iter();
-    let exact = Vec::from_iter(searched.flat_map(SearchType::attributes));
+    let exact: Vec<_> = searched.flat_map(SearchType::attributes).collect();
     slots
         .flat_map(|rule| rule.naming_arguments())
         .find(|argument| {

@@ -45,8 +45,10 @@ impl Planner<'_> {
         );
         let mut finder = OverlapFinder::new(stack, self.registry, Some(&configuration));
         plan.new_names = self.find_new_names(&mut finder, &without_identity);
-        let blocks =
-            FxHashSet::from_iter(without_identity.iter().filter_map(|row| row.resource_id));
+        let blocks: FxHashSet<_> = without_identity
+            .iter()
+            .filter_map(|row| row.resource_id)
+            .collect();
         let mut add_uses = |id: RowId, row: &ResolvedRow| {
             let count = uses.len();
             let is_new = stack.record(id).is_none();
@@ -144,14 +146,14 @@ impl Planner<'_> {
         let parents = uses
             .iter()
             .filter(|used| used.role() == OverlapRole::Parent);
-        let parents = FxHashSet::from_iter(parents.map(|used| used.key));
+        let parents: FxHashSet<_> = parents.map(|used| used.key).collect();
         let foreign = uses.iter().filter(|used| {
             matches!(used.action, Action::Keep | Action::Update | Action::Replace)
                 && is_content(used)
                 && !parents.contains(&used.key)
         });
         let mut edited = BTreeMap::new();
-        for id in BTreeSet::from_iter(foreign.map(|used| used.row)) {
+        for id in foreign.map(|used| used.row).collect::<BTreeSet<_>>() {
             let row = OverlapRow {
                 resolves_references: true,
                 ..OverlapRow::new(self.stack, id, &rows[id])
@@ -181,7 +183,7 @@ impl Planner<'_> {
         let destroyed = uses
             .iter()
             .filter(|it| it.action == Action::Destroy && it.role() == OverlapRole::Slot);
-        let types = BTreeSet::from_iter(destroyed.map(|used| &*used.rule().resource_type));
+        let types: BTreeSet<_> = destroyed.map(|used| &*used.rule().resource_type).collect();
         if types.is_empty() {
             return;
         }

@@ -253,7 +253,12 @@ impl Replacements {
                 || rows[*row].extras.doubt.is_some()
                 || rows[*row].change.action == Action::Rename
         };
-        let mut pending = Vec::from_iter(self.followers.keys().copied().filter(is_uncertain));
+        let mut pending: Vec<_> = self
+            .followers
+            .keys()
+            .copied()
+            .filter(is_uncertain)
+            .collect();
         pending.sort_unstable();
         while let Some(uncertain) = pending.pop() {
             for Follower { row, argument, .. } in

@@ -205,12 +205,11 @@ impl Planner<'_> {
         let likely = likely.map(SuccessorName::Known);
         let likely = likely.or(unknown.template.map(SuccessorName::Template));
         let possible = (SuccessorName::Pattern(unknown.pattern), Some(unknown.doubt));
-        Vec::from_iter(
-            likely
-                .map(|name| (name, None))
-                .into_iter()
-                .chain([possible]),
-        )
+        likely
+            .map(|name| (name, None))
+            .into_iter()
+            .chain([possible])
+            .collect()
     }
 
     /// Resolves the unknown name of a resource that gets a new object at the same address.

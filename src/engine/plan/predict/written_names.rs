@@ -224,24 +224,27 @@ impl NameReader<'_> {
             return None;
         }
         let module = self.evaluations.stack.node_module(id.module_node);
-        let qualifiers = Vec::from_iter(arguments.iter().map(|&path| {
-            let value = evaluation.argument_at(&instance, path);
-            let qualifier = match value.to_visible_text() {
-                Some(text) => Qualifier::Known(text),
-                None if value.is_null() => Qualifier::Unset,
-                None if *path == *argument => variable
-                    .take()
-                    .map_or(Qualifier::Unknown, Qualifier::Variable),
-                None if block
-                    .attribute(path)
-                    .is_some_and(|it| module.refers_to_resource_or_call(&it.value)) =>
-                {
-                    Qualifier::Own
-                }
-                None => Qualifier::Unknown,
-            };
-            (path, qualifier)
-        }));
+        let qualifiers: Vec<_> = arguments
+            .iter()
+            .map(|&path| {
+                let value = evaluation.argument_at(&instance, path);
+                let qualifier = match value.to_visible_text() {
+                    Some(text) => Qualifier::Known(text),
+                    None if value.is_null() => Qualifier::Unset,
+                    None if *path == *argument => variable
+                        .take()
+                        .map_or(Qualifier::Unknown, Qualifier::Variable),
+                    None if block
+                        .attribute(path)
+                        .is_some_and(|it| module.refers_to_resource_or_call(&it.value)) =>
+                    {
+                        Qualifier::Own
+                    }
+                    None => Qualifier::Unknown,
+                };
+                (path, qualifier)
+            })
+            .collect();
         let object = evaluation.object(instance);
         let [account, _] = object.scope();
         let scope_argument = provider

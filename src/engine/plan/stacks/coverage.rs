@@ -213,7 +213,7 @@ impl StackCoverage {
         let modules = tree.current_nodes().map(|(_, node)| &node.module);
         let modules = modules.filter(|module| seen.insert(Arc::as_ptr(module)));
         for module in modules {
-            let mut paths = Vec::from_iter(find_broken_files(module).map(|file| &file.path));
+            let mut paths: Vec<_> = find_broken_files(module).map(|file| &file.path).collect();
             // The workspace lists only the unreadable files of the user.
             let lacks_file = module.missing_files == Some(MissingFiles::Unreadable);
             if lacks_file && paths.is_empty() && !is_editable(&module.directory) {

@@ -34,7 +34,7 @@ impl Stack {
             .unpack_all()
             .iter_enumerated()
             .skip(self.record_count());
-        let new_rows = FxHashMap::from_iter(new_rows.map(|(id, row)| (&row.address, id)));
+        let new_rows: FxHashMap<_, _> = new_rows.map(|(id, row)| (&row.address, id)).collect();
         let needs_outputs = |id: &RowId| {
             let same_row = match self.record(*id) {
                 Some(_) => Some(id),

@@ -47,7 +47,7 @@ impl LazyStack {
         );
 
         let known = evaluation.module_instances(node).into_iter().flatten();
-        let mut modules = Vec::from_iter(known.map(|(instance, _)| instance));
+        let mut modules: Vec<_> = known.map(|(instance, _)| instance).collect();
         modules.extend(modules.is_empty().then(|| evaluation.any_instance(node)));
         let instances = modules.into_iter().flat_map(|module_instance| {
             let repetitions = match evaluation.block_instances(module_instance, block) {

@@ -69,7 +69,12 @@ impl LazyStack {
 
     /// Tests whether an expression has read a path, or may read it when it is evaluated.
     fn read_test(&self) -> impl Fn(&Path) -> bool {
-        let recorded = BTreeSet::from_iter(self.read_log.stamps().keys().map(|it| normalize(it)));
+        let recorded: BTreeSet<_> = self
+            .read_log
+            .stamps()
+            .keys()
+            .map(|it| normalize(it))
+            .collect();
         let possible = LazyCell::new(move || find_read_files(&self.evaluation_context()));
         move |path| recorded.contains(path) || possible.iter().any(|files| files.contains(path))
     }

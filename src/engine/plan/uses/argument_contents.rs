@@ -53,11 +53,11 @@ impl ArgumentContent {
         };
         let is_path = id.contains('/') && !id.contains(':');
         // In `{ network = "apps", subnetwork = "web" }`, only the first text can name a network.
-        let mut texts = Vec::from_iter(
-            self.texts
-                .iter()
-                .filter(|(key, _)| is_name_argument(resource_type, key)),
-        );
+        let mut texts: Vec<_> = self
+            .texts
+            .iter()
+            .filter(|(key, _)| is_name_argument(resource_type, key))
+            .collect();
         if texts.is_empty() && (self.has_only_names || is_path) {
             texts.extend(&self.texts);
         }

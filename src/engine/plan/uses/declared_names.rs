@@ -104,10 +104,13 @@ impl NameSearch<'_, '_> {
         let place = self.evaluations.find_place(address, block.block);
         let rules = ReferringType::new(Mode::Managed, &address.resource_type);
         let needs_parent = !rules.list_parent_arguments().is_empty();
-        Vec::from_iter(names.iter().map(|name| ObjectName {
-            has_unknown_parent: needs_parent && name.parent.is_none(),
-            ..ObjectName::new(name, address, place)
-        }))
+        names
+            .iter()
+            .map(|name| ObjectName {
+                has_unknown_parent: needs_parent && name.parent.is_none(),
+                ..ObjectName::new(name, address, place)
+            })
+            .collect()
     }
 
     /// The names that the call of an unread module probably gives to its objects, of any type.
@@ -169,7 +172,10 @@ pub(crate) fn predict_ids(
             None => Vec::new(),
         },
     );
-    let mut names = Vec::from_iter(certain.iter().map(|id| to_name(*id, NameForm::Id)));
+    let mut names: Vec<_> = certain
+        .iter()
+        .map(|id| to_name(*id, NameForm::Id))
+        .collect();
     let evaluation = guesses.equal_inputs();
     if let Some(resource) = evaluation.instance_at(address, block) {
         let object = evaluation.object(resource);

@@ -115,12 +115,12 @@ fn describe_read(evaluation: &Evaluation, source: &SourceAttribute) -> Option<St
     let data = evaluation.resource_at(&source.address)?;
     let question = match name_argument(evaluation, &data) {
         Some((_, name)) => vec![value_to_json(&name)],
-        None => Vec::from_iter(
-            data.block
-                .provider_arguments()
-                .iter()
-                .map(|name| value_to_json(&evaluation.argument_or_blocks(&data, name))),
-        ),
+        None => data
+            .block
+            .provider_arguments()
+            .iter()
+            .map(|name| value_to_json(&evaluation.argument_or_blocks(&data, name)))
+            .collect::<Vec<_>>(),
     };
     // `value` and `insecure_value` are one answer, but two outputs of a state are not.
     Some(format!("{question:?} {:?}", source.path.get(1..)))

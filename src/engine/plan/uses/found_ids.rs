@@ -16,7 +16,7 @@ use crate::evaluation::{BlockInstance, Evaluation, SourceValue};
 pub fn bound_ids(value: &Value, address: &Address, argument: &str) -> Vec<IdHash> {
     let mut found = find_ids_in(value);
     found.retain(|it| it.kind_in(&address.resource_type, argument) == Some(MentionKind::Binding));
-    Vec::from_iter(found.iter().map(|it| it.id))
+    found.iter().map(|it| it.id).collect()
 }
 
 /// The ids and names in the known parts of a value. A sensitive text is no name, because the cache
@@ -120,7 +120,7 @@ fn list_ids(source: &SourceValue) -> &[FoundId] {
 pub(super) fn has_source_hash(source: &SourceValue, id: IdHash) -> bool {
     let hashes = source.answers.get_or_init(|| {
         let found = find_ids_in_json(known_texts(&source.value, true));
-        FxHashSet::from_iter(found.iter().map(|found| found.id))
+        found.iter().map(|found| found.id).collect::<FxHashSet<_>>()
     });
     hashes.contains(&id)
 }

@@ -377,7 +377,7 @@ impl IdSearch<'_, '_> {
             && !ids.is_empty()
         {
             let own = list_possible_mentions(evaluation, searched, name);
-            let own = FxHashSet::from_iter(own.iter().map(|mention| mention.id));
+            let own: FxHashSet<_> = own.iter().map(|mention| mention.id).collect();
             ids.retain(|mention, _| own.contains(&mention.id));
         }
         // An assumed row has no mentions.
@@ -385,7 +385,7 @@ impl IdSearch<'_, '_> {
             let proven = ids
                 .iter()
                 .filter(|(_, evidence)| **evidence != Evidence::Possible);
-            let proven = Vec::from_iter(proven.map(|(mention, _)| mention.id));
+            let proven: Vec<_> = proven.map(|(mention, _)| mention.id).collect();
             for (mention, guess) in
                 find_guessed_mentions(self.guesses, is_unknown, &proven, evaluate, find)
             {
@@ -474,10 +474,11 @@ fn list_recorded_mentions<'a>(
 fn list_records_in_call<'a>(stack: &'a Stack, call: &UsingInstance) -> Vec<&'a StateRow> {
     let depth = call.address.module.steps().len();
     let rows = stack.records().map(|record| &record.row);
-    Vec::from_iter(rows.filter(|row| {
+    rows.filter(|row| {
         let step = row.address.module.steps().get(depth);
         step.is_some_and(|(name, _)| **name == *call.address.name)
-    }))
+    })
+    .collect()
 }
 
 fn list_possible_mentions(

@@ -179,9 +179,9 @@ impl StackIds {
         }
         mentions.retain(|it| counts(stack, it));
         let rows = stack.rows.indices();
-        let mut lost = Vec::from_iter(
-            rows.filter_map(|row| find_lost_ids(stack, row, &changes, &recorded.owned)),
-        );
+        let mut lost: Vec<_> = rows
+            .filter_map(|row| find_lost_ids(stack, row, &changes, &recorded.owned))
+            .collect();
         drop_kept_names(&mut lost, &recorded.owned);
         Self {
             owned: recorded.owned.clone(),
@@ -198,19 +198,21 @@ fn read_state(stack: &Stack) -> RecordedIds {
         let rows = stack.records_enumerated().map(|(id, it)| (id, &it.row));
         rows.filter(|(_, row)| row.address.mode == Mode::Managed)
     };
-    let all = Vec::from_iter(rows().flat_map(|(id, row)| row.own_ids().map(move |it| (id, it))));
+    let all: Vec<_> = rows()
+        .flat_map(|(id, row)| row.own_ids().map(move |it| (id, it)))
+        .collect();
     let is_adopted =
         |row: RowId| ResourceType::find(&stack.address(row).resource_type).is_only_adopted();
-    let own = FxHashSet::from_iter(
-        all.iter()
-            .filter(|(row, _)| !is_adopted(*row))
-            .map(|(_, id)| *id),
-    );
-    let adopted = FxHashMap::from_iter(
-        all.iter()
-            .filter(|(row, _)| is_adopted(*row))
-            .map(|(row, id)| (*id, *row)),
-    );
+    let own: FxHashSet<_> = all
+        .iter()
+        .filter(|(row, _)| !is_adopted(*row))
+        .map(|(_, id)| *id)
+        .collect();
+    let adopted: FxHashMap<_, _> = all
+        .iter()
+        .filter(|(row, _)| is_adopted(*row))
+        .map(|(row, id)| (*id, *row))
+        .collect();
     let compared: Vec<bool> = (stack.records().zip(stack.rows.unpack_all()))
         .map(|(record, row)| is_compared(&record.row, row))
         .collect();
@@ -470,7 +472,7 @@ fn drop_kept_names(lost: &mut Vec<LostIds>, owned: &OwnedIds) {
     let ended = lost
         .iter()
         .flat_map(|it| it.names.iter().map(|id| (it.row, *id)));
-    let ended = FxHashSet::from_iter(ended);
+    let ended: FxHashSet<_> = ended.into_iter().collect();
     let kept = owned
         .names
         .iter()

@@ -39,7 +39,9 @@ pub(crate) fn find_new_reads(
         .rows
         .iter_enumerated()
         .filter(|(_, row)| row.address.mode == Mode::Data);
-    let rows = FxHashMap::from_iter(rows.map(|(id, row)| (row.planned_address(), (id, row))));
+    let rows: FxHashMap<_, _> = rows
+        .map(|(id, row)| (row.planned_address(), (id, row)))
+        .collect();
     let placements = LazyCell::new(|| find_read_placements(evaluations, plan));
     let fallback = |provider: &PlacedProvider, part| {
         let found = placements.iter().filter(|(other, it, _)| {
@@ -76,7 +78,7 @@ pub(crate) fn find_new_reads(
     let staying = rows
         .values()
         .filter(|(_, row)| row.change.identity_after != IdentityAfter::Gone);
-    let with_rows = FxHashSet::from_iter(staying.filter_map(|(_, row)| row.resource_id));
+    let with_rows: FxHashSet<_> = staying.filter_map(|(_, row)| row.resource_id).collect();
     for block in list_reading_blocks(evaluations) {
         let data_source = block.data_source();
         let declared = block.find(evaluations.stack);

@@ -67,7 +67,7 @@ pub(super) struct OwnNames<'a>(Vec<&'a ObjectName>);
 
 impl<'a> OwnNames<'a> {
     pub(super) fn new(names: impl Iterator<Item = &'a ObjectName>) -> Self {
-        let mut names = Vec::from_iter(names);
+        let mut names: Vec<_> = names.into_iter().collect();
         names.sort_unstable_by_key(|name| name.id);
         Self(names)
     }
@@ -118,11 +118,10 @@ pub(super) fn list_recorded_names(row: &StateRow, place: Place) -> Vec<ObjectNam
             Default::default(),
         ));
     }
-    Vec::from_iter(
-        names
-            .iter()
-            .map(|name| ObjectName::new(name, &row.address, place)),
-    )
+    names
+        .iter()
+        .map(|name| ObjectName::new(name, &row.address, place))
+        .collect()
 }
 
 /// The places that the rows of a state show. Many rows show none, such as a bucket or an

@@ -45,7 +45,7 @@ pub(crate) fn find_unchanged_question(
         let known = recorded
             .iter()
             .filter(|it| it.attribute == *name && !it.is_id());
-        let known = Vec::from_iter(known.map(|mention| mention.id));
+        let known: Vec<_> = known.map(|mention| mention.id).collect();
         let mut found = find_ids_in(&evaluation.argument(&data, &name));
         found.retain(|it| it.key.is_empty() && !it.is_id() && rules.may_store(&name, it));
         // Without a recorded name, the state hides the attribute, or an older release has stored it.
@@ -69,7 +69,7 @@ impl Question {
             return false;
         };
         let old_names = list_recorded_texts(old);
-        let asked = Vec::from_iter(self.0.iter().filter(|id| old_names.contains(id)));
+        let asked: Vec<_> = self.0.iter().filter(|id| old_names.contains(id)).collect();
         let fits = |names: &FxHashSet<IdHash>| asked.iter().all(|id| names.contains(id));
         let places = RecordedPlaces::new(owner.records().map(|record| &record.row));
         let old_place = places.find_for_own_names(old).for_own_names(&old.address);
@@ -123,7 +123,7 @@ fn list_new_objects(
             let kept = rows
                 .map(|row| &stack.rows[row])
                 .filter(|row| row.change.action != Action::Replace);
-            let kept = FxHashSet::from_iter(kept.map(ResolvedRow::planned_address));
+            let kept: FxHashSet<_> = kept.map(ResolvedRow::planned_address).collect();
             for Instance::Known(address) | Instance::Any(address, _) in evaluations.instances(id) {
                 if !kept.contains(&address)
                     && is_in_reach(evaluations.find_place(&address, block))

@@ -175,7 +175,7 @@ impl Search {
 fn recorded_criteria(properties: &[Property]) -> impl Iterator<Item = Criterion> {
     let groups = properties.chunk_by(|a, b| a.name == b.name);
     groups.filter_map(|group| {
-        let wanted = Vec::from_iter(group.iter().copied().filter(Property::is_wanted));
+        let wanted: Vec<_> = group.iter().copied().filter(Property::is_wanted).collect();
         Some(to_criterion(wanted.first()?.name, None, &wanted))
     })
 }
@@ -273,7 +273,7 @@ impl ConfiguredSearch {
     fn confirm(self, recorded: &[Property]) -> Option<Vec<Criterion>> {
         let further = recorded_criteria(recorded);
         let further = further.filter(|criterion| !self.criteria.contains_key(&criterion.name));
-        let mut criteria = Vec::from_iter(further);
+        let mut criteria: Vec<_> = further.into_iter().collect();
         if !criteria.is_empty() && self.unknown_argument.is_none() {
             return None;
         }
@@ -295,7 +295,9 @@ impl ConfiguredSearch {
                         |it: &Property| it.kind == PropertyKind::Pattern || it.value == found.value;
                     !values.iter().any(may_match)
                 }
-                (Some(values), ..) => BTreeSet::from_iter(values) != BTreeSet::from_iter(&wanted),
+                (Some(values), ..) => {
+                    values.iter().collect::<BTreeSet<_>>() != wanted.iter().collect::<BTreeSet<_>>()
+                }
                 (None, ..) => false,
             };
             if is_edited {

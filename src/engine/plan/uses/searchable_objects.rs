@@ -195,7 +195,7 @@ fn new_searchable_objects(
 ) -> Vec<SearchableObject> {
     let recorded = stack.records_enumerated().map(|(id, _)| &stack.rows[id]);
     let kept = recorded.filter(|row| row.keeps_object());
-    let kept = FxHashSet::from_iter(kept.map(ResolvedRow::planned_address));
+    let kept: FxHashSet<_> = kept.map(ResolvedRow::planned_address).collect();
     let mut objects = objects_in_unread_modules(evaluations, stack, changed);
     for (module_node, node) in evaluations.tree.current_nodes() {
         for (resource, block) in node.module.resources().iter().enumerate() {
@@ -253,7 +253,7 @@ fn objects_in_unread_modules(
     changed: &[RowId],
 ) -> Vec<SearchableObject> {
     let changed = changed.iter().map(|row| &stack.rows[*row]);
-    let types = BTreeSet::from_iter(changed.map(|row| &*row.address.resource_type));
+    let types: BTreeSet<_> = changed.map(|row| &*row.address.resource_type).collect();
     let successors = successors_in_unread_modules(evaluations, &types).into_iter();
     let objects = successors.filter_map(|successor| {
         Some(SearchableObject {

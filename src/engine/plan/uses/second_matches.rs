@@ -230,8 +230,9 @@ fn list_new_objects(evaluations: &Evaluations, stack: &Stack) -> Vec<GainedObjec
     let evaluation = evaluations.with_defaults;
     for (id, search_type) in list_searchable_blocks(evaluations) {
         let rows = stack.rows_of_resource(id).map(|row| &stack.rows[row]);
-        let actions =
-            FxHashMap::from_iter(rows.map(|row| (row.planned_address(), row.change.action)));
+        let actions: FxHashMap<_, _> = rows
+            .map(|row| (row.planned_address(), row.change.action))
+            .collect();
         for instance in evaluations.instances(id) {
             if let Instance::Known(address) = instance
                 && matches!(

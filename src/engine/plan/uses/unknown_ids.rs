@@ -117,7 +117,8 @@ pub(super) fn find_unknown_ids(
         candidates
     };
     let all = evaluations.prove(Vec::is_empty, find).into_iter();
-    Vec::from_iter(all.map(|candidates| UnknownId::new(block, address, name, candidates)))
+    all.map(|candidates| UnknownId::new(block, address, name, candidates))
+        .collect()
 }
 
 /// The objects that a reader may ask for in an argument. `read` has its name, if only its account
@@ -164,11 +165,11 @@ fn list_provider_candidates(
     provider: &BlockInstance,
     name: &str,
 ) -> Vec<Candidates> {
-    let mut patterns: Vec<(ArcStr, _)> = Vec::from_iter(
-        evaluation
-            .argument_pattern(provider, name)
-            .map(|it| (name.into(), it)),
-    );
+    let mut patterns: Vec<(ArcStr, _)> = evaluation
+        .argument_pattern(provider, name)
+        .map(|it| (name.into(), it))
+        .into_iter()
+        .collect();
     for (file, nested) in provider.block.blocks(name) {
         for attribute in &nested.body.attributes {
             let module = provider.module_instance;

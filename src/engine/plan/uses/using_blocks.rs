@@ -128,7 +128,7 @@ impl UsingBlock<'_> {
             BlockKind::Provider => can_mention("", name),
             BlockKind::UnreadCall => can_mention("", name) && name != CALL_NAME,
         };
-        let mut names = Vec::from_iter(self.block.provider_arguments());
+        let mut names: Vec<_> = self.block.provider_arguments().into_iter().collect();
         names.retain(|name| {
             let argument = self.block.attribute(name);
             counts(name) && !argument.is_some_and(|it| lacks_mention(name, &it.value))

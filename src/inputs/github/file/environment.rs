@@ -157,13 +157,19 @@ fn reviewers_value(reviewers: &[Reviewer]) -> Value {
         Reviewer::User(login) => ("user", login.to_lowercase()),
         Reviewer::Team(slug) => ("team", slug.to_lowercase()),
     });
-    let sorted = BTreeSet::from_iter(entries).into_iter();
+    let sorted = entries.into_iter().collect::<BTreeSet<_>>().into_iter();
     sorted.map(|entry| Value::from_iter([entry])).collect()
 }
 
 fn policy_value(policy: &BranchPolicy) -> Value {
     let sorted = |patterns: &Option<Vec<String>>| {
-        Value::from_iter(BTreeSet::from_iter(patterns.iter().flatten().cloned()))
+        patterns
+            .iter()
+            .flatten()
+            .cloned()
+            .collect::<BTreeSet<_>>()
+            .into_iter()
+            .collect::<Value>()
     };
     match policy {
         BranchPolicy::Any => Value::Null,

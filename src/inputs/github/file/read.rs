@@ -94,7 +94,11 @@ impl<'a> SettingsReader<'a> {
         if is_empty_yaml || !self.validator.expect_object("The file", keys, written) {
             return RepositorySettings::default();
         }
-        let own = Vec::from_iter(written.entries().iter().filter(|it| self.is_own_entry(it)));
+        let own: Vec<_> = written
+            .entries()
+            .iter()
+            .filter(|it| self.is_own_entry(it))
+            .collect();
         let value = &Value::Object(self.validator.read_entries(keys, own));
         let root = ValidSetting { value, written };
         let settings = RepositorySettings {

@@ -104,7 +104,10 @@ pub(super) fn read_init_options(
 
 fn read_call(words: &[String], start: &str, call: &TerraformCall) -> BackendOptions {
     let changes = call.directory_changes.iter().chain([&call.directory]);
-    let steps = Vec::from_iter([start].into_iter().chain(changes.map(String::as_str)));
+    let steps: Vec<_> = [start]
+        .into_iter()
+        .chain(changes.map(String::as_str))
+        .collect();
     let computed = steps.iter().find_map(|step| NAMED_UNKNOWN.find(step));
     let replace_names = |text: &str| {
         let marked = NAMED_UNKNOWN.replace_all(text, |name: &Captures| {
@@ -122,7 +125,7 @@ fn read_call(words: &[String], start: &str, call: &TerraformCall) -> BackendOpti
         });
     BackendOptions {
         directory: directory.map(|path| path_text(&path).into_owned()),
-        ..BackendOptions::read(&Vec::from_iter(words.iter().map(|it| replace_names(it))))
+        ..BackendOptions::read(&words.iter().map(|it| replace_names(it)).collect::<Vec<_>>())
     }
 }
 

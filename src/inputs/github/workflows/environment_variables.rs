@@ -131,7 +131,7 @@ impl EarlierSteps {
         let script = &*without_hash_comments(script);
         let mut lines = lines_writing_github_env(script).into_iter();
         while let Some(line) = lines.next() {
-            let echoes = Vec::from_iter(ECHO_TO_GITHUB_ENV.captures_iter(line));
+            let echoes: Vec<_> = ECHO_TO_GITHUB_ENV.captures_iter(line).collect();
             if let Some(last) = echoes.last() {
                 self.names
                     .extend(echoes.iter().map(|echo| echo[1].to_owned()));
@@ -173,7 +173,7 @@ impl EarlierSteps {
 /// The lines that name `GITHUB_ENV`. For `{ … } >> $GITHUB_ENV`, the lines between the braces.
 fn lines_writing_github_env(script: &str) -> Vec<&str> {
     let lines = script.lines().map(str::trim);
-    let lines = Vec::from_iter(lines.filter(|line| !line.is_empty()));
+    let lines: Vec<_> = lines.filter(|line| !line.is_empty()).collect();
     let mut writing = Vec::new();
     for (index, line) in lines.iter().enumerate() {
         if line.contains("GITHUB_ENV") {

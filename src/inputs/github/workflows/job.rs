@@ -61,8 +61,11 @@ pub(super) fn find_applies(
     let mut reached_by_job = Vec::new();
     for job in list_jobs(workflow) {
         // A reusable workflow is not followed.
-        let mut reached =
-            BTreeSet::from_iter(job.get("uses").map(|_| CommandDirectory::anywhere()));
+        let mut reached: BTreeSet<_> = job
+            .get("uses")
+            .map(|_| CommandDirectory::anywhere())
+            .into_iter()
+            .collect();
         for matrix in matrix_runs(job, source) {
             let mut run = JobRun::new(workflow, job, source, &matrix).follow_steps(scripts);
             reached.append(&mut run.reached);
@@ -75,7 +78,7 @@ pub(super) fn find_applies(
         for apply in &run.applies {
             let plans_in = |run: &JobCalls| {
                 let plans = run.plans.iter().filter(|plan| is_plan_of(plan, apply));
-                Vec::from_iter(plans.map(|plan| plan.stack.clone()))
+                plans.map(|plan| plan.stack.clone()).collect::<Vec<_>>()
             };
             let mut steps = plans_in(run);
             if steps.is_empty() && apply.plan_file.is_some() {

@@ -116,7 +116,7 @@ impl MentionedInputs {
             inputs.add(
                 &option[1],
                 value,
-                Vec::from_iter(name.map(|it| it[1].into())),
+                name.map(|it| it[1].into()).into_iter().collect::<Vec<_>>(),
             );
         }
         inputs
@@ -141,7 +141,7 @@ impl MentionedInputs {
     /// it stands for, as in `variables`, `arg-var` and `var_file`.
     fn add_action_input(&mut self, name: &str, value: &str) {
         let name = name.trim_matches(['"', '\'']).to_ascii_lowercase();
-        let option = match Vec::from_iter(name.split(['-', '_']))[..] {
+        let option = match name.split(['-', '_']).collect::<Vec<_>>()[..] {
             [.., "var" | "vars" | "tfvars" | "variables"] => "var",
             [.., "var" | "vars" | "tfvars", "file" | "files"] => "var-file",
             [.., "backend", "config"] => "backend-config",

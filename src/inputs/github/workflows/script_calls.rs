@@ -53,7 +53,7 @@ impl ScriptCalls {
             .chain(script.split('`').skip(1).step_by(2));
         let substituted = substitutions.filter_map(|text| split_commands(text).into_iter().next());
         for words in split_commands(script).into_iter().chain(substituted) {
-            calls.add_command(&Vec::from_iter(words.iter().map(String::as_str)));
+            calls.add_command(&words.iter().map(String::as_str).collect::<Vec<_>>());
         }
         calls
     }

@@ -83,7 +83,10 @@ pub fn find_terraform_calls(script: &str) -> Vec<TerraformCall> {
         return Vec::new();
     }
     let code = without_hash_comments(script);
-    let written = Vec::from_iter(WRITTEN_NAME.captures_iter(&code).map(|it| it[1].to_owned()));
+    let written: Vec<_> = WRITTEN_NAME
+        .captures_iter(&code)
+        .map(|it| it[1].to_owned())
+        .collect();
     let assigned = written
         .iter()
         .filter_map(|name| name.strip_prefix("TF_VAR_"));

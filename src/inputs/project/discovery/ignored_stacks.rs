@@ -44,7 +44,7 @@ pub(super) fn remove_ignored_copies(
             .contains(&*it.directory)
     };
     let (ignored, others): (Vec<_>, Vec<_>) = stacks.iter().partition(is_ignored);
-    let mut skipped = BTreeSet::from_iter(ignored.iter().map(|it| it.directory.clone()));
+    let mut skipped: BTreeSet<_> = ignored.iter().map(|it| it.directory.clone()).collect();
     if skipped.is_empty() {
         return IgnoredCopies::default();
     }

@@ -15,9 +15,9 @@ impl Workspace {
     /// The digest of the inputs that all stacks share.
     pub fn settings_digest(&self) -> Digest {
         let files = self.workspace_file.with_nested().flat_map(|it| &it.file);
-        let settings = Vec::from_iter(files.map(|file| file.digest()));
+        let settings: Vec<_> = files.map(|file| file.digest()).collect();
         let providers = (&self.registry, UserFile::digest_all());
-        Digest::new((settings, providers, Vec::from_iter(self.schemas.all())))
+        Digest::new((settings, providers, self.schemas.all().collect::<Vec<_>>()))
     }
 }
 
@@ -76,7 +76,7 @@ impl StackInput {
             backend,
             state_selection,
             completeness,
-            Vec::from_iter(schemas),
+            schemas.into_iter().collect::<Vec<_>>(),
             input_variables.digest(),
             root,
             tool_setting,
@@ -135,7 +135,7 @@ impl StackDefinition {
 
 impl ModuleTree {
     fn digest(&self) -> Digest {
-        let nodes = Vec::from_iter(self.nodes().iter().map(ModuleNode::hashed_parts));
+        let nodes: Vec<_> = self.nodes().iter().map(ModuleNode::hashed_parts).collect();
         Digest::new((nodes, self.has_tofu_files, self.tool, self.cut_node))
     }
 }

@@ -43,7 +43,7 @@ impl StackInput {
         let old = tree.nodes().iter_enumerated().filter(|(id, node)| {
             is_old(node) && (with_rows.contains(id) || may_get_moved_rows(*id))
         });
-        let old = Vec::from_iter(old.map(|(id, _)| id));
+        let old: Vec<_> = old.map(|(id, _)| id).collect();
         if !old.is_empty() {
             self.tree = Some(Arc::new(tree.with_old_copies(&old)));
         }

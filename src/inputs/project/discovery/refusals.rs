@@ -29,7 +29,7 @@ pub enum Refusal {
 impl ModuleTree {
     /// Finds only certain refusals: a module that was not read may declare anything.
     pub fn find_refusals(&self) -> BTreeSet<Refusal> {
-        let mut refusals = BTreeSet::from_iter(self.find_refused_moves());
+        let mut refusals: BTreeSet<_> = self.find_refused_moves().into_iter().collect();
         let mut imported = HashSet::new();
         for (node, block) in self.refactoring_blocks("import") {
             refusals.extend(self.check_import(node, block, &mut imported));
@@ -98,9 +98,9 @@ impl ModuleTree {
 
     fn find_refused_moves(&self) -> Vec<Refusal> {
         let blocks = self.refactoring_blocks("moved");
-        let moves = Vec::from_iter(
-            blocks.filter_map(|(node, it)| Some((node, MovedBlock::from_block(it)?))),
-        );
+        let moves: Vec<_> = blocks
+            .filter_map(|(node, it)| Some((node, MovedBlock::from_block(it)?)))
+            .collect();
         let mut refusals = Vec::new();
         for (node, moved) in &moves {
             // The block stays if only one instance of it, or of a call above it, is gone.

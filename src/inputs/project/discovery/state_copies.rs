@@ -25,11 +25,14 @@ pub(super) fn remove_copies(stacks: &mut Vec<FoundStack>) {
         }
     }
     let with_files = stacks.iter().filter(|stack| stack.origin.is_backend_file());
-    let split = HashSet::<_>::from_iter(with_files.map(|stack| &stack.directory));
-    let mut is_copy = Vec::from_iter(stacks.iter().map(|stack| {
-        (stack.module.is_none() || split.contains(&stack.directory))
-            && was_pushed_elsewhere(stack, stacks)
-    }));
+    let split: HashSet<_> = with_files.map(|stack| &stack.directory).collect();
+    let mut is_copy: Vec<_> = stacks
+        .iter()
+        .map(|stack| {
+            (stack.module.is_none() || split.contains(&stack.directory))
+                && was_pushed_elsewhere(stack, stacks)
+        })
+        .collect();
     for versions in by_lineage.values() {
         for (stack, version @ (_, Reverse(position))) in versions {
             let mut others = versions.iter();
@@ -104,7 +107,7 @@ fn was_pushed_elsewhere(stack: &FoundStack, all: &[FoundStack]) -> bool {
         };
         (may_be_heir && state.cached_at >= copy.cached_at).then(|| ObjectSet::new(state))
     });
-    let heirs = Vec::from_iter(heirs);
+    let heirs: Vec<_> = heirs.into_iter().collect();
     !heirs.is_empty() && ObjectSet::new(copy).is_covered_by(&heirs)
 }
 

@@ -291,7 +291,7 @@ impl Listing {
             .iter()
             .filter(|it| super::paths::is_module_file(it));
         let parents = modules.filter_map(|it| it.parent());
-        let mut parents = Vec::from_iter(parents);
+        let mut parents: Vec<_> = parents.into_iter().collect();
         parents.dedup_by_key(|it| it.as_os_str());
         parents.into_iter().map(Into::into).collect()
     }

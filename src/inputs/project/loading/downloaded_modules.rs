@@ -18,7 +18,7 @@ use crate::project::discovery::module_sources::local_directories;
 /// The called modules by directory, and the list of those that `init` has installed.
 pub(crate) fn read_called_modules(root: &Module) -> (HashMap<Arc<Path>, Arc<Module>>, Manifest) {
     let manifest = Manifest::read(&root.directory.join(".terraform/modules/modules.json"));
-    let mut pending = Vec::from_iter(local_directories(root).into_values());
+    let mut pending: Vec<_> = local_directories(root).into_values().collect();
     pending.extend(manifest.directories().cloned());
     let mut modules = HashMap::new();
     while let Some(directory) = pending.pop() {
@@ -28,7 +28,7 @@ pub(crate) fn read_called_modules(root: &Module) -> (HashMap<Arc<Path>, Arc<Modu
         let paths = config_files_in(&directory);
         let load =
             |path: &Path| load_config_file(&path.into(), None, &TrackedConfigFile::default());
-        let files = Vec::from_iter(paths.iter().filter_map(|path| load(path).on_disk));
+        let files: Vec<_> = paths.iter().filter_map(|path| load(path).on_disk).collect();
         let missing_files = (files.len() < paths.len()).then_some(MissingFiles::Unreadable);
         if !paths.is_empty() {
             let module = Module::new(directory.into(), files, missing_files);

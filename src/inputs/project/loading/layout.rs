@@ -210,7 +210,7 @@ impl PassedFiles {
         directory: &Path,
         pattern: &str,
     ) -> Vec<String> {
-        let matches = BTreeMap::from_iter(matcher.find(directory, pattern));
+        let matches: BTreeMap<_, _> = matcher.find(directory, pattern).collect();
         *self.has_match.entry(pattern.to_owned()).or_default() |= !matches.is_empty();
         self.paths.extend(matches.values().cloned());
         matches

@@ -73,7 +73,7 @@ impl Workspace {
     /// settings, because these would reload the disk.
     pub fn follow_documents(&mut self, original: &Self) -> bool {
         let paths = self.documents.keys().chain(original.documents.keys());
-        for path in BTreeSet::from_iter(paths.cloned()) {
+        for path in paths.cloned().collect::<BTreeSet<_>>() {
             match (self.documents.get(&path), original.documents.get(&path)) {
                 (Some(old), Some(new)) if old.is_same(new) => {}
                 _ if path.ends_with(WORKSPACE_FILE) => return false,
@@ -90,7 +90,7 @@ impl Workspace {
         let overlay = overlay.with_versions(FileVersions::clone(&self.merged_files));
         let previous = std::mem::replace(&mut self.overlay, overlay);
         let paths = previous.paths().chain(self.overlay.paths());
-        let mut paths = BTreeSet::from_iter(paths.map(Path::to_path_buf));
+        let mut paths: BTreeSet<_> = paths.map(Path::to_path_buf).collect();
         paths.retain(|path| match self.merged_files.get(path) {
             Some(FileVersion::Link(target)) if !previous.agrees_with(&self.overlay, target) => true,
             _ => !previous.agrees_with(&self.overlay, path),
@@ -99,8 +99,9 @@ impl Workspace {
         self.pending_changes.states_or_listing |= !self.plans.is_empty();
         self.listing.uses_terragrunt |= paths.iter().any(|it| is_entry_file(file_name(it)));
         let tops = self.tops().into_iter();
-        let settings =
-            BTreeSet::from_iter(tops.filter_map(|top| paths.take(&top.join(WORKSPACE_FILE))));
+        let settings: BTreeSet<_> = tops
+            .filter_map(|top| paths.take(&top.join(WORKSPACE_FILE)))
+            .collect();
         if !settings.is_empty() {
             self.load_from_overlay(&settings);
             self.update_settings();
@@ -187,7 +188,7 @@ impl Workspace {
     /// Finds the backend files and `var_files` again. `changed` are the paths with another version.
     fn update_passed_files(&mut self, changed: &BTreeSet<PathBuf>) {
         let modules = self.config_files.keys().filter(|it| is_module_file(it));
-        let mut directories = Vec::from_iter(modules.filter_map(|it| it.parent()));
+        let mut directories: Vec<_> = modules.filter_map(|it| it.parent()).collect();
         directories.dedup_by_key(|it| it.as_os_str());
         directories.retain(|it| is_editable(it));
         let known = self.listing.passed_files.paths.iter().chain(changed);

@@ -42,7 +42,7 @@ impl Workspace {
 /// Loads the user's provider files, and returns their digests. The checks report a file that cannot
 /// be read, or has a mistake.
 fn add_files(paths: &BTreeSet<PathBuf>) -> Vec<u64> {
-    let files = Vec::from_iter(paths.iter().filter_map(|path| read(path)));
+    let files: Vec<_> = paths.iter().filter_map(|path| read(path)).collect();
     UserFile::add_all(files.iter().map(|file| file.source().text()))
 }
 

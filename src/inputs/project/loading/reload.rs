@@ -242,7 +242,10 @@ impl Workspace {
             .config_files
             .iter()
             .filter(|(_, file)| file.in_editor.is_some());
-        for path in BTreeSet::from_iter(open.chain(edited.map(|(path, _)| path.to_path_buf()))) {
+        for path in open
+            .chain(edited.map(|(path, _)| path.to_path_buf()))
+            .collect::<BTreeSet<_>>()
+        {
             self.choose_text(path.into());
         }
         self.progress.add_time(Phase::Configuration, start);
@@ -319,10 +322,16 @@ impl Workspace {
     pub(super) fn local_backend_paths(&self) -> BTreeSet<PathBuf> {
         let files = self.config_files.values().filter_map(|it| it.file());
         let files = files.filter(|file| file.may_have_backend());
-        let settings = Vec::from_iter(files).into_par_iter().flat_map_iter(|file| {
-            let settings = file.blocks().filter(|block| block.keyword == "terraform");
-            Vec::from_iter(settings.map(|it| BlockRef::new(file, it.id)))
-        });
+        let settings = files
+            .into_iter()
+            .collect::<Vec<_>>()
+            .into_par_iter()
+            .flat_map_iter(|file| {
+                let settings = file.blocks().filter(|block| block.keyword == "terraform");
+                settings
+                    .map(|it| BlockRef::new(file, it.id))
+                    .collect::<Vec<_>>()
+            });
         let of_modules = settings.filter_map(|block| {
             let directory = block.file.path.parent()?;
             let backend = Backend::from_settings(&block).filter(|it| it.config.has_local_path())?;

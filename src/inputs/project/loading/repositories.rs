@@ -27,7 +27,9 @@ impl Repositories {
         let tops = extent.tops(root);
         let with_marker = |name| {
             let paths = markers.iter().filter(move |path| path.ends_with(name));
-            BTreeSet::from_iter(paths.filter_map(|path| path.parent()))
+            paths
+                .filter_map(|path| path.parent())
+                .collect::<BTreeSet<_>>()
         };
         let mut repositories = with_marker(".git");
         let with_settings = with_marker(WORKSPACE_FILE);
@@ -79,10 +81,10 @@ fn find_copies(
     extent: &WorkspaceExtent,
     nested: &BTreeSet<&Path>,
 ) -> BTreeSet<PathBuf> {
-    let mut checkouts = Vec::from_iter(nested.iter().filter_map(|it| Checkout::find(it)));
+    let mut checkouts: Vec<_> = nested.iter().filter_map(|it| Checkout::find(it)).collect();
     checkouts.sort_by_key(Checkout::is_linked_worktree);
     let tops = extent.tops(root).into_iter().filter(|_| !nested.is_empty());
-    let mut originals = Vec::from_iter(tops.filter_map(Checkout::find));
+    let mut originals: Vec<_> = tops.filter_map(Checkout::find).collect();
     let mut copies = BTreeSet::new();
     for checkout in checkouts {
         let top = extent.top_of(root, &checkout.root);

@@ -90,11 +90,10 @@ impl Workspace {
             .tops()
             .into_iter()
             .filter(|it| !self.github_caches.contains_key(*it));
-        let damaged = Vec::from_iter(
-            without_cache
-                .map(GithubCache::path)
-                .filter(|it| it.exists()),
-        );
+        let damaged: Vec<_> = without_cache
+            .map(GithubCache::path)
+            .filter(|it| it.exists())
+            .collect();
         let github_cache = damaged.iter().map(|it| &**it);
         let records = self.packages.unreadable_records();
         for path in self.schemas.unreadable().chain(github_cache).chain(records) {

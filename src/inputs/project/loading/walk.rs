@@ -75,15 +75,15 @@ impl Walk {
     }
 
     pub(super) fn find_repositories(&self, root: &Path, layout: &WorkspaceLayout) -> Repositories {
-        let markers = Vec::from_iter(self.paths_named([".git", WORKSPACE_FILE]));
+        let markers: Vec<_> = self.paths_named([".git", WORKSPACE_FILE]).collect();
         Repositories::find(root, layout.repositories.extent.clone(), &markers)
     }
 
     pub(super) fn find_ignored(&self, root: &Path, layout: &WorkspaceLayout) -> BTreeSet<PathBuf> {
-        let marked = FxHashSet::from_iter(
-            self.paths_named([".git", ".gitignore"])
-                .filter_map(Path::parent),
-        );
+        let marked: FxHashSet<_> = self
+            .paths_named([".git", ".gitignore"])
+            .filter_map(Path::parent)
+            .collect();
         let tops = layout.repositories.extent.tops(root).into_iter();
         let ignored = tops.flat_map(|top| {
             let entries = self.0.iter().flatten().filter(|it| is_directory(it));
@@ -140,10 +140,15 @@ fn walk_below(
         .max_depth(is_split.then_some(1))
         .filter_entry(move |entry| entry.depth() == 0 || filter(entry))
         .build();
-    let mut entries =
-        Vec::from_iter(walk.filter(|entry| !entry.as_ref().is_ok_and(|it| it.depth() == 0)));
+    let mut entries: Vec<_> = walk
+        .filter(|entry| !entry.as_ref().is_ok_and(|it| it.depth() == 0))
+        .collect();
     if is_split {
-        let inner = Vec::from_iter(entries.iter().flatten().filter(|it| is_directory(it)));
+        let inner: Vec<_> = entries
+            .iter()
+            .flatten()
+            .filter(|it| is_directory(it))
+            .collect();
         let walk_inner =
             |entry: &&DirEntry| walk_below(entry.path(), is_wanted, parts / inner.len());
         let below: Vec<_> = inner.par_iter().flat_map_iter(walk_inner).collect();
@@ -161,8 +166,9 @@ fn remove_downloads(root: &Path, entries: &mut Vec<Entry>) {
     let markers = entries.iter().flatten();
     let markers =
         markers.filter(|it| it.file_name() == VERSION_FILE && it.path().parent() != Some(root));
-    let copies =
-        BTreeSet::from_iter(markers.filter_map(|it| it.path().parent().map(Path::to_owned)));
+    let copies: BTreeSet<_> = markers
+        .filter_map(|it| it.path().parent().map(Path::to_owned))
+        .collect();
     if !copies.is_empty() {
         let is_copied = |entry: &DirEntry| entry.path().ancestors().any(|it| copies.contains(it));
         entries.retain(|entry| !entry.as_ref().is_ok_and(is_copied));

@@ -19,7 +19,7 @@ impl AddressOutputs {
         match &value.data {
             ValueData::Text(text) => value.is_opaque().then(|| Self::Text((**text).into())),
             ValueData::Tuple(elements) | ValueData::List(_, elements) => {
-                let found = Vec::from_iter(elements.iter().map(Self::find));
+                let found: Vec<_> = elements.iter().map(Self::find).collect();
                 found
                     .iter()
                     .any(Option::is_some)
@@ -27,9 +27,9 @@ impl AddressOutputs {
             }
             _ => {
                 let entries = value.entries().iter();
-                let found = BTreeMap::from_iter(
-                    entries.filter_map(|it| Some(((*it.key).into(), Self::find(&it.value)?))),
-                );
+                let found: BTreeMap<_, _> = entries
+                    .filter_map(|it| Some(((*it.key).into(), Self::find(&it.value)?)))
+                    .collect();
                 (!found.is_empty()).then_some(Self::Keyed(found))
             }
         }
@@ -43,7 +43,7 @@ impl AddressOutputs {
                 let values = elements
                     .iter()
                     .map(|it| it.as_ref().map_or_else(Value::unknown, Self::to_value));
-                Value::tuple(Vec::from_iter(values))
+                Value::tuple(values.into_iter().collect::<Vec<_>>())
             }
             Self::Keyed(entries) => {
                 let entries = entries

@@ -143,7 +143,7 @@ fn lacks_block(tree: &ModuleTree, address: &Address) -> bool {
 
 /// Finds a block of the repository that the plan does not know.
 fn find_added_block(tree: &ModuleTree, node: NodeId, planned: &ProviderKeys) -> Option<String> {
-    let blocks = BTreeSet::from_iter(planned.blocks());
+    let blocks: BTreeSet<_> = planned.blocks().collect();
     // A pipeline can leave the configuration out of the JSON.
     let module = own_module(tree, node).filter(|_| !blocks.is_empty())?;
     let mut declared = declared_blocks(module).into_iter();

@@ -148,10 +148,14 @@ fn add_ids(attributes: &mut RowAttributes, uses: &[&IndexRow]) {
         IndexUsage::OwnsId { id } => Some(id),
         _ => None,
     });
-    attributes.further_ids = BTreeSet::from_iter(owned).into_iter().collect();
-    let mentions = BTreeSet::from_iter(uses.iter().filter_map(|row| row.mention()));
+    attributes.further_ids = owned
+        .into_iter()
+        .collect::<BTreeSet<_>>()
+        .into_iter()
+        .collect();
+    let mentions: BTreeSet<_> = uses.iter().filter_map(|row| row.mention()).collect();
     attributes.mentions = mentions.into_iter().collect();
-    let names = BTreeSet::from_iter(uses.iter().filter_map(|row| row.own_name()));
+    let names: BTreeSet<_> = uses.iter().filter_map(|row| row.own_name()).collect();
     attributes.names = names.into_iter().collect();
 }
 

@@ -50,7 +50,7 @@ impl ReadableStates {
     }
 
     fn from_entries(states: impl Iterator<Item = (StateAddress, ReadableState)>) -> Self {
-        let states = FxHashMap::from_iter(states);
+        let states: FxHashMap<_, _> = states.into_iter().collect();
         Self((!states.is_empty()).then(|| states.into()))
     }
 

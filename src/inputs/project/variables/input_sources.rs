@@ -260,9 +260,9 @@ impl InputSources {
         if workflows.may_override_files(stack.var_files.is_some()) {
             layers.push(VariableLayer::Unreadable);
         }
-        layers.push(VariableLayer::Unknown(Vec::from_iter(
-            workflows.set_by_files,
-        )));
+        layers.push(VariableLayer::Unknown(
+            workflows.set_by_files.into_iter().collect::<Vec<_>>(),
+        ));
         match (&stack.var_files, &stack.unit) {
             (None, None) => layers.extend(self.variable_files.manual_layers(stack, root)),
             (None, Some(unit)) => layers.push(self.variable_files.manual_layer_of_unit(unit)),
@@ -274,7 +274,9 @@ impl InputSources {
                 None => layers.push(VariableLayer::Unreadable),
             }
         }
-        layers.push(VariableLayer::Unknown(Vec::from_iter(workflows.overridden)));
+        layers.push(VariableLayer::Unknown(
+            workflows.overridden.into_iter().collect::<Vec<_>>(),
+        ));
         if may_get_any_value {
             layers.push(VariableLayer::MayOverride(
                 root.variables.names().map(Box::from).collect(),

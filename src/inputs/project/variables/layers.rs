@@ -137,7 +137,7 @@ impl InputVariables {
     }
 
     pub fn digest(&self) -> Digest {
-        let values = BTreeMap::from_iter(&self.values);
+        let values: BTreeMap<_, _> = self.values.iter().collect();
         Digest::new((
             values,
             self.is_complete,

@@ -73,7 +73,9 @@ impl StackInput {
                 .0
                 .ok()
         });
-        let objects = Vec::from_iter(objects.map(|it| it.unwrap_or_else(Value::unknown)));
+        let objects: Vec<_> = objects
+            .map(|it| it.unwrap_or_else(Value::unknown))
+            .collect();
         let mut entries = Vec::new();
         let mut may_have_more = false;
         let names = layers.module.variables.names();

@@ -170,7 +170,9 @@ impl VariableFiles {
             .ancestors()
             .map(|it| Some(it.into()))
             .chain([None]);
-        let counts = Vec::from_iter(owners.filter_map(|owner| self.manual_names.get(&owner)));
+        let counts: Vec<_> = owners
+            .filter_map(|owner| self.manual_names.get(&owner))
+            .collect();
         let elsewhere = names.filter(|name| counts.iter().any(|it| it.contains_key(*name)));
         let mut layers = vec![
             VariableLayer::Unknown(unknown),

@@ -335,7 +335,10 @@ fn body_items(body: &Body) -> Vec<SettingsItem<'_>> {
 }
 
 fn key_names(keys: SettingsKeys) -> String {
-    Vec::from_iter(keys.iter().map(|(name, _)| format!("`{name}`"))).join(", ")
+    keys.iter()
+        .map(|(name, _)| format!("`{name}`"))
+        .collect::<Vec<_>>()
+        .join(", ")
 }
 
 /// Merges `new` into `settings`, key by key. If both have a value, the new one wins.

@@ -63,7 +63,10 @@ impl<'a> SettingsValidator<'a> {
             }
             (Path, _) if literal.is_some() => Some(self.read_glob(value, false)?),
             (StackFiles, ExpressionKind::Tuple(paths)) => {
-                let paths = Vec::from_iter(paths.iter().map(|path| self.read_stack_file(path)));
+                let paths: Vec<_> = paths
+                    .iter()
+                    .map(|path| self.read_stack_file(path))
+                    .collect();
                 Some(paths.into_iter().collect::<Option<_>>()?)
             }
             (Number(range), _) => {
@@ -177,7 +180,7 @@ impl<'a> SettingsValidator<'a> {
                 entries.push((item.name, value));
             }
         }
-        Value::from_iter(entries)
+        entries.into_iter().collect()
     }
 
     /// Reads a constant text, and reports any other value. `expected` is the type of `name`, which

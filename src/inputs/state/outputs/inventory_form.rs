@@ -24,7 +24,9 @@ impl OutputShapes {
     pub fn from_json<'a>(json: &Json, rows: impl Iterator<Item = &'a StateRow>) -> Self {
         let positions = LazyCell::new(|| {
             let current = rows.enumerate().filter(|(_, row)| row.deposed.is_none());
-            FxHashMap::from_iter(current.map(|(position, row)| (&row.address, position)))
+            current
+                .map(|(position, row)| (&row.address, position))
+                .collect::<FxHashMap<_, _>>()
         });
         let find_row = |address: &str| positions.get(&Address::parse(address)?).copied();
         let shapes = json.as_object().into_iter().flatten();
@@ -57,7 +59,7 @@ impl OutputShape {
                 }
             }
             Self::Sequence(kind, elements) => {
-                let elements = Json::from_iter(elements.iter().map(|it| it.to_json(rows)));
+                let elements: Json = elements.iter().map(|it| it.to_json(rows)).collect();
                 json!({ kind.as_str(): elements })
             }
             Self::Keyed(entries) => {

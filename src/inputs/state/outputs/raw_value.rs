@@ -125,7 +125,7 @@ impl RawValue {
             }
             Self::Object(_) => {
                 // A plan lists an unknown entry only among the marks.
-                let keys = BTreeSet::from_iter(self.keys().chain(unknown.keys()));
+                let keys: BTreeSet<_> = self.keys().chain(unknown.keys()).collect();
                 let entries = keys.into_iter().map(|key| {
                     let value = self.member(key);
                     let marks = unknown.member(key);

@@ -69,7 +69,7 @@ impl OutputReader {
         prior: Vec<ArcStr>,
     ) -> Result<BTreeMap<ArcStr, ResourceAction>, PlanFileError> {
         let kept = prior.into_iter().map(|name| (name, ResourceAction::Keep));
-        let mut actions = BTreeMap::from_iter(kept);
+        let mut actions: BTreeMap<_, _> = kept.into_iter().collect();
         for (name, entry) in &self.changes {
             let unknown = || PlanFileError::UnknownAction(format!("output {name:?}"));
             actions.insert(name.clone(), entry.action().ok_or_else(unknown)?);

@@ -57,7 +57,9 @@ fn encode_text(text: &str, encoding: &str) -> Option<Value> {
 fn decode_text(encoded: &str, encoding: &str) -> Option<Value> {
     let bytes = BASE64_STANDARD.decode(encoded).ok()?;
     let from_utf16 = |unit: fn([u8; 2]) -> u16| match bytes.as_chunks() {
-        (pairs, []) => String::from_utf16(&Vec::from_iter(pairs.iter().copied().map(unit))).ok(),
+        (pairs, []) => {
+            String::from_utf16(&pairs.iter().copied().map(unit).collect::<Vec<_>>()).ok()
+        }
         _ => None,
     };
     let text = match &*encoding.to_ascii_uppercase() {

@@ -112,9 +112,12 @@ fn concat(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
         let has_tuple = args.iter().any(|it| matches!(it.data, ValueData::Tuple(_)));
         let has_known_elements = |it: &Value| is_sequence(it) || it.is_untyped_empty_sequence();
         let value = if has_tuple && args.iter().all(has_known_elements) {
-            Value::tuple(Vec::from_iter(
-                args.iter().flat_map(Value::elements).cloned(),
-            ))
+            Value::tuple(
+                args.iter()
+                    .flat_map(Value::elements)
+                    .cloned()
+                    .collect::<Vec<_>>(),
+            )
         } else {
             Value::unknown()
         };

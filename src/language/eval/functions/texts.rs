@@ -39,7 +39,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         let characters = graphemes(evaluator, text(&args[0])?);
         or_unknown(
             evaluator,
-            characters.map(|it| Value::text(&String::from_iter(it.into_iter().rev()))),
+            characters.map(|it| Value::text(&it.into_iter().rev().collect::<String>())),
         )
     }),
     variadic("join", &[TEXT], TEXTS, TEXT, join),

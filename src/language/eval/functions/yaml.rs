@@ -95,9 +95,9 @@ impl YamlDecoder<'_> {
             return self.evaluator.unsupported();
         }
         let value = match &expression.kind {
-            ExpressionKind::Tuple(elements) => Some(Value::tuple(Vec::from_iter(
-                elements.iter().map(|it| self.value(it)),
-            ))),
+            ExpressionKind::Tuple(elements) => Some(Value::tuple(
+                elements.iter().map(|it| self.value(it)).collect::<Vec<_>>(),
+            )),
             ExpressionKind::Object(entries) => self.object(entries),
             _ => self.scalar(expression),
         };

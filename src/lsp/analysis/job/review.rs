@@ -25,8 +25,10 @@ pub(crate) struct ReviewJob {
 impl ReviewJob {
     /// The files of the bases, also for unsaved documents.
     pub(crate) fn list_older(bases: &Bases, workspace: &Workspace) -> FileVersions {
-        let mut older =
-            FileVersions::from_iter(bases.iter().flat_map(|(_, it)| it.change.files.clone()));
+        let mut older: FileVersions = bases
+            .iter()
+            .flat_map(|(_, it)| it.change.files.clone())
+            .collect();
         workspace.add_saved_versions(&mut older);
         older
     }
@@ -45,16 +47,16 @@ impl ReviewJob {
             (FileVersion::Content(old), Some(new)) => **old != *new.source().text().as_bytes(),
             _ => true,
         });
-        let newer = FileVersions::from_iter(
-            self.bases
-                .iter()
-                .flat_map(|(_, it)| it.change.newer.clone()),
-        );
-        let filtered = BTreeSet::from_iter(
-            self.bases
-                .iter()
-                .flat_map(|(_, it)| it.change.filtered.clone()),
-        );
+        let newer: FileVersions = self
+            .bases
+            .iter()
+            .flat_map(|(_, it)| it.change.newer.clone())
+            .collect();
+        let filtered: BTreeSet<_> = self
+            .bases
+            .iter()
+            .flat_map(|(_, it)| it.change.filtered.clone())
+            .collect();
         let own = runner.by_file().clone();
         let needs_proof = own.all().any(Finding::may_undo_apply);
         if older.is_empty() && newer.is_empty() && filtered.is_empty() && !needs_proof {

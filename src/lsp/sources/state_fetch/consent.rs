@@ -113,7 +113,10 @@ fn locate(root: &Path) -> Option<PathBuf> {
     let user = etcetera::choose_base_strategy().ok()?;
     let directory = user.state_dir().unwrap_or_else(|| user.data_dir());
     let digest = Sha256::digest(root.as_os_str().as_encoded_bytes());
-    let name = String::from_iter(digest[..16].iter().map(|byte| format!("{byte:02x}")));
+    let name: String = digest[..16]
+        .iter()
+        .map(|byte| format!("{byte:02x}"))
+        .collect();
     let path = directory.join(format!("gantrycd-ls/repositories/{name}.json"));
     path.is_absolute().then_some(path)
 }

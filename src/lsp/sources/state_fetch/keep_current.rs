@@ -60,7 +60,7 @@ pub(crate) async fn keep_current(fetcher: Arc<StateFetcher>) {
         for repository in compared.flat_map(|it| it.repositories()) {
             let root = &repository.root;
             let below = view.bases.iter().filter(|(it, _)| it.starts_with(root));
-            let base = String::from_iter(below.map(|(_, base)| &*base.change.tip));
+            let base: String = below.map(|(_, base)| &*base.change.tip).collect();
             let is_for_all = match last_rounds.get(root) {
                 None => {
                     ask_at_start(&fetcher, &view, repository);
@@ -116,11 +116,10 @@ async fn run_round(fetcher: &StateFetcher, root: &Arc<Path>, is_for_all: bool) {
         let watched = list_watched_directories(fetcher, &view);
         names = choose_due(names, snapshot, &fetcher.history(root), &watched);
     }
-    let mut targets = Vec::from_iter(
-        names
-            .iter()
-            .filter_map(|id| find_target(snapshot, id.name()).ok()),
-    );
+    let mut targets: Vec<_> = names
+        .iter()
+        .filter_map(|id| find_target(snapshot, id.name()).ok())
+        .collect();
     targets.retain(|target| {
         fetcher
             .consents

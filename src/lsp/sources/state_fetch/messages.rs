@@ -156,7 +156,7 @@ fn show_with_buttons(
 ) {
     let fetcher = fetcher.clone();
     tasks::spawn(async move {
-        let titles = Vec::from_iter(buttons.iter().map(Button::title));
+        let titles: Vec<_> = buttons.iter().map(Button::title).collect();
         let chosen = ask(
             &fetcher.session,
             kind,

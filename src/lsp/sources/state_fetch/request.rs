@@ -147,17 +147,18 @@ impl FetchRequest {
         fetcher: &StateFetcher,
         view: &'a AnalysisView,
     ) -> Result<Vec<&'a Snapshot>, CommandError> {
-        let mut snapshots = Vec::from_iter(view.repositories());
+        let mut snapshots: Vec<_> = view.repositories().collect();
         if let Some(path) = &self.path {
             if let Some(repository) = view.find_repository(path) {
                 return Ok(vec![repository]);
             }
             let foreign = || CommandError::ForeignUri(path.display().to_string());
-            snapshots = Vec::from_iter(
-                view.find_workspace(path)
-                    .ok_or_else(foreign)?
-                    .repositories(),
-            );
+            snapshots = view
+                .find_workspace(path)
+                .ok_or_else(foreign)?
+                .repositories()
+                .iter()
+                .collect::<Vec<_>>();
         }
         if self.answer.is_none() || snapshots.len() < 2 {
             return Ok(snapshots);
@@ -272,7 +273,7 @@ impl FetchRequest {
             }
             RequestedStacks::Outdated => {
                 let states = select_exactly(
-                    BTreeSet::from_iter(list_outdated(snapshot)),
+                    list_outdated(snapshot).into_iter().collect::<BTreeSet<_>>(),
                     WorkspaceFilter::Known,
                 )?;
                 (states, StackFilter::Named(Vec::new()))

@@ -47,7 +47,7 @@ impl RefreshSummary {
             .results
             .iter()
             .filter(|result| !result.outcome.is_answer());
-        let failed = BTreeSet::from_iter(failed.map(|result| result.stack));
+        let failed: BTreeSet<_> = failed.map(|result| result.stack).collect();
         if self.advice.is_none() {
             self.advice = history.describe_failure(snapshot, |id| failed.contains(&id));
         }

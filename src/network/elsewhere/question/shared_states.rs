@@ -19,7 +19,7 @@ impl IndexQuestion {
         // The answers for keys leave out a stack whose rows stand in for a state.
         let whole_stacks = answers.by_stack.values().flat_map(|answer| &*answer.rows);
         let whole_stacks = whole_stacks.filter_map(|row| Some((self.subjects.get(&row.key)?, row)));
-        let rows = Vec::from_iter(self.answered_rows(answers).chain(whole_stacks));
+        let rows: Vec<_> = self.answered_rows(answers).chain(whole_stacks).collect();
         let mut writers = BTreeMap::new();
         for &(subject, row) in &rows {
             if let IndexSubject::State(values) = subject

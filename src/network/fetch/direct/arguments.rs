@@ -72,7 +72,7 @@ impl BackendArguments {
             return match self.text(name, &[])? {
                 // `-backend-config` can pass a list as text.
                 Some(text) if text.trim_start().starts_with('[') => Err(unsupported_argument(name)),
-                text => Ok(Vec::from_iter(text)),
+                text => Ok(text.into_iter().collect()),
             };
         };
         let texts: Option<_> = elements

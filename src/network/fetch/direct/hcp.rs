@@ -68,7 +68,12 @@ impl<'a> HcpOrganization<'a> {
         workspace: &str,
     ) -> DirectResult<Self> {
         // The `remote` backend reads no variables.
-        let variables = |name| Vec::from_iter((arguments.kind() == "cloud").then_some(name));
+        let variables = |name| {
+            (arguments.kind() == "cloud")
+                .then_some(name)
+                .into_iter()
+                .collect::<Vec<_>>()
+        };
         let name = arguments.required("organization", &variables("TF_CLOUD_ORGANIZATION"))?;
         let host = arguments.text("hostname", &variables("TF_CLOUD_HOSTNAME"))?;
         let selection = WorkspaceSelection::read(arguments, workspace)?;

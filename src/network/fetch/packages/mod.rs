@@ -78,8 +78,10 @@ impl PackageRun {
                     pinned.insert(package.key());
                 }
             }
-            let fetches =
-                Vec::from_iter(packages.into_iter().map(|it| fetch(&context, &pinned, it)));
+            let fetches: Vec<_> = packages
+                .into_iter()
+                .map(|it| fetch(&context, &pinned, it))
+                .collect();
             let mut fetches = stream::iter(fetches).buffer_unordered(self.settings.parallelism);
             while let Some(result) = fetches.next().await {
                 on_result(&result, total);

@@ -83,7 +83,7 @@ pub fn find_stacks<'a>(
     let name = name.trim_end_matches('/');
     let path = normalize(&snapshot.root.join(name));
     let is_named = |stack: &&StackInput| *stack.name == *name || stack.directory.starts_with(&path);
-    let mut found = Vec::from_iter(all_stacks(snapshot).filter(is_named));
+    let mut found: Vec<_> = all_stacks(snapshot).filter(is_named).collect();
     if found.is_empty() {
         let glob = compile_glob(name)?;
         found.extend(all_stacks(snapshot).filter(|stack| glob.is_match(&*stack.name)));
@@ -123,7 +123,7 @@ impl NestedSources {
             let message = format!("the package has no directory {subdirectory}");
             FetchFailure::new(FailureKind::Failed, message)
         })?;
-        let mut pending = Vec::from_iter(copy.directory.module());
+        let mut pending: Vec<_> = copy.directory.module().into_iter().collect();
         while let Some(module) = pending.pop() {
             if !self.directories.insert(module.directory.clone()) {
                 continue;

@@ -47,7 +47,7 @@ impl BlockAttributes {
     fn print(&self) -> String {
         let lines = self.0.iter().map(|(block, names)| {
             let words = [block].into_iter().chain(names).map(String::as_str);
-            Vec::from_iter(words).join(" ") + "\n"
+            words.into_iter().collect::<Vec<_>>().join(" ") + "\n"
         });
         lines.collect()
     }
@@ -146,7 +146,11 @@ impl RealSchema {
         );
         // No schema says whether a data source fills its `tags`.
         if let Some(names) = old["data_sources_with_tags"].as_array() {
-            let names = Vec::from_iter(names.iter().map(Json::to_string)).join(",\n");
+            let names = names
+                .iter()
+                .map(Json::to_string)
+                .collect::<Vec<_>>()
+                .join(",\n");
             table += &format!(",\n\"data_sources_with_tags\":[\n{names}\n]");
         }
         fs::write(tags_path(provider), table + "}\n").unwrap();
@@ -250,13 +254,16 @@ fn the_tables_name_only_attributes_of_the_real_schemas() {
         let recorded = BlockAttributes::parse(&read(provider).unwrap_or_default());
         missing.extend(&named.facts() - &recorded.facts());
     }
-    let unexpected = Vec::from_iter(&missing - &unconfirmed).join("\n");
+    let unexpected = (&missing - &unconfirmed)
+        .into_iter()
+        .collect::<Vec<_>>()
+        .join("\n");
     assert!(
         unexpected.is_empty(),
         "no recorded schema has these: correct the table, or run .ci/update-provider-tables\n{unexpected}"
     );
     let listed = unconfirmed.iter().filter(|fact| fact.contains(' '));
-    let outdated = Vec::from_iter(listed.filter(|fact| !missing.contains(*fact)));
+    let outdated: Vec<_> = listed.filter(|fact| !missing.contains(*fact)).collect();
     assert!(
         outdated.is_empty(),
         "remove from {RECORDS}/unconfirmed.txt: {outdated:?}"

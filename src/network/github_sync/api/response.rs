@@ -108,8 +108,17 @@ fn describe_permissions(accepted: &str) -> String {
             capitalize(&permission.replace('_', " ").replace('=', ": "))
         )
     };
-    let describe_all = |all: &str| Vec::from_iter(all.split(',').map(describe)).join(" and ");
-    Vec::from_iter(accepted.split(';').map(describe_all)).join(", or ")
+    let describe_all = |all: &str| {
+        all.split(',')
+            .map(describe)
+            .collect::<Vec<_>>()
+            .join(" and ")
+    };
+    accepted
+        .split(';')
+        .map(describe_all)
+        .collect::<Vec<_>>()
+        .join(", or ")
 }
 
 #[cfg(test)]

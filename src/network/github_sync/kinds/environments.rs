@@ -98,7 +98,7 @@ impl SettingKind for EnvironmentsKind {
             let mut entries = vec![("name", name.clone().into())];
             entries.extend(environment.fields());
             entries.push(("variables", variables));
-            Ok(Value::from_iter(entries))
+            Ok(entries.into_iter().collect::<Value>())
         });
         items.map(Value::Array)
     }

@@ -163,12 +163,11 @@ impl Certificate {
             _ => &names,
         };
         let common_name = of_same_kind.is_empty().then(|| self.common_name());
-        let presented = Vec::from_iter(
-            names
-                .into_iter()
-                .chain(addresses)
-                .chain(common_name.flatten()),
-        );
+        let presented: Vec<_> = names
+            .into_iter()
+            .chain(addresses)
+            .chain(common_name.flatten())
+            .collect();
         if presented.iter().any(|name| matches_host(name, host)) {
             return Ok(());
         }

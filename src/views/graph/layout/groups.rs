@@ -52,8 +52,15 @@ fn group_at<'a>(names: &[&'a str], depth: usize, separator: Option<&str>) -> Nam
 
 /// The lines of all lists, times the average length of labels or of names, whichever is larger.
 fn estimate_area(groups: &NameGroups) -> usize {
-    let labels = Vec::from_iter(groups.keys().map(|(start, end)| start.len() + end.len()));
-    let names = Vec::from_iter(groups.values().flatten().map(|(_, name)| name.len()));
+    let labels: Vec<_> = groups
+        .keys()
+        .map(|(start, end)| start.len() + end.len())
+        .collect();
+    let names: Vec<_> = groups
+        .values()
+        .flatten()
+        .map(|(_, name)| name.len())
+        .collect();
     let lines = labels.len() + names.len();
     let area = |lengths: &[usize]| lines * lengths.iter().sum::<usize>() / lengths.len().max(1);
     area(&labels).max(area(&names))

@@ -27,9 +27,11 @@ struct LabelledList<'a> {
 }
 
 pub(super) fn lay_out(graph: &Graph, parts: &[Ranks]) -> Layout {
-    let names = Vec::from_iter((0..graph.stacks.len()).map(|stack| graph.name(stack)));
+    let names: Vec<_> = (0..graph.stacks.len())
+        .map(|stack| graph.name(stack))
+        .collect();
     let common = common_directory(&names);
-    let names = Vec::from_iter(names.iter().map(|name| &name[common.len()..]));
+    let names: Vec<_> = names.iter().map(|name| &name[common.len()..]).collect();
     let mut groups = group_names(&names);
     sort_by_rank(&mut groups, parts);
 
@@ -87,7 +89,7 @@ fn sort_by_rank(groups: &mut NameGroups, parts: &[Ranks]) {
         .iter()
         .flat_map(|part| part.columns.iter().enumerate());
     let ranks = columns.flat_map(|(rank, stacks)| stacks.iter().map(move |stack| (*stack, rank)));
-    let ranks = BTreeMap::from_iter(ranks);
+    let ranks: BTreeMap<_, _> = ranks.into_iter().collect();
     for members in groups.values_mut() {
         members.sort_by_key(|(stack, _)| ranks.get(stack).copied().unwrap_or(usize::MAX));
     }
@@ -113,7 +115,7 @@ fn choose_columns<'a>(groups: &'a NameGroups, column_width: f64) -> Vec<Vec<Labe
 
 /// Puts each list into the first column with enough free rows, the largest groups first.
 fn fill_columns<'a>(groups: &'a NameGroups, height: usize) -> Vec<Vec<LabelledList<'a>>> {
-    let mut groups = Vec::from_iter(groups);
+    let mut groups: Vec<_> = groups.iter().collect();
     groups.sort_by_key(|(_, members)| Reverse(members.len()));
     let mut columns: Vec<(usize, Vec<LabelledList>)> = Vec::new();
     for (ends, members) in groups {

@@ -126,7 +126,10 @@ pub struct LayoutPart {
 impl Layout {
     pub fn new(graph: &Graph) -> Self {
         let (connected, unconnected) = connected_parts(graph);
-        let parts = Vec::from_iter(connected.iter().map(|stacks| Ranks::new(graph, stacks)));
+        let parts: Vec<_> = connected
+            .iter()
+            .map(|stacks| Ranks::new(graph, stacks))
+            .collect();
         if graph.stacks.len() <= MAX_LAYERED_STACKS && parts.iter().all(layered::is_small_enough) {
             return Self::in_layers(graph, &parts, &unconnected);
         }
@@ -136,8 +139,9 @@ impl Layout {
     }
 
     fn in_layers(graph: &Graph, parts: &[Ranks], unconnected: &[usize]) -> Self {
-        let captions =
-            Vec::from_iter((0..graph.stacks.len()).map(|it| StackCaption::new(graph, it)));
+        let captions: Vec<_> = (0..graph.stacks.len())
+            .map(|it| StackCaption::new(graph, it))
+            .collect();
         let box_width = box_width(captions.iter().map(StackCaption::letters));
         let parts = parts.iter().map(|ranks| layered::lay_out(ranks, box_width));
         let mut layout = Self {

@@ -7,7 +7,11 @@ use gantrycd_inputs::config::{ALLOW, ConfigFile};
 use super::{Completion, CompletionKind};
 
 pub(super) fn complete(file: &ConfigFile, offset: u32) -> Vec<Completion> {
-    complete_code(file, offset).unwrap_or_else(|| Vec::from_iter(complete_keyword(file, offset)))
+    complete_code(file, offset).unwrap_or_else(|| {
+        complete_keyword(file, offset)
+            .into_iter()
+            .collect::<Vec<_>>()
+    })
 }
 
 /// The codes that the comment does not have yet.

@@ -21,7 +21,10 @@ pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> V
     let Some((span, states)) = find_states(snapshot, file, offset) else {
         return Vec::new();
     };
-    let owners = BTreeSet::from_iter(states.iter().flat_map(|it| snapshot.state_owners(it)));
+    let owners: BTreeSet<_> = states
+        .iter()
+        .flat_map(|it| snapshot.state_owners(it))
+        .collect();
     let mut completions = BTreeMap::new();
     for owner in owners
         .into_iter()
@@ -132,5 +135,5 @@ fn is_valid(block: &BlockRef) -> bool {
 fn description(output: &MergedBlock) -> Option<String> {
     let description = output.attribute("description")?;
     let lines = description.value.literal()?.0.lines();
-    Some(Vec::from_iter(lines.map(prose)).join("\n"))
+    Some(lines.map(prose).collect::<Vec<_>>().join("\n"))
 }

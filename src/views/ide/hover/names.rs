@@ -134,7 +134,7 @@ impl HoverPrinter<'_> {
                     .map(|it| &*it.0)
                     .eq(calls.iter().map(|it| &**it))
             };
-            let own = Vec::from_iter(claiming_rows(stack).filter(is_inside));
+            let own: Vec<_> = claiming_rows(stack).filter(is_inside).collect();
             let unread = tree
                 .child(at.node, name)
                 .map_or("; the module was not read", |_| "");
@@ -149,7 +149,7 @@ impl HoverPrinter<'_> {
             (nodes.len() > MAX_NODES).then(|| format!("and {} more", nodes.len() - MAX_NODES)),
         );
         let objects = BlockObjects::for_call(self.snapshot, file, name);
-        let objects = self.describe_objects(&Vec::from_iter(rows), &objects);
+        let objects = self.describe_objects(&rows.into_iter().collect::<Vec<_>>(), &objects);
         join_paragraphs([Some(lines.join("  \n")), objects])
     }
 

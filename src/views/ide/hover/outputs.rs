@@ -32,7 +32,10 @@ impl HoverPrinter<'_> {
             path.attribute.name.text == "value" && block.span.contains(path.attribute.name.span)
         });
         let value = value.and_then(|it| self.module_value(file, &format!("output.{name}"), &it));
-        let readers = BTreeMap::from_iter(find_reads(self.snapshot, file, name).into_iter().rev());
+        let readers: BTreeMap<_, _> = find_reads(self.snapshot, file, name)
+            .into_iter()
+            .rev()
+            .collect();
         let links = readers
             .into_iter()
             .map(|(stack, read)| self.markdown_link(stack_name(stack.name()), Some(read.location)));
@@ -54,12 +57,15 @@ impl HoverPrinter<'_> {
         }
         let mut reads = reads_at(self.snapshot, file, offset);
         reads.retain(|read| offset + "outputs.".len() as u32 >= read.location.span.start);
-        let outputs = BTreeSet::from_iter(reads.iter().flat_map(|read| {
-            self.snapshot
-                .state_owners(&read.state)
-                .iter()
-                .map(|owner| (*owner, &*read.name))
-        }));
+        let outputs: BTreeSet<_> = reads
+            .iter()
+            .flat_map(|read| {
+                self.snapshot
+                    .state_owners(&read.state)
+                    .iter()
+                    .map(|owner| (*owner, &*read.name))
+            })
+            .collect();
         let paragraphs = outputs.iter().map(|&(owner, name)| {
             let owner_link = self.stack_link(owner.into());
             self.describe_output(owner, name, &format!(" of {owner_link}"))
@@ -117,7 +123,7 @@ impl HoverPrinter<'_> {
         if let Some(description) = block.and_then(|block| block.attribute("description"))
             && let Some((description, _)) = description.value.literal()
         {
-            let line = Vec::from_iter(description.split_whitespace()).join(" ");
+            let line = description.split_whitespace().collect::<Vec<_>>().join(" ");
             text += &format!(": {}", prose(&shorten(&line, MAX_DESCRIPTION)));
         }
         let rows = stack

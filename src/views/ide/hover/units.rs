@@ -17,13 +17,23 @@ impl HoverPrinter<'_> {
             return None;
         }
         let units = match block.keyword {
-            "terraform" => Vec::from_iter(self.snapshot.units_reading(&file.path).map(|it| it.0)),
+            "terraform" => self
+                .snapshot
+                .units_reading(&file.path)
+                .map(|it| it.0)
+                .collect::<Vec<_>>(),
             // These have a hover of their own.
             "dependency" => return None,
             _ => self.snapshot.units_of_block(file, &block),
         };
-        let stacks = Vec::from_iter(units.iter().map(|unit| &**self.snapshot.stacks.plan(*unit)));
-        let rows = Vec::from_iter(stacks.iter().flat_map(|stack| claiming_rows(stack)));
+        let stacks: Vec<_> = units
+            .iter()
+            .map(|unit| &**self.snapshot.stacks.plan(*unit))
+            .collect();
+        let rows: Vec<_> = stacks
+            .iter()
+            .flat_map(|stack| claiming_rows(stack))
+            .collect();
         let mut markdown = join_names(stacks.iter().map(|it| describe_unit(it)), "  \n");
         let objects = BlockObjects::for_units(self.snapshot, units);
         if let Some(objects) = self.describe_objects(&rows, &objects) {

@@ -78,10 +78,12 @@ impl HoverPrinter<'_> {
             && stacks
                 .clone()
                 .any(|it| it.var_files.is_none() && it.unit.is_none());
-        let nodes = Vec::from_iter(stacks.map(|it| ModuleNodeRef {
-            stack: it.id,
-            node: NodeId::ROOT,
-        }));
+        let nodes: Vec<_> = stacks
+            .map(|it| ModuleNodeRef {
+                stack: it.id,
+                node: NodeId::ROOT,
+            })
+            .collect();
         let values = self.print_values(&ValueReport::for_reference(
             self.snapshot,
             &format!("var.{name}"),
@@ -93,11 +95,11 @@ impl HoverPrinter<'_> {
 
     fn unit_value(&self, file: &ConfigFile, hovered: &HoveredValue) -> Option<String> {
         list_outer_variables(&hovered.path)?;
-        let stacks = Vec::from_iter(
-            self.snapshot
-                .units_reading(&file.path)
-                .map(|(stack, _)| stack),
-        );
+        let stacks: Vec<_> = self
+            .snapshot
+            .units_reading(&file.path)
+            .map(|(stack, _)| stack)
+            .collect();
         self.print_values(&ValueReport::in_units(
             self.snapshot,
             &hovered.subject,
@@ -192,7 +194,7 @@ impl HoverPrinter<'_> {
 
     /// The nodes of all modules that have a file or a link to it, sorted.
     fn nodes_using(&self, file: &ConfigFile) -> Vec<ModuleNodeRef> {
-        let mut nodes = Vec::from_iter(self.snapshot.nodes_of_linked_file(file).copied());
+        let mut nodes: Vec<_> = self.snapshot.nodes_of_linked_file(file).copied().collect();
         nodes.sort_unstable();
         nodes.dedup();
         nodes
@@ -230,7 +232,7 @@ impl<'a> HoveredValue<'a> {
             .chain([&*path.attribute.name.text])
             .chain(keys);
         Some(Self {
-            subject: Vec::from_iter(names).join("."),
+            subject: names.into_iter().collect::<Vec<_>>().join("."),
             span,
             path,
         })

@@ -69,7 +69,7 @@ impl<'a> CodeIndex<'a> {
             let directory = index.directories.entry(parent(&file.path)).or_default();
             directory.files.push(file);
         }
-        for file in Vec::from_iter(index.test_files()) {
+        for file in index.test_files().collect::<Vec<_>>() {
             index.add_test_file(file);
         }
         index
@@ -83,8 +83,12 @@ impl<'a> CodeIndex<'a> {
     /// Gives each tested module its `run` blocks, and the blocks that all runs share.
     fn add_test_file(&mut self, file: &'a ConfigFile) {
         let whole = self.read(file).body;
-        let tested = Vec::from_iter(whole.blocks.iter().map(|it| self.module_of_block(file, it)));
-        for directory in BTreeSet::from_iter(&tested) {
+        let tested: Vec<_> = whole
+            .blocks
+            .iter()
+            .map(|it| self.module_of_block(file, it))
+            .collect();
+        for directory in tested.iter().collect::<BTreeSet<_>>() {
             let blocks = whole.blocks.iter().zip(&tested);
             let blocks =
                 blocks.filter(|(block, own)| *own == directory || block.keyword.text != "run");
@@ -249,7 +253,10 @@ impl<'a> CodeIndex<'a> {
     }
 
     pub(crate) fn calls<'s>(&'s self, caller: &'s Path) -> impl Iterator<Item = LocalCall<'s>> {
-        let names = BTreeSet::from_iter(self.modules(caller).flat_map(|it| it.calls.names()));
+        let names: BTreeSet<_> = self
+            .modules(caller)
+            .flat_map(|it| it.calls.names())
+            .collect();
         names
             .into_iter()
             .filter_map(move |name| self.find_call(caller, name))
@@ -279,7 +286,7 @@ fn list_files(snapshot: &Snapshot) -> Vec<&Arc<ConfigFile>> {
     let own = snapshot
         .editable_files()
         .filter(|it| !snapshot.skipped_copies.contains(parent(&it.path)));
-    let mut files = Vec::from_iter(own.chain(used));
+    let mut files: Vec<_> = own.chain(used).collect();
     files.sort_by_key(|&file| file.path.as_os_str());
     files.dedup_by_key(|&mut file| file.path.as_os_str());
     files

@@ -21,7 +21,7 @@ impl<'a> Renamer<'a> {
         if !is_editable(start) {
             return Err(Obstacle::InstalledModule.into());
         }
-        let mut pending = Vec::from_iter(self.index.joined_directories(start));
+        let mut pending: Vec<_> = self.index.joined_directories(start).into_iter().collect();
         while let Some(directory) = pending.pop() {
             if !self.directories.insert(directory) {
                 continue;
@@ -46,7 +46,11 @@ impl<'a> Renamer<'a> {
     /// document can have the same files under a second path, with its own users.
     fn check_linked_directories(&self) -> Outcome {
         let resolve = |directory: &Path| real_path(&self.snapshot.root, directory);
-        let own = Vec::from_iter(self.directories.iter().filter_map(|it| resolve(it)));
+        let own: Vec<_> = self
+            .directories
+            .iter()
+            .filter_map(|it| resolve(it))
+            .collect();
         for other in self.index.directories() {
             if !self.directories.contains(other)
                 && resolve(other).is_some_and(|it| own.contains(&it))

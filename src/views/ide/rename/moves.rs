@@ -76,11 +76,10 @@ impl Renamer<'_> {
         moves: &'m [WrittenMove],
     ) -> BTreeMap<&'m Path, [&'m AddressStep; 2]> {
         let renames = moves.iter().filter_map(WrittenMove::as_rename);
-        let next = BTreeMap::from_iter(
-            renames
-                .clone()
-                .map(|[from, to]| ((&from.directory, &from.name), to)),
-        );
+        let next: BTreeMap<_, _> = renames
+            .clone()
+            .map(|[from, to]| ((&from.directory, &from.name), to))
+            .collect();
         let leads_to_old = |start| {
             let chain = std::iter::successors(Some(start), |it: &&AddressStep| {
                 next.get(&(&it.directory, &it.name)).copied()

@@ -27,8 +27,12 @@ pub(super) struct InputKeys<'a> {
 
 impl<'a> InputKeys<'a> {
     pub(crate) fn new(index: &'a CodeIndex<'a>, name: &'a str) -> Self {
-        let stacks =
-            BTreeSet::from_iter(index.snapshot.stacks.iter_lazy().map(|it| &*it.directory));
+        let stacks: BTreeSet<_> = index
+            .snapshot
+            .stacks
+            .iter_lazy()
+            .map(|it| &*it.directory)
+            .collect();
         let mut files: BTreeMap<_, Vec<&ConfigFile>> = BTreeMap::new();
         for file in &index.files {
             if is_variables_file(file_name(&file.path)) && has_word(file, name) {
@@ -189,16 +193,16 @@ impl<'a> Renamer<'a> {
         let real = |key: &Location| {
             Location::new(&self.snapshot.resolve_symlink(&key.path).into(), key.span)
         };
-        let edited = BTreeSet::from_iter(keys.iter().map(real));
+        let edited: BTreeSet<_> = keys.iter().map(real).collect();
         let own = self.root_stacks();
         // A module above a stack can have the files of that stack among its own.
         let above = own.values().flat_map(|it| it.directory.ancestors().skip(1));
-        let homes = BTreeSet::from_iter(above.map(Some).chain([None]));
+        let homes: BTreeSet<_> = above.map(Some).chain([None]).collect();
         let unassigned = homes
             .into_iter()
             .flat_map(|it| old.files_below(it))
             .filter_map(|it| old.in_file(it));
-        let mut unassigned = &BTreeSet::from_iter(unassigned) - &edited;
+        let mut unassigned = &unassigned.into_iter().collect::<BTreeSet<_>>() - &edited;
         let others = self
             .snapshot
             .stacks

@@ -25,7 +25,7 @@ impl<'a> Renamer<'a> {
             .root_stacks()
             .into_values()
             .filter(|it| it.unit.is_some());
-        let owners = BTreeSet::from_iter(owners.map(|stack| &*stack.directory));
+        let owners: BTreeSet<_> = owners.map(|stack| &*stack.directory).collect();
         if owners.is_empty() {
             return Ok(());
         }
@@ -34,7 +34,7 @@ impl<'a> Renamer<'a> {
             let start = self.edits.len();
             self.rename_in_unit(&owners, unit)?;
             let edited = self.edits[start..].iter().map(|it| it.location.clone());
-            edits_by_unit.push((stack, unit, BTreeSet::from_iter(edited)));
+            edits_by_unit.push((stack, unit, edited.into_iter().collect::<BTreeSet<_>>()));
         }
         // A shared file can lead each unit to another dependency.
         let mut by_file: BTreeMap<&Path, BTreeSet<&Location>> = BTreeMap::new();

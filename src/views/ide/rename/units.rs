@@ -28,7 +28,9 @@ impl<'a> CodeIndex<'a> {
         let paths = unit
             .read_files()
             .filter(|it| snapshot.is_terragrunt_file(it));
-        let mut code = Vec::from_iter(paths.filter_map(|it| Some(self.read(snapshot.file(it)?))));
+        let mut code: Vec<_> = paths
+            .filter_map(|it| Some(self.read(snapshot.file(it)?)))
+            .collect();
         code.sort_by_key(|it| &it.file.path);
         code
     }

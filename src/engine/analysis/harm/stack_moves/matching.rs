@@ -28,12 +28,15 @@ pub(crate) struct Candidate<'a, Rank> {
 pub(crate) fn choose_candidates(
     candidates: &[Candidate<impl Ord>],
 ) -> FxHashMap<usize, Option<StackId>> {
-    let nearness = Vec::from_iter(candidates.iter().map(|candidate| {
-        let [(old, _), (new, _)] = candidate.ends;
-        let is_shared = |word: &&str| split_name(new).any(|other| other == *word);
-        split_name(old).filter(is_shared).count()
-    }));
-    let mut order = Vec::from_iter(0..candidates.len());
+    let nearness: Vec<_> = candidates
+        .iter()
+        .map(|candidate| {
+            let [(old, _), (new, _)] = candidate.ends;
+            let is_shared = |word: &&str| split_name(new).any(|other| other == *word);
+            split_name(old).filter(is_shared).count()
+        })
+        .collect();
+    let mut order: Vec<_> = (0..candidates.len()).collect();
     order.sort_by_key(|&at| Reverse((&candidates[at].rank, nearness[at])));
     let keys = |at: usize| [0, 1].map(|side| (side, candidates[at].ends[side]));
     let mut chosen = FxHashMap::default();
@@ -74,7 +77,7 @@ impl<Origin: Copy> Neighbours<Origin> {
     pub(crate) fn new(origins: &[Origin], stack: impl Fn(Origin) -> StackId) -> Self {
         let mut by_word = FxHashMap::<_, Vec<_>>::default();
         for &origin in origins {
-            for word in BTreeSet::from_iter(split_name(stack(origin))) {
+            for word in split_name(stack(origin)).collect::<BTreeSet<_>>() {
                 by_word.entry(word).or_default().push(origin);
             }
         }

@@ -48,12 +48,12 @@ fn list_former_objects(snapshot: &Snapshot) -> Vec<(StackId, CarriedObject)> {
         else {
             continue;
         };
-        let kept = BTreeSet::from_iter(
-            new.argument_ids()
-                .carried
-                .iter()
-                .map(|it| &it.block.address),
-        );
+        let kept: BTreeSet<_> = new
+            .argument_ids()
+            .carried
+            .iter()
+            .map(|it| &it.block.address)
+            .collect();
         for object in &old.argument_ids().carried {
             if !kept.contains(&object.block.address) {
                 found.extend(object.find_destroyed(new.force()).map(|it| (id, it)));
@@ -98,10 +98,14 @@ pub fn find_configured_losses(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -
     // Checking all losses again is then faster than evaluating these stacks one by one.
     if snapshot.claims.losses().nth(FEW_LOSSES).is_none() || stacks.len() > MAX_ACTIVE_STACKS {
         let losses = snapshot.claims.losses();
-        return Vec::from_iter(losses.map(|(owner, _)| snapshot.claims.loss_key(owner)));
+        return losses
+            .map(|(owner, _)| snapshot.claims.loss_key(owner))
+            .collect();
     }
     let stacks = stacks.iter().filter_map(|id| snapshot.stacks.get_lazy(*id));
-    Vec::from_iter(stacks.flat_map(|stack| list_loss_keys(snapshot, stack.argument_ids())))
+    stacks
+        .flat_map(|stack| list_loss_keys(snapshot, stack.argument_ids()))
+        .collect()
 }
 
 /// The part of [`find_configured_losses`] that a search has found already. A finding can name
@@ -109,13 +113,18 @@ pub fn find_configured_losses(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -
 pub fn known_configured_losses(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -> Vec<SharedKey> {
     let stacks = stacks.iter().filter_map(|id| snapshot.stacks.get_lazy(*id));
     let answers = stacks.filter_map(|stack| stack.answers.get::<ArgumentIds>());
-    Vec::from_iter(answers.flat_map(|ids| list_loss_keys(snapshot, ids)))
+    answers
+        .flat_map(|ids| list_loss_keys(snapshot, ids))
+        .collect()
 }
 
 fn list_loss_keys(snapshot: &Snapshot, ids: &ArgumentIds) -> Vec<SharedKey> {
     let claims = &snapshot.claims;
-    let mut keys = Vec::from_iter(ids.hashes().flat_map(|id| claims.loss_keys_of_id(id)));
-    let read = BTreeSet::from_iter(ids.references.iter().map(|it| &it.carrier.state));
+    let mut keys: Vec<_> = ids
+        .hashes()
+        .flat_map(|id| claims.loss_keys_of_id(id))
+        .collect();
+    let read: BTreeSet<_> = ids.references.iter().map(|it| &it.carrier.state).collect();
     if read.is_empty() && ids.carried.is_empty() {
         return keys;
     }
@@ -170,7 +179,7 @@ pub fn find_unknown_uses(snapshot: &Snapshot, user: StackId) -> Vec<&str> {
     if ids.unknown.is_empty() {
         return found;
     }
-    let mut losses = Vec::from_iter(claims.losses());
+    let mut losses: Vec<_> = claims.losses().collect();
     losses.retain(|(owner, lost)| lost.ids.iter().any(|id| is_loss(*owner, *id)));
     for unknown in &ids.unknown {
         if losses

@@ -40,7 +40,9 @@ pub(crate) fn find_harmed_users(snapshot: &Snapshot, owner: RowRef) -> Vec<Confl
     let indexes = snapshot
         .claim_indexes()
         .filter(|it| it.has_stack(owner.stack));
-    Vec::from_iter(indexes.flat_map(|claims| find_in_index(snapshot, claims, owner)))
+    indexes
+        .flat_map(|claims| find_in_index(snapshot, claims, owner))
+        .collect()
 }
 
 /// Finds the conflicts between a row and its users in one index. It sorts the users into readers,
@@ -111,7 +113,7 @@ fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec
             ids.add_argument(party, argument, grade);
         }
     }
-    let mut conflicts = Vec::from_iter(claims.broken_readers(owner, &readers));
+    let mut conflicts: Vec<_> = claims.broken_readers(owner, &readers).into_iter().collect();
     for conflict in &mut conflicts {
         doubt_names_from_outputs(snapshot, conflict);
     }
@@ -230,7 +232,7 @@ fn find_harmed_ids(
     }
     // No order of applies helps while the same stack keeps a use.
     let harmed = staying.iter().filter(|user| user.is_harmed());
-    let harmed = BTreeSet::from_iter(harmed.map(|user| user.party.stack));
+    let harmed: BTreeSet<_> = harmed.map(|user| user.party.stack).collect();
     leaving.retain(|user| !harmed.contains(&user.party.stack));
     [staying, leaving]
 }

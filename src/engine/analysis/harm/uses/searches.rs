@@ -173,7 +173,7 @@ fn finds_other_object(snapshot: &Snapshot, question: &SearchQuestion) -> bool {
     let matches = |object: &SearchableObject| {
         object.scope == scope && criteria().all(|it| it.matches(&object.properties) == Some(true))
     };
-    let owners = BTreeSet::from_iter(question.owners.iter().map(|owner| owner.stack));
+    let owners: BTreeSet<_> = question.owners.iter().map(|owner| owner.stack).collect();
     let is_exact = criteria().len() > 0
         && criteria().all(|criterion| criterion.values.is_some())
         && scope.iter().all(Option::is_some);
@@ -219,7 +219,7 @@ pub(crate) fn waiting_for_tags(snapshot: &Snapshot, stack: &LazyStack) -> Vec<Co
             stack: stack.id,
             row,
         };
-        for reader in BTreeSet::from_iter(snapshot.claims.searches_of(owner)) {
+        for reader in snapshot.claims.searches_of(owner).collect::<BTreeSet<_>>() {
             let mut objects = searchable_objects(stack.force()).all.iter();
             let mut searches = snapshot.stacks.lazy(reader.stack).written_searches().iter();
             if let Some(after) = objects.find(|object| object.row == Some(row))

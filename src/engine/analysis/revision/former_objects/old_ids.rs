@@ -28,7 +28,7 @@ impl StackEdit<'_> {
     pub(super) fn add_readers_of_old_ids(&self, found: &mut VictimsByAddress) {
         let claims = &self.current.claims;
         let ids = &claims.facts(self.new.id).ids;
-        let named = BTreeSet::from_iter(found.values().flatten().map(|it| it.party.stack));
+        let named: BTreeSet<_> = found.values().flatten().map(|it| it.party.stack).collect();
         // The apply of the older revision would remove the new object.
         for lost in &self.older.snapshot.claims.facts(self.old.id).ids.lost {
             if ids.lost_by_row(lost.row).is_some() {
@@ -39,7 +39,7 @@ impl StackEdit<'_> {
                 row: lost.row,
             };
             let names = ids.names_of_row(lost.row).map(|name| name.id);
-            let own = BTreeSet::from_iter(ids.owned.ids_of_row(lost.row).chain(names));
+            let own: BTreeSet<_> = ids.owned.ids_of_row(lost.row).chain(names).collect();
             self.add_outdated_searches(owner, &own, found);
             for used in configured_uses(self.current).carried_from(owner.into()) {
                 let (Some(user), wanted) = (used.user.row(), &used.argument.mention) else {

@@ -99,7 +99,9 @@ impl AnalysisCache {
         }
         let mut trees = StackTrees::new(workspace, &self.modules);
         let stacks = &self.snapshot.stacks;
-        let mut candidates = BTreeSet::from_iter(&with_changed_module | &with_other_inputs);
+        let mut candidates: BTreeSet<_> = (&with_changed_module | &with_other_inputs)
+            .into_iter()
+            .collect();
         candidates.extend(stacks.ids().take_while(|_| changes.units));
         for directory in &changes.edited_units {
             let own = stacks

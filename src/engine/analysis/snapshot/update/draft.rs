@@ -61,7 +61,7 @@ impl Draft {
             let outline = outline.unwrap_or_default();
             Arc::new(LazyStack::unplanned(input, outline, &snapshot.registry))
         });
-        let changed = BTreeSet::from_iter(stacks.stacks.iter().map(|stack| stack.id));
+        let changed: BTreeSet<_> = stacks.stacks.iter().map(|stack| stack.id).collect();
         snapshot.stacks = if stacks.are_all {
             Stacks::new(stacks.stacks)
         } else {

@@ -38,7 +38,10 @@ impl Snapshot {
         let mut copy = self.clone();
 
         copy.units = Arc::new(self.units.with_files(files.values()));
-        let stacks = BTreeSet::from_iter(files.values().flat_map(|it| copy.replace_file(it)));
+        let stacks: BTreeSet<_> = files
+            .values()
+            .flat_map(|it| copy.replace_file(it))
+            .collect();
         let mut modules = EditedModules::default();
         let mut updates = StackUpdates::some([]);
         for id in stacks {

@@ -41,8 +41,11 @@ impl InputChanges {
                 .is_some_and(|root| root.variables.contains(name))
         };
         let passing = snapshot.github().directories_with_file(path);
-        let directories =
-            FxHashSet::from_iter(path.ancestors().chain(passing).map(Path::as_os_str));
+        let directories: FxHashSet<_> = path
+            .ancestors()
+            .chain(passing)
+            .map(Path::as_os_str)
+            .collect();
         let stacks = snapshot.stacks.iter_lazy().filter(|stack| {
             directories.contains(stack.directory.as_os_str())
                 || names.iter().any(|name| declares(stack, name))
@@ -64,9 +67,13 @@ impl AnalysisCache {
     ) -> InputChanges {
         let snapshot = &mut self.snapshot;
         if !(self.is_new || changes.github || changes.editor_variables || changes.layout) {
-            let paths = Vec::from_iter(changes.files.iter().filter(|path| {
-                has_inputs(workspace, path) || snapshot.sources.has_other_owner(workspace, path)
-            }));
+            let paths: Vec<_> = changes
+                .files
+                .iter()
+                .filter(|path| {
+                    has_inputs(workspace, path) || snapshot.sources.has_other_owner(workspace, path)
+                })
+                .collect();
             if paths.is_empty() {
                 return InputChanges::None;
             }

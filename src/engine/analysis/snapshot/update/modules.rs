@@ -62,7 +62,7 @@ impl AnalysisCache {
     /// Builds the modules of changed files again.
     pub(super) fn update_modules(&mut self, changes: &PendingChanges) -> ModuleChanges {
         let files = changes.files.iter().filter(|it| is_module_file(it));
-        let mut parents = Vec::from_iter(files.filter_map(|path| path.parent()));
+        let mut parents: Vec<_> = files.filter_map(|path| path.parent()).collect();
         parents.dedup();
         let directories: BTreeSet<Arc<Path>> = parents.into_iter().map(Arc::from).collect();
         let modules: Vec<_> = directories

@@ -77,7 +77,7 @@ impl AnalysisCache {
             self.label_ids = label_ids;
             let stacks = self.find_stacks_with_new_label_ids();
             let again = self.plan_resolved_stacks(workspace, changes, stacks);
-            let ids = FxHashSet::from_iter(again.iter().map(|facts| facts.id));
+            let ids: FxHashSet<_> = again.iter().map(|facts| facts.id).collect();
             facts.retain(|facts| !ids.contains(&facts.id));
             facts.extend(again);
         }
@@ -201,9 +201,9 @@ impl Snapshot {
         if !is_count_changed && !updates.stacks.iter().any(offers_other_state) {
             return;
         }
-        let mut inputs = BTreeMap::from_iter(updates.stacks.iter().map(|it| (it.id, it)));
+        let mut inputs: BTreeMap<_, _> = updates.stacks.iter().map(|it| (it.id, it)).collect();
         let others = previous.iter_lazy().filter(|_| !updates.are_all);
-        let mut others = Vec::from_iter(others.filter(|it| !inputs.contains_key(&it.id)));
+        let mut others: Vec<_> = others.filter(|it| !inputs.contains_key(&it.id)).collect();
         inputs.extend(others.iter().map(|&stack| (stack.id, &***stack)));
         let states = ReadableStates::new(inputs.values().copied());
         others.retain(|it| states.select(&it.outline.read_states) != it.readable_states);

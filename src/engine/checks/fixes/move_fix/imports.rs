@@ -120,7 +120,7 @@ pub(super) fn write(all: &DirectoryMove, ids: &ImportIds) -> Result<Option<Edit>
     let Some(first) = ids.keys().next() else {
         return Ok(None);
     };
-    let stacks = Vec::from_iter(all.stacks_in(&new.directory));
+    let stacks: Vec<_> = all.stacks_in(&new.directory).collect();
     let (selector, version) = match stacks[..] {
         // Beside a named workspace, there may be others whose states are not fetched.
         [only] if *only.workspace == *DEFAULT_WORKSPACE => (None, FIRST_IMPORTING_VERSION),
@@ -171,7 +171,7 @@ impl StackSelector {
             let inputs = stacks
                 .iter()
                 .map(|it| (it.id, it.input_variables.without_defaults(root)));
-            let inputs = BTreeMap::from_iter(inputs);
+            let inputs: BTreeMap<_, _> = inputs.into_iter().collect();
             let plain = root.variables.iter().filter(|(name, block)| {
                 !is_secret_name(name)
                     && ["sensitive", "ephemeral"]
@@ -206,7 +206,7 @@ impl StackSelector {
     ) -> Option<Self> {
         let values = stacks.iter().map(|stack| Some((stack.id, value(stack)?)));
         let values: BTreeMap<_, _> = values.collect::<Option<_>>()?;
-        let are_distinct = BTreeSet::from_iter(values.values()).len() == values.len();
+        let are_distinct = values.values().collect::<BTreeSet<_>>().len() == values.len();
         are_distinct.then_some(Self { expression, values })
     }
 
@@ -220,7 +220,7 @@ impl StackSelector {
                 string_literal(id)
             )
         });
-        let entries = Vec::from_iter(entries).join(", ");
+        let entries = entries.into_iter().collect::<Vec<_>>().join(", ");
         let expression = &self.expression;
         format!(
             "import {{\n  for_each = {{ for name, id in {{ {entries} }} : name => id if name == {expression} }}\n  \

@@ -36,7 +36,9 @@ pub(super) fn delete_old_blocks(all: &DirectoryMove, obstacles: &mut Obstacles) 
         let blocks = tree.refactoring_blocks(keyword);
         blocks.filter_map(|(node, block)| (node == NodeId::ROOT).then_some(block))
     };
-    let moves = Vec::from_iter(in_root("moved").filter_map(MovedBlock::from_block));
+    let moves: Vec<_> = in_root("moved")
+        .filter_map(MovedBlock::from_block)
+        .collect();
     let mut removals = BTreeMap::<_, Vec<_>>::new();
     for block in in_root("removed") {
         if let Some(from) = MoveEndpoint::from_target(block) {

@@ -64,7 +64,7 @@ impl<'a> ProviderBlock<'a> {
     /// The name with its alias, such as `aws.us`.
     fn name(&self) -> String {
         let provider = self.source.rsplit('/').take(1);
-        Vec::from_iter(provider.chain(self.alias)).join(".")
+        provider.chain(self.alias).collect::<Vec<_>>().join(".")
     }
 
     /// Whether the configuration lacks this block. Returns `None` if a module was not read

@@ -28,7 +28,10 @@ use crate::model::Edit;
 /// Whether the edits change only comments, change the gantrycd tags of one resource, or forget one
 /// unused resource.
 pub fn are_contained(snapshot: &Snapshot, edits: &[Edit]) -> bool {
-    let in_code = Vec::from_iter(edits.iter().filter(|it| !is_between_blocks(snapshot, it)));
+    let in_code: Vec<_> = edits
+        .iter()
+        .filter(|it| !is_between_blocks(snapshot, it))
+        .collect();
     if in_code.is_empty() {
         return true;
     }
@@ -84,14 +87,17 @@ impl<'a> EditedBlock<'a> {
         if !edits.iter().all(is_inside) || !is_module_file(path) || snapshot.has_other_names(path) {
             return None;
         }
-        let relative = Vec::from_iter(edits.iter().map(|edit| {
-            let Span { start, end } = edit.location.span;
-            Edit::in_file(
-                &old.file,
-                (start - span.start..end - span.start).into(),
-                &edit.new_text,
-            )
-        }));
+        let relative: Vec<_> = edits
+            .iter()
+            .map(|edit| {
+                let Span { start, end } = edit.location.span;
+                Edit::in_file(
+                    &old.file,
+                    (start - span.start..end - span.start).into(),
+                    &edit.new_text,
+                )
+            })
+            .collect();
         let text = old.file.syntax()?.source().slice(span);
         let bytes = Edit::apply_all(text.as_bytes(), relative.iter().collect())?;
         let new = ConfigFile::parse(path.clone(), Source::new(str::from_utf8(&bytes).ok()?));
@@ -108,7 +114,7 @@ impl<'a> EditedBlock<'a> {
 
     /// Whether an unused resource without harm becomes a data source and a `removed` block.
     fn is_only_forgotten(&self) -> bool {
-        let blocks = Vec::from_iter(self.new.blocks());
+        let blocks: Vec<_> = self.new.blocks().collect();
         let (Some((Mode::Managed, resource_type, name)), [data, removed]) =
             (self.old.resource(), &blocks[..])
         else {
@@ -141,7 +147,7 @@ impl<'a> EditedBlock<'a> {
 
     /// Whether the block keeps its code, except for gantrycd tags that no other block can read.
     fn keeps_arguments(&self) -> bool {
-        let [new] = &Vec::from_iter(self.new.blocks())[..] else {
+        let [new] = &self.new.blocks().collect::<Vec<_>>()[..] else {
             return false;
         };
         let tags = self.unread_tags();

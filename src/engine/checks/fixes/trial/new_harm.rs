@@ -71,7 +71,7 @@ fn find_harm(snapshot: &Snapshot, keys: &BTreeSet<SharedKey>) -> Vec<(Harm, Conf
 fn is_merge(snapshot: &Snapshot, conflict: &Conflict) -> bool {
     let mut absorbed = snapshot.stack_moves().iter().filter(|it| it.is_absorbed);
     absorbed.any(|found| {
-        let stacks = BTreeSet::from_iter(conflict.parties().map(|party| party.stack));
+        let stacks: BTreeSet<_> = conflict.parties().map(|party| party.stack).collect();
         stacks == BTreeSet::from([found.from, found.to])
     })
 }

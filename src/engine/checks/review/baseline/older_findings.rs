@@ -105,7 +105,7 @@ impl<'a> OlderFindings<'a> {
         let older = older.zip(fingerprints(self.snapshot, &self.findings));
         let gone = older.filter(|(_, fingerprint)| !current.contains(fingerprint));
         // Each finding that is gone can stand for one new finding.
-        let mut gone = Vec::from_iter(gone.map(|(finding, _)| Some(finding)));
+        let mut gone: Vec<_> = gone.map(|(finding, _)| Some(finding)).collect();
         let mut by_key: HashMap<_, Vec<usize>> = HashMap::new();
         for (position, finding) in gone.iter().copied().flatten().enumerate() {
             for key in MoveKey::both(self.snapshot, finding) {

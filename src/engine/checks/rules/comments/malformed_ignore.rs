@@ -42,7 +42,7 @@ pub(crate) const CHECK: Check = Check {
     page: include_str!("../../../../../docs/checks/malformed-ignore.md"),
     severity: Severity::Warning,
     scope: CheckScope::File(check),
-    fixes: |snapshot, finding| Vec::from_iter(fix(snapshot, finding)),
+    fixes: |snapshot, finding| fix(snapshot, finding).into_iter().collect::<Vec<_>>(),
 };
 
 fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {

@@ -97,7 +97,7 @@ fn misplaced_reason(
 }
 
 fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
-    let mut fixes = Vec::from_iter(move_comment_fix(snapshot, finding));
+    let mut fixes: Vec<_> = move_comment_fix(snapshot, finding).into_iter().collect();
     fixes.extend(fixes::remove_comment_fix(snapshot, &finding.location));
     fixes
 }

@@ -43,7 +43,9 @@ pub(crate) const CHECK: Check = Check {
     severity: Severity::Hint,
     scope: CheckScope::Stack(check),
     fixes: |snapshot, finding| {
-        Vec::from_iter(fixes::remove_comment_fix(snapshot, &finding.location))
+        fixes::remove_comment_fix(snapshot, &finding.location)
+            .into_iter()
+            .collect::<Vec<_>>()
     },
 };
 

@@ -53,10 +53,10 @@ pub(crate) const CHECK: Check = Check {
     ]),
     fixes: |snapshot, finding| {
         // At the backend, the comment would also hide the limits of each later change.
-        Vec::from_iter(
-            allow_fix(snapshot, finding, &finding.location)
-                .filter(|_| !finding.lacks_block(snapshot)),
-        )
+        allow_fix(snapshot, finding, &finding.location)
+            .filter(|_| !finding.lacks_block(snapshot))
+            .into_iter()
+            .collect::<Vec<_>>()
     },
 };
 
@@ -170,7 +170,10 @@ fn check_workflow(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding> {
     let workflow = workflow.filter(|it| !it.applies.is_empty());
     // Findings at one location are merged, so only the first limit is reported.
     let limit = workflow.and_then(|it| it.exceeded_limits.first());
-    Vec::from_iter(limit.map(|it| limit_finding(super::first_line(file), "this workflow", *it)))
+    limit
+        .map(|it| limit_finding(super::first_line(file), "this workflow", *it))
+        .into_iter()
+        .collect()
 }
 
 fn limit_finding(location: Location, subject: &str, limit: Limit) -> Finding {

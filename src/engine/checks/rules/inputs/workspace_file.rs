@@ -141,12 +141,12 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
 pub(super) fn settings_problems(snapshot: &Snapshot, file: &ConfigFile) -> Vec<SettingsProblem> {
     let blocks = &snapshot.settings_at(&file.path).stack;
     let stacks = snapshot.stacks.iter_lazy();
-    let names =
-        Vec::from_iter(stacks.map(|it| [&it.name, it.base_name()].map(|it| blocks.local_name(it))));
-    let names = Vec::from_iter(
-        names
-            .iter()
-            .map(|[full, directory]| StackName { full, directory }),
-    );
+    let names: Vec<_> = stacks
+        .map(|it| [&it.name, it.base_name()].map(|it| blocks.local_name(it)))
+        .collect();
+    let names: Vec<_> = names
+        .iter()
+        .map(|[full, directory]| StackName { full, directory })
+        .collect();
     Settings::find_problems(file, CHECK_CODES, &names)
 }

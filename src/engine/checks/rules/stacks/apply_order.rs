@@ -71,7 +71,7 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
         conflicts.iter().partition(|it| it.causing_row().is_some());
     let findings = of_rows.into_iter();
     let findings = findings.filter_map(|conflict| resources::finding(snapshot, conflict, &order));
-    let mut findings = Vec::from_iter(findings);
+    let mut findings: Vec<_> = findings.into_iter().collect();
     findings.extend(readers::findings(snapshot, &of_stacks, &order));
     let lossy = snapshot.stack_moves().iter();
     for found in lossy.filter(|it| it.lost_objects().any(|object| object.is_destroyed)) {
@@ -133,8 +133,8 @@ struct StackCycles {
 
 impl StackCycles {
     fn new(conflicts: &[Conflict]) -> Self {
-        let pairs = BTreeSet::from_iter(conflicts.iter().flat_map(Conflict::stack_pairs));
-        let cycles = find_cycles(&Vec::from_iter(pairs));
+        let pairs: BTreeSet<_> = conflicts.iter().flat_map(Conflict::stack_pairs).collect();
+        let cycles = find_cycles(&pairs.into_iter().collect::<Vec<_>>());
         let members = cycles.iter().enumerate();
         let members = members.flat_map(|(at, cycle)| cycle.iter().map(move |stack| (*stack, at)));
         Self {

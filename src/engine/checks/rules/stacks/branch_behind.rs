@@ -57,7 +57,7 @@ pub(crate) fn advise_merge<'a>(
     merge: &Merge,
     replaced: impl Iterator<Item = &'a Finding>,
 ) -> Vec<Finding> {
-    let replaced = Vec::from_iter(replaced);
+    let replaced: Vec<_> = replaced.into_iter().collect();
     let changed = merge.select_changed(replaced.iter().flat_map(|it| it.involved_stacks()));
     let mut stacks = changed.clone();
     for finding in &replaced {

@@ -75,7 +75,7 @@ fn check_stack(snapshot: &Snapshot, stack: &LazyStack, moving: &BTreeSet<RowRef>
         row,
     };
     let own_rows = moving.range(to_row(RowId::new(0))..);
-    let moving = Vec::from_iter(own_rows.take_while(|row| row.stack == stack.id));
+    let moving: Vec<_> = own_rows.take_while(|row| row.stack == stack.id).collect();
     let find = || {
         let snapshot = &snapshot.with_temporary(stack.id);
         let rows = snapshot
@@ -84,7 +84,8 @@ fn check_stack(snapshot: &Snapshot, stack: &LazyStack, moving: &BTreeSet<RowRef>
             .rows_that_lose_data()
             .map(to_row);
         let rows = rows.filter(|row| moving.binary_search(&row).is_err());
-        Vec::from_iter(rows.filter_map(|row| finding(snapshot, row)))
+        rows.filter_map(|row| finding(snapshot, row))
+            .collect::<Vec<_>>()
     };
     let Some(surroundings) = digest_surroundings(snapshot, stack) else {
         return find();

@@ -128,9 +128,9 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
 /// The few dependencies whose reader is on a cycle. Timing is ignored here.
 fn find_candidates(snapshot: &Snapshot) -> Vec<&StackDependency> {
     let all = snapshot.dependencies();
-    let mut all = Vec::from_iter(all.filter(|it| it.forces_order()));
-    let pairs = Vec::from_iter(all.iter().copied().map(stack_pair));
-    let members = BTreeSet::from_iter(find_cycles(&pairs).into_iter().flatten());
+    let mut all: Vec<_> = all.filter(|it| it.forces_order()).collect();
+    let pairs: Vec<_> = all.iter().copied().map(stack_pair).collect();
+    let members: BTreeSet<_> = find_cycles(&pairs).into_iter().flatten().collect();
     all.retain(|dependency| members.contains(&dependency.reader.stack));
     all
 }
@@ -146,7 +146,7 @@ impl<'a> Cycles<'a> {
             }
         }
         let mut members = BTreeMap::new();
-        for cycle in find_cycles(&Vec::from_iter(pairs.keys().copied())) {
+        for cycle in find_cycles(&pairs.keys().copied().collect::<Vec<_>>()) {
             let cycle: Arc<[StackId]> = cycle.into();
             members.extend(cycle.iter().map(|stack| (*stack, cycle.clone())));
         }

@@ -229,7 +229,7 @@ pub(crate) fn fixes(
         .as_deref()
         .and_then(ignored_loss::find_cause)
     {
-        return Vec::from_iter(restore_fix(snapshot, cause));
+        return restore_fix(snapshot, cause).into_iter().collect();
     }
     let group = finding.duplicate(snapshot);
     let Some(group) = group.filter(|group| group.is_loss()) else {
@@ -249,7 +249,7 @@ pub(crate) fn fixes(
         .filter_map(|it| it.row())
         .filter(|row| !row.stack.is_elsewhere());
     let fixes = rows.filter_map(|row| restore_fix(snapshot, row));
-    let mut fixes = Vec::from_iter(fixes);
+    let mut fixes: Vec<_> = fixes.into_iter().collect();
     fixes.dedup_by(|a, b| a.edits == b.edits);
     fixes
 }
@@ -360,7 +360,11 @@ fn listed_slots(claims: &ClaimIndex, group: &Duplicate) -> Vec<RowRef> {
     let parents = group.claimants().rows.iter();
     let by_stack = parents.filter(|it| !it.stack.is_elsewhere()).map(|parent| {
         let is_listed = |row: &RowRef| claims.slot_overlaps(*row).any(|it| claims.is_listed(it));
-        Vec::from_iter(claims.own_contents(*parent).into_iter().filter(is_listed))
+        claims
+            .own_contents(*parent)
+            .into_iter()
+            .filter(is_listed)
+            .collect::<Vec<_>>()
     });
     by_stack.max_by_key(Vec::len).unwrap_or_default()
 }

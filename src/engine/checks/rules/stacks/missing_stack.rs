@@ -60,7 +60,7 @@ pub(crate) const CHECK: Check = Check {
 };
 
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
-    let mut addresses = Vec::from_iter(snapshot.claims.states.addresses_without_owner());
+    let mut addresses: Vec<_> = snapshot.claims.states.addresses_without_owner().collect();
     let mut findings = absent_units::findings(snapshot);
     findings.extend(object_findings(snapshot));
     if addresses.is_empty() {

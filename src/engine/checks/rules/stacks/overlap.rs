@@ -134,7 +134,7 @@ impl<'a> OverlapWording<'a> {
 
     /// A note that names the stacks, if the block of a module does not show them.
     fn describe_shared_block(&self) -> Option<String> {
-        let stacks = BTreeSet::from_iter(self.causes.iter().map(|cause| cause.stack));
+        let stacks: BTreeSet<_> = self.causes.iter().map(|cause| cause.stack).collect();
         let names = join_briefly(stacks.len(), &stacks);
         (stacks.len() > 1).then(|| format!("{names} share this block"))
     }

@@ -74,7 +74,7 @@ impl<'a> SharedBlock<'a> {
         let snapshot = self.snapshot;
         let names = self.select_names(arguments);
         let workspaces = self.rows.iter().map(|row| &snapshot.stack(*row).workspace);
-        let source = if BTreeSet::from_iter(workspaces).len() == self.rows.len() {
+        let source = if workspaces.into_iter().collect::<BTreeSet<_>>().len() == self.rows.len() {
             "`terraform.workspace`"
         } else {
             "a variable"
@@ -83,7 +83,7 @@ impl<'a> SharedBlock<'a> {
             .rows
             .iter()
             .filter(|row| snapshot.stack(**row).record(row.row).is_some());
-        let owners = Vec::from_iter(recorded.map(|row| row.stack));
+        let owners: Vec<_> = recorded.map(|row| row.stack).collect();
         let remedy = if !names.is_empty() {
             let names = join_with("or", names.iter().map(|name| format!("`{name}`")));
             format!("Give {names} a value that differs between them, with {source}")
@@ -122,7 +122,7 @@ impl<'a> SharedBlock<'a> {
                 .map(|id| id.rule());
             rules.any(|rule| rule.role == OverlapRole::Content && rule.is_named_by(name))
         };
-        let mut names = BTreeSet::from_iter(arguments);
+        let mut names: BTreeSet<_> = arguments.into_iter().collect();
         names.retain(|name| self.block.locate_argument(name).is_some() && !selects_parent(name));
         // A name is easier to change than the path or the type beside it.
         if names.iter().any(|name| name.ends_with("name")) {

@@ -85,7 +85,7 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
     let (overwrites, destructions): (Vec<_>, Vec<_>) =
         local.into_iter().partition(|conflict| conflict.is_mutual());
     let causes = destructions.iter().map(|it| (it.causes[0].stack, *it));
-    let mut worst = HashMap::<_, _>::from_iter(causes);
+    let mut worst: HashMap<_, _> = causes.into_iter().collect();
     for conflict in &destructions {
         for stack in conflict.victim_stacks() {
             worst.entry(stack).or_insert(conflict);
@@ -136,7 +136,7 @@ fn describe(
             .victims
             .iter()
             .filter(|it| it.party.stack == victim);
-        let destroyed = Vec::from_iter(destroyed.filter_map(|it| it.part.as_ref()));
+        let destroyed: Vec<_> = destroyed.filter_map(|it| it.part.as_ref()).collect();
         let resources = count_noun(destroyed.len(), "resource");
         let title = if cause == id {
             format!("The next apply destroys {resources} of {other}")

@@ -89,8 +89,9 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
             .objects
             .iter()
             .filter(|it| !has_other_finding(snapshot, found, it));
-        let mut problems =
-            Vec::from_iter(objects.filter_map(|it| MoveProblem::new(snapshot, found, it)));
+        let mut problems: Vec<_> = objects
+            .filter_map(|it| MoveProblem::new(snapshot, found, it))
+            .collect();
         problems.sort_by_key(|problem| Reverse(problem.rank()));
         let Some(worst) = problems.first() else {
             continue;

@@ -89,7 +89,7 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     }
 
     // The note at a typed block stands for both ends, so untouched code gets none because of it.
-    let stacks = Vec::from_iter(snapshot.stacks.ids());
+    let stacks: Vec<_> = snapshot.stacks.ids().collect();
     let collisions = stacks.into_par_iter().filter_map(|stack| {
         let own = marked.get(&stack).map_or(&[][..], Vec::as_slice);
         names.find_collision(

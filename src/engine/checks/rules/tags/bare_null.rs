@@ -46,7 +46,7 @@ pub(crate) const CHECK: Check = Check {
     page: include_str!("../../../../../docs/checks/bare-null.md"),
     severity: Severity::Warning,
     scope: CheckScope::Stack(check),
-    fixes: |snapshot, finding| Vec::from_iter(fix(snapshot, finding)),
+    fixes: |snapshot, finding| fix(snapshot, finding).into_iter().collect::<Vec<_>>(),
 };
 
 fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {

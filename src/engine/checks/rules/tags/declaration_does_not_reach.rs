@@ -119,7 +119,7 @@ pub(crate) fn drop_notes_at_duplicates(findings: &mut Vec<&Arc<Finding>>) {
     let duplicates = findings
         .iter()
         .filter(|finding| finding.object().is_some() && finding.harm().is_some());
-    let duplicates = BTreeSet::from_iter(duplicates.filter_map(|finding| block(finding)));
+    let duplicates: BTreeSet<_> = duplicates.filter_map(|finding| block(finding)).collect();
     findings.retain(|finding| {
         finding.code != CHECK.code || block(finding).is_none_or(|own| !duplicates.contains(&own))
     });
@@ -140,7 +140,10 @@ fn finding(
                 .tree
                 .as_ref()?
                 .call_path(configured.resource_id.module_node);
-            let module = String::from_iter(calls.iter().flat_map(|call| ["module.", call, "."]));
+            let module: String = calls
+                .iter()
+                .flat_map(|call| ["module.", call, "."])
+                .collect();
             format!("{module}{resource_type}.{name}")
         }
     };
@@ -200,7 +203,7 @@ pub(crate) fn ignore_all_fix(snapshot: &Snapshot, finding: &Finding) -> Option<F
     let path = &finding.location.path;
     let stacks = match &finding.fix_data {
         FixData::UnreachedIn(stacks) => stacks.clone(),
-        _ => BTreeSet::from_iter(finding.stack()),
+        _ => finding.stack().into_iter().collect::<BTreeSet<_>>(),
     };
     let mut blocks = BTreeMap::new();
     let mut sections = BTreeSet::new();
@@ -221,9 +224,9 @@ pub(crate) fn ignore_all_fix(snapshot: &Snapshot, finding: &Finding) -> Option<F
     let comments = blocks
         .into_values()
         .filter_map(|block| fixes::ignore_comment_fix(snapshot, block));
-    let edits = Vec::from_iter(comments.flat_map(|fix| fix.edits));
+    let edits: Vec<_> = comments.flat_map(|fix| fix.edits).collect();
     let count = edits.len();
-    let sections = Vec::from_iter(sections).join(" and ");
+    let sections = sections.into_iter().collect::<Vec<_>>().join(" and ");
     let title = format!("Ignore all {count} resources of this file that {sections} do not reach");
     (count > 1).then(|| Fix::new(title, edits))
 }

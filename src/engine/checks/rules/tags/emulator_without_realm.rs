@@ -176,7 +176,9 @@ fn provider_location(snapshot: &Snapshot, row_ref: RowRef) -> Option<Location> {
 }
 
 fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
-    let mut fixes = Vec::from_iter(tag_fix::default_realm_fix(snapshot, finding));
+    let mut fixes: Vec<_> = tag_fix::default_realm_fix(snapshot, finding)
+        .into_iter()
+        .collect();
     fixes.extend(fixes::ignore_fixes(snapshot, finding));
     fixes
 }

@@ -56,7 +56,7 @@ pub(crate) const CHECK: Check = Check {
     page: include_str!("../../../../../docs/checks/lonely-realm.md"),
     severity: Severity::Hint,
     scope: CheckScope::Workspace(check),
-    fixes: |snapshot, finding| Vec::from_iter(fix(snapshot, finding)),
+    fixes: |snapshot, finding| fix(snapshot, finding).into_iter().collect::<Vec<_>>(),
 };
 
 /// Shorter realms, such as `eu` and `au`, are often one edit apart on purpose.

@@ -374,7 +374,11 @@ fn fixes(snapshot: &Snapshot, finding: &Finding) -> Option<Vec<Fix>> {
     let scheme = strictest_scheme(snapshot, location)?;
     // A computed realm, or one in a heredoc, cannot be replaced as a whole.
     if !is_empty && (!(is_quoted || is_yaml_word) || written.contains(['$', '%', '\\'])) {
-        return Some(Vec::from_iter(templates::fix(snapshot, scheme, location)));
+        return Some(
+            templates::fix(snapshot, scheme, location)
+                .into_iter()
+                .collect(),
+        );
     }
     let suggestion = if is_empty {
         let stack = snapshot.stacks.try_plan(finding.stack()?)?;

@@ -132,7 +132,10 @@ impl<'a> ResourceCounts<'a> {
             {
                 let own = &configured.own_tags;
                 let defaults = &configured.provider.default_tags;
-                for key in BTreeSet::from_iter(all_keys(own).chain(all_keys(defaults))) {
+                for key in all_keys(own)
+                    .chain(all_keys(defaults))
+                    .collect::<BTreeSet<_>>()
+                {
                     *by_key.entry(key).or_default() += 1;
                 }
             }

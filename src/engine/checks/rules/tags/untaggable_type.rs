@@ -141,7 +141,7 @@ fn block_fixes(snapshot: &Snapshot, block: &BlockRef) -> Option<Vec<Fix>> {
     };
     let argument = TagScheme::for_type(resource_type).own;
     if block.body().attribute(argument).is_none() || !lacks_tags(snapshot, block, resource_type) {
-        return Some(Vec::from_iter(ignore));
+        return Some(ignore.into_iter().collect());
     }
     let mut deletions = vec![delete_argument(block, argument)?];
     deletions.extend(stop_ignoring(block, argument));
@@ -184,7 +184,10 @@ fn stop_ignoring(block: &BlockRef, name: &str) -> Option<Edit> {
     let ExpressionKind::Tuple(entries) = &list.kind else {
         return None;
     };
-    let mut kept = Vec::from_iter(entries.iter().map(|entry| source.slice(entry.span)));
+    let mut kept: Vec<_> = entries
+        .iter()
+        .map(|entry| source.slice(entry.span))
+        .collect();
     kept.retain(|entry| entry.split(['.', '[']).next() != Some(name));
     (kept.len() < entries.len()).then(|| {
         Edit::new(

@@ -218,7 +218,7 @@ impl MoveSearch<'_, '_, '_> {
         {
             return true;
         }
-        let old = Vec::from_iter(known_keys(self.old, row));
+        let old: Vec<_> = known_keys(self.old, row).collect();
         known_keys(self.new, new_row).any(|new| {
             old.iter().any(|old| old.rule == new.rule) && old.iter().all(|old| old.key != new.key)
         })

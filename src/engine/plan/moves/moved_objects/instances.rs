@@ -37,12 +37,12 @@ impl MoveSearch<'_, '_, '_> {
         for (row, target) in targets {
             blocks.entry(block_labels(target)).or_default().0.push(*row);
         }
-        let types = BTreeSet::from_iter(targets.iter().map(|(_, it)| &it.resource_type));
+        let types: BTreeSet<_> = targets.iter().map(|(_, it)| &it.resource_type).collect();
         let free = self
             .free
             .keys()
             .filter(|it| types.contains(&it.resource_type));
-        let free = Vec::from_iter(free.cloned());
+        let free: Vec<_> = free.cloned().collect();
         for address in &free {
             if let Some((_, instances)) = blocks.get_mut(&block_labels(address)) {
                 instances.push(address.clone());
@@ -50,7 +50,7 @@ impl MoveSearch<'_, '_, '_> {
         }
         let mut refuted = Vec::new();
         for (rows, instances) in blocks.values() {
-            let by_keys = BTreeMap::from_iter(instances.iter().map(|it| (spell_keys(it), it)));
+            let by_keys: BTreeMap<_, _> = instances.iter().map(|it| (spell_keys(it), it)).collect();
             let mut others = Vec::new();
             for &row in rows {
                 let old = self.old.rows[row].planned_address();

@@ -121,7 +121,7 @@ impl<'a> OverlapFinder<'a> {
 
     fn note_missing_keys(&mut self, reader: &RowReader, known: &OverlapType, found: &[OverlapUse]) {
         let row = reader.row;
-        let found = Vec::from_iter(found.iter().filter(|it| !it.rule().is_for_host()));
+        let found: Vec<_> = found.iter().filter(|it| !it.rule().is_for_host()).collect();
         if reader.is_new_object()
             && !found
                 .iter()

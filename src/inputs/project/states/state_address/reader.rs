@@ -278,7 +278,10 @@ impl<'a> AddressReader<'a> {
 /// Joins the parts of an object's name, as Go's `path.Join` does.
 fn join_path(parts: [&str; 3]) -> String {
     let steps = parts.into_iter().flat_map(|part| part.split('/'));
-    Vec::from_iter(steps.filter(|step| !step.is_empty())).join("/")
+    steps
+        .filter(|step| !step.is_empty())
+        .collect::<Vec<_>>()
+        .join("/")
 }
 
 /// The target if a state file is a symbolic link. A reader may name either of them.
@@ -301,7 +304,12 @@ fn identify_database(connection: &str) -> Option<String> {
     if let Some(url) = without_credentials(connection) {
         let mut parts = url.split(['?', '&']);
         let path = parts.next();
-        return Some(Vec::from_iter(path.into_iter().chain(parts.filter(is_locating))).join("&"));
+        return Some(
+            path.into_iter()
+                .chain(parts.filter(is_locating))
+                .collect::<Vec<_>>()
+                .join("&"),
+        );
     }
     // A quoted value, such as a password, can contain anything.
     if connection.contains(['\'', '\\']) {

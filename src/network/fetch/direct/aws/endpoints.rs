@@ -51,7 +51,7 @@ impl AwsService {
     /// below `amazonaws.com`. So only the form of a real region is accepted.
     pub(super) fn default_url(&self, region: &str) -> DirectResult<String> {
         let is_word = |text: &str| text.bytes().all(|byte| byte.is_ascii_lowercase());
-        match Vec::from_iter(region.split('-'))[..] {
+        match region.split('-').collect::<Vec<_>>()[..] {
             [area, direction, number] | [area, "gov", direction, number]
                 if area.len() == 2
                     && is_word(area)

@@ -205,7 +205,7 @@ impl LoginSearch<'_> {
             "aws_session_token",
         ];
         let keys = AwsKeys::from_parts(keys.map(|key| profile.get(key)))?;
-        let mut logins = Vec::from_iter(keys.map(AwsLogin::Keys));
+        let mut logins: Vec<_> = keys.map(AwsLogin::Keys).into_iter().collect();
         logins.extend(profile.get("credential_process").map(AwsLogin::Process));
         if ["sso_session", "sso_start_url", "sso_account_id"]
             .iter()

@@ -101,7 +101,7 @@ impl AwsProfiles {
             )))
         };
         let plain = self.config.section_all(Some(name));
-        let mut sections = Vec::from_iter(plain.filter(|_| name == DEFAULT_PROFILE));
+        let mut sections: Vec<_> = plain.filter(|_| name == DEFAULT_PROFILE).collect();
         sections.extend(self.config.section_all(Some(format!("profile {name}"))));
         if sections.len() > 1 || self.credentials.section_all(Some(name)).count() > 1 {
             return refuse("is defined twice");

@@ -68,7 +68,7 @@ async fn assume_role(
         .with_role_session_name(session_name(role))
         .with_duration_seconds(SESSION_SECONDS)
         .with_policy_arns(role.policy_arns.clone())
-        .with_tags(Vec::from_iter(role.tags.clone()));
+        .with_tags(role.tags.clone().into_iter().collect::<Vec<_>>());
     if let Some(id) = &role.external_id {
         provider = provider.with_external_id(id.clone());
     }

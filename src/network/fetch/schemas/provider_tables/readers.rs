@@ -12,7 +12,7 @@ use super::{RECORDS, RealSchema, entries, in_repository};
 fn each_data_source_of_a_compared_type_is_a_reader_or_has_a_reason() {
     let text = fs::read_to_string(in_repository(&format!("{RECORDS}/non_readers.txt"))).unwrap();
     let lines = text.lines().filter(|line| !line.starts_with('#'));
-    let listed = BTreeSet::from_iter(lines.flat_map(str::split_whitespace));
+    let listed: BTreeSet<_> = lines.flat_map(str::split_whitespace).collect();
     let mut outdated = listed.clone();
     outdated.retain(|name| !lacks_reader(name, [&["arn", "id"], &[]], &[]));
     assert!(outdated.is_empty(), "these need no reason: {outdated:?}");

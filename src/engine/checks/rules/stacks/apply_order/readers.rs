@@ -53,14 +53,19 @@ pub(super) fn findings(
         by_location.entry(key).or_default().push(reads);
     }
     let groups = by_location.into_values();
-    Vec::from_iter(groups.map(|by_reader| finding(snapshot, &by_reader, cycles)))
+    groups
+        .map(|by_reader| finding(snapshot, &by_reader, cycles))
+        .collect()
 }
 
 fn finding(snapshot: &Snapshot, by_reader: &[Vec<EarlyRead>], cycles: &StackCycles) -> Finding {
     let first = &by_reader[0][0];
     let further = &by_reader[0][1..];
     let owner = first.conflict.victims.first().party.stack;
-    let readers = Vec::from_iter(by_reader.iter().map(|reads| reads[0].conflict.causes[0]));
+    let readers: Vec<_> = by_reader
+        .iter()
+        .map(|reads| reads[0].conflict.causes[0])
+        .collect();
     let names = join_briefly(readers.len(), readers.iter().map(|reader| reader.stack));
     let title = cycles.title(first.conflict, &format!("adds {}", first.subject));
     let mut finding = CHECK

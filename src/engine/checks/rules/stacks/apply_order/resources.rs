@@ -111,12 +111,15 @@ pub(super) fn finding(
 /// A note that names the resources which the advised apply destroys or replaces. That apply can end
 /// a use by destroying the resource that has it.
 fn describe_destroyed_users(snapshot: &Snapshot, conflict: &Conflict) -> Option<String> {
-    let destroyed = Vec::from_iter(conflict.victim_rows().filter(|row| {
-        matches!(
-            snapshot.row(*row).change.action,
-            Action::Destroy | Action::Replace
-        )
-    }));
+    let destroyed: Vec<_> = conflict
+        .victim_rows()
+        .filter(|row| {
+            matches!(
+                snapshot.row(*row).change.action,
+                Action::Destroy | Action::Replace
+            )
+        })
+        .collect();
     if destroyed.is_empty() {
         return None;
     }

@@ -28,7 +28,7 @@ use crate::remedies::kept_object::{describe_loss_remedy, offer_to_keep};
 
 pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let objects = snapshot.former_objects().iter();
-    let mut findings = Vec::from_iter(objects.filter_map(|it| finding(snapshot, it)));
+    let mut findings: Vec<_> = objects.filter_map(|it| finding(snapshot, it)).collect();
     // The instances of one block often have the same users.
     findings.dedup_by(|a, b| a.location == b.location && a.conflict == b.conflict);
     findings
@@ -46,7 +46,7 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
         .victims
         .iter()
         .filter(|it| it.is_harmed() == is_harmful);
-    let mut stacks = Vec::from_iter(worst.map(|victim| victim.party.stack));
+    let mut stacks: Vec<_> = worst.map(|victim| victim.party.stack).collect();
     stacks.sort_unstable();
     stacks.dedup();
     let names = join_briefly(stacks.len(), &stacks);
@@ -165,7 +165,7 @@ fn locate_block(snapshot: &Snapshot, former: &FormerObject) -> Option<Location> 
         if let Some(block) = block {
             return tree.editable_location(node, block.base().header_location());
         }
-        let header = Vec::from_iter(header.iter().copied().map(Box::from));
+        let header: Vec<_> = header.iter().copied().map(Box::from).collect();
         let line = locate_deletion(snapshot, &tree.nodes()[node].module.directory, &header)?;
         snapshot.file(&line.path).is_some().then_some(line)
     };

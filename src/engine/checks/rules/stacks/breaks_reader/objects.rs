@@ -49,10 +49,10 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
     let alike = victims
         .iter()
         .filter(|it| it.grade.is_possible() == first.grade.is_possible());
-    let stacks = Vec::from_iter(alike.clone().map(|victim| victim.party.stack));
+    let stacks: Vec<_> = alike.clone().map(|victim| victim.party.stack).collect();
     let readers =
         alike.filter(|it| harmed_argument(snapshot, it).is_none() || is_search(snapshot, it));
-    let readers = Vec::from_iter(readers.map(|victim| victim.party.stack));
+    let readers: Vec<_> = readers.map(|victim| victim.party.stack).collect();
     let verb = match readers.len() {
         0 => "use",
         count if count == stacks.len() => "read",
@@ -180,7 +180,7 @@ fn worst_of_each_stack<'a>(snapshot: &Snapshot, conflict: &'a Conflict) -> Vec<&
             victim.doubt.is_some(),
         )
     };
-    let mut victims = Vec::from_iter(conflict.victims.iter());
+    let mut victims: Vec<_> = conflict.victims.iter().collect();
     victims.sort_by_key(|victim| (victim.party.stack, rank(victim)));
     victims.dedup_by_key(|victim| victim.party.stack);
     victims.sort_by_key(|victim| rank(victim));

@@ -62,7 +62,7 @@ pub(crate) fn owner_finding(
     // The victims that are left out here get their own notes.
     let victims = conflict.victims.iter();
     let victims = victims.filter(|victim| is_doubtful || victim.doubt.is_none());
-    let readers = Vec::from_iter(victims.map(|victim| victim.party.stack));
+    let readers: Vec<_> = victims.map(|victim| victim.party.stack).collect();
     let actor = if output.is_recorded {
         "The next apply"
     } else {
@@ -135,11 +135,10 @@ fn describe_lost_keys(
             Some(InstanceKey::Name(key)) => Some(key.as_str()),
             _ => None,
         });
-    let keys = BTreeSet::from_iter(
-        words
-            .chain(instances)
-            .filter(|key| lost.contains(&KeyHash::new(key))),
-    );
+    let keys: BTreeSet<_> = words
+        .chain(instances)
+        .filter(|key| lost.contains(&KeyHash::new(key)))
+        .collect();
     let noun = match keys.len() {
         0 => return None,
         1 => "key",

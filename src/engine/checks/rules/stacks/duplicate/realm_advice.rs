@@ -41,10 +41,10 @@ impl RealmAdvice {
             .iter()
             .find(|row| snapshot.stack(**row).uses_emulator)?
             .stack;
-        let declarations = BTreeSet::from_iter(
-            rows.iter()
-                .map(|row| find_missed_declaration(snapshot, *row)),
-        );
+        let declarations: BTreeSet<_> = rows
+            .iter()
+            .map(|row| find_missed_declaration(snapshot, *row))
+            .collect();
         // Endpoints decide nothing: `localhost` is another emulator on each machine, and one
         // emulator can have several addresses.
         let has_one_realm =

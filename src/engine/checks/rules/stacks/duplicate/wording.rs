@@ -55,7 +55,7 @@ pub(super) struct NamedRows<'a> {
 
 impl<'a> NamedRows<'a> {
     pub(super) fn new(rows: &'a [RowRef]) -> Self {
-        let mut stacks = Vec::from_iter(rows.iter().map(|row| row.stack));
+        let mut stacks: Vec<_> = rows.iter().map(|row| row.stack).collect();
         if stacks.iter().any(|stack| stack.is_elsewhere()) {
             stacks.retain(|stack| stack.is_elsewhere());
         }
@@ -129,7 +129,7 @@ impl DuplicateWording<'_> {
         let noun = self.noun();
         let change = describe_change(self.snapshot, cause);
         let finding = if cause == self.row {
-            let victims = Vec::from_iter(self.conflict.victim_rows());
+            let victims: Vec<_> = self.conflict.victim_rows().collect();
             let (_, keepers) = self.names(&NamedRows::new(&victims));
             self.titled(format!(
                 "The next apply {verb} {} of {keepers}",

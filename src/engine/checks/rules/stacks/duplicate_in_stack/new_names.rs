@@ -66,7 +66,10 @@ fn report(
         .arguments
         .iter()
         .filter(|it| block.attribute(it).is_some());
-    let (equal, help) = match &Vec::from_iter(arguments.map(|name| format!("`{name}`")))[..] {
+    let (equal, help) = match &arguments
+        .map(|name| format!("`{name}`"))
+        .collect::<Vec<_>>()[..]
+    {
         [] => ("name".to_owned(), describe_rename_remedy(noun)),
         names => (
             names.join(" and "),

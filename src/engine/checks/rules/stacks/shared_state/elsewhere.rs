@@ -24,7 +24,11 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
     let id = conflict.causes[0].stack;
     let other = conflict.victims.first().party.stack;
     let stack = snapshot.stacks.plan(id);
-    let destroyed = Vec::from_iter(conflict.victims.iter().filter_map(|it| it.part.as_ref()));
+    let destroyed: Vec<_> = conflict
+        .victims
+        .iter()
+        .filter_map(|it| it.part.as_ref())
+        .collect();
     let departure = Departure::prove(snapshot, &[id], (!destroyed.is_empty()).then_some(id), &[]);
     let (title, note) = match destroyed.len() {
         0 => (

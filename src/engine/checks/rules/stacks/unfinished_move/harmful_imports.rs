@@ -91,13 +91,12 @@ fn finding(
         .with_label(harm.describe_cause(stack, address))
         .with_help(harm.help());
     // The imports into one block or module call are one problem, if they have one remedy.
-    let unread = Vec::from_iter(
-        import
-            .risks
-            .unread
-            .iter()
-            .map(|it| (it.argument.path, it.is_certain)),
-    );
+    let unread: Vec<_> = import
+        .risks
+        .unread
+        .iter()
+        .map(|it| (it.argument.path, it.is_certain))
+        .collect();
     finding.problem_id = Some(Digest::new((
         stack,
         &finding.location,

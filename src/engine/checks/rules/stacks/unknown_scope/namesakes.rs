@@ -82,7 +82,7 @@ impl<'a> Namesakes<'a> {
                 && other.stack.directory != own.stack.directory
                 && !snapshot.claims.facts(other.stack.id).state.is_same(state)
         });
-        let mut others = Vec::from_iter(others);
+        let mut others: Vec<_> = others.into_iter().collect();
         others.sort_by_cached_key(|other| other.name.list_unknown_parts().len());
         // Other checks compare two rows.
         others
@@ -92,7 +92,10 @@ impl<'a> Namesakes<'a> {
 }
 
 fn list_of_type<'a>(snapshot: &'a Snapshot, resource_type: &str) -> Vec<Namesake<'a>> {
-    Vec::from_iter(snapshot.stacks.iter_lazy())
+    snapshot
+        .stacks
+        .iter_lazy()
+        .collect::<Vec<_>>()
         .into_par_iter()
         .filter(|stack| stack.completeness.is_root_module() && has_type(stack, resource_type))
         .flat_map_iter(|stack| Namesake::list(stack))

@@ -127,7 +127,10 @@ impl<'a> ScopeWording<'a> {
     }
 
     pub(super) fn list_fixes(&self) -> Vec<Fix> {
-        Vec::from_iter(self.same_fix().into_iter().chain(self.different_fix()))
+        self.same_fix()
+            .into_iter()
+            .chain(self.different_fix())
+            .collect()
     }
 
     fn same_fix(&self) -> Option<Fix> {
@@ -186,7 +189,7 @@ impl<'a> ScopeWording<'a> {
     fn new_label(&self, stack: StackId) -> String {
         let is_separator = |character: char| !character.is_ascii_alphanumeric();
         let words = stack.name().split(is_separator).filter(|it| !it.is_empty());
-        let mut label = Vec::from_iter(words).join("_");
+        let mut label = words.into_iter().collect::<Vec<_>>().join("_");
         if label.is_empty() {
             label += "root";
         }

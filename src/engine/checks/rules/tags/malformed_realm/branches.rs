@@ -97,11 +97,12 @@ fn find_in_tag(snapshot: &Snapshot, tag: &Tag, scheme: &TagScheme) -> Option<Vec
                 .or_else(|| locate_local(snapshot, file, only))?;
             find_at_origin(snapshot, &origin, scheme)
         }
-        _ => Some(Vec::from_iter(
+        _ => Some(
             branches
                 .iter()
-                .filter_map(|branch| check_branch(file, scheme, branch)),
-        )),
+                .filter_map(|branch| check_branch(file, scheme, branch))
+                .collect(),
+        ),
     }
 }
 
@@ -142,8 +143,12 @@ fn find_at_origin(
         .into_iter()
         .filter_map(|branch| check_branch(file, scheme, branch));
     // The text may also be a name, and no plan shows the harm of changing this branch.
-    Some(Vec::from_iter(findings.map(|finding| Finding {
-        fix_data: FixData::WithoutFix,
-        ..finding
-    })))
+    Some(
+        findings
+            .map(|finding| Finding {
+                fix_data: FixData::WithoutFix,
+                ..finding
+            })
+            .collect(),
+    )
 }

@@ -153,11 +153,11 @@ pub(super) fn fix(snapshot: &Snapshot, scheme: &TagScheme, location: &Location) 
         let known = tag
             .origin()
             .and_then(|it| it.pattern())
-            .map(|it| String::from_iter(it.known_parts()));
+            .map(|it| it.known_parts().collect::<String>());
         let Some(realm) = tag.text().or(known.as_deref()) else {
             continue;
         };
-        let corrected = String::from_iter(realm.chars().map(|it| correct(scheme, it)));
+        let corrected: String = realm.chars().map(|it| correct(scheme, it)).collect();
         // No other character helps if the realm is empty or too long.
         scheme.parse_realm(&corrected).ok()?;
         is_explained &= realm.chars().filter(|it| is_refused(scheme, *it)).count() == refused.len();
