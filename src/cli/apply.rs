@@ -305,8 +305,9 @@ mod tests {
     fn batch_sizes(fixes: Vec<(&[(&str, &str)], Fix)>) -> Vec<(String, usize)> {
         let mut batches = Vec::new();
         for (files, fix) in fixes {
-            let files = files.iter();
-            let files = files.map(|(real, path)| ((*real).into(), Path::new(path).into()));
+            let files = files
+                .iter()
+                .map(|(real, path)| ((*real).into(), Path::new(path).into()));
             add_fix(&mut batches, files.collect(), fix);
         }
         let shape = batches.iter().map(|batch| {

@@ -325,8 +325,9 @@ impl CheckArgs {
     fn write_reports(&self, report: &CheckReport) -> Result<(), String> {
         let options = self.output_options();
         output::print(report, &options)?;
-        let mut files = self.report_files.iter();
-        files.try_for_each(|file| file.write(report, &options))
+        self.report_files
+            .iter()
+            .try_for_each(|file| file.write(report, &options))
     }
 
     fn output_options(&self) -> OutputOptions {

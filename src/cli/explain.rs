@@ -212,8 +212,9 @@ impl ExplainArgs {
 
     fn render_resources(&self, snapshot: &Snapshot, found: &ResourceMatches) -> String {
         let findings = checks::run(snapshot, &Default::default());
-        let matches = found.matches.iter();
-        let explanations: Vec<_> = matches
+        let explanations: Vec<_> = found
+            .matches
+            .iter()
             .map(|it| Explanation::new(snapshot, &findings, it))
             .collect();
         let rows: Vec<_> = found.matches.iter().filter_map(|it| it.row).collect();

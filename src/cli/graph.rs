@@ -45,8 +45,10 @@ impl GraphArgs {
     fn format(&self) -> GraphFormat {
         let by_extension = || {
             let extension = self.output.as_ref()?.extension()?;
-            let mut formats = GraphFormat::value_variants().iter().copied();
-            formats.find(|format| extension.eq_ignore_ascii_case(format.extension()))
+            GraphFormat::value_variants()
+                .iter()
+                .copied()
+                .find(|format| extension.eq_ignore_ascii_case(format.extension()))
         };
         self.format
             .or_else(by_extension)

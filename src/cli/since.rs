@@ -70,11 +70,14 @@ impl RevisionLookup {
             .map_err(|it| RefusedThread(it).to_string())?
             .join();
         let own = own.unwrap_or_else(|panic| std::panic::resume_unwind(panic));
-        let roots = workspace.versioned_roots().into_iter();
-        let nested = roots.filter(|it| **it != *workspace.root).map(|root| {
-            let change = GitChange::read(&root, &self.name);
-            change.map_err(|error| format!("{}: {error}", relative(&workspace.root, &root)))
-        });
+        let nested = workspace
+            .versioned_roots()
+            .into_iter()
+            .filter(|it| **it != *workspace.root)
+            .map(|root| {
+                let change = GitChange::read(&root, &self.name);
+                change.map_err(|error| format!("{}: {error}", relative(&workspace.root, &root)))
+            });
         let git = match own {
             Ok(own) => nested.fold(own, add_nested_clone),
             Err(error) if find_repository_root(&workspace.root).is_some() => {

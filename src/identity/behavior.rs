@@ -128,8 +128,10 @@ pub trait ProviderBehavior: Sync {
                 .to_visible_text()
                 .filter(|text| !text.is_empty())
         };
-        let settings = self.placement_settings().iter();
-        settings.map(|&(part, name)| (part, read(name))).collect()
+        self.placement_settings()
+            .iter()
+            .map(|&(part, name)| (part, read(name)))
+            .collect()
     }
 
     /// The rules by which a provider block chooses its servers, or `None` if it cannot choose them.
@@ -199,8 +201,9 @@ pub trait ProviderBehavior: Sync {
 
     /// Whether an argument of a provider block names its scope.
     fn is_scope_argument(&self, name: &str) -> bool {
-        let mut settings = self.placement_settings().iter();
-        settings.any(|setting| *setting == (PlacementPart::Account, name))
+        self.placement_settings()
+            .iter()
+            .any(|setting| *setting == (PlacementPart::Account, name))
     }
 
     /// The arguments of a provider block that choose a login, and with it usually the scope.

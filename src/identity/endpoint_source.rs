@@ -103,8 +103,9 @@ impl EndpointSource {
 
     /// Whether an object of a cloud type can be an endpoint of this kind.
     pub fn has_object(&self, resource_type: &str) -> bool {
-        let mut sources = ProviderRules::built_in().filter_map(ProviderRules::endpoint);
-        sources.any(|it| it.kind == self.kind && it.objects.contains_key(resource_type))
+        ProviderRules::built_in()
+            .filter_map(ProviderRules::endpoint)
+            .any(|it| it.kind == self.kind && it.objects.contains_key(resource_type))
     }
 }
 

@@ -88,13 +88,13 @@ impl IdForm {
 
     /// Whether each id of this form shows the account or the project of its object.
     pub(super) fn has_scope(&self) -> bool {
-        let mut parts = self.templates().map(placement_part);
-        parts.any(|part| part == Some(PlacementPart::Account))
+        self.templates()
+            .map(placement_part)
+            .any(|part| part == Some(PlacementPart::Account))
     }
 
     pub(super) fn has_region(&self) -> bool {
-        let mut terms = self.templates().flat_map(ValueTemplate::terms);
-        terms.any(|term| {
+        self.templates().flat_map(ValueTemplate::terms).any(|term| {
             matches!(
                 term,
                 TemplateTerm::Input(KeyInput::Placement(PlacementPart::Region), ..)
@@ -103,8 +103,10 @@ impl IdForm {
     }
 
     pub(super) fn is_predictable(&self) -> bool {
-        let mut terms = self.templates().flat_map(ValueTemplate::terms);
-        !terms.any(|term| matches!(term, TemplateTerm::Generated(_)))
+        !self
+            .templates()
+            .flat_map(ValueTemplate::terms)
+            .any(|term| matches!(term, TemplateTerm::Generated(_)))
     }
 
     /// The argument in the form that has no default, if there is exactly one.
@@ -189,8 +191,9 @@ impl IdForm {
     }
 
     pub(super) fn placement_in<'a>(&self, id: &'a str, part: PlacementPart) -> Option<&'a str> {
-        let mut values = self.split(id)?.into_iter();
-        values.find_map(|(template, text)| (placement_part(template) == Some(part)).then_some(text))
+        self.split(id)?
+            .into_iter()
+            .find_map(|(template, text)| (placement_part(template) == Some(part)).then_some(text))
     }
 
     /// Whether a known value differs from its segment in a path.
@@ -289,8 +292,9 @@ fn placement_part(template: &ValueTemplate) -> Option<PlacementPart> {
 
 /// Whether the value is a whole id, and no name.
 fn takes_id(template: &ValueTemplate) -> bool {
-    let mut inputs = template.inputs();
-    inputs.any(|(_, forms)| matches!(forms, [NormalForm::Id(_), ..]))
+    template
+        .inputs()
+        .any(|(_, forms)| matches!(forms, [NormalForm::Id(_), ..]))
 }
 
 fn is_id(text: &str, is_in_path: bool) -> bool {

@@ -225,12 +225,11 @@ pub fn at_path<'a>(value: &Value, path: &str) -> KeyValues<'a> {
     match &value.data {
         _ if value.is_sensitive() => unknown(),
         ValueData::Null(_) => KeyValues::new(),
-        ValueData::Tuple(_) | ValueData::List(..) | ValueData::Set(..) => {
-            let elements = value.elements().iter();
-            elements
-                .flat_map(|element| at_path(element, path))
-                .collect()
-        }
+        ValueData::Tuple(_) | ValueData::List(..) | ValueData::Set(..) => value
+            .elements()
+            .iter()
+            .flat_map(|element| at_path(element, path))
+            .collect(),
         ValueData::Text(text) if name.is_empty() => {
             known((!text.is_empty()).then(|| String::from(&**text)))
         }

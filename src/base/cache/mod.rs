@@ -132,14 +132,18 @@ impl Cache {
     }
 
     pub fn get_bytes(&self, key: Digest) -> Option<Vec<u8>> {
-        let mut packs = self.small.iter().chain(&self.large);
-        packs.find_map(|pack| pack.get(key))
+        self.small
+            .iter()
+            .chain(&self.large)
+            .find_map(|pack| pack.get(key))
     }
 
     /// Like [`Self::get_bytes`], with the location from which this run can read the bytes again.
     pub fn get_stored(&self, key: Digest) -> Option<(Vec<u8>, StoredBytes)> {
-        let mut packs = self.small.iter().chain(&self.large);
-        packs.find_map(|pack| pack.get(key).zip(pack.locate(key)))
+        self.small
+            .iter()
+            .chain(&self.large)
+            .find_map(|pack| pack.get(key).zip(pack.locate(key)))
     }
 
     pub fn get<T: DeserializeOwned>(&self, key: Digest) -> Option<T> {

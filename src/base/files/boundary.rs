@@ -30,8 +30,10 @@ impl FileBoundary {
 /// Whether a path is below a `.git` directory. The checkout of a pipeline can have its token in
 /// `.git/config`.
 fn is_in_git_directory(path: &Path) -> bool {
-    let mut directories = path.iter().rev().skip(1);
-    directories.any(|name| name.eq_ignore_ascii_case(".git"))
+    path.iter()
+        .rev()
+        .skip(1)
+        .any(|name| name.eq_ignore_ascii_case(".git"))
 }
 
 #[cfg(all(test, unix))]

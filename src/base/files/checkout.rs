@@ -82,8 +82,9 @@ impl Checkout {
     }
 
     fn has_seen(&self, commit: &str) -> bool {
-        let files = ["logs/HEAD", "packed-refs"].into_iter();
-        let mut texts = files.filter_map(|name| self.git.read_shared(name));
+        let mut texts = ["logs/HEAD", "packed-refs"]
+            .into_iter()
+            .filter_map(|name| self.git.read_shared(name));
         self.head.as_deref() == Some(commit) || texts.any(|text| text.contains(commit))
     }
 }

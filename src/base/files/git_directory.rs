@@ -81,8 +81,10 @@ impl GitDirectory {
         let patterns = self.read("info/sparse-checkout")?;
         // The patterns stay after the user turns the sparse checkout off.
         let configs = [self.read("config.worktree"), self.read_shared("config")];
-        let mut configs = configs.iter().flatten();
-        let value = configs.find_map(|text| config_values(text, "sparseCheckout").last())?;
+        let value = configs
+            .iter()
+            .flatten()
+            .find_map(|text| config_values(text, "sparseCheckout").last())?;
         (value == "true").then_some(patterns)
     }
 

@@ -43,8 +43,9 @@ impl ReadLog {
     }
 
     pub fn is_unchanged(&self) -> bool {
-        let mut stamps = self.stamps().into_iter();
-        stamps.all(|(path, stamp)| FileStamp::from_file_or_directory(&path) == stamp)
+        self.stamps()
+            .into_iter()
+            .all(|(path, stamp)| FileStamp::from_file_or_directory(&path) == stamp)
     }
 }
 

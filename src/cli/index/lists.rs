@@ -52,8 +52,9 @@ fn describe_shared_states(stacks: &[ListedStack]) -> String {
     }
     by_state.retain(|_, names| names.len() > 1);
     let section = |title: &str, has_address: bool| {
-        let shared = by_state.iter();
-        let shared = shared.filter(|((_, backend), _)| backend.is_some() == has_address);
+        let shared = by_state
+            .iter()
+            .filter(|((_, backend), _)| backend.is_some() == has_address);
         let mut lines: Vec<_> = shared
             .map(|(_, it)| format!("  {}\n", it.join(", ")))
             .collect();

@@ -226,8 +226,9 @@ impl IndexLookup {
 /// Whether `check` can report a finding of a stack for these absolute paths.
 pub(crate) fn is_checked(stack: &StackInput, paths: &[PathBuf]) -> bool {
     let is_touched = |directory: &Path| {
-        let mut paths = paths.iter();
-        paths.any(|path| directory.starts_with(path) || path.parent() == Some(directory))
+        paths
+            .iter()
+            .any(|path| directory.starts_with(path) || path.parent() == Some(directory))
     };
     let mut nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
     !stack.origin.is_external()

@@ -58,8 +58,10 @@ pub(super) async fn find_outdated_states(
         by_state.entry(version.state_key).or_default().push(version);
     }
     let outdated = stacks.into_iter().filter_map(|(stack, keys, serial)| {
-        let versions = by_state.get(&keys.state?)?.iter();
-        let versions = versions.filter(|version| keys.has_state(version));
+        let versions = by_state
+            .get(&keys.state?)?
+            .iter()
+            .filter(|version| keys.has_state(version));
         let published_serial = versions.map(|version| version.serial).max()?;
         (published_serial > serial).then(|| OutdatedState {
             stack: escape_control_characters(&stack.name).to_string(),
@@ -87,8 +89,10 @@ pub(crate) fn require_published_serials(outdated: &[OutdatedState]) -> Result<()
 
 /// Whether a stack of the checkout has a state, a plan or published rows.
 pub(super) fn has_any_state(snapshot: &Snapshot) -> bool {
-    let mut stacks = snapshot.stacks.iter_lazy();
-    stacks.any(|stack| !stack.origin.is_external() && stack.state.is_some())
+    snapshot
+        .stacks
+        .iter_lazy()
+        .any(|stack| !stack.origin.is_external() && stack.state.is_some())
 }
 
 /// Requires a stack whose recorded resources are known.

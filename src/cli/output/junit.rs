@@ -44,8 +44,10 @@ pub(super) fn render(checked: &CheckReport, failing: Severity) -> Result<String,
         report.add_test_suite(suite);
     }
     let coverage = &checked.summary.coverage;
-    let lines = [format!("Compared {}", coverage.share())].into_iter();
-    let lines: Vec<_> = lines.chain(coverage.summary_lines()).collect();
+    let lines: Vec<_> = [format!("Compared {}", coverage.share())]
+        .into_iter()
+        .chain(coverage.summary_lines())
+        .collect();
     report.test_suites[0].set_system_out(replace_controls(&lines.join("\n")));
     report.to_string().map_err(|it| it.to_string())
 }

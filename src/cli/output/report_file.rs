@@ -22,8 +22,10 @@ impl FromStr for ReportFile {
             .filter(|(_, path)| !path.is_empty())
             .ok_or("name the format and the file, as in --report sarif=gantrycd.sarif")?;
         let format = CheckFormat::from_str(format, false).map_err(|_| {
-            let formats = CheckFormat::value_variants().iter();
-            let formats: Vec<_> = formats.filter_map(ValueEnum::to_possible_value).collect();
+            let formats: Vec<_> = CheckFormat::value_variants()
+                .iter()
+                .filter_map(ValueEnum::to_possible_value)
+                .collect();
             let names: Vec<_> = formats.iter().map(|format| format.get_name()).collect();
             format!("there is no such format. Use one of {}", names.join(", "))
         })?;

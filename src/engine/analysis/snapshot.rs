@@ -174,8 +174,9 @@ impl Snapshot {
         readers: &[RowRef],
     ) -> impl Iterator<Item = &StackDependency> {
         readers.iter().flat_map(|reader| {
-            let dependencies = self.dependencies_of(reader.stack).iter();
-            dependencies.filter(move |dependency| dependency.reader.row() == Some(*reader))
+            self.dependencies_of(reader.stack)
+                .iter()
+                .filter(move |dependency| dependency.reader.row() == Some(*reader))
         })
     }
 
@@ -292,8 +293,10 @@ impl Snapshot {
 
     /// Whether a `gantrycd.hcl` in a directory counts for all stacks below it.
     pub fn has_common_settings(&self, top: &Path) -> bool {
-        let mut nested = self.settings_files().nested.keys();
-        nested.all(|root| **root == *top || !root.starts_with(top))
+        self.settings_files()
+            .nested
+            .keys()
+            .all(|root| **root == *top || !root.starts_with(top))
     }
 
     /// The files in the directories that the analysis reads, sorted.

@@ -60,8 +60,9 @@ pub enum WaitReason {
 impl Conflict {
     /// The stack of the first cause, with the stack of each victim.
     pub fn stack_pairs(&self) -> impl Iterator<Item = (StackId, StackId)> {
-        let victims = self.victims.iter();
-        victims.map(|victim| (self.causes[0].stack, victim.party.stack))
+        self.victims
+            .iter()
+            .map(|victim| (self.causes[0].stack, victim.party.stack))
     }
 
     /// Builds the conflict in which `cause` must wait for the victims. Returns `None` without
@@ -96,8 +97,10 @@ impl ClaimIndex {
             keys.extend(uses.map(|used| used.key));
         }
         let by_key = keys.into_iter().flat_map(|key| self.waiting_for_key(key));
-        let objects = self.removed_objects.iter();
-        let by_object = objects.flat_map(|object| self.waiting_for_object(object));
+        let by_object = self
+            .removed_objects
+            .iter()
+            .flat_map(|object| self.waiting_for_object(object));
         by_key.chain(by_object).collect()
     }
 
@@ -143,19 +146,20 @@ impl ClaimIndex {
         let [first, second] = managers[..] else {
             return Vec::new();
         };
-        let pairs = [(first, second), (second, first)].into_iter();
-        let conflicts = pairs.filter_map(|(new, old)| {
-            let is_handed_over = new.role.action == Action::Create
-                && old.role.action.removes_object()
-                && !new.stack.state.is_same(&old.stack.state)
-                && !new.server().is_apart_from(old.server());
-            let victims: Vec<_> = is_handed_over
-                .then(|| old.row().into())
-                .into_iter()
-                .collect();
-            let reason = WaitReason::SameObject(object.clone());
-            Conflict::waiting(reason, new.row().into(), victims)
-        });
+        let conflicts = [(first, second), (second, first)]
+            .into_iter()
+            .filter_map(|(new, old)| {
+                let is_handed_over = new.role.action == Action::Create
+                    && old.role.action.removes_object()
+                    && !new.stack.state.is_same(&old.stack.state)
+                    && !new.server().is_apart_from(old.server());
+                let victims: Vec<_> = is_handed_over
+                    .then(|| old.row().into())
+                    .into_iter()
+                    .collect();
+                let reason = WaitReason::SameObject(object.clone());
+                Conflict::waiting(reason, new.row().into(), victims)
+            });
         conflicts.collect()
     }
 
@@ -174,8 +178,7 @@ impl ClaimIndex {
         let mut conflicts = Vec::new();
         for address in state.addresses() {
             for &reader in self.states.readers(address) {
-                let uses = self.facts(reader).output_uses.iter();
-                let needed = uses.filter(|used| {
+                let needed = self.facts(reader).output_uses.iter().filter(|used| {
                     used.is_required
                         && !(used.is_mocked_without_outputs && has_no_output)
                         && is_new(&used.name)
@@ -301,8 +304,9 @@ impl KeyUser<'_> {
     /// stack only forgets stays there.
     fn is_leaving(&self) -> bool {
         let moves = || {
-            let mut uses = overlap_uses_of_row(&self.stack.overlap_uses, self.used.row).iter();
-            uses.any(|other| other.is_new() && other.rule == self.used.rule)
+            overlap_uses_of_row(&self.stack.overlap_uses, self.used.row)
+                .iter()
+                .any(|other| other.is_new() && other.rule == self.used.rule)
         };
         match self.used.action {
             Action::Destroy => true,

@@ -125,8 +125,9 @@ impl StackFacts {
         let objects = objects.filter(|it| it.timing.is_recorded() || !has_stand_in(&it.id));
         let objects = objects.map(|it| IndexSubject::Object(it.key()));
         let overlaps = self.shared_overlap_uses().flat_map(|used| {
-            let roles = counterparts(used).iter();
-            roles.map(|role| IndexSubject::Overlap(used.key, *role))
+            counterparts(used)
+                .iter()
+                .map(|role| IndexSubject::Overlap(used.key, *role))
         });
         let states = self.state.address.iter().chain(self.read_states());
         let outputs = self.declared_outputs().chain(self.read_outputs());
@@ -178,8 +179,10 @@ impl StackFacts {
     }
 
     fn recorded_overlap(&self, used: &OverlapUse) -> RecordedUse {
-        let mut objects = self.uses_of_row(used.row).iter();
-        let object = objects.find(|object| object.timing.is_recorded());
+        let object = self
+            .uses_of_row(used.row)
+            .iter()
+            .find(|object| object.timing.is_recorded());
         RecordedUse {
             subject: IndexSubject::Overlap(used.key, used.role()),
             usage: IndexUsage::Overlaps(PublishedOverlap {

@@ -441,15 +441,19 @@ impl<'a> Evaluation<'a> {
     /// The root variables that this or the `other` evaluation has read, and whose value is unknown
     /// here.
     fn find_unset_variables(&self, other: &Self) -> BTreeSet<Box<str>> {
-        let variables = self.tree.root_module().variables.iter();
-        let unset = variables.filter(|(name, variable)| {
-            let is_unset = match self.inputs.values.get(*name) {
-                // An unknown input of a unit is usually an output of a dependency.
-                Some(value) => !value.is_known() && self.stack.unit.is_none(),
-                None => !self.inputs.is_complete || variable.attribute("default").is_none(),
-            };
-            is_unset && (self.has_read_variable(name) || other.has_read_variable(name))
-        });
+        let unset = self
+            .tree
+            .root_module()
+            .variables
+            .iter()
+            .filter(|(name, variable)| {
+                let is_unset = match self.inputs.values.get(*name) {
+                    // An unknown input of a unit is usually an output of a dependency.
+                    Some(value) => !value.is_known() && self.stack.unit.is_none(),
+                    None => !self.inputs.is_complete || variable.attribute("default").is_none(),
+                };
+                is_unset && (self.has_read_variable(name) || other.has_read_variable(name))
+            });
         unset.map(|(name, _)| name.into()).collect()
     }
 

@@ -46,7 +46,8 @@ impl Stack {
 
     /// Whether a slot lets other stacks find a second resource for the object of a row.
     pub fn has_slot(&self, row: RowId) -> bool {
-        let mut uses = overlap_uses_of_row(&self.overlap_uses, row).iter();
-        uses.any(|used| used.role() == OverlapRole::Slot && !used.is_further_key())
+        overlap_uses_of_row(&self.overlap_uses, row)
+            .iter()
+            .any(|used| used.role() == OverlapRole::Slot && !used.is_further_key())
     }
 }

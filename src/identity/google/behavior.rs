@@ -74,8 +74,9 @@ impl ProviderBehavior for GoogleBehavior {
     }
 
     fn placement_argument(&self, part: PlacementPart) -> Option<&'static str> {
-        let mut settings = self.placement_settings().iter();
-        settings.find_map(|&(other, name)| (other == part).then_some(name))
+        self.placement_settings()
+            .iter()
+            .find_map(|&(other, name)| (other == part).then_some(name))
     }
 }
 

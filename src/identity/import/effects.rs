@@ -79,8 +79,9 @@ impl ImportEffects {
     }
 
     pub fn unread(&'static self) -> impl Iterator<Item = UnreadArgument> {
-        let rules = self.unread.iter();
-        rules.map(|(path, rule)| UnreadArgument { path, rule })
+        self.unread
+            .iter()
+            .map(|(path, rule)| UnreadArgument { path, rule })
     }
 }
 
@@ -118,8 +119,9 @@ impl UnreadArgument {
 
     /// Whether the block of a row had a harmful value. `None` if the state does not show it.
     pub fn is_harmful_in(self, row: &StateRow) -> Option<bool> {
-        let mut compared = row.compared_arguments();
-        let (_, digests) = compared.find(|(argument, _)| argument.path == self.path)?;
+        let (_, digests) = row
+            .compared_arguments()
+            .find(|(argument, _)| argument.path == self.path)?;
         if digests.contains(&ValueDigest::Unknown) {
             return None;
         }

@@ -196,8 +196,9 @@ pub(super) fn find_url_host(text: &str) -> Option<&str> {
 }
 
 fn strip_ignored_start(text: &str) -> &str {
-    let mut starts = FORMS.ignored_starts.iter();
-    starts
+    FORMS
+        .ignored_starts
+        .iter()
         .find_map(|start| text.strip_prefix(start))
         .unwrap_or(text)
 }

@@ -85,8 +85,11 @@ pub fn find_further_ids<'a, Texts: Iterator<Item = &'a str>>(
         return Box::default();
     }
     let known = ResourceType::find(&address.resource_type);
-    let paths = known.names.iter();
-    let names = paths.flat_map(|path| texts(path)).filter_map(Name::find);
+    let names = known
+        .names
+        .iter()
+        .flat_map(|path| texts(path))
+        .filter_map(Name::find);
     let mut ids: OwnIds = names.map(|name| name.id).collect();
     // Older providers lack some hosts, and an emulator has other ones than the code of their users.
     if ids.is_empty()
@@ -94,8 +97,8 @@ pub fn find_further_ids<'a, Texts: Iterator<Item = &'a str>>(
         && let Some(id) = attributes.full_id().or(attributes.text("id"))
     {
         let argument = |name: &str| {
-            let mut arguments = known.used_arguments();
-            let recorded = arguments
+            let recorded = known
+                .used_arguments()
                 .find(|it| *it == name)
                 .and_then(|it| texts(it).next());
             let in_id = || {

@@ -73,8 +73,10 @@ impl ListEntry {
     }
 
     pub fn may_equal(&self, other: &Self) -> bool {
-        let mut parts = self.0.iter().zip(&other.0);
-        parts.all(|(own, other)| own == other || *own == 0 || *other == 0)
+        self.0
+            .iter()
+            .zip(&other.0)
+            .all(|(own, other)| own == other || *own == 0 || *other == 0)
     }
 
     pub fn unknown_parts(&self) -> usize {
@@ -187,8 +189,7 @@ impl OverlapRule {
     /// Whether its key may have the scope of the provider configuration.
     pub fn has_scope(&self) -> bool {
         let parts = self.key.iter().chain(&self.scope_parts);
-        let mut inputs = parts.flat_map(ValueTemplate::inputs);
-        inputs.any(|(input, _)| {
+        parts.flat_map(ValueTemplate::inputs).any(|(input, _)| {
             matches!(
                 input,
                 KeyInput::Placement(PlacementPart::Account) | KeyInput::Provider(_)
@@ -203,8 +204,10 @@ impl OverlapRule {
 
     /// Whether the key has an attribute whose value the state hides as sensitive.
     pub fn has_hidden_name(&self, attributes: &RowAttributes) -> bool {
-        let mut names = self.key.iter().flat_map(ValueTemplate::attributes);
-        names.any(|(name, _)| attributes.text(name).is_some_and(|it| it == SENSITIVE))
+        self.key
+            .iter()
+            .flat_map(ValueTemplate::attributes)
+            .any(|(name, _)| attributes.text(name).is_some_and(|it| it == SENSITIVE))
     }
 
     /// The key of a parent for the contents whose state hides its id as sensitive.

@@ -178,8 +178,9 @@ impl OverlapType {
     /// The computed attributes through which blocks refer to the object, each with the argument that
     /// it repeats.
     pub fn references(&self) -> impl Iterator<Item = (&'static str, Option<&'static str>)> {
-        let references = self.references.iter();
-        references.map(|(name, argument)| (*name, *argument))
+        self.references
+            .iter()
+            .map(|(name, argument)| (*name, *argument))
     }
 
     /// Whether a computed attribute repeats an argument.

@@ -45,8 +45,11 @@ impl RuleId {
     /// For a list: the types that manage one of its children.
     pub fn child_types(self) -> impl Iterator<Item = &'static str> {
         let has_no_list = |name: &&str| {
-            let mut rules = ResourceType::find(name).keys.rules.iter();
-            rules.all(|id| id.rule().list.is_none())
+            ResourceType::find(name)
+                .keys
+                .rules
+                .iter()
+                .all(|id| id.rule().list.is_none())
         };
         let children = self
             .rule()

@@ -182,8 +182,7 @@ impl ProviderFile {
             at,
             &format!("The `effect` of this role is {names}"),
         )?;
-        let mut inputs = self.templates(rule).flat_map(ValueTemplate::inputs);
-        inputs.try_for_each(|(input, _)| match input {
+        self.templates(rule).flat_map(ValueTemplate::inputs).try_for_each(|(input, _)| match input {
             KeyInput::Attribute(path) | KeyInput::Written(path) | KeyInput::Provider(path) => require(
                 path == "." || path.split('.').all(is_name),
                 path,

@@ -100,8 +100,10 @@ impl Comparison<'_> {
     }
 
     fn is_written(&self, recorded: ValueDigest) -> bool {
-        let mut written = self.configured.digests.iter();
-        written.any(|digest| digest.matches(recorded))
+        self.configured
+            .digests
+            .iter()
+            .any(|digest| digest.matches(recorded))
     }
 
     fn judge_new_value(&self, new: ValueDigest) -> ArgumentChange {

@@ -103,8 +103,11 @@ pub fn lacks_reader(name: &str, attributes: [&[&str]; 2], arguments: &[&str]) ->
         row.foreign_id.is_none() && attribute.is_some_and(|it| names.contains(it))
     });
     let asks_by_name = arguments.iter().any(|it| is_name_argument(name, it));
-    let mut rules = row.keys.rules.iter();
-    let has_slot = rules.any(|id| id.rule().role == OverlapRole::Slot);
+    let has_slot = row
+        .keys
+        .rules
+        .iter()
+        .any(|id| id.rule().role == OverlapRole::Slot);
     let finds_id = finds_id && row.terraform_identity.is_none() || row.data_arn.is_some();
     let is_reader = finds_id && asks_by_name
         || row.reads.is_some()

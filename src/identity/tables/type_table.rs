@@ -82,8 +82,10 @@ impl TypeTable {
 
     /// All written rows, each with its type or ending. A type that only `ids.json` has is left out.
     pub(crate) fn load_rows(&self) -> impl Iterator<Item = (&'static str, &'static ResourceType)> {
-        let rows = self.content.rows.iter();
-        rows.map(|(name, row)| (name.trim_start_matches('*'), row.facts))
+        self.content
+            .rows
+            .iter()
+            .map(|(name, row)| (name.trim_start_matches('*'), row.facts))
     }
 
     pub fn load_rules(&self) -> impl Iterator<Item = RuleId> {
@@ -124,8 +126,10 @@ impl Content {
     }
 
     fn find_ending(&self, resource_type: &str) -> &'static ResourceType {
-        let mut endings = self.endings.iter();
-        let found = endings.rfind(|(ending, _)| resource_type.ends_with(ending));
+        let found = self
+            .endings
+            .iter()
+            .rfind(|(ending, _)| resource_type.ends_with(ending));
         found.map_or(&EMPTY_ROW, |(_, row)| row)
     }
 }

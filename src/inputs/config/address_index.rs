@@ -30,8 +30,12 @@ impl AddressIndex {
         if self.children.is_empty() {
             return Vec::new();
         }
-        let modules = address.module.steps().iter();
-        let mut steps: Vec<_> = modules.map(|(name, key)| (&**name, key.as_ref())).collect();
+        let mut steps: Vec<_> = address
+            .module
+            .steps()
+            .iter()
+            .map(|(name, key)| (&**name, key.as_ref()))
+            .collect();
         steps.push((&address.name, address.key.as_ref()));
         self.search(&steps, false)
     }

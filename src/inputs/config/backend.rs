@@ -161,8 +161,7 @@ fn read_arguments(
         let value = value_to_json(&evaluate(&attribute.value, scope, &file.path));
         (attribute.name.text.as_str().into(), value)
     });
-    let blocks = body.blocks.iter();
-    let blocks = blocks.map(|block| {
+    let blocks = body.blocks.iter().map(|block| {
         (
             block.keyword.text.as_str().into(),
             read_object(file, &block.body, scope),
@@ -172,8 +171,8 @@ fn read_arguments(
 }
 
 fn read_object(file: &ConfigFile, body: &Body, scope: &dyn Scope) -> Option<Json> {
-    let arguments = read_arguments(file, body, scope).into_iter();
-    let object: Option<Json> = arguments
+    let object: Option<Json> = read_arguments(file, body, scope)
+        .into_iter()
         .map(|(name, value)| Some((name, value?)))
         .collect();
     object.filter(|_| body.errors.is_empty())

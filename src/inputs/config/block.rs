@@ -115,8 +115,9 @@ impl BlockRef {
 
     /// The comments that opt it out.
     pub fn ignore_comments(&self) -> impl Iterator<Item = Location> {
-        let comments = self.file.comments.iter();
-        comments
+        self.file
+            .comments
+            .iter()
             .filter(|comment| comment.opted_out_block() == Some(self.id))
             .map(|comment| Location::new(&self.file.path, comment.span))
     }

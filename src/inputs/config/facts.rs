@@ -95,8 +95,11 @@ impl ModuleFacts {
 impl Module {
     /// Reads the facts that can depend on locals. All other parts of the module must be complete.
     pub(super) fn read_computed_facts(&mut self) {
-        let computed = self.facts.read_calls(&self.calls).into_iter();
-        let sources = computed.map(|(name, call)| (name.into(), ComputedSource::new(self, call)));
+        let sources = self
+            .facts
+            .read_calls(&self.calls)
+            .into_iter()
+            .map(|(name, call)| (name.into(), ComputedSource::new(self, call)));
         self.facts.computed_sources = sources.collect();
         let backend = self
             .backend()

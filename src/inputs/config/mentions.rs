@@ -89,8 +89,11 @@ impl Module {
                 let Some(body) = block.map(|block| file.body(block.id)) else {
                     return true;
                 };
-                let before = body.attributes.iter();
-                let local = before.take_while(|it| it.name.span.start <= offset).last();
+                let local = body
+                    .attributes
+                    .iter()
+                    .take_while(|it| it.name.span.start <= offset)
+                    .last();
                 locals.extend(local.map(|local| local.name.text.clone()));
             }
         }
@@ -107,8 +110,10 @@ impl Module {
 
 fn is_in_comment(file: &ConfigFile, offset: u32) -> bool {
     let comments = file.syntax().map(|syntax| syntax.comments_near(offset));
-    let mut comments = comments.iter().flatten();
-    comments.any(|comment| (comment.span.start..comment.span.end).contains(&offset))
+    comments
+        .iter()
+        .flatten()
+        .any(|comment| (comment.span.start..comment.span.end).contains(&offset))
 }
 
 /// Whether a text may have a gantrycd tag, perhaps misspelt.

@@ -55,8 +55,10 @@ impl MergedBlock {
 
     /// Adds a block of an override file.
     pub(crate) fn add_override(&mut self, part: BlockRef) {
-        let overrides = std::mem::take(&mut self.overrides).into_iter();
-        self.overrides = overrides.chain([part]).collect();
+        self.overrides = std::mem::take(&mut self.overrides)
+            .into_iter()
+            .chain([part])
+            .collect();
     }
 
     /// The block itself.
@@ -89,11 +91,12 @@ impl MergedBlock {
 
     /// The value of an argument, without adding bodies to the cache.
     pub(super) fn attribute_uncached(&self, name: &str) -> Option<Arc<Expression>> {
-        let mut parts = self.parts().rev();
-        parts.find_map(|part| match part.file.syntax() {
-            Some(syntax) => syntax.parse_argument(part.id(), name),
-            None => part.body().attribute(name).cloned(),
-        })
+        self.parts()
+            .rev()
+            .find_map(|part| match part.file.syntax() {
+                Some(syntax) => syntax.parse_argument(part.id(), name),
+                None => part.body().attribute(name).cloned(),
+            })
     }
 
     /// Whether the text contains a word. Without the name of an argument, no body has to be parsed.
@@ -167,8 +170,9 @@ impl MergedBlock {
             let Some(body) = part.body_with(keyword) else {
                 continue;
             };
-            let blocks = body.blocks.iter();
-            let mut blocks = blocks
+            let mut blocks = body
+                .blocks
+                .iter()
                 .filter(|it| it.effective_keyword() == keyword)
                 .peekable();
             if blocks.peek().is_some() {
@@ -281,8 +285,9 @@ impl MergedBlock {
     /// Whether no part has a syntax error. Otherwise an argument that is missing may be in the broken
     /// text.
     pub fn is_complete(&self) -> bool {
-        let mut parts = self.parts();
-        !parts.any(|part| part.file.outline(part.id()).has_errors())
+        !self
+            .parts()
+            .any(|part| part.file.outline(part.id()).has_errors())
     }
 
     /// Whether a missing meta-argument may be in text with a syntax error. A missing argument of

@@ -263,8 +263,10 @@ impl Module {
     fn override_provider(&mut self, name: &str, block_ref: BlockRef) {
         let provider = MergedBlock::new(block_ref.clone());
         let alias = provider_alias(&provider);
-        let mut known = self.providers.iter().zip(&self.facts.aliases);
-        let base = known
+        let base = self
+            .providers
+            .iter()
+            .zip(&self.facts.aliases)
             .position(|(base, base_alias)| provider_name(base) == name && *base_alias == alias);
         if let Some(base) = base {
             self.providers[base].add_override(block_ref);
@@ -287,8 +289,8 @@ impl Module {
         let wanted = (mode, resource_type, name);
         let hash = hash_resource(wanted);
         let first = self.resource_hashes.partition_point(|entry| entry.0 < hash);
-        let candidates = self.resource_hashes[first..].iter();
-        candidates
+        self.resource_hashes[first..]
+            .iter()
             .take_while(|entry| entry.0 == hash)
             .map(|entry| entry.1 as usize)
             .find(|index| self.resources[*index].base().resource() == Some(wanted))
@@ -466,8 +468,10 @@ impl Module {
 
     /// The module with another version of one file.
     pub fn with_file(&self, file: &Arc<ConfigFile>) -> Self {
-        let files = self.files.iter();
-        let files = files.map(|old| if old.path == file.path { file } else { old });
+        let files = self
+            .files
+            .iter()
+            .map(|old| if old.path == file.path { file } else { old });
         let files = files.cloned().collect();
         Self::new(self.directory.clone(), files, self.missing_files)
     }
@@ -508,8 +512,9 @@ impl Module {
 
 /// Whether a file with this name is an override file.
 pub fn is_override(name: &str) -> bool {
-    let mut extensions = [".tf.json", ".tofu.json", ".tf", ".tofu"].iter();
-    let stem = extensions.find_map(|extension| name.strip_suffix(extension));
+    let stem = [".tf.json", ".tofu.json", ".tf", ".tofu"]
+        .iter()
+        .find_map(|extension| name.strip_suffix(extension));
     stem.is_some_and(|stem| stem == "override" || stem.ends_with("_override"))
 }
 

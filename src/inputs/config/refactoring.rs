@@ -51,8 +51,10 @@ impl Module {
         let targets = self
             .refactoring_targets
             .get_or_init(|| RefactoringTargets::new(&self.refactorings).into());
-        let candidates = targets.index.find(address).into_iter();
-        candidates
+        targets
+            .index
+            .find(address)
+            .into_iter()
             .map(|at| &targets.endpoints[at])
             .filter(|(endpoint, _)| endpoint.covers(&ModulePath::default(), address))
             .map(|(_, position)| &self.refactorings[*position])
@@ -96,8 +98,7 @@ impl MoveEndpoint {
         if let Some(call) = self.first_call() {
             return module.calls.contains(call);
         }
-        let mut resource = self.resource.iter();
-        resource.any(|(mode, resource_type, name, _)| {
+        self.resource.iter().any(|(mode, resource_type, name, _)| {
             module.resource(*mode, resource_type, name).is_some()
         })
     }
@@ -109,8 +110,10 @@ impl MoveEndpoint {
             .module
             .iter()
             .map(|(name, key)| (&**name, key.as_ref()));
-        let resource = self.resource.iter();
-        let resource = resource.map(|(_, _, name, key)| (&**name, key.as_ref()));
+        let resource = self
+            .resource
+            .iter()
+            .map(|(_, _, name, key)| (&**name, key.as_ref()));
         parents.chain(modules).chain(resource).collect()
     }
 

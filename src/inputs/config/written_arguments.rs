@@ -59,8 +59,9 @@ impl MergedBlock {
     /// Whether both blocks say in literal words what their object is for, and these differ.
     pub fn has_other_description(&self, other: &Self) -> bool {
         let [own, other] = [self, other].map(Self::list_descriptions);
-        let mut pairs = own.into_iter().zip(other);
-        pairs.any(|pair| matches!(pair, (Some(own), Some(other)) if own != other))
+        own.into_iter()
+            .zip(other)
+            .any(|pair| matches!(pair, (Some(own), Some(other)) if own != other))
     }
 
     /// The argument `description`, and the tag `Name`.

@@ -82,8 +82,11 @@ impl StoredDirectory {
             Some(Arc::new(ConfigFile::parse(path.clone(), source)))
         };
         self.files.get_or_init(|| {
-            let inputs = self.listing().inputs.iter();
-            let read = inputs.map(|(path, is_file)| (path, is_file.then(|| parse(path))));
+            let read = self
+                .listing()
+                .inputs
+                .iter()
+                .map(|(path, is_file)| (path, is_file.then(|| parse(path))));
             read.map(|(path, file)| (path.clone(), file.flatten()))
                 .collect()
         })
@@ -92,8 +95,9 @@ impl StoredDirectory {
     /// Returns the module in the directory, or `None` if the directory has no configuration.
     pub fn module(&self) -> Option<&Arc<Module>> {
         let build = || {
-            let all = self.files().iter();
-            let all: Vec<_> = all
+            let all: Vec<_> = self
+                .files()
+                .iter()
                 .filter(|(path, _)| is_configuration(file_name(path)))
                 .collect();
             let files: Vec<_> = all.iter().filter_map(|(_, file)| file.clone()).collect();

@@ -42,8 +42,7 @@ impl Package {
                 let mut arguments: Vec<_> = split_query(query).collect();
                 arguments.retain(|(name, _)| !TRANSPORT_ARGUMENTS.contains(name));
                 arguments.sort_unstable();
-                let arguments = arguments.iter();
-                arguments.fold(String::new(), |text, (name, value)| {
+                arguments.iter().fold(String::new(), |text, (name, value)| {
                     text + name + "=" + value + "&"
                 })
             }
@@ -60,8 +59,9 @@ impl Package {
         });
         match self {
             Self::Registry { address, .. } => {
-                let mut hosts = DEFAULT_REGISTRIES.iter();
-                let short = hosts.find_map(|host| address.strip_prefix(host));
+                let short = DEFAULT_REGISTRIES
+                    .iter()
+                    .find_map(|host| address.strip_prefix(host));
                 short.unwrap_or(address).to_owned()
             }
             Self::Url { address, .. } => {

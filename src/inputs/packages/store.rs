@@ -138,8 +138,11 @@ impl PackageStore {
             return Some(found);
         }
         let path = Some(path).filter(|_| !self.packages.is_empty())?;
-        let below = path.strip_prefix(&self.path).ok()?.iter();
-        let mut names = below.map(|name| name.to_str().unwrap_or(".."));
+        let mut names = path
+            .strip_prefix(&self.path)
+            .ok()?
+            .iter()
+            .map(|name| name.to_str().unwrap_or(".."));
         self.packages.get(names.next()?)?.descend(names)
     }
 
@@ -148,7 +151,11 @@ impl PackageStore {
     }
 
     pub fn file(&self, path: &Path) -> Option<&Arc<ConfigFile>> {
-        let mut files = self.directory(path.parent()?)?.files().iter();
-        files.find(|(stored, _)| **stored == *path)?.1.as_ref()
+        self.directory(path.parent()?)?
+            .files()
+            .iter()
+            .find(|(stored, _)| **stored == *path)?
+            .1
+            .as_ref()
     }
 }

@@ -164,8 +164,11 @@ pub struct LoadedState {
 impl TrackedConfigFile {
     /// The version of the file that has this text.
     fn with_text(&self, source: &Source) -> Option<Arc<ConfigFile>> {
-        let mut versions = self.in_editor.iter().chain(&self.on_disk);
-        versions.find(|file| file.source().is_same(source)).cloned()
+        self.in_editor
+            .iter()
+            .chain(&self.on_disk)
+            .find(|file| file.source().is_same(source))
+            .cloned()
     }
 
     pub fn file(&self) -> Option<&Arc<ConfigFile>> {
@@ -175,8 +178,10 @@ impl TrackedConfigFile {
     /// The version in the editor, if it differs from the disk.
     pub fn unsaved(&self) -> Option<&Arc<ConfigFile>> {
         let edited = self.in_editor.as_ref()?;
-        let mut saved = self.on_disk.iter();
-        let is_saved = saved.any(|file| edited.source().is_saved_as(file.source().text()));
+        let is_saved = self
+            .on_disk
+            .iter()
+            .any(|file| edited.source().is_saved_as(file.source().text()));
         (!is_saved).then_some(edited)
     }
 }
@@ -302,8 +307,9 @@ impl Workspace {
 
     /// The files that a link, a backend or `gantrycd.hcl` names. They can have any name and location.
     fn named_files(&self) -> impl Iterator<Item = &PathBuf> {
-        let targets = self.listing.symlinks.values();
-        targets
+        self.listing
+            .symlinks
+            .values()
             .chain(&self.local_backend_files)
             .chain(&self.listing.passed_files.paths)
     }

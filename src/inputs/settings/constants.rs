@@ -51,7 +51,6 @@ pub(super) fn find_unknown(value: &Expression, file: &ConfigFile) -> Option<Span
         | ExpressionKind::Parenthesis(_) => value.children(),
         _ => Vec::new(),
     };
-    let mut parts = parts.into_iter();
-    let part = parts.find_map(|part| find_unknown(part, file));
+    let part = parts.into_iter().find_map(|part| find_unknown(part, file));
     Some(part.unwrap_or(value.span))
 }

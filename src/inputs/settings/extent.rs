@@ -42,8 +42,10 @@ impl WorkspaceExtent {
 
     /// The one of these that has a path. Its stacks may read no file of another one.
     pub fn top_of<'a>(&'a self, root: &'a Path, path: &Path) -> &'a Path {
-        let mut tops = self.tops(root).into_iter();
-        tops.find(|top| path.starts_with(top)).unwrap_or(root)
+        self.tops(root)
+            .into_iter()
+            .find(|top| path.starts_with(top))
+            .unwrap_or(root)
     }
 
     pub fn is_window(&self) -> bool {

@@ -293,8 +293,9 @@ impl StateSettings {
 
     /// The label and the `path` of each `external` block.
     pub(crate) fn external_paths(&self) -> impl Iterator<Item = (&str, &str)> {
-        let blocks = self.external.iter();
-        blocks.filter_map(|(label, block)| Some((label.as_str(), block.path.as_deref()?)))
+        self.external
+            .iter()
+            .filter_map(|(label, block)| Some((label.as_str(), block.path.as_deref()?)))
     }
 
     /// Time limit for fetching one stack. An `Instant` cannot hold any number of years.

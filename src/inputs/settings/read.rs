@@ -87,8 +87,10 @@ impl Settings {
         let variables = json.get("variables").map(json_to_value);
         settings.variables =
             variables.map_or_else(Default::default, |value| value.entries().into());
-        let errors = file.syntax_errors().iter();
-        let errors = errors.map(|error| format!("The settings are ignored: {error}."));
+        let errors = file
+            .syntax_errors()
+            .iter()
+            .map(|error| format!("The settings are ignored: {error}."));
         let messages = validator.problems.iter().map(SettingsProblem::message);
         (settings, errors.chain(messages).collect())
     }

@@ -74,8 +74,11 @@ impl Settings {
     }
 
     pub(crate) fn has_scope_labels(&self) -> bool {
-        let mut all = self.stack.all_scopes().chain([&self.scopes]).flatten();
-        all.any(|(key, value)| is_label(key, value.as_deref()))
+        self.stack
+            .all_scopes()
+            .chain([&self.scopes])
+            .flatten()
+            .any(|(key, value)| is_label(key, value.as_deref()))
     }
 
     /// All ids and labels in the file.
@@ -108,13 +111,15 @@ impl StackScopes {
 
     /// Whether the user gives this stack a scope, and not just the whole workspace.
     pub(crate) fn has_own_scope(&self) -> bool {
-        let mut settings = self.by_key.values();
-        settings.any(|setting| setting.value.is_some() && setting.source != ScopeSource::Workspace)
+        self.by_key
+            .values()
+            .any(|setting| setting.value.is_some() && setting.source != ScopeSource::Workspace)
     }
 
     pub fn has_label(&self, label: &str) -> bool {
-        let mut settings = self.by_key.values();
-        settings.any(|setting| setting.value.as_deref() == Some(label))
+        self.by_key
+            .values()
+            .any(|setting| setting.value.as_deref() == Some(label))
     }
 
     pub fn label_id(&self, provider: &str, label: &Arc<str>) -> Option<&Arc<str>> {

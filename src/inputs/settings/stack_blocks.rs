@@ -133,8 +133,11 @@ impl StackBlocks {
     pub(crate) fn has_label_in(&self, directory: &str) -> bool {
         self.layers().any(|layer| {
             let directory = layer.local_name(directory);
-            let mut blocks = layer.blocks.iter().chain(&layer.with_scopes);
-            blocks.any(|it| Path::new(label_directory(&it.label)).starts_with(&*directory))
+            layer
+                .blocks
+                .iter()
+                .chain(&layer.with_scopes)
+                .any(|it| Path::new(label_directory(&it.label)).starts_with(&*directory))
         })
     }
 
@@ -198,8 +201,8 @@ impl StackBlocks {
             })
             .collect();
         blocks.sort_by_key(|block| rank(block));
-        let blocks = blocks.into_iter();
         blocks
+            .into_iter()
             .filter_map(|block| Some((&*block.label, block.scopes.as_ref()?)))
             .collect()
     }

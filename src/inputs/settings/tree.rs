@@ -77,8 +77,10 @@ fn object_entries(body: &Body) -> Vec<EntryExpression> {
     let attributes = body.attributes.iter();
     let attributes =
         attributes.map(|attribute| entry(attribute.name.clone(), (*attribute.value).clone()));
-    let blocks = body.blocks.iter();
-    let blocks = blocks.map(|block| block_entry(block, block.header));
+    let blocks = body
+        .blocks
+        .iter()
+        .map(|block| block_entry(block, block.header));
     attributes.chain(blocks).collect()
 }
 

@@ -274,8 +274,10 @@ impl CandidateAttributes {
 
     fn add_ids(&self, address: &Address, attributes: &mut RowAttributes, interner: &mut Interner) {
         attributes.further_ids = find_further_ids(address, attributes, |it| self.key_texts(it));
-        let texts = self.texts.iter();
-        let texts = texts.filter_map(|(name, text)| Some((*name, text.value()?.as_str())));
+        let texts = self
+            .texts
+            .iter()
+            .filter_map(|(name, text)| Some((*name, text.value()?.as_str())));
         let texts: SmallVec<[_; 8]> = texts.into_iter().collect();
         self.mentions.select(address, &texts, attributes, interner);
         let parts = &ResourceType::find(&address.resource_type).parts;

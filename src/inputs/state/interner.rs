@@ -51,8 +51,8 @@ impl Interner {
 
     /// The texts with their names. Each name must occur once.
     pub(super) fn intern_texts(&mut self, texts: &[(&str, impl AsRef<str>)]) -> NamedTexts {
-        let texts = texts.iter();
         texts
+            .iter()
             .map(|(name, text)| (self.intern_text(name), self.intern_text(text.as_ref())))
             .collect()
     }

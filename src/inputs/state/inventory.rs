@@ -270,8 +270,10 @@ impl Inventory {
 
     fn has_fact(&self, fact: InventoryFact) -> bool {
         if let Some(names) = self.facts.value() {
-            let mut names = names.iter().filter_map(Field::value);
-            return names.any(|name| name == fact.as_str());
+            return names
+                .iter()
+                .filter_map(Field::value)
+                .any(|name| name == fact.as_str());
         }
         let resources = self.resources.value().into_iter().flatten();
         let mut resources = resources.filter_map(Field::value);
@@ -313,8 +315,11 @@ impl InventoryRow {
         // `select` takes each attribute that the writer left out for one that is not set.
         let import_values = self.import_values.or_default()?;
         attributes.import_values = interner.intern_texts(&import_values.iter().collect::<Vec<_>>());
-        let mentions = self.mentions.or_default()?.into_iter();
-        let mentions = mentions.chain(self.mentioned_names.or_default()?);
+        let mentions = self
+            .mentions
+            .or_default()?
+            .into_iter()
+            .chain(self.mentioned_names.or_default()?);
         attributes.mentions = sort_entries(mentions.map(|it| it.get()?.into_mention(interner)))?;
         let names = self.own_names.or_default()?.into_iter();
         attributes.names = sort_entries(names.map(|it| it.get()?.into_name(interner)))?;

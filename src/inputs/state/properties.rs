@@ -45,8 +45,11 @@ impl PropertySources<'_> {
                 .map(with_kind(PropertyKind::Attribute))
                 .collect::<Vec<_>>();
             let own = (self.tags)(scheme.own);
-            let all = scheme.all.map_or(&[][..], self.tags).iter();
-            let default = all.filter(|tag| own.iter().all(|own| own.name != tag.name));
+            let default = scheme
+                .all
+                .map_or(&[][..], self.tags)
+                .iter()
+                .filter(|tag| own.iter().all(|own| own.name != tag.name));
             properties.extend(own.iter().map(with_kind(PropertyKind::Tag)));
             properties.extend(default.map(with_kind(PropertyKind::DefaultTag)));
         }

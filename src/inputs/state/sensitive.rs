@@ -159,16 +159,18 @@ impl Field<SensitivePaths> {
         let paths: Vec<Vec<_>> = paths
             .into_iter()
             .map(|path| {
-                let steps = path.get().unwrap_or_default().into_iter();
-                steps.map_while(|step| step.get()?.name()).collect()
+                path.get()
+                    .unwrap_or_default()
+                    .into_iter()
+                    .map_while(|step| step.get()?.name())
+                    .collect()
             })
             .collect();
         let marked = paths.iter().filter_map(|path| path.first());
         attributes.has_sensitive_name = has_name(address, marked.map(ArcStr::as_str));
         // a path that ends early covers everything below it
         let covers = |path: &Vec<ArcStr>, value: &[&str]| {
-            let mut steps = path.iter().zip(value);
-            steps.all(|(step, name)| **step == **name)
+            path.iter().zip(value).all(|(step, name)| **step == **name)
         };
         let is_sensitive = |value: &[&str]| paths.iter().any(|path| covers(path, value));
         hide_properties(address, attributes, |name| is_sensitive(&[name]));

@@ -31,8 +31,11 @@ pub(super) enum CommandOption {
 /// Whether a block counts for one of these commands. `None` if that is unknown.
 fn applies_to(block: &LabeledBlock, wanted: &[&str]) -> Option<bool> {
     let commands = field(&block.value, "commands")?;
-    let mut names = commands.elements().iter().filter_map(Value::as_text);
-    let is_listed = names.any(|name| wanted.contains(&name));
+    let is_listed = commands
+        .elements()
+        .iter()
+        .filter_map(Value::as_text)
+        .any(|name| wanted.contains(&name));
     (is_listed || commands.is_wholly_known()).then_some(is_listed)
 }
 
@@ -137,8 +140,8 @@ pub(super) fn find_variable_arguments(
         if applies == Some(false) {
             continue;
         }
-        let options = parse_options(block, &["var", "var-file"]).into_iter();
-        let mut own: Vec<_> = options
+        let mut own: Vec<_> = parse_options(block, &["var", "var-file"])
+            .into_iter()
             .filter_map(|option| match option {
                 CommandOption::Known(name, path) if *name == *"var-file" => read(&path, true),
                 CommandOption::Known(_, pair) => Some(parse_assignment(&pair)),
@@ -179,8 +182,9 @@ pub(super) fn find_environment(
     blocks: &[LabeledBlock],
     location: &Location,
 ) -> Value {
-    let given = context.environment().into_iter();
-    let given = given
+    let given = context
+        .environment()
+        .into_iter()
         .filter(|(name, _)| name.starts_with("TF_"))
         .map(|(name, text)| {
             let origin = ValueOrigin::computed(location.clone());

@@ -71,8 +71,10 @@ fn read_remote_state(remote_state: &Value, block: Option<&Arc<BackendConfig>>) -
     if !config.is_known() {
         backend.add_file(None);
     }
-    let entries = config.entries().iter();
-    let arguments = entries.map(|entry| (Box::from(&*entry.key), value_to_json(&entry.value)));
+    let arguments = config
+        .entries()
+        .iter()
+        .map(|entry| (Box::from(&*entry.key), value_to_json(&entry.value)));
     backend.arguments.extend(arguments);
     backend
 }

@@ -399,8 +399,9 @@ impl<'a> UnitContext<'a> {
             let wanted = files.iter().filter(|it| is_wanted(file_name(&it.path)));
             return wanted.cloned().collect();
         }
-        let paths = list_on_disk(&directory.path).into_iter();
-        let wanted = paths.filter(|path| is_wanted(file_name(path)));
+        let wanted = list_on_disk(&directory.path)
+            .into_iter()
+            .filter(|path| is_wanted(file_name(path)));
         let entries = wanted.filter_map(|path| self.real_entry(&path));
         let files = entries.filter(|it| it.is_file()).map(|entry| TrackedFile {
             path: entry.path.clone(),

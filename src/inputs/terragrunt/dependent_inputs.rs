@@ -105,8 +105,10 @@ impl DependentInput {
                 let (_, resolved) = self.references.iter().find(|(other, _)| *other == text)?;
                 return Some(resolved.clone());
             };
-            let mut dependencies = unit.dependencies.iter();
-            let dependency = dependencies.find(|it| it.name.as_deref() == Some(*label))?;
+            let dependency = unit
+                .dependencies
+                .iter()
+                .find(|it| it.name.as_deref() == Some(*label))?;
             let outputs = dependency.mocks.apply(outputs(&dependency.directory)?)?;
             Some(ResolvedReference::new(outputs, 2))
         };
@@ -121,8 +123,8 @@ impl DependentInput {
 impl Unit {
     /// Whether mocks make the outputs of the unit in a directory unknown.
     pub fn may_mock_outputs(&self, directory: &Path) -> bool {
-        let mut dependencies = self.dependencies.iter();
-        dependencies
+        self.dependencies
+            .iter()
             .any(|it| *it.directory == *directory && it.mocks.apply(Value::unknown()).is_none())
     }
 }

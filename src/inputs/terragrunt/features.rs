@@ -65,8 +65,11 @@ impl FileScope<'_> {
     fn feature_default(&self, name: &str) -> Option<Value> {
         let mut features = self.file.body.blocks("feature");
         let Some(feature) = features.find(|block| label(block) == name) else {
-            let mut includes = self.includes().iter().rev();
-            return includes.find_map(|it| it.scope.as_ref()?.feature_default(name));
+            return self
+                .includes()
+                .iter()
+                .rev()
+                .find_map(|it| it.scope.as_ref()?.feature_default(name));
         };
         let mut attributes = feature.body.attributes.iter();
         self.evaluate_once(attributes.find(|it| *it.name.text == *"default")?)

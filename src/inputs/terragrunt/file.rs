@@ -89,8 +89,10 @@ impl TerragruntFile {
 
 /// Whether no open quote or bracket in an item has swallowed the next item, which starts its line.
 fn is_one_item(text: &str) -> bool {
-    let mut lines = text.lines().skip(1);
-    !lines.any(|line| line.starts_with(char::is_alphabetic))
+    !text
+        .lines()
+        .skip(1)
+        .any(|line| line.starts_with(char::is_alphabetic))
 }
 
 /// The arguments and blocks of a file, in either syntax.

@@ -110,8 +110,10 @@ impl<'a> Guards<'a, '_> {
 
     pub(super) fn uses_loop_variable(&self, expression: &Expression) -> bool {
         let ExpressionKind::Variable(name) = &expression.kind else {
-            let mut children = expression.children().into_iter();
-            return children.any(|child| self.uses_loop_variable(child));
+            return expression
+                .children()
+                .into_iter()
+                .any(|child| self.uses_loop_variable(child));
         };
         self.stack.iter().any(|guard| match guard {
             Guard::Loop { key, value, .. } => key.iter().chain([value]).any(|it| it.text == *name),

@@ -86,8 +86,10 @@ fn split_object(object: &Expression) -> Vec<(&str, &Expression)> {
     if let Some(merge) = object.call_of("merge") {
         return merge.arguments.iter().flat_map(split_object).collect();
     }
-    let entries = object.entries().iter();
-    let entries = entries.map(|entry| Some((entry.key.literal()?.0, &entry.value)));
+    let entries = object
+        .entries()
+        .iter()
+        .map(|entry| Some((entry.key.literal()?.0, &entry.value)));
     match entries.collect::<Option<Vec<_>>>() {
         Some(entries) if !entries.is_empty() => entries,
         _ => vec![("", object)],
@@ -189,8 +191,10 @@ fn find_read_block(
     };
     let location = Some(locate_path(value)?);
     let mut matches = scope.context.read_configs().into_iter().filter_map(|file| {
-        let mut blocks = file.dependencies.iter();
-        let block = blocks.find(|block| locate_path(&block.value) == location)?;
+        let block = file
+            .dependencies
+            .iter()
+            .find(|block| locate_path(&block.value) == location)?;
         Some((block.label.clone(), Some(file.clone())))
     });
     // Several files can include one block, and its path then has several meanings.

@@ -62,8 +62,8 @@ pub(super) struct RootFiles {
 impl RootFiles {
     pub(super) fn new(context: &UnitContext, sections: &Sections) -> Self {
         let own_directory = context.entry(context.directory);
-        let beside = own_directory.iter();
-        let beside: Vec<_> = beside
+        let beside: Vec<_> = own_directory
+            .iter()
             .flat_map(|it| context.list(it, is_module_input))
             .collect();
         let is_own_code = |file: &TrackedFile| {

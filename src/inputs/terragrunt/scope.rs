@@ -159,8 +159,11 @@ impl<'a> FileScope<'a> {
 
     /// The arguments of a block as an object.
     pub(super) fn block_value(&self, block: &NestedBlock) -> Value {
-        let attributes = block.body.attributes.iter();
-        let entries = attributes.map(|it| self.entry(it, self.evaluate(&it.value)));
+        let entries = block
+            .body
+            .attributes
+            .iter()
+            .map(|it| self.entry(it, self.evaluate(&it.value)));
         Value::object(entries.collect())
     }
 

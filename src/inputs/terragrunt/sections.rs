@@ -104,8 +104,12 @@ impl Sections {
                     sections.source = located(&block.body, "source");
                     let arguments = block.body.blocks("extra_arguments");
                     sections.extra_arguments = arguments.map(|it| labeled(it)).collect();
-                    let hooks = block.body.blocks.iter();
-                    sections.hooks = hooks.filter_map(|it| Hook::read(scope, it)).collect();
+                    sections.hooks = block
+                        .body
+                        .blocks
+                        .iter()
+                        .filter_map(|it| Hook::read(scope, it))
+                        .collect();
                     let omitted = scope.attribute(&block.body, "exclude_from_copy");
                     sections.may_omit_files = omitted.is_some_and(|it| may_mention(&it, ".tf"));
                 }
@@ -161,8 +165,9 @@ impl Sections {
     /// set is unknown, because Terragrunt's versions differ there.
     pub fn to_value(&self, scope: &FileScope) -> Value {
         let by_label = |blocks: &[LabeledBlock], convert: fn(&Value) -> Value| {
-            let entries = blocks.iter();
-            let entries = entries.map(|it| ValueEntry::new(&it.label, convert(&it.value)));
+            let entries = blocks
+                .iter()
+                .map(|it| ValueEntry::new(&it.label, convert(&it.value)));
             Value::object(entries.collect())
         };
         let value = |located: &Option<Located>| located.as_ref().map(|it| it.value.clone());

@@ -322,8 +322,7 @@ impl Unit {
     /// Whether two evaluations have read the same, each through one of the overlays.
     pub(crate) fn has_same_content(&self, other: &Self, overlays: [&Overlay; 2]) -> bool {
         let is_read_by_other = |own: &Arc<PathEntry>| {
-            let mut entries = other.reads.iter();
-            entries.any(|it| {
+            other.reads.iter().any(|it| {
                 it.path.as_os_str() == own.path.as_os_str() && own.has_same_content(it, overlays)
             })
         };

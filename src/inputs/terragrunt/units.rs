@@ -194,8 +194,9 @@ impl Units {
         }
         // Neighbours read the same files.
         outdated.sort_unstable_by_key(|(path, _)| path.as_os_str());
-        let tops = extent.tops(root).into_iter();
-        let shared: BTreeMap<_, _> = tops
+        let shared: BTreeMap<_, _> = extent
+            .tops(root)
+            .into_iter()
             .map(|top| (top, SharedContext::new([root, top], settings, &self.files)))
             .collect();
         let evaluate = |(path, file): (&Arc<Path>, &mut Option<EntryFile>)| {
@@ -238,8 +239,9 @@ impl Units {
     /// Decides which directories are units.
     fn index(&mut self) {
         let files = || {
-            let files = self.entry_files.iter();
-            files.filter_map(|(path, file)| Some((path, file.as_ref()?)))
+            self.entry_files
+                .iter()
+                .filter_map(|(path, file)| Some((path, file.as_ref()?)))
         };
         let copied = files().flat_map(|(_, file)| &file.copied_directories);
         let mut copied: HashSet<Arc<Path>> = copied.cloned().collect();

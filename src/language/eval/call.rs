@@ -141,8 +141,10 @@ impl Evaluator<'_> {
         if arguments.len() < required || arguments.len() > required && function.rest.is_none() {
             return Err(EvalError);
         }
-        let parameters = function.parameters.iter();
-        let parameters = parameters.chain(function.rest.iter().cycle());
+        let parameters = function
+            .parameters
+            .iter()
+            .chain(function.rest.iter().cycle());
         let mut has_unread_argument = false;
         for (argument, parameter) in arguments.iter().zip(parameters.clone()) {
             let keeps_marks =

@@ -155,8 +155,9 @@ impl TypeConstraint {
                 )
             }
             (TypeConstraint::Map(element), ValueData::Object(_) | ValueData::Map(..)) => {
-                let entries = value.entries().iter();
-                let entries = entries
+                let entries = value
+                    .entries()
+                    .iter()
                     .map(|entry| entry.with_value(element.add_defaults(&entry.value, count)));
                 ValueData::Object(entries.collect())
             }

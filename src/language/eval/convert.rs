@@ -141,8 +141,8 @@ fn convert_map(value: &Value, wanted: &Type) -> Result<ValueData, EvalError> {
 }
 
 fn convert_entries(entries: &[ValueEntry], ty: &Type) -> Result<Vec<ValueEntry>, EvalError> {
-    let entries = entries.iter();
     entries
+        .iter()
         .map(|entry| Ok(entry.with_value(convert(&entry.value, ty)?)))
         .collect()
 }
@@ -209,8 +209,9 @@ pub(super) fn with_unknown_type(value: &Value) -> Value {
             .map_hashed_values(with_unknown_type)
             .unwrap_or_else(|| value.map_children(&mut with_unknown_type)),
         ValueData::Object(entries) | ValueData::Map(_, entries) => {
-            let entries = entries.iter();
-            let entries = entries.map(|entry| entry.with_value(with_unknown_type(&entry.value)));
+            let entries = entries
+                .iter()
+                .map(|entry| entry.with_value(with_unknown_type(&entry.value)));
             Value::partial(entries.collect(), false).data
         }
         _ => {

@@ -116,10 +116,10 @@ impl<'a> Frame<'a> {
         let mut scopes = std::iter::successors(self.variables, |it| it.outer);
         // if both variables have one name, the value hides the key
         scopes.find_map(|variables| {
-            let mut both = [Some(&variables.value), variables.key.as_ref()]
+            [Some(&variables.value), variables.key.as_ref()]
                 .into_iter()
-                .flatten();
-            both.find_map(|(variable, value)| (*variable == name).then_some(value))
+                .flatten()
+                .find_map(|(variable, value)| (*variable == name).then_some(value))
         })
     }
 }

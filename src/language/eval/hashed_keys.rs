@@ -47,8 +47,12 @@ impl Value {
         let ValueData::Partial(partial) = &self.data else {
             return None;
         };
-        let entries = partial.hashed_entries.as_ref()?.0.iter();
-        let entries = entries.map(|(hash, entry)| (*hash, change(&entry.value)));
+        let entries = partial
+            .hashed_entries
+            .as_ref()?
+            .0
+            .iter()
+            .map(|(hash, entry)| (*hash, change(&entry.value)));
         Some(Self::with_hashed_keys(entries).data)
     }
 }

@@ -208,8 +208,9 @@ impl Evaluator<'_> {
 }
 
 fn key_values(collection: &Value) -> Vec<(Value, Value)> {
-    let entries = collection.entries().iter();
-    entries
+    collection
+        .entries()
+        .iter()
         .map(|entry| (entry.key_value(), entry.value.clone()))
         .collect()
 }
@@ -222,11 +223,12 @@ fn group_by_key(entries: Vec<ValueEntry>) -> Value {
         group.0 = group.0.take().or(entry.key_location);
         group.1.push(entry.value);
     }
-    let entries = groups.into_iter();
-    let entries = entries.map(|(key, (key_location, values))| ValueEntry {
-        key,
-        key_location,
-        value: Value::tuple(values),
-    });
+    let entries = groups
+        .into_iter()
+        .map(|(key, (key_location, values))| ValueEntry {
+            key,
+            key_location,
+            value: Value::tuple(values),
+        });
     Value::object(entries.collect())
 }

@@ -97,8 +97,11 @@ impl HclFile {
         let first = comments.len();
         self.add_other_comments(space, comments);
         let count_lines = |start, end| {
-            let between = self.source.slice(Span { start, end }).bytes();
-            between.filter(|byte| *byte == b'\n').count()
+            self.source
+                .slice(Span { start, end })
+                .bytes()
+                .filter(|byte| *byte == b'\n')
+                .count()
         };
         let previous = index
             .checked_sub(1)
@@ -182,12 +185,14 @@ impl BlockComments<'_> {
         let Some(line_end) = self.header_line_end else {
             return false;
         };
-        let mut before = self.text[line_end..span.range().start].iter();
-        let follows_brace = before.all(header::is_blank);
+        let follows_brace = self.text[line_end..span.range().start]
+            .iter()
+            .all(header::is_blank);
         let is_multiline = self.text[span.range()].contains(&b'\n');
         self.header_line_end = (follows_brace && !is_multiline).then_some(span.range().end);
-        let behind = self.text[span.range().end..].iter();
-        let mut behind = behind.skip_while(|byte| matches!(byte, b' ' | b'\t' | b'\r'));
+        let mut behind = self.text[span.range().end..]
+            .iter()
+            .skip_while(|byte| matches!(byte, b' ' | b'\t' | b'\r'));
         follows_brace && matches!(behind.next(), Some(b'\n' | b'#' | b'/'))
     }
 
@@ -210,6 +215,6 @@ impl BlockComments<'_> {
 
 fn may_have_comment(text: &str) -> bool {
     let text = text.as_bytes();
-    let mut starts = memchr::memchr2_iter(b'#', b'/', text);
-    starts.any(|at| matches!(text[at..], [b'#', ..] | [b'/', b'/' | b'*', ..]))
+    memchr::memchr2_iter(b'#', b'/', text)
+        .any(|at| matches!(text[at..], [b'#', ..] | [b'/', b'/' | b'*', ..]))
 }

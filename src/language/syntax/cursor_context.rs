@@ -194,8 +194,9 @@ mod tests {
             let words: Vec<_> = list.iter().map(|it| source.slice(it.span)).collect();
             words.join(" ")
         };
-        let brackets = cursor.open_brackets.iter();
-        let mut path: Vec<_> = brackets
+        let mut path: Vec<_> = cursor
+            .open_brackets
+            .iter()
             .map(|open| format!("{} {}", words(&open.words_before), open.bracket as char))
             .collect();
         path.push(words(&cursor.words_before));

@@ -266,21 +266,26 @@ pub enum BinaryOperator {
 impl Body {
     /// The value of an attribute.
     pub fn attribute(&self, name: &str) -> Option<&Arc<Expression>> {
-        let mut attributes = self.attributes.iter();
-        let attribute = attributes.find(|attribute| *attribute.name.text == *name)?;
+        let attribute = self
+            .attributes
+            .iter()
+            .find(|attribute| *attribute.name.text == *name)?;
         Some(&attribute.value)
     }
 
     /// The nested blocks with this keyword.
     pub fn blocks<'a>(&'a self, keyword: &'a str) -> impl Iterator<Item = &'a Arc<NestedBlock>> {
-        let blocks = self.blocks.iter();
-        blocks.filter(move |block| *block.keyword.text == *keyword)
+        self.blocks
+            .iter()
+            .filter(move |block| *block.keyword.text == *keyword)
     }
 
     /// The object entry whose key or value has exactly this span, also in nested blocks.
     pub fn entry_at(&self, span: Span) -> Option<EntryRef> {
-        let mut attributes = self.attributes.iter();
-        let found = attributes.find_map(|attribute| attribute.value.entry_at(span));
+        let found = self
+            .attributes
+            .iter()
+            .find_map(|attribute| attribute.value.entry_at(span));
         found.or_else(|| {
             self.blocks
                 .iter()
@@ -376,8 +381,9 @@ impl Expression {
 
     /// The first entry of an object with this constant key.
     pub fn entry(&self, key: &str) -> Option<&EntryExpression> {
-        let mut entries = self.entries().iter();
-        entries.find(|entry| entry.key.literal().is_some_and(|(name, _)| name == key))
+        self.entries()
+            .iter()
+            .find(|entry| entry.key.literal().is_some_and(|(name, _)| name == key))
     }
 
     /// The value of [`Self::entry`].

@@ -156,8 +156,11 @@ fn label_end(text: &[u8], at: usize) -> Option<usize> {
 /// it.
 #[inline]
 pub(super) fn word_start(text: &[u8], line: usize, indent: usize) -> Option<usize> {
-    let rest = text[line..].iter();
-    let blanks = rest.take(indent).take_while(|byte| is_blank(byte)).count();
+    let blanks = text[line..]
+        .iter()
+        .take(indent)
+        .take_while(|byte| is_blank(byte))
+        .count();
     let at = line + blanks;
     text.get(at).filter(|byte| starts_word(**byte)).map(|_| at)
 }

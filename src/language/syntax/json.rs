@@ -74,8 +74,7 @@ impl StringSyntax {
 pub fn parse_json_blocks(source: &Source) -> Result<Vec<JsonBlock>, SyntaxError> {
     let reader = JsonConfigReader::for_terraform(source);
     let root = reader.parse_root()?;
-    let properties = root.properties.iter();
-    let blocks = properties.flat_map(|property| {
+    let blocks = root.properties.iter().flat_map(|property| {
         let label_count = label_count(property.name.as_str());
         reader.read_blocks(property, label_count)
     });
@@ -260,8 +259,10 @@ impl<'a> JsonConfigReader<'a> {
             Value::BooleanLit(it) => ExpressionKind::Bool(it.value),
             Value::NullKeyword(_) => ExpressionKind::Null,
             Value::Array(array) => {
-                let elements = array.elements.iter();
-                let elements = elements.map(|element| self.read_expression(element, syntax));
+                let elements = array
+                    .elements
+                    .iter()
+                    .map(|element| self.read_expression(element, syntax));
                 ExpressionKind::Tuple(elements.collect())
             }
             Value::Object(object) => {
@@ -353,8 +354,10 @@ fn byte_offsets(raw: &str, start: u32) -> Vec<u32> {
 
 /// All properties except for comments, which have the name `//`.
 fn arguments<'a>(object: &'a Object<'a>) -> impl Iterator<Item = &'a ObjectProp<'a>> {
-    let properties = object.properties.iter();
-    properties.filter(|property| property.name.as_str() != "//")
+    object
+        .properties
+        .iter()
+        .filter(|property| property.name.as_str() != "//")
 }
 
 /// The objects in a value. An array holds several blocks with the same labels.

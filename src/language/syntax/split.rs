@@ -81,8 +81,11 @@ impl Splitter<'_> {
 
     /// Whether a block or an attribute ends before `start` on the same line.
     fn follows_item(&self, start: usize) -> bool {
-        let mut chunks = self.chunks.iter().rev();
-        let last = chunks.find(|chunk| chunk.kind != ChunkKind::Space);
+        let last = self
+            .chunks
+            .iter()
+            .rev()
+            .find(|chunk| chunk.kind != ChunkKind::Space);
         last.is_some_and(|chunk| {
             !matches!(chunk.kind, ChunkKind::Unreadable(_))
                 && memchr(b'\n', &self.text[chunk.span.range().end..start]).is_none()

@@ -63,8 +63,10 @@ impl Body {
     /// All uses of a first name such as `var`, also where a loop declares that name.
     pub fn find_variables(&self, name: &str) -> Vec<SyntaxPath<'_>> {
         let is_wanted = |expression: &Expression| expression.variable() == Some(name);
-        let arguments = self.argument_paths().into_iter();
-        arguments.flat_map(|it| it.find(&is_wanted)).collect()
+        self.argument_paths()
+            .into_iter()
+            .flat_map(|it| it.find(&is_wanted))
+            .collect()
     }
 }
 
@@ -116,8 +118,10 @@ impl<'a> SyntaxPath<'a> {
             .filter(|block| block.iterator_name() == variable)
             .filter_map(|block| Some(&**block.body.attribute("for_each")?));
         let loops = self.steps().flat_map(|(parent, child)| {
-            let loops = parent.loops().into_iter();
-            loops.filter(move |it| it.declares(variable, child))
+            parent
+                .loops()
+                .into_iter()
+                .filter(move |it| it.declares(variable, child))
         });
         of_blocks.chain(loops.map(|it| it.collection)).last()
     }

@@ -49,8 +49,10 @@ fn read_leniently(
     let lenient = read(Some(&spaced));
     // A quote that the user has not closed yet ends at the next quote, in any line.
     let is_changed = |error: SyntaxError| {
-        let mut lines = spaced.changed_lines.iter();
-        lines.any(|line| line.touches(error.span().start))
+        spaced
+            .changed_lines
+            .iter()
+            .any(|line| line.touches(error.span().start))
     };
     if lenient.1.is_some_and(is_changed) {
         strict

@@ -38,12 +38,13 @@ pub(crate) fn incoming_calls(
     item: &lsp::CallHierarchyItem,
 ) -> Option<Vec<lsp::CallHierarchyIncomingCall>> {
     let (snapshot, stack) = find_stack(view, item)?;
-    let readers = ide::reader_stacks(snapshot, stack).into_iter();
-    let calls = readers.filter_map(|reader| {
-        let (from, from_ranges) =
-            to_call(session, snapshot, &reader.target.location.path, &reader)?;
-        Some(lsp::CallHierarchyIncomingCall { from, from_ranges })
-    });
+    let calls = ide::reader_stacks(snapshot, stack)
+        .into_iter()
+        .filter_map(|reader| {
+            let (from, from_ranges) =
+                to_call(session, snapshot, &reader.target.location.path, &reader)?;
+            Some(lsp::CallHierarchyIncomingCall { from, from_ranges })
+        });
     Some(calls.collect())
 }
 
@@ -57,11 +58,12 @@ pub(crate) fn outgoing_calls(
     let path = session.path_of(&item.uri)?;
     let file = OpenFile::new(server, view, &item.uri);
     let item_span = file.map_or(Span::empty_at(0), |file| file.span(item.selection_range));
-    let owners = ide::owner_stacks(snapshot, stack, &path, item_span).into_iter();
-    let calls = owners.filter_map(|owner| {
-        let (to, from_ranges) = to_call(session, snapshot, &path, &owner)?;
-        Some(lsp::CallHierarchyOutgoingCall { to, from_ranges })
-    });
+    let calls = ide::owner_stacks(snapshot, stack, &path, item_span)
+        .into_iter()
+        .filter_map(|owner| {
+            let (to, from_ranges) = to_call(session, snapshot, &path, &owner)?;
+            Some(lsp::CallHierarchyOutgoingCall { to, from_ranges })
+        });
     Some(calls.collect())
 }
 

@@ -90,8 +90,10 @@ fn harm_lens(file: &OpenFile, shown: &ShownProblem) -> Option<lsp::CodeLens> {
     let title = problem.headline()?;
     let link = problem.main().link_elsewhere();
     let range = file.range(shown.span);
-    let related = problem.text.related.iter();
-    let locations: Vec<_> = related
+    let locations: Vec<_> = problem
+        .text
+        .related
+        .iter()
         .filter_map(|it| locations::location(file.session, shown.snapshot, &it.location))
         .collect();
     Some(lsp::CodeLens {

@@ -82,8 +82,9 @@ fn explain_subject(workspace: &WorkspaceView, subject: &str) -> Result<Value, Co
     }
     let found = find_resources(snapshot, subject, &snapshot.root, None)?;
     let findings: Vec<_> = workspace.problems.findings.all().cloned().collect();
-    let matches = found.matches.iter();
-    let reports: Vec<_> = matches
+    let reports: Vec<_> = found
+        .matches
+        .iter()
         .map(|it| Explanation::new(snapshot, &findings, it))
         .collect();
     let title = match &reports[..] {

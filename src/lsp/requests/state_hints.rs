@@ -75,8 +75,7 @@ pub(super) fn is_at_missing_module(file: &OpenFile, span: Span) -> bool {
 }
 
 fn lacks_modules(stack: &LazyStack) -> bool {
-    let mut gaps = stack.outline.coverage.gaps.keys();
-    gaps.any(|it| {
+    stack.outline.coverage.gaps.keys().any(|it| {
         matches!(
             it,
             GapReason::ModuleNotInstalled

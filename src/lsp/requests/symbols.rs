@@ -18,8 +18,9 @@ pub(crate) fn symbols(
     let mut found = Vec::new();
     for workspace in &view.workspaces {
         let snapshot = &workspace.snapshot;
-        let symbols = ide::symbols(snapshot, query, &|| cancel.is_cancelled()).into_iter();
-        let shown = symbols.filter(|it| workspace.shows(&it.location.path));
+        let shown = ide::symbols(snapshot, query, &|| cancel.is_cancelled())
+            .into_iter()
+            .filter(|it| workspace.shows(&it.location.path));
         found.extend(shown.map(|symbol| (snapshot, symbol)));
     }
     found.sort_by_key(|(_, symbol)| symbol.rank);

@@ -34,8 +34,7 @@ impl Spellings {
     }
 
     fn respell(&self, real: PathBuf) -> PathBuf {
-        let mut roots = self.roots.iter();
-        let spelled = roots.find_map(|(root, spelled)| {
+        let spelled = self.roots.iter().find_map(|(root, spelled)| {
             Some(
                 spelled
                     .iter()

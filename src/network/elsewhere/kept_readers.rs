@@ -138,8 +138,9 @@ impl ReaderDoubts {
             return None;
         }
         let name = old.address.strip_prefix("outputs.")?;
-        let mut known = self.known_states.iter();
-        let has_known_state = known
+        let has_known_state = self
+            .known_states
+            .iter()
             .any(|state| IndexSubject::output(state, name).is_some_and(|it| it.key() == old.key));
         let unknown_state = self.unknown_state.as_ref().filter(|_| !has_known_state);
         let doubt = self.outputs.get(&old.key).or(self.unread_code.as_ref());
@@ -185,8 +186,10 @@ fn find_unknown_output_name(stack: &Stack) -> Option<Doubt> {
         .iter()
         .flat_map(|node| node.module.files.iter());
     let has_unknown_name = files.any(|file| {
-        let reads = stack.output_reads.iter();
-        let reads = reads.filter(|read| read.location.path == file.path);
+        let reads = stack
+            .output_reads
+            .iter()
+            .filter(|read| read.location.path == file.path);
         let is_read = |offset: usize| {
             let mut spans = reads.clone().map(|read| read.reference);
             spans.any(|span| (span.start as usize..span.end as usize).contains(&offset))

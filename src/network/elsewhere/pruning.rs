@@ -67,8 +67,9 @@ impl<'a> PruneRule<'a> {
         if !snapshot.unread_paths.is_empty() || !snapshot.unread_stack_files().is_empty() {
             return Err("some files of the workspace cannot be read");
         }
-        let stacks = snapshot.stacks.iter_lazy();
-        let stacks: Vec<_> = stacks
+        let stacks: Vec<_> = snapshot
+            .stacks
+            .iter_lazy()
             .filter(|stack| !is_excluded(snapshot, stack) && !is_leftover(stack))
             .collect();
         let directories = stacks

@@ -163,8 +163,9 @@ impl BlockCopier<'_> {
     }
 
     fn copy_variable(&self, name: &str, body: &Body) -> String {
-        let arguments = body.attributes.iter();
-        let arguments = arguments
+        let arguments = body
+            .attributes
+            .iter()
             .filter(|it| VARIABLE_ARGUMENTS.contains(&&*it.name.text))
             .map(|it| (&it.name.text, self.file.source().slice(it.value.span)));
         if self.file.syntax().is_some() {
@@ -198,8 +199,9 @@ impl BlockCopier<'_> {
 
     fn copy_backend_file(&self) -> String {
         let body = self.file.top_level();
-        let attributes = body.attributes.iter();
-        let paths = attributes
+        let paths = body
+            .attributes
+            .iter()
             .flat_map(|attribute| self.absolute_paths(&attribute.name.text, &attribute.value));
         self.copy_text(
             Span::new(0, self.file.source().text().len()),

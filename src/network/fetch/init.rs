@@ -169,11 +169,13 @@ fn lacks_location(backend: &BackendConfig) -> bool {
 /// Whether `init` recorded exactly this backend in a directory. `None` if it recorded none.
 fn is_initialised_with(directory: &Path, backend: &BackendConfig) -> Option<bool> {
     let record = recorded_backend(directory)?;
-    let mut recorded = record["config"].as_object()?.iter();
-    let has_same_arguments = recorded.all(|(name, value)| match backend.arguments.get(&**name) {
-        None => is_same_value(value, &Json::Null),
-        Some(written) => written.as_ref().is_none_or(|it| is_same_value(value, it)),
-    });
+    let has_same_arguments =
+        record["config"].as_object()?.iter().all(|(name, value)| {
+            match backend.arguments.get(&**name) {
+                None => is_same_value(value, &Json::Null),
+                Some(written) => written.as_ref().is_none_or(|it| is_same_value(value, it)),
+            }
+        });
     Some(record["type"] == *backend.kind && has_same_arguments)
 }
 

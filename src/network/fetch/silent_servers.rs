@@ -47,8 +47,10 @@ fn identify_server(target: &FetchTarget) -> Option<Digest> {
     let backend = target.stack.backend.as_deref()?;
     // If `init` got the bucket, it may have got a server too.
     backend.text("bucket")?;
-    let arguments = backend.arguments.iter();
-    let shared = arguments.filter(|(name, _)| !STATE_ARGUMENTS.contains(&&***name));
+    let shared = backend
+        .arguments
+        .iter()
+        .filter(|(name, _)| !STATE_ARGUMENTS.contains(&&***name));
     Some(Digest::new((
         &backend.kind,
         shared.into_iter().collect::<Vec<_>>(),

@@ -295,8 +295,9 @@ fn target_in_new_workspace(snapshot: &Snapshot, name: &str) -> Option<FetchTarge
 
 /// The target of a declared workspace in a directory.
 fn find_declared(snapshot: &Snapshot, directory: &str) -> Option<FetchTarget> {
-    let mut stacks = snapshot.stacks.iter_lazy();
-    stacks
+    snapshot
+        .stacks
+        .iter_lazy()
         .find(|it| it.is_declared && it.base_name() == directory)
         .map(target)
 }
@@ -390,8 +391,9 @@ pub fn is_config_newer(snapshot: &Snapshot, stack: &LazyStack) -> bool {
 
 /// The values of arguments such as `password` in the configuration of a backend.
 fn backend_secrets(backend: &BackendConfig) -> Vec<String> {
-    let names = backend.arguments.keys();
-    names
+    backend
+        .arguments
+        .keys()
         .filter(|name| is_secret_name(name))
         .filter_map(|name| Some(backend.text(name)?.to_owned()))
         .filter(|value| value.len() >= tool_errors::MIN_SECRET_LENGTH)

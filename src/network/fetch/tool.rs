@@ -43,8 +43,10 @@ impl InstalledTools {
     }
 
     fn find(&self, tool: Tool) -> Option<(Tool, &Path)> {
-        let mut programs = self.programs.iter();
-        let (_, program) = programs.find(|(installed, _)| *installed == tool)?;
+        let (_, program) = self
+            .programs
+            .iter()
+            .find(|(installed, _)| *installed == tool)?;
         Some((tool, program))
     }
 

@@ -349,9 +349,10 @@ impl WorkspaceResolver<'_> {
             is_list_denied: true,
             ..target.clone()
         };
-        let stacks = self.context.snapshot.stacks.iter_lazy();
-        let named = stacks
-            .filter(|it| it.directory == target.directory && *it.workspace != *DEFAULT_WORKSPACE);
+        let named =
+            self.context.snapshot.stacks.iter_lazy().filter(|it| {
+                it.directory == target.directory && *it.workspace != *DEFAULT_WORKSPACE
+            });
         let mut targets: Vec<_> = named
             .map(|it| default.with_workspace(&it.workspace))
             .collect();

@@ -107,8 +107,9 @@ impl Base {
 
     /// Whether git may have moved a branch since it was read. It starts no program.
     pub fn may_have_moved(&self) -> bool {
-        let mut stamps = self.stamps.iter();
-        stamps.any(|(path, stamp)| FileStamp::from_path(path) != *stamp)
+        self.stamps
+            .iter()
+            .any(|(path, stamp)| FileStamp::from_path(path) != *stamp)
     }
 }
 
@@ -168,7 +169,8 @@ fn find_arrival(git: &Git, commit: &str, reference: Option<&str>) -> Option<Syst
 /// Finds the time at which a reference first pointed to a commit. A line of a log is
 /// `OLD NEW NAME <MAIL> SECONDS ZONE`, a tab, and a message.
 fn find_in_log(log: &str, commit: &str) -> Option<u64> {
-    let mut lines = log.lines();
-    let line = lines.find(|line| line.split(' ').nth(1) == Some(commit))?;
+    let line = log
+        .lines()
+        .find(|line| line.split(' ').nth(1) == Some(commit))?;
     line.split('\t').next()?.rsplit(' ').nth(1)?.parse().ok()
 }

@@ -179,7 +179,8 @@ fn count_deleted_contents(
 
 /// All settings on GitHub, as an object with the sections of a settings file.
 pub fn export(api: &dyn SettingsApi) -> ApiResult<hcl::Value> {
-    let kinds = registry().into_iter();
-    let sections = kinds.map(|kind| Ok((kind.id.as_str(), (kind.export)(api)?)));
+    let sections = registry()
+        .into_iter()
+        .map(|kind| Ok((kind.id.as_str(), (kind.export)(api)?)));
     sections.collect()
 }

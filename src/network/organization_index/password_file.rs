@@ -29,8 +29,10 @@ pub(super) fn psql_file(variable: &str, in_home: &str, on_windows: &str) -> Opti
 fn find_in_text(text: &str, login: [&str; 4]) -> Option<String> {
     let lines = text.lines().filter(|line| !line.starts_with('#'));
     lines.map(split_fields).find_map(|fields| {
-        let mut pairs = fields.iter().zip(login);
-        let matches = pairs.all(|(field, wanted)| field == "*" || field == wanted);
+        let matches = fields
+            .iter()
+            .zip(login)
+            .all(|(field, wanted)| field == "*" || field == wanted);
         fields.into_iter().nth(login.len()).filter(|_| matches)
     })
 }

@@ -206,8 +206,10 @@ impl ServerCertVerifier for ServerVerifier {
             return crypto::verify_tls12_signature(message, certificate, signed, &self.algorithms);
         }
         let server = Certificate::parse(certificate).ok_or(CertificateError::BadEncoding)?;
-        let schemes = self.algorithms.mapping.iter();
-        let mut algorithms = schemes
+        let mut algorithms = self
+            .algorithms
+            .mapping
+            .iter()
             .filter(|(scheme, _)| *scheme == signed.scheme)
             .flat_map(|(_, algorithms)| *algorithms);
         algorithms

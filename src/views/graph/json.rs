@@ -19,8 +19,10 @@ use crate::report::uses::{link_object_json, locate_end};
 /// `duplicates`.
 pub(super) fn graph_json(graph: &Graph) -> Value {
     let stacks = (0..graph.stacks.len()).map(|at| stack_json(graph, at));
-    let dependencies = graph.dependencies.iter();
-    let dependencies = dependencies.map(|it| dependency_json(graph, it));
+    let dependencies = graph
+        .dependencies
+        .iter()
+        .map(|it| dependency_json(graph, it));
     let duplicates = graph.duplicates.iter().map(|it| duplicate_json(graph, it));
     let overlaps = graph.overlaps.iter().map(|it| overlap_json(graph, it));
     let (lines, overlap_lines): (Vec<_>, Vec<_>) = graph
@@ -158,8 +160,11 @@ pub(super) fn stack_and_row_json(graph: &Graph, row: impl Into<RowOrStack>) -> V
 }
 
 fn duplicate_json(graph: &Graph, group: &Duplicate) -> Value {
-    let claims = group.claimants().rows.iter();
-    let claims = claims.map(|claim| stack_and_row_json(graph, *claim));
+    let claims = group
+        .claimants()
+        .rows
+        .iter()
+        .map(|claim| stack_and_row_json(graph, *claim));
     json!({
         "cloud_identity_id": *group.key.id,
         "cloud_identity_realm": group.key.realm.as_ref().map(|realm| realm.as_str()),

@@ -268,8 +268,7 @@ impl<'a> Graph<'a> {
             }
             self.duplicates.push(group);
         }
-        let lines = lines.into_iter();
-        let lines = lines.map(|(stacks, duplicates)| DuplicateLine {
+        let lines = lines.into_iter().map(|(stacks, duplicates)| DuplicateLine {
             stacks,
             duplicates,
             overlaps: Vec::new(),
@@ -279,11 +278,12 @@ impl<'a> Graph<'a> {
 
     fn add_harms(&mut self) {
         let findings = CheckRunner::for_caused_harm(self.snapshot);
-        let harmful = report::harmful_findings(findings.by_file().all()).into_iter();
-        let shown = harmful.filter(|finding| {
-            let mut parties = finding.conflict.iter().flat_map(|it| it.parties());
-            parties.any(|party| self.position(party.stack).is_some())
-        });
+        let shown = report::harmful_findings(findings.by_file().all())
+            .into_iter()
+            .filter(|finding| {
+                let mut parties = finding.conflict.iter().flat_map(|it| it.parties());
+                parties.any(|party| self.position(party.stack).is_some())
+            });
         self.harms = shown.cloned().collect();
     }
 
@@ -393,8 +393,9 @@ fn dependency_cycles(snapshot: &Snapshot) -> Vec<Vec<StackId>> {
         let reads: Vec<_> = reads.map(stacks_of).collect();
         let cycles = checks::find_cycles(&reads);
         in_cycles.extend(reads.into_iter().filter(|(reader, owner)| {
-            let mut cycles = cycles.iter();
-            cycles.any(|cycle| cycle.contains(reader) && cycle.contains(owner))
+            cycles
+                .iter()
+                .any(|cycle| cycle.contains(reader) && cycle.contains(owner))
         }));
     }
     checks::find_cycles(&in_cycles)
@@ -402,8 +403,7 @@ fn dependency_cycles(snapshot: &Snapshot) -> Vec<Vec<StackId>> {
 
 /// The stacks that claim a duplicate, sorted.
 fn member_stacks(group: &Duplicate) -> Vec<StackId> {
-    let rows = group.claimants().rows.iter();
-    let mut stacks: Vec<_> = rows.map(|row| row.stack).collect();
+    let mut stacks: Vec<_> = group.claimants().rows.iter().map(|row| row.stack).collect();
     stacks.sort_unstable();
     stacks.dedup();
     stacks

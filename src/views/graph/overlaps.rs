@@ -53,8 +53,9 @@ impl<'a> Graph<'a> {
             let Some(cause) = self.position(overlap.causes[0].stack) else {
                 continue;
             };
-            let stacks = overlap_stacks(overlap).into_iter();
-            let others = stacks.filter_map(|stack| self.position(stack));
+            let others = overlap_stacks(overlap)
+                .into_iter()
+                .filter_map(|stack| self.position(stack));
             let others: Vec<_> = others.filter(|other| *other != cause).collect();
             for &other in &others {
                 let pair = [cause.min(other), cause.max(other)];

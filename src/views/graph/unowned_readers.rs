@@ -39,8 +39,10 @@ impl Graph<'_> {
                     reasons: reasons.into_iter().collect(),
                 })
             });
-            let units = stack.unit.iter();
-            let declared = units.flat_map(|unit| MissingOwner::find_in_unit(self.snapshot, unit));
+            let declared = stack
+                .unit
+                .iter()
+                .flat_map(|unit| MissingOwner::find_in_unit(self.snapshot, unit));
             blocks.chain(declared.map(|(location, reason)| UnownedReader {
                 stack: stack.id,
                 location: location.clone(),

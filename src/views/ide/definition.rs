@@ -122,8 +122,10 @@ fn find_naming_argument(
     let body = file.parse_body_uncached(block.id);
     let (name, span) = body.attributes.iter().find_map(|attribute| {
         let literal = attribute.value.literal().map(|_| attribute.value.span);
-        let mut spans = [attribute.name.span].into_iter().chain(literal);
-        let span = spans.find(|it| it.touches(offset))?;
+        let span = [attribute.name.span]
+            .into_iter()
+            .chain(literal)
+            .find(|it| it.touches(offset))?;
         Some((&attribute.name.text, span))
     })?;
     let names_object = |dependency: &StackDependency| {
@@ -135,8 +137,11 @@ fn find_naming_argument(
         let value = snapshot.argument_value(dependency.reader.stack, address, name)?;
         Some(identity_has_name(identity, value.as_text()?))
     };
-    let mut names = dependencies.iter().filter_map(names_object);
-    names.any(|it| it).then_some(span)
+    dependencies
+        .iter()
+        .filter_map(names_object)
+        .any(|it| it)
+        .then_some(span)
 }
 
 /// Whether a text is an id, or a whole segment in the resource part of an ARN.

@@ -94,8 +94,9 @@ pub fn owner_stacks(
         let owned = readers.iter().map(|it| it.owner);
         let target = targets(snapshot, owned).into_iter().next()?;
         let is_declared = readers.iter().any(|it| it.is_declared());
-        let readers = reader_targets(snapshot, readers).into_iter();
-        let in_file = readers.filter(|target| *target.location.path == *path);
+        let in_file = reader_targets(snapshot, readers)
+            .into_iter()
+            .filter(|target| *target.location.path == *path);
         let mut spans: Vec<_> = in_file.map(|it| it.location.span).collect();
         if spans.is_empty() {
             spans.push(fallback_span);

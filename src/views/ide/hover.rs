@@ -147,8 +147,11 @@ fn find_hover(
     if let Some(block) = block.as_ref().filter(|block| block.resource().is_some()) {
         let header = Some(block.header).filter(|it| it.touches(offset));
         let span = header.or(tag)?;
-        let here = printer.resource(file, block).into_iter();
-        let paragraphs: Vec<_> = here.chain(printer.elsewhere(file, block)).collect();
+        let paragraphs: Vec<_> = printer
+            .resource(file, block)
+            .into_iter()
+            .chain(printer.elsewhere(file, block))
+            .collect();
         let markdown = (!paragraphs.is_empty()).then(|| paragraphs.join("\n\n"))?;
         return Some(Hover { markdown, span });
     }
@@ -172,8 +175,11 @@ fn find_hover(
             .blocks(name)
             .map(|it| it.header)
             .chain(arguments.map(|it| it.name.span));
-        let mut spans = [base.header].into_iter().chain(defaults).chain(tag);
-        let span = spans.find(|it| it.touches(offset))?;
+        let span = [base.header]
+            .into_iter()
+            .chain(defaults)
+            .chain(tag)
+            .find(|it| it.touches(offset))?;
         if !snapshot.supports(provider.source.as_deref()) {
             return None;
         }

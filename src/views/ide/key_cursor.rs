@@ -193,8 +193,10 @@ impl<'a> KeyCursor<'a> {
                     .iter()
                     .rfind(|it| it.span.start < self.offset);
             }
-            let mut entries = outer.entries().iter();
-            let entry = entries.rfind(|entry| entry.key.span().start < self.offset)?;
+            let entry = outer
+                .entries()
+                .iter()
+                .rfind(|entry| entry.key.span().start < self.offset)?;
             entry.key.literal().filter(|(key, _)| key == name)?;
             // The label of a block is a key around an object with the span of the block.
             let value = &entry.value;

@@ -44,8 +44,9 @@ pub fn lens_spans(snapshot: &Snapshot, path: &Path) -> Vec<(Span, RowRelation)> 
     let objects: Vec<_> = BlockObjects::list(snapshot, file).collect();
     let spans = objects.iter().flat_map(|(block, objects)| {
         let related = objects.related(snapshot);
-        let relations = RowRelation::WITH_LENS.into_iter();
-        let relations = relations.filter(move |it| related.iter().any(|row| row.relation == *it));
+        let relations = RowRelation::WITH_LENS
+            .into_iter()
+            .filter(move |it| related.iter().any(|row| row.relation == *it));
         let state_owner = ReadStates::new(snapshot, &objects.rows).map(|_| RowRelation::Owner);
         (relations.chain(state_owner)).map(|relation| (block.header, relation))
     });
@@ -118,8 +119,9 @@ fn count_stacks(
         return output_readers::count_stacks(snapshot, file, name);
     }
     let objects = BlockObjects::new(snapshot, file, block);
-    let related = objects.related(snapshot).into_iter();
-    let stacks = related
+    let stacks = objects
+        .related(snapshot)
+        .into_iter()
         .filter(|it| it.relation == relation)
         .map(|it| it.end.stack());
     let states = ReadStates::new(snapshot, &objects.rows)

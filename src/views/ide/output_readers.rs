@@ -32,8 +32,11 @@ pub(super) fn lens_spans(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Span> {
 
 /// The number of stacks that read an `output` block.
 pub(super) fn count_stacks(snapshot: &Snapshot, file: &ConfigFile, name: &str) -> usize {
-    let reads = find_reads(snapshot, file, name).into_iter();
-    reads.map(|(stack, _)| stack).collect::<BTreeSet<_>>().len()
+    find_reads(snapshot, file, name)
+        .into_iter()
+        .map(|(stack, _)| stack)
+        .collect::<BTreeSet<_>>()
+        .len()
 }
 
 /// The title and the targets of the lens of an `output` block.
@@ -42,8 +45,9 @@ pub(super) fn lens(
     file: &ConfigFile,
     block: &BlockHeader,
 ) -> Option<(String, Vec<NavigationTarget>)> {
-    let reads = find_reads(snapshot, file, block.label()?).into_iter();
-    let (stacks, targets): (BTreeSet<_>, BTreeSet<_>) = reads.unzip();
+    let (stacks, targets): (BTreeSet<_>, BTreeSet<_>) = find_reads(snapshot, file, block.label()?)
+        .into_iter()
+        .unzip();
     let title = format!("read by {}", name_or_count(&stacks));
     (!stacks.is_empty()).then(|| (title, targets.into_iter().collect::<Vec<_>>()))
 }

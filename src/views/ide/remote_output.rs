@@ -19,8 +19,10 @@ pub(super) fn output_definition(
     let reads = reads_at(snapshot, file, offset);
     let span = reads.first()?.reference;
     let blocks = reads.iter().flat_map(|read| {
-        let owners = snapshot.state_owners(&read.state).iter();
-        let modules = owners.filter_map(|owner| snapshot.stacks.lazy(*owner).module());
+        let modules = snapshot
+            .state_owners(&read.state)
+            .iter()
+            .filter_map(|owner| snapshot.stacks.lazy(*owner).module());
         modules.filter_map(|module| module.outputs.get(&read.name))
     });
     let targets =

@@ -129,8 +129,10 @@ fn describe_key(key: &str) -> String {
 }
 
 fn list_logins(snapshot: &Snapshot) -> impl Iterator<Item = (StackId, &ProviderLogin)> {
-    let stacks = snapshot.stacks.iter_lazy();
-    stacks.flat_map(|stack| stack.logins().iter().map(|login| (stack.id, login)))
+    snapshot
+        .stacks
+        .iter_lazy()
+        .flat_map(|stack| stack.logins().iter().map(|login| (stack.id, login)))
 }
 
 fn provider_rules(key: &str) -> &'static ProviderRules {

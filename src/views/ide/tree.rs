@@ -224,28 +224,36 @@ fn lines_below(snapshot: &Snapshot, harms: &[Problem], node: &TreeNode) -> Optio
                 realm: realm.transpose().ok()?,
                 resource_type: resource_type.as_str().into(),
             })?;
-            let rows = group.claimants().rows.iter();
-            rows.map(|it| line_of_claimant(snapshot, *it)).collect()
+            group
+                .claimants()
+                .rows
+                .iter()
+                .map(|it| line_of_claimant(snapshot, *it))
+                .collect()
         }
         TreeNode::Stacks(prefix) => stacks::lines_with_prefix(snapshot, prefix),
         TreeNode::Stack(name) => stack_lists(snapshot, name, snapshot.stack_id(name)?),
         TreeNode::DuplicatesOf(name) => {
             let groups = duplicates_of_stack(snapshot, snapshot.stack_id(name)?);
-            let groups = groups.into_values();
-            groups.map(|it| line_of_duplicate(snapshot, it)).collect()
+            groups
+                .into_values()
+                .map(|it| line_of_duplicate(snapshot, it))
+                .collect()
         }
         TreeNode::Claims(name) => rows(name, has_claim)?,
         TreeNode::Others(name) => rows(name, has_no_claim)?,
         TreeNode::ReadsFrom(name) => {
-            let owners = count_by_owner(snapshot, snapshot.stack_id(name)?).into_iter();
-            let owners = owners.map(|(owner, count)| (owner.name(), count));
+            let owners = count_by_owner(snapshot, snapshot.stack_id(name)?)
+                .into_iter()
+                .map(|(owner, count)| (owner.name(), count));
             owners
                 .map(|(owner, count)| line_of_neighbour(name, owner, true, count))
                 .collect()
         }
         TreeNode::ReadBy(name) => {
-            let readers = count_by_reader(snapshot, snapshot.stack_id(name)?).into_iter();
-            let readers = readers.map(|(reader, count)| (reader.name(), count));
+            let readers = count_by_reader(snapshot, snapshot.stack_id(name)?)
+                .into_iter()
+                .map(|(reader, count)| (reader.name(), count));
             readers
                 .map(|(reader, count)| line_of_neighbour(reader, name, false, count))
                 .collect()

@@ -73,8 +73,9 @@ impl ApplyOrder {
         let owners_first = lasting.iter().map(|it| (it.reader.stack, it.owner.stack));
         add_preferences(&mut graph, owners_first.collect());
         let indirect = stacks.iter().flat_map(|&reader| {
-            let owners = find_indirect_owners(snapshot, stacks, reader).into_iter();
-            owners.map(move |owner| (reader, owner))
+            find_indirect_owners(snapshot, stacks, reader)
+                .into_iter()
+                .map(move |owner| (reader, owner))
         });
         add_preferences(&mut graph, indirect.collect());
         add_preferences(&mut graph, possibly_new);
@@ -173,8 +174,10 @@ fn find_indirect_owners(
 }
 
 fn find_losses(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -> Vec<MoveLoss> {
-    let moves = snapshot.stack_moves().iter();
-    let own = moves.filter(|it| stacks.contains(&it.from) || stacks.contains(&it.to));
+    let own = snapshot
+        .stack_moves()
+        .iter()
+        .filter(|it| stacks.contains(&it.from) || stacks.contains(&it.to));
     let losses = own.filter_map(|found| {
         let mut lost: Vec<_> = found.lost_objects().collect();
         lost.sort_by_key(|object| !object.is_irreplaceable());

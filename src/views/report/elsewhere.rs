@@ -51,8 +51,11 @@ pub(crate) fn block_relations_elsewhere(
     let states = roots.filter_map(|root| snapshot.stacks.plan(root.stack).state_address.as_ref());
     let readers = states.flat_map(|state| {
         let output = IndexSubject::output(state, name);
-        let readers = claims.states.readers(state).iter();
-        readers.filter_map(move |reader| snapshot.use_elsewhere(*reader, output.as_ref()?))
+        claims
+            .states
+            .readers(state)
+            .iter()
+            .filter_map(move |reader| snapshot.use_elsewhere(*reader, output.as_ref()?))
     });
     published_rows(
         snapshot,

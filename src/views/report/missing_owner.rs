@@ -54,8 +54,10 @@ impl MissingOwner {
             return BTreeSet::new();
         }
         let mut reasons = Self::find(snapshot, stack, block, address);
-        let dependencies = snapshot.dependencies_of(stack.id).iter();
-        let mut readers = dependencies.filter_map(|it| it.reader.row());
+        let mut readers = snapshot
+            .dependencies_of(stack.id)
+            .iter()
+            .filter_map(|it| it.reader.row());
         let has_owner = readers.any(|row| snapshot.row(row).resource_id == Some(block));
         if reasons.is_empty() && !has_owner {
             let (code, message) = if header.is_opted_out {

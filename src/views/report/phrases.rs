@@ -166,8 +166,8 @@ pub(crate) fn describe_gap(subject: &str, gap: &AddressGap) -> String {
     let AddressGap::Arguments { missing, unknown } = gap else {
         return "gantrycd-ls cannot locate the states of this backend type".to_owned();
     };
-    let parts = [("lacks", missing), ("has an unknown", unknown)].into_iter();
-    let parts = parts
+    let parts = [("lacks", missing), ("has an unknown", unknown)]
+        .into_iter()
         .filter(|(_, names)| !names.is_empty())
         .map(|(verb, names)| {
             format!(
@@ -180,8 +180,10 @@ pub(crate) fn describe_gap(subject: &str, gap: &AddressGap) -> String {
 
 /// The help for a name that is a directory with several stacks, and no stack itself.
 pub fn suggest_stacks_in(snapshot: &Snapshot, directory: &str) -> Option<String> {
-    let stacks = snapshot.stacks.iter_lazy();
-    let stacks = stacks.filter(|stack| stack.origin.directory() == Some(directory));
+    let stacks = snapshot
+        .stacks
+        .iter_lazy()
+        .filter(|stack| stack.origin.directory() == Some(directory));
     let names: Vec<_> = stacks.map(|stack| stack.name.to_string()).collect();
     (!names.is_empty()).then(|| format!("choose one of {}", join_names(names.into_iter(), ", ")))
 }

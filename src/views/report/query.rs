@@ -305,8 +305,9 @@ impl<'a> ResourceQuery<'a> {
         let here = self.directory.join(name);
         let real = canonical_path(&here).unwrap_or_else(|_| PathBuf::from(name));
         let below = self.snapshot.root.join(name);
-        let mut paths = [real, here, below].into_iter();
-        let found = paths.find_map(|path| self.snapshot.file(&normalize(&path)));
+        let found = [real, here, below]
+            .into_iter()
+            .find_map(|path| self.snapshot.file(&normalize(&path)));
         found.map(|it| &**it)
     }
 
@@ -420,8 +421,8 @@ impl<'a> ResourceQuery<'a> {
     /// The rows that a `moved`, `removed` or `import` block of a root module names.
     fn find_by_refactoring(&self, file: &ConfigFile, block: &BlockHeader) -> Vec<ResourceMatch> {
         let body = file.body(block.id);
-        let endpoints = ["from", "to"].into_iter();
-        let endpoints: Vec<MoveEndpoint> = endpoints
+        let endpoints: Vec<MoveEndpoint> = ["from", "to"]
+            .into_iter()
             .filter_map(|name| MoveEndpoint::from_expression_any_key(body.attribute(name)?))
             .collect();
         let root = ModulePath::default();

@@ -40,8 +40,11 @@ impl<'a> StackReport<'a> {
         let is_related = |finding: &&Finding| {
             let harmful = finding.conflict.iter().filter(|_| finding.harm().is_some());
             let victims = harmful.flat_map(|it| it.victims.iter().map(|victim| &victim.party));
-            let mut parties = finding.parties.iter().chain(victims);
-            parties.any(|party| party.stack == stack.id)
+            finding
+                .parties
+                .iter()
+                .chain(victims)
+                .any(|party| party.stack == stack.id)
         };
         let mut findings = own;
         findings.extend(others.into_iter().filter(is_related));
@@ -63,8 +66,12 @@ impl<'a> StackReport<'a> {
 
     /// The number of rows in the state that claim an object.
     pub(super) fn claim_count(&self) -> usize {
-        let rows = self.stack.rows.unpack_all().iter();
-        rows.filter(|row| row.recorded_claim().is_some()).count()
+        self.stack
+            .rows
+            .unpack_all()
+            .iter()
+            .filter(|row| row.recorded_claim().is_some())
+            .count()
     }
 
     pub fn to_json(&self, snapshot: &Snapshot) -> Value {

@@ -53,8 +53,7 @@ pub(super) fn not_found_message<'a>(
 
 /// The addresses of the blocks of a stack's root module, without keys.
 fn declared_addresses(stack: &Stack) -> impl Iterator<Item = String> {
-    let modules = stack.module().into_iter();
-    let resources = modules.flat_map(|it| it.resources());
+    let resources = stack.module().into_iter().flat_map(|it| it.resources());
     resources.filter_map(|resource| {
         let (mode, resource_type, name) = resource.base().resource()?;
         let data = match mode {

@@ -147,8 +147,9 @@ impl<'a> ValueReport<'a> {
         let [ref calls @ .., root @ ("local" | "var"), name] = names[..] else {
             return None;
         };
-        let stacks = snapshot.stacks.iter_lazy();
-        let stacks = stacks
+        let stacks = snapshot
+            .stacks
+            .iter_lazy()
             .filter(|it| stack.is_none_or(|name| *it.name == *name || it.base_name() == name));
         let nodes: Vec<_> = stacks
             .clone()
@@ -370,8 +371,8 @@ impl<'a> ValueReport<'a> {
         let link = |label, location: &Location| {
             format!("{label} ({})", self.snapshot.describe_line(location))
         };
-        let lines = self.describe(Markup::Plain, &link).into_iter();
-        lines
+        self.describe(Markup::Plain, &link)
+            .into_iter()
             .map(|line| escape_control_characters(&line) + "\n")
             .collect()
     }

@@ -27,8 +27,10 @@ enum BlockPlace {
 /// The labels of the blocks that count for a stack with a complete backend. New arguments in such a
 /// block would give that stack another state.
 pub(super) fn find_labels_in_use(snapshot: &Snapshot) -> HashSet<&str> {
-    let stacks = snapshot.stacks.iter_lazy();
-    let complete = stacks.filter(|it| it.backend.is_some() && it.address_gap().is_none());
+    let complete = snapshot
+        .stacks
+        .iter_lazy()
+        .filter(|it| it.backend.is_some() && it.address_gap().is_none());
     let blocks = complete.filter_map(|it| it.origin.find_block(&snapshot.settings().stack));
     blocks.map(|block| &*block.label).collect()
 }

@@ -113,8 +113,11 @@ impl Advisor<'_> {
 
     /// Whether the stack gets a variable file or a backend file that cannot be read.
     pub(super) fn has_unread_values(&self, stack: &LazyStack) -> bool {
-        let unread = self.snapshot.unread_paths.iter();
-        let mut files = unread.filter(|(_, it)| it.content == UnreadContent::Values);
+        let mut files = self
+            .snapshot
+            .unread_paths
+            .iter()
+            .filter(|(_, it)| it.content == UnreadContent::Values);
         files.any(|(path, _)| {
             let mut passed = stack.var_files.iter().flatten().chain(&stack.backend_files);
             passed.any(|it| it == path)

@@ -178,8 +178,7 @@ impl Proposal {
 
     /// The proposal, if it completes a backend. Reads no file if all backends are complete.
     pub fn if_helpful(snapshot: &Snapshot) -> Option<Self> {
-        let mut stacks = snapshot.stacks.iter_lazy();
-        let has_gap = stacks.any(|stack| {
+        let has_gap = snapshot.stacks.iter_lazy().any(|stack| {
             let backend = stack.backend.as_ref().filter(|it| it.takes_files());
             backend.is_some()
                 && stack.unit.is_none()

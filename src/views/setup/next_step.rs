@@ -269,8 +269,9 @@ pub(super) fn names_workspace(stack: &StackInput) -> bool {
     let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
     let mut files = nodes.flat_map(|node| &node.module.files);
     files.any(|file| {
-        let mut names = ["terraform.workspace", "tofu.workspace"].iter();
-        names.any(|name| file.source().text().contains(name) && file.code().contains(name))
+        ["terraform.workspace", "tofu.workspace"]
+            .iter()
+            .any(|name| file.source().text().contains(name) && file.code().contains(name))
     })
 }
 

@@ -35,8 +35,10 @@ struct SetupStep {
 
 impl Recommendation {
     pub(super) fn has_remedy(&self, remedy: Discriminant<GapRemedy>) -> bool {
-        let mut steps = self.without_credentials.iter().chain([&self.best]);
-        steps.any(|step| step.remedy == Some(remedy))
+        self.without_credentials
+            .iter()
+            .chain([&self.best])
+            .any(|step| step.remedy == Some(remedy))
     }
 
     /// Finds the step of the set-up that adds the most compared resources. Returns `None` if only a

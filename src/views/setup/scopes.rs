@@ -78,8 +78,11 @@ impl Proposal {
         let mut open_keys = BTreeSet::new();
         let mut open_stacks = BTreeSet::new();
         for stack in snapshot.stacks.iter_lazy() {
-            let names = stack.force().new_names.iter();
-            let keys = names.flat_map(|name| &name.missing_scope);
+            let keys = stack
+                .force()
+                .new_names
+                .iter()
+                .flat_map(|name| &name.missing_scope);
             let keys = keys.chain(&stack.force().key_gaps.missing_scopes);
             for key in keys
                 .chain(find_keys_in_gaps(stack))
@@ -104,8 +107,9 @@ impl Proposal {
 
 /// The keys of `scopes` that the coverage of a stack asks for.
 fn find_keys_in_gaps(stack: &LazyStack) -> impl Iterator<Item = &ScopeKey> {
-    let reasons = [GapReason::UnknownScope, GapReason::UnknownEndpoint].iter();
-    let gaps = reasons.filter_map(|reason| stack.outline.coverage.gaps.get(reason));
+    let gaps = [GapReason::UnknownScope, GapReason::UnknownEndpoint]
+        .iter()
+        .filter_map(|reason| stack.outline.coverage.gaps.get(reason));
     gaps.flat_map(|gap| &gap.causes).filter_map(|cause| {
         let mut keys = stack.logins().iter().map(|login| &login.key);
         keys.find(|key| *key.as_str() == **cause)
@@ -285,8 +289,9 @@ fn find_roles(snapshot: &Snapshot) -> BTreeMap<PathBuf, Option<&str>> {
 
 /// The account of each role in a workflow. `None` for one that an expression computes.
 fn role_accounts(workflow: &str) -> impl Iterator<Item = Option<&str>> {
-    let lines = workflow.lines();
-    let lines = lines.filter(|line| without_hash_comments(line).contains(ROLE_INPUT.0));
+    let lines = workflow
+        .lines()
+        .filter(|line| without_hash_comments(line).contains(ROLE_INPUT.0));
     lines.map(|line| {
         let (_, value) = line.split_once(ROLE_INPUT.0)?;
         let account = Arn::split(value.trim_start_matches([' ', '"', '\'']))?.account;

@@ -267,8 +267,13 @@ impl BlockEditor<'_> {
             .collect();
         let index = LabelIndex::new(with_stacks.into_iter().chain(unused.iter().map(|it| &**it)));
         let incomplete = self.incomplete_directories();
-        let old_blocks = self.snapshot.settings().stack.iter();
-        let mut taken: HashSet<_> = old_blocks.map(|it| it.label.clone()).collect();
+        let mut taken: HashSet<_> = self
+            .snapshot
+            .settings()
+            .stack
+            .iter()
+            .map(|it| it.label.clone())
+            .collect();
         let without_suffix = groups
             .iter()
             .filter(|(content, _)| content.suffix.is_empty());
@@ -374,8 +379,10 @@ impl NewSettings {
             .collect();
         let mut lines = align(&values);
         if !self.backend_config.is_empty() && !old_keys.contains("backend_config") {
-            let arguments = self.backend_config.iter();
-            let arguments = arguments.map(|(name, text)| (name.as_str(), string_literal(text)));
+            let arguments = self
+                .backend_config
+                .iter()
+                .map(|(name, text)| (name.as_str(), string_literal(text)));
             lines.push("backend_config = {".to_owned());
             lines.extend(
                 align(&arguments.into_iter().collect::<Vec<_>>())

@@ -373,8 +373,10 @@ impl VariableSearch<'_> {
     }
 
     fn backend_files(&self) -> impl Iterator<Item = (&str, &Path)> {
-        let environments = self.backend.environments.iter();
-        environments.flat_map(|(name, files)| files.iter().map(move |it| (name.as_str(), &**it)))
+        self.backend
+            .environments
+            .iter()
+            .flat_map(|(name, files)| files.iter().map(move |it| (name.as_str(), &**it)))
     }
 
     /// The backend files that are variable files too: the module declares all their names.

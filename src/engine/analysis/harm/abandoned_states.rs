@@ -163,8 +163,10 @@ pub(crate) fn managed_ids_of(snapshot: &Snapshot, stack: StackId) -> HashSet<&st
 
 fn find_abandoned_copies(snapshot: &Snapshot) -> Vec<AbandonedState> {
     let written = LazyCell::new(|| {
-        let stacks = snapshot.stacks.iter_lazy();
-        let addresses = stacks.filter_map(|stack| stack.stored_address(&stack.workspace));
+        let addresses = snapshot
+            .stacks
+            .iter_lazy()
+            .filter_map(|stack| stack.stored_address(&stack.workspace));
         addresses
             .map(|address| address.digest)
             .collect::<HashSet<_>>()
@@ -209,8 +211,10 @@ pub fn find_heirs_of_copy(snapshot: &Snapshot, former: &LazyStack) -> Vec<StackI
     // Without git, only an equal id shows where a directory went. Equal blocks do not, because
     // all environments of a module have them.
     let ids = managed_ids_of(snapshot, former.id);
-    let others = snapshot.stacks.iter_lazy();
-    let others = others.filter(|it| it.tree.is_some() && it.local_state().is_none());
+    let others = snapshot
+        .stacks
+        .iter_lazy()
+        .filter(|it| it.tree.is_some() && it.local_state().is_none());
     let heirs = others.filter(|other| {
         let mut objects = snapshot.claims.facts(other.id).managed_ids();
         other.completeness.is_deployed() && objects.any(|object| ids.contains(object.id))

@@ -47,8 +47,10 @@ impl ConfigurationDigest {
                 if node.caller.is_none() {
                     digest.add_inputs(stack, &node.module);
                 }
-                let files = node.module.files.iter();
-                let mut hashes: Vec<_> = files
+                let mut hashes: Vec<_> = node
+                    .module
+                    .files
+                    .iter()
                     .flat_map(|file| hash_blocks(file, &node.module))
                     .collect();
                 hashes.sort_unstable();
@@ -73,8 +75,9 @@ impl ConfigurationDigest {
     /// Whether the configurations differ in a part that both know. One copy may lack the installed
     /// modules.
     pub(crate) fn differs_from(&self, other: &Self) -> bool {
-        let mut parts = self.0.iter();
-        parts.any(|(position, own)| other.0.get(position).is_some_and(|it| it != own))
+        self.0
+            .iter()
+            .any(|(position, own)| other.0.get(position).is_some_and(|it| it != own))
     }
 
     fn add(&mut self, position: impl Hash, content: impl Hash) {
@@ -162,11 +165,15 @@ fn hash(value: impl Hash) -> u64 {
 
 /// The managed resources, the providers, and the calls of modules that may not be installed.
 fn applied_blocks(module: &Module) -> impl Iterator<Item = &MergedBlock> {
-    let resources = module.resources().iter();
-    let managed = resources.filter(|it| matches!(it.base().resource(), Some((Mode::Managed, ..))));
+    let managed = module
+        .resources()
+        .iter()
+        .filter(|it| matches!(it.base().resource(), Some((Mode::Managed, ..))));
     let is_remote = |name: &str| module.call_source(name).is_none_or(|it| !is_local(it));
-    let calls = module.calls.iter();
-    let remote = calls.filter_map(move |(name, call)| is_remote(name).then_some(call));
+    let remote = module
+        .calls
+        .iter()
+        .filter_map(move |(name, call)| is_remote(name).then_some(call));
     managed.chain(module.providers()).chain(remote)
 }
 

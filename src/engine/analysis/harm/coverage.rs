@@ -325,8 +325,9 @@ impl CoverageSum<'_> {
     }
 
     fn finish(self, snapshot: &Snapshot) -> Coverage {
-        let gaps = self.gaps.into_iter();
-        let mut gaps: Vec<_> = gaps
+        let mut gaps: Vec<_> = self
+            .gaps
+            .into_iter()
             .map(|(reason, (extent, stacks))| Gap::new(snapshot, reason, extent, stacks))
             .collect();
         gaps.sort_by_key(|gap| Reverse(gap.extent.resources));

@@ -110,15 +110,14 @@ impl Snapshot {
 
     /// The first use of a subject by a stack of another repository.
     pub fn use_elsewhere(&self, stack: StackId, subject: &IndexSubject) -> Option<RowRef> {
-        let mut uses = self
+        let row = self
             .elsewhere
             .as_ref()?
             .others
             .stacks
             .get(&stack)?
             .uses
-            .iter();
-        let row = uses
+            .iter()
             .position(|used| used.subject == *subject)
             .map(RowId::new)?;
         Some(RowRef { stack, row })

@@ -169,8 +169,10 @@ fn remove_repeated_rows(conflicts: &mut Vec<Conflict>) {
     let mut pairs = BTreeSet::new();
     conflicts.retain_mut(|conflict| {
         if let Some(cause) = conflict.causing_row() {
-            let victims = conflict.victims.iter();
-            let new = victims.filter(|victim| pairs.insert((cause, victim.party)));
+            let new = conflict
+                .victims
+                .iter()
+                .filter(|victim| pairs.insert((cause, victim.party)));
             conflict.victims = new.cloned().collect();
         }
         !conflict.victims.is_empty()

@@ -155,10 +155,10 @@ fn find_reached_readers(snapshot: &Snapshot, cuts: &mut CutSearches) -> BTreeSet
     let direct = readers.par_iter().filter(|(reader, owners)| {
         let facts = snapshot.claims.facts(*reader);
         owners.iter().any(|(state, owner)| {
-            let mut names = find_output_changes(snapshot, *owner)
+            find_output_changes(snapshot, *owner)
                 .list_telling()
-                .into_iter();
-            names.any(|name| facts.may_use_output(state, name))
+                .into_iter()
+                .any(|name| facts.may_use_output(state, name))
         })
     });
     let mut reached: BTreeSet<_> = direct.map(|(reader, _)| *reader).collect();
@@ -382,8 +382,8 @@ fn plan_later(snapshot: &Snapshot, stack: &LazyStack, given: &[GivenOutputs]) ->
         return plan.clone();
     }
     let later = plan_with(snapshot, stack, given);
-    let removed = list_further_removals(snapshot, stack, &later).into_iter();
-    let removed = removed
+    let removed = list_further_removals(snapshot, stack, &later)
+        .into_iter()
         .map(|row| (row, later.rows.change(row).action))
         .collect();
     let changes = OutputChanges::find(&later);

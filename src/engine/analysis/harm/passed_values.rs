@@ -188,8 +188,8 @@ fn find_effects(
 
     let later = plan_stack(input, &snapshot.registry, None);
     limits.extend(later.exceeded_limits());
-    let removed = list_further_removals(snapshot, stack, &later).into_iter();
-    removed
+    list_further_removals(snapshot, stack, &later)
+        .into_iter()
         .map(|row| {
             ValueEffect::Removes(RowRef {
                 stack: stack.id,

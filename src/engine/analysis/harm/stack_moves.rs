@@ -67,8 +67,8 @@ pub(crate) fn find_stack_moves(snapshot: &Snapshot, cuts: &mut CutSearches) -> V
 /// Whether an object may leave a stack without a known destination. A limit hides nothing if
 /// another sign has shown where each object of the stack goes.
 fn has_unpaired_rows(snapshot: &Snapshot, stack: StackId, moves: &[StackMove]) -> bool {
-    let own = moves[moves.partition_point(|it| it.from < stack)..].iter();
-    let objects = own
+    let objects = moves[moves.partition_point(|it| it.from < stack)..]
+        .iter()
         .take_while(|it| it.from == stack)
         .flat_map(|it| &it.objects);
     let paired: FxHashSet<_> = objects.map(|object| object.old_row).collect();
@@ -370,8 +370,10 @@ fn stays_in_third_stack(snapshot: &Snapshot, old: RowRef, new: StackId) -> bool 
         .claims
         .duplicates_of_row(old)
         .any(|(duplicate, _)| {
-            let mut owners = duplicate.recorded.rows.iter();
-            owners
+            duplicate
+                .recorded
+                .rows
+                .iter()
                 .any(|row| row.stack != new && *row != old && duplicate.planned.rows.contains(row))
         })
 }

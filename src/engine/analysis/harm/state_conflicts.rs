@@ -55,8 +55,11 @@ struct StateWriter<'a> {
 pub(crate) fn find_state_conflicts(snapshot: &Snapshot, address: &StateAddress) -> Vec<Conflict> {
     let mut conflicts = compare_owners(snapshot, address);
     for (other, published) in snapshot.writers_elsewhere(address) {
-        let owners = snapshot.claims.states.owners(address).iter();
-        let owners = owners
+        let owners = snapshot
+            .claims
+            .states
+            .owners(address)
+            .iter()
             .map(|id| &**snapshot.stacks.lazy(*id))
             .filter(|stack| {
                 is_applied_as_written(snapshot, stack)

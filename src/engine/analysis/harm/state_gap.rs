@@ -100,8 +100,10 @@ pub fn find_state_gap(
 
 /// Whether the directory has no state in `default`, and one of its other workspaces is stored.
 fn is_replaced_by_workspaces(snapshot: &Snapshot, stack: &LazyStack) -> bool {
-    let others = snapshot.stacks.iter_lazy();
-    let mut siblings = others.filter(|it| it.directory == stack.directory);
+    let mut siblings = snapshot
+        .stacks
+        .iter_lazy()
+        .filter(|it| it.directory == stack.directory);
     if stack.is_missing_default() {
         return siblings.any(|it| it.state.is_some() || it.is_never_applied());
     }

@@ -344,8 +344,7 @@ impl OlderSnapshot {
         let effect = ChangeEffect::find(stacks, registry);
         let facts = self.current.claims.facts(new.id);
         let mut outputs = self.snapshot.claims.facts(old.id).outputs.planned();
-        let mut states = facts.state.addresses();
-        let is_read = states.any(|state| {
+        let is_read = facts.state.addresses().any(|state| {
             self.current
                 .claim_indexes()
                 .any(|it| !it.states.readers(state).is_empty())

@@ -108,8 +108,9 @@ pub(super) fn find_pasted_blocks(
             for key in list_keys(new, search.has_import(new)) {
                 let mut origins = by_key.get(&key).map_or(&[][..], Vec::as_slice);
                 if !Limit::MoveOrigins.allows(origins.len()) {
-                    let mut first = origins.iter().take(Limit::MoveOrigins.maximum() + 1);
-                    let may_move = first
+                    let may_move = origins
+                        .iter()
+                        .take(Limit::MoveOrigins.maximum() + 1)
                         .any(|old| search.compare(old, new, &key) > Some(BlockLikeness::Common));
                     if !may_move {
                         continue;
@@ -260,8 +261,9 @@ impl PasteSearch<'_> {
             Some((_, resource_type, name)) => format!("{resource_type}.{name}"),
             None => format!("module.{}", old.labels.last().map_or("", |it| it)),
         };
-        let mut blocks = self.deleted[&old.stack].iter();
-        blocks.any(|other| other.block.contains_word(&reference))
+        self.deleted[&old.stack]
+            .iter()
+            .any(|other| other.block.contains_word(&reference))
     }
 }
 

@@ -353,14 +353,13 @@ impl<'a> StackEdit<'a> {
     }
 
     fn reads_output(&self, user: RowRef, argument: &str) -> bool {
-        let mut references = self
-            .current
+        self.current
             .stacks
             .lazy(user.stack)
             .argument_ids()
             .references
-            .iter();
-        references.any(|it| it.row == Some(user.row) && it.argument == argument)
+            .iter()
+            .any(|it| it.row == Some(user.row) && it.argument == argument)
     }
 
     /// Adds the rows that need a parent or a slot which only the older revision has. A slot is a
@@ -381,9 +380,9 @@ impl<'a> StackEdit<'a> {
                 _ => continue,
             };
             let find_use = |row: RowRef, role| {
-                let mut uses =
-                    overlap_uses_of_row(&claims.facts(row.stack).overlap_uses, row.row).iter();
-                uses.find(|it| it.key == owned.key && it.role() == role)
+                overlap_uses_of_row(&claims.facts(row.stack).overlap_uses, row.row)
+                    .iter()
+                    .find(|it| it.key == owned.key && it.role() == role)
             };
             if claims
                 .rows_with_key(owned.key)

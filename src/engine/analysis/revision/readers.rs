@@ -143,10 +143,12 @@ impl<'a> ReaderSearch<'a> {
         object: &OlderObject,
         successor: Option<StackId>,
     ) -> Vec<ObjectRead<'a>> {
-        let reads = look_up(&self.reads, &object.key).iter();
-        let reads = reads.filter(|(stack, _)| {
-            Some(*stack) != successor && is_in_realm(self.current.stacks.lazy(*stack), &object.key)
-        });
+        let reads = look_up(&self.reads, &object.key)
+            .iter()
+            .filter(|(stack, _)| {
+                Some(*stack) != successor
+                    && is_in_realm(self.current.stacks.lazy(*stack), &object.key)
+            });
         let reads = reads.filter_map(|&(stack, read)| {
             let is_scope_assumed = !read.asks_for(&object.key.resource_type, &object.key.id);
             let has_other_scope = read.id.as_ref().is_some_and(|id| {
@@ -197,25 +199,29 @@ impl<'a> ReaderSearch<'a> {
             }
         };
         let versions = [(self.older, Some(object.owner)), (self.current, successor)];
-        let mut versions = versions.into_iter().zip(&self.objects);
-        let has_other_match = versions.any(|((snapshot, owner), objects)| {
-            look_up(objects, &object.key).iter().any(|other| {
-                Some(other.stack) != owner
-                    && may_find(
-                        snapshot.stacks.lazy(other.stack),
-                        other.id,
-                        other.missing_scope,
-                    )
-            })
-        });
+        let has_other_match =
+            versions
+                .into_iter()
+                .zip(&self.objects)
+                .any(|((snapshot, owner), objects)| {
+                    look_up(objects, &object.key).iter().any(|other| {
+                        Some(other.stack) != owner
+                            && may_find(
+                                snapshot.stacks.lazy(other.stack),
+                                other.id,
+                                other.missing_scope,
+                            )
+                    })
+                });
         let owner = self.older.stacks.lazy(object.owner);
         Some(may_find(owner, &object.key.id, object.missing_scope) && !has_other_match)
     }
 }
 
 fn differ_only_in_labels(a: &str, b: &str) -> bool {
-    let mut parts = a.split([':', '/']).zip(b.split([':', '/']));
-    parts.all(|(a, b)| a == b || is_stand_in(a) || is_stand_in(b))
+    a.split([':', '/'])
+        .zip(b.split([':', '/']))
+        .all(|(a, b)| a == b || is_stand_in(a) || is_stand_in(b))
 }
 
 fn look_up<'m, T>(map: &'m HashMap<ShortName<'m>, Vec<T>>, key: &'m ObjectKey) -> &'m [T] {

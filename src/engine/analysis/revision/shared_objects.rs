@@ -50,17 +50,19 @@ impl OlderSnapshot {
         subject: &ConflictSubject,
     ) -> Option<Action> {
         let stack = self.snapshot.stacks.get_lazy(row.stack)?.force();
-        let mut rows = stack.rows.unpack_all().iter_enumerated();
-        let (id, old) = rows.find(|(_, old)| old.address == *snapshot.address(row))?;
+        let (id, old) = stack
+            .rows
+            .unpack_all()
+            .iter_enumerated()
+            .find(|(_, old)| old.address == *snapshot.address(row))?;
         let has_subject = match subject {
             // An import has the id of the scope, where a new resource has its label.
             ConflictSubject::Duplicate(object) => {
                 may_be_same_id(&object.id, &old.planned_claim()?.id)
             }
-            ConflictSubject::Overlap(used) => {
-                let mut uses = overlap_uses_of_row(&stack.overlap_uses, id).iter();
-                uses.any(|old| old.key == used.key)
-            }
+            ConflictSubject::Overlap(used) => overlap_uses_of_row(&stack.overlap_uses, id)
+                .iter()
+                .any(|old| old.key == used.key),
             _ => false,
         };
         has_subject.then_some(old.change.action)

@@ -87,8 +87,10 @@ impl StackPairs<'_> {
         let current = self.current.iter().rev();
         let current = current.filter_map(|new| Some((key(new)?, new.stack.id)));
         let mut by_key: BTreeMap<_, _> = current.into_iter().collect();
-        let pairs = self.older.iter();
-        let pairs = pairs.filter_map(|old| Some((old.stack.id, by_key.remove(&key(old)?)?)));
+        let pairs = self
+            .older
+            .iter()
+            .filter_map(|old| Some((old.stack.id, by_key.remove(&key(old)?)?)));
         self.join(pairs.collect());
     }
 

@@ -400,8 +400,10 @@ impl<'a> UserSearch<'a> {
 
     /// Whether an object certainly meets all criteria of a search after the next apply.
     fn is_still_found(&self, row: Option<RowId>, reader: RowRef) -> bool {
-        let mut objects = searchable_objects(self.stack).all.iter();
-        let object = objects.find(|object| object.row == row);
+        let object = searchable_objects(self.stack)
+            .all
+            .iter()
+            .find(|object| object.row == row);
         let record = row.and_then(|row| self.stack.record(row));
         let (Some(object), Some(record), Some(stack)) =
             (object, record, self.snapshot.stacks.try_plan(reader.stack))

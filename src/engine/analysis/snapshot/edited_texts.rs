@@ -144,8 +144,9 @@ impl EditedText {
     pub(super) fn locate_edit(&self, location: &Location) -> Option<Location> {
         let file = self.new.as_ref()?;
         let extent = find_extent(file, location.span);
-        let hunks = self.hunks().iter();
-        let mut inside: Vec<_> = hunks
+        let mut inside: Vec<_> = self
+            .hunks()
+            .iter()
             .filter(|it| it.new.start < extent.end && extent.start < it.new.end)
             .collect();
         let is_header = file
@@ -278,25 +279,32 @@ fn find_hunks(old: &str, new: &str) -> Vec<Hunk> {
         }
         (lines, starts)
     });
-    let changes = find_changed_lines(&old_lines, &new_lines).into_iter();
-    let hunks = changes.map(|[old, new]| Hunk {
-        old: Span::new(old_starts[old.start], old_starts[old.end]),
-        new: Span::new(new_starts[new.start], new_starts[new.end]),
-    });
+    let hunks = find_changed_lines(&old_lines, &new_lines)
+        .into_iter()
+        .map(|[old, new]| Hunk {
+            old: Span::new(old_starts[old.start], old_starts[old.end]),
+            new: Span::new(new_starts[new.start], new_starts[new.end]),
+        });
     hunks.collect()
 }
 
 /// The block, the argument or the input of a unit that starts at a span. Otherwise the span itself.
 fn find_extent(file: &ConfigFile, span: Span) -> Span {
-    let mut items = file.items_at(span.start).into_iter();
-    let item = items.find(|item| item.start == span.start).or_else(|| {
-        let attribute = file.attribute_at(span.start)?;
-        let mut entries = attribute.value.entries().iter();
-        let entry = entries.find(|entry| entry.key.span().contains(span))?;
-        Some(Span {
-            start: span.start,
-            end: entry.value.span.end,
-        })
-    });
+    let item = file
+        .items_at(span.start)
+        .into_iter()
+        .find(|item| item.start == span.start)
+        .or_else(|| {
+            let attribute = file.attribute_at(span.start)?;
+            let entry = attribute
+                .value
+                .entries()
+                .iter()
+                .find(|entry| entry.key.span().contains(span))?;
+            Some(Span {
+                start: span.start,
+                end: entry.value.span.end,
+            })
+        });
     item.unwrap_or(span)
 }

@@ -224,8 +224,10 @@ pub fn locate_deletion(
     header: &[Box<str>],
 ) -> Option<Location> {
     let header: Vec<_> = header.iter().map(|word| &**word).collect();
-    let mut files = snapshot.changed_texts()?.in_directory(directory);
-    files.find_map(|(path, edited)| Some(Location::new(path, edited.locate_deletion(&header)?)))
+    snapshot
+        .changed_texts()?
+        .in_directory(directory)
+        .find_map(|(path, edited)| Some(Location::new(path, edited.locate_deletion(&header)?)))
 }
 
 /// The first line of each edit since a revision, in the wanted files.

@@ -119,8 +119,11 @@ fn list_certain_scopes(snapshot: &Snapshot) -> impl Iterator<Item = (StackId, &S
 
 fn list_shown_scopes(snapshot: &Snapshot) -> impl Iterator<Item = (StackId, &ShownScope)> {
     snapshot.stacks.iter_lazy().flat_map(|stack| {
-        let scopes = stack.outline.shown_scopes.iter();
-        scopes.map(|shown| (stack.id, shown))
+        stack
+            .outline
+            .shown_scopes
+            .iter()
+            .map(|shown| (stack.id, shown))
     })
 }
 

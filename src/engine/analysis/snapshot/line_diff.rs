@@ -17,8 +17,9 @@ pub fn find_changed_lines(old: &[String], new: &[String]) -> Vec<[Range<usize>; 
         let end = count_equal(old[start..].iter().rev(), new[start..].iter().rev());
         return vec![[start..old.len() - end, start..new.len() - end]];
     }
-    let steps = capture_diff_slices(Algorithm::Myers, old, new).into_iter();
-    let changes = steps.filter(|step| step.tag() != DiffTag::Equal);
+    let changes = capture_diff_slices(Algorithm::Myers, old, new)
+        .into_iter()
+        .filter(|step| step.tag() != DiffTag::Equal);
     changes
         .map(|change| [change.old_range(), change.new_range()])
         .collect()

@@ -98,8 +98,10 @@ pub fn find_tag_destination(
     for edited in with_speculative_edit(snapshot, file) {
         let is_edited_entry = |entry: &ValueEntry| {
             entry.key_location.as_ref().is_some_and(|location| {
-                let mut generated = edited.generated.iter();
-                let generated = generated.find(|it| it.file.path == location.path);
+                let generated = edited
+                    .generated
+                    .iter()
+                    .find(|it| it.file.path == location.path);
                 let written = generated.and_then(|it| it.locate(location.span, &sources));
                 *written.as_ref().unwrap_or(location) == edited_key
             })

@@ -84,8 +84,10 @@ impl Finding {
             return self;
         }
         let is_at_cause = conflict.causes.contains(&self.parties[0]);
-        let victims = conflict.victims.iter();
-        let victims = victims.filter(|victim| is_at_cause || victim.party == self.parties[0]);
+        let victims = conflict
+            .victims
+            .iter()
+            .filter(|victim| is_at_cause || victim.party == self.parties[0]);
         let limits = victims.clone().map(|victim| match victim.doubt {
             None => Severity::Error,
             Some(HarmDoubt::Use(_) | HarmDoubt::Successor(_) | HarmDoubt::Ignored) => {
@@ -182,8 +184,10 @@ let owners = join_briefly(owners.len(), &owners);
         conflict: &Conflict,
         describe: impl Fn(&Victim) -> String,
     ) -> Self {
-        let victims = conflict.victims.iter();
-        let located = victims.filter_map(|victim| Some((victim, victim.location.as_ref()?)));
+        let located = conflict
+            .victims
+            .iter()
+            .filter_map(|victim| Some((victim, victim.location.as_ref()?)));
         self.text.related = limit_related(located, |(victim, location)| {
             RelatedLocation::new(describe(victim), location.clone())
         });

@@ -78,7 +78,10 @@ pub(crate) fn find_former_owner<'a>(
     let cached_at = |id: StackId| snapshot.stacks.get_lazy(id)?.state.as_ref()?.file.cached_at;
     let cause = conflict.causes[0].stack;
     let own = cached_at(cause)?;
-    let mut victims = conflict.victims.iter().take(MAX_PARTIES);
-    let is_older = victims.any(|victim| cached_at(victim.party.stack) > Some(own));
+    let is_older = conflict
+        .victims
+        .iter()
+        .take(MAX_PARTIES)
+        .any(|victim| cached_at(victim.party.stack) > Some(own));
     is_older.then(|| &**snapshot.stacks.lazy(cause))
 }

@@ -51,11 +51,13 @@ pub(crate) fn allow_fix(
 fn insert_comment(snapshot: &Snapshot, location: &Location, code: &str) -> Option<Edit> {
     let file = snapshot.file(&location.path)?;
     let source = file.syntax()?.source();
-    let mut items = file.items_at(location.span.start).into_iter().rev();
-    items.find_map(|item| {
-        let indent = indent_before(source, item.start)?;
-        let line_start = Span::empty_at(source.line_start(item.start) as usize);
-        let comment = format!("{indent}# {ALLOW} {code}{}", source.line_ending());
-        Some(Edit::new(Location::new(&file.path, line_start), comment))
-    })
+    file.items_at(location.span.start)
+        .into_iter()
+        .rev()
+        .find_map(|item| {
+            let indent = indent_before(source, item.start)?;
+            let line_start = Span::empty_at(source.line_start(item.start) as usize);
+            let comment = format!("{indent}# {ALLOW} {code}{}", source.line_ending());
+            Some(Edit::new(Location::new(&file.path, line_start), comment))
+        })
 }

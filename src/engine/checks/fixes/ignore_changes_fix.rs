@@ -88,8 +88,10 @@ impl<'a> IgnoredArguments<'a> {
     }
 
     pub(crate) fn into_edits(self) -> Vec<Edit> {
-        let blocks = self.blocks.into_values();
-        let edits = blocks.filter_map(|(block, unread)| write_entries(block, &unread));
+        let edits = self
+            .blocks
+            .into_values()
+            .filter_map(|(block, unread)| write_entries(block, &unread));
         edits.flatten().collect()
     }
 }

@@ -41,8 +41,9 @@ pub fn ignore_comment_fix(snapshot: &Snapshot, block: &BlockRef) -> Option<Fix> 
     let syntax = file.syntax()?;
     let source = file.source();
     let indent = indent_before(source, block.span.start)?;
-    let comments = syntax.comments_near(block.span.start).into_iter();
-    let first_line = comments
+    let first_line = syntax
+        .comments_near(block.span.start)
+        .into_iter()
         .filter(|comment| comment.position == CommentPosition::Above(block.id))
         .map(|comment| comment.span.start)
         .chain([block.span.start])

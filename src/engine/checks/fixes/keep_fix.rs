@@ -70,10 +70,11 @@ impl<'a> KeptObjects<'a> {
         let is_moved = match new.get(&at.row) {
             Some(NewAddress::Evident(_)) => true,
             // A new object without the settings of the old one is another object.
-            Some(NewAddress::Likely(_)) => {
-                let mut destroyed = related.iter().copied().filter(is_destroyed);
-                destroyed.all(|row| new.contains_key(&row))
-            }
+            Some(NewAddress::Likely(_)) => related
+                .iter()
+                .copied()
+                .filter(is_destroyed)
+                .all(|row| new.contains_key(&row)),
             Some(NewAddress::Unknown) => return None,
             None => false,
         };

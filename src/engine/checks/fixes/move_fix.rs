@@ -56,8 +56,9 @@ impl<'a> DirectoryMove<'a> {
     /// The moves that have the directories of `first`.
     pub fn new(snapshot: &'a Snapshot, first: &'a StackMove) -> Self {
         let wanted = directories(snapshot, first);
-        let all = snapshot.stack_moves().iter();
-        let moves = all
+        let moves = snapshot
+            .stack_moves()
+            .iter()
             .filter(|it| directories(snapshot, it) == wanted)
             .collect();
         Self { snapshot, moves }
@@ -253,8 +254,10 @@ impl<'a> DirectoryMove<'a> {
     }
 
     fn stacks_in(&self, directory: &Path) -> impl Iterator<Item = &'a Stack> {
-        let all = self.snapshot.stacks.iter_lazy();
-        all.filter(move |it| *it.directory == *directory)
+        self.snapshot
+            .stacks
+            .iter_lazy()
+            .filter(move |it| *it.directory == *directory)
             .map(|it| &**it.force())
     }
 }
@@ -284,8 +287,9 @@ fn find_unfinished<'a>(moves: impl Iterator<Item = &'a StackMove>) -> Obstacles 
 
 /// The old rows of all moves.
 fn moving_rows(snapshot: &Snapshot) -> BTreeSet<RowRef> {
-    let moves = snapshot.stack_moves().iter();
-    moves
+    snapshot
+        .stack_moves()
+        .iter()
         .flat_map(|found| found.objects.iter().map(|it| found.old_row(it)))
         .collect()
 }

@@ -102,8 +102,9 @@ fn is_duplicate(snapshot: &Snapshot, row: RowRef) -> bool {
 
 fn is_broken_reader(snapshot: &Snapshot, row: RowRef) -> bool {
     let rows = [row];
-    let mut dependencies = snapshot.dependencies_of_rows(&rows);
-    dependencies.any(|dependency| snapshot.claims.is_broken(dependency))
+    snapshot
+        .dependencies_of_rows(&rows)
+        .any(|dependency| snapshot.claims.is_broken(dependency))
 }
 
 /// Whether the next apply removes the object of a row, or the row does or suffers one-sided harm.

@@ -63,8 +63,8 @@ fn continue_chain(snapshot: &Snapshot, tree: &ModuleTree, new: &MovedBlock) -> O
     for (node, block) in tree.refactoring_blocks("moved") {
         let old = MovedBlock::from_block(block)?;
         let [from, to] = [&new.from, &new.to].map(|address| {
-            let mut forms = tree.relative_addresses(NodeId::ROOT, address);
-            forms.find_map(|(at, form)| (at == node).then_some(form))
+            tree.relative_addresses(NodeId::ROOT, address)
+                .find_map(|(at, form)| (at == node).then_some(form))
         });
         let is_reversed =
             to.as_ref() == Some(&old.from) && old.moves_instance() == new.moves_instance();

@@ -129,8 +129,10 @@ pub(crate) fn suggest_name<'a>(snapshot: &'a Snapshot, output: &MissingOutput) -
 
 /// The fixes of a finding about a broken reader.
 pub(crate) fn reader_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
-    let fixes = output_fix(snapshot, finding).into_iter();
-    fixes.chain(conflict_fixes(snapshot, finding)).collect()
+    output_fix(snapshot, finding)
+        .into_iter()
+        .chain(conflict_fixes(snapshot, finding))
+        .collect()
 }
 
 /// The fix of a finding about an output, in its owner or in a reader.
@@ -190,8 +192,11 @@ fn rename_fix(snapshot: &Snapshot, output: &MissingOutput) -> Option<Fix> {
     let reads = edited_states(snapshot, output)
         .into_iter()
         .flat_map(|(owner, state)| {
-            let readers = snapshot.claims.states.readers(state).iter();
-            readers
+            snapshot
+                .claims
+                .states
+                .readers(state)
+                .iter()
                 .map(|reader| snapshot.stacks.plan(*reader))
                 .filter(move |reader| reader.state_address.as_ref() != Some(state))
                 .flat_map(move |reader| reader.reads_of_output(state, &output.name))

@@ -44,8 +44,9 @@ pub(crate) fn realm_fix(snapshot: &Snapshot, literal: &Location, realm: &str) ->
     if reaches_only_realms(snapshot, file, literal) {
         return Some(in_literal);
     }
-    let values = find_tag_values(snapshot, literal)?.into_iter();
-    let edits = values.map(|value| Edit::new(value, &quoted));
+    let edits = find_tag_values(snapshot, literal)?
+        .into_iter()
+        .map(|value| Edit::new(value, &quoted));
     Some(Fix::new(
         format!("Write {realm:?} in the tag"),
         edits.collect(),
@@ -92,8 +93,10 @@ pub(crate) fn computed_realm_fix(
         // A heredoc must end its line.
         (!text.starts_with("<<")).then(|| Edit::new(value, wrapped))
     };
-    let values = find_tag_values(snapshot, expression)?.into_iter();
-    let edits = values.map(wrap).collect::<Option<_>>()?;
+    let edits = find_tag_values(snapshot, expression)?
+        .into_iter()
+        .map(wrap)
+        .collect::<Option<_>>()?;
     Some(Fix::new(
         "Replace the refused characters with `-` in the tag",
         edits,
@@ -107,8 +110,9 @@ fn is_realm_read(snapshot: &Snapshot, origin: &Location) -> bool {
         .tag_schemes()
         .map(|it| it.realm_key)
         .collect();
-    let mut keys = realm_keys.into_iter();
-    keys.any(|key| is_key_used(snapshot, &origin.path, key))
+    realm_keys
+        .into_iter()
+        .any(|key| is_key_used(snapshot, &origin.path, key))
 }
 
 fn has_origin(tag: &Tag, origin: &Location) -> bool {

@@ -63,8 +63,8 @@ pub(crate) fn restore_fix(snapshot: &Snapshot, at: RowRef) -> Option<Fix> {
     let replacement = stack.rows[at.row].change.replacement();
     let is_only_name = names.len() == 1;
     names.into_iter().find_map(|(argument, name)| {
-        let literals = literal_edits(stack, address, argument, name).into_iter();
-        let mut edits: Vec<_> = literals
+        let mut edits: Vec<_> = literal_edits(stack, address, argument, name)
+            .into_iter()
             .filter_map(|literal| edit_literal(snapshot, at.stack, literal))
             .collect();
         let noun = replacement.map_or("name", |_| argument);

@@ -191,8 +191,9 @@ fn edit_files(snapshot: &Snapshot, edits: &[Edit]) -> Result<EditedFiles, TrialF
             .collect();
         let misfit = || TrialFailure::Misfit(snapshot.relative(target));
         // The target of a link can be outside of the workspace.
-        let mut known = [&edits[0].location.path].into_iter().chain(&names);
-        let old = known
+        let old = [&edits[0].location.path]
+            .into_iter()
+            .chain(&names)
             .find_map(|it| read_file(snapshot, it))
             .ok_or_else(misfit)?;
         if snapshot.is_generated_in_memory(target) {
@@ -258,7 +259,9 @@ fn check_removals(before: &Stack, after: &Stack) -> Result<(), TrialFailure> {
 pub(super) fn removed_rows(stack: &Stack) -> impl Iterator<Item = RowId> {
     let removes_object = |row: RowId| stack.rows.change(row).action.removes_object();
     let objects = stack.rows.indices().filter(move |row| removes_object(*row));
-    let uses = stack.overlap_uses.iter();
-    let uses = uses.filter(move |used| used.action == Action::Destroy && !removes_object(used.row));
+    let uses = stack
+        .overlap_uses
+        .iter()
+        .filter(move |used| used.action == Action::Destroy && !removes_object(used.row));
     objects.chain(uses.map(|used| used.row))
 }

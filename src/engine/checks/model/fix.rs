@@ -147,8 +147,9 @@ impl Edit {
     }
 
     fn adds_refactoring(&self) -> bool {
-        let mut lines = self.new_text.lines();
-        lines.any(|line| matches!(line, "moved {" | "removed {" | "import {"))
+        self.new_text
+            .lines()
+            .any(|line| matches!(line, "moved {" | "removed {" | "import {"))
     }
 
     pub(crate) fn in_file(file: &ConfigFile, span: Span, new_text: impl Into<String>) -> Self {

@@ -70,8 +70,10 @@ impl Finding {
     /// The stacks that bring the problem about. A stack that adds an entry to another stack's list
     /// is among them, because it has no finding of its own.
     pub fn responsible_stacks(&self) -> impl Iterator<Item = StackId> {
-        let list = self.conflict.iter();
-        let list = list.filter(|conflict| conflict.relation() == Some(OverlapRelation::List));
+        let list = self
+            .conflict
+            .iter()
+            .filter(|conflict| conflict.relation() == Some(OverlapRelation::List));
         let entries = list.flat_map(|conflict| conflict.victims.iter());
         let new = entries.filter(|victim| victim.is_new).map(|it| &it.party);
         let stacks = self.parties.iter().chain(new).map(|party| party.stack);

@@ -221,8 +221,10 @@ impl<'a> StackEffects<'a> {
 
     /// The noun of an object that cannot be deleted.
     pub(super) fn blocked_noun(&self) -> Option<&str> {
-        let mut clauses = self.0.values().flat_map(BTreeMap::keys);
-        clauses.find_map(|(_, parent)| *parent)
+        self.0
+            .values()
+            .flat_map(BTreeMap::keys)
+            .find_map(|(_, parent)| *parent)
     }
 
     fn all(&self) -> impl Iterator<Item = Effect> {

@@ -115,8 +115,9 @@ impl<'a> FixLister<'a> {
 
     /// The first fix that can be applied without asking.
     pub fn safe_fix(&mut self, finding: &Finding) -> Option<Fix> {
-        let mut fixes = self.untried_fixes(finding).into_iter();
-        fixes.find(|fix| fix.is_safe && self.trial.passes(fix))
+        self.untried_fixes(finding)
+            .into_iter()
+            .find(|fix| fix.is_safe && self.trial.passes(fix))
     }
 
     /// Returns the first fix that can be applied without asking. It edits a linked file under the
@@ -351,6 +352,8 @@ fn is_further_reader(finding: &Finding) -> bool {
 }
 
 fn size(fix: &Fix) -> usize {
-    let edits = fix.edits.iter();
-    edits.map(|it| BYTES_PER_EDIT + it.new_text.len()).sum()
+    fix.edits
+        .iter()
+        .map(|it| BYTES_PER_EDIT + it.new_text.len())
+        .sum()
 }

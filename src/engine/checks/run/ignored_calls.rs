@@ -54,8 +54,11 @@ pub(super) fn is_ignored_at_call(
         return conflict.causes.iter().all(is_ignored) && !conflict.causes.is_empty()
             || victims.all(|victim| is_ignored(&victim.party));
     };
-    let claims = duplicate.claimants().rows.iter();
-    let mut remaining = claims.filter(|row| !is_ignored(&(**row).into()));
+    let mut remaining = duplicate
+        .claimants()
+        .rows
+        .iter()
+        .filter(|row| !is_ignored(&(**row).into()));
     duplicate.claimants().rows.len() > 1 && remaining.nth(1).is_none()
 }
 

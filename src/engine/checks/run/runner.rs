@@ -423,8 +423,9 @@ impl CheckRunner {
 
     /// Each scope of each enabled check.
     fn scopes(&self) -> impl Iterator<Item = (&'static Check, &'static CheckScope)> {
-        let checks = self.checks.iter();
-        checks.flat_map(|&check| check.scopes().iter().map(move |scope| (check, scope)))
+        self.checks
+            .iter()
+            .flat_map(|&check| check.scopes().iter().map(move |scope| (check, scope)))
     }
 
     /// Calls `run` with each enabled check and applies the settings to what it finds.

@@ -71,8 +71,7 @@ impl ClaimIndex {
         id: &str,
         entries: impl IntoIterator<Item = ClaimEntry>,
     ) -> impl Iterator<Item = (&StackFacts, &ObjectUse)> {
-        let entries = entries.into_iter();
-        let uses = entries.flat_map(|entry| {
+        let uses = entries.into_iter().flat_map(|entry| {
             let stack = self.facts(entry.stack);
             stack
                 .uses_of_row(entry.row)

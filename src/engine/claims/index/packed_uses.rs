@@ -158,8 +158,9 @@ impl PackedUses {
     }
 
     fn contents(&self, row: RowId) -> impl Iterator<Item = (Timing, Option<&Realm>, &[u8])> {
-        let keys = self.keys_of(row).iter();
-        keys.map(|key| (key.timing, self.realm(key), self.bytes_of(key)))
+        self.keys_of(row)
+            .iter()
+            .map(|key| (key.timing, self.realm(key), self.bytes_of(key)))
     }
 
     fn positions_of(&self, row: RowId) -> Range<usize> {

@@ -58,8 +58,7 @@ impl ClaimIndex {
         let outdated = self.stacks_with_short_ids.iter().filter_map(|&stack| {
             let short_ids = &self.facts(stack).short_ids;
             let resolved = short_ids.named.iter().filter_map(|&(row, id)| {
-                let mut owners = self.rows_with_id(id, false);
-                let owner = owners.find(|it| {
+                let owner = self.rows_with_id(id, false).find(|it| {
                     self.may_mean_object(
                         RowRef { stack, row }.into(),
                         self.facts(it.stack),

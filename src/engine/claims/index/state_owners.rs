@@ -52,14 +52,16 @@ impl StateUsers {
 
     /// The states that have a reader and no owner.
     pub fn addresses_without_owner(&self) -> impl Iterator<Item = &StateAddress> {
-        let states = self.readers.keys();
-        states.filter(|address| !self.owners.contains_key(*address))
+        self.readers
+            .keys()
+            .filter(|address| !self.owners.contains_key(*address))
     }
 
     /// The states that have several owners.
     pub fn shared_addresses(&self) -> impl Iterator<Item = &StateAddress> {
-        let states = self.owners.iter();
-        states.filter_map(|(address, owners)| (owners.len() > 1).then_some(address))
+        self.owners
+            .iter()
+            .filter_map(|(address, owners)| (owners.len() > 1).then_some(address))
     }
 
     /// Updates one stack. Returns the readers of the states that gained or lost it as their owner.

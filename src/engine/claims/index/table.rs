@@ -143,8 +143,9 @@ impl ClaimTable {
             if self.0[shard].is_empty() {
                 return (shard, Arc::from(new));
             }
-            let kept = self.0[shard].iter();
-            let kept = kept.filter(|entry| old.binary_search(entry).is_err());
+            let kept = self.0[shard]
+                .iter()
+                .filter(|entry| old.binary_search(entry).is_err());
             let mut entries: Vec<_> = kept.chain(new).copied().collect();
             entries.sort();
             entries.dedup();

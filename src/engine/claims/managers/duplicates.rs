@@ -181,15 +181,17 @@ impl Duplicate {
 
     /// The one-sided conflict that a row causes.
     pub fn caused_by(&self, row: RowRef) -> Option<&Conflict> {
-        let mut conflicts = self.one_sided_conflicts();
-        conflicts.find(|conflict| conflict.causes.contains(&row.into()))
+        self.one_sided_conflicts()
+            .find(|conflict| conflict.causes.contains(&row.into()))
     }
 
     /// The conflict that concerns a row most.
     pub fn conflict_of(&self, row: RowRef) -> &Conflict {
         if self.has_several_servers() {
-            let mut conflicts = self.conflicts.iter();
-            let own = conflicts.find(|it| it.parties().any(|party| party == row.into()));
+            let own = self
+                .conflicts
+                .iter()
+                .find(|it| it.parties().any(|party| party == row.into()));
             return self.caused_by(row).or(own).unwrap_or(&self.conflicts[0]);
         }
         let mutual = || self.conflicts.last().filter(|it| it.is_mutual());

@@ -20,8 +20,8 @@ use crate::{ClaimIndex, Conflict, ConflictSubject, HarmDoubt, ObjectKey, RowRef,
 
 impl ClaimIndex {
     pub(crate) fn ignored_managers(&self, key: &ObjectKey) -> impl Iterator<Item = Claimant<'_>> {
-        let entries = self.entries_of(key).iter();
-        entries
+        self.entries_of(key)
+            .iter()
             .take_while(|entry| !entry.is_reader)
             .filter_map(move |entry| {
                 let stack = self.facts(entry.stack);

@@ -32,8 +32,10 @@ impl ClaimIndex {
                 return Some(overlap);
             }
             let cause = overlap.causes[0].stack;
-            let victims = overlap.victims.iter();
-            let compared = victims.filter(|victim| self.compares(cause, victim.party.stack));
+            let compared = overlap
+                .victims
+                .iter()
+                .filter(|victim| self.compares(cause, victim.party.stack));
             overlap.victims = compared.cloned().collect();
             (!overlap.victims.is_empty()).then_some(overlap)
         })
@@ -85,8 +87,10 @@ impl ClaimIndex {
     pub fn removed_parents(&self) -> Vec<(StackId, RuleId)> {
         let mut removed = FxHashSet::default();
         for facts in self.all_facts() {
-            let uses = facts.overlap_uses.iter();
-            let parents = uses.filter(|it| it.is_removal() && it.role() == OverlapRole::Parent);
+            let parents = facts
+                .overlap_uses
+                .iter()
+                .filter(|it| it.is_removal() && it.role() == OverlapRole::Parent);
             removed.extend(parents.map(|parent| (facts.id, parent.rule)));
         }
         removed.into_iter().collect()
@@ -132,8 +136,10 @@ impl ClaimIndex {
     fn distinct_overlaps(&self, key: OverlapKey) -> impl Iterator<Item = &Conflict> {
         let rank = |overlap: &Conflict| overlap.overlap_use().map(|used| (used.rule, used.key));
         self.overlaps_of_key(key).iter().filter(move |overlap| {
-            let causes = overlap.causing_row().into_iter();
-            let mut others = causes.flat_map(|cause| self.overlaps_caused_by(cause));
+            let mut others = overlap
+                .causing_row()
+                .into_iter()
+                .flat_map(|cause| self.overlaps_caused_by(cause));
             !others.any(|other| {
                 rank(other) < rank(overlap)
                     && other.relation() == overlap.relation()
@@ -145,8 +151,9 @@ impl ClaimIndex {
 
     /// The overlaps of all keys that a row uses, also those between other rows.
     pub fn overlaps_with_keys_of(&self, row: RowRef) -> impl Iterator<Item = &Conflict> {
-        let uses = self.overlap_uses(row).iter();
-        uses.flat_map(|used| self.overlaps_of_key(used.key))
+        self.overlap_uses(row)
+            .iter()
+            .flat_map(|used| self.overlaps_of_key(used.key))
     }
 
     pub(crate) fn overlaps_caused_by(&self, row: RowRef) -> impl Iterator<Item = &Conflict> {

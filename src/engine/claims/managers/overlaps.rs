@@ -229,8 +229,9 @@ impl ClaimIndex {
             .iter()
             .flat_map(move |entry| {
                 let stack = self.facts(entry.stack);
-                let uses = overlap_uses_of_row(&stack.ignored_overlap_uses, entry.row).iter();
-                uses.filter(move |used| used.key == key)
+                overlap_uses_of_row(&stack.ignored_overlap_uses, entry.row)
+                    .iter()
+                    .filter(move |used| used.key == key)
                     .map(move |used| KeyUser {
                         objects: stack.ignored_objects.keys_of(used.row),
                         is_ignored: true,
@@ -265,8 +266,9 @@ impl ClaimIndex {
     ) -> impl Iterator<Item = KeyUser<'a>> {
         entries.iter().flat_map(move |entry| {
             let stack = self.facts(entry.stack);
-            let uses = overlap_uses_of_row(&stack.overlap_uses, entry.row).iter();
-            uses.filter(move |used| used.key == key)
+            overlap_uses_of_row(&stack.overlap_uses, entry.row)
+                .iter()
+                .filter(move |used| used.key == key)
                 .map(move |used| KeyUser::new(stack, used))
         })
     }
@@ -338,8 +340,9 @@ fn differing_entries<'a>(
                         .has_same_uses(&facts.ignored_objects, row)
             })
         };
-        let lists = [&facts.overlap_uses, &facts.ignored_overlap_uses].into_iter();
-        let rows = lists.flat_map(|uses| uses.chunk_by(|a, b| a.row == b.row));
+        let rows = [&facts.overlap_uses, &facts.ignored_overlap_uses]
+            .into_iter()
+            .flat_map(|uses| uses.chunk_by(|a, b| a.row == b.row));
         rows.filter(move |uses| !is_same(uses[0].row))
             .flatten()
             .map(|used| ClaimEntry {
@@ -629,8 +632,10 @@ impl<'a> KeyUser<'a> {
             }
         });
         own.iter().filter(is_named).any(|own| {
-            let mut others = others.iter().filter(is_named);
-            others.any(|it| it.id == own.id && it.key() == own.key())
+            others
+                .iter()
+                .filter(is_named)
+                .any(|it| it.id == own.id && it.key() == own.key())
         })
     }
 }

@@ -83,8 +83,8 @@ impl Victims {
 
     /// Only for sorted victims.
     pub(crate) fn contains(&self, party: RowOrStack) -> bool {
-        let mut slices = self.slices();
-        slices.any(|slice| slice.binary_search_by_key(&party, |it| it.party).is_ok())
+        self.slices()
+            .any(|slice| slice.binary_search_by_key(&party, |it| it.party).is_ok())
     }
 
     /// The parties that `other` lacks. The victims must be sorted.

@@ -212,8 +212,11 @@ impl StackFacts {
 
     /// The realms of the managed objects, each once. A stack without objects has no realm.
     fn recorded_realms(&self) -> Vec<Option<Realm>> {
-        let keys = self.objects.keys().iter();
-        let recorded = keys.filter(|key| key.timing.is_recorded() && !key.is_reader);
+        let recorded = self
+            .objects
+            .keys()
+            .iter()
+            .filter(|key| key.timing.is_recorded() && !key.is_reader);
         let mut realms: BTreeSet<_> = recorded.map(|key| self.objects.realm(key)).collect();
         if realms.is_empty() {
             realms.insert(None);

@@ -82,10 +82,12 @@ impl ClaimIndex {
         ) else {
             return None;
         };
-        let mut reads = self.facts(victim.party.stack).new_reads.iter();
-        reads.find(|read| {
-            part.contains(read.address.name.as_str()) && read.to_string() == part.as_str()
-        })
+        self.facts(victim.party.stack)
+            .new_reads
+            .iter()
+            .find(|read| {
+                part.contains(read.address.name.as_str()) && read.to_string() == part.as_str()
+            })
     }
 
     fn new_reads_of(&self, key: &ObjectKey) -> impl Iterator<Item = (&StackFacts, &NewRead)> {

@@ -61,8 +61,10 @@ impl MissingOutput {
 
 /// The uses of a stack, sorted, each once.
 pub(crate) fn output_uses(stack: &Stack) -> Box<[OutputUse]> {
-    let reads = stack.output_reads.iter();
-    let foreign = reads.filter(|read| stack.state_address.as_ref() != Some(&read.state));
+    let foreign = stack
+        .output_reads
+        .iter()
+        .filter(|read| stack.state_address.as_ref() != Some(&read.state));
     let uses = foreign.map(|read| OutputUse {
         state: read.state.clone(),
         name: read.name.clone(),
@@ -161,8 +163,10 @@ impl ClaimIndex {
         name: &str,
     ) -> impl Iterator<Item = Victim> {
         self.all_facts().filter_map(move |reader| {
-            let mut reads = reader.possible_reads.iter();
-            let read = reads.find(|read| read.may_read(state, name))?;
+            let read = reader
+                .possible_reads
+                .iter()
+                .find(|read| read.may_read(state, name))?;
             let is_compared =
                 self.compares(owner, reader.id) && !reader.state.is_same(&self.facts(owner).state);
             is_compared.then(|| Victim {
@@ -174,8 +178,11 @@ impl ClaimIndex {
 
     /// The missing outputs of each owner of a state, sorted by owner and name.
     pub fn missing_outputs(&self, state: &StateAddress) -> Vec<Conflict> {
-        let owners = self.states.owners(state).iter();
-        let conflicts = owners.flat_map(|owner| self.missing_outputs_of(*owner, state));
+        let conflicts = self
+            .states
+            .owners(state)
+            .iter()
+            .flat_map(|owner| self.missing_outputs_of(*owner, state));
         conflicts.collect()
     }
 

@@ -131,8 +131,11 @@ impl ClaimIndex {
             .chain(readers.iter().copied())
             .filter(|it| self.has_stack(*it));
         let owners = searching.flat_map(|stack| {
-            let results = self.facts(stack).searches.results.iter();
-            results.map(move |result| (stack, result))
+            self.facts(stack)
+                .searches
+                .results
+                .iter()
+                .map(move |result| (stack, result))
         });
         let owners = owners.flat_map(|(stack, result)| self.found_owners(stack, result));
         for stack in owners.map(|owner| owner.stack).collect::<BTreeSet<_>>() {
@@ -159,8 +162,12 @@ impl ClaimIndex {
 
     /// The rows of other stacks whose object a data source has found.
     pub fn owners_found_by(&self, reader: RowRef) -> BTreeSet<RowRef> {
-        let mut results = self.facts(reader.stack).searches.results.iter();
-        let result = results.find(|result| result.row == reader.row);
+        let result = self
+            .facts(reader.stack)
+            .searches
+            .results
+            .iter()
+            .find(|result| result.row == reader.row);
         result
             .map(|it| self.found_owners(reader.stack, it))
             .unwrap_or_default()
@@ -220,8 +227,10 @@ impl ClaimIndex {
     /// The rows that own the objects of a result.
     pub(crate) fn found_owners(&self, stack: StackId, result: &SearchResult) -> BTreeSet<RowRef> {
         let row = result.row;
-        let ids = result.ids.iter();
-        ids.flat_map(|id| self.owners_of_id(RowRef { stack, row }, *id))
+        result
+            .ids
+            .iter()
+            .flat_map(|id| self.owners_of_id(RowRef { stack, row }, *id))
             .collect()
     }
 
@@ -302,8 +311,11 @@ fn search_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {
         let key = facts.objects.keys_of(*row).first();
         key.map_or(!facts.state.is_known(), |key| key.is_found_by_id)
     });
-    let results = facts.searches.results.iter();
-    let found = results.flat_map(move |it| it.ids.iter().map(move |id| entry(it.row, *id, true)));
+    let found = facts
+        .searches
+        .results
+        .iter()
+        .flat_map(move |it| it.ids.iter().map(move |id| entry(it.row, *id, true)));
     owned
         .map(move |(row, id)| entry(*row, *id, false))
         .chain(found)

@@ -62,8 +62,8 @@ impl ClaimIndex {
             .meanings
             .entry(std::ptr::from_ref(used.mention).addr())
             .or_insert_with(|| {
-                let found = self.find_named_objects(used, configured, None).into_iter();
-                found
+                self.find_named_objects(used, configured, None)
+                    .into_iter()
                     .map(|(it, grade)| (to_party(&it), it.block.cloned(), grade))
                     .collect()
             });
@@ -80,8 +80,11 @@ impl ClaimIndex {
             pointer.is_none_or(|it| it.fit(name.words) > Fit::None)
         };
         let search = || {
-            let all = self.mention_entries(name.id).iter();
-            all.filter(points_to_type).copied().collect()
+            self.mention_entries(name.id)
+                .iter()
+                .filter(points_to_type)
+                .copied()
+                .collect()
         };
         let known = self.pointing_mentions.entry((name.id, name.words));
         let entries = known.or_insert_with(search).clone();

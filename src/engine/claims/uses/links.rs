@@ -121,8 +121,10 @@ impl ClaimIndex {
         configured: &ConfiguredUses,
         is_wanted: impl Fn(&LinkedBlock) -> bool,
     ) -> Vec<Link> {
-        let declared = configured.names_of(stack).iter();
-        let declared = declared.filter(|name| name.row.is_none() && is_wanted(&name.block));
+        let declared = configured
+            .names_of(stack)
+            .iter()
+            .filter(|name| name.row.is_none() && is_wanted(&name.block));
         let owners = declared.map(|name| NameOwner::declared(self.facts(stack), name));
         let mut links: Vec<_> = owners
             .flat_map(|it| self.links_to_name(it, configured))
@@ -238,8 +240,12 @@ impl ClaimIndex {
         let mut wanted: FxHashMap<IdHash, Vec<(NameUse, Source)>> = FxHashMap::default();
         let mut links = Vec::new();
         for &stack in stacks {
-            let rows = self.facts(stack).ids.mentions.iter();
-            let rows = rows.map(|used| (NameUse::in_row(stack, used), Source::Row(used)));
+            let rows = self
+                .facts(stack)
+                .ids
+                .mentions
+                .iter()
+                .map(|used| (NameUse::in_row(stack, used), Source::Row(used)));
             let arguments = configured.arguments_of(stack).iter();
             let arguments =
                 arguments.map(|it| (NameUse::in_argument(stack, it), Source::Argument(it)));
@@ -338,8 +344,7 @@ impl ClaimIndex {
 
     /// Whether a rule shows the same read.
     fn is_dependency(&self, link: &Link) -> bool {
-        let mut dependencies = self.dependencies_of(link.user.stack()).iter();
-        dependencies.any(|it| {
+        self.dependencies_of(link.user.stack()).iter().any(|it| {
             let has_address = |block: &Arc<LinkedBlock>| {
                 let address = it.reader.row().and_then(|row| self.address(row));
                 address.is_some_and(|address| address.to_string() == *block.address)

@@ -73,8 +73,9 @@ impl ClaimIndex {
 
     /// The rows of all stacks that have an id or a name.
     pub fn rows_mentioning(&self, id: IdHash) -> impl Iterator<Item = (RowRef, &RowMention)> {
-        let entries = self.mention_entries(id).iter();
-        entries.map(|entry| self.mention_at(entry))
+        self.mention_entries(id)
+            .iter()
+            .map(|entry| self.mention_at(entry))
     }
 
     pub(crate) fn mention_entries(&self, id: IdHash) -> &[ClaimEntry] {
@@ -146,8 +147,10 @@ impl ClaimIndex {
     pub fn losing_rows(&self, key: &SharedKey) -> Vec<RowRef> {
         match key {
             SharedKey::Object(key) if self.removed_objects.contains(key) => {
-                let managers = self.managers_of(key).into_iter();
-                let removing = managers.filter(|manager| manager.role.action.removes_object());
+                let removing = self
+                    .managers_of(key)
+                    .into_iter()
+                    .filter(|manager| manager.role.action.removes_object());
                 removing.map(|manager| manager.row()).collect()
             }
             // After an edit, the row may be gone or have another key.
@@ -169,8 +172,11 @@ impl ClaimIndex {
         let names = facts.ids.owned.names.iter().map(|(_, name)| name.id);
         let ids: FxHashSet<_> = mentions.chain(names).collect();
         let mentioned = ids.into_iter().flat_map(|id| self.loss_keys_of_id(id));
-        let own = facts.ids.lost.iter();
-        let own = own.map(|lost| self.loss_key(facts.row(lost.row)));
+        let own = facts
+            .ids
+            .lost
+            .iter()
+            .map(|lost| self.loss_key(facts.row(lost.row)));
         own.chain(mentioned)
             .chain(self.aliases_for(facts))
             .collect()
@@ -182,8 +188,11 @@ impl ClaimIndex {
     }
 
     pub fn rows_losing(&self, id: IdHash) -> impl Iterator<Item = RowRef> {
-        let entries = self.id_entries.with_hash(id.into()).iter();
-        let owners = entries.take_while(|entry| !entry.is_reader);
+        let owners = self
+            .id_entries
+            .with_hash(id.into())
+            .iter()
+            .take_while(|entry| !entry.is_reader);
         owners.map(|entry| self.facts(entry.stack).row(entry.row))
     }
 
@@ -231,8 +240,8 @@ impl ClaimIndex {
 
     /// Whether the state of a user is [bound](MentionKind::Binding) to the object of a row.
     pub fn is_bound_to(&self, owner: RowRef, user: &Victim) -> bool {
-        let mut mentions = self.lost_mentions(owner, user);
-        mentions.any(|it| it.action != Action::Create && it.mention.kind == MentionKind::Binding)
+        self.lost_mentions(owner, user)
+            .any(|it| it.action != Action::Create && it.mention.kind == MentionKind::Binding)
     }
 
     /// Whether a user has the id of a row's object, and not only one of its names.
@@ -307,8 +316,11 @@ impl ClaimIndex {
     }
 
     pub fn removed_object(&self, owner: RowRef) -> Option<ObjectKey> {
-        let mut uses = self.facts(owner.stack).uses_of_row(owner.row).iter();
-        uses.find(|used| used.removes_object()).map(|it| it.key())
+        self.facts(owner.stack)
+            .uses_of_row(owner.row)
+            .iter()
+            .find(|used| used.removes_object())
+            .map(|it| it.key())
     }
 }
 

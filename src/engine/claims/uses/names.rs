@@ -284,8 +284,11 @@ impl ClaimIndex {
         if self.is_own(used, &owner) || grade.is_only_equal() && self.is_crowded(id) {
             return None;
         }
-        let rows = self.name_entries.of_stack(id.into(), false, user.id).iter();
-        let recorded = rows.flat_map(|entry| NameOwner::recorded(user, entry.row));
+        let recorded = self
+            .name_entries
+            .of_stack(id.into(), false, user.id)
+            .iter()
+            .flat_map(|entry| NameOwner::recorded(user, entry.row));
         let declared = configured
             .names_in(user.id, id)
             .map(|name| NameOwner::declared(user, name));
@@ -349,8 +352,11 @@ impl ClaimIndex {
         id: IdHash,
         configured: &'a ConfiguredUses,
     ) -> impl Iterator<Item = NameOwner<'a>> {
-        let entries = self.name_entries.with_hash(id.into()).iter();
-        let recorded = entries.flat_map(|it| NameOwner::recorded(self.facts(it.stack), it.row));
+        let recorded = self
+            .name_entries
+            .with_hash(id.into())
+            .iter()
+            .flat_map(|it| NameOwner::recorded(self.facts(it.stack), it.row));
         let declared = configured
             .names_with(id)
             .filter(|(stack, _)| self.has_stack(*stack));
@@ -446,8 +452,10 @@ impl ClaimIndex {
                 it.owner.stack == parent.facts.id
                     && (it.owner.row.is_none() || it.owner.row == parent.row)
             };
-            let rows = parent.row.into_iter();
-            let mut ids = rows.flat_map(|row| parent.facts.ids.owned.ids_of_row(row));
+            let mut ids = parent
+                .row
+                .into_iter()
+                .flat_map(|row| parent.facts.ids.owned.ids_of_row(row));
             self.dependencies_of(user).iter().any(is_read)
                 || ids.any(|id| self.has_name(user, id, configured))
         };
@@ -604,6 +612,10 @@ fn measure_nearness(user: StackId, owner: StackId) -> [usize; 2] {
 }
 
 fn name_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {
-    let names = facts.ids.owned.names.iter();
-    names.map(|(row, name)| ClaimEntry::for_id(facts.id, *row, name.id, false))
+    facts
+        .ids
+        .owned
+        .names
+        .iter()
+        .map(|(row, name)| ClaimEntry::for_id(facts.id, *row, name.id, false))
 }

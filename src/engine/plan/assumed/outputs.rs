@@ -29,8 +29,8 @@ pub(super) fn add_outputs(
     applied.output_digest = Some(digest_outputs(evaluations));
     if stack.outputs.is_complete {
         applied.outputs = Some(stack.outputs.planned().map(ArcStr::from).collect());
-        let values = list_values(evaluations).into_iter();
-        applied.output_shapes = values
+        applied.output_shapes = list_values(evaluations)
+            .into_iter()
             .map(|(name, value)| (name, to_shape(&value)))
             .collect();
     }

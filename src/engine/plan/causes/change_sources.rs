@@ -37,8 +37,9 @@ pub fn edited_arguments(stack: &Stack, row: RowId) -> Vec<&'static str> {
             vec![argument]
         }
         (Action::Keep | Action::Update, _) => {
-            let uses = overlap_uses_of_row(&stack.overlap_uses, row).iter();
-            let ending = uses.filter(|used| used.action == Action::Destroy);
+            let ending = overlap_uses_of_row(&stack.overlap_uses, row)
+                .iter()
+                .filter(|used| used.action == Action::Destroy);
             ending
                 .flat_map(|used| used.rule().naming_arguments())
                 .collect()
@@ -299,8 +300,9 @@ impl<'a> ChangeSearch<'a> {
     /// Finds the source of a new value for an argument whose recorded text is stored only as a
     /// digest.
     fn compare_digests(&self, path: &str, record: &StateRow) -> Option<ChangeSource> {
-        let mut arguments = record.compared_arguments();
-        let (argument, recorded) = arguments.find(|(argument, _)| argument.path == path)?;
+        let (argument, recorded) = record
+            .compared_arguments()
+            .find(|(argument, _)| argument.path == path)?;
         let is_recorded = |evaluation: &Evaluation| {
             let resource = evaluation.resource_at(self.address)?;
             let reading = evaluation.read_argument(&resource, argument);
@@ -329,8 +331,11 @@ impl<'a> ChangeSearch<'a> {
         let has_literal = suspects.iter().any(|suspect| is_literal(&suspect.text));
         let has_old_value = |value: &Value| {
             let reading = self.evaluation.read_argument_in(value, argument);
-            let mut digests = reading.configured.digests.iter();
-            digests.any(|digest| recorded.iter().any(|it| it.matches(*digest)))
+            reading
+                .configured
+                .digests
+                .iter()
+                .any(|digest| recorded.iter().any(|it| it.matches(*digest)))
         };
         let is_confirmed = has_literal && !self.has_symbol_with(has_old_value);
         if is_confirmed {

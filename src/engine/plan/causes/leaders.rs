@@ -58,8 +58,11 @@ fn find_followed_row(stack: &Stack, row: RowId) -> Option<RowId> {
             .filter(|it| !it.has(Trait::Updates));
         replacing.any(|argument| split_path(argument.path).0 == attribute)
     };
-    let mentions = record.attributes.mentions.iter();
-    let mut mentions = mentions.filter(|it| it.kind != MentionKind::Permission);
+    let mut mentions = record
+        .attributes
+        .mentions
+        .iter()
+        .filter(|it| it.kind != MentionKind::Permission);
     mentions.find_map(|mention| {
         let other = *removed.get(&mention.id)?;
         let follows = other != row

@@ -37,8 +37,7 @@ fn find_difference(stack: &Stack, name: &str) -> Option<ShapeDifference> {
 pub fn find_leader_of_output(stack: &Stack, name: &str) -> Option<RowId> {
     let lost = find_lost_keys(stack, name);
     let is_lost = |key: &Option<InstanceKey>| matches!(key, Some(InstanceKey::Name(key)) if lost.contains(&KeyHash::new(key)));
-    let mut rows = stack.rows.indices();
-    rows.find(|row| {
+    stack.rows.indices().find(|row| {
         stack.rows.change(*row).action == Action::Destroy && {
             let address = stack.address(*row);
             is_lost(&address.key) || address.module.steps().iter().any(|(_, key)| is_lost(key))

@@ -214,12 +214,11 @@ fn nest(value: &Value, paths: &[&str]) -> Value {
     if paths == [""] {
         return value.clone();
     }
-    let names = paths
+    let entries = paths
         .iter()
         .map(|path| split_path(path).0)
         .collect::<BTreeSet<_>>()
-        .into_iter();
-    let entries = names
+        .into_iter()
         .map(|name| ValueEntry::new(name, nest(value, &paths_below(paths.iter().copied(), name))));
     Value::tuple([Value::partial(entries.collect(), true)])
 }

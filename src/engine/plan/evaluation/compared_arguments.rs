@@ -59,8 +59,8 @@ impl Evaluation<'_> {
     pub(crate) fn has_recorded_arguments(&self, address: &Address, record: &StateRow) -> bool {
         record.attributes.arguments.is_some()
             && self.resource_at(address).is_some_and(|data| {
-                let mut arguments = self.compare_arguments(&data, record);
-                arguments.all(|argument| argument.change == ArgumentChange::Same)
+                self.compare_arguments(&data, record)
+                    .all(|argument| argument.change == ArgumentChange::Same)
             })
     }
 

@@ -167,8 +167,9 @@ impl PlannedObject for NamedObject<'_> {
     }
 
     fn argument(&self, name: &str) -> Value {
-        let data = ResourceType::find(self.resource_type()).data_source.iter();
-        let mut names = data
+        let mut names = ResourceType::find(self.resource_type())
+            .data_source
+            .iter()
             .filter(|_| self.1 == Mode::Data)
             .flat_map(|it| &it.lookup);
         let own = names.find(|(_, of_resource)| *of_resource == name);

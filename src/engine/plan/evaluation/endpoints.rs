@@ -27,8 +27,9 @@ impl Evaluation<'_> {
         let rules = ProviderRules::behavior_for(source).endpoints()?;
         let mut addresses = self.endpoint_addresses(rules, provider);
         addresses.retain(|address| rules.classify(address) == EndpointKind::Emulator);
-        let mut addresses = addresses.into_iter();
-        addresses.find_map(|address| Some((address.to_visible_text()?, address.origin?.location)))
+        addresses
+            .into_iter()
+            .find_map(|address| Some((address.to_visible_text()?, address.origin?.location)))
     }
 
     /// Whether a provider block may talk to another server than its cloud.

@@ -63,11 +63,15 @@ struct Lookup<'a> {
 
 impl<'a> Lookup<'a> {
     fn new(object: ConfiguredObject<'a>) -> Self {
-        let names = object.resource.block.provider_arguments().into_iter();
-        let arguments = names.filter_map(|name| {
-            let value = object.argument(&name);
-            (!value.is_null()).then_some((name, value))
-        });
+        let arguments = object
+            .resource
+            .block
+            .provider_arguments()
+            .into_iter()
+            .filter_map(|name| {
+                let value = object.argument(&name);
+                (!value.is_null()).then_some((name, value))
+            });
         Self {
             arguments: arguments.collect(),
             object,

@@ -66,8 +66,10 @@ impl Evaluation<'_> {
             return unknown();
         };
         let leaf = path.split('.').try_fold(&*root, |object, name| {
-            let mut entries = object.entries().iter();
-            let entry = entries.rfind(|it| it.key.literal().is_some_and(|(key, _)| key == name));
+            let entry = object
+                .entries()
+                .iter()
+                .rfind(|it| it.key.literal().is_some_and(|(key, _)| key == name));
             Some(&entry?.value)
         });
         let text = leaf.map(|leaf| leaf.literal().map(|(text, _)| text.to_owned().into()));

@@ -22,8 +22,10 @@ impl Evaluation<'_> {
             return keys.all(|key| key.is_some_and(|(key, _)| accepts(key)));
         }
         if let Some(call) = map.call_of("merge").filter(|call| !call.expands_last) {
-            let mut parts = call.arguments.iter();
-            return parts.all(|part| self.has_only_keys(instance, part, accepts));
+            return call
+                .arguments
+                .iter()
+                .all(|part| self.has_only_keys(instance, part, accepts));
         }
         let value = named_symbol(map).and_then(|symbol| self.symbol_value(instance, symbol));
         value.is_some_and(|value| {

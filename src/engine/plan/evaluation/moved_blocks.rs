@@ -45,8 +45,11 @@ impl<'a> Moves<'a> {
     pub(crate) fn new(tree: &'a ModuleTree, stack: &'a StackContext) -> Self {
         let mut unsorted = Vec::new();
         for (node, it) in tree.nodes().iter_enumerated() {
-            let blocks = it.module.refactorings.iter();
-            let moved = blocks.filter(|block| block.block().keyword == "moved");
+            let moved = it
+                .module
+                .refactorings
+                .iter()
+                .filter(|block| block.block().keyword == "moved");
             unsorted.extend(moved.filter_map(|block| {
                 Some(MoveBlock {
                     module: tree.call_path(node),
@@ -109,12 +112,13 @@ impl<'a> Moves<'a> {
             }
         }
         for (position, block) in self.blocks.iter().enumerate() {
-            let rows = std::mem::take(&mut candidates[position]).into_iter();
-            let moved = rows.filter_map(|row| {
-                let from = new[row].as_ref().unwrap_or(old[row]);
-                let to = block.moved.apply(&block.enclosing_module(from)?, from)?;
-                (!is_declared(from) && occupied.is_free(&block.moved, &to)).then_some((row, to))
-            });
+            let moved = std::mem::take(&mut candidates[position])
+                .into_iter()
+                .filter_map(|row| {
+                    let from = new[row].as_ref().unwrap_or(old[row]);
+                    let to = block.moved.apply(&block.enclosing_module(from)?, from)?;
+                    (!is_declared(from) && occupied.is_free(&block.moved, &to)).then_some((row, to))
+                });
             for (row, to) in moved.into_iter().collect::<Vec<_>>() {
                 occupied.add(new[row].as_ref().unwrap_or(old[row]), -1);
                 occupied.add(&to, 1);
@@ -156,11 +160,16 @@ impl<'a> Moves<'a> {
 
     /// The blocks that may name any instance of the resource at an address.
     fn blocks_of_resource(&self, address: &Address) -> impl Iterator<Item = &MoveBlock> {
-        let modules = address.module.steps().iter();
-        let modules = modules.map(|(name, key)| (&**name, key.as_ref()));
+        let modules = address
+            .module
+            .steps()
+            .iter()
+            .map(|(name, key)| (&**name, key.as_ref()));
         let steps: Vec<_> = modules.chain([(&*address.name, None)]).collect();
-        let positions = self.index.find_matching(&steps).into_iter();
-        positions.map(|position| &self.blocks[position])
+        self.index
+            .find_matching(&steps)
+            .into_iter()
+            .map(|position| &self.blocks[position])
     }
 
     /// The new address of a resource whose block got or lost its `count`. Terraform moves it

@@ -148,8 +148,9 @@ impl EvaluationScope<'_> {
         keywords.dedup();
         for keyword in keywords {
             let mut objects = Vec::new();
-            let blocks = body.blocks.iter();
-            let value = blocks
+            let value = body
+                .blocks
+                .iter()
                 .filter(|block| block.effective_keyword() == keyword)
                 .try_for_each(|block| self.add_objects(block, &mut objects))
                 .map_or_else(Value::unknown, |()| Value::tuple(objects));

@@ -60,8 +60,9 @@ impl<'a> Evaluation<'a> {
         name: &str,
     ) -> Option<Value> {
         let (mode, resource_type, _) = resource.block.base().resource()?;
-        let mut references = OverlapType::find(resource_type)?.references();
-        let reference = references.find(|(attribute, _)| *attribute == name)?;
+        let reference = OverlapType::find(resource_type)?
+            .references()
+            .find(|(attribute, _)| *attribute == name)?;
         let objects = self.lasting_objects()?;
         match reference {
             (_, Some(path)) if resource.block.has_blocks(&[split_path(path).0]) => {

@@ -32,8 +32,9 @@ pub enum OutputSource {
 
 impl OutputSource {
     pub fn from_type(data_type: &str) -> Option<Self> {
-        let mut all = [Self::RemoteState, Self::TfeOutputs].into_iter();
-        all.find(|source| source.data_type() == data_type)
+        [Self::RemoteState, Self::TfeOutputs]
+            .into_iter()
+            .find(|source| source.data_type() == data_type)
     }
 
     /// The kind of a `data` block. `None` if it reads no outputs, or if an ignore comment opts it
@@ -235,8 +236,11 @@ impl StateLocation {
                 value.clone()
             }
         };
-        let entries = self.config.entries().iter();
-        let entries = entries.map(|it| ValueEntry::new(&it.key, hide(&it.value)));
+        let entries = self
+            .config
+            .entries()
+            .iter()
+            .map(|it| ValueEntry::new(&it.key, hide(&it.value)));
         self.config = hide(&Value::object(entries.collect()).with_marks(self.config.marks));
         self.workspace = hide(&self.workspace);
     }
@@ -252,8 +256,9 @@ pub(super) fn config_pattern(
     let ExpressionKind::Object(entries) = &config.value.kind else {
         return None;
     };
-    let mut entries = entries.iter();
-    let entry = entries.rfind(|entry| entry.key.literal().is_some_and(|(name, _)| name == key))?;
+    let entry = entries
+        .iter()
+        .rfind(|entry| entry.key.literal().is_some_and(|(name, _)| name == key))?;
     Some(evaluation.pattern_in(
         data.module_instance,
         &data.repetition,

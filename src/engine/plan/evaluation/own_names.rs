@@ -119,8 +119,10 @@ impl Evaluation<'_> {
 
     /// The name of the object within which the names of a resource are unique.
     fn find_parent_name(&self, resource: &BlockInstance, rules: &ReferringType) -> Option<IdHash> {
-        let mut arguments = rules.list_parent_arguments().into_iter();
-        let argument = arguments.find(|name| !self.argument_at(resource, name).is_null())?;
+        let argument = rules
+            .list_parent_arguments()
+            .into_iter()
+            .find(|name| !self.argument_at(resource, name).is_null())?;
         if let Some(text) = self.argument_at(resource, argument).to_visible_text() {
             return read_parent(&text);
         }

@@ -75,8 +75,10 @@ impl Evaluation<'_> {
             .recorded_parameters()
             .iter()
             .filter(|(address, _)| address.mode == Mode::Data);
-        let blocks = self.list_parameters(Mode::Data).into_iter();
-        let configured = blocks.filter_map(|(_, data)| self.find_parameter(&data));
+        let configured = self
+            .list_parameters(Mode::Data)
+            .into_iter()
+            .filter_map(|(_, data)| self.find_parameter(&data));
         recorded
             .map(|(_, id)| id.clone())
             .chain(configured)

@@ -219,8 +219,8 @@ impl<'a> Evaluation<'a> {
         if rules.behavior.placement_argument(part).is_none() {
             return Some(value);
         }
-        let mut rows = self.recorded_values(rules, part);
-        rows.any(|(row, _)| self.inheriting_block(rules, row, part).is_some())
+        self.recorded_values(rules, part)
+            .any(|(row, _)| self.inheriting_block(rules, row, part).is_some())
             .then_some(value)
     }
 
@@ -347,8 +347,10 @@ impl<'a> Evaluation<'a> {
                 let instance = provider.module_instance;
                 let key = provider.repetition.key();
                 let module = &self.tree.nodes()[self.module_node(instance)].module;
-                let mut blocks = module.providers().iter();
-                let position = blocks.position(|block| std::ptr::eq(block, provider.block))?;
+                let position = module
+                    .providers()
+                    .iter()
+                    .position(|block| std::ptr::eq(block, provider.block))?;
                 Some(Some((instance, position, key.cloned())))
             }
             ServingBlock::Implicit => Some(None),

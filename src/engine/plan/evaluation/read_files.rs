@@ -98,8 +98,10 @@ impl Evaluation<'_> {
 
 /// The calls of functions that read files.
 fn calls_in_body(body: &Body) -> Vec<&Call> {
-    let arguments = body.argument_paths().into_iter();
-    let paths = arguments.flat_map(|path| path.find(&|it| as_file_call(it).is_some()));
+    let paths = body
+        .argument_paths()
+        .into_iter()
+        .flat_map(|path| path.find(&|it| as_file_call(it).is_some()));
     paths
         .filter_map(|path| as_file_call(path.expression))
         .collect()

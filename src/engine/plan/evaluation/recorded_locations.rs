@@ -114,8 +114,10 @@ fn find_recorded_state(stack: &StackContext, row: &StateRow) -> Option<StateAddr
 /// The directory that an inventory in another checkout stands for. A local path starts there.
 fn find_stored_directory(stack: &StackContext) -> Option<PathBuf> {
     let state = stack.state.as_ref()?;
-    let mut roots = state.path.ancestors();
-    let root = roots.find(|root| state.path.starts_with(root.join(INVENTORY_DIRECTORY)))?;
+    let root = state
+        .path
+        .ancestors()
+        .find(|root| state.path.starts_with(root.join(INVENTORY_DIRECTORY)))?;
     Some(root.join(label_directory(state.file.name.as_ref()?)))
 }
 

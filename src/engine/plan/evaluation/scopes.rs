@@ -175,8 +175,11 @@ impl Evaluation<'_> {
 
     /// The configurations of the clouds in the root module, also those without a block.
     pub(super) fn root_providers(&self) -> Vec<ProviderRef> {
-        let blocks = self.tree.root_module().providers().iter();
-        let mut references: Vec<_> = blocks
+        let mut references: Vec<_> = self
+            .tree
+            .root_module()
+            .providers()
+            .iter()
             .map(|block| {
                 let instance = self.block_instance(InstanceId::ROOT, block, &None);
                 ProviderRef {
@@ -236,8 +239,7 @@ impl Evaluation<'_> {
     /// Hashes all arguments of a provider block into one login. Each argument may choose the
     /// server, such as the context of a kubeconfig file.
     fn whole_login(&self, provider: &BlockInstance) -> LoginValue {
-        let names = provider.block.provider_arguments().into_iter();
-        let values = names.map(|name| {
+        let values = provider.block.provider_arguments().into_iter().map(|name| {
             (
                 value_to_json(&self.argument_or_blocks(provider, &name)),
                 name,
@@ -255,10 +257,14 @@ impl Evaluation<'_> {
     fn login(&self, provider: &BlockInstance, path: &str) -> Option<LoginValue> {
         let (value, code) = match path.split_once('.') {
             Some((keyword, name)) => {
-                let blocks = provider.block.blocks(keyword).into_iter();
-                let code = blocks.filter_map(|(file, nested)| {
-                    Some(file.source().slice(nested.body.attribute(name)?.span))
-                });
+                let code =
+                    provider
+                        .block
+                        .blocks(keyword)
+                        .into_iter()
+                        .filter_map(|(file, nested)| {
+                            Some(file.source().slice(nested.body.attribute(name)?.span))
+                        });
                 (
                     self.nested_argument(provider, keyword, name),
                     code.collect(),

@@ -209,8 +209,10 @@ fn schema_support<'a>(
     resource_type: &str,
     source: &str,
 ) -> Option<(TagSupport, EvidenceRef<'a>)> {
-    let mut schemas = stack.schemas.iter();
-    let schema = schemas.find(|schema| *schema.provider == *source)?;
+    let schema = stack
+        .schemas
+        .iter()
+        .find(|schema| *schema.provider == *source)?;
     let of_type = schema.resources.get(resource_type)?;
     Some((of_type.tags, EvidenceRef::Schema(schema)))
 }

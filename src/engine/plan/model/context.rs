@@ -125,8 +125,9 @@ impl StackContext {
         &self,
         address: &Address,
     ) -> impl Iterator<Item = &'static ComparedArgument> {
-        let arguments = ComparedArgument::list(address.mode, &address.resource_type).iter();
-        arguments.filter_map(|it| it.in_version(|| self.provider_version(&address.resource_type)))
+        ComparedArgument::list(address.mode, &address.resource_type)
+            .iter()
+            .filter_map(|it| it.in_version(|| self.provider_version(&address.resource_type)))
     }
 
     /// The arguments that can replace the object of a row, each with its recorded values.

@@ -44,7 +44,8 @@ pub struct UnreadUse {
 impl PendingImports {
     /// The imports whose apply replaces the object or overwrites its secret.
     pub fn harmful(&self) -> impl Iterator<Item = (&Address, &PendingImport)> {
-        let imports = self.by_address.iter();
-        imports.filter(|(_, it)| it.replacement.is_some() || !it.risks.unread.is_empty())
+        self.by_address
+            .iter()
+            .filter(|(_, it)| it.replacement.is_some() || !it.risks.unread.is_empty())
     }
 }

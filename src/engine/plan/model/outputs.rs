@@ -187,8 +187,9 @@ impl StackOutputs {
 
     /// The outputs that the next apply removes, sorted.
     pub fn removed(&self) -> impl Iterator<Item = &ArcStr> {
-        let actions = self.actions.iter();
-        actions.filter_map(|(name, action)| (*action == Action::Destroy).then_some(name))
+        self.actions
+            .iter()
+            .filter_map(|(name, action)| (*action == Action::Destroy).then_some(name))
     }
 
     /// Whether the state certainly lacks an output after the next apply.

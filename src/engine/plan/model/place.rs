@@ -144,8 +144,9 @@ impl Place {
     /// Takes an unknown scope from the provider block or the settings.
     pub fn completed_by(mut self, providers: &[Self]) -> Self {
         if self.scope.is_none() {
-            let mut providers = providers.iter();
-            let own = providers.find(|it| (it.provider, it.alias) == (self.provider, self.alias));
+            let own = providers
+                .iter()
+                .find(|it| (it.provider, it.alias) == (self.provider, self.alias));
             self.scope = own.and_then(|provider| provider.scope);
         }
         self

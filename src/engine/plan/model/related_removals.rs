@@ -59,8 +59,10 @@ impl Stack {
 
     /// The ids of other objects that a recorded row needs.
     pub(crate) fn used_ids(&self, row: RowId) -> impl Iterator<Item = IdHash> {
-        let records = self.record(row).into_iter();
-        let mentions = records.flat_map(|record| &record.row.attributes.mentions);
+        let mentions = self
+            .record(row)
+            .into_iter()
+            .flat_map(|record| &record.row.attributes.mentions);
         mentions
             .filter(|it| it.kind != MentionKind::Permission)
             .map(|it| it.id)
@@ -100,8 +102,10 @@ impl RowLinks {
     /// Links a parent with its contents, such as a VPC with its subnets.
     fn add_contents(&mut self, stack: &Stack) {
         let ending = |role| {
-            let uses = stack.overlap_uses.iter();
-            uses.filter(move |used| used.role() == role && used.is_removal())
+            stack
+                .overlap_uses
+                .iter()
+                .filter(move |used| used.role() == role && used.is_removal())
                 .map(|used| (used.key, used.row))
         };
         self.add(ending(OverlapRole::Parent), ending(OverlapRole::Content));

@@ -135,8 +135,9 @@ impl Stack {
     pub fn losing_rows(&self) -> impl Iterator<Item = RowId> {
         self.rows.indices().take(self.record_count()).filter(|row| {
             let action = self.rows.change(*row).action;
-            let uses = [&self.overlap_uses, &self.ignored_overlap_uses].into_iter();
-            let mut uses = uses.flat_map(|all| overlap_uses_of_row(all, *row));
+            let mut uses = [&self.overlap_uses, &self.ignored_overlap_uses]
+                .into_iter()
+                .flat_map(|all| overlap_uses_of_row(all, *row));
             action.removes_object()
                 || self
                     .ended_names
@@ -312,8 +313,9 @@ impl Stack {
         let from = self
             .rows_by_resource
             .partition_point(|row| resource_of(row) < Some(resource));
-        let rows = self.rows_by_resource[from..].iter();
-        let rows = rows.take_while(move |row| resource_of(row) == Some(resource));
+        let rows = self.rows_by_resource[from..]
+            .iter()
+            .take_while(move |row| resource_of(row) == Some(resource));
         rows.copied()
     }
 
@@ -331,8 +333,10 @@ impl Stack {
             self.successors
                 .without_rows(self.temporary().rows.unpack_all())
         });
-        let found = unplanned.find(&LookupName::certain(id)).into_iter();
-        found.filter_map(|successor| successor.address.as_ref())
+        unplanned
+            .find(&LookupName::certain(id))
+            .into_iter()
+            .filter_map(|successor| successor.address.as_ref())
     }
 
     pub fn related_removals(&self) -> &RelatedRemovals {

@@ -185,8 +185,10 @@ impl PartialEq for Successors {
 impl Eq for Successors {}
 
 fn last_segment(name: &str) -> String {
-    let mut segments = id_segments(name.trim_end_matches('.'));
-    segments.next_back().unwrap_or(name).to_ascii_lowercase()
+    id_segments(name.trim_end_matches('.'))
+        .next_back()
+        .unwrap_or(name)
+        .to_ascii_lowercase()
 }
 
 impl SuccessorName {

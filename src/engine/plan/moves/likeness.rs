@@ -168,8 +168,12 @@ fn has_name_tag(row: &StateRow, tags: &Value) -> bool {
         return false;
     };
     let wanted = (TextHash::for_tag(NAME_TAG), TextHash::new(name));
-    let mut recorded = row.attributes.properties.as_deref().into_iter().flatten();
-    recorded.any(|property| (property.name, property.value) == wanted)
+    row.attributes
+        .properties
+        .as_deref()
+        .into_iter()
+        .flatten()
+        .any(|property| (property.name, property.value) == wanted)
 }
 
 fn is_ip_range(value: &Value) -> bool {

@@ -128,8 +128,10 @@ fn find_moved_objects(
         search.pair_in_renamed_calls();
         search.pair_renamed_settings();
     }
-    let found = std::mem::take(&mut search.found).into_values();
-    found.map(|object| search.add_harm(object)).collect()
+    std::mem::take(&mut search.found)
+        .into_values()
+        .map(|object| search.add_harm(object))
+        .collect()
 }
 
 /// The resources that the next apply creates or imports, each with its row if it has one.
@@ -137,8 +139,12 @@ fn list_new_resources(
     evaluations: &Evaluations,
     stack: &Stack,
 ) -> BTreeMap<Address, Option<RowId>> {
-    let imported = stack.imports.by_address.keys();
-    let mut new: BTreeMap<_, _> = imported.map(|address| (address.clone(), None)).collect();
+    let mut new: BTreeMap<_, _> = stack
+        .imports
+        .by_address
+        .keys()
+        .map(|address| (address.clone(), None))
+        .collect();
     for instance in stack
         .unidentified_blocks()
         .flat_map(|block| evaluations.instances(block))
@@ -243,8 +249,10 @@ impl MoveSearch<'_, '_, '_> {
             let address = self.old.rows[*row].planned_address();
             has_unread_calls || self.new_evaluations.find_resource(address).is_some()
         };
-        let rows = self.unpaired_rows().into_iter();
-        let rows = rows.filter(|row| !self.free.is_empty() || may_be_declared(row));
+        let rows = self
+            .unpaired_rows()
+            .into_iter()
+            .filter(|row| !self.free.is_empty() || may_be_declared(row));
         let targets = rows.map(|row| (row, self.old.rows[row].planned_address().clone()));
         let targets: Vec<_> = targets.into_iter().collect();
         let compare = |search: &Self, row, address: &Address| {

@@ -144,8 +144,10 @@ fn created_resources(
 /// exists. Neither a `moved` block nor a `removed` block alone lets that apply succeed.
 fn find_retyped_rows(stack: &Stack) -> impl Iterator<Item = RowId> {
     let slots = |action| {
-        let uses = stack.overlap_uses.iter();
-        uses.filter(move |it| it.action == action && it.role() == OverlapRole::Slot)
+        stack
+            .overlap_uses
+            .iter()
+            .filter(move |it| it.action == action && it.role() == OverlapRole::Slot)
     };
     let type_of = |row| &stack.address(row).resource_type;
     let failing = slots(Action::Create).filter(|it| it.effect == OverlapEffect::Fails);

@@ -213,8 +213,9 @@ impl Stack {
 
     fn slot_signs(&self, row: RowId, actions: &[Action]) -> impl Iterator<Item = MoveSign> {
         let resource_type = unversioned_type(self.address(row));
-        let uses = overlap_uses_of_row(&self.overlap_uses, row).iter();
-        uses.filter(|used| used.role() == OverlapRole::Slot && !used.rule().is_for_larger_ranges())
+        overlap_uses_of_row(&self.overlap_uses, row)
+            .iter()
+            .filter(|used| used.role() == OverlapRole::Slot && !used.rule().is_for_larger_ranges())
             .filter(|used| actions.contains(&used.action))
             .map(move |used| MoveSign::Id(hash((resource_type, used.key))))
     }

@@ -171,8 +171,12 @@ impl OutputTracer<'_> {
                 || self.rehearsal.is_some()
                 || mentions(call, &carriers) && self.passes_outputs(instance, child)
             {
-                let files = called.module.files.iter();
-                let bytes: usize = files.map(|file| file.source().text().len()).sum();
+                let bytes: usize = called
+                    .module
+                    .files
+                    .iter()
+                    .map(|file| file.source().text().len())
+                    .sum();
                 for repetition in self.repetitions(instance, call) {
                     // Each visit searches the text of the module.
                     if !self.evaluation.budget().spend_stack_steps(50 + bytes / 128) {
@@ -365,8 +369,9 @@ impl OutputTracer<'_> {
     /// Whether a resource uses a provider block. Terraform does not evaluate the others.
     fn is_used(&self, block: &MergedBlock) -> bool {
         self.tree.current_nodes().any(|(at, node)| {
-            let resources = node.module.resources().iter();
-            resources
+            node.module
+                .resources()
+                .iter()
                 .filter_map(|resource| node.module.provider_of(resource))
                 .any(|wanted| match self.tree.lookup_provider(at, wanted) {
                     ProviderLookup::Block { node, position, .. } => {
@@ -490,8 +495,9 @@ fn has_dynamic_key(value: &Expression) -> bool {
 
 /// The blocks whose text has a carrier.
 fn find_blocks(module: &Module, carriers: &BTreeSet<String>) -> impl Iterator<Item = BlockRef> {
-    let files = module.files.iter();
-    files
+    module
+        .files
+        .iter()
         .filter(|file| has_carrier(file.source().text(), carriers))
         .flat_map(move |file| {
             file.blocks()

@@ -155,8 +155,9 @@ impl OutputChanges {
     /// Whether the configuration certainly differs from the state. The other changes can last
     /// forever.
     pub fn are_pending(&self) -> bool {
-        let mut changes = self.changed.values();
-        changes.any(|change| !change.needs_default && change.shape != Some(ShapeChange::Unrecorded))
+        self.changed
+            .values()
+            .any(|change| !change.needs_default && change.shape != Some(ShapeChange::Unrecorded))
     }
 }
 
@@ -550,8 +551,9 @@ impl<'a> ShapeComparison<'a> {
         shapes: &[(KeyHash, OutputShape)],
         planned: &Value,
     ) -> OutputShape {
-        let entries = planned.entries().iter();
-        let mut values: BTreeMap<_, _> = entries
+        let mut values: BTreeMap<_, _> = planned
+            .entries()
+            .iter()
             .map(|it| (KeyHash::new(&it.key), &it.value))
             .collect();
         let has_all_keys = !matches!(&planned.data, ValueData::Partial(it) if !it.all_keys_known());

@@ -229,8 +229,9 @@ impl Rehearsal {
         new: &Failures,
         run: Run,
     ) -> BTreeMap<(StateAddress, ArcStr), ReadVerdict> {
-        let states = self.states.iter();
-        let changes: Vec<_> = states
+        let changes: Vec<_> = self
+            .states
+            .iter()
             .flat_map(|(state, outputs)| {
                 outputs
                     .changed

@@ -63,8 +63,10 @@ impl<'a> StackConfiguration<'a> {
         evaluations: &'a Evaluations<'a>,
         mentions_gantrycd: bool,
     ) -> Self {
-        let nodes = evaluations.tree.nodes().iter();
-        let mut blocks = nodes
+        let mut blocks = evaluations
+            .tree
+            .nodes()
+            .iter()
             .flat_map(|node| node.module.resources())
             .filter_map(|it| it.base().resource());
         let has_questions = blocks.any(|(mode, name, _)| {

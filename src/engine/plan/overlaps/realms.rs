@@ -166,8 +166,7 @@ impl<'a> RealmFinder<'a> {
                 .flatten()
         } else {
             // The realm of a recorded row may come from a variable that is not known here.
-            let mut declarations = rows.map(declaration);
-            declarations
+            rows.map(declaration)
                 .all(|it| it.realm.is_none())
                 .then(KeyTags::default)
         };

@@ -231,8 +231,13 @@ impl Planner<'_> {
         let may_be_empty = |tags: Value| {
             !tags.is_wholly_known() || tags.children().any(|tag| tag.as_text() == Some(""))
         };
-        let recorded = resource.record.row.attributes.tags_all.iter();
-        let mut recorded = recorded.flat_map(|tags| tags.identity.iter().chain(&tags.realm));
+        let mut recorded = resource
+            .record
+            .row
+            .attributes
+            .tags_all
+            .iter()
+            .flat_map(|tags| tags.identity.iter().chain(&tags.realm));
         let provider = evaluation.provider_of(&instance);
         let scheme = instance.block.tag_scheme();
         recorded.any(|tag| tag.is_empty())

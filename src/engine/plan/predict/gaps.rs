@@ -164,8 +164,10 @@ impl Planner<'_> {
             evaluation.module_instances(block.module_node);
         }
         let footprint = Evaluations::new([&evaluation; 2], |_, _, _| false).take_footprint();
-        let read = footprint.unset_variables.into_iter();
-        let defaults = read.filter(|name| inputs.unset_names(root).all(|unset| *unset != **name));
+        let defaults = footprint
+            .unset_variables
+            .into_iter()
+            .filter(|name| inputs.unset_names(root).all(|unset| *unset != **name));
         IdentityGap {
             reason: GapReason::UnconfirmedDefault,
             causes: defaults.map(|name| format!("var.{name}").into()).collect(),

@@ -125,8 +125,10 @@ pub(super) fn add_planned_risks(
 ) {
     let mut unread = find_import_risks(evaluations, &entry.address, None).unread;
     let replaces = |path: &str| {
-        let mut names = entry.replacing_arguments.iter();
-        names.any(|name| name == split_path(path).0)
+        entry
+            .replacing_arguments
+            .iter()
+            .any(|name| name == split_path(path).0)
     };
     unread.retain_mut(|used| match used.argument.rule.effect {
         ImportEffect::Overwrites => entry.action != ResourceAction::Keep,

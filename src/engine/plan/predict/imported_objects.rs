@@ -299,8 +299,10 @@ fn find_other_slot(
     let slots = rules.filter(|rule| rule.role == OverlapRole::Slot && rule.replaces());
     // In a cloud, other arguments can have several spellings.
     let is_cloud = ProviderRules::for_type(&address.resource_type).has_identities();
-    let searched = SearchType::find(&address.resource_type).into_iter();
-    let exact: Vec<_> = searched.flat_map(SearchType::attributes).collect();
+    let exact: Vec<_> = SearchType::find(&address.resource_type)
+        .into_iter()
+        .flat_map(SearchType::attributes)
+        .collect();
     slots
         .flat_map(|rule| rule.naming_arguments())
         .find(|argument| {

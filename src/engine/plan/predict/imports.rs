@@ -292,6 +292,7 @@ fn list_calls<'a>(
 
 /// Whether a module call above an address chooses the provider configurations.
 pub(super) fn passes_providers(evaluations: &Evaluations, address: &Address) -> bool {
-    let mut calls = list_calls(evaluations, address).into_iter();
-    calls.any(|(call, _)| call.is_some_and(|it| it.attribute("providers").is_some()))
+    list_calls(evaluations, address)
+        .into_iter()
+        .any(|(call, _)| call.is_some_and(|it| it.attribute("providers").is_some()))
 }

@@ -102,8 +102,10 @@ impl Planner<'_> {
         let Some(name) = name.to_visible_text() else {
             let unknown = unknown_name(self.evaluations, &instance, (&resource, &argument));
             let names = [object.recorded(&argument), Some(object.id())];
-            let mut names = names.into_iter().flatten();
-            let may_ask = names.any(|name| may_be_named(name, &unknown.pattern));
+            let may_ask = names
+                .into_iter()
+                .flatten()
+                .any(|name| may_be_named(name, &unknown.pattern));
             return (may_ask || object.hides_name(&argument)).then(|| LookupName {
                 template: unknown.template,
                 ..object.doubtful_name(unknown.doubt)
@@ -112,8 +114,10 @@ impl Planner<'_> {
         let doubt = if object.has_name(&argument, &name) {
             // Only the default of a variable gives the block another scope, or turns off its
             // search.
-            let mut others = SCOPE_ARGUMENTS.iter().chain(&SEARCH_ARGUMENTS);
-            let other = others.find(|other| !evaluation.argument(&instance, other).is_known())?;
+            let other = SCOPE_ARGUMENTS
+                .iter()
+                .chain(&SEARCH_ARGUMENTS)
+                .find(|other| !evaluation.argument(&instance, other).is_known())?;
             Doubt::UnknownArgument(format!("{resource}.{other}").into())
         } else {
             object
@@ -192,8 +196,9 @@ impl ReadObject<'_> {
 
 /// Whether a data source selects among several objects.
 pub(crate) fn searches(evaluation: &Evaluation, instance: &BlockInstance) -> bool {
-    let mut names = SEARCH_ARGUMENTS.iter();
-    names.any(|name| !evaluation.argument_or_blocks(instance, name).is_null())
+    SEARCH_ARGUMENTS
+        .iter()
+        .any(|name| !evaluation.argument_or_blocks(instance, name).is_null())
 }
 
 /// Whether a block and all module calls above it certainly have an instance.

@@ -332,8 +332,11 @@ impl<'a> SignFinder<'a> {
         let Some(data) = is_read.then(|| evaluation.resource_at(address)).flatten() else {
             return Vec::new();
         };
-        let names = data.block.provider_arguments().into_iter();
-        let sources = names.flat_map(|name| evaluation.find_sources(&data, &name).attributes);
+        let sources = data
+            .block
+            .provider_arguments()
+            .into_iter()
+            .flat_map(|name| evaluation.find_sources(&data, &name).attributes);
         sources
             .filter_map(|source| self.references.find_row(&source.address))
             .collect()

@@ -284,14 +284,17 @@ pub(crate) fn successors_in_unread_modules(
 /// The calls in a module that may have instances, and whose modules were not read.
 fn unread_calls<'a>(evaluations: &Evaluations<'a>, node: NodeId) -> impl Iterator<Item = &'a str> {
     let evaluation = evaluations.without_defaults;
-    let calls = evaluations.tree.nodes()[node].module.calls.iter();
-    let unread = calls.filter(move |(name, call)| {
-        evaluations.tree.child(node, name).is_none()
-            && !matches!(
-                evaluation.block_instances(evaluation.any_instance(node), call),
-                BlockInstances::Known(known) if known.all.is_empty()
-            )
-    });
+    let unread = evaluations.tree.nodes()[node]
+        .module
+        .calls
+        .iter()
+        .filter(move |(name, call)| {
+            evaluations.tree.child(node, name).is_none()
+                && !matches!(
+                    evaluation.block_instances(evaluation.any_instance(node), call),
+                    BlockInstances::Known(known) if known.all.is_empty()
+                )
+        });
     unread.map(|(name, _)| name)
 }
 

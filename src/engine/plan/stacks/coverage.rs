@@ -236,8 +236,9 @@ impl Stack {
             return ResourceCoverage::LeftOut;
         }
         // Its cluster alone does not show a second resource for the same object.
-        let uses = overlap_uses_of_row(&self.overlap_uses, id).iter();
-        let uses = uses.filter(|used| !used.rule().is_for_host() && !used.is_further_key());
+        let uses = overlap_uses_of_row(&self.overlap_uses, id)
+            .iter()
+            .filter(|used| !used.rule().is_for_host() && !used.is_further_key());
         // Nor does the parent of a new resource.
         let is_untested = record.is_none() && !has_harmless_second(&row.address.resource_type);
         let uses = uses.filter(|used| !is_untested || used.rule().finds_second_resource());

@@ -51,13 +51,14 @@ fn has_results_of((stack, id): (&Stack, RowId), (wanted, wanted_id): (&Stack, Ro
     let row = &stack.rows[id];
     let wanted_row = &wanted.rows[wanted_id];
     let uses = overlap_uses_of_row(&stack.overlap_uses, id);
-    let mut wanted_uses = overlap_uses_of_row(&wanted.overlap_uses, wanted_id).iter();
-    let has_uses = wanted_uses.all(|wanted| {
-        uses.iter().any(|used| {
-            (used.key, used.entries()) == (wanted.key, wanted.entries())
-                && (used.is_removal() || !wanted.is_removal())
-        })
-    });
+    let has_uses = overlap_uses_of_row(&wanted.overlap_uses, wanted_id)
+        .iter()
+        .all(|wanted| {
+            uses.iter().any(|used| {
+                (used.key, used.entries()) == (wanted.key, wanted.entries())
+                    && (used.is_removal() || !wanted.is_removal())
+            })
+        });
     has_uses
         && (row.has_certain_lookup() || !wanted_row.has_certain_lookup())
         && (row.change.action.removes_object() || !wanted_row.change.action.removes_object())

@@ -44,8 +44,10 @@ impl LazyStack {
                 || settings_files.contains(path)
                 || may_read(path)
         };
-        let links = links_to(&directories, paths).into_iter();
-        let targets = links.filter(|(link, _)| is_used(link)).map(|it| it.1);
+        let targets = links_to(&directories, paths)
+            .into_iter()
+            .filter(|(link, _)| is_used(link))
+            .map(|it| it.1);
         paths
             .iter()
             .filter(|it| is_used(it))

@@ -145,10 +145,10 @@ pub(super) fn find_carried_objects(evaluations: &Evaluations, stack: &Stack) -> 
         else {
             continue;
         };
-        let arguments = ResourceType::find(&address.resource_type)
+        let written = ResourceType::find(&address.resource_type)
             .passed_values
-            .iter();
-        let written = arguments.filter(|name| !parameter.block.may_ignore_path(name));
+            .iter()
+            .filter(|name| !parameter.block.may_ignore_path(name));
         let sources = written.flat_map(|name| evaluation.find_sources(&parameter, name).attributes);
         let shape = state.and_then(|state| state.passed_values.get(&id));
         let carrier = Carrier::new(StateAddress::Parameter(id), &[]);
@@ -240,13 +240,14 @@ pub(super) fn is_object(source: &SourceAttribute) -> bool {
 }
 
 fn find_row(evaluations: &Evaluations, stack: &Stack, address: &Address) -> Option<RowId> {
-    let mut rows = stack.rows_of_resource(evaluations.find_resource(address)?);
-    rows.find(|row| {
-        stack.rows[*row].planned_address() == address
-            && stack
-                .record(*row)
-                .is_some_and(|it| it.row.deposed.is_none())
-    })
+    stack
+        .rows_of_resource(evaluations.find_resource(address)?)
+        .find(|row| {
+            stack.rows[*row].planned_address() == address
+                && stack
+                    .record(*row)
+                    .is_some_and(|it| it.row.deposed.is_none())
+        })
 }
 
 /// The name that an attribute or a text is, or else the id of the object. If the row has no id, a

@@ -264,6 +264,10 @@ pub(super) fn ends_name(change: &ResourceChange, name: &OwnName) -> bool {
     }
     // A plan repeats the old name in `id`, although the apply changes both.
     let is_outdated = |new: &OwnName| new.path == "id" && name.path != "id";
-    let mut names = after.row.attributes.names.iter();
-    names.all(|new| new.id != name.id || is_outdated(new))
+    after
+        .row
+        .attributes
+        .names
+        .iter()
+        .all(|new| new.id != name.id || is_outdated(new))
 }

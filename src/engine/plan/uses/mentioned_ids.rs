@@ -138,10 +138,12 @@ impl OwnedIds {
 
     /// Whether two states certainly have no account or no region in common.
     pub fn is_apart_from(&self, other: &Self) -> bool {
-        let mut parts = self.placements.iter().zip(&other.placements);
-        parts.any(|(own, other)| {
-            !own.is_empty() && !other.is_empty() && own.iter().all(|it| !other.contains(it))
-        })
+        self.placements
+            .iter()
+            .zip(&other.placements)
+            .any(|(own, other)| {
+                !own.is_empty() && !other.is_empty() && own.iter().all(|it| !other.contains(it))
+            })
     }
 }
 

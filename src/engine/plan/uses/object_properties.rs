@@ -64,8 +64,9 @@ impl ObjectProperties {
 
     /// Whether one of the recorded properties is gone, or has another value.
     pub(crate) fn loses_any(&self, recorded: &[Property]) -> bool {
-        let mut properties = recorded.iter();
-        properties.any(|it| self.values.get(&it.name) != Some(&Some(it.value)))
+        recorded
+            .iter()
+            .any(|it| self.values.get(&it.name) != Some(&Some(it.value)))
     }
 
     /// Gives a new object an id that no search asks for yet.

@@ -276,8 +276,13 @@ impl ReferenceSearch<'_> {
         else {
             return None;
         };
-        let mut inputs = self.stack.unit.as_ref()?.dependent_inputs.iter();
-        let expression = inputs.find(|it| root == "var" && *it.name == **variable)?;
+        let expression = self
+            .stack
+            .unit
+            .as_ref()?
+            .dependent_inputs
+            .iter()
+            .find(|it| root == "var" && *it.name == **variable)?;
         let input = expression.location();
         let mut found = Vec::new();
         for read in &self.stack.output_reads {

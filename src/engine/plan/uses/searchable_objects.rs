@@ -254,15 +254,16 @@ fn objects_in_unread_modules(
 ) -> Vec<SearchableObject> {
     let changed = changed.iter().map(|row| &stack.rows[*row]);
     let types: BTreeSet<_> = changed.map(|row| &*row.address.resource_type).collect();
-    let successors = successors_in_unread_modules(evaluations, &types).into_iter();
-    let objects = successors.filter_map(|successor| {
-        Some(SearchableObject {
-            row: None,
-            object_type: SearchType::find(&successor.resource_type)?.finds,
-            scope: ObjectScope::default(),
-            properties: ObjectProperties::default(),
-        })
-    });
+    let objects = successors_in_unread_modules(evaluations, &types)
+        .into_iter()
+        .filter_map(|successor| {
+            Some(SearchableObject {
+                row: None,
+                object_type: SearchType::find(&successor.resource_type)?.finds,
+                scope: ObjectScope::default(),
+                properties: ObjectProperties::default(),
+            })
+        });
     objects.collect()
 }
 

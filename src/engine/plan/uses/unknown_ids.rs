@@ -116,8 +116,10 @@ pub(super) fn find_unknown_ids(
         }
         candidates
     };
-    let all = evaluations.prove(Vec::is_empty, find).into_iter();
-    all.map(|candidates| UnknownId::new(block, address, name, candidates))
+    evaluations
+        .prove(Vec::is_empty, find)
+        .into_iter()
+        .map(|candidates| UnknownId::new(block, address, name, candidates))
         .collect()
 }
 

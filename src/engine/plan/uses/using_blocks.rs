@@ -337,7 +337,10 @@ pub(super) fn find_argument(block: &MergedBlock, name: &str) -> Option<Location>
     if let Some(argument) = block.attribute(name) {
         return Some(Location::new(&argument.file.path, argument.value.span));
     }
-    let nested = block.blocks(name).into_iter();
-    let (file, nested) = nested.chain(block.dynamic_blocks(name)).next()?;
+    let (file, nested) = block
+        .blocks(name)
+        .into_iter()
+        .chain(block.dynamic_blocks(name))
+        .next()?;
     Some(Location::new(&file.path, nested.keyword.span))
 }

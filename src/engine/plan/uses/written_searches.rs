@@ -147,8 +147,8 @@ fn list_blocks<'a>(evaluations: &Evaluations<'a>, wanted: Mode) -> Vec<SearchBlo
 }
 
 pub(crate) fn list_written_searches(evaluations: &Evaluations) -> Vec<WrittenSearch> {
-    let blocks = list_blocks(evaluations, Mode::Data).into_iter();
-    blocks
+    list_blocks(evaluations, Mode::Data)
+        .into_iter()
         .filter_map(|data| read_search(evaluations, data))
         .collect()
 }

@@ -157,8 +157,12 @@ fn reviewers_value(reviewers: &[Reviewer]) -> Value {
         Reviewer::User(login) => ("user", login.to_lowercase()),
         Reviewer::Team(slug) => ("team", slug.to_lowercase()),
     });
-    let sorted = entries.into_iter().collect::<BTreeSet<_>>().into_iter();
-    sorted.map(|entry| Value::from_iter([entry])).collect()
+    entries
+        .into_iter()
+        .collect::<BTreeSet<_>>()
+        .into_iter()
+        .map(|entry| Value::from_iter([entry]))
+        .collect()
 }
 
 fn policy_value(policy: &BranchPolicy) -> Value {

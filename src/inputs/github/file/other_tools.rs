@@ -53,8 +53,11 @@ pub fn is_for_other_tool(file: &ConfigFile) -> bool {
     };
     // A section can also be behind a syntax error, or in a second document.
     let has_section = |name: &str| {
-        let lines = file.source().text().lines();
-        let mut rests = lines.filter_map(|line| line.strip_prefix(name));
+        let mut rests = file
+            .source()
+            .text()
+            .lines()
+            .filter_map(|line| line.strip_prefix(name));
         root.get(name).is_some() || rests.any(|rest| rest.starts_with(':'))
     };
     let environments = root.get("environments").map(Expression::elements);
@@ -65,8 +68,10 @@ pub fn is_for_other_tool(file: &ConfigFile) -> bool {
 
 fn has_foreign_key(environment: &Expression) -> bool {
     FOREIGN_KEYS.iter().any(|(name, foreign)| {
-        let values = environment.get(name).into_iter();
-        let mut objects = values.flat_map(|value| value.elements().iter().chain([value]));
+        let mut objects = environment
+            .get(name)
+            .into_iter()
+            .flat_map(|value| value.elements().iter().chain([value]));
         objects.any(|object| has_any_key(object, foreign))
     })
 }

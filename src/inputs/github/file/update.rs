@@ -77,8 +77,10 @@ fn has_same_texts_around(edit: Span, old: &Expression, new: &Expression) -> bool
     let new = texts(new);
     let before = old.iter().filter(|(_, span)| span.end <= edit.start);
     let after = old.iter().filter(|(_, span)| span.start >= edit.end);
-    let mut pairs = before.zip(&new).chain(after.rev().zip(new.iter().rev()));
-    pairs.all(|((old, _), (new, _))| old == new)
+    before
+        .zip(&new)
+        .chain(after.rev().zip(new.iter().rev()))
+        .all(|((old, _), (new, _))| old == new)
 }
 
 /// All texts in a value, in order.
@@ -100,8 +102,10 @@ type NamedEdit = Option<(SettingPath, Option<SpanEdit>)>;
 impl EditFinder<'_> {
     fn in_object(&self, path: &SettingPath, written: &Expression, exported: &Value) -> NamedEdit {
         // items are matched by these keys, which keep their spelling
-        let entries = exported.as_object()?.iter();
-        let mut entries = entries.filter(|(key, _)| !NAME_KEYS.contains(&key.as_str()));
+        let mut entries = exported
+            .as_object()?
+            .iter()
+            .filter(|(key, _)| !NAME_KEYS.contains(&key.as_str()));
         entries.find_map(|(key, value)| {
             let path = path.join(key);
             let Some(entry) = written.entry(key) else {

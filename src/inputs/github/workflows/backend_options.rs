@@ -132,8 +132,9 @@ fn read_call(words: &[String], start: &str, call: &TerraformCall) -> BackendOpti
 /// Replaces `$NAME` with the value of its `env` entry, unless the script may change it.
 fn expand_variables(script: &str, variables: &EnvironmentVariables) -> String {
     let is_plain = |value: &String| {
-        let mut letters = value.chars();
-        letters.all(|it| it.is_alphanumeric() || " -_./:=@".contains(it))
+        value
+            .chars()
+            .all(|it| it.is_alphanumeric() || " -_./:=@".contains(it))
     };
     let expanded = SHELL_VARIABLE.replace_all(script, |found: &Captures| {
         let name = found[0].trim_matches(['$', '{', '}']);

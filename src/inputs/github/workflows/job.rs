@@ -128,8 +128,9 @@ pub(super) fn job_environments(
     job: &Expression,
     source: &Source,
 ) -> BTreeSet<JobEnvironment> {
-    let runs = matrix_runs(job, source).into_iter();
-    runs.map(|matrix| JobRun::new(workflow, job, source, &matrix).environment)
+    matrix_runs(job, source)
+        .into_iter()
+        .map(|matrix| JobRun::new(workflow, job, source, &matrix).environment)
         .collect()
 }
 

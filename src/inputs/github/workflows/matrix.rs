@@ -28,8 +28,10 @@ impl<'a> MatrixRun<'a> {
     }
 
     fn get(&self, name: &str) -> Option<&'a Expression> {
-        let mut values = self.values.iter();
-        let (_, value) = values.find(|(known, _)| known.eq_ignore_ascii_case(name))?;
+        let (_, value) = self
+            .values
+            .iter()
+            .find(|(known, _)| known.eq_ignore_ascii_case(name))?;
         Some(value)
     }
 

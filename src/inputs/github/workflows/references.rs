@@ -52,8 +52,10 @@ pub(super) fn find_references(workflow: &Expression, source: &Source) -> Vec<Job
 /// The variables in the value of a key, except those in `jobs`.
 fn find_variables(key: &str, value: &Expression, source: &Source) -> Vec<Name> {
     let Some((_, span)) = value.literal() else {
-        let entries = value.entries().iter();
-        let entries = entries.filter_map(|entry| Some((entry.key.literal()?.0, &entry.value)));
+        let entries = value
+            .entries()
+            .iter()
+            .filter_map(|entry| Some((entry.key.literal()?.0, &entry.value)));
         let parts = entries.chain(value.elements().iter().map(|element| ("", element)));
         let parts = parts.filter(|(key, _)| *key != "jobs");
         return parts

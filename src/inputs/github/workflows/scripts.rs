@@ -188,8 +188,9 @@ impl<'a> ScriptReader<'a> {
         checkouts: &[StepCheckout],
     ) -> Option<ScriptEffects> {
         let directory = self.root.join(directory);
-        let mut names = ["action.yml", "action.yaml"].into_iter();
-        let source = names.find_map(|name| self.read(directory.join(name)))?;
+        let source = ["action.yml", "action.yaml"]
+            .into_iter()
+            .find_map(|name| self.read(directory.join(name)))?;
         let (action, None) = parse_yaml(&source) else {
             return None;
         };

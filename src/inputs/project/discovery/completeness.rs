@@ -156,14 +156,18 @@ fn has_only_shared_file(stack: &StackDefinition) -> bool {
 
 /// Whether `var_files` has a file for the environment of the stack alone.
 fn has_own_var_file(stack: &StackDefinition) -> bool {
-    let mut files = stack.var_files.iter().flatten();
-    files.any(|path| names_environment(stack, path))
+    stack
+        .var_files
+        .iter()
+        .flatten()
+        .any(|path| names_environment(stack, path))
 }
 
 fn names_environment(stack: &StackDefinition, path: &Path) -> bool {
     let name = stack.origin.suffix().unwrap_or_default();
-    let mut steps = path.iter().skip(common_depth(path, &stack.directory));
-    steps.any(|step| step.to_string_lossy().contains(name))
+    path.iter()
+        .skip(common_depth(path, &stack.directory))
+        .any(|step| step.to_string_lossy().contains(name))
 }
 
 /// Whether a backend file has the most specific argument, such as `key`. It then serves one directory.

@@ -91,8 +91,10 @@ impl SourcePattern {
 
 /// The patterns of the sources in a module that depend on its variables.
 pub fn source_patterns(caller: &Module) -> impl Iterator<Item = SourcePattern> {
-    let sources = caller.computed_sources().values();
-    sources.filter_map(|source| SourcePattern::new(caller, source.ends.as_ref()?))
+    caller
+        .computed_sources()
+        .values()
+        .filter_map(|source| SourcePattern::new(caller, source.ends.as_ref()?))
 }
 
 /// The modules that a stack may call with other values of its variables.

@@ -37,8 +37,9 @@ impl StackInput {
         };
         let with_rows = self.find_nodes_with_rows(tree);
         let may_get_moved_rows = |node: NodeId| {
-            let mut callers = tree.with_callers(node).skip(1);
-            callers.any(|caller| !caller.module.refactorings.is_empty())
+            tree.with_callers(node)
+                .skip(1)
+                .any(|caller| !caller.module.refactorings.is_empty())
         };
         let old = tree.nodes().iter_enumerated().filter(|(id, node)| {
             is_old(node) && (with_rows.contains(id) || may_get_moved_rows(*id))
@@ -54,11 +55,16 @@ impl StackInput {
     fn find_nodes_with_rows(&self, tree: &ModuleTree) -> FxHashSet<NodeId> {
         let records = self.temporary_records();
         let paths = records.unpack_all().iter().flat_map(|record| {
-            let steps = record.row.address.module.steps().iter();
-            steps.scan(NodeId::ROOT, |node, (name, _)| {
-                *node = tree.child(*node, name)?;
-                Some(*node)
-            })
+            record
+                .row
+                .address
+                .module
+                .steps()
+                .iter()
+                .scan(NodeId::ROOT, |node, (name, _)| {
+                    *node = tree.child(*node, name)?;
+                    Some(*node)
+                })
         });
         paths.collect()
     }

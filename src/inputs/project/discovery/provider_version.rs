@@ -13,8 +13,10 @@ pub fn find_provider_version(
     rules: &ProviderRules,
     known: ProviderVersion,
 ) -> ProviderVersion {
-    let locked = toolchain.providers.iter();
-    let locked = locked.filter(|it| rules.has_source(&it.provider));
+    let locked = toolchain
+        .providers
+        .iter()
+        .filter(|it| rules.has_source(&it.provider));
     if let Some(version) = locked
         .filter_map(|it| ProviderVersion::parse(&it.version))
         .max()

@@ -83,8 +83,11 @@ impl<'a> RootModules<'a> {
             .map(|it| &it.directory)
             .chain(workspace.all_units().map(|it| &it.directory));
         let called = called_directories(modules);
-        let links = workspace.listing.symlinks.iter();
-        let links = links.filter(|(link, target)| link.parent() != target.parent());
+        let links = workspace
+            .listing
+            .symlinks
+            .iter()
+            .filter(|(link, target)| link.parent() != target.parent());
         Self {
             workspace,
             modules,

@@ -140,14 +140,18 @@ impl StackDefinition {
 
     /// The arguments of `backend_config` that have a value.
     pub fn known_backend_arguments(&self) -> impl Iterator<Item = (&str, &str)> {
-        let arguments = self.backend_arguments.iter();
-        arguments.filter_map(|(name, value)| Some((name.as_str(), value.as_deref()?)))
+        self.backend_arguments
+            .iter()
+            .filter_map(|(name, value)| Some((name.as_str(), value.as_deref()?)))
     }
 
     /// Whether the user passes a file to this stack, with `-backend-config` or `-var-file`.
     pub fn is_passed(&self, path: &Path) -> bool {
-        let mut files = self.var_files.iter().flatten().chain(&self.backend_files);
-        files.any(|file| file.as_os_str() == path.as_os_str())
+        self.var_files
+            .iter()
+            .flatten()
+            .chain(&self.backend_files)
+            .any(|file| file.as_os_str() == path.as_os_str())
     }
 
     /// Whether both have the same version of the same state file.

@@ -48,8 +48,10 @@ pub(super) fn remove_copies(stacks: &mut Vec<FoundStack>) {
 /// has no lineage, so [`remove_copies`] cannot see that both show one state.
 pub(super) fn pass_copies_to_plans(workspace: &Workspace, stacks: &mut Vec<FoundStack>) {
     for plan in &workspace.plans {
-        let mut names = plan.stack_names.iter();
-        let heir = names.find_map(|name| stacks.iter().position(|stack| stack.name == *name));
+        let heir = plan
+            .stack_names
+            .iter()
+            .find_map(|name| stacks.iter().position(|stack| stack.name == *name));
         let Some(heir) = heir.filter(|heir| !stacks[*heir].has_state_file()) else {
             continue;
         };

@@ -111,8 +111,9 @@ fn directories_in<'a>(root: &'a Path, directory: &'a Path) -> impl Iterator<Item
 /// and the reason for it.
 pub fn version_file_tool(root: &Path, directory: &Path) -> Option<(Tool, &'static str)> {
     directories_in(root, directory).find_map(|directory| {
-        let mut names = VERSION_FILES.iter();
-        let (_, tool, reason) = names.find(|(name, ..)| directory.join(name).is_file())?;
+        let (_, tool, reason) = VERSION_FILES
+            .iter()
+            .find(|(name, ..)| directory.join(name).is_file())?;
         Some((*tool, *reason))
     })
 }

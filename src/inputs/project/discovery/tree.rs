@@ -340,8 +340,9 @@ impl ModuleTree {
     pub fn editable_location(&self, node: NodeId, location: Location) -> Option<Location> {
         let calls = self.with_callers(node).filter_map(|it| it.caller.as_ref());
         let calls = calls.map(|(_, call)| call.base().header_location());
-        let mut locations = std::iter::once(location).chain(calls);
-        locations.find(|location| is_editable(&location.path))
+        std::iter::once(location)
+            .chain(calls)
+            .find(|location| is_editable(&location.path))
     }
 
     /// A node, its caller, and so on up to the root module.

@@ -90,8 +90,11 @@ impl UnusedDirectory {
 
     /// Each `resource` block and each module call counts as one.
     pub fn count_resources(&self) -> usize {
-        let blocks = self.module.resources().iter();
-        let modes = blocks.filter_map(|block| Some(block.base().resource()?.0));
+        let modes = self
+            .module
+            .resources()
+            .iter()
+            .filter_map(|block| Some(block.base().resource()?.0));
         modes.filter(|mode| *mode == Mode::Managed).count() + self.module.calls.iter().count()
     }
 }

@@ -175,8 +175,8 @@ impl Listing {
                 next.is_some_and(|it| it.starts_with(directory))
             })
         };
-        let directories = self.directories.iter();
-        directories
+        self.directories
+            .iter()
             .filter(move |it| !self.ignored_directories.contains(*it) || has_files(it))
             .map(PathBuf::as_path)
     }

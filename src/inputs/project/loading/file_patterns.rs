@@ -63,8 +63,11 @@ impl<'a> PatternMatcher<'a> {
 
     fn list(&self, directory: PathBuf) -> Rc<[String]> {
         let list = |directory: &PathBuf| {
-            let entries = self.overlay.list(directory).into_iter();
-            let entries = entries.filter(|entry| !is_companion(entry));
+            let entries = self
+                .overlay
+                .list(directory)
+                .into_iter()
+                .filter(|entry| !is_companion(entry));
             entries
                 .filter_map(|entry| Some(entry.file_name()?.to_str()?.to_owned()))
                 .collect()

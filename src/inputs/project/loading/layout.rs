@@ -150,8 +150,9 @@ impl WorkspaceLayout {
         origin: &StackOrigin,
         directory: &Path,
     ) -> Option<Box<[Arc<Path>]>> {
-        let mut layers = self.blocks_at(directory).layers();
-        let patterns = layers
+        let patterns = self
+            .blocks_at(directory)
+            .layers()
             .find_map(|layer| origin.find_block(layer)?.var_files.as_ref())?
             .iter();
         let name = origin.suffix().unwrap_or(origin.workspace());
@@ -180,8 +181,9 @@ impl PassedFiles {
             }
         }
         files.provider_files = files.paths.clone();
-        let patterns = std::mem::take(&mut files.has_match).into_iter();
-        let missing = patterns.filter_map(|(pattern, has_match)| (!has_match).then_some(pattern));
+        let missing = std::mem::take(&mut files.has_match)
+            .into_iter()
+            .filter_map(|(pattern, has_match)| (!has_match).then_some(pattern));
         files.missing_provider_files = missing.collect();
         for directory in directories {
             let name = relative(root, directory);
@@ -265,8 +267,8 @@ impl BackendFiles {
         let listed = layout
             .blocks_at(directory)
             .backend_environments(&base)
-            .into_iter();
-        let listed = listed.map(|name| (name.to_owned(), files(name)));
+            .into_iter()
+            .map(|name| (name.to_owned(), files(name)));
         let by_name = names.iter().map(|name| {
             let short = name
                 .strip_suffix(&type_suffix)

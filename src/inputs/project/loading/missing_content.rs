@@ -33,8 +33,9 @@ const UNREAD_FORMATS: &[UnreadFormat] = &[
 ];
 
 fn find_format_by_name(name: &str) -> Option<&'static UnreadFormat> {
-    let mut formats = UNREAD_FORMATS.iter();
-    formats.find(|format| format.endings.iter().any(|end| name.ends_with(end)))
+    UNREAD_FORMATS
+        .iter()
+        .find(|format| format.endings.iter().any(|end| name.ends_with(end)))
 }
 
 pub(super) fn may_have_unread_format(name: &str) -> bool {
@@ -91,8 +92,8 @@ impl Workspace {
 
 fn find_empty_submodules(repository: &Path, root: &Path) -> Vec<PathBuf> {
     let is_empty = |path: &PathBuf| path.read_dir().is_ok_and(|mut it| it.next().is_none());
-    let paths = list_submodules(repository).into_iter();
-    paths
+    list_submodules(repository)
+        .into_iter()
         .filter(|path| path.starts_with(root) && is_empty(path))
         .collect()
 }

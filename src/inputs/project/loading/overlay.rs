@@ -53,8 +53,11 @@ impl Workspace {
                 FileVersion::Link(target) => Some((path, target)),
                 _ => None,
             });
-        let links = self.listing.symlinks.iter();
-        let links = links.filter(|(link, _)| !self.merged_files.contains_key(*link));
+        let links = self
+            .listing
+            .symlinks
+            .iter()
+            .filter(|(link, _)| !self.merged_files.contains_key(*link));
         for (link, target) in links.chain(merged_links) {
             if files.contains_key(target) && !files.contains_key(link) {
                 files.insert(link.clone(), FileVersion::Link(target.clone()));
@@ -98,8 +101,9 @@ impl Workspace {
         // A plan describes only the files on disk.
         self.pending_changes.states_or_listing |= !self.plans.is_empty();
         self.listing.uses_terragrunt |= paths.iter().any(|it| is_entry_file(file_name(it)));
-        let tops = self.tops().into_iter();
-        let settings: BTreeSet<_> = tops
+        let settings: BTreeSet<_> = self
+            .tops()
+            .into_iter()
             .filter_map(|top| paths.take(&top.join(WORKSPACE_FILE)))
             .collect();
         if !settings.is_empty() {

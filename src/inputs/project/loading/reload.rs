@@ -359,8 +359,8 @@ impl Workspace {
 
 /// Whether a file may name a state: in a backend or its locals, or in the `states` block of the workspace file.
 fn may_name_state(file: &Arc<ConfigFile>) -> bool {
-    let mut blocks = file.blocks();
-    blocks.any(|block| matches!(block.keyword, "terraform" | "locals" | "states"))
+    file.blocks()
+        .any(|block| matches!(block.keyword, "terraform" | "locals" | "states"))
 }
 
 /// Reads a configuration file again if its stamp changed.

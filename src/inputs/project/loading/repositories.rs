@@ -117,8 +117,9 @@ pub fn find_root(directory: &Path) -> PathBuf {
             .and_then(Checkout::find)
             .is_some_and(|it| is_copy_in(root, &it))
     };
-    let mut above = directory.ancestors();
-    let marked = above.find(|directory| directory.join(WORKSPACE_FILE).is_file());
+    let marked = directory
+        .ancestors()
+        .find(|directory| directory.join(WORKSPACE_FILE).is_file());
     let root = marked.filter(|it| !skips_repository(it)).or(repository);
     root.unwrap_or(directory).to_path_buf()
 }
@@ -144,8 +145,11 @@ impl Workspace {
         let mut roots = Vec::new();
         let mut repositories = Vec::new();
         for root in self.repositories().store_roots(&self.root) {
-            let mut following = self.config_files.range(Arc::from(root)..);
-            let has_files = following.next().is_some_and(|(it, _)| it.starts_with(root));
+            let has_files = self
+                .config_files
+                .range(Arc::from(root)..)
+                .next()
+                .is_some_and(|(it, _)| it.starts_with(root));
             let Some(own) = find_repository_root(root).filter(|_| has_files || root == &*self.root)
             else {
                 continue;

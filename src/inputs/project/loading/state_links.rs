@@ -55,6 +55,7 @@ impl StateLinks {
 
 /// Whether a path is `terraform.tfstate.d`, or one workspace in it.
 pub(crate) fn is_workspace_directory(path: &Path) -> bool {
-    let mut directories = path.ancestors().take(2);
-    directories.any(|directory| directory.ends_with(WORKSPACES_DIRECTORY))
+    path.ancestors()
+        .take(2)
+        .any(|directory| directory.ends_with(WORKSPACES_DIRECTORY))
 }

@@ -66,8 +66,9 @@ impl Workspace {
 
     /// Whether Terragrunt copies a directory before it runs Terraform there, or generates it.
     pub(crate) fn is_copied_by_terragrunt(&self, directory: &Path) -> bool {
-        let mut units = self.units.iter();
-        units.any(|it| it.copied_directories().contains(directory))
+        self.units
+            .iter()
+            .any(|it| it.copied_directories().contains(directory))
     }
 
     /// The modules to which units may add files and values. If such a module is a stack itself, its

@@ -84,12 +84,16 @@ impl Walk {
             .paths_named([".git", ".gitignore"])
             .filter_map(Path::parent)
             .collect();
-        let tops = layout.repositories.extent.tops(root).into_iter();
-        let ignored = tops.flat_map(|top| {
-            let entries = self.0.iter().flatten().filter(|it| is_directory(it));
-            let directories = entries.map(DirEntry::path).filter(|it| it.starts_with(top));
-            find_ignored_directories(top, directories, |it| marked.contains(it))
-        });
+        let ignored = layout
+            .repositories
+            .extent
+            .tops(root)
+            .into_iter()
+            .flat_map(|top| {
+                let entries = self.0.iter().flatten().filter(|it| is_directory(it));
+                let directories = entries.map(DirEntry::path).filter(|it| it.starts_with(top));
+                find_ignored_directories(top, directories, |it| marked.contains(it))
+            });
         ignored.collect()
     }
 

@@ -26,8 +26,9 @@ impl AddressOutputs {
                     .then_some(Self::Sequence(found))
             }
             _ => {
-                let entries = value.entries().iter();
-                let found: BTreeMap<_, _> = entries
+                let found: BTreeMap<_, _> = value
+                    .entries()
+                    .iter()
                     .filter_map(|it| Some(((*it.key).into(), Self::find(&it.value)?)))
                     .collect();
                 (!found.is_empty()).then_some(Self::Keyed(found))

@@ -175,20 +175,23 @@ impl Workspace {
 
 /// A stack for each external state, named after its file.
 pub(crate) fn find_external_stacks<'a>(workspace: &Workspace) -> Vec<FoundStack<'a>> {
-    let files = workspace.external_files.files.iter();
-    let stacks = files.filter_map(|(path, (block, base))| {
-        let (path, file) = workspace.states.get_key_value(&**path)?;
-        let origin = StackOrigin::External {
-            block: block.clone(),
-            name: relative(base, &path.with_extension("")),
-        };
-        Some(FoundStack::new(
-            origin,
-            &path.parent()?.into(),
-            None,
-            to_stack_state(path, file),
-        ))
-    });
+    let stacks = workspace
+        .external_files
+        .files
+        .iter()
+        .filter_map(|(path, (block, base))| {
+            let (path, file) = workspace.states.get_key_value(&**path)?;
+            let origin = StackOrigin::External {
+                block: block.clone(),
+                name: relative(base, &path.with_extension("")),
+            };
+            Some(FoundStack::new(
+                origin,
+                &path.parent()?.into(),
+                None,
+                to_stack_state(path, file),
+            ))
+        });
     stacks.filter(FoundStack::has_state_file).collect()
 }
 

@@ -157,8 +157,10 @@ fn new_workspace<'a>(name: &str, stacks: &[FoundStack<'a>]) -> Option<FoundStack
 /// Gives each plan to its stack. Of two plans for one stack, the second stays without a stack.
 pub(crate) fn attach_plans(workspace: &Workspace, stacks: &mut [StackDefinition]) {
     for given in &workspace.plans {
-        let mut names = given.stack_names.iter();
-        let position = names.find_map(|name| stacks.iter().position(|stack| stack.name == *name));
+        let position = given
+            .stack_names
+            .iter()
+            .find_map(|name| stacks.iter().position(|stack| stack.name == *name));
         let Some(stack) = position
             .map(|at| &mut stacks[at])
             .filter(|stack| stack.plan.is_none())

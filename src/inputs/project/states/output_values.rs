@@ -29,8 +29,9 @@ impl OutputShapes {
             }
             reference.text(rows).map(Value::text)
         };
-        let entries = self.iter();
-        let entries = entries.map(|(name, it)| ValueEntry::new(name, it.convert(&to_text, true)));
+        let entries = self
+            .iter()
+            .map(|(name, it)| ValueEntry::new(name, it.convert(&to_text, true)));
         Value::partial(entries.collect(), true)
     }
 }
@@ -66,8 +67,9 @@ impl PlannedShape {
                 to_sequence(*kind, shapes.iter().map(Self::to_planned_value).collect())
             }
             Self::Keyed(entries) => {
-                let entries = entries.iter();
-                let entries = entries.map(|(key, it)| ValueEntry::new(key, it.to_planned_value()));
+                let entries = entries
+                    .iter()
+                    .map(|(key, it)| ValueEntry::new(key, it.to_planned_value()));
                 Value::partial(entries.collect(), false)
             }
             _ => self.to_leaf(),

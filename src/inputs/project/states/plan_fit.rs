@@ -146,13 +146,15 @@ fn find_added_block(tree: &ModuleTree, node: NodeId, planned: &ProviderKeys) -> 
     let blocks: BTreeSet<_> = planned.blocks().collect();
     // A pipeline can leave the configuration out of the JSON.
     let module = own_module(tree, node).filter(|_| !blocks.is_empty())?;
-    let mut declared = declared_blocks(module).into_iter();
-    declared.find(|it| !blocks.contains(it)).or_else(|| {
-        module.calls.names().find_map(|name| {
-            let block = find_added_block(tree, tree.child(node, name)?, planned.call(name)?)?;
-            Some(format!("module.{name}.{block}"))
+    declared_blocks(module)
+        .into_iter()
+        .find(|it| !blocks.contains(it))
+        .or_else(|| {
+            module.calls.names().find_map(|name| {
+                let block = find_added_block(tree, tree.child(node, name)?, planned.call(name)?)?;
+                Some(format!("module.{name}.{block}"))
+            })
         })
-    })
 }
 
 /// The module of a node, if all its blocks are known. A download can have another version than the
@@ -163,8 +165,10 @@ fn own_module(tree: &ModuleTree, node: NodeId) -> Option<&Module> {
 }
 
 fn declared_blocks(module: &Module) -> BTreeSet<String> {
-    let resources = module.resources().iter();
-    let resources = resources.filter_map(|block| block.base().resource());
+    let resources = module
+        .resources()
+        .iter()
+        .filter_map(|block| block.base().resource());
     let resources = resources.map(|(mode, resource_type, name)| match mode {
         Mode::Managed => format!("{resource_type}.{name}"),
         Mode::Data => format!("data.{resource_type}.{name}"),

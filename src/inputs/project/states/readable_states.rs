@@ -141,8 +141,10 @@ impl ReadableState {
     /// Searches the rows whose id or name an output has.
     pub fn find_in_named_rows<T>(&self, find: impl Fn(&StateRow) -> Option<T>) -> Option<T> {
         let state = self.state.as_ref()?;
-        let shapes = state.output_shapes.iter();
-        let mut references = shapes.flat_map(|(_, shape)| shape.list_references());
+        let mut references = state
+            .output_shapes
+            .iter()
+            .flat_map(|(_, shape)| shape.list_references());
         references.find_map(|(_, reference)| find(&state.rows.get(reference.row)?.row))
     }
 

@@ -145,13 +145,13 @@ impl StackInput {
     /// Whether the backend has a placeholder, or a name that it cannot accept.
     pub fn is_template(&self) -> bool {
         self.backend.as_ref().is_some_and(|backend| {
-            let mut names = locating_arguments(&backend.kind)
+            locating_arguments(&backend.kind)
                 .iter()
-                .chain(&["workspace_key_prefix"]);
-            names.any(|name| {
-                let value = backend.arguments.get(*name).and_then(Option::as_ref);
-                value.is_some_and(|value| is_placeholder(&backend.kind, name, value))
-            })
+                .chain(&["workspace_key_prefix"])
+                .any(|name| {
+                    let value = backend.arguments.get(*name).and_then(Option::as_ref);
+                    value.is_some_and(|value| is_placeholder(&backend.kind, name, value))
+                })
         })
     }
 }

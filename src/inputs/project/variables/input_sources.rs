@@ -41,8 +41,12 @@ pub struct InputSources {
 
 impl InputSources {
     pub fn new(workspace: &Workspace, github: Arc<GithubRepositories>) -> Self {
-        let passed = workspace.listing.passed_files.paths.iter();
-        let passed = passed.filter_map(|path| workspace.config_files.get(&**path)?.file());
+        let passed = workspace
+            .listing
+            .passed_files
+            .paths
+            .iter()
+            .filter_map(|path| workspace.config_files.get(&**path)?.file());
         Self {
             root: Some(workspace.root.clone()),
             workspace_file: workspace.workspace_file.clone(),

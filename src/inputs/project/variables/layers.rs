@@ -44,8 +44,10 @@ impl VariableLayer {
     /// The layers of an object such as `variables = { … }`. An unknown key may be any variable.
     pub(super) fn from_object(object: &Value) -> impl Iterator<Item = Self> {
         let has_all_keys = matches!(object.data, ValueData::Object(_) | ValueData::Map(..));
-        let entries = object.entries().iter();
-        let values = entries.map(|entry| (Box::from(&*entry.key), entry.value.clone()));
+        let values = object
+            .entries()
+            .iter()
+            .map(|entry| (Box::from(&*entry.key), entry.value.clone()));
         let unread = (!has_all_keys).then_some(Self::Unreadable);
         unread.into_iter().chain([Self::Values(values.collect())])
     }

@@ -105,8 +105,11 @@ impl UnitLayers<'_> {
     pub(crate) fn inputs(&self) -> Vec<VariableLayer> {
         let mut layers = self.environment_layers(&self.unit.inputs, "");
         layers.extend(self.without_defaults(|_| true));
-        let dependent = self.unit.dependent_inputs.iter();
-        let names = dependent.map(|input| Box::from(&*input.name));
+        let names = self
+            .unit
+            .dependent_inputs
+            .iter()
+            .map(|input| Box::from(&*input.name));
         layers.push(VariableLayer::FromOutputs(names.collect()));
         layers
     }
@@ -128,8 +131,11 @@ impl UnitLayers<'_> {
     /// Everything that overrides the environment of the pipeline, the weakest first.
     pub(super) fn overrides(&self) -> Vec<VariableLayer> {
         let mut layers = self.environment_layers(&self.unit.environment, "TF_VAR_");
-        let files = self.unit.variable_files.iter();
-        let files = files.map(|(name, file)| (&**name, Some(file)));
+        let files = self
+            .unit
+            .variable_files
+            .iter()
+            .map(|(name, file)| (&**name, Some(file)));
         let mut automatic: Vec<_> = files
             .chain([(NULL_FILE, None)])
             .filter_map(|(name, file)| Some((load_order(name)?, name, file)))
@@ -161,8 +167,12 @@ impl UnitLayers<'_> {
     }
 
     fn null_inputs(&self) -> VariableLayer {
-        let entries = self.unit.inputs.entries().iter();
-        let nulls = entries.filter(|entry| entry.value.is_null());
+        let nulls = self
+            .unit
+            .inputs
+            .entries()
+            .iter()
+            .filter(|entry| entry.value.is_null());
         VariableLayer::Values(
             nulls
                 .map(|it| (Box::from(&*it.key), it.value.clone()))

@@ -83,8 +83,11 @@ impl VariableFiles {
     }
 
     fn insert_manual(&mut self, file: &Arc<ConfigFile>) -> Vec<Box<str>> {
-        let mut above = file.path.ancestors().skip(1);
-        let owner = above.find(|it| self.manual_directories.get(*it) == Some(&true));
+        let owner = file
+            .path
+            .ancestors()
+            .skip(1)
+            .find(|it| self.manual_directories.get(*it) == Some(&true));
         let counts = self.manual_names.entry(owner.map(Arc::from)).or_default();
         let mut changed = Vec::new();
         for name in variable_names(file) {

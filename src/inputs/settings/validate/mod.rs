@@ -318,10 +318,14 @@ impl<'a> SettingsItem<'a> {
 
 /// The attributes and blocks of a body, in the order of the file.
 fn body_items(body: &Body) -> Vec<SettingsItem<'_>> {
-    let attributes = body.attributes.iter();
-    let attributes = attributes.map(|it| (&it.name, ItemContent::Value(&it.value)));
-    let blocks = body.blocks.iter();
-    let blocks = blocks.map(|block| (&block.keyword, ItemContent::Block(block)));
+    let attributes = body
+        .attributes
+        .iter()
+        .map(|it| (&it.name, ItemContent::Value(&it.value)));
+    let blocks = body
+        .blocks
+        .iter()
+        .map(|block| (&block.keyword, ItemContent::Block(block)));
     let items = attributes
         .chain(blocks)
         .map(|(name, content)| SettingsItem {

@@ -297,7 +297,9 @@ impl<'a> SettingsValidator<'a> {
     /// Whether a syntax error already explains why a value is wrong.
     fn has_syntax_error(&self, value: &Expression) -> bool {
         let is_unreadable = matches!(value.kind, ExpressionKind::Unreadable);
-        let mut errors = self.file.syntax_errors().iter();
-        errors.any(|error| is_unreadable || value.span.contains(error.span()))
+        self.file
+            .syntax_errors()
+            .iter()
+            .any(|error| is_unreadable || value.span.contains(error.span()))
     }
 }

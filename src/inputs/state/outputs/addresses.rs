@@ -38,7 +38,8 @@ impl<'a> RowAddresses<'a> {
         }
         let hash = EndpointObject::hash_address(text)?;
         // A stack often reads its own cluster again with a data source.
-        let mut modes = [Mode::Managed, Mode::Data].into_iter();
-        modes.find_map(|mode| self.0.get(&(mode, &*hash)).copied())?
+        [Mode::Managed, Mode::Data]
+            .into_iter()
+            .find_map(|mode| self.0.get(&(mode, &*hash)).copied())?
     }
 }

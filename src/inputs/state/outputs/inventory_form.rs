@@ -13,8 +13,7 @@ use crate::state::RecordedRow;
 
 impl OutputShapes {
     pub fn to_json(&self, rows: &[RecordedRow]) -> Json {
-        let shapes = self.iter();
-        shapes
+        self.iter()
             .map(|(name, shape)| (name.as_str(), shape.to_json(rows)))
             .collect()
     }
@@ -63,8 +62,9 @@ impl OutputShape {
                 json!({ kind.as_str(): elements })
             }
             Self::Keyed(entries) => {
-                let entries = entries.iter();
-                let entries = entries.map(|(hash, it)| (hash.to_string(), it.to_json(rows)));
+                let entries = entries
+                    .iter()
+                    .map(|(hash, it)| (hash.to_string(), it.to_json(rows)));
                 json!({ "keys": Json::from_iter(entries) })
             }
         }
@@ -105,8 +105,10 @@ fn read_collection(json: &Json, find_row: RowFinder) -> Option<OutputShape> {
     let read = |json| OutputShape::from_json(json, find_row);
     let (kind, content) = json.as_object()?.iter().next()?;
     if kind == "keys" {
-        let entries = content.as_object()?.iter();
-        let entries = entries.map(|(hash, shape)| Some((KeyHash::parse(hash)?, read(shape))));
+        let entries = content
+            .as_object()?
+            .iter()
+            .map(|(hash, shape)| Some((KeyHash::parse(hash)?, read(shape))));
         return entries.collect::<Option<Vec<_>>>().map(OutputShape::keyed);
     }
     let elements = content.as_array()?.iter().map(read).collect();

@@ -45,8 +45,9 @@ impl SequenceKind {
     }
 
     pub(super) fn parse(name: &str) -> Option<Self> {
-        let mut all = [Self::Tuple, Self::List, Self::Set, Self::Unknown].into_iter();
-        all.find(|kind| kind.as_str() == name)
+        [Self::Tuple, Self::List, Self::Set, Self::Unknown]
+            .into_iter()
+            .find(|kind| kind.as_str() == name)
     }
 }
 

@@ -297,8 +297,9 @@ impl ObjectJson<'_> {
         let names = objects
             .flat_map(|it| it.keys())
             .filter(|name| is_needed(&address.resource_type, name));
-        let keys = OverlapType::find(&address.resource_type).into_iter();
-        let paths = keys.flat_map(|it| it.stored_attributes(address.mode));
+        let paths = OverlapType::find(&address.resource_type)
+            .into_iter()
+            .flat_map(|it| it.stored_attributes(address.mode));
         let is_known = |path| !has_mark_at(self.unknown, path) && !has_mark_at(self.marks, path);
         Some(ChangedObject {
             row,

@@ -20,8 +20,11 @@ pub struct ProviderKeys {
 impl ProviderKeys {
     /// The key for a resource. `None` if the planned configuration has no block for it.
     pub fn get(&self, address: &Address) -> Option<&ArcStr> {
-        let mut steps = address.module.steps().iter();
-        let module = steps.try_fold(self, |module, (call, _)| module.calls.get(&**call))?;
+        let module = address
+            .module
+            .steps()
+            .iter()
+            .try_fold(self, |module, (call, _)| module.calls.get(&**call))?;
         let prefix = if address.mode == Mode::Data {
             "data."
         } else {

@@ -80,8 +80,10 @@ impl OutputReader {
     /// The shapes before the apply. The plan has their type only if they stay the same.
     pub(super) fn recorded_shapes(&self, rows: &[RecordedRow]) -> OutputShapes {
         let no_type = RawValue::Unknown;
-        let entries = self.changes.iter();
-        let recorded = entries.filter(|(_, entry)| entry.is_visible() && entry.before.is_set());
+        let recorded = self
+            .changes
+            .iter()
+            .filter(|(_, entry)| entry.is_visible() && entry.before.is_set());
         let outputs = recorded.map(|(name, entry)| {
             let ty = entry.is_unchanged().then(|| self.planned_type(name));
             (name, &entry.before, ty.unwrap_or(&no_type))

@@ -138,14 +138,15 @@ fn fill(expression: &Expression, hole: Span, is_directive: bool) -> Option<(Span
             });
             (!follows_dollar).then_some((hole, UNKNOWN_INTERPOLATION))
         }
-        _ => {
-            let mut children = expression.children().into_iter();
-            children.find_map(|child| fill(child, hole, is_directive))
-        }
+        _ => expression
+            .children()
+            .into_iter()
+            .find_map(|child| fill(child, hole, is_directive)),
     }
 }
 
 fn has_literal_around(parts: &[TemplatePart], hole: Span) -> bool {
-    let mut parts = parts.iter();
-    parts.any(|part| matches!(part, TemplatePart::Literal(_, span) if span.contains(hole)))
+    parts
+        .iter()
+        .any(|part| matches!(part, TemplatePart::Literal(_, span) if span.contains(hole)))
 }

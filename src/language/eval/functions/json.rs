@@ -78,8 +78,9 @@ pub fn json_to_value(json: &Json) -> Value {
             Value::tuple(elements.iter().map(json_to_value).collect::<Vec<_>>())
         }
         Json::Object(entries) => {
-            let entries = entries.iter();
-            let entries = entries.map(|(key, json)| ValueEntry::new(key, json_to_value(json)));
+            let entries = entries
+                .iter()
+                .map(|(key, json)| ValueEntry::new(key, json_to_value(json)));
             Value::object(entries.collect())
         }
     }
@@ -102,8 +103,9 @@ pub fn encode(value: &Value) -> Option<String> {
             format!("[{}]", elements.collect::<Option<Vec<_>>>()?.join(","))
         }
         ValueData::Map(..) | ValueData::Object(_) => {
-            let entries = value.entries().iter();
-            let entries = entries
+            let entries = value
+                .entries()
+                .iter()
                 .map(|entry| Some(format!("{}:{}", quote(&entry.key), encode(&entry.value)?)));
             format!("{{{}}}", entries.collect::<Option<Vec<_>>>()?.join(","))
         }

@@ -158,8 +158,11 @@ const FAMILIES: &[&[Function]] = &[
 
 /// Finds a function by its name.
 pub(super) fn find(name: &str) -> Option<&'static Function> {
-    let mut functions = FAMILIES.iter().copied().flatten();
-    functions.find(|function| function.name == name)
+    FAMILIES
+        .iter()
+        .copied()
+        .flatten()
+        .find(|function| function.name == name)
 }
 
 /// Returns the result, or else an unknown value. `None` stands for a result that is not computed

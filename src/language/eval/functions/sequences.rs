@@ -101,8 +101,10 @@ fn compact(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     if !args[0].is_wholly_known() {
         return Ok(Value::unknown());
     }
-    let elements = args[0].elements().iter();
-    let elements = elements.filter(|element| element.as_text().is_some_and(|it| !it.is_empty()));
+    let elements = args[0]
+        .elements()
+        .iter()
+        .filter(|element| element.as_text().is_some_and(|it| !it.is_empty()));
     Ok(sequence_like(&args[0], elements.cloned().collect()))
 }
 
@@ -187,8 +189,10 @@ fn flatten_into(value: &Value, elements: &mut Vec<Value>, marks: &mut Marks) -> 
         ValueData::Unknown(ty) if ty.may_be_sequence() => {}
         _ if is_collection(value) => {
             *marks |= value.marks;
-            let mut nested = value.elements().iter();
-            return nested.all(|element| flatten_into(element, elements, marks));
+            return value
+                .elements()
+                .iter()
+                .all(|element| flatten_into(element, elements, marks));
         }
         _ => {
             elements.push(value.clone());

@@ -114,8 +114,9 @@ fn setproduct(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
         }
         let before = product.iter();
         let longer = before.flat_map(|before| {
-            let elements = elements.iter();
-            elements.map(|element| [before.as_slice(), std::slice::from_ref(element)].concat())
+            elements
+                .iter()
+                .map(|element| [before.as_slice(), std::slice::from_ref(element)].concat())
         });
         product = longer.collect();
         types.push(ty);

@@ -55,8 +55,9 @@ impl WorkspaceAnswers {
         run_blocking(move || {
             let files = open_paths.iter().filter_map(|path| snapshot.file(path));
             let stacks = files.flat_map(|file| {
-                let stacks = snapshot.stacks_of(file).into_iter();
-                stacks
+                snapshot
+                    .stacks_of(file)
+                    .into_iter()
                     .chain(snapshot.stacks_passed(&file.path))
                     .take(MAX_ACTIVE_STACKS)
             });

@@ -14,14 +14,18 @@ pub(crate) const RISK: &str =
     "Fetching uses your login, and can run this repository's tools, as a plan does.";
 
 pub(crate) fn count_remote_stacks(snapshot: &Snapshot) -> usize {
-    let stacks = snapshot.stacks.iter_lazy();
-    stacks.filter(|stack| is_remote(stack)).count()
+    snapshot
+        .stacks
+        .iter_lazy()
+        .filter(|stack| is_remote(stack))
+        .count()
 }
 
 /// The stacks whose backends contradict their stored states.
 pub(crate) fn list_outdated(snapshot: &Snapshot) -> Vec<StackId> {
-    let stacks = snapshot.stacks.iter_lazy();
-    let outdated = stacks
+    let outdated = snapshot
+        .stacks
+        .iter_lazy()
         .filter(|stack| stack.state.is_some() && stack.has_outdated_copy() && is_remote(stack));
     outdated.map(|stack| stack.id).collect()
 }

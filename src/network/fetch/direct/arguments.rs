@@ -35,8 +35,9 @@ impl BackendArguments {
         known: &[&str],
     ) -> DirectResult<Self> {
         let backend = complete_backend(backend, stack)?;
-        let mut arguments = backend.arguments.iter();
-        let unknown = arguments
+        let unknown = backend
+            .arguments
+            .iter()
             .find(|(name, value)| **value != Some(Json::Null) && !known.contains(&&***name));
         if let Some((name, _)) = unknown {
             return Err(unsupported_argument(name));

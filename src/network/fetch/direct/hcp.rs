@@ -174,8 +174,11 @@ impl<'a> HcpOrganization<'a> {
 
     async fn find_project(&self, name: &str) -> DirectResult<String> {
         let filter = [("filter[names]".to_owned(), name.to_owned())];
-        let mut projects = self.list("projects", &filter).await?.into_iter();
-        let project = projects.find(|project| project.attributes["name"] == name);
+        let project = self
+            .list("projects", &filter)
+            .await?
+            .into_iter()
+            .find(|project| project.attributes["name"] == name);
         project.map(|project| project.id).ok_or_else(|| {
             let message = format!(
                 "{} has no project {name} that your token may see",

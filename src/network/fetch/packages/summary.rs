@@ -66,8 +66,9 @@ impl PackageSummary {
     }
 
     pub fn failures(&self) -> impl Iterator<Item = (&PackageResult, &FetchFailure)> {
-        let results = self.results.iter();
-        results.filter_map(|result| Some((result, result.failure()?)))
+        self.results
+            .iter()
+            .filter_map(|result| Some((result, result.failure()?)))
     }
 
     pub fn is_cancelled(&self) -> bool {

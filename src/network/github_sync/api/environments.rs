@@ -125,8 +125,10 @@ impl GithubClient {
         name: &str,
         freshness: Freshness,
     ) -> ApiResult<Option<Environment>> {
-        let mut environments = self.read_environments(freshness)?.into_iter();
-        let found = environments.find(|environment| is_same_environment(&environment.name, name));
+        let found = self
+            .read_environments(freshness)?
+            .into_iter()
+            .find(|environment| is_same_environment(&environment.name, name));
         let name = name.to_owned();
         Ok(found.map(|environment| Environment {
             name,

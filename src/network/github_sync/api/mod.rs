@@ -115,8 +115,10 @@ impl GithubClient {
 
     /// Whether a variable has this value now. `None` means that it does not exist.
     fn has_value(&self, scope: &SettingScope, name: &str, value: Option<&str>) -> ApiResult<bool> {
-        let mut variables = self.read_variables(scope, Fresh)?.into_iter();
-        let found = variables.find(|variable| variable.name.eq_ignore_ascii_case(name));
+        let found = self
+            .read_variables(scope, Fresh)?
+            .into_iter()
+            .find(|variable| variable.name.eq_ignore_ascii_case(name));
         Ok(found.map(|variable| variable.value).as_deref() == value)
     }
 
@@ -140,8 +142,11 @@ impl GithubClient {
 
 impl SettingsApi for GithubClient {
     fn list_environments(&self) -> ApiResult<Vec<String>> {
-        let environments = self.read_environments(Cached)?.into_iter();
-        let names: Vec<_> = environments.map(|environment| environment.name).collect();
+        let names: Vec<_> = self
+            .read_environments(Cached)?
+            .into_iter()
+            .map(|environment| environment.name)
+            .collect();
         self.cache.lock().retain_environments(&names);
         Ok(names)
     }

@@ -108,6 +108,8 @@ fn find_declared<'a>(
     section: &'a SettingsSection<Environment>,
     name: &str,
 ) -> Option<&'a Environment> {
-    let mut items = section.items.iter();
-    items.find(|declared| is_same_environment(&declared.name, name))
+    section
+        .items
+        .iter()
+        .find(|declared| is_same_environment(&declared.name, name))
 }

@@ -181,8 +181,9 @@ mod tests {
                 let changes =
                     VariablesKind::diff(&desired, &vec![pairs(current).collect()], option);
                 assert!(changes.iter().all(|change| change.scope == scope));
-                let changes = deletions_last(changes).into_iter();
-                let changes = changes.map(|change| format!("{:?} {}", change.action, change.name));
+                let changes = deletions_last(changes)
+                    .into_iter()
+                    .map(|change| format!("{:?} {}", change.action, change.name));
                 assert_eq!(changes.collect::<Vec<_>>().join(","), expected);
             }
         }

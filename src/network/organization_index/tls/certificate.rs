@@ -95,8 +95,9 @@ impl Certificate {
         let mut current = self;
         for depth in 0..=MAX_INTERMEDIATES {
             let is_issuer = |issuer: &&Self| current.is_signed_by(issuer, algorithms);
-            let roots = roots.iter();
-            let mut roots = roots.filter(|it| it.is_authority(depth) || it.is_old_root());
+            let mut roots = roots
+                .iter()
+                .filter(|it| it.is_authority(depth) || it.is_old_root());
             if roots.any(|root| is_issuer(&root)) {
                 return true;
             }

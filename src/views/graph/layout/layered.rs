@@ -112,8 +112,10 @@ pub fn lay_out(ranks: &Ranks, box_width: f64) -> LayoutPart {
     };
     let corner = |vertex| position(vertex).moved(0.0, -BOX_HEIGHT / 2.0);
     let stacks = input.stacks.iter().copied().zip((0..).map(corner));
-    let passes = input.line_vertices.iter();
-    let passes = passes.map(|(line, vertices)| (*line, vertices.clone().map(position).collect()));
+    let passes = input
+        .line_vertices
+        .iter()
+        .map(|(line, vertices)| (*line, vertices.clone().map(position).collect()));
     LayoutPart {
         stacks: stacks.collect(),
         passed_columns: passes.collect(),

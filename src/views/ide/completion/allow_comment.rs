@@ -16,8 +16,9 @@ pub(super) fn complete(file: &ConfigFile, offset: u32) -> Vec<Completion> {
 
 /// The codes that the comment does not have yet.
 fn complete_code(file: &ConfigFile, offset: u32) -> Option<Vec<Completion>> {
-    let mut comments = file.allow_comments().iter();
-    let comment = comments
+    let comment = file
+        .allow_comments()
+        .iter()
         .find(|comment| comment.code_list.touches(offset) && offset > comment.keyword.end)?;
     let codes = comment.codes.iter().copied();
     let span = codes
@@ -44,8 +45,11 @@ fn complete_keyword(file: &ConfigFile, offset: u32) -> Option<Completion> {
     if typed.is_empty() || !ALLOW.starts_with(typed) {
         return None;
     }
-    let mut comments = file.syntax()?.comments().into_iter();
-    let comment = comments.find(|comment| comment.span.touches(offset))?;
+    let comment = file
+        .syntax()?
+        .comments()
+        .into_iter()
+        .find(|comment| comment.span.touches(offset))?;
     let span = Span::new(offset as usize - typed.len(), offset as usize);
     let documentation =
         "Hides the findings with the given codes on this line, or in the block below.";

@@ -10,8 +10,10 @@ pub(super) fn isolate_heredoc(file: &ConfigFile, offset: u32) -> Option<ConfigFi
         Some(block) => file.parse_body_uncached(block.id),
         None => file.top_level(),
     };
-    let mut attributes = body.attributes.iter();
-    let inner = attributes.find_map(|it| find_heredoc(&it.value, offset))?;
+    let inner = body
+        .attributes
+        .iter()
+        .find_map(|it| find_heredoc(&it.value, offset))?;
     let text = file.source().text();
     let [before, after] =
         [inner.range().start, text.len() - inner.range().end].map(|it| "\n".repeat(it));
@@ -25,9 +27,9 @@ fn find_heredoc(expression: &Expression, offset: u32) -> Option<Span> {
         ExpressionKind::Template(template) if template.is_heredoc => {
             Some(template.inner).filter(|inner| inner.touches(offset))
         }
-        _ => {
-            let mut children = expression.children().into_iter();
-            children.find_map(|child| find_heredoc(child, offset))
-        }
+        _ => expression
+            .children()
+            .into_iter()
+            .find_map(|child| find_heredoc(child, offset)),
     }
 }

@@ -71,8 +71,9 @@ fn span_in_comment(file: &ConfigFile, offset: u32) -> Option<Span> {
 /// Whether the comment would opt out a block that gantrycd has identity rules for, and that has no
 /// other ignore comment. The block at the cursor may still lack its closing brace.
 fn would_opt_out(snapshot: &Snapshot, file: &ConfigFile, span: Span, new_text: &str) -> bool {
-    let mut closers = ["", "\n}"].iter();
-    closers.any(|closer| opts_out_block(snapshot, file, (span, new_text, closer)) == Some(true))
+    ["", "\n}"]
+        .iter()
+        .any(|closer| opts_out_block(snapshot, file, (span, new_text, closer)) == Some(true))
 }
 
 fn opts_out_block(

@@ -64,8 +64,9 @@ fn find_remote_states(
     file: &ConfigFile,
     span: Span,
 ) -> Option<Vec<StateAddress>> {
-    let nodes = snapshot.nodes_of_file(file).iter();
-    let mut nodes = nodes
+    let mut nodes = snapshot
+        .nodes_of_file(file)
+        .iter()
         .filter(|node| snapshot.stacks.lazy(node.stack).has_state_readers())
         .peekable();
     nodes.peek()?;

@@ -52,8 +52,10 @@ pub(super) fn follows_realm_key(snapshot: &Snapshot, file: &ConfigFile, offset: 
     let line = file
         .source()
         .slice(file.source().line_start(offset)..offset);
-    let mut schemes = snapshot.registry.tag_schemes();
-    schemes.any(|scheme| line.contains(scheme.realm_key))
+    snapshot
+        .registry
+        .tag_schemes()
+        .any(|scheme| line.contains(scheme.realm_key))
 }
 
 /// The text around the cursor.
@@ -86,8 +88,9 @@ impl TagCompleter<'_> {
         let entry = format!("{PROBE}{value}");
         let span = self.span_with_quotes(word);
         let (probed, destination) = self.find_destination(snapshot, span, &entry)?;
-        let schemes = destination.schemes.iter();
-        let keys = schemes
+        let keys = destination
+            .schemes
+            .iter()
             .flat_map(|scheme| [(scheme.realm_key, *scheme), (scheme.identity_key, *scheme)]);
         let unused_keys = keys.filter(|(key, _)| {
             key.starts_with(typed) && !probed.other_keys.iter().any(|tag| tag == key)
@@ -131,8 +134,10 @@ impl TagCompleter<'_> {
         let item: Span = (start..self.span_with_quotes(word).end).into();
         let entry = format!("{PROBE} = \"\"");
         let (_, destination) = self.find_destination(snapshot, item, &entry)?;
-        let mut schemes = destination.schemes.iter();
-        let scheme = schemes.find(|scheme| scheme.keys().contains(&name))?;
+        let scheme = destination
+            .schemes
+            .iter()
+            .find(|scheme| scheme.keys().contains(&name))?;
         let value = |value: &str, detail: String, about: &str| Completion {
             detail: Some(detail),
             new_text: word.kind.complete_string(value),

@@ -61,8 +61,9 @@ fn complete_variable(
         *scope == SettingScope::Repository
             || job.is_none_or(|job| job.environments.iter().any(is_own))
     };
-    let names = variable_names(repository, is_visible).into_iter();
-    let completions = names.map(|name| Completion::new(&name, CompletionKind::Value, "", span));
+    let completions = variable_names(repository, is_visible)
+        .into_iter()
+        .map(|name| Completion::new(&name, CompletionKind::Value, "", span));
     Some(completions.collect())
 }
 
@@ -94,8 +95,10 @@ fn complete_setting(
     if !matches!(position, SettingsPosition::Value(key) if key.name == "name") {
         return Some(cursor.complete(position));
     }
-    let workflows = repository.workflows.values();
-    let jobs = workflows.flat_map(|workflow| &workflow.jobs);
+    let jobs = repository
+        .workflows
+        .values()
+        .flat_map(|workflow| &workflow.jobs);
     let names = if cursor.path.keys.contains(&"variables") {
         let mut names = variable_names(repository, |_| true);
         names.remove(&stored_variable_name(cursor.text()));

@@ -40,15 +40,15 @@ pub(in crate::ide) fn hover(
         paragraphs.push(format!("Workflows: {}", join_names(workflows, ", ")));
     }
     let stacks = snapshot.stacks.iter_lazy().filter(|stack| {
-        let mut steps = repository
+        repository
             .applies
             .get(&*stack.directory)
             .into_iter()
-            .flatten();
-        steps.any(|(_, step)| {
-            step.applies_to(&stack.as_applied()) == Some(true)
-                && intersect(&step_symbols(repository, step), &symbols)
-        })
+            .flatten()
+            .any(|(_, step)| {
+                step.applies_to(&stack.as_applied()) == Some(true)
+                    && intersect(&step_symbols(repository, step), &symbols)
+            })
     });
     let stacks: Vec<_> = stacks
         .map(|stack| markdown::stack_name(&stack.name))

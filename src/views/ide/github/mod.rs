@@ -139,8 +139,9 @@ fn symbols_at<'a>(
             vec![GithubSymbol { scope, variable }],
         ));
     }
-    let mut mentions = declarations(repository).chain(uses(repository));
-    let mention = mentions.find(|mention| is_at_cursor(&mention.location))?;
+    let mention = declarations(repository)
+        .chain(uses(repository))
+        .find(|mention| is_at_cursor(&mention.location))?;
     (!mention.symbols.is_empty()).then_some((mention.location.span, mention.symbols))
 }
 

@@ -128,8 +128,11 @@ impl HoverPrinter<'_> {
             let tree = stack.tree.as_ref()?;
             let calls = [tree.call_path(at.node), vec![name.into()]].concat();
             let is_inside = |row: &RowRef| {
-                let steps = self.snapshot.planned_address(*row).module.steps().iter();
-                steps
+                self.snapshot
+                    .planned_address(*row)
+                    .module
+                    .steps()
+                    .iter()
                     .take(calls.len())
                     .map(|it| &*it.0)
                     .eq(calls.iter().map(|it| &**it))

@@ -27,8 +27,11 @@ impl HoverPrinter<'_> {
         let owners = owners.map(|it| capitalize(&it.describe(|owner| self.stack_link(owner))));
         let elsewhere = relations_elsewhere(self.snapshot, rows);
         let is_owned_elsewhere = elsewhere.iter().any(|it| it.relation == RowRelation::Owner);
-        let reasons = self.missing_owners(file, block).into_iter();
-        let reasons = reasons.filter(|_| !is_owned_elsewhere).take(MAX_NAMES);
+        let reasons = self
+            .missing_owners(file, block)
+            .into_iter()
+            .filter(|_| !is_owned_elsewhere)
+            .take(MAX_NAMES);
         let reasons = reasons.map(|(reason, stacks)| {
             let stacks = join_names(stacks.into_iter().map(stack_name), ", ");
             format!("No owner in {stacks}: {}.", prose(&reason.message))

@@ -214,8 +214,11 @@ impl<'a> HoveredValue<'a> {
             if path.expression.literal().is_some() {
                 path.leave();
             }
-            let mut entries = path.expression.entries().iter();
-            let entry = entries.find(|it| it.key.span().touches(offset))?;
+            let entry = path
+                .expression
+                .entries()
+                .iter()
+                .find(|it| it.key.span().touches(offset))?;
             span = entry.key.literal()?.1;
             path.enter(&entry.value);
         }
@@ -280,8 +283,10 @@ fn is_in_secret(path: &SyntaxPath) -> bool {
     }
     path.steps().any(|(parent, child)| {
         let find = |key: &str| {
-            let mut entries = parent.entries().iter();
-            let entry = entries.find(|entry| entry.key.literal().is_some_and(|it| it.0 == key));
+            let entry = parent
+                .entries()
+                .iter()
+                .find(|entry| entry.key.literal().is_some_and(|it| it.0 == key));
             entry.map(|entry| &entry.value)
         };
         parent.call_of("sensitive").is_some()

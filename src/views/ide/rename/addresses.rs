@@ -141,11 +141,9 @@ impl Renamer<'_> {
         code: &Code,
         address: &Expression,
     ) -> Option<AddressStep> {
-        let mut steps = self
-            .index
+        self.index
             .resolve_address(directory, code, address)
-            .into_iter();
-        steps
+            .into_iter()
             .find(|it| it.namespace == *self.namespace && self.directories.contains(&*it.directory))
     }
 }

@@ -112,10 +112,11 @@ impl<'a> CodeIndex<'a> {
         if !is_test_file(file_name(&file.path)) {
             return directory.to_owned();
         }
-        let mut above = directory
+        let root = directory
             .ancestors()
-            .skip(directory.ends_with("tests").into());
-        let root = above.find(|it| self.is_module(it)).unwrap_or(directory);
+            .skip(directory.ends_with("tests").into())
+            .find(|it| self.is_module(it))
+            .unwrap_or(directory);
         let source =
             (block.body.blocks("module")).find_map(|it| it.body.attribute("source")?.literal());
         self.follow_links(normalize(
@@ -210,8 +211,10 @@ impl<'a> CodeIndex<'a> {
         directory: &Path,
     ) -> impl Iterator<Item = &'a LazyStack> + use<'a> {
         let snapshot = self.snapshot;
-        let nodes = snapshot.nodes_of_directory(directory).iter();
-        let roots = nodes.filter(|at| at.node == NodeId::ROOT);
+        let roots = snapshot
+            .nodes_of_directory(directory)
+            .iter()
+            .filter(|at| at.node == NodeId::ROOT);
         roots.map(move |at| -> &LazyStack { snapshot.stacks.lazy(at.stack) })
     }
 

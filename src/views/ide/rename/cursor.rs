@@ -150,8 +150,7 @@ impl SymbolFinder<'_> {
         let is_argument = path.attribute.name.span == key.span;
         let Some(module) = self.module() else {
             let keys = InputKeys::new(self.index, name);
-            let mut stacks = self.index.snapshot.stacks.iter_lazy();
-            let stack = stacks.find(|stack| {
+            let stack = self.index.snapshot.stacks.iter_lazy().find(|stack| {
                 stack.module().is_some_and(|it| it.variables.contains(name))
                     && keys.of_stack(stack).contains(key)
             });
@@ -186,12 +185,18 @@ impl SymbolFinder<'_> {
             .index
             .calls(&module)
             .filter(|it| selects(&code, it.route_to_outputs()));
-        let runs = self.index.run_outputs(self.code).into_iter();
-        let runs = runs.filter_map(|(module, route)| {
-            selects(std::slice::from_ref(self.code), route).then_some(module)
-        });
-        let mocks = self.index.mocked_outputs(self.code).into_iter();
-        let mocks = mocks.filter_map(|(module, mock)| has_key(mock, name.span).then_some(module));
+        let runs = self
+            .index
+            .run_outputs(self.code)
+            .into_iter()
+            .filter_map(|(module, route)| {
+                selects(std::slice::from_ref(self.code), route).then_some(module)
+            });
+        let mocks = self
+            .index
+            .mocked_outputs(self.code)
+            .into_iter()
+            .filter_map(|(module, mock)| has_key(mock, name.span).then_some(module));
         calls
             .map(|call| call.called)
             .chain(runs)
@@ -211,8 +216,11 @@ impl SymbolFinder<'_> {
             let dependency = dependencies.find(|it| it.name.as_deref() == Some(label))?;
             Arc::new(StateAddress::Unit(dependency.directory.to_path_buf()))
         } else {
-            let mut reads = reads_at(snapshot, self.file, self.offset).into_iter();
-            reads.find(|read| read.location == *name)?.state.clone()
+            reads_at(snapshot, self.file, self.offset)
+                .into_iter()
+                .find(|read| read.location == *name)?
+                .state
+                .clone()
         };
         let owner = snapshot.state_owners(&state).first();
         Some(owner.and_then(|owner| self.root_module(*owner)).into())

@@ -85,16 +85,18 @@ impl<'a> Renamer<'a> {
 
     /// The nodes of the modules that declare the name.
     pub(super) fn nodes(&self) -> impl Iterator<Item = ModuleNodeRef> {
-        let directories = self.declaring_directories.iter();
-        directories
+        self.declaring_directories
+            .iter()
             .flat_map(|it| self.snapshot.nodes_of_directory(it))
             .copied()
     }
 
     /// The stacks whose root module declares the name.
     pub(super) fn root_stacks(&self) -> BTreeMap<StackId, &'a LazyStack> {
-        let directories = self.declaring_directories.iter();
-        let stacks = directories.flat_map(|it| self.index.root_stacks(it));
+        let stacks = self
+            .declaring_directories
+            .iter()
+            .flat_map(|it| self.index.root_stacks(it));
         stacks.map(|stack| (stack.id, stack)).collect()
     }
 
@@ -144,8 +146,11 @@ impl<'a> Renamer<'a> {
     /// Refuses a file with a syntax error if it has the old name and a `hint` at the module. The
     /// error can hide a whole call or reader.
     pub(super) fn check_broken_files(&self, hint: &str) -> Outcome {
-        let files = self.index.files.iter();
-        let broken = files.filter(|file| !file.is_complete() && is_module_file(&file.path));
+        let broken = self
+            .index
+            .files
+            .iter()
+            .filter(|file| !file.is_complete() && is_module_file(&file.path));
         broken
             .filter(|file| has_word(file, self.old) && has_word(file, hint))
             .try_for_each(|file| check_syntax(file))

@@ -53,8 +53,10 @@ impl<'a> InputKeys<'a> {
             .flat_map(|file| self.in_file(file));
         let inputs = stack.unit.iter().flat_map(|unit| self.in_inputs(unit));
         let settings = self.index.snapshot.settings_at(&stack.directory);
-        let own = stack.own_variables(settings).iter();
-        let objects = own.chain(&settings.file_variables.for_all_stacks);
+        let objects = stack
+            .own_variables(settings)
+            .iter()
+            .chain(&settings.file_variables.for_all_stacks);
         files
             .chain(inputs)
             .chain(objects.filter_map(|it| self.in_object(it)))
@@ -110,8 +112,9 @@ impl<'a> InputKeys<'a> {
             return None;
         };
         let key = entry.key_location.as_ref()?;
-        let mut words = find_word(self.index.snapshot.file(&key.path)?, self.name).into_iter();
-        words.find(|word| key.span.contains(word.span))
+        find_word(self.index.snapshot.file(&key.path)?, self.name)
+            .into_iter()
+            .find(|word| key.span.contains(word.span))
     }
 }
 

@@ -36,8 +36,8 @@ impl StateMatch {
 
 impl<'a> Renamer<'a> {
     pub(super) fn output_owners(&self) -> BTreeSet<StackId> {
-        let stacks = self.root_stacks().into_keys();
-        stacks
+        self.root_stacks()
+            .into_keys()
             .filter(|_| *self.namespace == Namespace::Output)
             .collect()
     }

@@ -18,8 +18,10 @@ use super::selections::{Route, find_selections};
 
 impl<'a> CodeIndex<'a> {
     pub(super) fn units(&self) -> impl Iterator<Item = (StackId, &'a Unit)> + use<'a> {
-        let stacks = self.snapshot.stacks.iter_lazy();
-        stacks.filter_map(|stack| Some((stack.id, stack.unit.as_deref()?)))
+        self.snapshot
+            .stacks
+            .iter_lazy()
+            .filter_map(|stack| Some((stack.id, stack.unit.as_deref()?)))
     }
 
     /// The file of a unit, and those that it includes or reads as configuration. Sorted.

@@ -49,8 +49,9 @@ impl ReportPrinter<'_> {
             "  Recorded: the identity rules, applied to the state; the first match decides",
         );
         for (index, step) in trace.steps.iter().enumerate() {
-            let mut earlier = trace.steps[..index].iter();
-            let same = earlier.position(|other| other.consulted == step.consulted);
+            let same = trace.steps[..index]
+                .iter()
+                .position(|other| other.consulted == step.consulted);
             let answer = describe_answer(step.rule.answer_if_passed, step.result.as_ref());
             let same_as = match same {
                 Some(index) => self.dim(&format!("  (see {})", index + 1)),

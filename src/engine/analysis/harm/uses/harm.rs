@@ -180,8 +180,14 @@ fn has_other_owner(snapshot: &Snapshot, id: IdHash) -> bool {
         .ids()
         .filter(|it| snapshot.claims.has_stack(*it))
         .any(|stack| {
-            let mut owned = snapshot.claims.facts(stack).ids.owned.ids.iter();
-            owned.any(|&(row, own)| own == id && !may_copy_ids(snapshot, RowRef { stack, row }))
+            snapshot
+                .claims
+                .facts(stack)
+                .ids
+                .owned
+                .ids
+                .iter()
+                .any(|&(row, own)| own == id && !may_copy_ids(snapshot, RowRef { stack, row }))
         })
 }
 
@@ -192,14 +198,20 @@ fn list_former_users(
     owner: RowRef,
     users: &[User],
 ) -> Vec<Victim> {
-    let retired = snapshot.overview.retirements.users.get(&owner).into_iter();
-    let former = retired.flatten().filter(|old| {
-        claims.compares(owner.stack, old.party.stack)
-            && !users.iter().any(|user| {
-                matches!(user, User::Mention(row, ..) if old.party == (*row).into())
-                    || matches!(user, User::Argument(party, ..) if old.party == *party)
-            })
-    });
+    let former = snapshot
+        .overview
+        .retirements
+        .users
+        .get(&owner)
+        .into_iter()
+        .flatten()
+        .filter(|old| {
+            claims.compares(owner.stack, old.party.stack)
+                && !users.iter().any(|user| {
+                    matches!(user, User::Mention(row, ..) if old.party == (*row).into())
+                        || matches!(user, User::Argument(party, ..) if old.party == *party)
+                })
+        });
     former.cloned().collect()
 }
 

@@ -118,8 +118,10 @@ enum SearchLoss<'a> {
 /// The part of the search that its first object no longer meets. `None` if it may still find an
 /// object.
 fn find_lost_part(snapshot: &Snapshot, question: &SearchQuestion) -> Option<ArcStr> {
-    let losses = question.owners.iter();
-    let mut losses = losses.map(|owner| find_loss(snapshot, *owner, &question.criteria));
+    let mut losses = question
+        .owners
+        .iter()
+        .map(|owner| find_loss(snapshot, *owner, &question.criteria));
     let first = losses.next()??;
     if losses.any(|loss| loss.is_none()) || finds_other_object(snapshot, question) {
         return None;
@@ -159,8 +161,10 @@ fn finds_other_object(snapshot: &Snapshot, question: &SearchQuestion) -> bool {
     let record = snapshot.stack(first).record(first.row);
     let scope = record.map(|it| recorded_scope(&it.row)).unwrap_or_default();
     let any_object = |stack: &LazyStack, is_found: &dyn Fn(&SearchableObject) -> bool| {
-        let mut objects = searchable_objects(stack.force()).all.iter();
-        objects.any(|object| object.object_type == question.object_type && is_found(object))
+        searchable_objects(stack.force())
+            .all
+            .iter()
+            .any(|object| object.object_type == question.object_type && is_found(object))
     };
     let criteria = || question.criteria.iter();
     let may_match = |object: &SearchableObject| {
@@ -242,8 +246,9 @@ pub(crate) fn waiting_for_tags(snapshot: &Snapshot, stack: &LazyStack) -> Vec<Co
 }
 
 pub(super) fn differs_in_scope(one: &ObjectScope, other: &ObjectScope) -> bool {
-    let mut parts = one.iter().zip(other);
-    parts.any(|(one, other)| one.is_some() && other.is_some() && one != other)
+    one.iter()
+        .zip(other)
+        .any(|(one, other)| one.is_some() && other.is_some() && one != other)
 }
 
 /// Decides without a plan whether a stack may have objects of a type in a scope.

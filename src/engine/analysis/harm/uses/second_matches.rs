@@ -42,8 +42,10 @@ pub fn find_second_matches(snapshot: &Snapshot, cuts: &mut CutSearches) -> Vec<L
         cuts.add(*reader, &searches.limits);
     }
     let links = by_reader.par_iter().flat_map_iter(|(reader, searches)| {
-        let searches = searches.found.iter();
-        searches.flat_map(|search| link_search(snapshot, *reader, search, &gained))
+        searches
+            .found
+            .iter()
+            .flat_map(|search| link_search(snapshot, *reader, search, &gained))
     });
     let mut links: Vec<Link> = links.collect();
     links.sort_by(|a, b| (&a.owner, &a.user).cmp(&(&b.owner, &b.user)));
@@ -121,7 +123,9 @@ fn link_search(
 /// a known owner stays as it is.
 fn keeps_result(snapshot: &Snapshot, search: &ExactSearch, owners: &BTreeSet<RowRef>) -> bool {
     owners.iter().all(|owner| {
-        let mut objects = searchable_objects(snapshot.stack(*owner)).all.iter();
-        objects.any(|object| object.row == Some(owner.row) && search.matches(&object.properties))
+        searchable_objects(snapshot.stack(*owner))
+            .all
+            .iter()
+            .any(|object| object.row == Some(owner.row) && search.matches(&object.properties))
     })
 }

@@ -45,12 +45,11 @@ impl StackEdit<'_> {
                 let (Some(user), wanted) = (used.user.row(), &used.argument.mention) else {
                     continue;
                 };
-                let recorded = claims
+                let mut recorded = claims
                     .facts(user.stack)
                     .ids
                     .mentions_of_row(user.row)
-                    .iter();
-                let mut recorded = recorded
+                    .iter()
                     .filter(|it| it.mention.attribute == wanted.attribute)
                     .peekable();
                 if used.is_certain()

@@ -95,16 +95,20 @@ impl Snapshot {
         if is_module_file(path) {
             return stacks;
         }
-        let readers = self.stacks.iter_lazy();
-        let readers = readers.filter(|stack| stack.read_paths().any(|read| read == *path));
+        let readers = self
+            .stacks
+            .iter_lazy()
+            .filter(|stack| stack.read_paths().any(|read| read == *path));
         stacks.extend(readers.map(|stack| stack.id));
         if self.sources.has_file(path) {
             let names = Arc::make_mut(&mut self.sources).replace_file(file);
             let path = path.clone();
             stacks.extend(InputChanges::File { path, names }.find_stacks(self));
         } else if let Some(repository) = self.github().of_file(path) {
-            let applied = self.stacks.iter_lazy();
-            let applied = applied.filter(|it| repository.applies.contains_key(&*it.directory));
+            let applied = self
+                .stacks
+                .iter_lazy()
+                .filter(|it| repository.applies.contains_key(&*it.directory));
             stacks.extend(applied.map(|stack| stack.id));
             let files = self.github().paths().iter().filter_map(|it| self.file(it));
             let caches = self

@@ -85,8 +85,11 @@ impl AnalysisCache {
     }
 
     fn find_stacks_with_new_label_ids(&self) -> StackUpdates<StackInput> {
-        let stacks = self.snapshot.stacks.iter_lazy();
-        let stacks = stacks.filter(|it| it.scopes != it.scopes.with_label_ids(&self.label_ids));
+        let stacks = self
+            .snapshot
+            .stacks
+            .iter_lazy()
+            .filter(|it| it.scopes != it.scopes.with_label_ids(&self.label_ids));
         StackUpdates::some(stacks.map(|stack| StackInput::clone(stack)))
     }
 

@@ -69,8 +69,11 @@ impl FingerprintForm {
             text if self == Self::RawLineEnds => Cow::from(text),
             text => with_unix_line_ends(text),
         };
-        let here = finding.text.related.iter();
-        let here = here.map(|victim| snapshot.relative(&victim.location.path));
+        let here = finding
+            .text
+            .related
+            .iter()
+            .map(|victim| snapshot.relative(&victim.location.path));
         let elsewhere = finding.elsewhere.iter();
         let victims: Vec<_> = here
             .chain(elsewhere.map(|victim| victim.stack.stack_key.to_string().into()))

@@ -101,8 +101,10 @@ impl<'a> OlderFindings<'a> {
     pub(crate) fn find_known(&self, snapshot: &Snapshot, findings: &[Finding]) -> Vec<bool> {
         let mut is_known = self.baseline.find_known(snapshot, findings);
         let current: HashSet<_> = fingerprints(snapshot, findings).into_iter().collect();
-        let older = self.findings.iter();
-        let older = older.zip(fingerprints(self.snapshot, &self.findings));
+        let older = self
+            .findings
+            .iter()
+            .zip(fingerprints(self.snapshot, &self.findings));
         let gone = older.filter(|(_, fingerprint)| !current.contains(fingerprint));
         // Each finding that is gone can stand for one new finding.
         let mut gone: Vec<_> = gone.map(|(finding, _)| Some(finding)).collect();

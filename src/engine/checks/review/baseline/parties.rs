@@ -189,8 +189,10 @@ fn hashes<'a>(
     let is_cause = finding.is_cause();
     let is_victim = !is_cause && !conflict.is_mutual();
     let causes = conflict.causes.iter().filter(|it| is_victim || is_own(it));
-    let victims = conflict.victims.iter();
-    let victims = victims.filter(|victim| is_cause || is_own(&victim.party));
+    let victims = conflict
+        .victims
+        .iter()
+        .filter(|victim| is_cause || is_own(&victim.party));
     let victims = victims.map(|victim| (hash(victim.party, victim.part.as_deref()), victim));
     (
         causes.map(|it| hash(*it, None)).collect(),

@@ -44,8 +44,10 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
     let Some(file) = snapshot.file(path) else {
         return Vec::new();
     };
-    let comments = file.allow_comments().iter();
-    comments.filter_map(|it| check_comment(file, it)).collect()
+    file.allow_comments()
+        .iter()
+        .filter_map(|it| check_comment(file, it))
+        .collect()
 }
 
 /// Reports only the first unknown word: the others may be a reason without `--`.
@@ -57,8 +59,11 @@ fn check_comment(file: &ConfigFile, comment: &AllowComment) -> Option<Finding> {
         return Some(finding.with_label("it names no check").with_help(usage));
     }
     let source = file.source();
-    let mut codes = comment.codes.iter().copied();
-    let span = codes.find(|span| Check::by_code(source.slice(*span)).is_none())?;
+    let span = comment
+        .codes
+        .iter()
+        .copied()
+        .find(|span| Check::by_code(source.slice(*span)).is_none())?;
     let code = source.slice(span);
     let location = Location::new(&file.path, span);
     let finding = CHECK

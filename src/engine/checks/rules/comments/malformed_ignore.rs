@@ -63,8 +63,10 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
 fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let location = &finding.location;
     let file = snapshot.file(&location.path)?;
-    let mut comments = file.comments.iter();
-    let comment = comments.find(|comment| comment.span == location.span)?;
+    let comment = file
+        .comments
+        .iter()
+        .find(|comment| comment.span == location.span)?;
     let IgnoreDirective::NearMiss { intended, .. } = comment.directive else {
         return None;
     };

@@ -106,8 +106,10 @@ fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
 /// comments are between them.
 fn move_comment_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let file = snapshot.file(&finding.location.path)?;
-    let mut comments = file.comments.iter();
-    let comment = comments.find(|comment| comment.span == finding.location.span)?;
+    let comment = file
+        .comments
+        .iter()
+        .find(|comment| comment.span == finding.location.span)?;
     let IgnoreDirective::Ignore { ignore: true, .. } = comment.directive else {
         return None;
     };

@@ -24,8 +24,11 @@ pub(crate) fn check(snapshot: &Snapshot) -> Vec<Finding> {
         if snapshot.settings_at(top).stack.iter().next().is_some() {
             let repository = snapshot.of_repository(&top.into());
             // No block hides one with the exact name of a stack.
-            let blocks = repository.settings().stack.iter();
-            let weak = blocks.filter(|block| repository.stack_id(&block.label).is_none());
+            let weak = repository
+                .settings()
+                .stack
+                .iter()
+                .filter(|block| repository.stack_id(&block.label).is_none());
             findings.extend(weak.filter_map(|block| check_block(&repository, block)));
         }
     }

@@ -31,8 +31,8 @@ pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
             by_value.entry(location).or_default().push(contradiction);
         }
     }
-    let values = by_value.into_iter();
-    values
+    by_value
+        .into_iter()
         .map(|(location, all)| finding(location, &all))
         .collect()
 }

@@ -46,8 +46,11 @@ fn check_file(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding> {
         {
             return Some(finding);
         }
-        let stacks = snapshot.stacks.iter_lazy();
-        let mut reached = stacks.filter(|it| reaches(settings, block, it)).peekable();
+        let mut reached = snapshot
+            .stacks
+            .iter_lazy()
+            .filter(|it| reaches(settings, block, it))
+            .peekable();
         if reached.peek().is_some() {
             let has_list = block.workspaces.as_ref().is_some_and(|it| !it.is_empty());
             let is_ignored = has_list && !reached.any(|it| it.is_declared);

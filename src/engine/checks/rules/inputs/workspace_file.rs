@@ -140,8 +140,9 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
 /// The mistakes in a `gantrycd.hcl`, except for syntax errors.
 pub(super) fn settings_problems(snapshot: &Snapshot, file: &ConfigFile) -> Vec<SettingsProblem> {
     let blocks = &snapshot.settings_at(&file.path).stack;
-    let stacks = snapshot.stacks.iter_lazy();
-    let names: Vec<_> = stacks
+    let names: Vec<_> = snapshot
+        .stacks
+        .iter_lazy()
         .map(|it| [&it.name, it.base_name()].map(|it| blocks.local_name(it)))
         .collect();
     let names: Vec<_> = names

@@ -69,8 +69,9 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     remove_unfinished_moves(snapshot, &mut conflicts);
     let (of_rows, of_stacks): (Vec<_>, Vec<_>) =
         conflicts.iter().partition(|it| it.causing_row().is_some());
-    let findings = of_rows.into_iter();
-    let findings = findings.filter_map(|conflict| resources::finding(snapshot, conflict, &order));
+    let findings = of_rows
+        .into_iter()
+        .filter_map(|conflict| resources::finding(snapshot, conflict, &order));
     let mut findings: Vec<_> = findings.into_iter().collect();
     findings.extend(readers::findings(snapshot, &of_stacks, &order));
     let lossy = snapshot.stack_moves().iter();
@@ -145,8 +146,10 @@ impl StackCycles {
 
     fn find(&self, conflict: &Conflict) -> Option<&[StackId]> {
         let cycle = self.by_stack.get(&conflict.causes[0].stack)?;
-        let mut victims = conflict.victims.iter();
-        let is_on_cycle = victims.any(|it| self.by_stack.get(&it.party.stack) == Some(cycle));
+        let is_on_cycle = conflict
+            .victims
+            .iter()
+            .any(|it| self.by_stack.get(&it.party.stack) == Some(cycle));
         is_on_cycle.then(|| &*self.cycles[*cycle])
     }
 

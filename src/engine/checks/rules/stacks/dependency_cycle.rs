@@ -251,8 +251,9 @@ fn finding(
         } else {
             format!("The next apply causes a cycle with {owner}")
         };
-        let mut path = std::iter::once(dependency).chain(steps.iter().copied());
-        let deletion = path.find_map(|step| cycles.advise_deletion(snapshot, stack_pair(step)));
+        let deletion = std::iter::once(dependency)
+            .chain(steps.iter().copied())
+            .find_map(|step| cycles.advise_deletion(snapshot, stack_pair(step)));
         CHECK
             .finding(location, title)
             .with_note(

@@ -357,15 +357,20 @@ fn listed_slots(claims: &ClaimIndex, group: &Duplicate) -> Vec<RowRef> {
     if claims.overlaps.is_empty() {
         return Vec::new();
     }
-    let parents = group.claimants().rows.iter();
-    let by_stack = parents.filter(|it| !it.stack.is_elsewhere()).map(|parent| {
-        let is_listed = |row: &RowRef| claims.slot_overlaps(*row).any(|it| claims.is_listed(it));
-        claims
-            .own_contents(*parent)
-            .into_iter()
-            .filter(is_listed)
-            .collect::<Vec<_>>()
-    });
+    let by_stack = group
+        .claimants()
+        .rows
+        .iter()
+        .filter(|it| !it.stack.is_elsewhere())
+        .map(|parent| {
+            let is_listed =
+                |row: &RowRef| claims.slot_overlaps(*row).any(|it| claims.is_listed(it));
+            claims
+                .own_contents(*parent)
+                .into_iter()
+                .filter(is_listed)
+                .collect::<Vec<_>>()
+        });
     by_stack.max_by_key(Vec::len).unwrap_or_default()
 }
 

@@ -67,8 +67,9 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
         return merge_by_location(snapshot, findings);
     }
     addresses.sort_unstable();
-    let stacks = snapshot.stacks.iter_lazy();
-    let former_owners: FxHashMap<&str, &LazyStack> = stacks
+    let former_owners: FxHashMap<&str, &LazyStack> = snapshot
+        .stacks
+        .iter_lazy()
         .filter_map(|stack| {
             let address = find_abandoned_copy(snapshot, stack)?
                 .file
@@ -194,12 +195,20 @@ fn state_findings(
             format!("read another state, or restore {owner}"),
         ),
     };
-    let readers = snapshot.claims.states.readers(address).iter();
-    let rows = readers.flat_map(|&stack| {
-        let reads = snapshot.stacks.plan(stack).remote_states.iter();
-        let rows = reads.filter_map(|read| read.row.filter(|_| read.address == *address));
-        rows.map(move |row| RowRef { stack, row })
-    });
+    let rows = snapshot
+        .claims
+        .states
+        .readers(address)
+        .iter()
+        .flat_map(|&stack| {
+            let rows = snapshot
+                .stacks
+                .plan(stack)
+                .remote_states
+                .iter()
+                .filter_map(|read| read.row.filter(|_| read.address == *address));
+            rows.map(move |row| RowRef { stack, row })
+        });
     let rows = rows.filter(|row| snapshot.row(*row).change.identity_after != IdentityAfter::Gone);
     let findings = rows.filter_map(|row| {
         let title = format!("{} reads a state that {owner} no longer writes", row.stack);

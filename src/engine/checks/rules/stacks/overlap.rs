@@ -41,8 +41,9 @@ pub(super) fn findings(
     relation: OverlapRelation,
     describe: fn(&OverlapWording) -> Option<Finding>,
 ) -> Vec<Finding> {
-    let conflicts = conflicts.iter();
-    let conflicts = conflicts.filter(|conflict| conflict.relation() == Some(relation));
+    let conflicts = conflicts
+        .iter()
+        .filter(|conflict| conflict.relation() == Some(relation));
     let wordings = conflicts
         .clone()
         .filter_map(|conflict| OverlapWording::new(snapshot, conflict));
@@ -103,8 +104,10 @@ impl<'a> OverlapWording<'a> {
 
     /// Whether this finding names each victim of another overlap.
     fn covers(&self, other: &Conflict) -> bool {
-        let mut unnamed = other.victims.difference(&self.conflict.victims);
-        unnamed.all(|party| party == self.cause.into())
+        other
+            .victims
+            .difference(&self.conflict.victims)
+            .all(|party| party == self.cause.into())
     }
 
     /// A finding at the cause, with the victims as its related locations. `verb` says what they do.
@@ -214,8 +217,11 @@ impl<'a> OverlapWording<'a> {
 
     /// The other rows with their stacks.
     pub(super) fn row_names(&self) -> String {
-        let victims = self.conflict.victims.iter();
-        let names = victims.map(|victim| self.snapshot.describe_party(victim.party));
+        let names = self
+            .conflict
+            .victims
+            .iter()
+            .map(|victim| self.snapshot.describe_party(victim.party));
         join_briefly(self.conflict.victims.len(), names)
     }
 }

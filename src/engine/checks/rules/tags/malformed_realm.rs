@@ -215,8 +215,9 @@ impl MalformedRealm {
             Some(realm) => realm.to_owned(),
             None => {
                 let pattern = origin.pattern()?;
-                let mut characters = pattern.known_parts().flat_map(str::chars);
-                characters
+                pattern
+                    .known_parts()
+                    .flat_map(str::chars)
                     .find(|it| templates::is_refused(scheme, *it))?
                     .to_string()
             }

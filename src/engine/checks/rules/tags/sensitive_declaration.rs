@@ -148,8 +148,10 @@ fn follow_references(
         return None;
     }
     let ExpressionKind::Attribute(source, name) = &expression.kind else {
-        let mut parts = expression.children().into_iter();
-        return parts.find_map(|it| follow_references(stack, node, it, depth + 1));
+        return expression
+            .children()
+            .into_iter()
+            .find_map(|it| follow_references(stack, node, it, depth + 1));
     };
     let module_node = &stack.tree.as_ref()?.nodes()[node];
     match &source.kind {
@@ -176,8 +178,10 @@ fn follow_references(
 /// The attribute of a block that has the value at this span.
 fn attribute_location(block: &BlockRef, value: Span) -> Option<Location> {
     let body = block.body();
-    let mut attributes = body.attributes.iter();
-    let attribute = attributes.find(|attribute| attribute.value.span == value)?;
+    let attribute = body
+        .attributes
+        .iter()
+        .find(|attribute| attribute.value.span == value)?;
     let span: Span = (attribute.name.span.start..value.end).into();
     Some(Location::new(&block.file.path, span))
 }

@@ -21,8 +21,9 @@ fn declared_keys<'a>(
     tags: &'a SectionTags,
     scheme: &TagScheme,
 ) -> impl Iterator<Item = (&'static str, &'a Location)> {
-    let tags = tags.with_keys(scheme).into_iter();
-    tags.filter_map(|(key, tag)| Some((key, tag.key.as_ref().filter(|_| !tag.is_absent())?)))
+    tags.with_keys(scheme)
+        .into_iter()
+        .filter_map(|(key, tag)| Some((key, tag.key.as_ref().filter(|_| !tag.is_absent())?)))
 }
 
 /// The locations of the [`known_keys`] and of the misspelt keys in a section.
@@ -147,8 +148,10 @@ impl<'a> ResourceCounts<'a> {
 
 /// Whether a tag key ends up in the default tags of a provider.
 pub(super) fn reaches_default_tags(snapshot: &Snapshot, key: &Location) -> bool {
-    let stacks = snapshot.stacks_affected_by(&key.path).into_iter();
-    let mut providers = stacks.flat_map(|stack| &snapshot.stacks.plan(stack).provider_configs);
+    let mut providers = snapshot
+        .stacks_affected_by(&key.path)
+        .into_iter()
+        .flat_map(|stack| &snapshot.stacks.plan(stack).provider_configs);
     providers.any(|provider| all_keys(&provider.default_tags).any(|it| it == key))
 }
 
@@ -172,8 +175,10 @@ pub(super) fn supported_providers<'a>(
     snapshot: &'a Snapshot,
     stack: &'a Stack,
 ) -> impl Iterator<Item = &'a ProviderConfig> {
-    let providers = stack.provider_configs.iter();
-    providers.filter(|provider| snapshot.supports(provider.source.as_deref()))
+    stack
+        .provider_configs
+        .iter()
+        .filter(|provider| snapshot.supports(provider.source.as_deref()))
 }
 
 /// A location in the settings of a provider, or the provider block if that location is not

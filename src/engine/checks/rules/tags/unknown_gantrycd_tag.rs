@@ -100,8 +100,10 @@ fn fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
     let location = &finding.location;
     let file = snapshot.file(&location.path)?;
     let found = file.entry_at(location.span)?;
-    let stacks = snapshot.stacks_affected_by(&location.path).into_iter();
-    let sections = stacks.flat_map(|stack| tag_keys::sections(snapshot.stacks.plan(stack)));
+    let sections = snapshot
+        .stacks_affected_by(&location.path)
+        .into_iter()
+        .flat_map(|stack| tag_keys::sections(snapshot.stacks.plan(stack)));
     let is_reported = |key: &UnrecognizedKey| key.location == *location;
     let mut sections = sections.filter(|(tags, ..)| tags.unrecognized_keys.iter().any(is_reported));
     let (_, scheme, _) = sections.next()?;

@@ -291,13 +291,14 @@ impl MoveSearch<'_, '_, '_> {
 
 /// The slots and parents of a row whose keys have no stand-in.
 fn known_keys(stack: &Stack, row: RowId) -> impl Iterator<Item = &OverlapUse> {
-    let uses = overlap_uses_of_row(&stack.overlap_uses, row).iter();
-    uses.filter(|used| {
-        matches!(used.role(), OverlapRole::Slot | OverlapRole::Content)
-            && !used.rule().is_for_larger_ranges()
-            && !used.has_label()
-            && !used.has_lookup()
-    })
+    overlap_uses_of_row(&stack.overlap_uses, row)
+        .iter()
+        .filter(|used| {
+            matches!(used.role(), OverlapRole::Slot | OverlapRole::Content)
+                && !used.rule().is_for_larger_ranges()
+                && !used.has_label()
+                && !used.has_lookup()
+        })
 }
 
 /// The result of creating a row whose id or slot is taken. `None` if it is unknown.

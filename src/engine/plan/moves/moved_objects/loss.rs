@@ -54,8 +54,7 @@ fn find_outside_value(evaluations: &Evaluations, address: &Address) -> Option<Bo
     let tags = TagScheme::for_type(&address.resource_type);
     let is_tags = |name: &str| name == tags.own || Some(name) == tags.all;
     let ignored = resource.block.ignored_arguments().into_iter();
-    let mut written = resource.block.attribute_names().into_iter();
-    let write_only = written.find(|name| {
+    let write_only = resource.block.attribute_names().into_iter().find(|name| {
         name.ends_with(WRITE_ONLY_ENDING)
             && !evaluations
                 .with_defaults

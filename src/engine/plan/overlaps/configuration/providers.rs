@@ -65,8 +65,9 @@ impl StackConfiguration<'_> {
     /// The id of the cloud object that a recorded resource is in, such as a cluster.
     pub(crate) fn host(&self, address: &Address) -> Option<Arc<str>> {
         // A state can hide the address, for example in a sensitive map.
-        let mut times = [AddressTime::Recorded, AddressTime::Lasting].into_iter();
-        let scope = times.find_map(|time| self.endpoint_at(address, time)?.scope().cloned())?;
+        let scope = [AddressTime::Recorded, AddressTime::Lasting]
+            .into_iter()
+            .find_map(|time| self.endpoint_at(address, time)?.scope().cloned())?;
         (id_prefixes().any(|prefix| scope.starts_with(prefix))).then_some(scope)
     }
 

@@ -36,8 +36,9 @@ impl StateIdentity {
             }
         }
         let is_separate = |(position, state): (usize, &'a Self)| {
-            let mut wanted = state.list_traits(state.file.is_none());
-            wanted.all(|it| owners.get(&it).is_none_or(|owner| *owner == Some(position)))
+            state
+                .list_traits(state.file.is_none())
+                .all(|it| owners.get(&it).is_none_or(|owner| *owner == Some(position)))
         };
         states.enumerate().map(is_separate).collect()
     }

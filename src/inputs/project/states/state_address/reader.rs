@@ -233,8 +233,9 @@ impl<'a> AddressReader<'a> {
                 let endpoint = endpoints["s3"].as_str().or(deprecated.as_str());
                 // The name of a bucket is unique in one partition.
                 let region = self.backend.text("region").unwrap_or_default();
-                let mut partitions = ["cn-", "us-gov-", "eusc-"].into_iter();
-                let partition = partitions.find(|prefix| region.starts_with(prefix));
+                let partition = ["cn-", "us-gov-", "eusc-"]
+                    .into_iter()
+                    .find(|prefix| region.starts_with(prefix));
                 json!([endpoint.map(|it| it.trim_end_matches('/')), partition])
             }
             "azurerm" => json!([

@@ -52,8 +52,8 @@ pub(super) fn findings(
         let key = (reads[0].location.clone(), owner, cycles.find(conflict));
         by_location.entry(key).or_default().push(reads);
     }
-    let groups = by_location.into_values();
-    groups
+    by_location
+        .into_values()
         .map(|by_reader| finding(snapshot, &by_reader, cycles))
         .collect()
 }
@@ -88,8 +88,11 @@ impl<'a> EarlyRead<'a> {
         let reader = snapshot.stacks.plan(conflict.causes[0].stack);
         let (location, subject) = match &conflict.subject {
             ConflictSubject::Order(WaitReason::NewOutput(state, name)) => {
-                let mut reads = reader.reads_of_output(state, name);
-                let location = reads.find(|read| read.is_required)?.location.clone();
+                let location = reader
+                    .reads_of_output(state, name)
+                    .find(|read| read.is_required)?
+                    .location
+                    .clone();
                 let location = snapshot.written_location(location);
                 (location, format!("the output `{name}`"))
             }

@@ -27,8 +27,11 @@ use crate::model::{Finding, Severity};
 use crate::remedies::kept_object::{describe_loss_remedy, offer_to_keep};
 
 pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
-    let objects = snapshot.former_objects().iter();
-    let mut findings: Vec<_> = objects.filter_map(|it| finding(snapshot, it)).collect();
+    let mut findings: Vec<_> = snapshot
+        .former_objects()
+        .iter()
+        .filter_map(|it| finding(snapshot, it))
+        .collect();
     // The instances of one block often have the same users.
     findings.dedup_by(|a, b| a.location == b.location && a.conflict == b.conflict);
     findings

@@ -60,8 +60,10 @@ pub(crate) fn owner_finding(
     let name = &output.name;
     let is_doubtful = conflict.is_doubtful();
     // The victims that are left out here get their own notes.
-    let victims = conflict.victims.iter();
-    let victims = victims.filter(|victim| is_doubtful || victim.doubt.is_none());
+    let victims = conflict
+        .victims
+        .iter()
+        .filter(|victim| is_doubtful || victim.doubt.is_none());
     let readers: Vec<_> = victims.map(|victim| victim.party.stack).collect();
     let actor = if output.is_recorded {
         "The next apply"

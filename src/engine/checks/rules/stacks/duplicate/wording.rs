@@ -268,8 +268,12 @@ impl DuplicateWording<'_> {
     /// The finding for a duplicate that the configuration ends, while no stack loses the object.
     fn ending(&self) -> Finding {
         let protected = ChangeEvidence::Prediction(PlanReason::PreventDestroy);
-        let rows = self.group.claimants().rows.iter();
-        let mut rows = rows.filter(|row| !row.stack.is_elsewhere());
+        let mut rows = self
+            .group
+            .claimants()
+            .rows
+            .iter()
+            .filter(|row| !row.stack.is_elsewhere());
         match rows.find(|row| self.snapshot.row(**row).change.evidence == protected) {
             Some(row) => self
                 .titled(self.also_managed())

@@ -21,8 +21,10 @@ use crate::model::notes::describe_assumed_apply;
 use crate::model::{Finding, Severity};
 
 pub(super) fn findings(snapshot: &Snapshot) -> Vec<Finding> {
-    let absorbed = find_absorbed_stacks(snapshot).into_iter();
-    absorbed.filter_map(|it| finding(snapshot, &it)).collect()
+    find_absorbed_stacks(snapshot)
+        .into_iter()
+        .filter_map(|it| finding(snapshot, &it))
+        .collect()
 }
 
 fn finding(snapshot: &Snapshot, absorbed: &AbsorbedStack) -> Option<Finding> {

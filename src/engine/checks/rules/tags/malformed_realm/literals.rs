@@ -151,8 +151,7 @@ fn check_map(file: &ConfigFile, scheme: &TagScheme, map: &Expression) -> Vec<Fin
         }
         findings.extend(check_value(scheme, &value));
         // If a key occurs twice, the last entry counts.
-        let mut entries = branch.entries().iter();
-        let realm = entries.rfind(|entry| {
+        let realm = branch.entries().iter().rfind(|entry| {
             entry
                 .key
                 .literal()

@@ -173,8 +173,8 @@ pub(super) fn fix(snapshot: &Snapshot, scheme: &TagScheme, location: &Location) 
 }
 
 fn correct(scheme: &TagScheme, character: char) -> char {
-    let mut candidates = [character, character.to_ascii_lowercase()].into_iter();
-    candidates
+    [character, character.to_ascii_lowercase()]
+        .into_iter()
         .find(|it| !is_refused(scheme, *it))
         .unwrap_or('-')
 }
