@@ -184,15 +184,17 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
     let mut findings = None;
     if arguments.fix {
         let applied = apply::apply(read, &parts, find);
-        for change in applied.changes.iter().filter(|_| !arguments.quiet) {
-            super::print_message(format!("fixed: {change}"));
+        if !arguments.quiet {
+            for change in applied.changes.iter() {
+                super::print_message(format!("fixed: {change}"));
+            }
         }
         for error in &applied.errors {
             super::print_error(error);
         }
         has_write_errors = !applied.errors.is_empty();
         read = applied.workspace;
-        findings = Some(applied.findings).filter(|_| index.is_none());
+        findings = index.is_none().then_some(applied.findings);
     }
     if let Some(index) = index {
         index.add_to(&mut read, |stack| is_checked(stack, &parts))?;

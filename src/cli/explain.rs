@@ -49,7 +49,9 @@ pub(super) fn run(arguments: &ExplainArgs) -> Result<ExitCode, String> {
     let subject = &arguments.subject;
     let stack = arguments.stack.as_deref();
     // A check needs no workspace.
-    if let Some(check) = Check::by_code(subject).filter(|_| stack.is_none()) {
+    if let Some(check) = Check::by_code(subject)
+        && stack.is_none()
+    {
         super::print_as(arguments.syntax(), &arguments.render_check(check))?;
         return Ok(ExitCode::SUCCESS);
     }

@@ -173,7 +173,11 @@ impl FinishedMoves {
 
 /// Returns whether a stack at `path` has the blocks of a deleted stack whose state is unknown.
 fn refuse_merges(snapshot: &Snapshot, path: &Path) -> bool {
-    let directory = path.parent().filter(|_| !path.is_dir()).unwrap_or(path);
+    let directory = if path.is_dir() {
+        path
+    } else {
+        path.parent().unwrap_or(path)
+    };
     let mut merges = find_absorbed_stacks(snapshot);
     merges.retain(|it| snapshot.stacks.lazy(it.to).directory.starts_with(directory));
     for merged in &merges {
@@ -206,7 +210,11 @@ fn warn_of_remaining_losses(snapshot: &Snapshot) {
 
 /// Returns whether a stack at `path` has such a state.
 fn warn_of_unsound_states(snapshot: &Snapshot, path: &Path) -> bool {
-    let directory = path.parent().filter(|_| !path.is_dir()).unwrap_or(path);
+    let directory = if path.is_dir() {
+        path
+    } else {
+        path.parent().unwrap_or(path)
+    };
     let mut is_at_path = false;
     for stack in snapshot.stacks.iter_lazy() {
         if let Some(state) = UnsoundState::find(snapshot, stack.id) {

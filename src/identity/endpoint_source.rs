@@ -79,7 +79,10 @@ impl EndpointSource {
     /// `block` finds the arguments of the provider block.
     pub fn public_scope(&self, address: &str, block: KeySource) -> Option<String> {
         // A query can select a customer.
-        let mut scope = public_address(address).filter(|_| !address.contains('?'))?;
+        if address.contains('?') {
+            return None;
+        }
+        let mut scope = public_address(address)?;
         let is_plain = |it: char| it.is_ascii_alphanumeric() || "-._:/~%".contains(it);
         if !scope.chars().all(is_plain) || self.shared.iter().any(|it| scope.starts_with(it)) {
             return None;
@@ -90,7 +93,8 @@ impl EndpointSource {
         if self.has_owners() {
             scope.make_ascii_lowercase();
         }
-        if let Some(port) = self.port.as_ref().filter(|_| !scope.contains(':'))
+        if let Some(port) = self.port.as_ref()
+            && !scope.contains(':')
             && let Some(port) = port.evaluate(block, normalize).pop()
         {
             scope.insert_str(

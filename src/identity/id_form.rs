@@ -114,7 +114,8 @@ impl IdForm {
         let required = self.templates();
         let required = required.filter(|it| it.attributes().count() == it.terms().count());
         let mut names = required.filter_map(|template| Some(template.attributes().next()?.0));
-        names.next().filter(|_| names.next().is_none())
+        let name = names.next()?;
+        names.next().is_none().then_some(name)
     }
 
     pub fn fill(&self, source: KeySource) -> Result<String, FormMiss> {

@@ -494,8 +494,11 @@ impl ResourceType {
         {
             names.extend(keys.names.iter().filter_map(|template| {
                 let text = identity.get(template.attributes().next()?.0)?;
-                RecordedName::new(template, text, false)
-                    .filter(|_| !text.is_empty() && text != SENSITIVE)
+                if !text.is_empty() && text != SENSITIVE {
+                    RecordedName::new(template, text, false)
+                } else {
+                    None
+                }
             }));
         } else if let Some(id) = self.recorded_id(row) {
             names = self.list_names_in(id);

@@ -80,7 +80,10 @@ pub fn relative(root: &Path, path: &Path) -> Box<str> {
 /// Compares texts, which is much faster than comparing components. `None` for an unusual path.
 fn strip_plain_root<'a>(root: &Path, path: &'a Path) -> Option<&'a str> {
     let below = path.to_str()?.strip_prefix(root.to_str()?)?;
-    let below = below.strip_prefix('/').filter(|_| cfg!(unix))?;
+    if !cfg!(unix) {
+        return None;
+    }
+    let below = below.strip_prefix('/')?;
     let is_plain = below.split('/').all(|name| !matches!(name, "" | "."));
     (is_plain && root.has_root()).then_some(below)
 }

@@ -255,10 +255,11 @@ impl SummaryPage<'_> {
         let line = self.paths.region(location).start_line;
         let position = format!("{}:{line}", self.paths.path(location));
         // A link must not show a part of the path that the label hides.
-        let links = self
-            .links
-            .as_ref()
-            .filter(|_| self.printable(&position) == position);
+        let links = if self.printable(&position) == position {
+            self.links.as_ref()
+        } else {
+            None
+        };
         match links.and_then(|links| links.url(&location.path, line)) {
             Some(url) => markdown::link(&self.code(&position), &url),
             None => self.code(&position),

@@ -155,11 +155,10 @@ fn stacks_note<'a>(stacks: Option<&BTreeSet<StackId>>) -> Option<Element<'a>> {
 
 /// Names all stacks that depend on each other. The report shows only one path between them.
 fn cycle_note<'a>(problem: &FindingGroup) -> Option<Element<'a>> {
-    let stacks = problem
-        .main
-        .cycle
-        .as_ref()
-        .filter(|_| !problem.others.is_empty())?;
+    if problem.others.is_empty() {
+        return None;
+    }
+    let stacks = problem.main.cycle.as_ref()?;
     let note = format!(
         "{} are on cycles between {}",
         count_noun(problem.others.len() + 1, "data source"),

@@ -207,8 +207,10 @@ impl Snapshot {
     }
 
     fn find_declaration(&self, dependency: &StackDependency) -> Option<&DeclaredDependency> {
-        let unit = self.stacks.lazy(dependency.reader.stack).unit.as_ref();
-        let unit = unit.filter(|_| dependency.is_declared())?;
+        if !dependency.is_declared() {
+            return None;
+        }
+        let unit = self.stacks.lazy(dependency.reader.stack).unit.as_ref()?;
         let owner = &self.stacks.lazy(dependency.owner.stack).directory;
         unit.dependencies.iter().find(|it| it.directory == *owner)
     }

@@ -95,7 +95,11 @@ pub(super) fn with_evaluations<T>(
 ) -> Option<T> {
     let tree = stack.tree.as_ref()?;
     // A real plan has the variables of the pipeline. In a unit, they may be outputs that change.
-    let plan = stack.saved_plan().filter(|_| stack.unit.is_none());
+    let plan = if stack.unit.is_none() {
+        stack.saved_plan()
+    } else {
+        None
+    };
     let given = plan.map(|plan| inputs_of_plan(stack, plan));
     let inputs = given.as_ref().unwrap_or(&stack.input_variables);
     let known_inputs = inputs.without_defaults(tree.root_module());

@@ -45,10 +45,10 @@ fn normalize_arn(text: &str) -> Option<NormalId<'_>> {
         return Some(NormalId::new(text.replace(' ', "_")));
     }
     let is_log_group = arn.resource.starts_with("log-group:");
-    let text = text
-        .strip_suffix(":*")
-        .filter(|_| is_log_group)
-        .unwrap_or(text);
+    let text = match text.strip_suffix(":*") {
+        Some(group) if is_log_group => group,
+        _ => text,
+    };
     Some(NormalId {
         service: arn.service,
         ..NormalId::new(text)

@@ -151,7 +151,10 @@ fn is_in_catalog(input: &RuleInput) -> bool {
 
 /// Refuses an object whose catalog is not that of the account in its ARN.
 fn other_catalog(input: &RuleInput) -> Option<NoIdentity> {
-    let row = Some(input.row).filter(|_| is_in_catalog(input))?;
+    if !is_in_catalog(input) {
+        return None;
+    }
+    let row = input.row;
     let arn = Arn::parse(row.attributes.arn.as_ref()?).ok()?;
     let detail = match row.attributes.text(CATALOG) {
         Some(catalog) if catalog == arn.account => return None,

@@ -152,7 +152,9 @@ fn parse_directive(comment: &str, found: &Captures) -> Option<IgnoreDirective> {
         if intended.is_none() && !(value.is_empty() && is_last) {
             return None;
         }
-        intended = intended.filter(|_| is_last);
+        if !is_last {
+            intended = None;
+        }
     }
     let span = Span::new(key.start(), end);
     let error = match (name.as_str(), value) {

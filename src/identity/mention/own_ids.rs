@@ -203,6 +203,9 @@ impl OwnerType {
     fn hash_short_id(&self, id: &str) -> Option<IdHash> {
         let prefix = self.known.short_id?;
         let short = id.rsplit('/').next()?;
-        self.hash(short).filter(|_| short.starts_with(prefix))
+        if !short.starts_with(prefix) {
+            return None;
+        }
+        self.hash(short)
     }
 }

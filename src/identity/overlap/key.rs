@@ -362,8 +362,10 @@ pub fn key_value<'a>(text: Cow<'a, str>, forms: &[NormalForm]) -> KeyValues<'a> 
     };
     let needs_hash = is_personal(&text, forms);
     let mut values = normalize(text, forms);
-    for text in values.iter_mut().flatten().filter(|_| needs_hash) {
-        *text = hash_value(text).into();
+    if needs_hash {
+        for text in values.iter_mut().flatten() {
+            *text = hash_value(text).into();
+        }
     }
     values
 }

@@ -216,7 +216,10 @@ impl OverlapRule {
     /// For a range: the rule that puts it into the slots of all larger ranges. Two ranges inside of a
     /// larger one have equal entries there, so they do not meet.
     pub(super) fn for_larger_ranges(&self) -> Option<Self> {
-        let (range, parent) = self.key.split_last().filter(|_| self.is_range)?;
+        if !self.is_range {
+            return None;
+        }
+        let (range, parent) = self.key.split_last()?;
         let entry = ValueTemplate::try_from("=inside").expect("a constant is a template");
         Some(Self {
             key: [parent, &[range.with_form(NormalForm::Supernets)]].concat(),
@@ -256,8 +259,10 @@ impl OverlapRule {
     }
 
     pub(super) fn group_in_file(&self) -> &str {
-        let first = self.types.names().first().filter(|_| self.group.is_empty());
-        first.map_or(&self.group, |name| name)
+        match self.types.names().first() {
+            Some(name) if self.group.is_empty() => name,
+            _ => &self.group,
+        }
     }
 
     /// Hashes all its values, and lets it meet only the rules of an equal file.

@@ -206,10 +206,10 @@ pub(crate) fn split_elements(text: &str, is_list: bool) -> impl Iterator<Item = 
     let parts = std::iter::from_fn(move || {
         let text = Some(rest).filter(|text| !text.is_empty())?;
         let part;
-        (part, rest) = text
-            .split_once(ELEMENT_SEPARATOR)
-            .filter(|_| is_list)
-            .unwrap_or((text, ""));
+        (part, rest) = match text.split_once(ELEMENT_SEPARATOR) {
+            Some(parts) if is_list => parts,
+            _ => (text, ""),
+        };
         Some(part)
     });
     parts.filter(|part| !part.is_empty())

@@ -149,6 +149,7 @@ impl NormalForm {
 
     fn apply<'a>(self, text: &str) -> KeyValues<'a> {
         let known = |text: &str| Some(Cow::Owned(text.to_owned()));
+        let known_if = |is_accepted: bool| if is_accepted { known(text) } else { None };
         // An association joins the ids of two objects. The first one has it.
         let azure_id = || text.split('|').next().unwrap_or_default().to_lowercase();
         let value = match self {
@@ -166,7 +167,7 @@ impl NormalForm {
                 let mut rest = text.split('/').skip_while(|segment| *segment != keyword);
                 return rest.nth(1).map(known).into_iter().collect();
             }
-            Self::Starts(start) => known(text).filter(|_| text.starts_with(start)),
+            Self::Starts(start) => known_if(text.starts_with(start)),
             Self::Before(mark) => known(text.split_once(mark).map_or(text, |(start, _)| start)),
             Self::Behind(mark) => known(text.split_once(mark).map_or(text, |(_, end)| end)),
             Self::With(start) => known(&format!("{start}{text}")),
@@ -189,9 +190,9 @@ impl NormalForm {
                     .map(|it| known(&it.to_string()))
                     .collect();
             }
-            Self::Number => known(text).filter(|_| text.parse::<u64>().is_ok()),
-            Self::NoNumber => known(text).filter(|_| text.parse::<u64>().is_err()),
-            Self::NoArn => known(text).filter(|_| !text.starts_with("arn:")),
+            Self::Number => known_if(text.parse::<u64>().is_ok()),
+            Self::NoNumber => known_if(text.parse::<u64>().is_err()),
+            Self::NoArn => known_if(!text.starts_with("arn:")),
             Self::Id(parent) if ResourceType::find(parent).has_form_of(text) => known(text),
             Self::Id(_) => return KeyValues::new(),
             Self::FromArn if text.starts_with("arn:") => name_in_arn(text).and_then(known),
@@ -201,9 +202,9 @@ impl NormalForm {
             Self::NoScheme => known(text.trim_start_matches("https://")),
             Self::LeadingSlash if !text.starts_with('/') => known(&format!("/{text}")),
             Self::FromArn | Self::LeadingSlash => known(text),
-            Self::CleanPath => known(text).filter(|_| is_clean_path(text)),
+            Self::CleanPath => known_if(is_clean_path(text)),
             Self::Protocol => known(protocol_number(&text.to_lowercase())),
-            Self::Port => known(text).filter(|_| !matches!(text, "0" | "-1")),
+            Self::Port => known_if(!matches!(text, "0" | "-1")),
             Self::Flag | Self::Then(_) if text == "false" => return KeyValues::new(),
             Self::Flag => None,
             Self::Then(constant) => known(constant),

@@ -72,9 +72,11 @@ impl ConfigFile {
 }
 
 pub(super) fn find_allow_comments(file: &ConfigFile) -> Box<[AllowComment]> {
-    let syntax = file
-        .syntax()
-        .filter(|_| file.mentions.contains(Topic::AllowComment));
+    let syntax = if file.mentions.contains(Topic::AllowComment) {
+        file.syntax()
+    } else {
+        None
+    };
     let comments = syntax.map(|it| it.comments()).unwrap_or_default();
     let mut found: Box<[AllowComment]> = (0..comments.len())
         .filter_map(|index| parse(file, &comments[index], &comments[index + 1..]))
@@ -110,7 +112,11 @@ fn scope(file: &ConfigFile, comment: &Comment, following: &[Comment]) -> Span {
     let start = source.line_start(comment.span.start);
     let is_after_code = !matches!(comment.position, CommentPosition::Above(_))
         && !source.slice(start..comment.span.start).trim().is_empty();
-    let next = next_code(source.text(), comment, following).filter(|_| !is_after_code);
+    let next = if is_after_code {
+        None
+    } else {
+        next_code(source.text(), comment, following)
+    };
     let end = next.map_or(comment.span.end, |next| {
         let item = file
             .items_near(next)

@@ -175,5 +175,5 @@ fn read_object(file: &ConfigFile, body: &Body, scope: &dyn Scope) -> Option<Json
         .into_iter()
         .map(|(name, value)| Some((name, value?)))
         .collect();
-    object.filter(|_| body.errors.is_empty())
+    if body.errors.is_empty() { object } else { None }
 }

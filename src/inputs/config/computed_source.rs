@@ -55,7 +55,10 @@ impl StaticScope<'_> {
             ExpressionKind::Attribute(object, name) => {
                 let is_local =
                     matches!(&object.kind, ExpressionKind::Variable(it) if **it == *"local");
-                let local = self.module.local(&name.text).filter(|_| is_local)?;
+                if !is_local {
+                    return None;
+                }
+                let local = self.module.local(&name.text)?;
                 Some(self.known_text(local.file, &local.value, side))
             }
             _ => None,

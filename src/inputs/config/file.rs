@@ -453,7 +453,7 @@ impl IgnoreComment {
     /// The block that the comment opts out.
     pub fn opted_out_block(&self) -> Option<BlockId> {
         let opts_out = matches!(self.directive, IgnoreDirective::Ignore { ignore: true, .. });
-        self.target_block().filter(|_| opts_out)
+        if opts_out { self.target_block() } else { None }
     }
 }
 

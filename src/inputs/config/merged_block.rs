@@ -396,11 +396,11 @@ fn find_argument_span(body: &Body, path: &str) -> Option<Span> {
         .iter()
         .filter(|it| it.effective_keyword() == name);
     let block = blocks.next()?;
-    let content = block
-        .body
-        .blocks("content")
-        .next()
-        .filter(|_| block.is_dynamic());
+    let content = if block.is_dynamic() {
+        block.body.blocks("content").next()
+    } else {
+        None
+    };
     let inner = find_argument_span(content.map_or(&block.body, |it| &it.body), rest);
     Some(
         inner

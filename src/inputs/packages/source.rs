@@ -119,7 +119,11 @@ fn split_subdirectory(path: &str) -> (&str, &str) {
     let double_slash = path[start..].find("//").map(|at| start + at);
     // In the short form for GitHub, one slash after the repository is enough.
     let third_slash = path.match_indices('/').nth(2).map(|(at, _)| at);
-    let third_slash = third_slash.filter(|_| path.starts_with("github.com/"));
+    let third_slash = if path.starts_with("github.com/") {
+        third_slash
+    } else {
+        None
+    };
     path.split_at(third_slash.or(double_slash).unwrap_or(path.len()))
 }
 

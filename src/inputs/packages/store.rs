@@ -64,8 +64,10 @@ impl PackageStore {
             entries.partition(|entry| entry.file_type().is_ok_and(|it| it.is_dir()));
         let directories: BTreeSet<_> = directories.iter().map(|it| it.file_name()).collect();
         for path in files.iter().map(|entry| entry.path()) {
-            let key = file_name(&path).strip_suffix(".json");
-            let Some(key) = key.filter(|_| !is_companion(&path)) else {
+            if is_companion(&path) {
+                continue;
+            }
+            let Some(key) = file_name(&path).strip_suffix(".json") else {
                 continue;
             };
             match PackageRecord::read(&path) {
@@ -91,7 +93,7 @@ impl PackageStore {
         // A download can replace damaged files under the same name.
         let is_unchanged = previous.records.get(&key) == Some(&record);
         let known = previous.packages.get(&record.directory);
-        let known = known.filter(|_| is_unchanged).cloned();
+        let known = if is_unchanged { known.cloned() } else { None };
         let new = || StoredDirectory::new(self.path.join(&record.directory).into()).into();
         let package = self.packages.entry(record.directory.clone());
         package.or_insert_with(|| known.unwrap_or_else(new));
@@ -137,7 +139,10 @@ impl PackageStore {
         if let Some(found) = self.nested.values().find_map(|it| it.directory(path)) {
             return Some(found);
         }
-        let path = Some(path).filter(|_| !self.packages.is_empty())?;
+        if self.packages.is_empty() {
+            return None;
+        }
+
         let mut names = path
             .strip_prefix(&self.path)
             .ok()?

@@ -183,10 +183,10 @@ impl IndexRow {
                 | IndexUsage::MentionsName { .. }
                 | IndexUsage::OwnsName { .. }
         );
-        self.address
-            .as_ref()
-            .filter(|_| is_mention)?
-            .rsplit_once('.')
+        if !is_mention {
+            return None;
+        }
+        self.address.as_ref()?.rsplit_once('.')
     }
 
     /// `aws_sqs_queue.this of live/orders in github.com/acme/payments`.

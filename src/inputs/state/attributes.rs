@@ -325,8 +325,11 @@ impl CandidateAttributes {
 
         let scheme = TagScheme::for_type(&address.resource_type);
         let all = find(&self.tag_maps, scheme.all.unwrap_or(scheme.own));
-        let own =
-            find(&self.tag_maps, scheme.own).filter(|_| all.is_some() || !scheme.own_needs_all);
+        let own = if all.is_some() || !scheme.own_needs_all {
+            find(&self.tag_maps, scheme.own)
+        } else {
+            None
+        };
         // Tags are null if the type supports tags but the resource has none.
         let has_null_tags = [own, all]
             .iter()

@@ -194,10 +194,12 @@ pub(super) fn find_environment(
     let mut may_have_more = false;
     for block in blocks {
         let applies = applies_to(block, &["plan", "apply"]);
-        let Some(variables) = field(&block.value, "env_vars").filter(|_| applies != Some(false))
-        else {
+        let Some(variables) = field(&block.value, "env_vars") else {
             continue;
         };
+        if applies == Some(false) {
+            continue;
+        }
         if !variables.is_known() {
             may_have_more = true;
             entries.clear();

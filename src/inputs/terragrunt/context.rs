@@ -442,7 +442,9 @@ impl<'a> UnitContext<'a> {
         }
         self.open_files.borrow_mut().pop();
         self.reads.borrow_mut().extend(&reads);
-        if let Some(configs) = configs.filter(|_| !reads.is_unit_specific) {
+        if let Some(configs) = configs
+            && !reads.is_unit_specific
+        {
             configs.insert(id, Arc::new((value.clone(), reads)));
         }
         value

@@ -286,7 +286,10 @@ fn select_references<'a>(
 fn unit_directory(path: &Path) -> Arc<Path> {
     let name = file_name(path);
     let is_file = UNIT_FILES.contains(&name) || name == STACK_FILE;
-    path.parent().filter(|_| is_file).unwrap_or(path).into()
+    match path.parent() {
+        Some(directory) if is_file => directory.into(),
+        _ => path.into(),
+    }
 }
 
 fn locate(path: &Value, fallback: &Location) -> Location {

@@ -131,8 +131,10 @@ impl Unit {
 
 /// The dependent inputs that one file sets.
 pub(super) fn find_dependent_inputs(scope: &FileScope, body: &Body) -> Vec<DependentInput> {
-    let inputs = body.attribute("inputs");
-    let Some(inputs) = inputs.filter(|_| scope.file.mentions_outputs) else {
+    if !scope.file.mentions_outputs {
+        return Vec::new();
+    }
+    let Some(inputs) = body.attribute("inputs") else {
         return Vec::new();
     };
     let objects = match inputs.call_of("merge") {
@@ -168,7 +170,11 @@ pub(super) fn take_effective_inputs(sections: &mut Sections) -> Box<[DependentIn
     let mut inputs = std::mem::take(&mut sections.dependent_inputs);
     // A local may have the default of a feature, which is not certain.
     let values = sections.inputs_without_defaults.is_none();
-    let values = sections.inputs.as_ref().filter(|_| values);
+    let values = if values {
+        sections.inputs.as_ref()
+    } else {
+        None
+    };
     inputs.retain(|input| match values.map(|it| it.get(&input.name)) {
         Some(KeyLookup::Entry(entry)) => entry.key_location.as_ref() == Some(&input.key),
         _ => false,

@@ -34,7 +34,11 @@ impl UnitExclusion {
     /// the parent. A deep merge inherits missing actions.
     pub(super) fn merged_over(self, parent: Self, is_deep: bool) -> Self {
         let inherits_actions = is_deep || self.may_exclude.is_none();
-        let inherited = parent.may_list_apply.filter(|_| inherits_actions);
+        let inherited = if inherits_actions {
+            parent.may_list_apply
+        } else {
+            None
+        };
         Self {
             may_skip: self.may_skip.or(parent.may_skip),
             may_exclude: self.may_exclude.or(parent.may_exclude),

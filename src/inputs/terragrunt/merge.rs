@@ -95,7 +95,9 @@ impl Sections {
                 Value::unknown()
             })
         };
-        if let Some(inherited) = parent.inputs.as_ref().filter(|_| is_deep) {
+        if let Some(inherited) = parent.inputs.as_ref()
+            && is_deep
+        {
             drop_merged_inputs(&mut self.dependent_inputs, inherited);
         }
         parent.dependent_inputs.extend(self.dependent_inputs);

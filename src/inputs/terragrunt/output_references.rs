@@ -198,7 +198,8 @@ fn find_read_block(
         Some((block.label.clone(), Some(file.clone())))
     });
     // Several files can include one block, and its path then has several meanings.
-    matches.next().filter(|_| matches.next().is_none())
+    let found = matches.next()?;
+    matches.next().is_none().then_some(found)
 }
 
 /// The file of a call of `read_terragrunt_config`, if it has dependencies.

@@ -204,7 +204,9 @@ impl RootFiles {
             return Ok(Some(name.to_owned()));
         }
         if is_disabled != Some(true) {
-            if let Some(file) = self.by_name.remove(name).filter(|_| is_configuration(name)) {
+            if let Some(file) = self.by_name.remove(name)
+                && is_configuration(name)
+            {
                 self.further_outputs
                     .add(file.and_then(|it| list_outputs(&it)));
             }

@@ -117,7 +117,7 @@ impl<'a> FileScope<'a> {
                 ..Self::without_includes(self.context, file, &self.directory, values)
             })
         });
-        let scope = scope.filter(|_| strategy.is_some());
+        let scope = if strategy.is_some() { scope } else { None };
         match &scope {
             None => self.context.add_gap(UnitGap::UnknownInclude),
             Some(scope) if scope.file.body.blocks("include").next().is_some() => {
@@ -239,7 +239,10 @@ impl<'a> FileScope<'a> {
             (all, [label, ..]) => (all.iter().find(|it| *it.label == **label)?, 1),
             _ => return None,
         };
-        let scope = include.scope.as_ref().filter(|_| include.is_exposed)?;
+        if !include.is_exposed {
+            return None;
+        }
+        let scope = include.scope.as_ref()?;
         let value = match names[used..] {
             ["locals", name, ..] => return scope.resolve_local(name, used + 1),
             ["locals"] => return Some(ResolvedReference::new(scope.locals(), used + 1)),

@@ -204,7 +204,9 @@ impl Sections {
 fn locate_condition(scope: &FileScope, block: &NestedBlock, value: &mut Value) {
     let is_unknown = |entry: &ValueEntry| *entry.key == *"enabled" && !entry.value.is_known();
     let condition = block.body.attribute("enabled");
-    if let Some(condition) = condition.filter(|_| value.entries().iter().any(is_unknown)) {
+    if let Some(condition) = condition
+        && value.entries().iter().any(is_unknown)
+    {
         let origin = ValueOrigin::computed(scope.file.location(condition.span));
         let mut entries = value.entries().to_vec();
         for entry in entries.iter_mut().filter(|entry| is_unknown(entry)) {

@@ -232,9 +232,11 @@ pub(super) fn find_stack_members(reader: &UnitContext, path: &Path) -> Option<St
     // A unit replaces a stack with its label.
     components.sort_by_key(|component| !component.is_stack);
     let members = components.into_iter().map(|component| {
-        let unit = component
-            .directory(directory)
-            .filter(|_| !component.is_stack);
+        let unit = if component.is_stack {
+            None
+        } else {
+            component.directory(directory)
+        };
         (component.name, unit.map(Arc::from))
     });
     Some(members.collect())

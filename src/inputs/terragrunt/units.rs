@@ -275,13 +275,15 @@ impl Units {
         for (path, file) in files.filter_map(|(path, file)| Some((path, file.as_ref()?))) {
             let of_units = file.units.iter().flat_map(|unit| &unit.broken_files);
             let all = file.broken_files.iter().chain(of_units);
-            for broken in all.filter(|_| !is_scaffold_template(path)) {
-                let known = self.broken_files.entry(broken.path.clone());
-                let known = known.or_insert_with(|| BrokenFile {
-                    content: broken.content.clone(),
-                    entry_files: BTreeSet::new(),
-                });
-                known.entry_files.insert(path.clone());
+            if !is_scaffold_template(path) {
+                for broken in all {
+                    let known = self.broken_files.entry(broken.path.clone());
+                    let known = known.or_insert_with(|| BrokenFile {
+                        content: broken.content.clone(),
+                        entry_files: BTreeSet::new(),
+                    });
+                    known.entry_files.insert(path.clone());
+                }
             }
         }
     }

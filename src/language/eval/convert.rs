@@ -43,7 +43,8 @@ fn convert_compound(value: &Value, to: &Type) -> EvalResult {
     if let ValueData::Partial(partial) = &value.data {
         return Ok(value.with_data(convert_partial(value, partial, to)?));
     }
-    if let Some(unconverted) = value.to_unconverted().filter(|_| !to.is_dynamic())
+    if let Some(unconverted) = value.to_unconverted()
+        && !to.is_dynamic()
         && let Ok(converted) = convert(&unconverted, to)
     {
         return Ok(converted);

@@ -67,7 +67,10 @@ impl Value {
     }
 
     fn split_at_marks(&self) -> Option<[&str; 3]> {
-        let text = self.as_text().filter(|_| self.is_opaque())?;
+        let text = self.as_text()?;
+        if !self.is_opaque() {
+            return None;
+        }
         text.split(MARK).collect::<Vec<_>>().try_into().ok()
     }
 }

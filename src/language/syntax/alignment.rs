@@ -124,7 +124,7 @@ fn read_line(text: &str, start: usize) -> Line {
         match bytes[at..] {
             [] | [b'\n', ..] => break,
             [b'#', ..] | [b'/', b'/', ..] => {
-                line.comment = Some(at).filter(|_| !text[start..at].trim().is_empty());
+                line.comment = (!text[start..at].trim().is_empty()).then_some(at);
                 at = find(at, "\n").unwrap_or(text.len());
             }
             [b'/', b'*', ..] => at = find(at + 2, "*/").map_or(text.len(), |end| end + 2),
@@ -145,7 +145,11 @@ fn read_line(text: &str, start: usize) -> Line {
     Line {
         start,
         end: at,
-        equals: line.equals.filter(|_| open_brackets == 0),
+        equals: if open_brackets == 0 {
+            line.equals
+        } else {
+            None
+        },
         ..line
     }
 }

@@ -55,7 +55,11 @@ impl HclFile {
         let cursor = (offset as usize).min(self.source.text().len());
         // start with the last item: unclosed brackets of earlier ones do not count
         let count = self.index.count_started((cursor as u32).saturating_sub(1));
-        let item = count.checked_sub(1).filter(|_| cursor > 0);
+        let item = if cursor > 0 {
+            count.checked_sub(1)
+        } else {
+            None
+        };
         let scanner = CursorScanner {
             text: self.source.text().as_bytes(),
             cursor,

@@ -27,8 +27,10 @@ pub(crate) fn open_command(title: String, url: &str) -> lsp::Command {
 /// Asks the client to open a web link. A client that cannot open the link gets it in a message.
 pub(crate) fn execute(session: Arc<Session>, arguments: OpenLinkArguments) -> Result<Value> {
     let OpenLinkArguments { url } = arguments;
-    let uri = url.parse::<Uri>().ok().filter(|_| is_web_link(&url));
-    let uri = uri.ok_or_else(|| Error::invalid_params("`url` must be a link to a web page"))?;
+    let uri = match url.parse::<Uri>() {
+        Ok(uri) if is_web_link(&url) => uri,
+        _ => return Err(Error::invalid_params("`url` must be a link to a web page")),
+    };
     let message = format!("The other stack is at {url}");
     // a handler must not wait for the client
     tasks::spawn(open_externally(session, Some(uri), message));

@@ -48,7 +48,9 @@ pub(crate) async fn ask<'a>(
 /// Opens a URI in the program that the user's system has for it. If the client cannot do that, it
 /// shows the message.
 pub(crate) async fn open_externally(session: Arc<Session>, uri: Option<Uri>, message: String) {
-    if let Some(uri) = uri.filter(|_| session.capabilities().shows_documents) {
+    if let Some(uri) = uri
+        && session.capabilities().shows_documents
+    {
         let shown = session.client.show_document(ShowDocumentParams {
             uri,
             external: Some(true),

@@ -86,11 +86,15 @@ impl ReaderDoubts {
             } else if let Some(name) = &row.extras.lookup_name {
                 name.doubt.as_ref()
             } else {
-                self.unread_code
-                    .as_ref()
-                    .filter(|_| row.resource_id.is_none())
+                if row.resource_id.is_none() {
+                    self.unread_code.as_ref()
+                } else {
+                    None
+                }
             };
-            if let Some(doubt) = doubt.filter(|_| stack.record(id).is_some()) {
+            if let Some(doubt) = doubt
+                && stack.record(id).is_some()
+            {
                 let entry = (doubt.clone(), row.resource_id.is_some());
                 self.data_sources.insert(address.to_string(), entry);
             }
@@ -142,7 +146,11 @@ impl ReaderDoubts {
             .known_states
             .iter()
             .any(|state| IndexSubject::output(state, name).is_some_and(|it| it.key() == old.key));
-        let unknown_state = self.unknown_state.as_ref().filter(|_| !has_known_state);
+        let unknown_state = if has_known_state {
+            None
+        } else {
+            self.unknown_state.as_ref()
+        };
         let doubt = self.outputs.get(&old.key).or(self.unread_code.as_ref());
         doubt.or(unknown_state)
     }
@@ -177,10 +185,10 @@ fn find_unread_code(stack: &Stack) -> Option<Doubt> {
 fn find_unknown_output_name(stack: &Stack) -> Option<Doubt> {
     static COMPUTED_NAME: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r"\.outputs\s*\[").expect("the pattern is valid"));
-    let tree = stack
-        .tree
-        .as_ref()
-        .filter(|_| !stack.remote_states.is_empty())?;
+    if stack.remote_states.is_empty() {
+        return None;
+    }
+    let tree = stack.tree.as_ref()?;
     let mut files = tree
         .nodes()
         .iter()

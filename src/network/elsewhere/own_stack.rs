@@ -31,7 +31,11 @@ impl OwnStackKeys {
         repository: Option<&str>,
         stack: &LazyStack,
     ) -> Self {
-        let repository = repository.filter(|_| !stack.origin.is_external());
+        let repository = if stack.origin.is_external() {
+            None
+        } else {
+            repository
+        };
         let address = snapshot.claims.facts(stack.id).state.address.as_ref();
         let lineage = stack.stored_state().and_then(|state| state.lineage());
         Self {
@@ -88,7 +92,10 @@ impl StatelessStack {
         if let Some(rows) = by_name {
             return is_one_visible_state(rows).then_some(rows);
         }
-        let backend = self.keys.backend.filter(|_| self.has_unique_backend)?;
+        if !self.has_unique_backend {
+            return None;
+        }
+        let backend = self.keys.backend?;
         let by_backend = candidates.iter().filter_map(rows_of);
         by_backend
             .filter(|rows| is_one_visible_state(rows) && backend_of(rows) == Some(backend))

@@ -60,7 +60,7 @@ pub fn stack_to_publish(
     // The file of a `local` backend is the state itself, so it is current at any age.
     let is_copy =
         stack.completeness.state.is_partial() || state.file.format != StateFormat::StateV4;
-    let modified = state.modified.filter(|_| is_copy);
+    let modified = if is_copy { state.modified } else { None };
     let read_at = modified.map_or(now, |time| time.min(now));
     let microseconds = read_at.duration_since(UNIX_EPOCH).unwrap_or_default();
     let serial = state

@@ -122,7 +122,9 @@ impl IndexQuestion {
             self.own_states.entry(state).or_default().push(keys);
         }
         self.own_names.extend(keys.stack);
-        if let Some(backend) = keys.backend.filter(|_| is_selected) {
+        if let Some(backend) = keys.backend
+            && is_selected
+        {
             self.own_backends.insert(backend, keys.state);
         }
         if stack.origin.is_external() {
@@ -176,7 +178,11 @@ impl IndexQuestion {
             }
         }
         self.stateless_stacks.iter().filter_map(move |stack| {
-            let backend = stack.keys.backend.filter(|_| stack.has_unique_backend);
+            let backend = if stack.has_unique_backend {
+                stack.keys.backend
+            } else {
+                None
+            };
             let candidates = backend.and_then(|it| by_backend.remove(&it));
             let mut candidates = candidates.unwrap_or_default();
             candidates.extend(stack.source);
@@ -258,7 +264,11 @@ impl IndexQuestion {
             return rows.clone();
         }
         let restored = rows.iter().map(|row| {
-            let known = self.subjects.get(&row.key).filter(|_| is_hidden(row));
+            let known = if is_hidden(row) {
+                self.subjects.get(&row.key)
+            } else {
+                None
+            };
             IndexRow {
                 object: known.map_or_else(|| row.object.clone(), IndexSubject::published_object),
                 has_sensitive_name: is_hidden(row),

@@ -63,11 +63,13 @@ pub fn copy_backend(snapshot: &Snapshot, stack: &StackInput) -> Option<Vec<Copie
     if !variables.iter().all(|name| needs_no_file(stack, name)) {
         return None;
     }
-    for file in module.files.iter().filter(|_| !variables.is_empty()) {
-        for block in file.blocks().filter(|block| block.keyword == "variable") {
-            if let Some(name) = block.label().filter(|name| variables.contains(*name)) {
-                let text = copier(file).copy_variable(name, &file.body(block.id));
-                add(&copied_name(file)?, file, text);
+    if !variables.is_empty() {
+        for file in module.files.iter() {
+            for block in file.blocks().filter(|block| block.keyword == "variable") {
+                if let Some(name) = block.label().filter(|name| variables.contains(*name)) {
+                    let text = copier(file).copy_variable(name, &file.body(block.id));
+                    add(&copied_name(file)?, file, text);
+                }
             }
         }
     }

@@ -39,11 +39,10 @@ pub(super) async fn initialise(
         terragrunt::check_unit(context, target, deadline).await?;
         return Ok(target.clone());
     }
-    let Some(backend) = stack
-        .backend
-        .as_ref()
-        .filter(|_| target.temporary.is_none())
-    else {
+    if target.temporary.is_some() {
+        return Ok(target.clone());
+    }
+    let Some(backend) = stack.backend.as_ref() else {
         return Ok(target.clone());
     };
     let is_unread = |path: &&Arc<Path>| {

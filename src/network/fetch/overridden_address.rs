@@ -47,8 +47,10 @@ fn is_initialised_for(
     written: &BackendConfig,
     overridden: &BackendConfig,
 ) -> bool {
-    let record = recorded_backend(&stack.directory).filter(|_| !stack.has_backend_options());
-    let Some(record) = record else {
+    if stack.has_backend_options() {
+        return false;
+    }
+    let Some(record) = recorded_backend(&stack.directory) else {
         return false;
     };
     let arguments = overridden.arguments.iter();

@@ -35,10 +35,9 @@ pub fn stack_states_json(
                 json!({ "missing_facts": missing }),
             ])
         });
-        let absent = stack
+        let absent = if stack.is_never_applied() { stack
             .absent_state
-            .as_ref()
-            .filter(|_| stack.is_never_applied());
+            .as_ref() } else { None };
         let never_applied =
             absent.map(|it| json!({ "checked_at": cached_at(it), "is_old": is_old, "is_outdated": is_outdated }));
         json!({

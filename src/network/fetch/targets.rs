@@ -126,9 +126,10 @@ impl FetchTarget {
     /// directory.
     pub(super) fn stored_address(&self) -> Option<StoredAddress> {
         let is_own = self.name == self.stack.name || !self.stack.origin.is_backend_file();
-        self.stack
-            .stored_address(&self.workspace)
-            .filter(|_| is_own)
+        if !is_own {
+            return None;
+        }
+        self.stack.stored_address(&self.workspace)
     }
 
     fn into_requested(self) -> Self {

@@ -135,10 +135,10 @@ pub(super) fn copy_unit_backend(
     for (name, value) in &backend.arguments {
         if !BOOTSTRAP_ARGUMENTS.contains(&&**name) {
             // A relative path starts in Terragrunt's cache.
-            arguments.insert(
-                name.to_string(),
-                value.clone().filter(|_| !takes_path(name))?,
-            );
+            if takes_path(name) {
+                return None;
+            }
+            arguments.insert(name.to_string(), value.clone()?);
         }
     }
     let text = json!({ "terraform": { "backend": { "s3": arguments } } }).to_string();

@@ -33,7 +33,11 @@ fn find_in_text(text: &str, login: [&str; 4]) -> Option<String> {
             .iter()
             .zip(login)
             .all(|(field, wanted)| field == "*" || field == wanted);
-        fields.into_iter().nth(login.len()).filter(|_| matches)
+        if matches {
+            fields.into_iter().nth(login.len())
+        } else {
+            None
+        }
     })
 }
 

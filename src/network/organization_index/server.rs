@@ -132,7 +132,11 @@ impl IndexServer {
         let is_socket = self.host.starts_with('/');
         let host = if is_socket { "localhost" } else { &self.host };
         let from_file = find_password([host, &self.port.to_string(), &self.database, &self.user]);
-        let of_psql = from_variable("PGPASSWORD").filter(|_| self.is_from_environment);
+        let of_psql = if self.is_from_environment {
+            from_variable("PGPASSWORD")
+        } else {
+            None
+        };
         from_file.into_iter().chain(of_psql).collect()
     }
 

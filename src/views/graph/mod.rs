@@ -164,9 +164,11 @@ impl<'a> Graph<'a> {
     /// # Errors
     /// If the selection matches nothing.
     pub fn new(snapshot: &'a Snapshot, selection: &Selection) -> Result<Self, SelectionError> {
-        let elsewhere = snapshot
-            .claims_elsewhere()
-            .filter(|_| selection.has_neighbours);
+        let elsewhere = if selection.has_neighbours {
+            snapshot.claims_elsewhere()
+        } else {
+            None
+        };
         let claims = elsewhere.unwrap_or(&snapshot.claims);
         let node_id = |stack| neighbours::node_id(snapshot, stack);
         let reads = select_dependencies(snapshot, claims, selection);

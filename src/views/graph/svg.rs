@@ -113,7 +113,7 @@ pub(super) fn drawing(graph: &Graph, layout: &Layout, has_links: bool) -> String
     }
     out.push_str("<g id=\"stacks\" fill=\"#f6f8fa\" stroke=\"#8c959f\">\n");
     for at in 0..graph.stacks.len() {
-        let link = graph.url(at).filter(|_| has_links);
+        let link = if has_links { graph.url(at) } else { None };
         out.extend(
             link.iter()
                 .map(|url| format!("<a href=\"{}\">", escape(url))),

@@ -69,10 +69,10 @@ pub fn completion(snapshot: &Snapshot, path: &Path, offset: u32) -> Vec<Completi
     if let Some(file) = snapshot.settings_file(path) {
         return settings::complete(snapshot, file, offset);
     }
-    let Some(file) = snapshot
-        .file(snapshot.used_path(path))
-        .filter(|_| is_editable(path))
-    else {
+    if !is_editable(path) {
+        return Vec::new();
+    }
+    let Some(file) = snapshot.file(snapshot.used_path(path)) else {
         return Vec::new();
     };
     if let Some(repository) = snapshot.github().of_file(path) {

@@ -84,7 +84,10 @@ pub(super) fn declared_owners_at(
             span = Some(location.span);
         }
     }
-    let span = span.filter(|_| !owners.is_empty())?;
+    if owners.is_empty() {
+        return None;
+    }
+    let span = span?;
     Some((span, owners.into_iter().collect::<Vec<_>>()))
 }
 

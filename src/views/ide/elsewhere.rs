@@ -31,7 +31,11 @@ pub(super) fn hover_text(
     let groups = related.chunk_by(|a, b| a.relation == b.relation);
     let groups = groups.map(|group| join_names(group.iter().map(hover_line), "  \n"));
     let mut lines: Vec<_> = groups.collect();
-    let outdated = outdated_by.filter(|_| !related.is_empty());
+    let outdated = if related.is_empty() {
+        None
+    } else {
+        outdated_by
+    };
     lines.extend(
         outdated.map(|age| format!("The index does not answer. Its last answer is {age} old")),
     );

@@ -177,7 +177,11 @@ impl<'a> KeyCursor<'a> {
                 SettingsValue::Block(..) => CompletionKind::Block,
                 _ => CompletionKind::Key,
             };
-            let check = Check::by_code(name).filter(|_| key.name == CHECK_CODE);
+            let check = if key.name == CHECK_CODE {
+                Check::by_code(name)
+            } else {
+                None
+            };
             let about = check.map_or(key.about, |check| check.description());
             Completion::new(name, kind, about, self.word.span)
         });

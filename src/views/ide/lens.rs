@@ -115,7 +115,9 @@ fn count_stacks(
     block: &BlockHeader,
     relation: RowRelation,
 ) -> usize {
-    if let Some(name) = block.label().filter(|_| block.keyword == "output") {
+    if let Some(name) = block.label()
+        && block.keyword == "output"
+    {
         return output_readers::count_stacks(snapshot, file, name);
     }
     let objects = BlockObjects::new(snapshot, file, block);

@@ -86,10 +86,11 @@ fn is_source_of_link(
 }
 
 fn has_origin(value: &Value, literal: &Location) -> bool {
-    let origin = value.origin.as_ref().filter(|_| value.as_text().is_some());
-    origin.is_some_and(|it| {
-        it.location.path == literal.path && it.location.span.contains(literal.span)
-    }) || value.children().any(|child| has_origin(child, literal))
+    value.as_text().is_some()
+        && value.origin.as_ref().is_some_and(|it| {
+            it.location.path == literal.path && it.location.span.contains(literal.span)
+        })
+        || value.children().any(|child| has_origin(child, literal))
 }
 
 /// The word at a byte. An id can also stand in a policy, a script or a comment.

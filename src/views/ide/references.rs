@@ -29,10 +29,9 @@ pub fn references(
     }
     if let Some((_, owners)) = declared_owners_at(snapshot, file, offset) {
         let mut found = related_targets(snapshot, &list_state_readers(snapshot, &owners));
-        found.extend(targets(
-            snapshot,
-            owners.into_iter().filter(|_| declaration),
-        ));
+        if declaration {
+            found.extend(targets(snapshot, owners.into_iter()));
+        }
         found.sort();
         return found;
     }
@@ -104,9 +103,11 @@ fn victim_locations(snapshot: &Snapshot, anchor: &Anchor) -> Vec<Location> {
     let victims = conflict.victims.iter().filter(|_| is_at_cause);
     let locations = victims.filter_map(|victim| {
         let location = victim.location.clone()?;
-        let block = snapshot
-            .block_at(&location)
-            .filter(|_| victim.party.row().is_some());
+        let block = if victim.party.row().is_some() {
+            snapshot.block_at(&location)
+        } else {
+            None
+        };
         Some(block.map_or(location, |block| block.header_location()))
     });
     locations.collect()

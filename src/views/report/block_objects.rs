@@ -104,8 +104,10 @@ impl BlockObjects {
             .chunk_by(|a, b| a.stack == b.stack)
         {
             let stack = callers[0].stack;
-            let tree = snapshot.stacks.lazy(stack).tree.as_ref();
-            let Some(tree) = tree.filter(|_| snapshot.claims.has_stack(stack)) else {
+            if !snapshot.claims.has_stack(stack) {
+                continue;
+            }
+            let Some(tree) = snapshot.stacks.lazy(stack).tree.as_ref() else {
                 continue;
             };
             let find_call = |path: &ModulePath| {

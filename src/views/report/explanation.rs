@@ -124,20 +124,34 @@ impl<'a> Explanation<'a> {
             Some(record.row.provider.clone())
         });
         let is_managed = address.mode == Mode::Managed;
-        let source = provider_source.as_ref().filter(|_| is_managed);
+        let source = if is_managed {
+            provider_source.as_ref()
+        } else {
+            None
+        };
         let tag_support = source.and_then(|it| find_support(stack, &address.resource_type, it));
         let has_tags = tag_support
             .as_ref()
             .is_none_or(|(support, _)| *support == TagSupport::Map);
         let is_gone = row.is_some_and(|it| matches!(it.change.identity_after, IdentityAfter::Gone));
-        let tags = config
-            .filter(|_| is_managed && !is_gone)
-            .map(|config| ConfiguredTags::new(snapshot, target.stack, &config, has_tags));
+        let tags = match config {
+            Some(config) if is_managed && !is_gone => Some(ConfiguredTags::new(
+                snapshot,
+                target.stack,
+                &config,
+                has_tags,
+            )),
+            _ => None,
+        };
         let shown_at = resource_id.and_then(|it| snapshot.resource_location(stack, it));
         let header = block.as_ref().map(BlockRef::header_location);
         let report = target.row.map(|it| ResourceReport::new(snapshot, it));
         let read_states = ReadStates::new(snapshot, target.row.as_slice());
-        let missing_owners = resource_id.filter(|_| read_states.is_none());
+        let missing_owners = if read_states.is_none() {
+            resource_id
+        } else {
+            None
+        };
         let missing_owners =
             missing_owners.map(|it| MissingOwner::explain(snapshot, stack, it, Some(address)));
         let coverage = match target.row {
@@ -301,13 +315,17 @@ impl ConfiguredTags {
                 && overriding.is_none_or(Tag::is_absent),
         };
         let resource = snapshot.stacks.plan(stack).resource(config.resource_id);
-        let ignore_changes = resource
-            .lifecycle("ignore_changes")
-            .filter(|_| may_ignore_tag_changes(resource));
+        let ignore_changes = if may_ignore_tag_changes(resource) {
+            resource.lifecycle("ignore_changes")
+        } else {
+            None
+        };
         let provider = config.provider.block.clone();
-        let ignoring_provider = provider
-            .as_ref()
-            .filter(|_| config.provider.ignored_tags.may_ignore_gantrycd_tags());
+        let ignoring_provider = if config.provider.ignored_tags.may_ignore_gantrycd_tags() {
+            provider.as_ref()
+        } else {
+            None
+        };
         ConfiguredTags {
             tags: [
                 tag(Section::Own, identity_key, &own.identity, None),

@@ -39,7 +39,7 @@ pub fn explanation_json(snapshot: &Snapshot, explanation: &Explanation) -> Value
     let record = explanation.record();
     let report = explanation.report.as_ref();
     let row = report.map(|it| snapshot.row(it.row));
-    let recorded = row.filter(|_| record.is_some());
+    let recorded = if record.is_some() { row } else { None };
     let claim = recorded.and_then(|row| row.claim.as_ref());
     let origin = claim
         .and_then(|claim| claim.as_ref().ok())
@@ -138,7 +138,11 @@ fn steps_json(snapshot: &Snapshot, explanation: &Explanation, trace: &Trace) -> 
                 SectionValue::Text(text) => (Some(&**text), None),
                 SectionValue::Absent(how) => (None, Some(how)),
             };
-            let comment = comment.filter(|_| section.section == "comment");
+            let comment = if section.section == "comment" {
+                comment
+            } else {
+                None
+            };
             json!({
                 "section": section.section,
                 "key": section.key,

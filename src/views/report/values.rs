@@ -306,11 +306,8 @@ impl<'a> ValueReport<'a> {
             line.users.iter().map(|it| markup.stack(it)),
         );
         let mut text = format!("{} in {users}", markup.code(value));
-        if let Some(cause) = line
-            .first
-            .unknown_references
-            .first()
-            .filter(|_| !line.first.value.is_sensitive())
+        if let Some(cause) = line.first.unknown_references.first()
+            && !line.first.value.is_sensitive()
         {
             let reason = markup.reason(cause.reason);
             text += &format!(

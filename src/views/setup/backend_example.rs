@@ -45,9 +45,10 @@ impl BackendExample {
     ) -> Option<Self> {
         let backend = stack.backend.as_ref()?;
         let takes_arguments = stack.unit.is_none() && backend.takes_files();
-        let AddressGap::Arguments { missing, unknown } =
-            stack.address_gap().filter(|_| takes_arguments)?
-        else {
+        if !takes_arguments {
+            return None;
+        }
+        let AddressGap::Arguments { missing, unknown } = stack.address_gap()? else {
             return None;
         };
         let block = stack.origin.find_block(&snapshot.settings().stack);

@@ -155,10 +155,11 @@ impl BackendChoice {
             .iter()
             .filter(|it| it.has_backend_options());
         let environments = stacks.map(|stack| {
-            let name = stack
-                .origin
-                .suffix()
-                .filter(|_| stack.origin.is_backend_file());
+            let name = if stack.origin.is_backend_file() {
+                stack.origin.suffix()
+            } else {
+                None
+            };
             let files = stack.backend_files.iter().map(|it| it.to_path_buf());
             (name.unwrap_or_default().to_owned(), files.collect())
         });
@@ -179,7 +180,11 @@ impl BackendChoice {
         for (at, set) in sets.iter().enumerate() {
             // Of several single files, only the most specific one can name an environment.
             let may_vary = set.has_several_files() || !has_environments && at + 1 == sets.len();
-            let best = set.best_pattern(popularity).filter(|_| may_vary);
+            let best = if may_vary {
+                set.best_pattern(popularity)
+            } else {
+                None
+            };
             let Some((pattern, files)) = best else {
                 choice.new_patterns.push(set.first.clone());
                 common.push(normalize(&directory.path.join(&set.first)));
@@ -381,7 +386,10 @@ impl<'a> BackendSearch<'a> {
         let paths: BTreeSet<_> = files.iter().map(|it| &*it.path).collect();
         let set = self.file_set(&paths, &BTreeSet::new())?;
         let by_name = set.patterns.iter().max_by_key(|(pattern, _)| pattern.len());
-        let Some((_, by_name)) = by_name.filter(|_| files.len() > 1) else {
+        if files.len() <= 1 {
+            return Ok(files);
+        }
+        let Some((_, by_name)) = by_name else {
             return Ok(files);
         };
         let own: Vec<_> = by_name

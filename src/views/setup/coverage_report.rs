@@ -77,7 +77,9 @@ impl CoverageReport {
         let mut report = Self::from_coverage(advisor, &coverage);
         // Without their backend files, stacks are missing although all known ones have a state.
         let proposal = advisor.proposal.as_ref();
-        if let Some(proposal) = proposal.filter(|_| report.gap(GapReason::NoState).is_none()) {
+        if let Some(proposal) = proposal
+            && report.gap(GapReason::NoState).is_none()
+        {
             report.gaps.push(GapReport {
                 reason: GapReason::NoState,
                 resources: 0,

@@ -127,10 +127,10 @@ impl<'a> Advisor<'a> {
         let missing = stacks.filter(|it| it.state.is_none() && self.next_step(it).is_some());
         let missing: Vec<_> = missing.map(|stack| stack.id).collect();
         let stacks = count_noun(missing.len(), "stack");
-        let advice = self
-            .advise_on_states(&missing)
-            .filter(|_| !missing.is_empty())?
-            .describe(self.medium);
+        if missing.is_empty() {
+            return None;
+        }
+        let advice = self.advise_on_states(&missing)?.describe(self.medium);
         Some(format!("{stacks} without a state: {advice}."))
     }
 
@@ -189,22 +189,19 @@ impl<'a> Advisor<'a> {
 
     /// A step of one stack, as a clause in the imperative. The summary has the same step for all.
     pub fn describe_step(&self, step: NextStep, stack: &StackInput) -> String {
-        match self
-            .find_backend_example(stack)
-            .filter(|_| step == NextStep::Import)
-        {
-            Some(example) => format!("in {WORKSPACE_FILE}, {example}"),
-            None => format!("run `{}`", step.command(stack)),
+        match self.find_backend_example(stack) {
+            Some(example) if step == NextStep::Import => format!("in {WORKSPACE_FILE}, {example}"),
+            _ => format!("run `{}`", step.command(stack)),
         }
     }
 }
 
 /// The block that makes the new names of a stack count, if it has neither a state nor a backend.
 pub fn find_first_scope(stack: &StackInput) -> Option<ScopeExample> {
-    let tree = stack
-        .tree
-        .as_ref()
-        .filter(|_| !stack.completeness.is_deployed())?;
+    if stack.completeness.is_deployed() {
+        return None;
+    }
+    let tree = stack.tree.as_ref()?;
     let blocks = tree
         .distinct_modules()
         .flat_map(|module| module.resources());

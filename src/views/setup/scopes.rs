@@ -188,11 +188,13 @@ impl<'a> ScopeEvidence<'a> {
             .iter_lazy()
             .filter(|it| it.state.is_some())
             .collect();
-        for &stack in applied.iter().filter(|_| applied.len() <= max_states) {
-            for login in stack.logins() {
-                let scopes = shown.entry((login.key.provider(), login.digest));
-                let id = stack.login_scope(&login.key);
-                scopes.or_default().extend(id.map(|id| (&**id, &**stack)));
+        if applied.len() <= max_states {
+            for &stack in applied.iter() {
+                for login in stack.logins() {
+                    let scopes = shown.entry((login.key.provider(), login.digest));
+                    let id = stack.login_scope(&login.key);
+                    scopes.or_default().extend(id.map(|id| (&**id, &**stack)));
+                }
             }
         }
         Self {
@@ -242,7 +244,10 @@ impl<'a> ScopeEvidence<'a> {
         let applies = login.is_inherited
             && login.key.provider() == ROLE_INPUT.1
             && stack.origin.suffix().is_none();
-        self.roles.get(&*stack.directory)?.filter(|_| applies)
+        if !applies {
+            return None;
+        }
+        *self.roles.get(&*stack.directory)?
     }
 
     /// The only scope of the stacks with this login. Without a login in the block, one of them must

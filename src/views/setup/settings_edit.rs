@@ -109,14 +109,14 @@ impl Proposal {
         for (label, body, count) in editor.new_blocks(&added) {
             let block = edit.note_block(&label, &body, count);
             let has_scopes = snapshot.settings().stack.has_scopes_for(&label);
-            match editor.find_block(&label).filter(|_| has_scopes) {
+            match editor.find_block(&label) {
                 // A block with only `scopes` has the label already.
-                Some(old) => {
+                Some(old) if has_scopes => {
                     let scopes = with_unix_line_ends(old.text.trim());
                     let body = format!("{}\n  {scopes}\n}}", body.trim_end_matches('}'));
                     replacements.push((old.body, body.replace('\n', line_ending)));
                 }
-                None => new_blocks.push(block),
+                _ => new_blocks.push(block),
             }
         }
         replacements.sort_by_key(|(span, _)| Reverse(span.start));

@@ -23,7 +23,9 @@ pub(super) fn propose_variable_block(snapshot: &Snapshot, gap: &Gap) -> Option<S
         {
             return None;
         }
-        if let Some(patterns) = block.var_files.as_ref().filter(|_| is_hidden) {
+        if let Some(patterns) = block.var_files.as_ref()
+            && is_hidden
+        {
             let patterns: Vec<_> = patterns.iter().map(|it| string_literal(it)).collect();
             repeated = format!("  var_files = [{}]\n", patterns.join(", "));
         }

@@ -98,8 +98,9 @@ fn is_workspace(module: &Module, reference: &str, depth: usize) -> bool {
     let local = reference
         .strip_prefix("local.")
         .and_then(|it| module.local(it));
-    let Some(local) = local.filter(|_| depth < MAX_ALIASES) else {
-        return matches!(reference, "terraform.workspace" | "tofu.workspace");
+    let local = match local {
+        Some(local) if depth < MAX_ALIASES => local,
+        _ => return matches!(reference, "terraform.workspace" | "tofu.workspace"),
     };
     let branches = local
         .file

@@ -107,7 +107,9 @@ impl WorkspaceChoice {
                 self.names.extend(names);
             }
         }
-        if let Some((home, names)) = nearest.filter(|_| self.names.is_empty()) {
+        if let Some((home, names)) = nearest
+            && self.names.is_empty()
+        {
             // One name is an example. In a shared script, `shop-dev` may be for another directory.
             let is_shared = home != directory.path && repository.directories_in(home).len() > 1;
             let is_general = |name: &String| environment_words(name).contains(name.as_str());

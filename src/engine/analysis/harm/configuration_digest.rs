@@ -123,9 +123,11 @@ impl ConfigurationDigest {
         let header = block.base().block();
         let file = &block.base().file;
         let labels: Vec<_> = header.labels.iter().map(|label| label.text).collect();
-        let alias = block
-            .attribute("alias")
-            .filter(|_| header.keyword == "provider");
+        let alias = if header.keyword == "provider" {
+            block.attribute("alias")
+        } else {
+            None
+        };
         let alias = alias.as_ref().and_then(|it| Some(it.value.literal()?.0));
         let position = hash((module, header.keyword, labels, alias));
         self.add(

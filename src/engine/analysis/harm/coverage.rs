@@ -199,7 +199,11 @@ impl CoverageSum<'_> {
             extent.causes.iter().for_each(|cause| sum.add_cause(cause));
         }
         // The resources still count as compared, because only one kind of harm is hidden.
-        let state = stack.state.as_ref().filter(|_| state_gap.is_none());
+        let state = if state_gap.is_none() {
+            stack.state.as_ref()
+        } else {
+            None
+        };
         let lacks = |fact| state.is_some_and(|it| it.file.lacks(fact));
         if lacks(InventoryFact::Mentions) || lacks(InventoryFact::PlainNames) {
             self.gap(GapReason::UnknownUses, Some(stack.id));

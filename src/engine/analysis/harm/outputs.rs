@@ -351,9 +351,11 @@ pub fn unstable_output_owners(snapshot: &Snapshot, row: RowRef) -> BTreeSet<Stac
         rows
     });
     let owners = unstable.owners.iter().copied();
-    owners
-        .filter(|_| unstable.rows.contains(&row.row))
-        .collect()
+    if unstable.rows.contains(&row.row) {
+        owners.collect()
+    } else {
+        Default::default()
+    }
 }
 
 fn find_unstable_rows(snapshot: &Snapshot, stack: StackId) -> Option<UnstableRows> {

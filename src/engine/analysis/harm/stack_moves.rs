@@ -349,7 +349,10 @@ fn pair_objects(
     pasted: &[PastedBlock],
 ) -> Limited<Vec<MovedObject>> {
     let find = || moved_objects(old.force(), new.force(), pasted, &snapshot.registry);
-    let Some(digest) = new.cacheable_digest().filter(|_| pasted.is_empty()) else {
+    if !pasted.is_empty() {
+        return find();
+    }
+    let Some(digest) = new.cacheable_digest() else {
         return find();
     };
     let mut found = None;

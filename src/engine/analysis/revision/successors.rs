@@ -165,7 +165,9 @@ fn hash_content(stack: &StackInput) -> BTreeSet<u64> {
         let names = module.calls.names().chain(module.outputs.names());
         parts.extend(names.map(|name| FxBuildHasher.hash_one(name)));
     }
-    if let Some(unit) = stack.unit.as_ref().filter(|_| parts.is_empty()) {
+    if let Some(unit) = stack.unit.as_ref()
+        && parts.is_empty()
+    {
         // The same change may select another `?ref=`.
         let module = unit.source.as_ref().and_then(|it| it.split('?').next());
         parts.insert(FxBuildHasher.hash_one(module));

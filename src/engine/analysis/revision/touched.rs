@@ -200,11 +200,8 @@ impl<'a> UserSearch<'a> {
             }
         }
         for link in claims.links_to_blocks(stack.id, configured_uses(snapshot), |_| true) {
-            if let Some(block) = link
-                .owner
-                .block
-                .as_ref()
-                .filter(|_| !link.grade.is_possible())
+            if let Some(block) = link.owner.block.as_ref()
+                && !link.grade.is_possible()
             {
                 let users = search
                     .without_row

@@ -91,9 +91,9 @@ impl FileEntries<'_> {
             }
             // The cache must not get the hash of a file that no function may read.
             let is_readable = boundary.contains(&path, overlay);
-            let content = match stamp.filter(|_| is_readable) {
-                Some(stamp) => Some(self.cache.content_digest(&path, stamp)?),
-                None => None,
+            let content = match stamp {
+                Some(stamp) if is_readable => Some(self.cache.content_digest(&path, stamp)?),
+                _ => None,
             };
             builder.add((&path, is_readable, content));
         }

@@ -48,7 +48,10 @@ pub(crate) fn find_label_ids(snapshot: &Snapshot, new_facts: &[Arc<StackFacts>])
         }
     }
     let ids = labels.into_iter().filter_map(|((provider, label), ids)| {
-        let id = ids.keys().next().filter(|_| ids.len() == 1)?;
+        if ids.len() != 1 {
+            return None;
+        }
+        let id = ids.keys().next()?;
         Some(((provider.into(), label.clone()), Arc::clone(id)))
     });
     ids.collect()

@@ -91,8 +91,11 @@ pub fn find_tag_destination(
 ) -> TagDestination {
     let edited_key = Location::new(&file.path, key);
     let sources = |path: &Path| {
-        let edited = Some(file.source()).filter(|_| *path == *file.path);
-        edited.or_else(|| snapshot.source(path))
+        if *path == *file.path {
+            Some(file.source())
+        } else {
+            snapshot.source(path)
+        }
     };
     let mut destination = TagDestination::default();
     for edited in with_speculative_edit(snapshot, file) {

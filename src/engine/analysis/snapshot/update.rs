@@ -318,7 +318,10 @@ impl AnalysisCache {
                 Some(file) => _ = self.snapshot.files.insert(path.clone(), file.clone()),
                 None => _ = self.snapshot.files.remove(path),
             }
-            let Some(directory) = path.parent().filter(|_| is_module_file(path)) else {
+            if !is_module_file(path) {
+                continue;
+            }
+            let Some(directory) = path.parent() else {
                 continue;
             };
             if let Some(entry) = entry {

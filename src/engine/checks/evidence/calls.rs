@@ -97,7 +97,11 @@ fn find_call(
         let call = calls
             .first()
             .filter(|_| is_in_state || find_unread_call(snapshot, row).is_some());
-        let backend = stack.backend_location().filter(|_| is_in_state);
+        let backend = if is_in_state {
+            stack.backend_location()
+        } else {
+            None
+        };
         return call
             .cloned()
             .or(backend.map(|it| snapshot.written_location(it)));

@@ -144,7 +144,10 @@ fn to_site(
     source: &ChangeSource,
 ) -> Option<CauseSite> {
     let Location { path, span } = snapshot.written_location(source.location.clone());
-    let file = snapshot.file(&path).filter(|_| is_editable(&path))?;
+    if !is_editable(&path) {
+        return None;
+    }
+    let file = snapshot.file(&path)?;
     let row = changing.party.row();
     let other_calls = finding.conflict.as_ref().zip(row);
     Some(CauseSite {

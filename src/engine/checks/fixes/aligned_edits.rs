@@ -36,7 +36,9 @@ pub fn align_edits<'a>(
                 .iter()
                 .any(|end| it == *end)
         });
-        if let Some(source) = snapshot.source(&path).filter(|_| is_hcl) {
+        if let Some(source) = snapshot.source(&path)
+            && is_hcl
+        {
             let gaps = align_file(source.text(), edits).unwrap_or_default();
             let edits = gaps.into_iter();
             further.extend(edits.map(|(span, text)| Edit::new(Location::new(&path, span), text)));

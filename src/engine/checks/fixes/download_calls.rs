@@ -30,7 +30,10 @@ pub fn calls_download(snapshot: &Snapshot, block: &BlockRef) -> bool {
             unit.remote_source.is_some() && (is_shown || is_source)
         });
     }
-    let Some(name) = header.label().filter(|_| header.keyword == "module") else {
+    if header.keyword != "module" {
+        return false;
+    }
+    let Some(name) = header.label() else {
         return false;
     };
     let body = block.body();

@@ -73,9 +73,9 @@ fn describe_ignore_fix(snapshot: &Snapshot, block: &BlockRef) -> Option<String> 
 /// Names a call: `module.app`, or the words for the source of a unit.
 pub(crate) fn describe_call(call: &BlockRef) -> String {
     let header = call.block();
-    match header.label().filter(|_| header.keyword == "module") {
-        Some(name) => format!("module.{name}"),
-        None => "the module of this unit".to_owned(),
+    match header.label() {
+        Some(name) if header.keyword == "module" => format!("module.{name}"),
+        _ => "the module of this unit".to_owned(),
     }
 }
 

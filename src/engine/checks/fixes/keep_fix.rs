@@ -160,9 +160,9 @@ impl<'a> KeptObjects<'a> {
             count => format!(", and keep {}", count_noun(count, "related resource")),
         };
         let stack = at.stack;
-        let action = match self.moves.first().filter(|_| self.is_moved) {
-            Some(Move { from, to }) => format!("move {from} to {to} in {stack}"),
-            None => format!(
+        let action = match self.moves.first() {
+            Some(Move { from, to }) if self.is_moved => format!("move {from} to {to} in {stack}"),
+            _ => format!(
                 "remove {} from {stack} with destroy = false",
                 self.removals.addresses[0]
             ),

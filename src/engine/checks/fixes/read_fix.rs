@@ -206,9 +206,10 @@ impl<'a> ReadableResource<'a> {
         let block = base.block().span;
         let around_keys = self.resource.attribute("for_each").and_then(|each| {
             let keys = self.source_text("for_each")?;
-            let (before, after) = text
-                .split_once(&keys)
-                .filter(|_| keys.len() > LONG_FOR_EACH)?;
+            if keys.len() <= LONG_FOR_EACH {
+                return None;
+            }
+            let (before, after) = text.split_once(&keys)?;
             let start = each.value.span.start;
             Some(vec![
                 write_lines(file, (block.start..start).into(), before),
@@ -289,9 +290,10 @@ impl<'a> ReadableResource<'a> {
             // With `ignore_changes`, the object may have another name than the argument says.
             let is_ignored =
                 self.may_be_recorded && self.resource.may_ignore_changes(&|it, _| it == source);
-            let text = self
-                .source_text(source)
-                .filter(|_| !self.waits_for_resource(source))?;
+            let text = self.source_text(source)?;
+            if self.waits_for_resource(source) {
+                return None;
+            }
             (!is_ignored && !by_stack.any(may_be_null)).then_some((&**name, text))
         };
         let lookup = self.data_source.lookup.iter().map(copy);

@@ -65,7 +65,9 @@ pub(crate) fn computed_realm_fix(
     if is_realm_read(snapshot, expression) {
         return None;
     }
-    if let Some(edits) = edits.filter(|_| reaches_only_realms(snapshot, file, expression)) {
+    if let Some(edits) = edits
+        && reaches_only_realms(snapshot, file, expression)
+    {
         let mut text = file.source().slice(expression.span).to_owned();
         for edit in edits.iter().rev() {
             let start = expression.span.range().start;

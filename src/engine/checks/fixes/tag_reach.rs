@@ -90,10 +90,10 @@ pub(crate) fn find_missed_declaration(snapshot: &Snapshot, row: RowRef) -> Optio
         .realm
         .unknown_references()
         .is_some();
-    let realm = stack
-        .realms
-        .first()
-        .filter(|_| is_unknown && stack.realms.len() == 1)?;
+    if !is_unknown || stack.realms.len() != 1 {
+        return None;
+    }
+    let realm = stack.realms.first()?;
     find_missing_support(snapshot, stack, configured).map(|_| format!("realm {realm}"))
 }
 
@@ -166,7 +166,11 @@ pub(crate) fn find_unreached_tag(
         location: location.unwrap_or_else(|| provider.unwrap_or(block).header_location()),
         tagging,
         evidence,
-        shared_key: tag.key.clone().filter(|_| provider.is_none()),
+        shared_key: if provider.is_none() {
+            tag.key.clone()
+        } else {
+            None
+        },
         provider: provider.and_then(|provider| Some(provider.block().label()?.into())),
     })
 }

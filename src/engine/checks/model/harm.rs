@@ -59,12 +59,12 @@ impl Finding {
     pub fn harm(&self) -> Option<Harm> {
         let conflict = self.conflict.as_ref()?;
         let is_warning = conflict.missing_output().is_some() && !self.is_cause();
-        conflict.harm.filter(|_| !is_warning)
+        if is_warning { None } else { conflict.harm }
     }
 
     /// The harm that [`Self::stack`] is to blame for.
     pub fn caused_harm(&self) -> Option<Harm> {
-        self.harm().filter(|_| self.is_cause())
+        if self.is_cause() { self.harm() } else { None }
     }
 
     /// The stacks that bring the problem about. A stack that adds an entry to another stack's list

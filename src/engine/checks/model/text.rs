@@ -141,7 +141,9 @@ pub(crate) fn limit_related<T>(
 }
 
 pub(crate) fn append_omitted_count(related: &mut [RelatedLocation], omitted: usize) {
-    if let Some(last) = related.last_mut().filter(|_| omitted > 0) {
+    if let Some(last) = related.last_mut()
+        && omitted > 0
+    {
         last.message += &format!(", and {omitted} more");
     }
 }

@@ -148,12 +148,10 @@ fn describe_losses(losses: &[&(&Finding, &Impact)], harm: &Impact) -> Option<Str
         [] => return None,
         // The finding of an emptied object says so itself.
         [(only, impact)] if is_harm(impact) => {
-            return only
-                .text
-                .notes
-                .first()
-                .filter(|_| !harm.is_emptied)
-                .map(|note| note.whole().to_string());
+            if harm.is_emptied {
+                return None;
+            }
+            return only.text.notes.first().map(|note| note.whole().to_string());
         }
         _ => {}
     }

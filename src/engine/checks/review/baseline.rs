@@ -131,9 +131,12 @@ impl Baseline {
 
 /// Whether a finding can gain a victim and keep its fingerprint.
 fn has_unhashed_victims(finding: &Finding) -> bool {
-    let conflict = finding.conflict.as_ref().filter(|_| finding.is_cause());
-    conflict.is_some_and(|conflict| match conflict.subject {
-        ConflictSubject::State => conflict.victims.len() > 1,
-        _ => conflict.victims.len() > MAX_RELATED,
-    })
+    finding.is_cause()
+        && finding
+            .conflict
+            .as_ref()
+            .is_some_and(|conflict| match conflict.subject {
+                ConflictSubject::State => conflict.victims.len() > 1,
+                _ => conflict.victims.len() > MAX_RELATED,
+            })
 }

@@ -313,9 +313,11 @@ impl CheckRunner {
     fn check_files_alone(&mut self, snapshot: &Snapshot, paths: &[Arc<Path>]) {
         let check_file = |path: &Arc<Path>| {
             let mut findings = StackFindings::new(None);
-            let file = snapshot
-                .file(path)
-                .filter(|_| is_checked_alone(snapshot, path) || snapshot.is_terragrunt_file(path));
+            let file = if is_checked_alone(snapshot, path) || snapshot.is_terragrunt_file(path) {
+                snapshot.file(path)
+            } else {
+                None
+            };
             for (check, scope) in self.scopes() {
                 if let CheckScope::StackOrFile(_, run) = scope
                     && let Some(file) = file
@@ -505,10 +507,10 @@ fn find_text_edit(
     new: &Snapshot,
     diff: &SnapshotDiff,
 ) -> Option<(Arc<Path>, TextChange)> {
-    let path = diff
-        .files
-        .first()
-        .filter(|_| diff.files.len() == 1 && !diff.stack_list_changed)?;
+    if diff.files.len() != 1 || diff.stack_list_changed {
+        return None;
+    }
+    let path = diff.files.first()?;
     let keeps_rows = |stack: &StackId| {
         let versions = [old, new].map(|it| it.stacks.plan(*stack).temporary());
         let [old, new] = versions

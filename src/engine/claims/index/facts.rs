@@ -284,10 +284,11 @@ impl Manager {
         Self {
             action,
             // Equal ids in tags cause no conflict in the cloud.
-            on_conflict: resolved
-                .change
-                .on_conflict
-                .filter(|_| has_provider_id && !has_id_already),
+            on_conflict: if has_provider_id && !has_id_already {
+                resolved.change.on_conflict
+            } else {
+                None
+            },
             presence: match stack.record(row) {
                 Some(record) if record.row.deposed.is_some() => StatePresence::Deposed,
                 Some(_) => StatePresence::Current,
@@ -303,11 +304,11 @@ impl Manager {
 impl ObjectReader {
     fn new(stack: &Stack, row: RowId, timing: Timing) -> Self {
         Self {
-            name: stack.rows[row]
-                .extras
-                .lookup_name
-                .clone()
-                .filter(|_| timing.is_planned()),
+            name: if timing.is_planned() {
+                stack.rows[row].extras.lookup_name.clone()
+            } else {
+                None
+            },
             records_tags: stack.record(row).is_some_and(|record| {
                 record.row.attributes.tags.is_some() || record.inventory_verdict.is_some()
             }),
@@ -324,7 +325,10 @@ fn declared_dependencies(stack: &Stack) -> impl Iterator<Item = StateAddress> {
 fn state_reads(stack: &Stack) -> impl Iterator<Item = StateRead> {
     stack.remote_states.iter().filter_map(|read| {
         let is_own_state = stack.state_address.as_ref() == Some(&read.address);
-        let row = read.row.filter(|_| !is_own_state)?;
+        if is_own_state {
+            return None;
+        }
+        let row = read.row?;
         // Only a state can show that the data source is new.
         let has_state = stack.state.is_some() && stack.assumed.is_none();
         let is_recorded = !has_state || stack.record(row).is_some();

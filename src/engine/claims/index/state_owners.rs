@@ -38,7 +38,8 @@ impl StateUsers {
             .iter()
             .filter_map(|it| self.pattern_owners.get(it))
             .flatten();
-        owners.next().filter(|_| owners.next().is_none()).copied()
+        let owner = *owners.next()?;
+        owners.next().is_none().then_some(owner)
     }
 
     pub fn readers(&self, address: &StateAddress) -> &[StackId] {

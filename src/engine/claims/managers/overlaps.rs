@@ -126,7 +126,11 @@ impl<'a> KeyUsers<'a> {
         // If both states have a slot, a victim that drops it destroys the object of the cause.
         let has_doubts = harm != Harm::Overwrites;
         let to_victim = |user: &KeyUser| {
-            let doubt = user.used.doubt.as_deref().filter(|_| has_doubts);
+            let doubt = if has_doubts {
+                user.used.doubt.as_deref()
+            } else {
+                None
+            };
             Victim {
                 doubt: match user.used.role() {
                     _ if user.is_ignored => Some(HarmDoubt::Ignored),

@@ -175,9 +175,11 @@ impl FactsBuilder {
             (IndexSubject::State(values), IndexUsage::WritesState { has_all_outputs }) => {
                 self.written_state = Some(StateAddress::Remote(values.clone()));
                 // An output is missing only if the index was asked for it.
-                for name in answered_outputs(values).iter().filter(|_| *has_all_outputs) {
-                    let action = self.outputs.actions.entry(name.clone());
-                    action.or_insert(Action::Destroy);
+                if *has_all_outputs {
+                    for name in answered_outputs(values).iter() {
+                        let action = self.outputs.actions.entry(name.clone());
+                        action.or_insert(Action::Destroy);
+                    }
                 }
             }
             (IndexSubject::State(values), IndexUsage::ReadsState) => {

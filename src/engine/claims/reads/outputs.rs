@@ -190,8 +190,10 @@ impl ClaimIndex {
         let outputs = &self.facts(owner).outputs;
         let harm_of = |name: &str| {
             // Nothing is known about the next apply in another repository.
-            let action = outputs.actions.get(name).filter(|_| !owner.is_elsewhere());
-            harm(*action?, Usage::Reads)
+            if owner.is_elsewhere() {
+                return None;
+            }
+            harm(*outputs.actions.get(name)?, Usage::Reads)
         };
         let mut readers: BTreeMap<_, BTreeMap<StackId, Victim>> = BTreeMap::new();
         for name in outputs.removed().filter(|name| harm_of(name).is_some()) {

@@ -107,8 +107,10 @@ impl ClaimIndex {
 
     /// Whether the next apply of the owner ends a dependency by removing the object.
     pub fn is_broken(&self, dependency: &StackDependency) -> bool {
-        let owner = dependency.owner.row();
-        let Some(owner) = owner.filter(|_| dependency.timing == Timing::UntilApply) else {
+        if dependency.timing != Timing::UntilApply {
+            return false;
+        }
+        let Some(owner) = dependency.owner.row() else {
             return false;
         };
         let Some(key) = self.removed_object(owner) else {

@@ -375,12 +375,11 @@ impl<'a> ChangeSearch<'a> {
         );
         if suspects.is_empty() {
             // A hash or the like hides the cause.
-            let header = self
-                .locator
-                .headers
-                .first()
-                .filter(|_| search.has_new_input(old_name));
-            return header.cloned().map(ChangeSource::possible);
+            if !search.has_new_input(old_name) {
+                return None;
+            }
+            let header = self.locator.headers.first()?;
+            return Some(ChangeSource::possible(header.clone()));
         }
         keep_strongest(&mut suspects);
         let location = self.locator.locate(&suspects)?;

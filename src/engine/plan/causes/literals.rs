@@ -84,9 +84,10 @@ impl EvaluationScope<'_> {
     ) -> Option<()> {
         search.visits += 1;
         let value = self.evaluation.evaluate_in(self, expression);
-        let text = value
-            .to_visible_text()
-            .filter(|_| search.visits <= MAX_VISITS)?;
+        let text = value.to_visible_text()?;
+        if search.visits > MAX_VISITS {
+            return None;
+        }
         if let Some(origin) = value.origin.as_ref().filter(|origin| !origin.is_computed) {
             search.add(origin.location.clone(), &text, wanted);
             return Some(());

@@ -157,8 +157,11 @@ impl<'a> SuspectSearch<'a> {
     pub(super) fn has_new_input(&self, name: &str) -> bool {
         let name = name.to_lowercase();
         self.evaluation.list_read_inputs().iter().any(|input| {
-            let text = input.value.as_text().filter(|_| !input.is_default);
-            text.is_some_and(|text| !name.contains(&text.to_lowercase()))
+            !input.is_default
+                && input
+                    .value
+                    .as_text()
+                    .is_some_and(|text| !name.contains(&text.to_lowercase()))
         })
     }
 
@@ -369,7 +372,11 @@ impl<'a> SuspectSearch<'a> {
             let mut entries = attribute.value.entries().iter().map(|entry| &entry.value);
             // Each of the `inputs` of a unit is an argument of its own.
             let input = entries.find(|value| value.span.contains(location.span));
-            let input = input.filter(|_| attribute.name.text == "inputs");
+            let input = if attribute.name.text == "inputs" {
+                input
+            } else {
+                None
+            };
             collect_texts(input.unwrap_or(&attribute.value), &mut texts);
         }
         if old_text.is_some_and(|text| texts.contains(text)) {

@@ -85,7 +85,10 @@ impl Evaluation<'_> {
             (Endpoint::Known(..), Some(_)) => Endpoint::Unknown,
             (endpoint, _) => endpoint,
         };
-        let Some(value) = declared.filter(|_| is_single) else {
+        if !is_single {
+            return proven();
+        }
+        let Some(value) = declared else {
             return proven();
         };
         let scope = match owner.as_deref() {

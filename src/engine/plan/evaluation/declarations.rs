@@ -78,10 +78,12 @@ impl<'a> Evaluations<'a> {
     /// The argument that excludes an instance that certainly is not declared.
     pub(crate) fn find_exclusion(&self, address: &Address, id: ResourceId) -> Exclusion {
         let calls = &self.module_context(&address.module).calls_have_instance;
-        let instance = self.instance_without_defaults(address, id);
-        let Some(instance) = instance.filter(|_| !calls.contains(&Some(false))) else {
+        let Some(instance) = self.instance_without_defaults(address, id) else {
             return Exclusion::ModuleCall;
         };
+        if calls.contains(&Some(false)) {
+            return Exclusion::ModuleCall;
+        }
         match self
             .without_defaults
             .argument(&instance, "count")
@@ -190,7 +192,10 @@ impl<'a> Evaluations<'a> {
         if calls.contains(&Some(false)) || has_block_instance == Some(false) {
             return Some(false);
         }
-        has_block_instance.filter(|_| !calls.contains(&None))
+        if calls.contains(&None) {
+            return None;
+        }
+        has_block_instance
     }
 
     /// Whether an instance is declared if all variables keep their defaults.

@@ -41,9 +41,10 @@ impl Evaluation<'_> {
         address: &Address,
     ) -> Option<Identity> {
         let object = NamedObject(self.object(block.clone()), address.mode);
-        let provider = self
-            .placed_provider(block)
-            .filter(|_| block.block.is_complete())?;
+        let provider = self.placed_provider(block)?;
+        if !block.block.is_complete() {
+            return None;
+        }
         let identify = |row: &StateRow| {
             IdentityRegistry::built_in()
                 .look_up(row, block.block.base().is_opted_out())

@@ -25,7 +25,10 @@ pub(crate) fn is_ignored_removal(
     (record, row): (&RecordedRow, &ResolvedRow),
 ) -> bool {
     let ignored = row.extras.ignored_claim.as_deref();
-    let Some(identity) = ignored.filter(|_| row.change.action.removes_object()) else {
+    if !row.change.action.removes_object() {
+        return false;
+    }
+    let Some(identity) = ignored else {
         return false;
     };
     let rules = ProviderRules::for_type(&row.address.resource_type);

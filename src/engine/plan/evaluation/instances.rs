@@ -319,7 +319,11 @@ impl Evaluation<'_> {
         };
         if let Some(count) = block.attribute("count") {
             let count = evaluated(count);
-            let known = count.as_integer().filter(|_| !count.is_sensitive());
+            let known = if count.is_sensitive() {
+                None
+            } else {
+                count.as_integer()
+            };
             return match known.filter(|count| usize::try_from(*count).is_ok_and(fits)) {
                 Some(count) => {
                     let keyed = |index| Repetition::Keyed(InstanceKey::Index(index), None);
@@ -360,7 +364,10 @@ impl Evaluation<'_> {
             return (!block.may_hide_in_lifecycle(name)).then_some(default);
         };
         let flag = self.evaluate(instance, &Repetition::Single, flag);
-        flag.as_bool().filter(|_| !flag.is_sensitive())
+        if flag.is_sensitive() {
+            return None;
+        }
+        flag.as_bool()
     }
 }
 
@@ -393,7 +400,10 @@ impl BlockInstances {
             }
             ValueData::Set(_, elements) => {
                 let element = |element: &Value| {
-                    let key = element.as_text().filter(|_| !element.is_sensitive())?;
+                    if element.is_sensitive() {
+                        return None;
+                    }
+                    let key = element.as_text()?;
                     Some(keyed(key, element, element.origin.clone()))
                 };
                 let keys: Option<BlockInstances> = elements.iter().map(element).collect();

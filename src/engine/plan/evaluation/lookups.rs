@@ -113,7 +113,10 @@ impl<'a> Lookup<'a> {
         };
         let arguments = self.arguments.iter().map(|(name, value)| {
             let is_visible = value.is_wholly_known() && !value.all_marks().is_sensitive();
-            Some((name, value_to_json(value).filter(|_| is_visible)?))
+            if !is_visible {
+                return None;
+            }
+            Some((name, value_to_json(value)?))
         });
         let arguments: Vec<_> = arguments.collect::<Option<_>>()?;
         Some(lookup_stand_in((data_type, scope, region, arguments)))

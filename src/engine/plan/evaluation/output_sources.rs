@@ -41,7 +41,10 @@ impl OutputSource {
     /// out.
     pub(crate) fn from_block(block: &MergedBlock) -> Option<Self> {
         let header = block.base().block();
-        Self::from_type(header.label()?).filter(|_| !header.is_opted_out)
+        if header.is_opted_out {
+            return None;
+        }
+        Self::from_type(header.label()?)
     }
 
     pub(crate) fn data_type(self) -> &'static str {

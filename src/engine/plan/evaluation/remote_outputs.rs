@@ -111,11 +111,10 @@ impl Evaluation<'_> {
 
     /// The address that Terragrunt writes into a generated file, from an output of a dependency.
     pub(super) fn generated_address(&self, path: &Path, span: Span) -> Option<Value> {
-        let unit = self
-            .stack
-            .unit
-            .as_ref()
-            .filter(|_| self.followed_addresses.is_some())?;
+        if self.followed_addresses.is_none() {
+            return None;
+        }
+        let unit = self.stack.unit.as_ref()?;
         let generated = unit.generated.iter().find(|it| *it.file.path == *path)?;
         let written = generated.locate_piece(span.start)?;
         let piece = unit

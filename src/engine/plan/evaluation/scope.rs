@@ -250,8 +250,10 @@ impl Evaluation<'_> {
         if let Some(stored) = stored_path(self.tree, &in_module) {
             return stored;
         }
-        let unit = self.stack.unit.as_ref();
-        let Some(unit) = unit.filter(|_| !path.contains("..")) else {
+        if path.contains("..") {
+            return in_module;
+        }
+        let Some(unit) = self.stack.unit.as_ref() else {
             return in_module;
         };
         let beside = unit.directory.join(path);

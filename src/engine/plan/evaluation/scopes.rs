@@ -97,11 +97,9 @@ impl Evaluation<'_> {
             (Some(_), _) => return None,
             (None, _) => {}
         }
-        let Some(value) = provider
-            .set_scope()
-            .filter(|_| part == PlacementPart::Account)
-        else {
-            return self.shown_placement(provider, part);
+        let value = match provider.set_scope() {
+            Some(value) if part == PlacementPart::Account => value,
+            _ => return self.shown_placement(provider, part),
         };
         self.shown_scope(provider).or_else(|| {
             if provider.rules.behavior.is_scope_id(value) {
@@ -117,9 +115,10 @@ impl Evaluation<'_> {
     /// A type has none if one of its rows shows a scope. Its new ids would differ from the recorded
     /// ones, so that a moved object would look lost.
     pub(crate) fn label(&self, provider: &PlacedProvider, resource_type: &str) -> Option<Arc<str>> {
-        let label = provider
-            .set_scope()
-            .filter(|_| provider.endpoint.is_none())?;
+        if provider.endpoint.is_some() {
+            return None;
+        }
+        let label = provider.set_scope()?;
         let types = self.placements.types_with_scope.get_or_init(|| {
             let rows = self.stack.records().map(|record| &record.row);
             let rows = rows.filter(|row| recorded_scope(row).is_some());
@@ -161,7 +160,10 @@ impl Evaluation<'_> {
 
     /// The scope that a row will show once it is imported, if its provider has a setting.
     pub(crate) fn find_imported_scope(&self, row: &StateRow) -> Option<ShownScope> {
-        let id = recorded_scope(row).filter(|_| !self.stack.scopes.is_empty())?;
+        if self.stack.scopes.is_empty() {
+            return None;
+        }
+        let id = recorded_scope(row)?;
         let rules = ProviderRules::for_type(&row.address.resource_type);
         let block = self.inheriting_block(rules, row, PlacementPart::Account)?;
         let provider = self.placed_provider(&block)?;
@@ -337,7 +339,10 @@ impl PlacedProvider {
     pub(crate) fn missing_scope(&self) -> Option<&ScopeKey> {
         let is_repeated = matches!(self.key, Some((_, _, Some(_))));
         let key = self.scope_key.as_ref();
-        key.filter(|_| self.setting.is_none() && !is_repeated)
+        if self.setting.is_some() || is_repeated {
+            return None;
+        }
+        key
     }
 }
 

@@ -304,7 +304,9 @@ impl SourceSearch<'_> {
             // `each.value` can be any entry of the block's `for_each`.
             ExpressionKind::Attribute(source, name) if source.variable() == Some("each") => {
                 let instances = context.1.and_then(|call| call.attribute("for_each"));
-                if let Some(instances) = instances.filter(|_| name.text == "value") {
+                if let Some(instances) = instances
+                    && name.text == "value"
+                {
                     self.follow(
                         (instances.file, None),
                         &instances.value,

@@ -43,7 +43,8 @@ pub(crate) fn find_servers(
     let known = rows.iter_enumerated().filter_map(|(id, row)| {
         let server = match certain.find(row) {
             None if evaluations.have_defaults() => {
-                likely.find(row).filter(|_| evaluations.accepts(false))
+                let found = likely.find(row)?;
+                evaluations.accepts(false).then_some(found)
             }
             server => server,
         };

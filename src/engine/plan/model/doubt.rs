@@ -104,7 +104,11 @@ impl Doubt {
     /// The doubt about a module that has a syntax error, or may have more blocks than were read.
     pub fn for_incomplete_module(stack: &StackInput, module: &Module) -> Self {
         let gap = stack.unit.as_ref().and_then(|unit| unit.gap);
-        let gap = gap.filter(|_| module.missing_files == Some(MissingFiles::Terragrunt));
+        let gap = if module.missing_files == Some(MissingFiles::Terragrunt) {
+            gap
+        } else {
+            None
+        };
         let mut files = module.files.iter();
         match (gap, files.find(|file| !file.syntax_errors().is_empty())) {
             (Some(gap), _) => Self::UnreadUnit(gap),

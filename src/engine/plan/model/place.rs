@@ -73,7 +73,9 @@ impl Place {
         if let Some(id) = account.filter(|id| behavior.is_scope_id(id)) {
             self.scope = Some(PlaceScope::Id(TextHash::new(&id)));
         }
-        if let Some(region) = region.filter(|_| behavior.has_regional_names()) {
+        if let Some(region) = region
+            && behavior.has_regional_names()
+        {
             self.region = WordHash::new(&region);
         }
         self

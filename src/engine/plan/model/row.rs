@@ -144,14 +144,21 @@ impl ResolvedRow {
     pub fn recorded_claim(&self) -> Option<&Identity> {
         let claim = self.claim.as_ref()?.as_ref().ok();
         let ignored = self.extras.ignored_claim.as_deref();
-        claim.or(ignored.filter(|_| self.extras.is_ignored_removal))
+        if self.extras.is_ignored_removal {
+            claim.or(ignored)
+        } else {
+            claim
+        }
     }
 
     /// The identity that an ignore comment hides, if the stack needs its object after the next
     /// apply.
     pub fn kept_ignored_claim(&self) -> Option<&Identity> {
         let ignored = self.extras.ignored_claim.as_deref();
-        ignored.filter(|_| self.keeps_object() && !self.change.action.removes_object())
+        if !self.keeps_object() || self.change.action.removes_object() {
+            return None;
+        }
+        ignored
     }
 
     /// The identity that it claims after the next apply.
@@ -213,8 +220,9 @@ pub fn rule_input<'a>(
             Err(NoIdentity::ProviderOff(_))
         )
     };
-    let Some(verdict) = record.inventory_verdict().filter(|_| !is_off()) else {
-        return registry.rule_input(&record.row, ignored);
+    let verdict = match record.inventory_verdict() {
+        Some(verdict) if !is_off() => verdict,
+        _ => return registry.rule_input(&record.row, ignored),
     };
     let result = verdict.looks_up.as_ref().map(Ok);
     let stated = result.unwrap_or(verdict.identity.as_ref());

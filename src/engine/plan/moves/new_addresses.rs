@@ -113,19 +113,17 @@ fn created_resources(
         .iter()
         .filter(|row| row.change.action == Action::Create);
     let mut created: BTreeSet<_> = planned.map(|row| row.address.clone()).collect();
-    for (module_node, node) in evaluations
-        .tree
-        .current_nodes()
-        .filter(|_| stack.plan.is_none())
-    {
-        for (resource, block) in node.module.resources().iter().enumerate() {
-            if let Some((Mode::Managed, resource_type, _)) = block.base().resource()
-                && types.contains(resource_type)
-            {
-                for instance in evaluations.instances(ResourceId::new(module_node, resource)) {
-                    // A `moved` block needs the keys of the new address.
-                    if let Instance::Known(address) = instance {
-                        created.insert(address);
+    if stack.plan.is_none() {
+        for (module_node, node) in evaluations.tree.current_nodes() {
+            for (resource, block) in node.module.resources().iter().enumerate() {
+                if let Some((Mode::Managed, resource_type, _)) = block.base().resource()
+                    && types.contains(resource_type)
+                {
+                    for instance in evaluations.instances(ResourceId::new(module_node, resource)) {
+                        // A `moved` block needs the keys of the new address.
+                        if let Instance::Known(address) = instance {
+                            created.insert(address);
+                        }
                     }
                 }
             }

@@ -226,7 +226,10 @@ impl Stack {
             .arriving_rows()
             .map(|row| MoveSign::for_block(self.address(row)));
         let mut signs: Vec<_> = with_rows.into_iter().collect();
-        let Some(tree) = self.tree.as_ref().filter(|_| self.plan.is_none()) else {
+        if self.plan.is_some() {
+            return signs;
+        }
+        let Some(tree) = self.tree.as_ref() else {
             return signs;
         };
         let mut add = |node: NodeId, labels: &[&str]| {

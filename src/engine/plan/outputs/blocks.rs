@@ -337,10 +337,12 @@ impl OutputTracer<'_> {
     /// module may need any of them.
     fn visit_unread_call(&self, name: &str, scope: &TraceScope) {
         let node = self.evaluation.module_node(scope.instance);
-        let call = self.module(scope.instance).calls.get(name);
-        let Some(call) = call.filter(|_| self.tree.child(node, name).is_none()) else {
+        let Some(call) = self.module(scope.instance).calls.get(name) else {
             return;
         };
+        if self.tree.child(node, name).is_some() {
+            return;
+        }
         if self.instance_scope(call, scope).mode != ReadMode::Required {
             return;
         }

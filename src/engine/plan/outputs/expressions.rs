@@ -220,7 +220,7 @@ impl OutputTracer<'_> {
                     && is_selected
                     && !outputs.may_have_default(key.text);
                 let doubt = outputs.doubt.as_ref().or(scope.doubt.as_ref());
-                let doubt = doubt.filter(|_| may_fail).cloned();
+                let doubt = if may_fail { doubt } else { None }.cloned();
                 let state = outputs.state.clone();
                 let name = key.text.into();
                 let location = Location::new(&scope.file.path, key.span);

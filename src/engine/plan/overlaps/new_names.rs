@@ -207,7 +207,11 @@ impl<'a, 'c> NameReader<'a, 'c> {
 
     fn new_name(&self, name: UniqueName, is_exclusive: bool) -> NewName {
         let unknown = self.unknown.get();
-        let missing_scope = self.provider.missing_scope().filter(|_| unknown.scope);
+        let missing_scope = if unknown.scope {
+            self.provider.missing_scope()
+        } else {
+            None
+        };
         NewName {
             block: self.block,
             address: self.address.clone(),

@@ -201,7 +201,7 @@ impl<'a> RowReader<'a, '_> {
             .filter(|it| is_slot || has_stand_in(it))?;
         Some(KeyScope {
             scope: scope.into(),
-            unscoped_key: keys.first().copied().filter(|_| is_slot),
+            unscoped_key: if is_slot { keys.first().copied() } else { None },
         })
     }
 
@@ -433,7 +433,10 @@ impl<'a> RowReader<'a, '_> {
                 None => OverlapEffect::AdoptsIfEqual,
             };
         }
-        let Some(path) = rule.protected_by.filter(|_| action.removes_object()) else {
+        if !action.removes_object() {
+            return rule.effect;
+        }
+        let Some(path) = rule.protected_by else {
             return rule.effect;
         };
         let setting = self.planned(KeyInput::Provider(path));

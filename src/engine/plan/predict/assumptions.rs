@@ -158,7 +158,10 @@ fn has_other_facts_with_other_value(
         return false;
     };
     // A switch has no third value, and the instances show the keys of a collection.
-    let Some(text) = value.to_visible_text().filter(|_| value.ty() != Type::Bool) else {
+    if value.ty() == Type::Bool {
+        return true;
+    }
+    let Some(text) = value.to_visible_text() else {
         return true;
     };
     let mut inputs = (*evaluations.stack.input_variables).clone();

@@ -73,15 +73,24 @@ pub(crate) fn predict_attributes(
         return None;
     }
     let predict = |evaluation: &Evaluation| evaluation.object_at(address)?.predict_id();
-    let attributes = evaluations.prove(Option::is_some, predict);
-    attributes.filter(|_| evaluations.is_certainly_created(address))
+    let attributes = evaluations.prove(Option::is_some, predict)?;
+    evaluations
+        .is_certainly_created(address)
+        .then_some(attributes)
 }
 
 /// The result of the apply if the new object at an address already exists. `None` if the result
 /// is unknown, or if the stack imports the object.
 pub(crate) fn on_conflict(evaluations: &Evaluations, address: &Address) -> Option<OnConflict> {
-    let conflict = evaluations.with_defaults.object_at(address)?.on_conflict();
-    conflict.filter(|_| evaluations.stack.imports_of(address).is_empty())
+    let conflict = evaluations
+        .with_defaults
+        .object_at(address)?
+        .on_conflict()?;
+    evaluations
+        .stack
+        .imports_of(address)
+        .is_empty()
+        .then_some(conflict)
 }
 
 pub(crate) fn has_predictable_id(resource_type: &str) -> bool {

@@ -47,7 +47,11 @@ impl Planner<'_> {
         let object = ReadObject {
             address: row.planned_address(),
             identity,
-            record: record.filter(|_| row.lookup.as_deref() == Some(identity)),
+            record: if row.lookup.as_deref() == Some(identity) {
+                record
+            } else {
+                None
+            },
         };
         let mut name = match self.evaluations.find_unread_block(row) {
             Some(_) if self.evaluations.is_module_excluded(object.address) => return None,

@@ -245,7 +245,9 @@ impl<'a> Planner<'a> {
             };
             if is_ignored {
                 ignored_claim = claim.map(Box::new);
-            } else if let Some(claim) = claim.filter(|_| self.stack.completeness.is_root_module()) {
+            } else if let Some(claim) = claim
+                && self.stack.completeness.is_root_module()
+            {
                 let change = Change {
                     on_conflict: on_conflict(self.evaluations, &address),
                     ..new_claim(claim, imports.by_address.contains_key(&address))
@@ -287,8 +289,8 @@ impl<'a> Planner<'a> {
     ) -> Option<Identity> {
         let reader = &mut self.reader_without_defaults;
         let configured = reader.resource_config(id, address, None);
-        let claim = self.declared_claim(address, &configured, attributes);
-        claim.filter(|_| self.evaluations.is_declared(address))
+        let claim = self.declared_claim(address, &configured, attributes)?;
+        self.evaluations.is_declared(address).then_some(claim)
     }
 
     /// The identity that a new resource will claim without an ignore comment: a declared id, or the

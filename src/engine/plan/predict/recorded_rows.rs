@@ -223,16 +223,16 @@ impl Planner<'_> {
         let stack = self.stack;
         let address = row.planned_address();
         let change = row.change.clone();
-        let mut outcome = match stack.record(at).filter(|_| change.reason().is_some()) {
+        let mut outcome = match stack.record(at) {
             // The planned tags behind a prediction are not stored.
-            Some(record) => {
+            Some(record) if change.reason().is_some() => {
                 let mut outcome = self.planned_outcome(at, record, row, change.replacement());
                 if outcome.change.reason() == Some(PlanReason::Configured) {
                     (outcome.planned_row).get_or_insert_with(|| record.row.clone().into());
                 }
                 PlannedOutcome { change, ..outcome }
             }
-            None => change.into(),
+            _ => change.into(),
         };
         if let (None, Some(resource_id)) = (&outcome.config, row.resource_id) {
             outcome.config = Some(self.reader.resource_config(resource_id, address, Some(at)));

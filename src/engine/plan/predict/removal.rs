@@ -77,7 +77,8 @@ impl Planner<'_> {
         if !is_destroyed {
             return Some(Protection::Survives);
         }
-        if let Some(block) = row.resource_id.filter(|_| record.row.deposed.is_none())
+        if let Some(block) = row.resource_id
+            && record.row.deposed.is_none()
             && lifecycle_flag(self.evaluations, block, ("prevent_destroy", false))?
         {
             return Some(Protection::PlanFails);

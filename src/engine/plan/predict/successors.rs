@@ -89,8 +89,10 @@ impl Planner<'_> {
     pub(super) fn narrow_successors(&self, successors: Vec<Successor>) -> Vec<Successor> {
         let evaluation = self.without_defaults;
         let narrow = |successor: &Successor| {
-            let address = successor.address.as_ref();
-            let address = address.filter(|_| successor.doubt.is_some())?;
+            if successor.doubt.is_none() {
+                return None;
+            }
+            let address = successor.address.as_ref()?;
             let id = self.evaluations.find_resource(address)?;
             let instance = evaluation.resource_at(address)?;
             let (argument, _) = name_argument(evaluation, &instance)?;

@@ -98,7 +98,7 @@ impl<'a> ObjectResolver<'a> {
         // If the plan found the object missing, the state of another stack is outdated.
         let may_exist =
             identity != IdentityAfter::Unchanged && !self.plan.vanished.contains(&entry.address);
-        (identity, on_conflict.filter(|_| may_exist))
+        (identity, if may_exist { on_conflict } else { None })
     }
 
     fn claim(

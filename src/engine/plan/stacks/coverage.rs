@@ -124,7 +124,9 @@ impl StackCoverage {
             endpoints.iter().for_each(|key| gap.add_cause(key.as_str()));
         }
         // A real plan has all modules, files and variables.
-        if let Some(tree) = stack.tree.as_deref().filter(|_| stack.plan.is_none()) {
+        if let Some(tree) = stack.tree.as_deref()
+            && stack.plan.is_none()
+        {
             coverage.add_unread_modules(stack, tree, &calls_with_rows);
             coverage.add_unreadable_files(stack, tree);
             coverage.add_outside_reads(stack);
@@ -315,11 +317,9 @@ impl Stack {
 
     /// The coverage of the new instances of a block that have no row.
     pub fn block_coverage(&self, id: ResourceId, registry: &IdentityRegistry) -> ResourceCoverage {
-        let Some(instances) = self
-            .find_unidentified(id)
-            .filter(|_| !self.is_ignored(Some(id)))
-        else {
-            return ResourceCoverage::LeftOut;
+        let instances = match self.find_unidentified(id) {
+            Some(instances) if !self.is_ignored(Some(id)) => instances,
+            _ => return ResourceCoverage::LeftOut,
         };
         let resource_type = self.resource_type(id);
         let source = self.provider_source(Some(id), resource_type);

@@ -86,14 +86,20 @@ pub(crate) fn properties_after_update(change: &ResourceChange) -> Option<ObjectP
         .properties
         .as_deref()?;
     let is_kept = matches!(change.action, ResourceAction::Keep | ResourceAction::Update);
-    let planned = planned_properties(change.after.as_ref().filter(|_| is_kept)?)?;
+    if !is_kept {
+        return None;
+    }
+    let planned = planned_properties(change.after.as_ref()?)?;
     Some(planned.updating(recorded, |_| false))
 }
 
 /// The properties of an object that the plan adds to the stack.
 pub(crate) fn new_properties(change: &ResourceChange) -> Option<ObjectProperties> {
     if matches!(change.action, ResourceAction::Keep | ResourceAction::Update) {
-        return properties_after_update(change).filter(|_| change.is_import);
+        if !change.is_import {
+            return None;
+        }
+        return properties_after_update(change);
     }
     let mut properties = planned_properties(change.after.as_ref()?)?;
     properties.generate_id();

@@ -198,8 +198,10 @@ impl ConfiguredSearch {
         let tags_argument = tags_argument.unwrap_or(instance.block.tag_scheme().own);
         let tags = evaluation.argument(instance, tags_argument);
         search.unknown_argument = (!has_all_keys(&tags)).then_some(tags_argument);
-        for tag in tags.entries().iter().filter(|_| !tags.is_sensitive()) {
-            search.add_single(&format!("{TAG_FILTER}{}", tag.key), &tag.value);
+        if !tags.is_sensitive() {
+            for tag in tags.entries().iter() {
+                search.add_single(&format!("{TAG_FILTER}{}", tag.key), &tag.value);
+            }
         }
         for name in search_type.attributes() {
             let value = evaluation.argument(instance, name);

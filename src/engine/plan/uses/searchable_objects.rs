@@ -295,7 +295,11 @@ pub(super) fn configured_properties(
     for tags in [&default, &own] {
         for tag in tags.entries().iter().filter(|tag| !tag.value.is_null()) {
             let may_be_overridden = matches!(own.get(&tag.key), KeyLookup::Unknown);
-            let value = hash(&tag.value).filter(|_| !may_be_overridden && !tags.is_sensitive());
+            let value = if !may_be_overridden && !tags.is_sensitive() {
+                hash(&tag.value)
+            } else {
+                None
+            };
             let name = TextHash::for_tag(&tag.key);
             properties.values.insert(name, value);
             match value.and(tag.value.to_visible_text()) {

@@ -99,7 +99,9 @@ impl<'a> SettingsEditor<'a> {
             .elements()
             .last()
             .map(|last| self.item_span(list, last));
-        if let Some(last) = last.filter(|_| !self.has_brackets(list)) {
+        if let Some(last) = last
+            && !self.has_brackets(list)
+        {
             return self.add_line(last, own_line);
         }
         let inline = self.format.inline(item);

@@ -15,15 +15,15 @@ pub(super) fn report_syntax_errors(file: &ConfigFile, validator: &mut SettingsVa
         let mut templates = line.match_indices("${{").map(|(at, _)| at);
         let unescaped = templates.find(|at| !line[..*at].ends_with('$'));
         let workflow_expression = unescaped.map(|at| start + at);
-        match workflow_expression.filter(|_| file.yaml().is_none()) {
-            Some(start) => {
+        match workflow_expression {
+            Some(start) if file.yaml().is_none() => {
                 let title = "`${{` starts a template of HCL";
                 let span = Span::new(start, start + 3);
                 let problem =
                     validator.report_with_help(span, title, "write `$${{` for the text `${{`");
                 problem.fix = Some(SettingsFix::escape_template(start, true));
             }
-            None => {
+            _ => {
                 let title = capitalize(&error.to_string());
                 validator.report_with_help(span, &title, "correct the syntax");
             }

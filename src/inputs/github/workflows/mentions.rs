@@ -80,9 +80,8 @@ pub(super) fn find_by_directory(
 /// The text that counts for all jobs. Through an anchor, a job can use the text of another.
 fn find_shared_text(workflow: &Expression, source: &Source) -> String {
     let mut text = source.text().to_owned();
-    if let Some(jobs) = workflow
-        .get("jobs")
-        .filter(|_| !YAML_ANCHOR.is_match(&text))
+    if let Some(jobs) = workflow.get("jobs")
+        && !YAML_ANCHOR.is_match(&text)
     {
         text.replace_range(jobs.span.range(), "\n");
     }

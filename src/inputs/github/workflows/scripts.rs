@@ -134,7 +134,11 @@ impl<'a> ScriptReader<'a> {
         if calls.has_task_runner {
             effects.merge(&ScriptEffects::unread());
         }
-        let directory = directory.filter(|_| !calls.changes_directory);
+        let directory = if calls.changes_directory {
+            None
+        } else {
+            directory
+        };
         for file in &calls.files {
             let path = directory
                 .as_ref()

@@ -150,10 +150,10 @@ fn read_call(
         "workspace" => {
             let (action, arguments) = arguments.split_first()?;
             let mut names = arguments.iter().filter(|word| !word.starts_with('-'));
-            let name = names
-                .next()
-                .filter(|_| matches!(&**action, "select" | "new"));
-            TerraformCommand::SelectWorkspace(name?.clone())
+            if !matches!(&**action, "select" | "new") {
+                return None;
+            }
+            TerraformCommand::SelectWorkspace(names.next()?.clone())
         }
         _ => return None,
     };

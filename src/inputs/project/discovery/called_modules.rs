@@ -81,7 +81,10 @@ impl<'a> AvailableModules<'a> {
     }
 
     fn find_stored(&self, request: &ModuleRequest) -> Option<StoredCopy<'a>> {
-        let source = request.source.as_deref().filter(|_| !request.is_unknown)?;
+        if request.is_unknown {
+            return None;
+        }
+        let source = request.source.as_deref()?;
         self.packages.find_call(source, request.version.as_deref())
     }
 }

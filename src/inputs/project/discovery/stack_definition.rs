@@ -89,7 +89,10 @@ impl StackDefinition {
     /// The stored state, if the directory of the stack is gone or has no configuration. `refresh`
     /// can never update it.
     pub fn orphaned_copy(&self) -> Option<&StackState> {
-        let state = self.local_state().filter(|_| self.has_only_state())?;
+        let state = self.local_state()?;
+        if !self.has_only_state() {
+            return None;
+        }
         state.file.cached_at.is_some().then_some(state)
     }
 
@@ -121,7 +124,7 @@ impl StackDefinition {
         let tool = settings
             .layers()
             .find_map(|layer| layer.states.tool(self.settings_name()));
-        tool.filter(|_| self.unit.is_none())
+        if self.unit.is_none() { tool } else { None }
     }
 
     /// The stack as a workflow can name it.

@@ -227,7 +227,8 @@ impl ModuleTree {
     fn add_remote_call(&mut self, node: NodeId, name: &str, request: &ModuleRequest) {
         let caller = &self.nodes[node].module;
         let source = request.source.as_ref().filter(|it| !is_path(it));
-        if let Some(source) = source.filter(|_| !request.is_unknown)
+        if let Some(source) = source
+            && !request.is_unknown
             && (node == NodeId::ROOT
                 || caller.computed_sources().contains_key(name)
                 || is_editable(&caller.directory))

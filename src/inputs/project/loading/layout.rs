@@ -246,9 +246,12 @@ impl BackendFiles {
         let passed = &workspace.listing.passed_files;
         // Terragrunt passes the backend of a unit itself.
         let is_plain = workspace.unit(directory).is_none();
-        let backend = module.backend().filter(|_| is_plain).map(|it| &it.config);
-        let backend = backend.filter(|config| config.takes_files());
-        let Some(backend) = backend else {
+        let backend = if is_plain {
+            module.backend().map(|it| &it.config)
+        } else {
+            None
+        };
+        let Some(backend) = backend.filter(|config| config.takes_files()) else {
             return Self::default();
         };
         let layout = &workspace.layout;
@@ -289,10 +292,17 @@ impl BackendFiles {
 
     /// The arguments that a stack gets after its files.
     pub(crate) fn arguments(&self, blocks: &StackBlocks, origin: &StackOrigin) -> PassedArguments {
-        let Some(directory) = origin.directory().filter(|_| self.is_accepted) else {
+        if !self.is_accepted {
+            return PassedArguments::new();
+        }
+        let Some(directory) = origin.directory() else {
             return PassedArguments::new();
         };
-        let environment = origin.suffix().filter(|_| origin.is_backend_file());
+        let environment = if origin.is_backend_file() {
+            origin.suffix()
+        } else {
+            None
+        };
         blocks.backend_arguments(directory, environment)
     }
 }

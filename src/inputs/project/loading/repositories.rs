@@ -150,8 +150,10 @@ impl Workspace {
                 .range(Arc::from(root)..)
                 .next()
                 .is_some_and(|(it, _)| it.starts_with(root));
-            let Some(own) = find_repository_root(root).filter(|_| has_files || root == &*self.root)
-            else {
+            if !has_files && root != &*self.root {
+                continue;
+            }
+            let Some(own) = find_repository_root(root) else {
                 continue;
             };
             let is_part_of = |outer: &&Path| {

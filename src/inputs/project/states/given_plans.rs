@@ -74,11 +74,13 @@ impl StackDefinition {
 
     /// The state on disk, also if a plan replaces it. A plan has no lineage and no location.
     pub fn stored_state(&self) -> Option<&StackState> {
+        if self.assumed.is_some() {
+            return None;
+        }
         self.plan
             .as_ref()
             .map_or(&self.state, |plan| &plan.stored)
             .as_ref()
-            .filter(|_| self.assumed.is_none())
     }
 }
 

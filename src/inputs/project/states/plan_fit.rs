@@ -145,7 +145,10 @@ fn lacks_block(tree: &ModuleTree, address: &Address) -> bool {
 fn find_added_block(tree: &ModuleTree, node: NodeId, planned: &ProviderKeys) -> Option<String> {
     let blocks: BTreeSet<_> = planned.blocks().collect();
     // A pipeline can leave the configuration out of the JSON.
-    let module = own_module(tree, node).filter(|_| !blocks.is_empty())?;
+    if blocks.is_empty() {
+        return None;
+    }
+    let module = own_module(tree, node)?;
     declared_blocks(module)
         .into_iter()
         .find(|it| !blocks.contains(it))

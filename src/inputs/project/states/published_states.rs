@@ -56,7 +56,10 @@ impl Workspace {
 impl StackDefinition {
     /// The state from a file of the workspace.
     pub fn local_state(&self) -> Option<&StackState> {
-        self.stored_state().filter(|_| self.published.is_none())
+        if self.published.is_some() {
+            return None;
+        }
+        self.stored_state()
     }
 
     /// Whether published rows would stand in for its state.
@@ -66,7 +69,10 @@ impl StackDefinition {
 
     /// The slots, lists and parents of a recorded row. `None` unless the row is from the index.
     pub fn published_overlaps(&self, row: RowId) -> Option<&[PublishedOverlap]> {
-        let published = self.published.as_ref().filter(|_| self.plan.is_none())?;
+        if self.plan.is_some() {
+            return None;
+        }
+        let published = self.published.as_ref()?;
         published.overlaps.get(row.index()).map(Vec::as_slice)
     }
 }
@@ -221,7 +227,11 @@ fn recorded_row(address: Address, uses: &[&IndexRow]) -> RecordedRow {
         NoIdentity::UnsupportedProvider
     };
     let verdict = RowVerdict {
-        looks_up: identity.clone().filter(|_| address.mode == Mode::Data),
+        looks_up: if address.mode == Mode::Data {
+            identity.clone()
+        } else {
+            None
+        },
         identity: identity.ok_or(reason),
         is_by_comment: false,
     };

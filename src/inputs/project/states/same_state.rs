@@ -122,7 +122,7 @@ pub struct OtherClaim {
 impl StateIdentity {
     pub fn new(stack: &StackInput, address: Option<StateAddress>) -> Self {
         let state = stack.stored_state().or(stack.state.as_ref());
-        let state = state.filter(|_| stack.assumed.is_none());
+        let state = if stack.assumed.is_none() { state } else { None };
         let modules = stack.tree.iter().flat_map(|tree| tree.distinct_modules());
         let modules = modules.map(|module| module.directory.clone());
         Self {

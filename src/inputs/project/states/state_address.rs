@@ -129,7 +129,10 @@ impl StackInput {
     pub fn find_state_address(&self) -> Option<StateAddress> {
         self.address_in(&self.workspace).or_else(|| {
             let is_local = self.backend.as_ref().is_none_or(|it| it.is_local());
-            let state = self.stored_state().filter(|_| is_local)?;
+            let state = self.stored_state()?;
+            if !is_local {
+                return None;
+            }
             Some(StateAddress::File(state.path.to_path_buf()))
         })
     }

@@ -23,7 +23,10 @@ pub fn workspace_dir(directory: &Path, backend: &BackendConfig) -> Option<PathBu
 }
 
 fn local_path(directory: &Path, backend: &BackendConfig, argument: &str) -> Option<PathBuf> {
-    let path = backend.text(argument).filter(|_| backend.is_local())?;
+    if !backend.is_local() {
+        return None;
+    }
+    let path = backend.text(argument)?;
     Some(normalize(&directory.join(path)))
 }
 
@@ -86,7 +89,10 @@ pub(crate) fn states_by_directory<'a>(
         .map(|path| (&**path, &**path));
     for (path, target) in files.chain(links.iter()) {
         let state = workspace.states.get_key_value(target);
-        let Some(state @ (_, file)) = state.filter(|_| !taken.contains(path)) else {
+        if taken.contains(path) {
+            continue;
+        }
+        let Some(state @ (_, file)) = state else {
             continue;
         };
         let name = file_name(path);
@@ -97,7 +103,13 @@ pub(crate) fn states_by_directory<'a>(
         let by_default = workspaces.file_name() == Some("terraform.tfstate.d".as_ref());
         let stack_directory = match workspace_dirs.get(workspaces) {
             Some(named) => *named,
-            None => workspaces.parent().filter(|_| by_default),
+            None => {
+                if by_default {
+                    workspaces.parent()
+                } else {
+                    None
+                }
+            }
         };
         // The target of a link is the state of the link's stack. It is also the state of the stack
         // at its own path, but only if that stack has configuration.
@@ -200,7 +212,10 @@ impl StackState {
 impl StackInput {
     /// Whether a left-over file stands in for its remote state.
     pub fn has_left_over_state(&self) -> bool {
-        let state = self.state.as_ref().filter(|_| self.plan.is_none());
-        state.is_some_and(|state| state.is_left_over(self.backend.as_deref()))
+        self.plan.is_none()
+            && self
+                .state
+                .as_ref()
+                .is_some_and(|state| state.is_left_over(self.backend.as_deref()))
     }
 }

@@ -49,7 +49,10 @@ impl WorkspaceScheme {
             // The block is computed, or the user passed it to `init`.
             _ => recorded_backend(&stack.directory).map(|it| it["config"]["workspaces"].clone()),
         };
-        let Some(workspaces) = workspaces.filter(|_| !stack.origin.is_backend_file()) else {
+        if stack.origin.is_backend_file() {
+            return Self::Single(None);
+        }
+        let Some(workspaces) = workspaces else {
             return Self::Single(None);
         };
         let is_matched = ["tags", "prefix"]

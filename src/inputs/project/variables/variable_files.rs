@@ -35,7 +35,10 @@ impl VariableFiles {
         let mut files = Self::default();
         for (path, tracked) in &workspace.config_files {
             let name = file_name(path);
-            let Some(directory) = path.parent().filter(|_| is_variables_file(name)) else {
+            if !is_variables_file(name) {
+                continue;
+            }
+            let Some(directory) = path.parent() else {
                 continue;
             };
             match (load_order(name), tracked.file()) {

@@ -75,9 +75,10 @@ pub struct ResourceChange {
 impl ResourceChange {
     /// The object that counts as recorded. An import that replaces its object destroys it too.
     pub(super) fn recorded(&self) -> Option<&ChangedObject> {
-        self.before
-            .as_ref()
-            .filter(|_| !self.is_import || self.action == ResourceAction::Replace)
+        if self.is_import && self.action != ResourceAction::Replace {
+            return None;
+        }
+        self.before.as_ref()
     }
 }
 

@@ -166,9 +166,9 @@ fn formatlist(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
         if !evaluator.spend_steps(1 + args.len()) {
             return Ok(Value::unknown());
         }
-        let args = args.iter().map(|arg| {
-            let element = arg.elements().get(index).filter(|_| is_collection(arg));
-            element.unwrap_or(arg).clone()
+        let args = args.iter().map(|arg| match arg.elements().get(index) {
+            Some(element) if is_collection(arg) => element.clone(),
+            _ => arg.clone(),
         });
         texts.push(format_text(evaluator, template, &args.collect::<Vec<_>>())?);
     }

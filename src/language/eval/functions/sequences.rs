@@ -131,7 +131,7 @@ fn concat(_: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     let types: Vec<Type> = args.iter().map(Value::ty).collect();
     let are_lists = types.iter().all(|ty| matches!(ty, Type::List(_)));
     // lists stay a list if their elements have a common type
-    let common = unify(&types).filter(|_| are_lists);
+    let common = if are_lists { unify(&types) } else { None };
     let mut elements = Vec::new();
     for list in args {
         let list = convert(list, common.as_ref().unwrap_or(&Type::Any))?;
@@ -242,9 +242,9 @@ fn range(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
             return Err(EvalError);
         }
         numbers.push(next.into());
-        match next.plus(step).filter(|_| evaluator.spend_steps(1)) {
-            Some(number) => next = number,
-            None => return Ok(Value::unknown()),
+        match next.plus(step) {
+            Some(number) if evaluator.spend_steps(1) => next = number,
+            _ => return Ok(Value::unknown()),
         }
     }
     Ok(ValueData::List(Type::Number, numbers.into()).into())

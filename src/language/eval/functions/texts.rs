@@ -92,8 +92,8 @@ pub(super) fn graphemes<'a>(evaluator: &Evaluator<'_>, text: &'a str) -> Option<
 /// Returns the result of a case conversion if it is one character. Go converts the case of one
 /// character to one character, Rust to up to three.
 fn single_char(mut converted: impl Iterator<Item = char>) -> Option<char> {
-    let first = converted.next();
-    first.filter(|_| converted.next().is_none())
+    let first = converted.next()?;
+    converted.next().is_none().then_some(first)
 }
 
 fn map_chars(

@@ -242,8 +242,11 @@ impl Parser<'_> {
         let hex = |length: usize| {
             let digits = self.slice(start + 2, start + 2 + length);
             let is_hex = digits.bytes().all(|byte| byte.is_ascii_hexdigit());
-            let code = u32::from_str_radix(digits, 16).ok().filter(|_| is_hex);
-            Some((code.and_then(char::from_u32)?, 2 + length))
+            if !is_hex {
+                return None;
+            }
+            let code = u32::from_str_radix(digits, 16).ok()?;
+            Some((char::from_u32(code)?, 2 + length))
         };
         let decoded = match self.peek_second() {
             Some(b'n') => Some(('\n', 2)),

@@ -79,7 +79,11 @@ impl WorkspaceAnswers {
         let question = question.clone();
         let answers = self.answers.clone();
         run_blocking(move || {
-            let answered_at = question.answered_at(&answers).filter(|_| is_outdated);
+            let answered_at = if is_outdated {
+                question.answered_at(&answers)
+            } else {
+                None
+            };
             let age = answered_at.map(|time| format_age(time.elapsed().unwrap_or_default()));
             Some(question.facts(&answers, age))
         })

@@ -36,7 +36,11 @@ impl CliConfig {
     pub(super) fn token(&self, host: &str) -> Option<String> {
         let from_variable = std::env::vars_os().find_map(|(name, value)| {
             let is_for_host = variable_host(name.to_str()?)?.eq_ignore_ascii_case(host);
-            value.into_string().ok().filter(|_| is_for_host)
+            if is_for_host {
+                value.into_string().ok()
+            } else {
+                None
+            }
         });
         let token = from_variable.filter(|token| !token.is_empty());
         token.or_else(|| {

@@ -297,7 +297,10 @@ fn parse_credentials(text: &str) -> Option<GoogleCredentials> {
     let file: Json = serde_json::from_str(text).ok()?;
     let universe = file.get("universe_domain").and_then(Json::as_str);
     let is_public = matches!(universe, None | Some("" | "googleapis.com"));
-    serde_json::from_value(file).ok().filter(|_| is_public)
+    if !is_public {
+        return None;
+    }
+    serde_json::from_value(file).ok()
 }
 
 fn unsupported_credentials() -> DirectError {

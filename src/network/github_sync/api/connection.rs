@@ -207,11 +207,10 @@ fn parse_host(text: &str) -> Option<String> {
 }
 
 fn parse_api_address(address: &str) -> Result<Uri, ConnectionError> {
-    let api = address
-        .parse::<Uri>()
-        .ok()
-        .filter(|_| !address.contains('@'));
-    let api = api.ok_or(ConnectionError::InvalidApi)?;
+    let api = match address.parse::<Uri>() {
+        Ok(api) if !address.contains('@') => api,
+        _ => return Err(ConnectionError::InvalidApi),
+    };
     if !is_confidential(&api) {
         return Err(ConnectionError::Unencrypted);
     }

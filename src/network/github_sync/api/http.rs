@@ -57,7 +57,11 @@ enum SendError {
 
 impl HttpClient {
     pub(super) fn new(connection: GithubConnection, on_rate_limit: fn(Duration)) -> Self {
-        let proxy = ureq::Proxy::try_from_env().filter(|_| !is_loopback(&connection.api));
+        let proxy = if is_loopback(&connection.api) {
+            None
+        } else {
+            ureq::Proxy::try_from_env()
+        };
         let config = client_config(TIMEOUT, proxy, ureq::tls::RootCerts::PlatformVerifier)
             .accept("application/vnd.github+json");
         Self {

@@ -51,7 +51,11 @@ impl ApiResponse {
         let seconds = |name| Some(Duration::from_secs(self.header(name)?.parse().ok()?));
         let is_used_up = self.header("x-ratelimit-remaining") == Some("0");
         let now = now.duration_since(UNIX_EPOCH).unwrap_or_default();
-        let reset = seconds("x-ratelimit-reset").filter(|_| is_used_up);
+        let reset = if is_used_up {
+            seconds("x-ratelimit-reset")
+        } else {
+            None
+        };
         // the clocks may differ, so the reset time may seem to be in the past
         let until_reset = reset.map(|time| time.saturating_sub(now).max(Duration::from_secs(1)));
         let is_limit = is_used_up

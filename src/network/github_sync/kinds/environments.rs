@@ -69,9 +69,11 @@ impl SettingKind for EnvironmentsKind {
                 changes.push(change(ChangeAction::Create, &declared.name, path, fields));
             }
         }
-        for name in current.names.iter().filter(|_| prune.is_on(desired)) {
-            if find_declared(desired, name).is_none() {
-                changes.push(change(ChangeAction::Delete, name, None, Vec::new()));
+        if prune.is_on(desired) {
+            for name in current.names.iter() {
+                if find_declared(desired, name).is_none() {
+                    changes.push(change(ChangeAction::Delete, name, None, Vec::new()));
+                }
             }
         }
         changes

@@ -18,7 +18,10 @@ pub(super) fn find_cursor(
     file: &ConfigFile,
     offset: u32,
 ) -> Option<(KeyCursor<'_>, SettingsPosition)> {
-    let cursor = KeyCursor::find(file, offset).filter(|_| is_settings_file(&file.path))?;
+    if !is_settings_file(&file.path) {
+        return None;
+    }
+    let cursor = KeyCursor::find(file, offset)?;
     let position = cursor.position(keys::keys())?;
     Some((cursor, position))
 }

@@ -72,12 +72,15 @@ impl HoverPrinter<'_> {
 
     /// A reference to a resource, a module call or a dependency.
     fn reference(&self, file: &ConfigFile, path: &SyntaxPath, offset: u32) -> Option<Hover> {
-        let names = path
-            .reference_names()
-            .filter(|_| ArgumentKind::at(path) != ArgumentKind::Names)?;
+        if ArgumentKind::at(path) == ArgumentKind::Names {
+            return None;
+        }
+        let names = path.reference_names()?;
         let span = Span::from(names[0].1.start..names.last()?.1.end);
-        let (namespace, (name, name_span)) =
-            Namespace::split_reference(&names).filter(|_| span.touches(offset))?;
+        if !span.touches(offset) {
+            return None;
+        }
+        let (namespace, (name, name_span)) = Namespace::split_reference(&names)?;
         let markdown = match &namespace {
             Namespace::Resource(root) if root == "dependency" => self.dependency(file, name),
             _ if !is_module_file(&file.path) => None,

@@ -119,9 +119,11 @@ impl HoverPrinter<'_> {
         let config = self.snapshot.stack(at).row_config(at.row)?;
         let tag = &config.provider.default_tags.realm;
         let location = tag.location();
-        location
-            .filter(|_| tag.text() == Some(realm.as_str()))
-            .cloned()
+        if tag.text() == Some(realm.as_str()) {
+            location.cloned()
+        } else {
+            None
+        }
     }
 
     fn describe_unreached_tag(&self, at: RowRef) -> Option<String> {

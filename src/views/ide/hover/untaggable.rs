@@ -35,7 +35,10 @@ pub(super) fn hover(
                 continue;
             };
             let block = stack.resource(configured.resource_id).base().block();
-            let (_, resource_type, _) = block.resource().filter(|_| !block.is_opted_out)?;
+            if block.is_opted_out {
+                return None;
+            }
+            let (_, resource_type, _) = block.resource()?;
             let source = configured.provider.source.as_deref()?;
             let (tagging, evidence) = missing_support(stack, resource_type, source)?;
             let noun = configured.scheme.noun;

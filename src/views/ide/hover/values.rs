@@ -135,7 +135,11 @@ impl HoverPrinter<'_> {
         let inspected = InspectedExpression {
             file,
             expression: path.expression,
-            repeated_block: path.blocks.first().copied().filter(|_| is_repeated),
+            repeated_block: if is_repeated {
+                path.blocks.first().copied()
+            } else {
+                None
+            },
             dynamic_blocks: path.dynamic_blocks().filter(|_| uses_iterator).collect(),
         };
         let marks = nodes

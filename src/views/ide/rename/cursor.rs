@@ -128,8 +128,11 @@ impl SymbolFinder<'_> {
             }
             ArgumentKind::Value | ArgumentKind::References => {
                 let (namespace, name) = Namespace::split_reference(&path.reference_names()?)?;
-                self.own_symbol(namespace, name)
-                    .filter(|_| name.1.touches(self.offset))
+                if name.1.touches(self.offset) {
+                    self.own_symbol(namespace, name)
+                } else {
+                    None
+                }
             }
         }
     }
@@ -155,7 +158,11 @@ impl SymbolFinder<'_> {
                     && keys.of_stack(stack).contains(key)
             });
             let is_variable = is_argument && is_variables_file(file_name(&key.path));
-            let above = module_above(self.index, &key.path).filter(|_| is_variable);
+            let above = if is_variable {
+                module_above(self.index, &key.path)
+            } else {
+                None
+            };
             let directory = stack.and_then(|it| self.root_module(it.id));
             return directory
                 .or(above.map(Path::to_owned))

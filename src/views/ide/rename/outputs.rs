@@ -32,10 +32,10 @@ impl CodeIndex<'_> {
                 .blocks
                 .last()
                 .filter(|it| it.keyword.text == "override_module")?;
-            let target = block
-                .body
-                .attribute("target")
-                .filter(|_| path.attribute.name.text == "outputs")?;
+            if path.attribute.name.text != "outputs" {
+                return None;
+            }
+            let target = block.body.attribute("target")?;
             let tested = self.module_of_block(test.file, path.blocks[0]);
             let call = self.resolve_address(&tested, test, target).pop()?;
             Some((

@@ -218,11 +218,13 @@ impl<'a> Renamer<'a> {
                         .iter()
                         .any(|it| module.variables.contains(it))
             });
-            for key in old.of_stack(stack).iter().filter(|_| may_declare).map(real) {
-                if edited.contains(&key) {
-                    return Err(Obstacle::SharedText(stack.id.to_string().into()).at(key));
+            if may_declare {
+                for key in old.of_stack(stack).iter().map(real) {
+                    if edited.contains(&key) {
+                        return Err(Obstacle::SharedText(stack.id.to_string().into()).at(key));
+                    }
+                    unassigned.remove(&key);
                 }
-                unassigned.remove(&key);
             }
         }
         let may_get_any_file = own

@@ -36,10 +36,10 @@ impl StateMatch {
 
 impl<'a> Renamer<'a> {
     pub(super) fn output_owners(&self) -> BTreeSet<StackId> {
-        self.root_stacks()
-            .into_keys()
-            .filter(|_| *self.namespace == Namespace::Output)
-            .collect()
+        if *self.namespace != Namespace::Output {
+            return BTreeSet::new();
+        }
+        self.root_stacks().into_keys().collect()
     }
 
     pub(super) fn rename_in_other_stacks(&mut self) -> Outcome {

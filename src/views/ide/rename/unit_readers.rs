@@ -121,12 +121,11 @@ impl<'a> Renamer<'a> {
             path.attribute.name.text == "mock_outputs"
                 && labels.any(|it| it.text == dependency.label)
         });
-        for mock in mocks
-            .filter(|_| dependency.is_certain)
-            .map(|it| it.expression)
-        {
-            let of_member = dependency.member.and_then(|member| mock.get(member));
-            self.rename_in_mock(code, of_member.unwrap_or(mock))?;
+        if dependency.is_certain {
+            for mock in mocks.map(|it| it.expression) {
+                let of_member = dependency.member.and_then(|member| mock.get(member));
+                self.rename_in_mock(code, of_member.unwrap_or(mock))?;
+            }
         }
         Ok(())
     }

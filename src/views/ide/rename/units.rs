@@ -80,7 +80,8 @@ impl Renamer<'_> {
             let is_user = roots.contains_key(&stack);
             if let Some(
                 gap @ (UnitGap::UnreadableFile | UnitGap::UnknownInclude | UnitGap::Limit(_)),
-            ) = unit.gap.filter(|_| is_user)
+            ) = unit.gap
+                && is_user
             {
                 return Err(Obstacle::IncompleteUnit(stack, gap).at(unit.location.clone()));
             }

@@ -100,9 +100,9 @@ pub(super) fn add_broken_searches(
                 ConflictSubject::ReadObject(_) | ConflictSubject::UsedObject
             ) && conflict.timing == Timing::AfterApply
         };
-        match conflicts.iter_mut().find(has_users).filter(|_| joins_users) {
-            Some(conflict) => conflict.add_users(victims),
-            None => conflicts.extend(Conflict::with_searches(&owners, victims)),
+        match conflicts.iter_mut().find(has_users) {
+            Some(conflict) if joins_users => conflict.add_users(victims),
+            _ => conflicts.extend(Conflict::with_searches(&owners, victims)),
         }
     }
 }

@@ -112,7 +112,8 @@ impl AnalysisCache {
         let has_new_units = changes.units || !changes.edited_units.is_empty();
         StackUpdates::some(candidates.into_iter().filter_map(|id| {
             let stack = stacks.get_lazy(id)?;
-            if let Some(old) = stack.unit.as_ref().filter(|_| has_new_units)
+            if let Some(old) = stack.unit.as_ref()
+                && has_new_units
                 && let Some(unit) = workspace
                     .unit(&stack.directory)
                     .map(|it| stack.view_unit(it))
@@ -145,9 +146,11 @@ impl AnalysisCache {
         module_changes: &ModuleChanges,
     ) -> StackUpdates<DiscoveredStack> {
         let mut trees = StackTrees::new(workspace, &self.modules);
-        for stack in (self.snapshot.stacks.iter_lazy()).filter(|_| !changes.manifests) {
-            if !module_changes.is_set_changed || !trees.may_gain_module(stack) {
-                trees.reuse_if_current(stack);
+        if !changes.manifests {
+            for stack in self.snapshot.stacks.iter_lazy() {
+                if !module_changes.is_set_changed || !trees.may_gain_module(stack) {
+                    trees.reuse_if_current(stack);
+                }
             }
         }
         let Discovery {

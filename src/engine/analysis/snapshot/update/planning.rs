@@ -112,7 +112,11 @@ impl AnalysisCache {
             input.scopes = input.scopes.with_label_ids(&self.label_ids);
             let states = &snapshot.outputs.states;
             let current = snapshot.stacks.get_lazy(input.id);
-            let previous = current.filter(|_| !changes.stacks.contains(&input.id));
+            let previous = if changes.stacks.contains(&input.id) {
+                None
+            } else {
+                current
+            };
             if let Some(previous) = previous {
                 input.overlay = previous.overlay.clone();
                 input.readable_states = states.select(&previous.outline.read_states);
@@ -189,7 +193,8 @@ impl Snapshot {
         self.merge.as_ref()?;
         let own = self.checkout().stacks.get_lazy(input.id)?;
         // A later query may read a file that the plan has not needed.
-        reuse_plan(own, input).filter(|_| !own.reads_from(&input.overlay))
+        let reused = reuse_plan(own, input)?;
+        (!own.reads_from(&input.overlay)).then_some(reused)
     }
 
     /// Lists the readable states again if a stack has a new state. Its readers then count as

@@ -107,7 +107,8 @@ pub(super) fn hash_parts<'a>(parts: impl IntoIterator<Item = &'a str>) -> String
 fn stable_location(snapshot: &Snapshot, finding: &Finding) -> Location {
     let row = finding.parties.first().and_then(|party| party.row());
     // Stored fingerprints have the state for a duplicate in a module that is not downloaded.
-    if let Some(row) = row.filter(|_| finding.object().is_some())
+    if let Some(row) = row
+        && finding.object().is_some()
         && find_unread_call(snapshot, row).as_ref() == Some(&finding.location)
         && let Some(state) = snapshot.target_location(row)
     {

@@ -62,7 +62,10 @@ struct UnlabelledDuplicate {
 
 impl UnlabelledDuplicate {
     fn new(snapshot: &Snapshot, finding: &Finding) -> Option<Self> {
-        let location = Some(&finding.location).filter(|_| finding.code == "duplicate-in-stack")?;
+        if finding.code != "duplicate-in-stack" {
+            return None;
+        }
+        let location = &finding.location;
         let file = snapshot.file(&location.path)?;
         let block = file.block_at(location.span.start)?;
         let body = &file.source().text()[block.header.range().end..block.span.range().end];

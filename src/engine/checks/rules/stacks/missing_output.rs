@@ -83,7 +83,9 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
         if output.owner == owners[0] && !is_teardown {
             findings.extend(reader_findings(snapshot, claims, conflict, output));
         }
-        if let Some(line) = edit_location(snapshot, output).filter(|_| !output.is_recorded) {
+        if let Some(line) = edit_location(snapshot, output)
+            && !output.is_recorded
+        {
             findings.push(owner_finding(&CHECK, snapshot, conflict, output, line));
         }
     }

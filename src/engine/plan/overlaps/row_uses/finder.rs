@@ -184,7 +184,10 @@ impl<'a> OverlapFinder<'a> {
     /// secret, so not even its hash is kept. Such a content meets no parent.
     fn note_hidden_parents(&mut self, row: &OverlapRow, rules: &[RuleId], found: &[OverlapUse]) {
         let stays = row.resolved.change.identity_after != IdentityAfter::Gone;
-        let Some(record) = row.record.filter(|_| stays) else {
+        if !stays {
+            return;
+        }
+        let Some(record) = row.record else {
             return;
         };
         for &id in rules {

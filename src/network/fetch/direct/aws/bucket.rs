@@ -171,7 +171,8 @@ impl<'a> S3Bucket<'a> {
             ),
         };
         // A login can have the permission to read a state, but not to list.
-        if let Some((prefix, pages)) = list.filter(|_| known.is_some())
+        if let Some((prefix, pages)) = list
+            && known.is_some()
             && let Ok(list) = self.list(prefix, pages).await
             && list.objects.confirms(&object, known)
         {

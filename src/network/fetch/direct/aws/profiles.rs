@@ -101,7 +101,10 @@ impl AwsProfiles {
             )))
         };
         let plain = self.config.section_all(Some(name));
-        let mut sections: Vec<_> = plain.filter(|_| name == DEFAULT_PROFILE).collect();
+        let mut sections = Vec::new();
+        if name == DEFAULT_PROFILE {
+            sections.extend(plain);
+        }
         sections.extend(self.config.section_all(Some(format!("profile {name}"))));
         if sections.len() > 1 || self.credentials.section_all(Some(name)).count() > 1 {
             return refuse("is defined twice");

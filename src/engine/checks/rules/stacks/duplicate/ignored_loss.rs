@@ -41,9 +41,10 @@ pub(crate) fn check_in_stack(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec
 
 /// The row that removes the object. `None` for any other kind of conflict.
 pub(super) fn find_cause(conflict: &Conflict) -> Option<RowRef> {
-    conflict
-        .causing_row()
-        .filter(|_| matches!(conflict.subject, ConflictSubject::IgnoredObject(_)))
+    if !matches!(conflict.subject, ConflictSubject::IgnoredObject(_)) {
+        return None;
+    }
+    conflict.causing_row()
 }
 
 fn is_in_one_stack(conflict: &Conflict) -> bool {

@@ -56,7 +56,10 @@ pub(super) fn check_branch(
     if value.as_text() == Some("") {
         return None;
     }
-    let origin = value.origin.as_ref().filter(|_| !value.is_sensitive())?;
+    if value.is_sensitive() {
+        return None;
+    }
+    let origin = value.origin.as_ref()?;
     let realm = MalformedRealm::find(scheme, value.as_text(), origin)?;
     finding(scheme, &realm, origin, RealmUse::Unknown)
 }
