@@ -6,4 +6,5 @@ pub mod lazy_list;
 pub mod limits;
 pub mod pool;
 pub mod text;
+pub mod versions;
 pub mod work;

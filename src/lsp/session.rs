@@ -271,7 +271,8 @@ impl Session {
     }
 
     pub(crate) fn change_folders(&self, event: &lsp::WorkspaceFoldersChangeEvent) {
-        let [added, removed] = [&event.added, &event.removed].map(|it| self.folder_paths(it));
+        let added = self.folder_paths(&event.added);
+        let removed = self.folder_paths(&event.removed);
         self.record_change(|changes| {
             for folder in removed {
                 changes.added_folders.retain(|added| *added != folder);

@@ -57,7 +57,8 @@ impl PlanPrinter<'_> {
             after,
         } in &change.fields
         {
-            let [before, after] = [before, after].map(|value| SettingsFormat::Hcl.inline(value));
+            let before = SettingsFormat::Hcl.inline(before);
+            let after = SettingsFormat::Hcl.inline(after);
             text += &match (change.kind, change.action) {
                 (Variables, Create) => format!(": {after}"),
                 (Variables, Update) => format!("\n      {before} -> {after}"),

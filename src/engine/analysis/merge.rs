@@ -122,7 +122,7 @@ fn find_upgrades(branch: Branch, merged: &Snapshot, diff: &SnapshotDiff) -> Vec<
     let mut upgrades = Vec::new();
     for id in &diff.stacks {
         if let [Some(own), Some(new)] = [branch.checkout, merged].map(|it| it.stacks.get_lazy(*id))
-            && loses_module([own, new])
+            && loses_module(own, new)
         {
             upgrades.extend(new.used_paths(&newer).into_iter().cloned());
         }

@@ -47,6 +47,7 @@ use defaults::confirm_older_defaults;
 use equal_blocks::{PastedBlocks, find_pasted_blocks};
 use former_objects::{FormerObject, find_former_objects};
 use gantrycd_base::files::Overlay;
+use gantrycd_base::versions::Versions;
 use gantrycd_claims::{RowRef, SharedKey};
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::{Assumptions, StackId, StackInput, StateAddress, Workspace};
@@ -117,7 +118,7 @@ impl Analyzer {
         workspace.use_overlay(&overlay);
         let mut analyzer = self.clone();
         let (mut snapshot, mut diff) = analyzer.update(workspace);
-        let mut revision = Revision::new(bases, [&snapshot, &current], &diff, &overlay);
+        let mut revision = Revision::new(bases, &snapshot, &current, &diff, &overlay);
         let confirmed = confirm_older_defaults(&revision, &current);
         if !confirmed.is_empty() {
             workspace.set_assumptions(confirmed.clone());
@@ -125,7 +126,7 @@ impl Analyzer {
             workspace.set_assumptions(BTreeMap::new());
             snapshot = planned;
             diff.shared.extend(further.shared);
-            revision = Revision::new(bases, [&snapshot, &current], &diff, &overlay);
+            revision = Revision::new(bases, &snapshot, &current, &diff, &overlay);
         }
         let reads = find_reviewed_reads(&current, &revision.edited);
         review_reads(&mut snapshot, reads.into(), &mut diff);
@@ -153,11 +154,8 @@ impl Analyzer {
         workspace.set_assumptions(assumed.all);
         let (mut snapshot, mut diff) = self.update(workspace);
         snapshot.revision = Some(older.revision.clone());
-        let retirements = find_retirements(
-            &older.revision,
-            [&older.snapshot, &older.current],
-            &snapshot,
-        );
+        let retirements =
+            find_retirements(&older.revision, &older.snapshot, &older.current, &snapshot);
         snapshot.overview = Overview::for_revision(older.find_cuts(), retirements).into();
         review_reads(
             &mut snapshot,
@@ -188,11 +186,18 @@ impl Analyzer {
 impl Revision {
     fn new(
         bases: &BaseRevisions,
-        [older, current]: [&Snapshot; 2],
+        older: &Snapshot,
+        current: &Snapshot,
         diff: &SnapshotDiff,
         overlay: &Overlay,
     ) -> Self {
-        let successors = find_successors([older, current], &diff.stacks);
+        let successors = find_successors(
+            Versions {
+                old: older,
+                new: current,
+            },
+            &diff.stacks,
+        );
         let mut edited = BTreeMap::new();
         let mut abandoned_states = BTreeMap::new();
         let mut deleted = BTreeMap::new();
@@ -203,7 +208,7 @@ impl Revision {
             let old = older.stacks.lazy(id);
             let new = successor.map(|id| current.stacks.lazy(id));
             edited.extend(
-                new.filter(|it| is_edited([old, it], overlay))
+                new.filter(|it| is_edited(old, it, overlay))
                     .map(|it| it.id)
                     .zip(older.stacks.get_lazy(id).cloned()),
             );
@@ -217,7 +222,8 @@ impl Revision {
         added_stacks.retain(|id| older.stacks.get_lazy(*id).is_none() && !edited.contains_key(id));
         let mut edited_files = EditedTexts::default();
         for path in overlay.paths() {
-            let [old, new] = [older, current].map(|it| it.file(path).cloned());
+            let old = older.file(path).cloned();
+            let new = current.file(path).cloned();
             edited_files.insert(&path.into(), old, new);
         }
         let mut cut_pastes = CutSearches::default();
@@ -225,13 +231,8 @@ impl Revision {
             bases: bases.clone(),
             added_stacks,
             edited_files,
-            added: find_added_signs([older, current], &diff.stacks, &successors),
-            pasted: find_pasted_blocks(
-                [older, current],
-                &diff.stacks,
-                &successors,
-                &mut cut_pastes,
-            ),
+            added: find_added_signs(older, current, &diff.stacks, &successors),
+            pasted: find_pasted_blocks(older, current, &diff.stacks, &successors, &mut cut_pastes),
             cut_pastes,
             successors,
             edited,
@@ -241,9 +242,8 @@ impl Revision {
             orphaned_uses: Vec::new(),
             deleted_without_ids: Vec::new(),
         };
-        revision.inherited_states =
-            find_inherited_states(&revision, [older, current], &diff.stacks);
-        revision.orphaned_uses = find_orphaned_uses(&revision, [older, current]);
+        revision.inherited_states = find_inherited_states(&revision, older, current, &diff.stacks);
+        revision.orphaned_uses = find_orphaned_uses(&revision, older, current);
         revision.deleted_without_ids = find_stacks_without_ids(&revision, older);
         revision
     }
@@ -351,15 +351,15 @@ impl OlderSnapshot {
     }
 }
 
-fn is_edited([old, new]: [&LazyStack; 2], overlay: &Overlay) -> bool {
+fn is_edited(old: &LazyStack, new: &LazyStack, overlay: &Overlay) -> bool {
     let modules = |stack: &StackInput| {
         let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
         nodes.map(|node| node.module.digest()).collect::<Vec<_>>()
     };
-    modules(old) != modules(new) || has_other_inputs([old, new], overlay)
+    modules(old) != modules(new) || has_other_inputs(old, new, overlay)
 }
 
 /// Whether the unit, the variables or the data files of a stack differ between its versions.
-fn has_other_inputs([old, new]: [&LazyStack; 2], overlay: &Overlay) -> bool {
+fn has_other_inputs(old: &LazyStack, new: &LazyStack, overlay: &Overlay) -> bool {
     old.unit != new.unit || old.input_variables != new.input_variables || new.reads_from(overlay)
 }

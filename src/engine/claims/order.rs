@@ -111,8 +111,8 @@ impl ClaimIndex {
         }
         let users: Vec<_> = self.key_users(key).collect();
         let leaving: Vec<_> = users.iter().filter(|user| user.is_leaving()).collect();
-        let [new_slots, new_parents] =
-            [OverlapRole::Slot, OverlapRole::Parent].map(|role| find_creators(&users, role));
+        let new_slots = find_creators(&users, OverlapRole::Slot);
+        let new_parents = find_creators(&users, OverlapRole::Parent);
         let conflicts = users.iter().filter_map(|cause| {
             let role = cause.awaited_role(&users)?;
             let others = match cause.used.role() {

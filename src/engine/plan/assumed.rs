@@ -18,6 +18,7 @@ pub use values::{ChangedValues, apply_with_values};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use gantrycd_base::versions::Versions;
 use gantrycd_identity::{Address, IdentityRegistry, ResourceType};
 use gantrycd_inputs::project::{AppliedConfiguration, AssumedState, Assumptions};
 use parking_lot::Mutex;
@@ -41,7 +42,8 @@ pub struct ChangeEffect {
 }
 
 /// The assumptions about today's version of a stack, if its older version was applied.
-pub fn assume_applied([old, new]: [&LazyStack; 2], registry: &IdentityRegistry) -> Assumptions {
+pub fn assume_applied(stacks: Versions<&LazyStack>, registry: &IdentityRegistry) -> Assumptions {
+    let Versions { old, new } = stacks;
     let mut used_defaults = BTreeSet::new();
     // The assumed rows agree with the defaults, unless the stack gets other values.
     if let Some(root) = new.module()
@@ -86,7 +88,8 @@ fn apply(stack: &Stack, registry: &IdentityRegistry) -> AppliedConfiguration {
 impl ChangeEffect {
     /// Plans today's version of a stack with the assumed state of the older one, once for each such
     /// pair.
-    pub fn find(stacks @ [_, new]: [&LazyStack; 2], registry: &IdentityRegistry) -> Self {
+    pub fn find(stacks: Versions<&LazyStack>, registry: &IdentityRegistry) -> Self {
+        let new = stacks.new;
         let assumptions = assume_applied(stacks, registry);
         let known = new
             .answers

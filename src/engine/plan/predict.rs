@@ -105,8 +105,12 @@ pub(super) fn with_evaluations<T>(
     let known_inputs = inputs.without_defaults(tree.root_module());
     let evaluation = &Evaluation::new(tree, inputs, stack);
     let other = (known_inputs != *inputs).then(|| evaluation.with_inputs(&known_inputs));
-    let both = [evaluation, other.as_ref().unwrap_or(evaluation)];
-    Some(action(&Evaluations::new(both, ids::has_other_id)))
+    let without_defaults = other.as_ref().unwrap_or(evaluation);
+    Some(action(&Evaluations::new(
+        evaluation,
+        without_defaults,
+        ids::has_other_id,
+    )))
 }
 
 /// Runs a search with [`with_evaluations`], and also returns the limits that it has exceeded.

@@ -119,7 +119,7 @@ pub(crate) fn resolve_rows(
     }
     resolved.successors = resolver.find_successors(&rows, &positions);
     if let Some((tree, evaluation)) = stack.tree.as_ref().zip(evaluation.as_ref()) {
-        let evaluations = Evaluations::new([evaluation; 2], |_, _, _| false);
+        let evaluations = Evaluations::new(evaluation, evaluation, |_, _, _| false);
         resolved.servers = find_servers(tree, &evaluations, &rows);
     }
     resolved.rows = rows;

@@ -137,7 +137,8 @@ pub fn find_further_ids<'a, Texts: Iterator<Item = &'a str>>(
 ///
 /// `old_text` finds an attribute before the apply. `is_changed` says whether an argument changes.
 pub fn find_lost_ids<'a>(
-    [before, after]: [&StateRow; 2],
+    before: &StateRow,
+    after: &StateRow,
     is_replacement: bool,
     old_text: impl Fn(&str) -> Option<&'a str>,
     is_changed: impl Fn(&str) -> bool,

@@ -54,7 +54,8 @@ impl VersionEffects {
     pub(super) fn find(&self, version: ProviderVersion) -> VersionEffect {
         // All patches of a release count as the one that was asked.
         let ProviderVersion([major, minor, _]) = version;
-        let [first, last] = [0, u64::MAX].map(|patch| ProviderVersion([major, minor, patch]));
+        let first = ProviderVersion([major, minor, 0]);
+        let last = ProviderVersion([major, minor, u64::MAX]);
         let older = self.0.range(..=last).next_back().map(|(_, it)| *it);
         let newer = self.0.range(first..).next().map(|(_, it)| *it);
         match (older, newer) {

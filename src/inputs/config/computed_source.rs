@@ -41,8 +41,8 @@ impl StaticScope<'_> {
     /// The known ends of the source of a call in this module.
     pub(crate) fn source_ends(&self, call: &MergedBlock) -> Option<SourceEnds> {
         let source = call.attribute("source")?;
-        let [start, end] = [TextSide::Start, TextSide::End]
-            .map(|side| self.known_text(source.file, &source.value, side));
+        let start = self.known_text(source.file, &source.value, TextSide::Start);
+        let end = self.known_text(source.file, &source.value, TextSide::End);
         Some(SourceEnds { start, end })
     }
 

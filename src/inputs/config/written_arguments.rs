@@ -58,7 +58,8 @@ impl MergedBlock {
 
     /// Whether both blocks say in literal words what their object is for, and these differ.
     pub fn has_other_description(&self, other: &Self) -> bool {
-        let [own, other] = [self, other].map(Self::list_descriptions);
+        let own = Self::list_descriptions(self);
+        let other = Self::list_descriptions(other);
         own.into_iter()
             .zip(other)
             .any(|pair| matches!(pair, (Some(own), Some(other)) if own != other))
@@ -67,7 +68,8 @@ impl MergedBlock {
     /// The argument `description`, and the tag `Name`.
     pub fn list_descriptions(&self) -> [Option<String>; 2] {
         let read = |value: &Expression| Some(value.literal()?.0.to_owned());
-        let [description, tags] = ["description", "tags"].map(|name| self.attribute(name));
+        let description = self.attribute("description");
+        let tags = self.attribute("tags");
         [
             description.and_then(|it| read(&it.value)),
             tags.and_then(|it| read(find_name_tag(&it.value)?)),

@@ -135,8 +135,14 @@ impl InventoryWriter<'_> {
             inventory["no_state"] = true.into();
             inventory["state"] = Value::Null;
         }
-        let [output_shapes, passed_values] = [&self.state.output_shapes, &self.state.passed_values]
-            .map(|shapes| shapes.to_json(self.state.rows.unpack_all()));
+        let output_shapes = self
+            .state
+            .output_shapes
+            .to_json(self.state.rows.unpack_all());
+        let passed_values = self
+            .state
+            .passed_values
+            .to_json(self.state.rows.unpack_all());
         let body = InventoryBody {
             output_shapes: &output_shapes,
             passed_values: (!self.state.passed_values.is_empty()).then_some(&passed_values),

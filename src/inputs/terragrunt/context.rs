@@ -78,7 +78,8 @@ impl<'a> SharedContext<'a> {
     /// Creates the context that the evaluations of units share. Units may read files above the
     /// directory `top`, but not outside of its repository.
     pub fn new(
-        [root, top]: [&'a Path; 2],
+        root: &'a Path,
+        top: &'a Path,
         settings: &'a WorkspaceFile,
         files: &'a FileCache,
     ) -> Self {
@@ -461,7 +462,8 @@ pub(super) fn list_on_disk(directory: &Path) -> Vec<PathBuf> {
 
 /// Like [`Path::starts_with`] for normalized paths, which is much slower.
 fn is_within(path: &Path, directory: &Path) -> bool {
-    let [path, directory] = [path, directory].map(|it| it.as_os_str().as_encoded_bytes());
+    let path = path.as_os_str().as_encoded_bytes();
+    let directory = directory.as_os_str().as_encoded_bytes();
     let is_separator = |byte: &u8| std::path::is_separator(char::from(*byte));
     path.strip_prefix(directory).is_some_and(|rest| {
         rest.first().is_none_or(is_separator) || directory.last().is_some_and(is_separator)

@@ -115,7 +115,8 @@ impl PathEntry {
     pub(super) fn has_same_content(
         &self,
         other: &Self,
-        [own_overlay, other_overlay]: [&Overlay; 2],
+        own_overlay: &Overlay,
+        other_overlay: &Overlay,
     ) -> bool {
         use PathKind::{Directory, File, Missing, TrackedDirectory, TrackedFile};
         let content = |file: &Option<Arc<ConfigFile>>| file.as_ref().map(|it| it.digest());

@@ -320,10 +320,16 @@ impl Unit {
     }
 
     /// Whether two evaluations have read the same, each through one of the overlays.
-    pub(crate) fn has_same_content(&self, other: &Self, overlays: [&Overlay; 2]) -> bool {
+    pub(crate) fn has_same_content(
+        &self,
+        other: &Self,
+        own_overlay: &Overlay,
+        other_overlay: &Overlay,
+    ) -> bool {
         let is_read_by_other = |own: &Arc<PathEntry>| {
             other.reads.iter().any(|it| {
-                it.path.as_os_str() == own.path.as_os_str() && own.has_same_content(it, overlays)
+                it.path.as_os_str() == own.path.as_os_str()
+                    && own.has_same_content(it, own_overlay, other_overlay)
             })
         };
         (self.gap, self.current_at, &self.environment)

@@ -197,7 +197,7 @@ impl Units {
         let shared: BTreeMap<_, _> = extent
             .tops(root)
             .into_iter()
-            .map(|top| (top, SharedContext::new([root, top], settings, &self.files)))
+            .map(|top| (top, SharedContext::new(root, top, settings, &self.files)))
             .collect();
         let evaluate = |(path, file): (&Arc<Path>, &mut Option<EntryFile>)| {
             let old = file.replace(EntryFile::read(
@@ -350,7 +350,7 @@ impl UnitFiles {
         let top = units
             .first()
             .map_or(root, |it| self.extent.top_of(root, &it.directory));
-        let mut shared = SharedContext::new([root, top], &self.settings, &self.files);
+        let mut shared = SharedContext::new(root, top, &self.settings, &self.files);
         shared.inspection = Some(&inspection);
         let paths = units.iter().flat_map(|unit| unit.read_files());
         let entries: BTreeSet<_> = paths.filter(|it| is_entry_file(file_name(it))).collect();
@@ -394,7 +394,7 @@ impl UnitFiles {
     /// Evaluates a unit again, with these files.
     pub fn evaluate(&self, root: &Path, unit: &Unit) -> Option<Arc<Unit>> {
         let top = self.extent.top_of(root, &unit.directory);
-        let shared = SharedContext::new([root, top], &self.settings, &self.files);
+        let shared = SharedContext::new(root, top, &self.settings, &self.files);
         let paths = unit.read_paths().filter(|it| is_entry_file(file_name(it)));
         let mut candidates = paths.flat_map(|path| EntryFile::read(&shared, path).units);
         candidates.find(|it| it.directory == unit.directory)

@@ -8,7 +8,8 @@ use tower_lsp::ls_types as lsp;
 use super::Session;
 
 pub(crate) fn range(source: &Source, span: Span, encoding: Encoding) -> lsp::Range {
-    let [start, end] = [span.start, span.end].map(|at| position(source.position(at, encoding)));
+    let start = position(source.position(span.start, encoding));
+    let end = position(source.position(span.end, encoding));
     lsp::Range::new(start, end)
 }
 

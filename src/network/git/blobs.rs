@@ -8,6 +8,7 @@ use std::thread;
 use gantrycd_base::files::{FileVersion, normalize};
 use gantrycd_base::limits::Limit;
 use gantrycd_base::pool::RefusedThread;
+use gantrycd_base::versions::Versions;
 use gantrycd_inputs::project::is_module_file;
 
 use super::{Git, GitError};
@@ -21,11 +22,11 @@ pub(super) struct Blob {
     is_link: bool,
 }
 
-/// A file that differs. The old side comes first.
+/// A file that differs.
 pub(super) struct DiffEntry<'a> {
     pub name: &'a str,
-    pub modes: [&'a str; 2],
-    pub ids: [&'a str; 2],
+    pub modes: Versions<&'a str>,
+    pub ids: Versions<&'a str>,
 }
 
 /// Reads the output of a diff with `-z --raw --no-renames`.
@@ -37,8 +38,14 @@ pub(super) fn parse_diff(diff: &str) -> Vec<DiffEntry<'_>> {
         if let [old_mode, new_mode, old_id, new_id, ..] = words[..] {
             entries.push(DiffEntry {
                 name,
-                modes: [old_mode, new_mode],
-                ids: [old_id, new_id],
+                modes: Versions {
+                    old: old_mode,
+                    new: new_mode,
+                },
+                ids: Versions {
+                    old: old_id,
+                    new: new_id,
+                },
             });
         }
     }

@@ -158,22 +158,17 @@ impl GitChange {
         let diff = diff.map_err(|failure| repository.explain(failure, &range))?;
         let mut newer = FileVersions::new();
         let mut blobs = Vec::new();
-        for DiffEntry {
-            name,
-            modes,
-            ids: [_, id],
-        } in parse_diff(&diff)
-        {
+        for DiffEntry { name, modes, ids } in parse_diff(&diff) {
             let path = normalize(&repository.root().join(name));
             let is_left_out = path.symlink_metadata().is_err() && !self.files.contains_key(&path);
-            match modes {
-                [SUBMODULE_MODE, _] | [_, SUBMODULE_MODE] => self.gaps.push(format!(
+            match (modes.old, modes.new) {
+                (SUBMODULE_MODE, _) | (_, SUBMODULE_MODE) => self.gaps.push(format!(
                     "the newer commit of the submodule {name} is not compared: merge, and update it"
                 )),
                 // This is a sparse checkout.
-                [old, _] if old != ABSENT_MODE && is_left_out => {}
-                [_, ABSENT_MODE] => _ = newer.insert(path, FileVersion::Missing),
-                [_, mode] => blobs.push(Blob::new(path, id, mode)),
+                (old, _) if old != ABSENT_MODE && is_left_out => {}
+                (_, ABSENT_MODE) => _ = newer.insert(path, FileVersion::Missing),
+                (_, mode) => blobs.push(Blob::new(path, ids.new, mode)),
             }
         }
         let insert = |blob: &Blob, version| _ = newer.insert(blob.path.clone(), version);
@@ -325,23 +320,18 @@ impl GitRepository {
         let diff = self.read_diff(commit)?;
         let mut unwatched = self.list_unwatched_files(&index);
         let mut blobs = Vec::new();
-        for DiffEntry {
-            name,
-            modes: [old_mode, new_mode],
-            ids: [id, _],
-        } in parse_diff(&diff)
-        {
+        for DiffEntry { name, modes, ids } in parse_diff(&diff) {
             let path = normalize(&self.root().join(name));
             unwatched.remove(name);
-            match (old_mode, new_mode) {
+            match (modes.old, modes.new) {
                 (SUBMODULE_MODE, _) => {
-                    files.extend(self.read_submodule(name, Some(id), filtered)?)
+                    files.extend(self.read_submodule(name, Some(ids.old), filtered)?)
                 }
                 (_, SUBMODULE_MODE) => files.extend(self.read_submodule(name, None, filtered)?),
                 (ABSENT_MODE, _) => _ = files.insert(path, FileVersion::Missing),
                 // A sparse checkout leaves the file out.
                 (_, mode) if mode != ABSENT_MODE && path.symlink_metadata().is_err() => {}
-                (mode, _) => blobs.push(Blob::new(path, id, mode)),
+                (mode, _) => blobs.push(Blob::new(path, ids.old, mode)),
             }
         }
         for (name, entry) in unwatched {

@@ -56,7 +56,8 @@ pub(super) fn propose_scope_blocks(snapshot: &Snapshot, gap: &Gap) -> Option<(Ve
         let open = count_resources(&[old]);
         let left = new.coverage.gaps.get(&GapReason::UnknownScope);
         if left.map_or(0, |gap| gap.resources) < open {
-            let [old, new] = [&old.outline, new].map(|it| it.coverage.compared);
+            let old = old.outline.coverage.compared;
+            let new = new.coverage.compared;
             gain += count_resources(stacks) * new.saturating_sub(old) / open;
             texts.extend(blocks);
         }

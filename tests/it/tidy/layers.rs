@@ -14,6 +14,7 @@ use serde_json::Value as Json;
 const LAYERS: &[&str] = &[
     "base/limits",
     "base/work",
+    "base/versions",
     "base/lazy_list",
     "base/pool",
     "base/text",

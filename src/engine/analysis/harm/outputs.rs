@@ -354,7 +354,7 @@ pub fn unstable_output_owners(snapshot: &Snapshot, row: RowRef) -> BTreeSet<Stac
     if unstable.rows.contains(&row.row) {
         owners.collect()
     } else {
-        Default::default()
+        BTreeSet::new()
     }
 }
 

@@ -382,7 +382,8 @@ fn stays_in_third_stack(snapshot: &Snapshot, old: RowRef, new: StackId) -> bool 
 }
 
 fn may_be_one_stack(snapshot: &Snapshot, from: StackId, to: StackId) -> bool {
-    let [old, new] = [from, to].map(|stack| &snapshot.claims.facts(stack).state);
+    let old = &snapshot.claims.facts(from).state;
+    let new = &snapshot.claims.facts(to).state;
     let claim = OtherClaim {
         has_same_address: true,
         is_recorded: true,

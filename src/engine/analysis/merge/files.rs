@@ -79,7 +79,7 @@ impl Merge {
         let base = to_text(base).unwrap_or_default();
         let merged = match (to_text(&own), to_text(tip)) {
             (Some(own), Some(tip)) => {
-                self.insert([path, path], [&base, &own, &tip]);
+                self.insert(path, path, [&base, &own, &tip]);
                 Some(())
             }
             (None, Some(tip)) if own == FileVersion::Missing => {
@@ -106,7 +106,7 @@ impl Merge {
         let added = added.filter(|(new, _)| new.extension() == path.extension());
         let added = added.map(|(new, _)| (new.clone(), self.read_own(new)));
         let (renamed, own) = find_most_similar(path, base, added.collect())?;
-        self.insert([&renamed, path], [base, &own, tip]);
+        self.insert(&renamed, path, [base, &own, tip]);
         Some(())
     }
 
@@ -120,17 +120,17 @@ impl Merge {
             // Terraform ignores this name. With the user's one, the findings stay in the edited
             // file.
             self.files.remove(&renamed);
-            self.insert([path, path], [base, own, &tip]);
+            self.insert(path, path, [base, own, &tip]);
         } else {
             self.older.remove(path);
             self.files.insert(path.to_owned(), FileVersion::Missing);
-            self.insert([&renamed, &renamed], [base, own, &tip]);
+            self.insert(&renamed, &renamed, [base, own, &tip]);
             self.renamed.insert(path.into(), renamed.into());
         }
         Some(())
     }
 
-    fn insert(&mut self, [path, path_in_tip]: [&Path; 2], texts: [&str; 3]) {
+    fn insert(&mut self, path: &Path, path_in_tip: &Path, texts: [&str; 3]) {
         let result = merge_texts(path, texts);
         if result.has_displaced_block {
             self.displaced.insert(path.to_owned());

@@ -6,6 +6,7 @@
 use std::path::Path;
 
 use gantrycd_base::text::{Encoding, Position, Source, Span};
+use gantrycd_base::versions::Versions;
 use gantrycd_language::eval::Location;
 
 use crate::Snapshot;
@@ -34,20 +35,20 @@ impl Snapshot {
     /// Translates a location in the merge to the user's text. Returns `None` if only the tip has
     /// this text.
     pub fn span_in_checkout(&self, location: &Location) -> Option<Span> {
-        let moved = self.move_span([self, self.checkout()], location)?;
+        let moved = self.move_span(self, self.checkout(), location)?;
         moved.is_exact.then_some(moved.span)
     }
 
     /// Translates a location in the merge to the user's text, or else to its nearest line. Returns
     /// `None` if only the tip has the file.
     pub fn nearest_span_in_checkout(&self, location: &Location) -> Option<Span> {
-        Some(self.move_span([self, self.checkout()], location)?.span)
+        Some(self.move_span(self, self.checkout(), location)?.span)
     }
 
     /// Translates a location in the user's text to the merge. Returns `None` if the merge lacks
     /// this text.
     pub fn span_in_merge(&self, location: &Location) -> Option<Span> {
-        let moved = self.move_span([self.checkout(), self], location)?;
+        let moved = self.move_span(self.checkout(), self, location)?;
         moved.is_exact.then_some(moved.span)
     }
 
@@ -71,7 +72,8 @@ impl Snapshot {
 
     fn move_span(
         &self,
-        [from, to]: [&Self; 2],
+        from: &Self,
+        to: &Self,
         Location { path, span }: &Location,
     ) -> Option<MovedSpan> {
         if !self.is_merged(path) {
@@ -82,7 +84,7 @@ impl Snapshot {
         }
         let old = from.source(from.follow_rename(path))?;
         let new = to.source(to.follow_rename(path))?;
-        let mut moved = move_with_lines([old, new], *span);
+        let mut moved = move_with_lines(old, new, *span);
         // Blocks have many equal lines, so a diff can pair those of two different ones.
         moved.is_exact &=
             from.header_around(path, span.start) == to.header_around(path, moved.span.start);
@@ -102,19 +104,20 @@ impl Snapshot {
     }
 }
 
-fn move_with_lines([old, new]: [&Source; 2], span: Span) -> MovedSpan {
+fn move_with_lines(old: &Source, new: &Source, span: Span) -> MovedSpan {
     let [old_lines, new_lines] =
         [old, new].map(|it| it.text().lines().map(String::from).collect::<Vec<_>>());
     let changes = find_changed_lines(&old_lines, &new_lines);
-    let [start, end] = [span.start, span.end].map(|offset| old.position(offset, Encoding::Utf32));
+    let start = old.position(span.start, Encoding::Utf32);
+    let end = old.position(span.end, Encoding::Utf32);
     let first = start.line as usize;
     // A span of whole lines ends at the start of the next one.
     let last = end.line as usize - usize::from(end.character == 0 && end.line > start.line);
-    let nearest = changes.iter().rfind(|[old, _]| old.start <= last);
+    let nearest = changes.iter().rfind(|lines| lines.old.start <= last);
     let (line, is_exact) = match nearest {
         None => (first, true),
-        Some([old, new]) if old.end <= first => (first - old.end + new.end, true),
-        Some([old, new]) => (
+        Some(Versions { old, new }) if old.end <= first => (first - old.end + new.end, true),
+        Some(Versions { old, new }) => (
             (first.min(old.start) + new.start).saturating_sub(old.start),
             false,
         ),

@@ -18,6 +18,7 @@ use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use gantrycd_base::versions::Versions;
 use gantrycd_claims::{ObjectKey, RowRef, User};
 use gantrycd_identity::{Address, IdOrigin, Identity};
 use gantrycd_inputs::project::{
@@ -92,7 +93,10 @@ impl<'a> AssumedStacks<'a> {
         let all = edited.filter_map(|(&id, old)| {
             Some((
                 id,
-                older.assume_edited([old, older.current.stacks.lazy(id)])?,
+                older.assume_edited(Versions {
+                    old,
+                    new: older.current.stacks.lazy(id),
+                })?,
             ))
         });
         Self {
@@ -115,7 +119,7 @@ impl<'a> AssumedStacks<'a> {
             return;
         }
         let changed = ChangedObjects::list(older, planned);
-        let search = LazyCell::new(|| ReaderSearch::new([&older.snapshot, &older.current]));
+        let search = LazyCell::new(|| ReaderSearch::new(&older.snapshot, &older.current));
         for objects in &changed {
             for user in objects
                 .rows
@@ -180,7 +184,7 @@ impl<'a> AssumedStacks<'a> {
     /// value. Returns `None` if the reader needs no assumed state.
     fn add_value_reader(&mut self, id: StackId) -> Option<&mut StackInput> {
         self.assume(id)?;
-        let [old, _] = self.older.find_versions(id)?;
+        let old = self.older.find_versions(id)?.old;
         Some(
             self.value_readers
                 .entry(id)
@@ -191,7 +195,7 @@ impl<'a> AssumedStacks<'a> {
     fn apply_value_readers(&mut self) {
         let older = self.older;
         for (id, input) in std::mem::take(&mut self.value_readers) {
-            if let Some([old, _]) = older.find_versions(id)
+            if let Some(Versions { old, .. }) = older.find_versions(id)
                 && let Some(state) = self.assume(id)
             {
                 state.applied = apply_with_values(old, input, &older.snapshot.registry);
@@ -249,8 +253,8 @@ impl<'a> AssumedStacks<'a> {
     /// stack has a state, or if nothing can be assumed about it.
     fn assume(&mut self, id: StackId) -> Option<&mut AssumedState> {
         let older = self.older;
-        let stacks @ [_, new] = older.find_versions(id)?;
-        if new.state.is_some() || !older.lacks_state(stacks) {
+        let stacks = older.find_versions(id)?;
+        if stacks.new.state.is_some() || !older.lacks_state(stacks) {
             return None;
         }
         let assumptions = self.all.entry(id).or_insert_with(|| older.assume(stacks));
@@ -293,7 +297,8 @@ fn list_users(snapshot: &Snapshot, owner: RowRef) -> BTreeSet<StackId> {
 impl OlderSnapshot {
     /// Decides which state and which defaults to assume for an edited stack. Returns `None` if its
     /// plan needs no assumption.
-    fn assume_edited(&self, stacks @ [_, new]: [&LazyStack; 2]) -> Option<Assumptions> {
+    fn assume_edited(&self, stacks: Versions<&LazyStack>) -> Option<Assumptions> {
+        let new = stacks.new;
         let used_defaults = find_confirmed_defaults(self, stacks);
         let mut state = None;
         if self.lacks_state(stacks) && self.has_effect(stacks) {
@@ -309,10 +314,11 @@ impl OlderSnapshot {
         })
     }
 
-    fn assume(&self, stacks @ [old, new]: [&LazyStack; 2]) -> Assumptions {
+    fn assume(&self, stacks: Versions<&LazyStack>) -> Assumptions {
+        let Versions { old, new } = stacks;
         let mut assumptions = assume_applied(stacks, &self.snapshot.registry);
         // A real state could confirm an edited default only by an object that depends on it.
-        let edited = find_edited_values([old, new]);
+        let edited = find_edited_values(old, new);
         if !edited.is_empty()
             && ChangeEffect::find(stacks, &self.snapshot.registry)
                 .lost
@@ -330,7 +336,8 @@ impl OlderSnapshot {
     }
 
     /// Whether the next apply changes something that only the older revision shows.
-    fn has_effect(&self, stacks @ [old, new]: [&LazyStack; 2]) -> bool {
+    fn has_effect(&self, stacks: Versions<&LazyStack>) -> bool {
+        let Versions { old, new } = stacks;
         let registry = &self.snapshot.registry;
         if new.state.is_some() {
             let applied = applied_configuration(old, registry);
@@ -374,22 +381,23 @@ impl OlderSnapshot {
     }
 
     /// The older and the current version of a stack. A new stack has none.
-    pub(super) fn find_versions(&self, id: StackId) -> Option<[&LazyStack; 2]> {
+    pub(super) fn find_versions(&self, id: StackId) -> Option<Versions<&LazyStack>> {
         let mut successors = self.revision.successors.iter();
         let old = if self.diff.stacks.contains(&id) {
             *successors.find(|(_, new)| **new == Some(id))?.0
         } else {
             id
         };
-        Some([
-            self.snapshot.stacks.get_lazy(old)?,
-            self.current.stacks.get_lazy(id)?,
-        ])
+        Some(Versions {
+            old: self.snapshot.stacks.get_lazy(old)?,
+            new: self.current.stacks.get_lazy(id)?,
+        })
     }
 
     /// Whether no state shows the apply of the older version, and both versions write the same
     /// state.
-    pub(super) fn lacks_state(&self, [old, new]: [&LazyStack; 2]) -> bool {
+    pub(super) fn lacks_state(&self, stacks: Versions<&LazyStack>) -> bool {
+        let Versions { old, new } = stacks;
         let may_lack_rows = |stack: &StackInput| {
             let is_unknown = stack.state.is_none() && !stack.is_never_applied();
             let base = self.revision.bases.find(&stack.directory);
@@ -417,7 +425,10 @@ impl OlderSnapshot {
     pub(super) fn find_cuts(&self) -> CutSearches {
         let mut cuts = CutSearches::default();
         for (&id, old) in &self.revision.edited {
-            if self.lacks_state([old, self.current.stacks.lazy(id)]) {
+            if self.lacks_state(Versions {
+                old,
+                new: self.current.stacks.lazy(id),
+            }) {
                 let limits = [&old.force().exceeded_limits(), &old.argument_ids().limits];
                 let limits = limits.into_iter().flat_map(|it| it.keys());
                 for limit in limits.filter(|limit| limit.hides_values()) {

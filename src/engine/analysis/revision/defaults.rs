@@ -13,6 +13,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use arcstr::ArcStr;
+use gantrycd_base::versions::Versions;
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::{Assumptions, StackId, StackInput};
 use gantrycd_language::eval::value_to_json;
@@ -32,8 +33,13 @@ pub(super) fn confirm_older_defaults(
     current: &Snapshot,
 ) -> BTreeMap<StackId, Assumptions> {
     let confirmed = revision.edited.par_iter().filter_map(|(id, old)| {
-        let used_defaults = confirm(current, [current.stacks.lazy(*id), old], |rows| {
-            gets_doubt(rows) || gets_unknown_id(rows)
+        // The way back to the older revision is the edit.
+        let stacks = Versions::<&LazyStack> {
+            old: current.stacks.lazy(*id),
+            new: old,
+        };
+        let used_defaults = confirm(current, stacks, |before, after| {
+            gets_doubt(before, after) || gets_unknown_id(before, after)
         });
         (!used_defaults.is_empty()).then_some((
             old.id,
@@ -49,8 +55,9 @@ pub(super) fn confirm_older_defaults(
 /// Lists the variables whose defaults today's version of a stack may trust.
 pub(super) fn find_confirmed_defaults(
     older: &OlderSnapshot,
-    versions @ [old, _]: [&LazyStack; 2],
+    versions: Versions<&LazyStack>,
 ) -> BTreeSet<Box<str>> {
+    let old = versions.old;
     let mut names = confirm(&older.current, versions, gets_doubt);
     // Today's version has confirmed these.
     names.extend(
@@ -64,15 +71,16 @@ pub(super) fn find_confirmed_defaults(
 }
 
 /// Gets a row before and after the edit, and says whether it needs the values of its variables.
-type RowFilter = fn([&ResolvedRow; 2]) -> bool;
+type RowFilter = fn(before: &ResolvedRow, after: &ResolvedRow) -> bool;
 
-fn gets_doubt(rows: [&ResolvedRow; 2]) -> bool {
-    let [before, after] = rows.map(|row| &row.extras);
+fn gets_doubt(before: &ResolvedRow, after: &ResolvedRow) -> bool {
+    let before = &before.extras;
+    let after = &after.extras;
     after.doubt.is_some() && after.doubt != before.doubt
         || after.replacement_doubt.is_some() && after.replacement_doubt != before.replacement_doubt
 }
 
-fn gets_unknown_id([before, after]: [&ResolvedRow; 2]) -> bool {
+fn gets_unknown_id(before: &ResolvedRow, after: &ResolvedRow) -> bool {
     after.change.action == Action::Replace
         && after.planned_claim().is_none()
         && before.planned_claim().is_some()
@@ -88,7 +96,8 @@ struct UnplannedEdits {
 }
 
 impl UnplannedEdits {
-    fn find(snapshot: &Snapshot, [old, new]: [&LazyStack; 2]) -> Self {
+    fn find(snapshot: &Snapshot, stacks: Versions<&LazyStack>) -> Self {
+        let Versions { old, new } = stacks;
         let mut edits = Self::default();
         let mut variables = new.module().into_iter().flat_map(|it| it.variables.names());
         if !variables.any(|name| new.input_variables.needs_confirmation(name)) {
@@ -99,7 +108,7 @@ impl UnplannedEdits {
                 edits.outputs.push(name.clone());
             }
         }
-        edits.objects = list_retagged(snapshot, [old, new]);
+        edits.objects = list_retagged(snapshot, stacks);
         let [before, after] =
             [old, new].map(|it| snapshot.query("renamed", it, || it.list_likely_renamed()));
         edits
@@ -116,21 +125,23 @@ impl UnplannedEdits {
 /// Lists the variables that the edit from `old` to `new` concerns, and whose defaults are in use.
 fn confirm(
     snapshot: &Snapshot,
-    [old, new]: [&LazyStack; 2],
+    stacks: Versions<&LazyStack>,
     is_open: RowFilter,
 ) -> BTreeSet<Box<str>> {
+    let Versions { old, new } = stacks;
     let is_predicted = new.state.is_some() && new.plan.is_none() && old.has_same_state(new);
     if !is_predicted {
         return BTreeSet::new();
     }
-    let mut names = find_edited_values([old, new]);
-    let edits = UnplannedEdits::find(snapshot, [old, new]);
+    let mut names = find_edited_values(old, new);
+    let edits = UnplannedEdits::find(snapshot, stacks);
     // Most edits change no removal and no doubt, and need no plan here.
     if names.is_empty() && edits.is_empty() && old.has_same_changes(new) {
         return names;
     }
-    let [old, new] = [old, new].map(|stack| stack.force().temporary());
-    names.extend(find_doubted_variables([&old, &new], is_open, &edits));
+    let old = old.force().temporary();
+    let new = new.force().temporary();
+    names.extend(find_doubted_variables(&old, &new, is_open, &edits));
     names.retain(|name| {
         new.input_variables.needs_confirmation(name)
             && (is_new_in_unit(&old, name) || is_default_in_use(&old, name))
@@ -140,14 +151,16 @@ fn confirm(
 
 /// The variables that keep an edited block from being compared. Both stacks have the same state.
 fn find_doubted_variables(
-    [old, new]: [&Stack; 2],
+    old: &Stack,
+    new: &Stack,
     is_open: RowFilter,
     edits: &UnplannedEdits,
 ) -> Vec<Box<str>> {
     let mut doubtful: Vec<_> = new.rows.indices().take(new.record_count()).collect();
     doubtful.retain(|id| {
-        let rows @ [_, after] = [old, new].map(|stack| &stack.rows.unpack_all()[*id]);
-        is_open(rows) || edits.objects.contains(&after.address)
+        let before = &old.rows.unpack_all()[*id];
+        let after = &new.rows.unpack_all()[*id];
+        is_open(before, after) || edits.objects.contains(&after.address)
     });
     let mut names = deciding_variables(new, &doubtful, &edits.outputs);
     // The edited block may tell values apart that gave the same state before.
@@ -167,7 +180,7 @@ fn is_new_in_unit(old: &Stack, name: &str) -> bool {
 }
 
 /// The variables with another default, or with another value that a further file may override.
-pub(super) fn find_edited_values(versions @ [_, new]: [&StackInput; 2]) -> BTreeSet<Box<str>> {
+pub(super) fn find_edited_values(old: &StackInput, new: &StackInput) -> BTreeSet<Box<str>> {
     let read = |stack: &StackInput, name: &str| {
         let variables = &stack.input_variables;
         if let Some(value) = variables.values.get(name)
@@ -182,8 +195,8 @@ pub(super) fn find_edited_values(versions @ [_, new]: [&StackInput; 2]) -> BTree
         .module()
         .into_iter()
         .flat_map(|root| root.variables.names());
-    let edited = names.filter(|name| {
-        matches!(versions.map(|stack| read(stack, name)), [Some(old), Some(new)] if old != new)
-    });
+    let edited = names.filter(
+        |name| matches!((read(old, name), read(new, name)), (Some(old), Some(new)) if old != new),
+    );
     edited.map(Box::from).collect()
 }

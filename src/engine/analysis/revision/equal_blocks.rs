@@ -67,14 +67,15 @@ enum BlockKey<'a> {
 }
 
 struct PasteSearch<'a> {
-    snapshots: [&'a Snapshot; 2],
+    current: &'a Snapshot,
     successors: &'a BTreeMap<StackId, Option<StackId>>,
     /// The deleted blocks, by the stack that loses them.
     deleted: BTreeMap<StackId, Vec<ChangedBlock<'a>>>,
 }
 
 pub(super) fn find_pasted_blocks(
-    snapshots @ [older, current]: [&Snapshot; 2],
+    older: &Snapshot,
+    current: &Snapshot,
     changed: &BTreeSet<StackId>,
     successors: &BTreeMap<StackId, Option<StackId>>,
     cuts: &mut CutSearches,
@@ -88,7 +89,7 @@ pub(super) fn find_pasted_blocks(
         predecessors.insert(stack, id);
     }
     let search = PasteSearch {
-        snapshots,
+        current,
         successors,
         deleted,
     };
@@ -202,7 +203,7 @@ impl PasteSearch<'_> {
 
     /// Whether a deleted block has data, and only its missing state has the id.
     fn has_unknown_id(&self, old: &ChangedBlock) -> bool {
-        let [_, current] = self.snapshots;
+        let current = self.current;
         let known = old.resource_type().map(ResourceType::find);
         known.is_some_and(|it| it.is_irreplaceable() && !it.has_predictable_id())
             && (current.stacks.get_lazy(old.stack)).is_some_and(|it| !it.knows_all_rows())
@@ -214,7 +215,7 @@ impl PasteSearch<'_> {
         };
         let calls: String = calls.iter().map(|call| format!("module.{call}.")).collect();
         let address = Address::parse(&format!("{calls}{resource_type}.{name}"));
-        let tree = find_tree(self.snapshots[1], new.stack);
+        let tree = find_tree(self.current, new.stack);
         (tree.zip(address))
             .is_some_and(|(tree, address)| !tree.refactorings_of("import", &address).is_empty())
     }

@@ -21,6 +21,7 @@ use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use arcstr::ArcStr;
+use gantrycd_base::versions::Versions;
 use gantrycd_claims::{Grade, HarmDoubt, NameOwner, ObjectKey, RowRef, User, Victim, WeakUse};
 use gantrycd_identity::Address;
 use gantrycd_identity::mention::NameForm;
@@ -86,7 +87,7 @@ pub(super) fn find_former_objects(older: &OlderSnapshot, reviewed: &Snapshot) ->
         let mut leaving = find_former_outputs(older, reviewed, owner);
         let mut second = VictimsByAddress::new();
         let mut values = VictimsByAddress::new();
-        if new.state.is_none() && older.lacks_state([old, new]) {
+        if new.state.is_none() && older.lacks_state(Versions { old, new }) {
             edit.add_unplanned_users(&mut leaving);
             edit.add_recorded_readers(&ownerless, &mut leaving);
             edit.add_unlinked_parameters(reviewed, &ownerless, &mut values);
@@ -223,14 +224,26 @@ impl<'a> StackEdit<'a> {
     /// Whether the change ends the object, the name or the key of a resource. A `removed` block can
     /// take an object out of a state and keep it.
     fn is_lost(&self, address: &Address) -> bool {
-        let effect = ChangeEffect::find([self.old, self.new], &self.current.registry);
+        let effect = ChangeEffect::find(
+            Versions {
+                old: self.old,
+                new: self.new,
+            },
+            &self.current.registry,
+        );
         effect.lost.contains(address)
     }
 
     /// Locates the texts whose edit may have removed an object, in the plan that the owner had
     /// before its apply.
     fn locate_causes(&self, address: &str) -> Vec<Location> {
-        let effect = ChangeEffect::find([self.old, self.new], &self.current.registry);
+        let effect = ChangeEffect::find(
+            Versions {
+                old: self.old,
+                new: self.new,
+            },
+            &self.current.registry,
+        );
         let (Some(plan), Some(address)) = (effect.plan, Address::parse(address)) else {
             return Vec::new();
         };
@@ -287,15 +300,15 @@ impl<'a> StackEdit<'a> {
         if ended.is_empty() {
             return;
         }
-        let snapshots = [&self.older.snapshot, self.current];
-        let search = ReaderSearch::new(snapshots);
+
+        let search = ReaderSearch::new(&self.older.snapshot, self.current);
         for (text, names) in ended {
             let Some(address) = Address::parse(text) else {
                 continue;
             };
             let object = self.to_object(&address, &names);
             // The other users of the row are those of its new object.
-            let mut users = object.find_users(snapshots);
+            let mut users = object.find_users(&self.older.snapshot, self.current);
             users.retain(|user| matches!(user, User::Manager(_) | User::Reader(_)));
             let mut victims = Vec::new();
             for user in self.list_users(&names) {

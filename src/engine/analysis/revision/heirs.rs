@@ -33,7 +33,8 @@ struct AddedStack<'a> {
 /// Lists the states that the change leaves behind, each with its heirs.
 pub(super) fn find_inherited_states(
     revision: &Revision,
-    snapshots @ [older, current]: [&Snapshot; 2],
+    older: &Snapshot,
+    current: &Snapshot,
     changed: &BTreeSet<StackId>,
 ) -> Vec<AbandonedState> {
     let mut states: Vec<_> = revision
@@ -58,7 +59,7 @@ pub(super) fn find_inherited_states(
             StateContent::Unknown if may_have_remote_resources(old, address) => None,
             StateContent::Unknown | StateContent::Empty => continue,
         };
-        let heirs = find_heirs(snapshots, old, revision.successor(former), &added);
+        let heirs = find_heirs(older, current, old, revision.successor(former), &added);
         let is_explained = heirs.iter().map(|id| current.stacks.lazy(*id)).any(|heir| {
             has_address_without_options(heir, address)
                 || resource_count.is_none() && has_applied_workspace(current, heir)
@@ -145,7 +146,8 @@ fn find_added_stacks<'a>(
 }
 
 fn find_heirs(
-    [older, current]: [&Snapshot; 2],
+    older: &Snapshot,
+    current: &Snapshot,
     old: &LazyStack,
     successor: Option<StackId>,
     added: &[AddedStack],

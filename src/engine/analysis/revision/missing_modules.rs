@@ -38,7 +38,7 @@ impl OlderSnapshot {
 }
 
 /// Whether the first version of a stack has a remote module that the second calls, but lacks.
-pub(crate) fn loses_module([old, new]: [&StackInput; 2]) -> bool {
+pub(crate) fn loses_module(old: &StackInput, new: &StackInput) -> bool {
     let lacked = find_missing_modules(old);
     find_missing_modules(new).into_keys().any(|call| {
         let mut nodes = old.tree.iter().flat_map(|tree| tree.current_nodes());

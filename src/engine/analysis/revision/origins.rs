@@ -104,7 +104,7 @@ impl Snapshot {
                 .flat_map(|tree| tree.distinct_modules())
                 .any(|module| module.missing_files.is_some())
         };
-        loses_module([old, new]) || lacks_files(new) && !lacks_files(old)
+        loses_module(old, new) || lacks_files(new) && !lacks_files(old)
     }
 }
 

@@ -46,20 +46,21 @@ pub struct OrphanedUse {
 /// Lists the blocks that need an object of a deleted stack, sorted by user and address.
 pub(super) fn find_orphaned_uses(
     revision: &Revision,
-    snapshots @ [older, current]: [&Snapshot; 2],
+    older: &Snapshot,
+    current: &Snapshot,
 ) -> Vec<OrphanedUse> {
     let deleted: Vec<_> = revision.deleted_stacks().collect();
     if deleted.is_empty() {
         return Vec::new();
     }
-    let search = ReaderSearch::new(snapshots);
+    let search = ReaderSearch::new(older, current);
     let mut found = BTreeMap::new();
     for object in deleted
         .iter()
         .flat_map(|id| OlderObject::list(older.stacks.plan(*id)))
     {
         let is_declared_elsewhere = revision.has_new_block(&object);
-        for used in find_uses(current, &search, &object, object.find_users(snapshots)) {
+        for used in find_uses(current, &search, &object, object.find_users(older, current)) {
             // A reader asks for a name, whereas the move of the block decides about the id.
             if used.is_read || !is_declared_elsewhere {
                 found

@@ -21,7 +21,8 @@ use super::Snapshot;
 pub(super) type AddedSigns = BTreeMap<MoveSign, BTreeSet<StackId>>;
 
 pub(super) fn find_added_signs(
-    [older, current]: [&Snapshot; 2],
+    older: &Snapshot,
+    current: &Snapshot,
     changed: &BTreeSet<StackId>,
     successors: &BTreeMap<StackId, Option<StackId>>,
 ) -> AddedSigns {

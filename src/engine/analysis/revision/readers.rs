@@ -95,7 +95,11 @@ impl<'a> OlderObject<'a> {
 
     /// Lists the users of the object in today's workspace. [`ReaderSearch`] also finds readers
     /// whose scope is unknown.
-    pub(super) fn find_users<'s>(&self, [older, current]: [&'s Snapshot; 2]) -> Vec<User<'s>> {
+    pub(super) fn find_users<'s>(
+        &self,
+        older: &'s Snapshot,
+        current: &'s Snapshot,
+    ) -> Vec<User<'s>> {
         // An id with an unknown part equals no other.
         let Some(row) = self.row else {
             return Vec::new();
@@ -111,7 +115,7 @@ impl<'a> OlderObject<'a> {
 }
 
 impl<'a> ReaderSearch<'a> {
-    pub(super) fn new([older, current]: [&'a Snapshot; 2]) -> Self {
+    pub(super) fn new(older: &'a Snapshot, current: &'a Snapshot) -> Self {
         let mut reads: HashMap<_, Vec<_>> = HashMap::new();
         for (stack, read) in current.claims.new_reads() {
             let name = last_name(read.id.as_ref().unwrap_or(&read.name));

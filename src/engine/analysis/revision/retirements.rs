@@ -44,7 +44,8 @@ impl Snapshot {
 /// current workspace, under the assumption that the older one was applied.
 pub(super) fn find_retirements(
     revision: &Revision,
-    [older, current]: [&Snapshot; 2],
+    older: &Snapshot,
+    current: &Snapshot,
     assumed: &Snapshot,
 ) -> Retirements {
     let mut found = Retirements::default();
@@ -59,7 +60,7 @@ pub(super) fn find_retirements(
     }
     let deleted: BTreeMap<_, _> = edited
         .iter()
-        .map(|id| (*id, list_deleted_blocks(*id, [older, current])))
+        .map(|id| (*id, list_deleted_blocks(*id, older, current)))
         .collect();
     let mut owners = edited.clone();
     owners.retain(|id| !deleted[id].is_empty() || assumed.stacks.lazy(*id).outline.removes_objects);
@@ -92,7 +93,7 @@ pub(super) fn find_retirements(
     };
     for link in older
         .claims
-        .links_between([&edited, &owners], configured_uses(older), is_wanted)
+        .links_between(&edited, &owners, configured_uses(older), is_wanted)
     {
         let owner = link.owner.party;
         let user = link.user.party;
@@ -128,11 +129,15 @@ pub(super) fn find_retirements(
 
 /// Lists the addresses of the deleted objects of a stack without a state. The list is empty if the
 /// stack also adds something, because its users may need that first.
-fn list_deleted_blocks(stack: StackId, revisions: [&Snapshot; 2]) -> BTreeSet<&str> {
-    if revisions[1].knows_all_rows(stack) {
+fn list_deleted_blocks<'a>(
+    stack: StackId,
+    older: &'a Snapshot,
+    current: &'a Snapshot,
+) -> BTreeSet<&'a str> {
+    if current.knows_all_rows(stack) {
         return BTreeSet::new();
     }
-    let [old, new] = revisions.map(|snapshot| {
+    let [old, new] = [older, current].map(|snapshot| {
         let ids = snapshot.stacks.lazy(stack).argument_ids();
         let named = ids.declared.iter().map(|it| it.block.address.as_str());
         let carried = ids.carried.iter().map(|it| it.block.address.as_str());

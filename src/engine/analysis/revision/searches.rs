@@ -14,6 +14,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use gantrycd_base::versions::Versions;
 use gantrycd_claims::RowRef;
 use gantrycd_identity::mention::opaque_id;
 use gantrycd_identity::search::SearchType;
@@ -161,7 +162,11 @@ pub(super) fn list_own_objects<'a>(
 }
 
 /// The objects that a search of another stack finds in only one version of their stack.
-pub(super) fn list_retagged(snapshot: &Snapshot, [old, new]: [&LazyStack; 2]) -> BTreeSet<Address> {
+pub(super) fn list_retagged(
+    snapshot: &Snapshot,
+    stacks: Versions<&LazyStack>,
+) -> BTreeSet<Address> {
+    let Versions { old, new } = stacks;
     let mut rows = (0..new.record_count()).map(|row| RowRef {
         stack: new.id,
         row: row.into(),

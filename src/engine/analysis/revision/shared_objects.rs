@@ -71,7 +71,8 @@ impl OlderSnapshot {
 
 /// Whether two ids differ only where the first has a stand-in.
 fn may_be_same_id(new: &str, old: &str) -> bool {
-    let [new, old] = [new, old].map(|id| id.split([':', '/']).collect::<Vec<_>>());
+    let new = new.split([':', '/']).collect::<Vec<_>>();
+    let old = old.split([':', '/']).collect::<Vec<_>>();
     new.len() == old.len()
         && new
             .iter()

@@ -16,6 +16,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::BuildHasher as _;
 
+use gantrycd_base::versions::Versions;
 use gantrycd_inputs::project::{StackId, StackInput, StateAddress};
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
@@ -29,10 +30,13 @@ pub(super) fn has_configuration(stack: &StackInput) -> bool {
 
 /// Today's id of each older stack among `changed`. `None` if it was deleted.
 pub(super) fn find_successors(
-    snapshots: [&Snapshot; 2],
+    snapshots: Versions<&Snapshot>,
     changed: &BTreeSet<StackId>,
 ) -> BTreeMap<StackId, Option<StackId>> {
-    let [mut older, current] = snapshots.map(|snapshot| {
+    let Versions {
+        old: mut older,
+        new: current,
+    } = snapshots.map(|snapshot| {
         let stacks = changed
             .iter()
             .filter_map(|id| snapshot.stacks.get_lazy(*id));
@@ -46,7 +50,7 @@ pub(super) fn find_successors(
     });
     // Without its backend file, the stored state of `a@prod` looks like a Terraform workspace.
     older.retain(|old| {
-        let new = snapshots[1].stacks.get_lazy(old.stack.id);
+        let new = snapshots.new.stacks.get_lazy(old.stack.id);
         old.stack.foreign_state.is_none() && !old.stack.is_never_applied()
             || old.stack.origin.is_backend_file()
             || new.is_none_or(|new| !new.origin.is_backend_file())
@@ -63,7 +67,7 @@ pub(super) fn find_successors(
     // A stack that was not read is neither moved nor deleted.
     pairs
         .older
-        .retain(|old| !snapshots[1].may_hide_stack(&old.stack.directory));
+        .retain(|old| !snapshots.new.may_hide_stack(&old.stack.directory));
     pairs.join_similar();
     let deleted = pairs.older.iter().map(|it| (it.stack.id, None));
     pairs.successors.extend(deleted);

@@ -224,7 +224,7 @@ impl<'a> UserSearch<'a> {
             },
             has_same_inputs: old.has_same_state(new)
                 && old.scopes == new.scopes
-                && !has_other_inputs([old, new], &old.overlay),
+                && !has_other_inputs(old, new, &old.overlay),
         };
         let mut edits = StackEdits::between(&older, self.stack, |edit| self.is_wanted(edit));
         if self.snapshot.has_newly_unread_code(new.id) {
@@ -322,8 +322,9 @@ impl<'a> UserSearch<'a> {
             .filter(|it| it.role() == OverlapRole::Content && it.effect == OverlapEffect::Deletes);
         parts.filter_map(|used| {
             let parent = self.parents.get(&used.key)?;
-            let types = [used.row, *parent].map(|row| &*self.stack.address(row).resource_type);
-            is_part(used.rule(), types).then_some(parent)
+            let own_type = &self.stack.address(used.row).resource_type;
+            let parent_type = &self.stack.address(*parent).resource_type;
+            is_part(used.rule(), own_type, parent_type).then_some(parent)
         })
     }
 
@@ -421,7 +422,7 @@ impl<'a> UserSearch<'a> {
 
 /// Whether a content is a setting of its parent, such as the policy of a bucket, or an entry in one
 /// of its lists, such as the rule of a group. A zone in a resource group is an object of its own.
-fn is_part(content: &OverlapRule, [own_type, parent_type]: [&str; 2]) -> bool {
+fn is_part(content: &OverlapRule, own_type: &str, parent_type: &str) -> bool {
     // Its own readers count as those of the parent, as for the version of a secret.
     if ResourceType::find(own_type)
         .reads

@@ -9,6 +9,7 @@ use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
 use gantrycd_base::text::Span;
+use gantrycd_base::versions::Versions;
 use gantrycd_inputs::config::{ALLOW, BlockHeader, ConfigFile};
 use gantrycd_language::eval::Location;
 use imbl::OrdMap;
@@ -71,13 +72,17 @@ impl EditedTexts {
 }
 
 impl EditedText {
-    fn texts(&self) -> [&str; 2] {
-        [&self.old, &self.new].map(|file| file.as_ref().map_or("", |it| it.source().text()))
+    fn texts(&self) -> Versions<&str> {
+        let files = Versions {
+            old: &self.old,
+            new: &self.new,
+        };
+        files.map(|file| file.as_ref().map_or("", |it| it.source().text()))
     }
 
     fn hunks(&self) -> &[Hunk] {
         self.hunks.get_or_init(|| {
-            let [old, new] = self.texts();
+            let Versions { old, new } = self.texts();
             find_hunks(old, new)
         })
     }
@@ -177,7 +182,7 @@ impl EditedText {
     /// The first line of each edit. It is empty for a deletion. Comments and empty lines do not
     /// count.
     pub(super) fn list_edits(&self) -> Vec<Span> {
-        let [old, new] = self.texts();
+        let Versions { old, new } = self.texts();
         let edits = self.hunks().iter().filter_map(|hunk| {
             let start = self
                 .new
@@ -212,7 +217,8 @@ fn find_code(text: &str, lines: Span) -> Option<Span> {
 impl Hunk {
     /// The offset in the new text for one in the old. If each line was replaced by one, it is that
     /// line.
-    fn follow(&self, offset: u32, [old, new]: [&str; 2]) -> u32 {
+    fn follow(&self, offset: u32, texts: Versions<&str>) -> u32 {
+        let Versions { old, new } = texts;
         let before = &old[self.old.range().start..offset as usize];
         // A diff can take the empty line above a block in place of the one below it.
         if before.trim().is_empty() && new[self.new.range().start..].starts_with(before) {
@@ -279,12 +285,13 @@ fn find_hunks(old: &str, new: &str) -> Vec<Hunk> {
         }
         (lines, starts)
     });
-    let hunks = find_changed_lines(&old_lines, &new_lines)
-        .into_iter()
-        .map(|[old, new]| Hunk {
-            old: Span::new(old_starts[old.start], old_starts[old.end]),
-            new: Span::new(new_starts[new.start], new_starts[new.end]),
-        });
+    let hunks =
+        find_changed_lines(&old_lines, &new_lines)
+            .into_iter()
+            .map(|Versions { old, new }| Hunk {
+                old: Span::new(old_starts[old.start], old_starts[old.end]),
+                new: Span::new(new_starts[new.start], new_starts[new.end]),
+            });
     hunks.collect()
 }
 

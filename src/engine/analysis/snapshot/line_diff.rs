@@ -4,6 +4,7 @@
 use std::iter::zip;
 use std::ops::Range;
 
+use gantrycd_base::versions::Versions;
 use similar::{Algorithm, DiffTag, capture_diff_slices};
 
 /// The work of a diff grows with the square of the number of deleted and added lines.
@@ -11,17 +12,23 @@ const MAX_EDITS: usize = 2000;
 
 /// The old and the new lines of each change. Beyond [`MAX_EDITS`], one change reaches from the
 /// first difference to the last.
-pub fn find_changed_lines(old: &[String], new: &[String]) -> Vec<[Range<usize>; 2]> {
+pub fn find_changed_lines(old: &[String], new: &[String]) -> Vec<Versions<Range<usize>>> {
     if !has_few_edits(old, new) {
         let start = count_equal(old.iter(), new.iter());
         let end = count_equal(old[start..].iter().rev(), new[start..].iter().rev());
-        return vec![[start..old.len() - end, start..new.len() - end]];
+        return vec![Versions {
+            old: start..old.len() - end,
+            new: start..new.len() - end,
+        }];
     }
     let changes = capture_diff_slices(Algorithm::Myers, old, new)
         .into_iter()
         .filter(|step| step.tag() != DiffTag::Equal);
     changes
-        .map(|change| [change.old_range(), change.new_range()])
+        .map(|change| Versions {
+            old: change.old_range(),
+            new: change.new_range(),
+        })
         .collect()
 }
 

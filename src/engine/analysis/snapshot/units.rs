@@ -8,6 +8,7 @@ use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
 use gantrycd_base::files::file_name;
+use gantrycd_base::versions::Versions;
 use gantrycd_inputs::config::{BlockHeader, ConfigFile};
 use gantrycd_inputs::project::{StackId, WORKSPACE_FILE, Workspace};
 use gantrycd_inputs::terragrunt::{
@@ -44,20 +45,21 @@ impl UnitIndex {
     pub(crate) fn updated(
         &self,
         workspace: &Workspace,
-        versions: [&Stacks; 2],
+        versions: Versions<&Stacks>,
         changed: impl Iterator<Item = StackId>,
     ) -> Option<Self> {
         let mut generated = self.generated.clone();
         let mut readers = self.readers.clone();
         for stack in changed {
-            let [old, new] =
+            let Versions { old, new } =
                 versions.map(|it| generated_files(it.lazy(stack)).map(|(path, _)| path));
             old.eq(new).then_some(())?;
-            let [old, new] = versions.map(|it| read_paths(it.lazy(stack)).collect::<BTreeSet<_>>());
+            let Versions { old, new } =
+                versions.map(|it| read_paths(it.lazy(stack)).collect::<BTreeSet<_>>());
             if old != new {
                 readers = Arc::default();
             }
-            generated.extend(generated_files(versions[1].lazy(stack)));
+            generated.extend(generated_files(versions.new.lazy(stack)));
         }
         Some(Self {
             readers,

@@ -18,6 +18,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use gantrycd_base::files::Overlay;
+use gantrycd_base::versions::Versions;
 use gantrycd_claims::{ClaimIndex, OtherStacks, SharedKey};
 use gantrycd_inputs::config::{ConfigFile, Module};
 use gantrycd_inputs::github::paths::owning_directory;
@@ -376,7 +377,14 @@ impl AnalysisCache {
         } else if changes.edited_units.is_empty() {
             return;
         } else {
-            old.updated(workspace, [previous, stacks], changed)
+            old.updated(
+                workspace,
+                Versions {
+                    old: previous,
+                    new: stacks,
+                },
+                changed,
+            )
         };
         let units = updated.unwrap_or_else(|| UnitIndex::new(workspace, stacks));
         changes.files.extend(units.changed_broken_files(old));
@@ -387,8 +395,8 @@ impl AnalysisCache {
     fn update_data_files(&mut self, previous: &Stacks, diff: &mut SnapshotDiff) {
         let stacks = &self.snapshot.stacks;
         let has_same_files = |id: &StackId| {
-            let [old, new] =
-                [previous, stacks].map(|it| it.lazy(*id).data_files().into_iter().flatten());
+            let old = previous.lazy(*id).data_files().into_iter().flatten();
+            let new = stacks.lazy(*id).data_files().into_iter().flatten();
             let [old, new] =
                 [old, new].map(|files| files.map(|(path, source)| (path, source.text())));
             old.eq(new)

@@ -240,8 +240,9 @@ impl<'a> DirectoryMove<'a> {
             .filter(|it| it.plan.is_none())
         {
             for (row, _) in old.records_enumerated() {
-                let [was_forgotten, is_forgotten] = [old, after.stacks.plan(old.id)]
-                    .map(|it| it.rows[row].change.action == Action::Forget);
+                let was_forgotten = old.rows[row].change.action == Action::Forget;
+                let is_forgotten =
+                    after.stacks.plan(old.id).rows[row].change.action == Action::Forget;
                 if is_forgotten
                     && !was_forgotten
                     && !moving.contains(&RowRef { stack: old.id, row })

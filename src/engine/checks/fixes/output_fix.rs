@@ -68,7 +68,7 @@ pub(crate) fn find_new_name<'a>(snapshot: &'a Snapshot, output: &MissingOutput) 
     if !output.is_recorded {
         return None;
     }
-    let has_value = |name: &str| owner.has_output_value([&output.name, name]);
+    let has_value = |name: &str| owner.has_output_value(&output.name, name);
     let equal: Vec<_> = names
         .iter()
         .copied()
@@ -122,7 +122,7 @@ pub(crate) fn suggest_name<'a>(snapshot: &'a Snapshot, output: &MissingOutput) -
         }
         let name = nearest(&output.name, owner.outputs.planned())?.word;
         // The deleted `subnet_a` is no misspelling of `subnet_b`.
-        let is_replacement = || owner.has_output_value([&output.name, name]) == Some(true);
+        let is_replacement = || owner.has_output_value(&output.name, name) == Some(true);
         (!output.is_recorded || is_replacement()).then_some(name)
     })
 }

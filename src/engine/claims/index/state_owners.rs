@@ -3,6 +3,7 @@
 //! A stack owns the state that its `backend` block names, for example by `bucket` and `key`. A
 //! stack with the same values in the `config` of a `terraform_remote_state` reads that state.
 
+use gantrycd_base::versions::Versions;
 use gantrycd_inputs::project::{StackId, StateAddress};
 use imbl::HashMap;
 
@@ -80,7 +81,11 @@ impl StateUsers {
                 insert(&mut self.pattern_readers, &pattern, stack);
             }
         }
-        let states = [&change.old, &change.new].map(|facts| Some(&facts.as_ref()?.state));
+        let facts = Versions {
+            old: &change.old,
+            new: &change.new,
+        };
+        let states = facts.map(|facts| Some(&facts.as_ref()?.state));
         let addresses = states.map(|state| state?.address.as_ref());
         let patterns = states.map(|state| state?.workspace_pattern.as_ref());
         let mut readers = move_owner(&mut self.owners, &self.readers, addresses, stack);
@@ -100,7 +105,7 @@ impl StateUsers {
 fn move_owner(
     owners: &mut StacksByState,
     readers: &StacksByState,
-    [old, new]: [Option<&StateAddress>; 2],
+    Versions { old, new }: Versions<Option<&StateAddress>>,
     stack: StackId,
 ) -> Vec<StackId> {
     if old == new {

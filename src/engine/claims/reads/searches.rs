@@ -116,7 +116,9 @@ impl ClaimIndex {
             let versions = [change.old.as_deref(), change.new.as_deref()];
             for (entries, facts) in [&mut old, &mut new].into_iter().zip(versions) {
                 for entry in facts.into_iter().flat_map(search_entries) {
-                    if !entry.is_reader && !has_same_object(versions, entry.row) {
+                    if !entry.is_reader
+                        && !has_same_object(change.old.as_deref(), change.new.as_deref(), entry.row)
+                    {
                         let found = self.search_entries.with_hash(entry.hash).iter();
                         readers.extend(found.filter(|it| it.is_reader).map(|it| it.stack));
                     }
@@ -294,8 +296,8 @@ impl ClaimIndex {
 }
 
 /// Whether two versions of a stack have the same owner in a row.
-fn has_same_object(versions: [Option<&StackFacts>; 2], row: RowId) -> bool {
-    let [Some(old), Some(new)] = versions else {
+fn has_same_object(old: Option<&StackFacts>, new: Option<&StackFacts>, row: RowId) -> bool {
+    let (Some(old), Some(new)) = (old, new) else {
         return false;
     };
     Arc::ptr_eq(&old.ids.owned, &new.ids.owned)

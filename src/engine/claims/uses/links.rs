@@ -180,7 +180,8 @@ impl ClaimIndex {
     /// further name.
     pub fn links_between(
         &self,
-        [users, owners]: [&[StackId]; 2],
+        users: &[StackId],
+        owners: &[StackId],
         configured: &ConfiguredUses,
         is_wanted: impl Fn(&LinkEnd) -> bool,
     ) -> Vec<Link> {

@@ -61,7 +61,8 @@ pub(crate) struct Evaluations<'a> {
 
 impl<'a> Evaluations<'a> {
     pub(crate) fn new(
-        [with_defaults, without_defaults]: [&'a Evaluation<'a>; 2],
+        with_defaults: &'a Evaluation<'a>,
+        without_defaults: &'a Evaluation<'a>,
         has_other_id: IdTest,
     ) -> Self {
         Self {
@@ -169,7 +170,8 @@ impl<'a> Evaluations<'a> {
         evaluate: impl Fn(&Evaluation) -> T,
     ) -> T {
         self.prove_in(
-            [self.with_defaults, self.without_defaults],
+            self.with_defaults,
+            self.without_defaults,
             is_complete,
             evaluate,
         )
@@ -178,7 +180,8 @@ impl<'a> Evaluations<'a> {
     /// Does the work of `prove` in two other evaluations, which have the inputs of these.
     pub(crate) fn prove_in<T: PartialEq>(
         &self,
-        [with_defaults, without_defaults]: [&Evaluation; 2],
+        with_defaults: &Evaluation,
+        without_defaults: &Evaluation,
         is_complete: impl Fn(&T) -> bool,
         evaluate: impl Fn(&Evaluation) -> T,
     ) -> T {

@@ -116,8 +116,8 @@ impl ResourceConfig {
     fn updated_tag(&self, tag: &TagSelector, object: &UpdatedObject) -> Option<TagValues> {
         let configured = self.configured_tag(tag);
         let refreshed = || self.refreshed_tag(tag, object.recorded);
-        let [keeps_own, keeps_all] =
-            [self.scheme.own, self.scheme.sent].map(|it| is_ignored(object.block, it, tag.key));
+        let keeps_own = is_ignored(object.block, self.scheme.own, tag.key);
+        let keeps_all = is_ignored(object.block, self.scheme.sent, tag.key);
         let kept = match (keeps_own?, keeps_all?) {
             (false, false) => return configured,
             (true, false) => self.over_default(tag, refreshed()?.own)?,

@@ -32,8 +32,8 @@ pub fn with_address_outputs(input: StackInput) -> StackInput {
     };
     let stack = StackContext::without_observed_types(input);
     let found = with_evaluations(&stack, |evaluations| {
-        let following = evaluations.with_addresses(AddressTime::Lasting);
-        evaluations.prove_in(following.each_ref(), |_| false, find)
+        let [with_defaults, without_defaults] = &evaluations.with_addresses(AddressTime::Lasting);
+        evaluations.prove_in(with_defaults, without_defaults, |_| false, find)
     });
     StackInput {
         address_outputs: found.flatten().map(Arc::new),

@@ -277,8 +277,8 @@ impl OutputPrediction {
     ) -> Self {
         let stack = evaluations.stack;
         let objects = rows.to_objects(evaluations.stack);
-        let [certain, likely] = [evaluations.without_defaults, evaluations.with_defaults]
-            .map(|evaluation| evaluation.with_objects(objects.clone()));
+        let certain = evaluations.without_defaults.with_objects(objects.clone());
+        let likely = evaluations.with_defaults.with_objects(objects.clone());
         let evaluate = |evaluation: &Evaluation, name: &str| {
             let mut value = evaluation.root_output(name).unwrap_or_else(Value::unknown);
             // The state has its shape, so only this apply makes it sensitive.

@@ -27,7 +27,7 @@ struct VisibleOutputs(Option<Value>);
 impl Stack {
     /// Whether the output `new` gets the value that the state has for `old`. `None` if that is
     /// unknown: of a recorded value, only its shape and the resources that it names are kept.
-    pub fn has_output_value(&self, [old, new]: [&str; 2]) -> Option<bool> {
+    pub fn has_output_value(&self, old: &str, new: &str) -> Option<bool> {
         let value = self.planned_output(new)?;
         if value.is_null() {
             return Some(false);

@@ -209,7 +209,8 @@ impl<'a> StackConfiguration<'a> {
                 return evaluations.choose(likely, plain);
             }
         }
-        evaluations.prove_in(self.resolving().each_ref(), is_complete, evaluate)
+        let [with_defaults, without_defaults] = self.resolving();
+        evaluations.prove_in(with_defaults, without_defaults, is_complete, evaluate)
     }
 
     fn resolving(&self) -> &[Evaluation<'a>; 2] {

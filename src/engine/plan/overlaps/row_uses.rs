@@ -384,8 +384,8 @@ impl<'a> RowReader<'a, '_> {
                 return false;
             };
             let input = KeyInput::Attribute(path);
-            let [old, new] =
-                [self.recorded(input), self.planned(input)].map(|it| keys.normalize(path, it));
+            let old = keys.normalize(path, self.recorded(input));
+            let new = keys.normalize(path, self.planned(input));
             // Each version of a provider can have another one of these attributes.
             let ([Some(old)], [Some(new)]) = (&old[..], &new[..]) else {
                 return false;

@@ -40,7 +40,7 @@ pub fn find_endpoint(stack: &Stack, address: &Address) -> Option<ResourceEndpoin
     };
     let inputs = inputs_of_plan(stack, plan);
     let evaluation = Evaluation::new(tree, &inputs, stack);
-    let evaluations = Evaluations::new([&evaluation; 2], |_, _, _| false);
+    let evaluations = Evaluations::new(&evaluation, &evaluation, |_, _, _| false);
     StackConfiguration::new(stack, stack.rows.unpack_all(), &evaluations, false)
         .explain_endpoint(address)
 }

@@ -163,7 +163,8 @@ impl Planner<'_> {
         if let Some(block) = self.evaluations.find_resource(address) {
             evaluation.module_instances(block.module_node);
         }
-        let footprint = Evaluations::new([&evaluation; 2], |_, _, _| false).take_footprint();
+        let footprint =
+            Evaluations::new(&evaluation, &evaluation, |_, _, _| false).take_footprint();
         let defaults = footprint
             .unset_variables
             .into_iter()

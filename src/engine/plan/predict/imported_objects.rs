@@ -308,7 +308,8 @@ fn find_other_slot(
         .find(|argument| {
             let old = OverlapType::recorded_values(&row.attributes, argument);
             let new = at_path(&evaluation.argument_at(&resource, argument), "");
-            let [old, new] = [old, new].map(|values| known.normalize(argument, values));
+            let old = known.normalize(argument, old);
+            let new = known.normalize(argument, new);
             (!is_cloud || exact.contains(argument))
                 && matches!((&old[..], &new[..]), ([Some(old)], [Some(new)]) if old != new)
                 && !resource.block.may_ignore_path(argument)

@@ -29,7 +29,7 @@ impl<'a> ObjectResolver<'a> {
         let uses_tags = self.uses_tags();
         // The plan has the values of all variables.
         let evaluations =
-            evaluation.map(|evaluation| Evaluations::new([evaluation; 2], |_, _, _| false));
+            evaluation.map(|evaluation| Evaluations::new(evaluation, evaluation, |_, _, _| false));
         let configuration = evaluations.as_ref().map(|evaluations| {
             StackConfiguration::new(stack, &resolved.rows, evaluations, uses_tags)
         });

@@ -44,9 +44,9 @@ struct ArgumentParts {
 
 /// Compares the argument of a mention before and after an edit, to see whether the edit ends the
 /// use. `versions` are the older and the current version of a stack, with the same state.
-pub fn find_use_edit(versions: [&Stack; 2], used: &RowMention) -> Option<UseEdit> {
+pub fn find_use_edit(old: &Stack, new: &Stack, used: &RowMention) -> Option<UseEdit> {
     let [old, new] =
-        versions.map(|stack| with_evaluations(stack, |it| read_parts(it, stack, used))?);
+        [old, new].map(|stack| with_evaluations(stack, |it| read_parts(it, stack, used))?);
     let old = old?;
     let new = new?;
     if new.has_id || !old.suppliers.is_disjoint(&new.unknown) {

@@ -136,6 +136,7 @@ fn list(value: &Expression) -> Option<&[Expression]> {
 
 /// Compares two values of a matrix. `None` unless both are literal texts.
 fn is_equal(a: &Expression, b: &Expression, source: &Source) -> Option<bool> {
-    let [a, b] = [a, b].map(|value| evaluate(value, source, &()).as_literal());
+    let a = evaluate(a, source, &()).as_literal();
+    let b = evaluate(b, source, &()).as_literal();
     Some(a? == b?)
 }

@@ -32,7 +32,7 @@ impl StackInput {
         };
         let definition = Arc::make_mut(&mut alike.definition);
         if let Some((own, unit)) = self.unit.as_ref().zip(other.unit.as_ref())
-            && own.has_same_content(unit, [&self.overlay, &other.overlay])
+            && own.has_same_content(unit, &self.overlay, &other.overlay)
         {
             definition.unit = Some(own.clone());
         }

@@ -161,8 +161,8 @@ impl Listing {
     fn add_stored_files(&mut self, root: &Path) {
         let caches = [".gantrycd", PACKAGE_DIRECTORY].map(|it| root.join(it));
         (self.directories).extend(caches.into_iter().filter(|it| it.is_dir()));
-        let [mut inventories, mut schemas] = [INVENTORY_DIRECTORY, ".gantrycd/schemas"]
-            .map(|it| self.list_cache(&normalize(&root.join(it))));
+        let mut inventories = self.list_cache(&normalize(&root.join(INVENTORY_DIRECTORY)));
+        let mut schemas = self.list_cache(&normalize(&root.join(".gantrycd/schemas")));
         self.inventories.append(&mut inventories);
         self.schemas.append(&mut schemas);
     }

@@ -119,7 +119,8 @@ fn may_match(written: &str, installed: &str, compared: usize) -> bool {
     if written == installed || written.contains('%') || installed.contains('%') {
         return true;
     }
-    let [written, installed] = [written, installed].map(|it| RemoteSource::from_call(it, None));
+    let written = RemoteSource::from_call(written, None);
+    let installed = RemoteSource::from_call(installed, None);
     written.package.revision() == installed.package.revision()
         && written.steps().rchunks(compared).next() == installed.steps().rchunks(compared).next()
 }

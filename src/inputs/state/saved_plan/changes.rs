@@ -257,7 +257,8 @@ impl ChangeEntry {
             (ResourceAction::Delete, Some(before), _) => before.row.own_ids().collect(),
             (ResourceAction::Update | ResourceAction::Replace, Some(before), Some(after)) => {
                 find_lost_ids(
-                    [&before.row, &after.row],
+                    &before.row,
+                    &after.row,
                     action == ResourceAction::Replace,
                     |name| self.before[name].as_str(),
                     |name| self.before[name] != self.after[name],

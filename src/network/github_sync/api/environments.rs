@@ -348,7 +348,8 @@ fn require_expected(actual: &Environment, expected: &Environment) -> ApiResult<(
     else {
         return Ok(());
     };
-    let [actual, expected] = [before, after].map(|value| SettingsFormat::Hcl.inline(&value));
+    let actual = SettingsFormat::Hcl.inline(&before);
+    let expected = SettingsFormat::Hcl.inline(&after);
     let help = "give each reviewer read access to the repository";
     Err(ApiError {
         message: format!("GitHub set `{name}` to {actual} instead of {expected}"),

@@ -46,8 +46,8 @@ impl Certificate {
 
     fn is_current(&self, now: UnixTime) -> bool {
         let validity = self.body().validity;
-        let [start, end] =
-            [validity.not_before, validity.not_after].map(|time| time.to_unix_duration().as_secs());
+        let start = validity.not_before.to_unix_duration().as_secs();
+        let end = validity.not_after.to_unix_duration().as_secs();
         (start..=end).contains(&now.as_secs())
     }
 

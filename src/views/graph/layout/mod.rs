@@ -104,7 +104,8 @@ impl StackCaption {
 
     /// The width, in letters of the name.
     fn letters(&self) -> usize {
-        let [above, name] = [self.above, self.name].map(|text| text.chars().count());
+        let above = self.above.chars().count();
+        let name = self.name.chars().count();
         name.max(above * 5 / 6)
     }
 }
@@ -239,8 +240,8 @@ impl Layout {
             route.reverse();
             return route;
         }
-        let [from, to] =
-            [from, to].map(|stack| self.stacks[stack].moved(0.0, self.box_height / 2.0));
+        let from = self.stacks[from].moved(0.0, self.box_height / 2.0);
+        let to = self.stacks[to].moved(0.0, self.box_height / 2.0);
         let right = |point: Point| point.moved(self.box_width, 0.0);
         let mut route = vec![right(from)];
         route.extend(passed.iter().flat_map(|left| [*left, right(*left)]));

@@ -37,8 +37,8 @@ impl GithubSymbol<'_> {
     }
 
     fn is_same(&self, other: &Self) -> bool {
-        let [own_name, other_name] =
-            [self, other].map(|symbol| symbol.variable.unwrap_or_default());
+        let own_name = self.variable.unwrap_or_default();
+        let other_name = other.variable.unwrap_or_default();
         own_name.eq_ignore_ascii_case(other_name) && self.scope.is_same(&other.scope)
     }
 }

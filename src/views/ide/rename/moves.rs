@@ -55,7 +55,8 @@ impl Renamer<'_> {
         if *self.namespace == Namespace::Call {
             self.check_downloads()?;
         }
-        let addresses = [self.old, self.new].map(|name| self.namespace.reference(name));
+        let from = self.namespace.reference(self.old);
+        let to = self.namespace.reference(self.new);
         let declarations = self.declarations.iter().filter(|declaration| {
             !is_override(file_name(&declaration.path))
                 && !reversed.contains_key(parent(&declaration.path))
@@ -65,7 +66,7 @@ impl Renamer<'_> {
                 .snapshot
                 .block_at(declaration)
                 .ok_or(Obstacle::Undeclared)?;
-            self.edits.extend(insert_move(&block, &addresses));
+            self.edits.extend(insert_move(&block, &from, &to));
         }
         Ok(())
     }
@@ -142,11 +143,11 @@ impl Renamer<'_> {
 }
 
 /// Adds a `moved` block below the line on which a block ends.
-fn insert_move(block: &BlockRef, addresses @ [from, to]: &[String; 2]) -> Vec<Edit> {
+fn insert_move(block: &BlockRef, from: &str, to: &str) -> Vec<Edit> {
     let file = &block.file;
     let end = block.block().span.range().end;
     if file.syntax().is_none() {
-        return insert_json_move(file, addresses);
+        return insert_json_move(file, from, to);
     }
     let text = file.source().text();
     let rest_of_line = text[end..].lines().next().unwrap_or_default();
@@ -165,7 +166,7 @@ fn insert_move(block: &BlockRef, addresses @ [from, to]: &[String; 2]) -> Vec<Ed
 }
 
 /// Extends the property `moved`, or adds it as the first one.
-fn insert_json_move(file: &ConfigFile, [from, to]: &[String; 2]) -> Vec<Edit> {
+fn insert_json_move(file: &ConfigFile, from: &str, to: &str) -> Vec<Edit> {
     let text = file.source().text();
     let moved = format!(r#"{{"from": "{from}", "to": "{to}"}}"#);
     let Some(last) = file

@@ -120,7 +120,8 @@ impl<'a> InputKeys<'a> {
 
 impl<'a> Renamer<'a> {
     pub(super) fn rename_root_inputs(&mut self) -> Outcome {
-        let [old, new] = [self.old, self.new].map(|name| InputKeys::new(self.index, name));
+        let old = InputKeys::new(self.index, self.old);
+        let new = InputKeys::new(self.index, self.new);
         let stacks = self.root_stacks();
         let mut keys = BTreeSet::new();
         for stack in stacks.values() {

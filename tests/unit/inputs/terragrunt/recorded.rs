@@ -144,7 +144,7 @@ fn compare_render(
     comparison: &mut Comparison,
 ) {
     let (files, root) = (FileCache::default(), &*snapshot.root);
-    let shared = SharedContext::new([root, root], snapshot.settings_files(), &files);
+    let shared = SharedContext::new(root, root, snapshot.settings_files(), &files);
     let directory = gantrycd_base::files::normalize(&root.join(name));
     let stack_files = snapshot
         .editable_files()

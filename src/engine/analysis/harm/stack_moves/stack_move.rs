@@ -130,7 +130,8 @@ impl StackMove {
     /// Whether both stacks have one environment, as `shop@prod` and `orders@prod` do. Returns
     /// `None` unless both names show it.
     pub(super) fn keeps_environment(&self) -> Option<bool> {
-        let [old, new] = [self.from, self.to].map(|it| it.name().rsplit_once('@'));
+        let old = self.from.name().rsplit_once('@');
+        let new = self.to.name().rsplit_once('@');
         Some(old?.1 == new?.1)
     }
 

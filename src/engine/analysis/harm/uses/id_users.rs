@@ -216,7 +216,7 @@ fn find_edit(snapshot: &Snapshot, row: RowRef, used: &RowMention) -> Option<UseE
     if !old.has_same_state(new) {
         return None;
     }
-    find_use_edit([old.force(), new.force()], used)
+    find_use_edit(old.force(), new.force(), used)
 }
 
 /// Decides whether a row still has an id after its own next apply, and stores the location of the

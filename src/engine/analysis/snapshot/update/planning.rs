@@ -61,8 +61,8 @@ impl AnalysisCache {
         let previous = self.snapshot.stacks.clone();
         let mut facts = self.plan_resolved_stacks(workspace, changes, stacks);
         let shows_other_scopes = |id| {
-            let [old, new] =
-                [&previous, &self.snapshot.stacks].map(|it| &it.lazy(id).outline.shown_scopes);
+            let old = &previous.lazy(id).outline.shown_scopes;
+            let new = &self.snapshot.stacks.lazy(id).outline.shown_scopes;
             old != new
         };
         let may_change_labels = has_new_settings

@@ -68,8 +68,8 @@ fn find_lost_key(
     hidden: &StackSettings,
     counting: &StackSettings,
 ) -> Option<&'static str> {
-    let [lost, kept] =
-        [hidden, counting].map(|it| settings.file_variables.names_for_label(&it.label));
+    let lost = settings.file_variables.names_for_label(&hidden.label);
+    let kept = settings.file_variables.names_for_label(&counting.label);
     let mut environment = hidden.environment.keys();
     if hidden.var_files.is_some() && counting.var_files.is_none() {
         Some("var_files")

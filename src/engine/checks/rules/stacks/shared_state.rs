@@ -149,7 +149,8 @@ fn describe(
         CHECK.finding(location, title).with_note(note)
     };
     let other_location = locate_address(snapshot.stacks.lazy(other))?;
-    let [own, others] = [id, other].map(|it| prefix_in_use(snapshot.stacks.lazy(it)));
+    let own = prefix_in_use(snapshot.stacks.lazy(id));
+    let others = prefix_in_use(snapshot.stacks.lazy(other));
     let is_prefix = own.is_some() && own == others;
     let is_one_sided =
         !conflict.is_mutual() && destructions.iter().all(|it| it.causes[0].stack != victim);

@@ -151,6 +151,7 @@ fn has_same_login(
         OtherScope::Unknown(key) => Some(key),
         OtherScope::Known(_) => None,
     };
-    let [own, other] = [stack, other].map(|id| snapshot.stacks.lazy(id));
+    let own = snapshot.stacks.lazy(stack);
+    let other = snapshot.stacks.lazy(other);
     own.has_same_login(key, other, other_key)
 }

@@ -86,10 +86,10 @@ impl StackConfiguration<'_> {
         };
         let plain = Some(self.evaluations.prove(is_decided, find)).filter(is_decided);
         Some(plain.unwrap_or_else(|| {
-            let following = self.with_addresses[time as usize]
+            let [with_defaults, without_defaults] = self.with_addresses[time as usize]
                 .get_or_init(|| self.evaluations.with_addresses(time));
             self.evaluations
-                .prove_in(following.each_ref(), is_decided, find)
+                .prove_in(with_defaults, without_defaults, is_decided, find)
         }))
     }
 

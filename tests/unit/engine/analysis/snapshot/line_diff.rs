@@ -1,4 +1,5 @@
 use gantrycd_analysis::internals::find_changed_lines;
+use gantrycd_base::versions::Versions;
 
 fn number_lines(count: usize) -> Vec<String> {
     (0..count).map(|number| number.to_string()).collect()
@@ -13,22 +14,49 @@ fn a_large_file_has_exact_changes_up_to_the_bound() {
     }
     let changes = find_changed_lines(&old, &new);
     assert_eq!(changes.len(), 1000);
-    assert_eq!(changes[1], [15..16, 15..16]);
+    assert_eq!(
+        changes[1],
+        Versions {
+            old: 15..16,
+            new: 15..16
+        }
+    );
 
     new.remove(15_000);
-    assert_eq!(find_changed_lines(&old, &new), [[5..15_001, 5..15_000]]);
+    assert_eq!(
+        find_changed_lines(&old, &new),
+        [Versions {
+            old: 5..15_001,
+            new: 5..15_000
+        }]
+    );
 }
 
 #[test]
 fn a_rewritten_or_reordered_file_is_one_change() {
     let large = number_lines(200_000);
     let small = ["old", "100", "older"].map(String::from);
-    assert_eq!(find_changed_lines(&small, &large), [[0..3, 0..200_000]]);
-    assert_eq!(find_changed_lines(&large, &[]), [[0..200_000, 0..0]]);
+    assert_eq!(
+        find_changed_lines(&small, &large),
+        [Versions {
+            old: 0..3,
+            new: 0..200_000
+        }]
+    );
+    assert_eq!(
+        find_changed_lines(&large, &[]),
+        [Versions {
+            old: 0..200_000,
+            new: 0..0
+        }]
+    );
     let reversed = Vec::from_iter(large.iter().rev().cloned());
     assert_eq!(
         find_changed_lines(&large, &reversed),
-        [[0..200_000, 0..200_000]]
+        [Versions {
+            old: 0..200_000,
+            new: 0..200_000
+        }]
     );
     assert!(find_changed_lines(&large, &large).is_empty());
 }

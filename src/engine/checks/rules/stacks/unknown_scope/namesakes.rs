@@ -60,7 +60,7 @@ impl<'a> Namesakes<'a> {
                 // Beside an error, a further suspect is noise.
                 && own.rows().all(|row| snapshot.duplicate_of(row).is_none())
             {
-                return Some(describe(snapshot, block, [own, other], taken));
+                return Some(describe(snapshot, block, own, other, taken));
             }
         }
         None
@@ -106,7 +106,8 @@ fn list_of_type<'a>(snapshot: &'a Snapshot, resource_type: &str) -> Vec<Namesake
 fn describe(
     snapshot: &Snapshot,
     block: &TypedBlock,
-    [own, other]: [Namesake; 2],
+    own: Namesake,
+    other: Namesake,
     taken: &BTreeSet<&str>,
 ) -> Finding {
     let noun = object_noun(&own.name.address.resource_type);

@@ -150,20 +150,21 @@ impl<'a> ScopeWording<'a> {
                 }
             }
         };
-        self.fix("the same", "as", [&scope, &scope])
+        self.fix("the same", "as", &scope, &scope)
     }
 
     fn different_fix(&self) -> Option<Fix> {
         let PossibleCollision { stack, other, .. } = self.collision;
-        let [own, mut other] = [stack, other].map(|id| self.new_label(*id));
+        let own = self.new_label(*stack);
+        let mut other = self.new_label(*other);
         if own == other {
             other += "_other";
         }
-        self.fix("another", "than", [&own, &other])
+        self.fix("another", "than", &own, &other)
     }
 
     /// Sets the scope of this stack, and that of the other one if it is unknown.
-    fn fix(&self, which: &str, conjunction: &str, [own, of_other]: [&str; 2]) -> Option<Fix> {
+    fn fix(&self, which: &str, conjunction: &str, own: &str, of_other: &str) -> Option<Fix> {
         let PossibleCollision {
             stack, key, other, ..
         } = self.collision;
