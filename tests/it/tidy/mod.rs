@@ -2,6 +2,7 @@
 
 mod dependencies;
 mod docs;
+mod examples;
 mod layers;
 mod settings_reference;
 mod words;
