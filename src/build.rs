@@ -1,5 +1,8 @@
 //! Gives each version of the source an id. That id is part of every key in the cache, so a pipeline
 //! can install the program again and keep its cache. It also sets the size of the stack on Windows.
+//!
+//! The binary passes the id to the cache at its start. As a constant in `base`, the id would make
+//! each edit compile all layers.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::{Path, PathBuf};

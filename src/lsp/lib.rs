@@ -30,7 +30,8 @@ use protocol::log::SessionLog;
 /// Serves one client on standard input and output until it sends `exit`, closes a pipe or ends. The
 /// exit code is 0 if the client sent `shutdown` before, otherwise 1.
 pub fn serve(options: &LogOptions) -> ExitCode {
-    // A key press must not wait while the kernel compacts memory for a huge page.
+    // A key press must not wait while the kernel compacts memory for a huge page. Commands keep
+    // these pages, because a cached `check` is a fifth faster with them.
     #[cfg(target_os = "linux")]
     let _ = rustix::thread::disable_transparent_huge_pages(true);
     run_in_runtime(async {

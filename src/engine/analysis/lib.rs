@@ -1,5 +1,12 @@
 //! Analyses a workspace: configuration and states → an immutable [`Snapshot`], its update after an
 //! edit, and the difference between two of them.
+//!
+//! | folder | job |
+//! |---|---|
+//! | `snapshot` | keeps the snapshot current while the user edits `.tf` files, and while states change |
+//! | `merge` | adds the commits of `main` that a branch lacks |
+//! | `revision` | compares the snapshot with an older revision, which replaces missing states |
+//! | `harm` | searches for an apply that breaks another stack |
 
 mod harm;
 mod interrupt;

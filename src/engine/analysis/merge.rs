@@ -13,6 +13,8 @@
 //!
 //! The states have the work of colleagues, so the checkout alone seems to undo it. With the merge
 //! as today's version and the tip as the older one, all rules see only the user's own change.
+//!
+//! Locations return to the user's text only when they are printed.
 
 mod files;
 mod locations;

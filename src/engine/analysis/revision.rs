@@ -14,6 +14,9 @@
 //! The older revision is analysed like an edit, so only the stacks that differ are planned again.
 //! The current analysis stays as it is, until some of its stacks get assumptions in place of a
 //! state.
+//!
+//! An `Overlay` has the older files. So no second checkout is needed, and the cache of the default
+//! branch has the older stacks.
 
 mod absorbed_stacks;
 mod assumptions;

@@ -1,5 +1,4 @@
-//! Adds the evidence to a finding: its victims, how certain their harm is, and the text that causes
-//! it.
+//! Who suffers from a finding, how certain is that, and which text causes it?
 //!
 //! For a replaced VPC, that can be the data source of another stack, the age of that stack's state,
 //! and the line of a `.tfvars` file with the new range.

@@ -1,4 +1,4 @@
-//! The types that describe a finding: its check, its words, its causes and its fixes.
+//! What is a finding? These types have its check, its words, its causes and its fixes.
 //!
 //! They are only data: no type here knows where or how a user reads it.
 

@@ -1,4 +1,4 @@
-//! Decides where a user reads about a finding, and in which words.
+//! Where does a user read about a finding, and in which words?
 //!
 //! Each check reports its findings at their resources. Baselines and the formats for programs keep
 //! these. People read [`Problem`]s: all harm of one edit, at that edit, with one help.

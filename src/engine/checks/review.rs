@@ -1,5 +1,5 @@
-//! Decides whether a finding is new, or whether the base has it too. The base is an older revision,
-//! such as `origin/main`. One review serves `check --since` and the editors.
+//! Is a finding new, or does the base have it too? The base is an older revision, such as
+//! `origin/main`. One review serves `check --since` and the editors.
 //!
 //! ```hcl
 //! # The base has this duplicate of another stack's bucket too, so that finding is old.

@@ -1,4 +1,4 @@
-//! Collects all findings of a workspace: runs the checks, applies `gantrycd.hcl` and the `allow`
+//! Which findings does a workspace have? Runs the checks, applies `gantrycd.hcl` and the `allow`
 //! comments, and updates the result after an edit.
 
 pub(crate) mod allow;

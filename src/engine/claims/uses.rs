@@ -11,6 +11,11 @@
 //! ```
 //!
 //! If `a` destroys the role, the function stops working, although the plan of `b` shows no change.
+//!
+//! Any name links two stacks, but only a rule gives an identity. No table can list all kinds of
+//! uses. So a text can link if its attribute points to the type, or if the user has chosen its key.
+//! A reference to an output or a parameter links without any text. A guess, such as equal inputs in
+//! two stacks, gives a link that is only possible.
 
 pub(crate) mod common_names;
 pub(crate) mod configured;

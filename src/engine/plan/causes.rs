@@ -10,6 +10,10 @@
 //!
 //! The next apply replaces the bucket, although its block is as before. The finding belongs at
 //! `env` in `prod.tfvars`, and the text `prod` there would keep the bucket.
+//!
+//! The state locates the cause, and not the order of key presses, so a new server and a pull
+//! request agree. An older revision only chooses among the texts that fit. The deciding value is
+//! found by evaluating the stack with other ones, so no condition or function needs a rule.
 
 mod argument_digests;
 mod block_sources;

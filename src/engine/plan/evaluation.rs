@@ -1,4 +1,4 @@
-//! Evaluates the expressions of a stack, and finds the instances of its blocks.
+//! What is the value of an expression, and which instances has a block?
 //!
 //! ```hcl
 //! variable "env" { default = "test" }

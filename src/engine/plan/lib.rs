@@ -9,6 +9,23 @@
 //!
 //! Each folder answers one question. A later query about a stack is a function in the folder of its
 //! subject.
+//!
+//! Such a function takes the stack and its `Evaluations`. `Answers` keeps a slow result by its
+//! type, so a stack needs no field for it. Each folder uses only those above it:
+//!
+//! | folder | question |
+//! |---|---|
+//! | `model` | Which facts does a planned stack have? |
+//! | `evaluation` | What is the value of an expression, and which instances has a block? |
+//! | `overlaps` | Which slots, lists and parents do its resources use? |
+//! | `real_plan` | What does a real plan do to each row? |
+//! | `predict` | What does the next apply do to each row? |
+//! | `outputs` | Which outputs does it read, and how do its own outputs change? |
+//! | `uses` | Which objects of other stacks does it need? |
+//! | `assumed` | Which state would the apply of an older revision write? |
+//! | `moves` | Which new resource is an old object? |
+//! | `causes` | Which text causes a change, and which edit would undo it? |
+//! | `stacks` | Which stacks has a workspace, and what is known without their plans? |
 
 pub mod assumed;
 pub mod causes;

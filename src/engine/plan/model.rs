@@ -1,4 +1,4 @@
-//! The types for the facts of a planned stack. They use no other part of `plan`, and evaluate
+//! Which facts does a planned stack have? These types use no other part of `plan`, and evaluate
 //! nothing.
 //!
 //! ```hcl

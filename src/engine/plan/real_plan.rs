@@ -1,5 +1,5 @@
-//! Reads the change of each resource from a real plan, as `terraform show -json` prints it. These
-//! changes replace the prediction.
+//! What does a real plan do to each resource? The changes that `terraform show -json` prints
+//! replace the prediction.
 //!
 //! ```hcl
 //! # The state has the bucket "logs". The pipeline plans with -var name=audit.

@@ -1,4 +1,4 @@
-//! The stacks of a workspace, and the facts about each one with and without its plan.
+//! Which stacks has a workspace, and what is known about each one with and without its plan?
 //!
 //! ```hcl
 //! # network

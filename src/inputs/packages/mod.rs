@@ -3,6 +3,9 @@
 //! A package is everything that one download delivers: a repository, an archive, or one version in
 //! a registry. The store finds it by source and version alone, so all stacks and all revisions of a
 //! repository share it.
+//!
+//! Packages are no files of the workspace: they never change, and most of their directories are
+//! never called.
 
 mod directory;
 mod package;

@@ -3,6 +3,9 @@
 //! Knows nothing about HCL, the workspace, or the meaning of attributes. States contain secrets: only
 //! the values of a [`RecordedRow`] are kept, sensitive ones are hidden before they leave this
 //! module, and error messages never quote a file.
+//!
+//! serde_json checks each state and plan completely. Skipping unused attributes by their brackets
+//! is faster, but a damaged file could then look valid.
 
 mod argument_paths;
 mod attributes;

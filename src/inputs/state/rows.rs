@@ -1,4 +1,7 @@
 //! The rows of a state, while they are read and afterwards.
+//!
+//! If the cache is damaged, the rows come from the state file again. If that has changed too, the
+//! checksums differ: a command then fails, and the server starts its analysis again.
 
 use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};

@@ -3,6 +3,10 @@
 //!
 //! Runs no program. Values from the environment, from commands and from other units are unknown.
 //! See <https://docs.terragrunt.com/reference/hcl/>.
+//!
+//! `terragrunt render` is no substitute: it runs the repository's programs, needs the outputs of
+//! dependencies, and gives no locations. Each unit records the paths that it looked at, so an edit
+//! evaluates only the units that read the file.
 
 mod arguments;
 mod backend;

@@ -3,6 +3,9 @@
 //! [`evaluate`] takes an expression and a [`Scope`], which resolves references, and returns a
 //! [`Value`]. Everything that is not certain is unknown: a missing identity costs one finding, a
 //! wrong one merges two real objects.
+//!
+//! This is our own evaluator, because no library knows unknown values and the origin of each value.
+//! A function that it lacks gives an unknown value, which is safe.
 
 mod budget;
 mod call;

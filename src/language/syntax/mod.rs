@@ -3,6 +3,10 @@
 //!
 //! Splitting never fails: every byte is in exactly one [`Chunk`], and a syntax error affects only
 //! its own chunk. `config` interprets the blocks.
+//!
+//! This is our own parser, because most text in an editor is half-typed, and other parsers stop at
+//! the first error. Where it differs from HashiCorp's parser, that one is right. Tests compare it
+//! with that parser and with hcl-rs.
 
 mod alignment;
 mod chunk_index;

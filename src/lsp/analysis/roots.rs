@@ -2,6 +2,9 @@
 //!
 //! Each folder of the client brings a repository, and so does each open file outside of them. One
 //! workspace has all of these, as `check` has in their parent directory.
+//!
+//! So all answers agree. A fetch and a base are still for one repository. Opening a further one
+//! analyses all again, because the names of the stacks change.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};

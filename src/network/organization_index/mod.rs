@@ -2,6 +2,9 @@
 //!
 //! This folder knows neither HCL nor stacks of a checkout: keys go in, rows come out. Only `lsp` and
 //! `cli` connect. The analysis gets the rows as one more input.
+//!
+//! Readers see the ids of repositories that are not hidden. A fresh clone needs the recorded id of
+//! its own resources to see that a new name replaces an object.
 
 mod answers;
 mod audit;

@@ -10,6 +10,8 @@
 //!
 //! A second [`ClaimIndex`] has the facts of both, and finds the broken reader. So the findings
 //! within the workspace never depend on the organization index.
+//!
+//! A stack of another repository has a `StackId` and facts, but no `Stack`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -10,6 +10,9 @@
 //!
 //! The change is safe only if `app` is applied first. In such a conflict, the stack that must wait
 //! is the cause, and the stacks that it waits for are the victims.
+//!
+//! These conflicts are found for the whole workspace, because two of them can contradict each
+//! other.
 
 use std::collections::BTreeSet;
 

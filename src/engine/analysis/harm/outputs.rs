@@ -13,7 +13,7 @@
 //! a read that fails with the recorded outputs too.
 //!
 //! A reader is planned with the recorded outputs. The owner's prediction counts only here, so an
-//! edit of the owner plans no reader again.
+//! edit of the owner plans no reader again. Cycles between stacks need no care either.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

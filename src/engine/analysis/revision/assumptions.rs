@@ -13,6 +13,9 @@
 //!
 //! Planning all stacks with such a state would take too long. So an edited stack gets it if the
 //! planner finds a difference, and then the users of its changed objects get theirs.
+//!
+//! The planner takes assumed rows like real ones, so no rule exists twice. The summary of a report
+//! comes from the snapshot without them.
 
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};

@@ -2,6 +2,10 @@
 //!
 //! An entry fits while the code, the variables and the state of its stack stay the same, and so do
 //! the outputs that the stack reads with `terraform_remote_state`.
+//!
+//! Only an evaluation shows which files a function such as `file` reads. So one entry lists them,
+//! and their contents lead to the result. A cached stack keeps these contents for its later plan.
+//! The findings between stacks are not cached.
 
 use std::path::PathBuf;
 use std::sync::Arc;

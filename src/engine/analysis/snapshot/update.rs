@@ -4,6 +4,11 @@
 //! claims of these stacks. A new state also invalidates the stacks that read its outputs.
 //! Everything else is reused. Stacks are discovered again only if the edit could add or remove one,
 //! or if the files in the workspace changed.
+//!
+//! An edit plans its whole stack again: reusing the results of its unchanged modules costs as much
+//! time as it saves. A framework such as salsa would replace little code here, and attach
+//! bookkeeping to every value. The price is that tests compare each updated snapshot with a fresh
+//! one.
 
 mod discovery;
 mod draft;

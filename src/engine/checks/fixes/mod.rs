@@ -1,12 +1,7 @@
-//! Builds the edits that resolve findings. A fix is offered only if it passes the trial, which
-//! shows that its edits do no new harm.
+//! Which edit resolves a finding, and does its trial show no new harm?
 //!
-//! This file has the fixes that several checks share, such as the one that writes this comment:
-//!
-//! ```hcl
-//! # gantrycd:resource-identity: ignore=true
-//! resource "aws_kms_alias" "main" { name = "alias/main" }
-//! ```
+//! Each file whose name ends in `_fix` writes one kind of edit, such as a `moved` block or a realm
+//! tag.
 
 mod aligned_edits;
 pub(crate) mod allow_fix;

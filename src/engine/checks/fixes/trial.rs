@@ -11,6 +11,10 @@
 //! A fix that writes `prefix = "acme"` keeps the bucket, but replaces the queue. So it fails the
 //! trial. So does a fix that adds a syntax error, a block that Terraform refuses, or harm to
 //! another stack.
+//!
+//! The trial runs when fixes are requested, so never for a key press or for text output. Its
+//! verdicts are not cached, because a pull request has few fixes. A fix has its own guard only for
+//! facts that no prediction shows, such as the attributes of a data source.
 
 pub(crate) mod contained_edits;
 mod new_harm;

@@ -1,4 +1,4 @@
-//! The checks, such as `duplicate-identity`, with one file for each.
+//! What is wrong? Each check, such as `duplicate-identity`, has one file.
 //!
 //! The doc comment of such a file becomes its help page in `docs/checks`.
 

@@ -2,6 +2,9 @@
 //!
 //! For example: the stack manages the bucket `acme-logs`, its next apply destroys that bucket, and
 //! it reads the output `vpc_id` of another state. A row is one resource instance of the stack.
+//!
+//! Facts have no spans, so most edits leave them equal and do not change the index. Checks ask the
+//! stack for locations, words and fixes.
 
 use std::sync::Arc;
 

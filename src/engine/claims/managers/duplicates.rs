@@ -11,6 +11,9 @@
 //! Each of these resources is a claim on the bucket. While both states have it, each apply
 //! overwrites the settings of the other. If `legacy` deletes its block, its apply destroys the
 //! bucket of `account`.
+//!
+//! A duplicate can exist always, only until the next apply, or only after it. It keeps its claims
+//! apart from its conflicts, because `export` and the hover list them also without harm.
 
 use std::cell::LazyCell;
 use std::cmp::Reverse;

@@ -3,6 +3,9 @@
 //! If `network` destroys a VPC that a data source of `app` reads, the VPC is the subject of the
 //! conflict, its resource is the cause, and the data source is a victim. Causes and victims are the
 //! parties. Each party is a row (one resource instance) or a whole stack.
+//!
+//! Baselines, `allow` comments and all views take the victims from the conflict. They must not read
+//! the related locations of a finding, because that list ends at 20.
 
 use std::sync::Arc;
 

@@ -2,6 +2,9 @@
 //!
 //! For example, a data source with `count = var.enabled ? 1 : 0` may be gone after the next apply
 //! if the variable is unknown. A warning then names this doubt.
+//!
+//! A reader counts until its configuration proves that it is gone, and a new object in place of a
+//! removed one counts only if it is certain.
 
 use std::path::Path;
 

@@ -2,6 +2,20 @@
 //!
 //! A row is one resource instance, such as `aws_subnet.a[0]`. A packed row keeps its block and its
 //! change. Its address and its identity come from the state again when a query needs them.
+//!
+//! Few rows meet another stack, but nearly every stack has one that does. So dropping whole stacks
+//! would plan most of them twice. Instead, a stack is packed as soon as it is planned:
+//!
+//! | part of a row | stays in memory | is unpacked from |
+//! |---|---|---|
+//! | its record in the state: `RecordedRows` | a position and a checksum for each eight rows | the cache's open file. Without a cache, the bytes stay in memory |
+//! | its identity and its change: `ResolvedRows` | its block and its change | the record, by the identity rules |
+//! | its objects in the facts: `PackedUses` | hash, row and role, which the index joins | bytes in memory |
+//!
+//! An unpacked row stays until its stack changes. So code that calls `unpack_all` takes
+//! `Stack::temporary`, a copy that frees the rows again. The stacks of the last edit stay unpacked,
+//! and so does a stack with a real plan. `check --stats` counts the unpacked rows as "resources
+//! kept".
 
 use std::fmt;
 use std::ops::Index;

@@ -2,6 +2,14 @@
 //!
 //! If the files and the state of `network` are the same as in the last `check`, the cache has its
 //! results. It is planned only if, for example, a finding must describe its VPC.
+//!
+//! Each version of a stack is analysed once. Only these reasons plan an unedited one again, and
+//! `check --stats` counts each plan:
+//!
+//! - A finding or a fix describes it.
+//! - An apply removes an id that it has.
+//! - An output or a parameter that it reads gets another value.
+//! - It shares its state address with another stack, or names another stack's object by a short id.
 
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};

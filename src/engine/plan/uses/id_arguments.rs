@@ -11,6 +11,10 @@
 //!
 //! One pass gives each argument its known ids, and says whether it may have further ones. So no
 //! argument is left to another pass.
+//!
+//! No search in the text rules out an id: such a filter must follow each function, and one `file(`
+//! defeats it. So the first analysis evaluates all arguments, and the cache keeps the few ids that
+//! no state has. Otherwise the first deletion would plan all stacks again.
 
 use std::cell::{LazyCell, OnceCell};
 use std::collections::BTreeMap;

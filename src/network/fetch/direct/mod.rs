@@ -3,6 +3,10 @@
 //! The tool is slow, and with most of these backends it creates a missing state or workspace. This
 //! module only sends `GET` to them. It finds the login in the same places and in the same order as
 //! the tool. If it cannot do what the tool would do, it returns [`DirectError::NeedsTool`].
+//!
+//! The library `object_store` would replace only a list and a download for each cloud, and has many
+//! dependencies. It lacks HCP Terraform, Google's workload identity federation and impersonation,
+//! and the lookup of an Azure account key. reqsign has far fewer dependencies than the SDK of AWS.
 
 mod arguments;
 mod aws;

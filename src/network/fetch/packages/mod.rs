@@ -1,4 +1,7 @@
 //! Downloads the remote modules of stacks and units, and the modules that those call.
+//!
+//! The user's tool downloads each package, because it knows all logins and kinds of sources. We
+//! follow the calls, because the tool would download a nested module once for each caller.
 
 mod content_hash;
 mod download;

@@ -1,6 +1,9 @@
 //! Checks the certificates that the manual of PostgreSQL creates, and that rustls refuses:
 //! <https://www.postgresql.org/docs/current/ssl-tcp.html>. A chain with a constraint that is not
 //! checked here is refused.
+//!
+//! OpenSSL would be a system dependency. This check runs only after rustls has refused, and only
+//! against the user's own root file. Its tests compare the results with the real `psql`.
 
 use std::net::IpAddr;
 

@@ -2,6 +2,9 @@
 //!
 //! The object can be `var`, or the outputs of a module. Any use that is not understood counts as a
 //! use of the whole object, so that no reference is missed.
+//!
+//! A rename follows the syntax, and not the values. The planner finds the reads that are certain. A
+//! rename needs all that are possible, also in modules that no stack uses.
 
 use std::ptr;
 

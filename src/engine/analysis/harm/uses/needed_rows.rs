@@ -10,6 +10,9 @@
 //! ```
 //!
 //! Because `app` needs the VPC, its row (the resource instance) counts as not compared.
+//!
+//! The facts of a stack know no other stack, so each row has its doubt. Such doubts are so common
+//! that this filter must follow.
 
 use gantrycd_claims::{RowRef, User};
 use gantrycd_plan::{GapReason, ResourceCoverage};
