@@ -4,7 +4,7 @@
 #   docker run --rm --user "$(id -u):$(id -g)" -v "$PWD:/workspace" gantrycd-ls check
 #
 # `--user` must be the owner of the state files, because often only the owner can read them.
-FROM rust:1-alpine AS build
+FROM rust:1.95.0-alpine AS build
 RUN apk add --no-cache build-base
 WORKDIR /source
 COPY Cargo.toml Cargo.lock README.md ./
@@ -18,6 +18,10 @@ COPY tests/unit/Cargo.toml tests/unit/
 RUN cargo build --profile dist --locked --bin gantrycd-ls
 
 FROM alpine:3
+# `check --since` runs git
+RUN apk add --no-cache git
+# Git refuses a repository of another owner, and each pipeline mounts its checkout at another path.
+RUN git config --system safe.directory '*'
 COPY --from=build /source/target/dist/gantrycd-ls /usr/local/bin/gantrycd-ls
 WORKDIR /workspace
 # a container does not keep its cache

@@ -13,7 +13,8 @@ jobs:
     runs-on: ubuntu-24.04
     # .ci/run installs Debian packages as root
     container:
-      image: rust:1-bookworm
+      # A newer clippy has new warnings, which would fail an unchanged commit.
+      image: rust:1.95.0-bookworm
       # Chromium needs more shared memory than the default
       options: --shm-size=1g
     timeout-minutes: 90

@@ -19,7 +19,7 @@ jobs:
     runs-on: ubuntu-24.04
     # .ci/full installs Debian packages as root
     container:
-      image: rust:1-bookworm
+      image: rust:1.95.0-bookworm
       # Chromium needs more shared memory than the default
       options: --shm-size=1g
     timeout-minutes: 90

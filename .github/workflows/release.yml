@@ -19,21 +19,18 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { target: x86_64-unknown-linux-gnu, os: ubuntu-24.04, container: "rust:1-bookworm" }
-          - { target: aarch64-unknown-linux-gnu, os: ubuntu-24.04-arm, container: "rust:1-bookworm" }
-          - { target: x86_64-unknown-linux-musl, os: ubuntu-24.04, container: "rust:1-bookworm" }
-          - { target: aarch64-unknown-linux-musl, os: ubuntu-24.04-arm, container: "rust:1-bookworm" }
+          - { target: x86_64-unknown-linux-musl, os: ubuntu-24.04, container: "rust:1.95.0-bookworm" }
+          - { target: aarch64-unknown-linux-musl, os: ubuntu-24.04-arm, container: "rust:1.95.0-bookworm" }
           - { target: x86_64-apple-darwin, os: macos-15-intel }
           - { target: aarch64-apple-darwin, os: macos-15 }
           - { target: x86_64-pc-windows-msvc, os: windows-2022 }
           - { target: aarch64-pc-windows-msvc, os: windows-11-arm }
     name: ${{ matrix.target }}
     runs-on: ${{ matrix.os }}
-    # A binary can need the glibc of its build. That of Debian 12 is older than that of the runner.
     container: ${{ matrix.container }}
     timeout-minutes: 60
     env:
-      RUSTUP_TOOLCHAIN: stable
+      RUSTUP_TOOLCHAIN: 1.95.0
       TARGET: ${{ matrix.target }}
     defaults:
       run:
@@ -52,9 +49,12 @@ jobs:
       # the allocator needs a C compiler for musl
       - if: matrix.container
         run: apt-get update -qq && apt-get install -qq -y musl-tools python3-venv
-      - run: rustup toolchain install stable --profile minimal --target "$TARGET"
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target "$TARGET"
       - name: Build, check the example, and pack
         run: .ci/package --target "$TARGET" --out out archive wheel vscode
+      - name: Pack the same static binary for systems with glibc
+        if: endsWith(matrix.target, '-musl')
+        run: .ci/package --target "${TARGET%-musl}-gnu" --binary "target/$TARGET/dist/gantrycd-ls" --out out archive vscode
       - uses: actions/upload-artifact@v4
         with:
           name: ${{ matrix.target }}

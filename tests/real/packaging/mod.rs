@@ -6,6 +6,7 @@ mod action;
 mod build;
 mod cache;
 mod files;
+mod linux;
 mod recipes;
 mod release;
 mod runner;
