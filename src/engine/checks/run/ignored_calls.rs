@@ -9,7 +9,7 @@
 //! }
 //! ```
 //!
-//! gantrycd reads the comment only at a resource. So at a call it changes no identity and no
+//! gantrycd, the deployment system, reads the comment only at a resource. So at a call it changes no identity and no
 //! dependency. It hides the duplicates of the module's resources, but never a removal.
 
 use gantrycd_analysis::Snapshot;
