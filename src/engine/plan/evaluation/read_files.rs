@@ -86,7 +86,11 @@ impl Evaluation<'_> {
                 let glob = |path| self.pattern_in(instance, repetition, file, path).to_glob();
                 patterns.extend(calls.iter().map(|call| {
                     // `fileset` takes a directory and a glob.
-                    let count = if *call.name.text == *"fileset" { 2 } else { 1 };
+                    let count = if call.name.text.ends_with("fileset") {
+                        2
+                    } else {
+                        1
+                    };
                     let parts = call.arguments.iter().take(count);
                     parts.map(glob).collect::<Vec<_>>().join("/")
                 }));
