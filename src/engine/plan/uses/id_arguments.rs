@@ -356,9 +356,10 @@ impl IdSearch<'_, '_> {
                 Evaluated::Unknown(_) => is_unknown = true,
             }
         }
-        if is_unknown {
+        // Both searches give only gaps, so they are needless if the stack shows none.
+        if is_unknown && let Some(unknown) = &mut self.unknown {
             // For a recorded block, the state has the ids from outside, and `future_use` judges them.
-            if !is_recorded && let Some(unknown) = &mut self.unknown {
+            if !is_recorded {
                 unknown.extend(find_unknown_ids(evaluations, block, address, name));
             }
             for mention in list_possible_mentions(evaluations.with_defaults, searched, name) {
@@ -414,7 +415,6 @@ impl IdSearch<'_, '_> {
         let is_gap = evidence == Evidence::Possible || instance.is_off_by_default;
         let is_read = block.kind == BlockKind::Reader && !block.is_document();
         // A guess says too little about a block that is probably off, or that only passes an input on.
-
         if guess.is_some() && (is_gap || !is_read && self.guesses.is_bare_input(mention.id)) {
             return;
         }
