@@ -17,7 +17,7 @@ use arcstr::ArcStr;
 use gantrycd_identity::replacement::Trait;
 use gantrycd_identity::template::split_path;
 use gantrycd_identity::{Address, Mode};
-use gantrycd_inputs::project::{InputVariables, ResourceId, RowId};
+use gantrycd_inputs::project::{InputVariables, NodeId, ResourceId, RowId};
 use gantrycd_inputs::state::saved_plan::{ResourceAction, SavedPlan};
 use gantrycd_language::eval::Value;
 
@@ -109,6 +109,7 @@ impl StackEdits {
             (Some(before), Some(after)) if old.has_same_inputs => find_reached_nodes(before, after),
             _ => None,
         };
+        let is_reached = |node| reached.as_ref().is_none_or(|it| it.contains(&node));
         let mut has_edit = false;
         for (address, block) in after.list_resources() {
             let row = after.rows.get(&address).copied();
@@ -117,10 +118,10 @@ impl StackEdits {
                 .remove_entry(&address)
                 .or_else(|| older_resources.remove_entry(recorded));
 
-            let is_reached = reached
-                .as_ref()
-                .is_none_or(|it| it.contains(&block.module_node));
-            if !is_reached && older.is_some() && after.find_removal(&address).is_none() {
+            if !is_reached(block.module_node)
+                && older.is_some()
+                && after.find_removal(&address).is_none()
+            {
                 continue;
             }
             let mut edit = ResourceEdit {
@@ -163,8 +164,8 @@ impl StackEdits {
             });
         }
         edits.outputs = compare_outputs(&before, &after);
-        let old_calls = before.list_unread_calls();
-        let new_calls = after.list_unread_calls();
+        let old_calls = before.list_unread_calls(is_reached);
+        let new_calls = after.list_unread_calls(is_reached);
         for (address, (gap, _)) in old_calls.iter().chain(&new_calls) {
             if old_calls.get(address) != new_calls.get(address) {
                 edits.unread_calls.insert(address.clone(), *gap);
@@ -327,7 +328,11 @@ impl<'a> Revision<'a> {
         digests
     }
 
-    fn list_unread_calls(&self) -> BTreeMap<String, (GapReason, ArgumentDigests)> {
+    /// Lists the calls whose module was not read. Only those that the edit reaches get digests.
+    fn list_unread_calls(
+        &self,
+        is_reached: impl Fn(NodeId) -> bool,
+    ) -> BTreeMap<String, (GapReason, ArgumentDigests)> {
         let mut calls = BTreeMap::new();
         let Some(digester @ Digester { evaluation, .. }) = &self.digester else {
             return calls;
@@ -340,12 +345,15 @@ impl<'a> Revision<'a> {
                         module_instance: evaluation.any_instance(id),
                         repetition: Repetition::Unknown,
                     };
-                    let mut digests = digester.digest_block(&call, 0);
-                    digests.extend(digest_arguments(
-                        digester,
-                        &call,
-                        &["count", "for_each", "source", "version"],
-                    ));
+                    let mut digests = ArgumentDigests::new();
+                    if is_reached(id) {
+                        digests = digester.digest_block(&call, 0);
+                        digests.extend(digest_arguments(
+                            digester,
+                            &call,
+                            &["count", "for_each", "source", "version"],
+                        ));
+                    }
                     calls.insert(
                         module_address(evaluation.stack, id, Some(name)).to_string(),
                         (doubt.gap(), digests),

@@ -24,16 +24,47 @@ use rustc_hash::FxHasher;
 use super::{SourceContext, SourceSearch, split_name, to_key};
 
 /// The functions whose results have only whole texts of their arguments.
-const COPYING_FUNCTIONS: &str = "coalesce compact concat distinct element flatten jsonencode \
-                                 nonsensitive one sensitive tolist toset tostring try";
+const COPYING_FUNCTIONS: &[&str] = &[
+    "coalesce",
+    "compact",
+    "concat",
+    "distinct",
+    "element",
+    "flatten",
+    "jsonencode",
+    "nonsensitive",
+    "one",
+    "sensitive",
+    "tolist",
+    "toset",
+    "tostring",
+    "try",
+];
 
 /// The functions whose results have the keys of their arguments. A document counts as its value.
-const KEY_KEEPING_FUNCTIONS: &str =
-    "coalesce jsondecode jsonencode merge nonsensitive sensitive tomap try yamldecode yamlencode";
+const KEY_KEEPING_FUNCTIONS: &[&str] = &[
+    "coalesce",
+    "jsondecode",
+    "jsonencode",
+    "merge",
+    "nonsensitive",
+    "sensitive",
+    "tomap",
+    "try",
+    "yamldecode",
+    "yamlencode",
+];
 /// The functions whose results have only a part of a collection.
-const SELECTING_FUNCTIONS: &str = "element lookup matchkeys setintersection setsubtract slice";
+const SELECTING_FUNCTIONS: &[&str] = &[
+    "element",
+    "lookup",
+    "matchkeys",
+    "setintersection",
+    "setsubtract",
+    "slice",
+];
 /// The functions whose results have no value of their arguments.
-const MEASURING_FUNCTIONS: &str = "can contains keys length";
+const MEASURING_FUNCTIONS: &[&str] = &["can", "contains", "keys", "length"];
 
 impl SourceSearch<'_> {
     /// Records the value of an expression if it is known, and otherwise follows the expression.
@@ -235,7 +266,7 @@ impl SourceSearch<'_> {
                     .add_all(context.with(&flow.reshaped()), entry, &[])
                     .and(result);
             }
-            _ if calls(expression, "templatefile") => {
+            _ if calls(expression, &["templatefile"]) => {
                 let file = operands
                     .first()
                     .and_then(|path| context.scope.file(context.evaluate(path).as_text()?));
@@ -243,7 +274,7 @@ impl SourceSearch<'_> {
             }
             _ => flow.reshaped(),
         };
-        if let (true, [map, key, ..]) = (calls(expression, "lookup"), &operands[..])
+        if let (true, [map, key, ..]) = (calls(expression, &["lookup"]), &operands[..])
             && let Some(key) = context.evaluate_key(key)
         {
             let result = self.add(context, map, &[&[key][..], path].concat());
@@ -296,10 +327,9 @@ fn keeps_ids(parts: &[TemplatePart]) -> bool {
     }
 }
 
-/// Whether an expression calls one of some functions. `functions` has names with spaces between
-/// them.
-fn calls(expression: &Expression, functions: &str) -> bool {
-    matches!(&expression.kind, ExpressionKind::Call(call) if functions.split(' ').any(|name| name == call.name.text))
+/// Whether an expression calls one of some functions.
+fn calls(expression: &Expression, functions: &[&str]) -> bool {
+    matches!(&expression.kind, ExpressionKind::Call(call) if functions.contains(&call.name.text.as_str()))
 }
 
 /// The written entry or element that the first key of a path selects.
