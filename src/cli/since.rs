@@ -191,7 +191,7 @@ impl ChangeSince {
             );
             loaded.snapshot = all.snapshot().clone();
         }
-        let mut reviewer = Reviewer {
+        let reviewer = Reviewer {
             workspace: &mut loaded.workspace,
             analyzer: &mut loaded.analyzer,
             editor,

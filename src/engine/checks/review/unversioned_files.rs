@@ -36,7 +36,7 @@ impl Reviewer<'_> {
     /// Finds the unversioned files that the stacks of conflicts use, and analyses the merge base
     /// without them. `all` are today's findings. `retain_unversioned` asks git.
     pub fn find_unversioned_files<E>(
-        &mut self,
+        &self,
         all: &CheckRunner,
         retain_unversioned: impl FnOnce(&mut BTreeSet<PathBuf>) -> Result<(), E>,
     ) -> Result<Option<UnversionedFiles>, E> {
@@ -75,11 +75,13 @@ impl Reviewer<'_> {
         if by_stack.is_empty() {
             return Ok(None);
         }
-        let overlay = self.workspace.build_overlay(versions);
+        // A unit that is evaluated again seems edited, so the review's own workspace must stay as it is.
+        let mut workspace = self.workspace.clone();
+        let overlay = workspace.build_overlay(versions);
         let older = self
             .analyzer
-            .analyse_revision(self.workspace, self.bases, overlay);
-        self.workspace.drop_overlay();
+            .fork()
+            .analyse_revision(&mut workspace, self.bases, overlay);
         Ok(Some(UnversionedFiles { by_stack, older }))
     }
 }
@@ -118,7 +120,8 @@ impl UnversionedFiles {
         }
         let names = join_briefly(names.len(), &names);
         Some(format!(
-            "this counts as new, because git has no older version of {names}"
+            "this counts as new, because git has no older version of {names}. \
+             To accept it, use `--write-baseline` and `--baseline`"
         ))
     }
 }
