@@ -42,8 +42,7 @@ pub struct Baseline {
 
 impl Baseline {
     pub fn new(snapshot: &Snapshot, findings: &[Finding]) -> Self {
-        let mut conflicts = AcceptedParties::default();
-        (findings.iter()).for_each(|finding| conflicts.add(snapshot, finding, &|stack| stack));
+        let conflicts = AcceptedParties::new(snapshot, findings, &|stack| stack);
         Self::with_parties(snapshot, findings, conflicts)
     }
 
@@ -106,10 +105,15 @@ impl Baseline {
     /// Whether the baseline accepts each finding.
     pub(super) fn find_known(&self, snapshot: &Snapshot, findings: &[Finding]) -> Vec<bool> {
         let forms = FingerprintForm::ALL.map(|form| form.fingerprints(snapshot, findings));
+        let by_parties = self
+            .conflicts
+            .as_ref()
+            .map(|it| it.find_accepted(snapshot, findings));
         let known = findings.iter().enumerate().map(|(position, finding)| {
             let mut fingerprints = forms.iter().map(|form| &form[position]);
-            (self.conflicts.as_ref())
-                .and_then(|conflicts| conflicts.accepts(snapshot, finding))
+            by_parties
+                .as_ref()
+                .and_then(|accepted| accepted[position])
                 .unwrap_or_else(|| fingerprints.any(|it| self.accepts(it, finding.harm())))
         });
         known.collect()

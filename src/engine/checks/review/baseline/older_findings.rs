@@ -91,8 +91,7 @@ impl<'a> OlderFindings<'a> {
     pub(crate) fn new(older: &'a OlderSnapshot, findings: Vec<Finding>) -> Self {
         let snapshot = &older.snapshot;
         let rename = |stack| older.revision.successor(stack).unwrap_or(stack);
-        let mut parties = AcceptedParties::default();
-        (findings.iter()).for_each(|finding| parties.add(snapshot, finding, &rename));
+        let parties = AcceptedParties::new(snapshot, &findings, &rename);
         Self {
             snapshot,
             baseline: Baseline::with_parties(snapshot, &findings, parties),

@@ -9,11 +9,12 @@
 //! A further victim has no finding of its own, but it is new harm. So `check` reports the finding
 //! in `events` again.
 
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowOrStack, Victim};
 use gantrycd_inputs::project::StackId;
+use rustc_hash::{FxHashMap, FxHashSet};
 use serde::{Deserialize, Serialize};
 
 use super::fingerprint::hash_parts;
@@ -58,11 +59,27 @@ impl Certainty {
 }
 
 impl AcceptedParties {
-    pub(super) fn add(&mut self, snapshot: &Snapshot, finding: &Finding, rename: Rename) {
-        let Some(conflict) = tracked_conflict(finding) else {
-            return;
-        };
-        let (causes, victims) = hashes(snapshot, finding, conflict, rename);
+    pub(super) fn new(snapshot: &Snapshot, findings: &[Finding], rename: Rename) -> Self {
+        let mut accepted = Self::default();
+        let mut added = VisitedSides::default();
+        for finding in findings {
+            if let Some(conflict) = tracked_conflict(finding) {
+                let mut add = |side| {
+                    accepted.add(
+                        finding,
+                        conflict,
+                        hashes(snapshot, finding, conflict, side, rename),
+                    )
+                };
+                add(Side::Own);
+                added.visit_once(finding, conflict, || add(Side::Opposite));
+            }
+        }
+        accepted
+    }
+
+    fn add(&mut self, finding: &Finding, conflict: &Conflict, hashes: PartyHashes) {
+        let PartyHashes { causes, victims } = hashes;
         for hash in causes {
             self.causes.entry(hash).or_default().extend(conflict.harm);
         }
@@ -117,14 +134,33 @@ impl AcceptedParties {
         self.causes.contains_key(&hash(owner, object, "")) && conflict.victims.iter().all(is_known)
     }
 
-    /// Whether each party of a finding is known with this harm. Returns `None` if the finding has
-    /// no harm.
-    pub(super) fn accepts(&self, snapshot: &Snapshot, finding: &Finding) -> Option<bool> {
-        let conflict = tracked_conflict(finding)?;
-        if conflict.subject == ConflictSubject::FormerObject {
-            return Some(self.accepts_applied(snapshot, finding, conflict));
-        }
-        let (causes, victims) = hashes(snapshot, finding, conflict, &|stack| stack);
+    /// Decides for each finding whether all its parties are known with this harm. A finding without
+    /// harm gets `None`.
+    pub(super) fn find_accepted(
+        &self,
+        snapshot: &Snapshot,
+        findings: &[Finding],
+    ) -> Vec<Option<bool>> {
+        let mut visited = VisitedSides::default();
+        let verdicts = findings.iter().map(|finding| {
+            let conflict = tracked_conflict(finding)?;
+            if conflict.subject == ConflictSubject::FormerObject {
+                return Some(self.accepts_applied(snapshot, finding, conflict));
+            }
+            let accepts = |side| {
+                let hashes = hashes(snapshot, finding, conflict, side, &|stack| stack);
+                self.accepts(finding, conflict, hashes)
+            };
+            Some(
+                accepts(Side::Own)
+                    && visited.visit_once(finding, conflict, || accepts(Side::Opposite)),
+            )
+        });
+        verdicts.collect()
+    }
+
+    fn accepts(&self, finding: &Finding, conflict: &Conflict, hashes: PartyHashes) -> bool {
+        let PartyHashes { causes, victims } = hashes;
         let is_known = |accepted: &HarmsByParty, hash: &String| match conflict.harm {
             Some(harm) if !conflict.is_mutual() => {
                 accepted.get(hash).is_some_and(|it| it.contains(&harm))
@@ -141,14 +177,12 @@ impl AcceptedParties {
             Certainty::new(victim, is_error) > self.certainty(hash)
         };
         if !conflict.is_mutual() && victims.iter().any(has_new_proof) {
-            return Some(false);
+            return false;
         }
-        Some(
-            causes.iter().all(|hash| is_known(&self.causes, hash))
-                && victims
-                    .iter()
-                    .all(|(hash, _)| is_known(&self.victims, hash)),
-        )
+        causes.iter().all(|hash| is_known(&self.causes, hash))
+            && victims
+                .iter()
+                .all(|(hash, _)| is_known(&self.victims, hash))
     }
 }
 
@@ -158,13 +192,64 @@ pub(super) fn tracked_conflict(finding: &Finding) -> Option<&Conflict> {
     (finding.harm().is_some() || conflict.is_about_managed_object()).then_some(conflict)
 }
 
-/// The hashes of the causes and of the victims, without those for which another finding answers.
+/// A part of the parties for which a finding answers.
+#[derive(Clone, Copy)]
+enum Side {
+    /// Those in its own stacks, and those in other repositories, which get no finding.
+    Own,
+    /// All victims if it blames a cause, and all causes if it warns a victim.
+    Opposite,
+}
+
+struct PartyHashes<'a> {
+    causes: Vec<String>,
+    victims: Vec<(String, &'a Victim)>,
+}
+
+/// The results for the opposite sides. If 500 stacks create one bucket, each has a finding with the
+/// same 500 victims.
+#[derive(Default)]
+struct VisitedSides<'a, T>(FxHashMap<*const RowOrStack, (&'a Finding, T)>);
+
+impl<'a, T: Copy> VisitedSides<'a, T> {
+    /// Runs `visit`, unless the last finding of this conflict had an equal opposite side.
+    fn visit_once(
+        &mut self,
+        finding: &'a Finding,
+        conflict: &Conflict,
+        visit: impl FnOnce() -> T,
+    ) -> T {
+        // The copies of one conflict share their list of causes.
+        let key = conflict.causes.as_ptr();
+        let describe = |it: &'a Finding| {
+            (
+                it.code,
+                it.is_cause(),
+                it.severity,
+                it.has_custom_severity,
+                &it.conflict,
+            )
+        };
+        // The hashes of a broken read also have the stack and the address of the finding.
+        if conflict.harm != Some(Harm::Breaks)
+            && let Some(&(last, result)) = self.0.get(&key)
+            && describe(last) == describe(finding)
+        {
+            return result;
+        }
+        let result = visit();
+        self.0.insert(key, (finding, result));
+        result
+    }
+}
+
 fn hashes<'a>(
     snapshot: &Snapshot,
     finding: &Finding,
     conflict: &'a Conflict,
+    side: Side,
     rename: Rename,
-) -> (Vec<String>, Vec<(String, &'a Victim)>) {
+) -> PartyHashes<'a> {
     // The code of a shared object changes when the states gain or lose its id.
     let kind = if conflict.is_about_managed_object() {
         "object"
@@ -184,20 +269,27 @@ fn hashes<'a>(
         let parts = [Some(kind), Some(&stack), address.as_deref(), part];
         hash_parts(parts.into_iter().chain(read).map(Option::unwrap_or_default))
     };
-    let stacks: HashSet<_> = finding.parties.iter().map(|party| party.stack).collect();
+    let stacks: FxHashSet<_> = finding.parties.iter().map(|party| party.stack).collect();
     let is_own = |party: &RowOrStack| party.stack.is_elsewhere() || stacks.contains(&party.stack);
     let is_cause = finding.is_cause();
     let is_victim = !is_cause && !conflict.is_mutual();
-    let causes = conflict.causes.iter().filter(|it| is_victim || is_own(it));
+    let is_selected = |party: &RowOrStack, is_opposite: bool| match side {
+        Side::Own => !is_opposite && is_own(party),
+        Side::Opposite => is_opposite,
+    };
+    let causes = conflict
+        .causes
+        .iter()
+        .filter(|it| is_selected(it, is_victim));
     let victims = conflict
         .victims
         .iter()
-        .filter(|victim| is_cause || is_own(&victim.party));
+        .filter(|victim| is_selected(&victim.party, is_cause));
     let victims = victims.map(|victim| (hash(victim.party, victim.part.as_deref()), victim));
-    (
-        causes.map(|it| hash(*it, None)).collect(),
-        victims.collect(),
-    )
+    PartyHashes {
+        causes: causes.map(|it| hash(*it, None)).collect(),
+        victims: victims.collect(),
+    }
 }
 
 /// The stack and the address of a party, as they stay across commits.
