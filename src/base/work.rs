@@ -14,17 +14,20 @@ pub enum Work {
     UnpackedRows,
     /// The fixes that were tried on a copy of the snapshot.
     Trials,
+    /// The state files whose rows were read, also from the cache.
+    LoadedStates,
 }
 
 static COUNTS: [AtomicU64; Work::ALL.len()] = [const { AtomicU64::new(0) }; Work::ALL.len()];
 
 impl Work {
-    pub const ALL: [Self; 5] = [
+    pub const ALL: [Self; 6] = [
         Self::ParsedBlocks,
         Self::EvaluationSteps,
         Self::Plans,
         Self::UnpackedRows,
         Self::Trials,
+        Self::LoadedStates,
     ];
 
     pub fn add(self, count: usize) {
@@ -42,6 +45,7 @@ impl Work {
             Self::Plans => "plans",
             Self::UnpackedRows => "resources unpacked",
             Self::Trials => "trials",
+            Self::LoadedStates => "loaded states",
         }
     }
 }

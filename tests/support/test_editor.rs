@@ -148,6 +148,13 @@ impl TestEditor {
         }
     }
 
+    /// A count of `check --stats`, such as `plans`, since the start of the server.
+    pub fn count_work(&mut self, name: &str) -> u64 {
+        self.settle();
+        let id = self.send_settle(Duration::ZERO);
+        self.wait_for_answer(id)["result"][name].as_u64().unwrap()
+    }
+
     fn send_settle(&mut self, time: Duration) -> i64 {
         let params = json!({ "milliseconds": time.as_millis() as u64, "held": self.held });
         self.send_request("gantrycd/settle", params)

@@ -3,7 +3,8 @@
 //! Before slow work, the analysis offers a [`Draft`] of its workspace. A request applies the latest
 //! changes to it, and evaluates only the stacks that it needs.
 //!
-//! Slow work is the first analysis, and a change that may concern 16 or more stacks.
+//! Slow work is the first analysis, and a change that may concern 16 or more stacks. At the start,
+//! the draft has only the states of the open stacks.
 //!
 //! | result | from the draft | waits for the analysis |
 //! |---|---|---|
@@ -119,8 +120,8 @@ impl SharedDraft {
         }
     }
 
-    pub(super) fn while_loading(mut self) -> Self {
-        self.loading_since = Some(clock::now());
+    pub(super) fn while_loading(mut self, since: Instant) -> Self {
+        self.loading_since = Some(since);
         self
     }
 
@@ -183,7 +184,8 @@ impl DraftContent {
 
         let workspace = &mut self.draft.workspace;
         workspace.set_variables(&self.editor_settings.variables);
-        if has_new_files {
+        // At the start, a reload could read all states.
+        if has_new_files && workspace.is_loaded() {
             files.reload(workspace);
         }
         let mut view = AnalysisView {
@@ -194,6 +196,9 @@ impl DraftContent {
         self.documents.append(&mut session.open_paths());
         for path in &self.documents {
             view.update_document(session, path, [&mut *workspace]);
+            if let Some(directory) = path.parent() {
+                workspace.load_states_of(directory);
+            }
         }
         self.draft.update();
         view.workspaces =

@@ -59,18 +59,20 @@ impl OpenWorkspace {
     ) -> Self {
         let session = &analysis.session;
         analysis.is_loading.send_replace(true);
+        let started_at = clock::now();
         workspace.read_configuration();
-        workspace.use_cache();
-        workspace.load_all();
         workspace.set_variables(&all.editor_settings.variables);
         for path in session.open_paths() {
             all.update_document(session, &path, [&mut workspace]);
         }
         let mut analyzer = Analyzer::default();
         analysis.offer_draft(
-            SharedDraft::new(Draft::new(workspace.clone(), &analyzer), all).while_loading(),
+            SharedDraft::new(Draft::new(workspace.clone(), &analyzer), all)
+                .while_loading(started_at),
         );
         tasks::block_on(Hold::Plans.wait_for_release());
+        workspace.use_cache();
+        workspace.load_all();
         let (snapshot, _) = analyzer.update(&mut workspace);
         let runner = CheckRunner::new(&snapshot, &all.editor_settings);
         let mut view = WorkspaceView::new(&snapshot, runner.by_file().clone());

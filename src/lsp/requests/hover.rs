@@ -25,8 +25,12 @@ pub(crate) async fn early_hover(
         .wait_for_draft(&session.path_of(&at.text_document.uri)?)
         .await?;
     shared.wait_for_quick_load().await;
-    let answer = shared.query(&session, move |_, view| {
+    let answer = shared.query(&session, move |draft, view| {
         let file = OpenFile::new(&server, &view, &at.text_document.uri)?;
+        // The states of its callers, which are not loaded yet, can add stacks and values.
+        if !draft.workspace.is_loaded() && draft.is_called(file.path.parent()?) {
+            return None;
+        }
         hover_with(&file, file.offset(at.position), ide::value_hover)
     });
     answer.await

@@ -5,10 +5,12 @@
 //! ```
 //!
 //! Writing a message counts as work, so the answer follows all diagnostics, notices and log lines.
+//! It has the counts of `check --stats`.
 
 use std::sync::LazyLock;
 use std::time::Duration;
 
+use gantrycd_base::work::Work;
 use serde::Deserialize;
 use tokio::sync::watch;
 use tower_lsp::jsonrpc::{Id, Response};
@@ -22,7 +24,7 @@ static HELD: LazyLock<watch::Sender<Vec<Hold>>> = LazyLock::new(watch::Sender::d
 /// A step that a test can hold back, to choose the order of events.
 #[derive(Clone, Copy, PartialEq, Deserialize)]
 pub(crate) enum Hold {
-    /// The plans of the first analysis, and those of a widely shared module.
+    /// The states and the plans of the first analysis, and the plans of a widely shared module.
     Plans,
     /// The background job.
     Job,
@@ -70,7 +72,8 @@ impl SettleRequest {
         // A counted task would wait for itself.
         tokio::spawn(async move {
             settle(self.params).await;
-            respond(Response::from_ok(self.id, serde_json::Value::Null));
+            let counts = Work::ALL.iter().map(|work| (work.name(), work.count()));
+            respond(Response::from_ok(self.id, counts.collect()));
         });
     }
 }

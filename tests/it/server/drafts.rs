@@ -154,3 +154,30 @@ fn one_stack_checks_the_edit_and_other_findings_move() {
         ["3 error malformed-realm", "8 hint duplicate-identity"]
     );
 }
+
+#[test]
+fn the_first_findings_need_only_the_states_of_the_open_stacks() {
+    let example = workspace(30);
+    let state = r#"{"version": 4, "serial": 1, "lineage": "x", "resources": []}"#;
+    for stack in 0..15 {
+        example.write(&format!("s{}/terraform.tfstate", 2 * stack), state);
+        example.write(&format!(".gantrycd/state/s{}.json", 2 * stack + 1), state);
+    }
+    example.write("s2/terraform.tfstate.d/prod/terraform.tfstate", state);
+    example.write(".gantrycd/state/s1@prod.json", state);
+    let mut editor = TestEditor::builder(example.root())
+        .file_events(FileEvents::Manual)
+        .hold(Hold::Plans)
+        .hold(Hold::Git)
+        .start();
+    editor.advance(Duration::from_millis(50));
+    for (file, states) in [(STACK, 1), ("s1/main.tf", 3), ("s2/main.tf", 5)] {
+        editor.open(file);
+        editor.edit(file, &[([0, 0, 6, 0], &with_realm("a b"))]);
+        assert_eq!(editor.problems(file), ["2 error malformed-realm"]);
+        assert_eq!(editor.count_work("loaded states"), states);
+    }
+    editor.release(Hold::Plans);
+    assert_eq!(editor.count_work("loaded states"), 5 + 32);
+    assert_eq!(editor.problems(STACK), ["2 error malformed-realm"]);
+}

@@ -3,6 +3,7 @@
 pub(crate) mod disk;
 pub(super) mod downloaded_modules;
 pub(super) mod file_patterns;
+mod first_states;
 mod inventory_headers;
 pub(crate) mod layout;
 pub(crate) mod load;

@@ -8,6 +8,7 @@ use std::time::{Instant, SystemTime};
 
 use gantrycd_base::cache::Cache;
 use gantrycd_base::files::{self, FileStamp, normalize};
+use gantrycd_base::work::Work;
 use rayon::prelude::*;
 
 use crate::config::{Backend, BlockRef, ConfigFile, Module};
@@ -292,14 +293,19 @@ impl Workspace {
     }
 
     /// Whether all states are loaded.
-    pub(super) fn is_loaded(&self) -> bool {
+    pub fn is_loaded(&self) -> bool {
         self.unread_states.is_empty()
     }
 
     /// Loads all remaining states.
     pub fn load_all(&mut self) {
+        let states = std::mem::take(&mut self.unread_states);
+        self.load_states(states);
+    }
+
+    pub(super) fn load_states(&mut self, states: Vec<(Arc<Path>, Option<StateFile>)>) {
         let start = Instant::now();
-        let loaded: Vec<_> = std::mem::take(&mut self.unread_states)
+        let loaded: Vec<_> = states
             .into_par_iter()
             .inspect(|_| self.progress.add_read())
             .map(|(path, old)| {
@@ -347,7 +353,7 @@ impl Workspace {
         paths
     }
 
-    fn read_module(&self, directory: &Path) -> Module {
+    pub(super) fn read_module(&self, directory: &Path) -> Module {
         let below = self.config_files.range(Arc::<Path>::from(directory)..);
         let files = below
             .take_while(|(path, _)| path.starts_with(directory))
@@ -417,6 +423,7 @@ pub fn reload_state_with(
         Some(old) if old.stamp == stamp && stamp.is_some() => return (old, StateChange::None),
         old => old.map(|it| it.loaded).unwrap_or_default(),
     };
+    Work::LoadedStates.add(1);
     let loaded = load(stamp, &previous);
     let is_same = is_same_arc(previous.state.as_ref(), loaded.state.as_ref());
     let [old, new] = [&previous, &loaded].map(|it| it.state.as_ref()?.digest);
