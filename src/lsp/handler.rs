@@ -149,7 +149,9 @@ impl LanguageServer for LspHandler {
 
     async fn did_save(&self, params: lsp::DidSaveTextDocumentParams) {
         let uri = &params.text_document.uri;
+        self.session.rest_keys();
         self.session.add_client_file_changes([uri].into_iter());
+        self.session.wake_analysis();
         self.session.file_events.catch_up();
         if let Some(path) = self.session.path_of(uri) {
             self.server.fetcher.fetch_after_save(&path);
@@ -255,6 +257,8 @@ impl LanguageServer for LspHandler {
     }
 
     async fn code_lens(&self, params: lsp::CodeLensParams) -> Result<Option<Vec<lsp::CodeLens>>> {
+        // A lens names harm too. Meanwhile, the client keeps the lenses that it has.
+        self.session.wait_until_keys_rest().await;
         self.respond_in(params.text_document, code_lens::lenses)
             .await
     }

@@ -1,7 +1,7 @@
 //! Passes the changes of the session to the analysis, and its results to the client.
 //!
-//! Findings in an edited stack appear at once. Findings that compare stacks appear when the user
-//! stops typing. During a slow step, a draft gives the findings at the cursor.
+//! An edited stack is checked at once, and the stacks are compared after a short pause. During a slow
+//! step, a draft gives the findings at the cursor.
 
 use std::panic::AssertUnwindSafe;
 use std::pin::pin;
@@ -19,7 +19,7 @@ use crate::publish::init_notice::InitNotice;
 use crate::publish::status::StatusReporter;
 use crate::publish::{Publisher, diagnostics};
 use crate::requests::Server;
-use crate::runtime::clock;
+use crate::runtime::{clock, tasks};
 use crate::session::Session;
 use crate::sources::file_watcher::DirectoryWatcher;
 
@@ -39,6 +39,7 @@ pub(crate) async fn run(server: Arc<Server>) {
         publisher: Publisher::new(session, status),
         init_notice: InitNotice::default(),
     };
+    tasks::spawn(session.clone().watch_typing());
     let mut last = AnalysisResult::default();
     loop {
         let event = next_event(session, &last).await;
@@ -80,6 +81,9 @@ impl MainLoop<'_> {
     ) -> Result<AnalysisResult, Failure> {
         let mut result = self.analyse(event, last).await?;
         let analysis = self.analysis;
+        if !result.awaits_job {
+            analysis.session.note_all_checked(result.view.revision);
+        }
         // The result knows more than the drafts of the start. The others also serve while it is published.
         analysis
             .drafts
@@ -126,7 +130,7 @@ impl MainLoop<'_> {
                     Ok(()) = is_loading.changed() => self.publisher.publish_status(session, last).await,
                     result = &mut step => return result,
                     Some((path, list)) = lists.next() => if let Some((document, list)) = list {
-                        self.publisher.send(session, &path, Some(document), list).await;
+                        self.publisher.send(session, &path, Some(document), revision, list).await;
                     },
                     () = session.wait_for_change_after(revision) => break,
                 }

@@ -26,6 +26,7 @@ use crate::runtime::tasks;
 use crate::session::Session;
 use crate::session::document::Document;
 use crate::session::spellings::is_same_spelling;
+use crate::session::typing::Typing;
 
 pub(crate) struct Publisher {
     /// The lists of diagnostics that the client has, by file.
@@ -69,6 +70,9 @@ impl Publisher {
         if result.all_files_changed {
             let paths = view.files_with_findings().chain(self.published.keys());
             files.append(&mut paths.cloned().collect());
+        }
+        if *session.typing.borrow() != Typing::Active {
+            files.append(&mut session.shown_diagnostics.lock().incomplete);
         }
         if !capabilities.pull_diagnostics {
             for path in &result.edited_documents {
@@ -116,17 +120,20 @@ impl Publisher {
             return;
         }
         let diagnostics = diagnostics::list(session, view, path);
-        self.send(session, path, document, diagnostics).await;
+        self.send(session, path, document, view.revision, diagnostics)
+            .await;
     }
 
-    /// Sends a list unless the client has it.
+    /// Sends the list of a revision, unless the client has it.
     pub(crate) async fn send(
         &mut self,
         session: &Session,
         path: &Arc<Path>,
         document: Option<Document>,
-        diagnostics: Vec<Diagnostic>,
+        revision: u64,
+        mut diagnostics: Vec<Diagnostic>,
     ) {
+        session.withhold_new(path, revision, &mut diagnostics);
         let version = document.as_ref().map(|document| document.version);
         let opening_id = document.as_ref().map(|document| document.opening_id);
         let main = document.map(|it| it.uri).or_else(|| uri_of(path));

@@ -9,7 +9,9 @@ pub(crate) mod file_events;
 pub(crate) mod locations;
 pub(crate) mod notice;
 pub(crate) mod settings;
+mod shown_diagnostics;
 pub(crate) mod spellings;
+pub(crate) mod typing;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -32,7 +34,9 @@ use crate::runtime::{clock, tasks};
 use crate::session::document::Document;
 use crate::session::file_events::{FileChanges, FileEventDebouncer};
 use crate::session::settings::{ReceivedSettings, ServerChoice};
+use crate::session::shown_diagnostics::ShownDiagnostics;
 use crate::session::spellings::Spellings;
+use crate::session::typing::Typing;
 
 /// How many lines are kept for the client's log while the client does not read.
 const MAX_LOG_LINES: usize = 64;
@@ -53,6 +57,8 @@ pub(crate) struct Session {
     pub(crate) spellings: Mutex<Spellings>,
     pub(crate) pending_changes: Mutex<SessionChanges>,
     pub(crate) file_events: FileEventDebouncer,
+    pub(crate) typing: watch::Sender<Typing>,
+    pub(crate) shown_diagnostics: Mutex<ShownDiagnostics>,
     wake: Notify,
     revision: AtomicU64,
     /// True at first, because most editors do not distinguish trusted workspaces.
@@ -110,6 +116,8 @@ impl Session {
             spellings: Mutex::default(),
             pending_changes: Mutex::default(),
             file_events: FileEventDebouncer::default(),
+            typing: watch::Sender::default(),
+            shown_diagnostics: Mutex::default(),
             wake: Notify::new(),
             revision: AtomicU64::new(0),
             is_trusted: AtomicBool::new(true),
@@ -168,7 +176,10 @@ impl Session {
         let document = self.documents.get(&*path).map(|document| document.clone());
         if let Some(document) = document {
             match document.with_edits(version, edits, encoding) {
-                Ok(edited) => self.set_document(path.into(), edited),
+                Ok(edited) => {
+                    self.note_edit(edited.is_typed);
+                    self.set_document(path.into(), edited);
+                }
                 Err(_) => self.mark_desynced(&path),
             }
             return;

@@ -256,6 +256,10 @@ impl OpenWorkspace {
         }
     }
 
+    pub(super) fn awaits_job(&self) -> bool {
+        !matches!(self.job, JobState::Finished)
+    }
+
     pub(super) fn start_due_job(&mut self, session: &Arc<Session>, editor: &Arc<Settings>) {
         if !matches!(self.job, JobState::Due) {
             return;
@@ -306,8 +310,9 @@ impl OpenWorkspace {
 
     /// The view at the end of a step. It also shows each new gap of the comparison in a message.
     pub(super) fn finish(&mut self, session: &Session) -> WorkspaceView {
+        let is_compared = !self.awaits_base && !self.awaits_job();
         let view = &mut self.view;
-        view.is_compared = !self.awaits_base && matches!(self.job, JobState::Finished);
+        view.is_compared = is_compared;
         // States cover most of what a partial base lacks, so then the status is enough.
         let lacks_states = view
             .snapshot

@@ -37,6 +37,8 @@ pub(crate) struct AnalysisResult {
     pub(crate) has_stale_decorations: bool,
     /// Stacks, claims or dependencies may have changed.
     pub(crate) stacks_changed: bool,
+    /// The findings between stacks can belong to an older text.
+    pub(crate) awaits_job: bool,
     /// Since when a job waits for a pause in typing.
     pub(crate) deferred_since: Option<Instant>,
     /// Files that could not be read. `None` if that did not change.
@@ -188,6 +190,7 @@ impl OpenWorkspaces {
         AnalysisResult {
             view: Arc::new(self.view.clone()),
             deferred_since: self.deferred_since,
+            awaits_job: self.workspaces.iter().any(OpenWorkspace::awaits_job),
             ..result
         }
     }

@@ -13,6 +13,7 @@ use crate::analysis::view::AnalysisView;
 use crate::analysis::workspaces::AnalysisResult;
 use crate::publish::totals::FindingTotals;
 use crate::session::Session;
+use crate::session::typing::Typing;
 use crate::sources::organization_index::{IndexStatus, OrganizationIndex};
 use crate::sources::state_fetch::StateFetcher;
 use crate::sources::state_fetch::wording::{RISK, describe_obstacles, fetch_argument};
@@ -153,6 +154,15 @@ impl StatusReporter {
             loading: *self.fetcher.analysis.is_loading.borrow(),
             ..WorkspaceStatus::new(&result.view, self.tree_revision)
         };
+        if *session.typing.borrow() != Typing::Over
+            && self
+                .sent
+                .as_ref()
+                .is_some_and(|it| status.adds_findings_to(it))
+        {
+            // It would flash like their diagnostics.
+            return;
+        }
         if self.sent.replace(status.clone()).as_ref() != Some(&status) {
             session
                 .client
@@ -163,6 +173,14 @@ impl StatusReporter {
 }
 
 impl WorkspaceStatus {
+    fn adds_findings_to(&self, old: &Self) -> bool {
+        self.failure.is_none()
+            && (self.errors > old.errors
+                || self.warnings > old.warnings
+                || self.duplicates > old.duplicates
+                || self.harm.is_some() && self.harm != old.harm)
+    }
+
     fn new(view: &AnalysisView, tree_revision: u64) -> Self {
         let mut status = Self {
             tree_revision,

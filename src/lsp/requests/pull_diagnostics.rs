@@ -24,13 +24,15 @@ pub(crate) async fn document_report(
         .path_of(&params.text_document.uri)
         .unwrap_or_default();
     let early = diagnostics::list_early(analysis, path.as_path().into());
-    let items = match analysis.view_or(early).await {
+    let revision = session.revision();
+    let mut items = match analysis.view_or(early).await {
         Either::Left(view) => diagnostics::list(session, &view, &path),
         Either::Right((_, diagnostics)) => {
             session.record_change(|changes| changes.has_sent_draft = true);
             diagnostics
         }
     };
+    session.withhold_new(&path, revision, &mut items);
     let id = result_id(&items);
     let report = if params.previous_result_id.as_ref() == Some(&id) {
         lsp::RelatedUnchangedDocumentDiagnosticReport {
@@ -68,7 +70,8 @@ pub(crate) fn workspace_report(
         }
     }
     let reports = files.into_iter().filter_map(|(path, (uri, previous_id))| {
-        let items = diagnostics::list(session, view, &path);
+        let mut items = diagnostics::list(session, view, &path);
+        session.withhold_new(&path, view.revision, &mut items);
         if items.is_empty() && previous_id.is_none() {
             // The file only has a possible cause of a finding.
             return None;

@@ -6,6 +6,8 @@ use gantrycd_base::files::{self, FileStamp};
 use gantrycd_base::text::{Encoding, Position, Source};
 use tower_lsp::ls_types::{self as lsp, TextDocumentContentChangeEvent, Uri};
 
+use super::typing::is_key_press;
+
 #[derive(Clone)]
 pub(crate) struct Document {
     /// The URI as the client spells it.
@@ -21,6 +23,8 @@ pub(crate) struct Document {
     /// Whether the file was changed or deleted, and the document has no unsaved edit. The disk then
     /// counts: after a branch switch, editors keep the old text of hidden and deleted files.
     pub(crate) is_outdated: bool,
+    /// Whether only key presses have led to this version.
+    pub(super) is_typed: bool,
 }
 
 /// An edit does not fit the text: the client's text differs from the server's.
@@ -36,6 +40,7 @@ impl Document {
             saved_source: None,
             saved_stamp: None,
             is_outdated: false,
+            is_typed: false,
         }
     }
 
@@ -67,14 +72,18 @@ impl Document {
             return Err(Desynced);
         }
         let mut source = self.source.clone();
+        let mut is_typed = true;
         for edit in edits {
-            source = match edit.range {
+            let edited = match edit.range {
                 None => Source::new(&edit.text),
                 Some(range) => replace_range(&source, range, &edit.text, encoding)?,
             };
+            is_typed = is_typed && is_key_press(edit, source.text(), edited.text());
+            source = edited;
         }
         Ok(Self {
             version,
+            is_typed,
             source,
             ..self.clone()
         })
@@ -141,6 +150,7 @@ mod tests {
             saved_source: None,
             saved_stamp: None,
             is_outdated: false,
+            is_typed: false,
         }
     }
 

@@ -20,6 +20,7 @@ mod secrets;
 mod sensitive_ids;
 mod settling;
 mod shared_module;
+mod typing;
 mod unsaved_edits;
 #[cfg(unix)]
 mod window;

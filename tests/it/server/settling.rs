@@ -38,7 +38,7 @@ fn no_read_is_older_than_the_last_edit_or_write() {
 }
 
 #[test]
-fn stacks_are_compared_150_milliseconds_after_the_last_key() {
+fn stacks_are_compared_150_milliseconds_after_the_last_edit() {
     let workspace = two_topics();
     let mut editor = TestEditor::start(workspace.root());
     editor.hold(Hold::Pauses);
@@ -50,14 +50,14 @@ fn stacks_are_compared_150_milliseconds_after_the_last_key() {
 }
 
 #[test]
-fn stacks_are_compared_after_a_second_of_typing_without_a_pause() {
+fn stacks_are_compared_after_a_second_of_edits_without_a_pause() {
     let workspace = two_topics();
     let mut editor = TestEditor::start(workspace.root());
     editor.hold(Hold::Pauses);
     editor.replace("a/main.tf", "orders", "events");
     for _ in 0..10 {
         assert!(editor.problems("b/main.tf").is_empty());
-        editor.replace("a/main.tf", "}", " }");
+        editor.replace("a/main.tf", "}", "/* note */ }");
         editor.advance(Duration::from_millis(100));
     }
     assert_eq!(editor.problems("b/main.tf"), [DUPLICATE]);
