@@ -164,8 +164,13 @@ impl StackEdits {
             });
         }
         edits.outputs = compare_outputs(&before, &after);
-        let old_calls = before.list_unread_calls(is_reached);
-        let new_calls = after.list_unread_calls(is_reached);
+        let new_calls = after.list_unread_calls(|node, _| is_reached(node));
+        // The older tree can number its nodes in another way.
+        let old_calls = before.list_unread_calls(|_, address| {
+            new_calls
+                .get(address)
+                .is_some_and(|(_, digests)| !digests.is_empty())
+        });
         for (address, (gap, _)) in old_calls.iter().chain(&new_calls) {
             if old_calls.get(address) != new_calls.get(address) {
                 edits.unread_calls.insert(address.clone(), *gap);
@@ -331,7 +336,7 @@ impl<'a> Revision<'a> {
     /// Lists the calls whose module was not read. Only those that the edit reaches get digests.
     fn list_unread_calls(
         &self,
-        is_reached: impl Fn(NodeId) -> bool,
+        is_reached: impl Fn(NodeId, &str) -> bool,
     ) -> BTreeMap<String, (GapReason, ArgumentDigests)> {
         let mut calls = BTreeMap::new();
         let Some(digester @ Digester { evaluation, .. }) = &self.digester else {
@@ -345,8 +350,9 @@ impl<'a> Revision<'a> {
                         module_instance: evaluation.any_instance(id),
                         repetition: Repetition::Unknown,
                     };
+                    let address = module_address(evaluation.stack, id, Some(name)).to_string();
                     let mut digests = ArgumentDigests::new();
-                    if is_reached(id) {
+                    if is_reached(id, &address) {
                         digests = digester.digest_block(&call, 0);
                         digests.extend(digest_arguments(
                             digester,
@@ -354,10 +360,7 @@ impl<'a> Revision<'a> {
                             &["count", "for_each", "source", "version"],
                         ));
                     }
-                    calls.insert(
-                        module_address(evaluation.stack, id, Some(name)).to_string(),
-                        (doubt.gap(), digests),
-                    );
+                    calls.insert(address, (doubt.gap(), digests));
                 }
             }
         }
