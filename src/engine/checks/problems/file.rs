@@ -238,13 +238,14 @@ fn join<'a>(snapshot: &Snapshot, mut marks: Vec<&Mark<'a>>) -> Problem<'a> {
         .filter(|mark| mark.is_counted && mark.anchor.is_to_blame())
         .filter_map(|mark| mark.anchor.finding.harm())
         .max();
-    problem.name_stack(snapshot);
     name_deleted_block(&mut problem);
+    problem.name_stack(snapshot);
     problem
 }
 
 /// Adds the address of a deleted block to the title, because the title stands above the next block,
-/// which is not to blame. The title for an output names it already.
+/// which is not to blame. The title for an output names it already. For a renamed block, the
+/// title names the missing `moved` block, and the harm follows.
 fn name_deleted_block(problem: &mut Problem) {
     if problem.location.span.is_empty()
         && let Some(impact) = problem.anchors[0].impact()
@@ -252,6 +253,15 @@ fn name_deleted_block(problem: &mut Problem) {
         && !impact.first().is_output
     {
         let address = block.header[block.header.len() - 2..].join(".");
-        problem.text.title += &format!(" ({address} is deleted)");
+        let is_renamed = problem
+            .anchors
+            .iter()
+            .all(|anchor| anchor.impact().is_some_and(|it| it.first().is_kept_by_move));
+        if is_renamed {
+            problem.text.label = Some(problem.text.title.clone());
+            problem.text.title = format!("{address} has a new address, but no `moved` block");
+        } else {
+            problem.text.title += &format!(" ({address} is deleted)");
+        }
     }
 }

@@ -86,3 +86,27 @@ fn imports_into_one_call_are_one_problem_if_one_remedy_helps() {
     let all = json(&repository.run("check --since=HEAD --format=json"));
     assert_eq!(all["findings"].as_array().unwrap().len(), 3);
 }
+
+#[test]
+fn a_copied_module_call_names_the_takeover_once_and_points_to_the_call() {
+    let repository = Repository::new(&[("a", CALL), ("b", CALL)]);
+    repository.write("modules/m/main.tf", TOPIC);
+    let report = repository.run("check").out;
+    for expected in [
+        "also creates this topic, so the second apply takes it over",
+        "if the settings differ, the apply fails instead",
+        "with an argument of the module call",
+    ] {
+        assert!(report.contains(expected), "{report}");
+    }
+}
+
+#[test]
+fn a_renamed_module_call_lacks_a_moved_block() {
+    let repository = shared_module();
+    repository.edit("a/main.tf", "module \"m\"", "module \"files\"");
+    let mut editor = TestEditor::start(repository.root());
+    let problems = editor::list_problems(&mut editor).join("\n");
+    let title = "module.m has a new address, but no `moved` block";
+    assert!(problems.contains(title), "{problems}");
+}

@@ -138,7 +138,7 @@ fn finding(snapshot: &Snapshot, row: RowRef) -> Option<Finding> {
         format!("undo the edit. Then you can add a second {noun} beside this one")
     } else {
         format!(
-            "if you still need an object, {}",
+            "unless you want this loss, {}",
             describe_loss_remedy(snapshot, row)
         )
     };

@@ -178,7 +178,7 @@ fn state_findings(
 ) -> Vec<Finding> {
     let owner = former.stack;
     let name = address.describe(&snapshot.root);
-    let (label, help) = match former.heirs.len() {
+    let describe = |reader: RowRef| match former.heirs.len() {
         1 if takes_other_state(snapshot, &former.heirs) => (
             format!("{owner} had the state {name}, but now has that of another stack"),
             format!("restore the backend of {owner}"),
@@ -186,7 +186,8 @@ fn state_findings(
         count @ 1.. => (
             format!("{owner} had the state {name}, but its backend has changed"),
             format!(
-                "point this block to the new state of {} once it is there, or restore its backend",
+                "point {} to the new state of {} once it is there, or restore the old backend",
+                snapshot.describe_party(reader.into()),
                 join_briefly(count, &former.heirs)
             ),
         ),
@@ -211,17 +212,18 @@ fn state_findings(
         });
     let rows = rows.filter(|row| snapshot.row(*row).change.identity_after != IdentityAfter::Gone);
     let findings = rows.filter_map(|row| {
+        let (label, help) = describe(row);
         let title = format!("{} reads a state that {owner} no longer writes", row.stack);
         let mut finding = CHECK
             .finding(snapshot.location(row)?, title)
             .with_row(snapshot, row)
-            .with_label(&label)
+            .with_label(label)
             .with_note(format!(
                 "{} keeps reading the old outputs, and its plan fails once that state is deleted",
                 row.stack
             ))
             .with_caveats(former.revision.map(describe_assumed_apply))
-            .with_help(&help);
+            .with_help(help);
         let stored = former.revision.is_none().then_some(owner);
         finding.further_sources.extend(stored);
         finding.moved_stacks.clone_from(&former.heirs);

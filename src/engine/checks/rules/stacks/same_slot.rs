@@ -103,9 +103,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
         }
         Action::Import => finding.with_help(describe_move()),
         Action::Create => finding
-            .with_notes((used.effect == OverlapEffect::AdoptsIfEqual).then(|| {
-                format!("the apply takes over this {noun}, or fails if its settings differ")
-            }))
+            .with_notes((used.effect == OverlapEffect::AdoptsIfEqual).then_some(FAILS_IF_DIFFERENT))
             .with_help(
                 describe_separation(wording).unwrap_or_else(|| describe_slot_remedy(wording)),
             ),
@@ -197,10 +195,9 @@ fn title(wording: &OverlapWording, harm: Harm) -> String {
             format!("The next apply destroys {} of {stacks}", with_article(noun))
         }
         (Harm::Fails, true) => format!("The next apply fails, because {stacks} {has} {object}"),
-        (Harm::Fails, false) => format!("The second apply fails: {object} is also in {stacks}"),
         (Harm::TakesOver, true) => format!("The next apply takes over {object} from {stacks}"),
-        (Harm::TakesOver, false) => {
-            format!("The second apply takes over {object}, which is also in {stacks}")
+        (Harm::Fails | Harm::TakesOver, false) => {
+            describe_double_creation(count, &stacks, &object, harm == Harm::Fails)
         }
         _ => format!("{stacks} also {manages} {object}"),
     }

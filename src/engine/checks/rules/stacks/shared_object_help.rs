@@ -74,8 +74,16 @@ impl<'a> SharedBlock<'a> {
         let snapshot = self.snapshot;
         let names = self.select_names(arguments);
         let workspaces = self.rows.iter().map(|row| &snapshot.stack(*row).workspace);
+        let is_in_module = |row: &RowRef| snapshot.address(*row).to_text().starts_with("module.");
+        let directories: BTreeSet<_> = self
+            .rows
+            .iter()
+            .map(|row| &snapshot.stack(*row).directory)
+            .collect();
         let source = if workspaces.into_iter().collect::<BTreeSet<_>>().len() == self.rows.len() {
             "`terraform.workspace`"
+        } else if directories.len() == self.rows.len() && self.rows.iter().all(is_in_module) {
+            "an argument of the module call"
         } else {
             "a variable"
         };

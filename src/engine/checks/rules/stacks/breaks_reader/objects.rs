@@ -206,6 +206,7 @@ fn describe_use(snapshot: &Snapshot, victim: &Victim) -> String {
         Some(attribute) if victim.grade == Grade::Proven => {
             format!("{name} has its id in `{attribute}`")
         }
+        Some(attribute) if victim.is_from_read => format!("{name} refers to it in `{attribute}`"),
         Some(attribute) => format!("{name} has its name in `{attribute}`"),
         None => format!("{name} reads it"),
     }

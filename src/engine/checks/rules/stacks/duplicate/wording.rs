@@ -21,7 +21,8 @@ use super::{DuplicateTexts, describe_object, have_one_identity};
 use crate::model::{Audience, Check, Finding, Severity};
 use crate::remedies::kept_object::describe_loss_remedy;
 use crate::rules::stacks::harm_wording::{
-    describe_change, describe_collision_remedy, describe_rename_remedy, name_object,
+    FAILS_IF_DIFFERENT, describe_change, describe_collision_remedy, describe_double_creation,
+    describe_rename_remedy, name_object,
 };
 use crate::rules::stacks::shared_object_help::SharedBlock;
 
@@ -161,17 +162,15 @@ impl DuplicateWording<'_> {
             Some(owner) => format!("{apply} takes over {object} from {owner}"),
             None if !self.group.claimants().across_stacks => return self.overwriting(),
             None => {
-                let (_, others) = self.names(self.claimants);
-                let result = if fails { "fails" } else { "takes over" };
-                format!("The second apply {result}: {object} is also in {others}")
+                let (count, others) = self.names(self.claimants);
+                describe_double_creation(count, &others, &object, fails)
             }
         };
         let change = &self.snapshot.row(cause).change;
         let needs_equal_settings = change.on_conflict == Some(OnConflict::AdoptsIfEqual);
-        let finding =
-            self.titled(title).with_notes(needs_equal_settings.then(|| {
-                format!("the apply takes over this {noun}, or fails if its settings differ")
-            }));
+        let finding = self
+            .titled(title)
+            .with_notes(needs_equal_settings.then_some(FAILS_IF_DIFFERENT));
         if let Some(advice) = self.realm_advice.filter(|advice| advice.needs_comment) {
             return advice.add_to(finding);
         }
