@@ -161,15 +161,44 @@ impl FetchHistory {
         let kind = backend.as_ref().map_or("", |backend| &backend.kind);
         let advice = match LOGINS.iter().find(|(known, _)| *known == kind) {
             Some((_, login)) if failure.kind == FailureKind::NoCredentials => {
-                if failure.to_string().to_lowercase().contains("expired") {
-                    format!("Your {login} login has expired. Log in, then try again")
-                } else {
-                    // The login may work for other states, so only the failure gives advice.
-                    format!("Your {login} login cannot read a state. {name}: {failure}")
-                }
+                describe_login_failure(login, name, &failure.to_string())
             }
             _ => format!("A state was not fetched. {name}: {failure}"),
         };
         Some(end_sentence(advice))
+    }
+}
+
+fn describe_login_failure(login: &str, name: StackId, failure: &str) -> String {
+    /// The words of Terraform's backends if they find no login at all.
+    const NO_LOGIN: [&str; 4] = [
+        "no valid credential",
+        "nocredentialproviders",
+        "could not find default credentials",
+        "required token could not be found",
+    ];
+    let text = failure.to_lowercase();
+    if text.contains("expired") {
+        format!("Your {login} login has expired. Log in, then try again")
+    } else if NO_LOGIN.iter().any(|words| text.contains(words)) {
+        format!("No {login} login found for {name}. Log in, then try again")
+    } else {
+        // The login may work for other states, so only the failure gives advice.
+        format!("Your {login} login cannot read a state. {name}: {failure}")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_missing_login_hides_the_error_of_the_backend() {
+        let describe = |failure| describe_login_failure("AWS", StackId::new("a"), failure);
+        assert_eq!(
+            describe("Error: No valid credential sources found"),
+            "No AWS login found for a. Log in, then try again"
+        );
+        assert!(describe("AccessDenied").ends_with("a: AccessDenied"));
     }
 }
