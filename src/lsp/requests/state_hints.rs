@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::file_name;
@@ -25,13 +25,16 @@ use crate::protocol::uri::uri_of;
 use crate::sources::state_fetch::REFRESH_COMMAND;
 use crate::sources::state_fetch::wording::{REPLACE_TITLE, fetch_argument, list_outdated};
 
+/// A finding offers a fetch for a stored state of this age, because it may lack an apply.
+const OLD_STATE_AGE: Duration = Duration::from_secs(300);
+
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Fetchable {
     Modules,
     States,
 }
 
-/// The directories of those stacks of a finding that have a remote state, or need a download.
+/// The directories of those stacks of a finding that need a fetch or a download.
 pub(super) fn list_fetchable<'a>(
     file: &OpenFile<'a>,
     finding: &Finding,
@@ -48,16 +51,31 @@ pub(super) fn list_fetchable<'a>(
     };
     let stacks = list_state_sources(finding).chain(parties).chain(own);
     let stacks = stacks.filter_map(|id| file.snapshot.stacks.get_lazy(id));
+    let notes = finding.text.notes.iter().map(|note| note.whole());
+    let asks_for_fetch = notes
+        .chain(finding.text.help.clone())
+        .any(|phrase| phrase.has_fetch());
     let mut fetchable = Vec::new();
     for stack in stacks {
         if lacks_modules(stack) || finding.is_unchecked_module() {
             fetchable.push((Fetchable::Modules, &*stack.directory));
         }
-        if is_remote(stack) && !finding.is_unchecked_module() {
+        if is_remote(stack)
+            && !finding.is_unchecked_module()
+            && (asks_for_fetch || !has_current_state(file, stack))
+        {
             fetchable.push((Fetchable::States, &*stack.directory));
         }
     }
     fetchable
+}
+
+fn has_current_state(file: &OpenFile, stack: &LazyStack) -> bool {
+    let age = stack.copied_at().and_then(|time| time.elapsed().ok());
+    stack.state.is_some()
+        && age.is_some_and(|age| age < OLD_STATE_AGE)
+        && !stack.has_outdated_copy()
+        && !file.workspace.problems.old_states.contains(&stack.id)
 }
 
 /// Whether a span is in a block that can name a module, and a stack of the file lacks one.

@@ -88,6 +88,12 @@ impl Phrase {
         self
     }
 
+    pub fn has_fetch(&self) -> bool {
+        self.0
+            .iter()
+            .any(|part| matches!(part, Part::Step(Step::Fetch(_))))
+    }
+
     pub fn describe(&self, medium: Medium) -> String {
         let mut text = String::new();
         for part in &self.0 {
