@@ -109,9 +109,11 @@ impl<'a> Problem<'a> {
         self.main().code == codes::UNUSED_IGNORE
     }
 
-    /// Writes the comment that the summary names.
+    /// Writes the comment that accepts the harm of a summary or a replacement.
     pub fn acceptance_fix(&self, snapshot: &Snapshot) -> Option<Fix> {
-        let Account::Summary { acceptable_codes } = &self.account else {
+        let (Account::Summary { acceptable_codes } | Account::Replacement { acceptable_codes }) =
+            &self.account
+        else {
             return None;
         };
         acceptance_fix(

@@ -50,6 +50,8 @@ struct Story<'a> {
 pub(super) enum Account {
     /// The words of its first finding.
     Finding,
+    /// The words of one finding about a replaced object. `acceptable_codes` is as for a summary.
+    Replacement { acceptable_codes: Option<Box<str>> },
     Summary {
         /// The codes in the comment that accepts all harm, if one comment can do so.
         acceptable_codes: Option<Box<str>>,
@@ -98,6 +100,11 @@ pub(super) fn tell(anchors: &[Anchor], comment_target: &str) -> (Text, Account) 
         let mut text = anchors[0].text();
         if let Some(note) = loss_note {
             text.add_essential(note);
+        }
+        // A check offers its own comment for milder harm.
+        if main.harm() > Some(Harm::Overwrites) && parts[0].1.first().verb == ChangeVerb::Replace {
+            let acceptable_codes = Story::new(anchors, parts).list_acceptable_codes();
+            return (text, Account::Replacement { acceptable_codes });
         }
         return (text, Account::Finding);
     }

@@ -110,3 +110,14 @@ fn a_renamed_module_call_lacks_a_moved_block() {
     let title = "module.m has a new address, but no `moved` block";
     assert!(problems.contains(title), "{problems}");
 }
+
+#[test]
+fn the_harm_of_one_replacement_can_be_accepted() {
+    let repository = Repository::new(&[("a", TOPIC), ("b", READER)]);
+    repository.edit("a/main.tf", "= \"sales\"", "= \"news\"");
+    let mut editor = TestEditor::start(repository.root());
+    assert_eq!(editor::list_problems(&mut editor).len(), 1);
+    let actions = editor.code_actions("a/main.tf", [0, 0, 2, 0], None);
+    let title = "Accept this harm with a comment";
+    assert!(actions.iter().any(|it| it["title"] == title), "{actions:?}");
+}
