@@ -1,4 +1,4 @@
-// The status bar item: harm, the number of stacks and duplicates, the coverage, and the age of the oldest state.
+// The status bar item: harm and failures. Its tooltip has the coverage and the age of the oldest state.
 
 import * as vscode from 'vscode';
 
@@ -6,6 +6,8 @@ import type { Status } from './protocol';
 import type { ServerState, Session } from './session';
 
 const MINUTE_IN_MS = 60_000;
+/** VS Code cuts a longer text. An icon counts as one character. */
+const MAX_LENGTH = 75;
 
 export class StatusBar implements vscode.Disposable {
   readonly item = vscode.window.createStatusBarItem('gantrycd.status', vscode.StatusBarAlignment.Left, 10);
@@ -37,7 +39,7 @@ export class StatusBar implements vscode.Disposable {
   private update(): void {
     const { state } = this.session;
     const hasFailed = state.is === 'stopped' || (this.status?.failure ?? this.status?.fetchFailure) !== undefined;
-    this.item.text = formatText(state, this.status, Date.now());
+    this.item.text = formatText(state, this.status);
     this.item.tooltip = formatTooltip(state, this.status, Date.now());
     this.item.backgroundColor = hasFailed ? new vscode.ThemeColor('statusBarItem.warningBackground') : undefined;
     this.item.command = chooseCommand(state, this.status);
@@ -73,8 +75,7 @@ function countWithoutState(status: Status): number {
   return status.loading ? 0 : (status.coverage?.stacksWithoutState ?? 0);
 }
 
-/** `now` is in milliseconds since 1970. */
-export function formatText(state: ServerState, status: Status | undefined, now: number): string {
+export function formatText(state: ServerState, status: Status | undefined): string {
   if (state.is === 'stopped') {
     return '$(warning) gantrycd';
   }
@@ -85,10 +86,8 @@ export function formatText(state: ServerState, status: Status | undefined, now: 
   if (status === undefined || (status.loading && status.stacks === 0)) {
     return '$(loading~spin) gantrycd';
   }
-  const parts = [`${status.loading ? '$(loading~spin)' : '$(layers)'} ${count(status.stacks, 'stack')}`];
-  if (status.harm !== undefined) {
-    parts.unshift(`$(error) next apply: ${status.harm}`);
-  }
+  const stacks = `${status.loading ? '$(loading~spin)' : '$(layers)'} ${count(status.stacks, 'stack')}`;
+  const parts = [status.harm === undefined ? stacks : `$(error) next apply: ${status.harm}`];
   if (status.duplicates > 0) {
     parts.push(`$(copy) ${count(status.duplicates, 'duplicate')}`);
   }
@@ -101,23 +100,14 @@ export function formatText(state: ServerState, status: Status | undefined, now: 
   if (status.unreadable > 0) {
     parts.push(`$(circle-slash) ${status.unreadable} unreadable`);
   }
-  if (countWithoutState(status) > 0) {
+  if (status.index?.state === 'unreachable' || status.index?.state === 'denied') {
+    parts.push(`$(debug-disconnect) index ${status.index.state}`);
+  }
+  if (status.harm === undefined && countWithoutState(status) > 0) {
     parts.push(`$(cloud-download) ${countWithoutState(status)} without a state`);
   }
-  if (!status.loading && status.coverage !== undefined && status.coverage.compared < status.coverage.total) {
-    parts.push(`$(eye) ${status.coverage.compared} of ${status.coverage.total} compared`);
-  }
-  const behind = status.bases?.find(base => base.commitsBehind > 0);
-  if (behind !== undefined) {
-    parts.push(`$(git-merge) ${behind.commitsBehind} behind ${behind.revision}`);
-  }
-  if (status.oldestState !== null) {
-    parts.push(`$(history) ${formatAge(status.oldestState, now)}`);
-  }
-  if (status.index?.state === 'unreachable' || status.index?.state === 'denied') {
-    parts.push(`$(debug-disconnect) ${formatIndex(status.index, now)}`);
-  }
-  return parts.join('  ');
+  const characters = parts.join('  ').match(/\$\([^)]*\)|./g) ?? [];
+  return characters.length > MAX_LENGTH ? `${characters.slice(0, MAX_LENGTH - 1).join('')}…` : characters.join('');
 }
 
 function formatTooltip(state: ServerState, status: Status | undefined, now: number): vscode.MarkdownString {
@@ -142,6 +132,9 @@ function formatTooltip(state: ServerState, status: Status | undefined, now: numb
     );
     if (status.unreadable > 0) {
       lines.push(count(status.unreadable, 'unreadable state'));
+    }
+    if (countWithoutState(status) > 0) {
+      lines.push(`${countWithoutState(status)} without a state`);
     }
     if (status.oldestState !== null) {
       lines.push(`oldest state: ${formatAge(status.oldestState, now)}`);
@@ -191,7 +184,7 @@ export function count(number: number, noun: string): string {
 }
 
 /** `since` is in seconds since 1970, `now` in milliseconds. */
-function formatAge(since: number, now: number): string {
+export function formatAge(since: number, now: number): string {
   const minutes = Math.max(0, Math.floor((now / 1000 - since) / 60));
   const hours = Math.floor(minutes / 60);
   if (hours >= 48) {

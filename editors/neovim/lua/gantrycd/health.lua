@@ -37,6 +37,38 @@ local function check_server()
   end
 end
 
+local UNITS = { { 86400, 'd' }, { 3600, 'h' }, { 60, 'min' } }
+
+--- The time since `seconds` in the largest whole unit.
+local function format_age(seconds)
+  local age = os.time() - seconds
+  for _, unit in ipairs(UNITS) do
+    if age >= unit[1] then
+      return math.floor(age / unit[1]) .. ' ' .. unit[2]
+    end
+  end
+  return 'now'
+end
+
+local function report_numbers(status)
+  if status.harm then
+    health.info('Next apply: ' .. status.harm)
+  end
+  health.info(('Stacks: %d, duplicates: %d, unreadable: %d'):format(status.stacks, status.duplicates, status.unreadable))
+  if status.coverage then
+    health.info(('%d without a state'):format(status.coverage.stacksWithoutState))
+    health.info(('%d of %d compared'):format(status.coverage.compared, status.coverage.total))
+  end
+  if type(status.oldestState) == 'number' then
+    health.info('Oldest state: ' .. format_age(status.oldestState))
+  end
+  local index = status.index or {}
+  if index.state == 'unreachable' or index.state == 'denied' then
+    local age = type(index.answered_at) == 'number' and format_age(index.answered_at) or 'none'
+    health.warn(('Index %s, last answer: %s'):format(index.state, age))
+  end
+end
+
 local function check_clients()
   local clients = vim.lsp.get_clients({ name = server.NAME })
   if #clients == 0 then
@@ -51,8 +83,10 @@ local function check_clients()
     health.error('The analysis failed, so findings may be outdated or missing: ' .. server.status.failure)
   elseif server.status then
     health.info(require('gantrycd').status())
+    report_numbers(server.status)
     for _, base in ipairs(server.status.bases or {}) do
-      health.info(('%s is compared with %s'):format(base.workspace, base.revision))
+      local behind = base.commitsBehind > 0 and (', and is %d behind'):format(base.commitsBehind) or ''
+      health.info(('%s is compared with %s%s'):format(base.workspace, base.revision, behind))
     end
     if server.status.fetchFailure then
       health.warn(server.status.fetchFailure, 'Run :GantrycdRetry')

@@ -37,7 +37,7 @@ export const folders: Test[] = [
     'removing a folder removes its stacks',
     async () => {
       assert.ok(vscode.workspace.updateWorkspaceFolders(1, 1));
-      await waitUntil('the status', () => /2 stacks {2}\$\(copy\) 1 duplicate /.test(extension().status.text));
+      await waitUntil('the status', () => /2 stacks {2}\$\(copy\) 1 duplicate\b/.test(extension().status.text));
       assert.equal(serverProcesses().length, 1);
       await expectDiagnostics('live/legacy/main.tf', []);
       assert.match(await formatTree(1), /^Duplicates 1\nStacks 2\nCompared 7 of 10 resources\n$/);

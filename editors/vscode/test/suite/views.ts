@@ -6,7 +6,7 @@ import * as path from 'node:path';
 import * as vscode from 'vscode';
 
 import { restrictPage } from '../../src/graph';
-import { chooseCommand, formatText } from '../../src/status';
+import { chooseCommand, formatAge, formatText } from '../../src/status';
 import type { Node } from '../../src/tree';
 import { collectMessages, eventually, extension, formatTree, open, ROOT, type Test, uri, waitUntil } from '../tools';
 
@@ -31,7 +31,7 @@ export const views: Test[] = [
       const { status } = extension();
       await eventually(() => {
         // A deleted file of an earlier test can still be open, and its resources count.
-        assert.match(status.text, /^\$\(layers\) 8 stacks {2}\$\(copy\) 2 duplicates {2}\$\(eye\) 45 of 5\d compared {2}\$\(history\) \d+ (min|h|d)$/);
+        assert.match(status.text, /^\$\(layers\) 8 stacks {2}\$\(copy\) 2 duplicates$/);
         assert.match((status.tooltip as vscode.MarkdownString).value, /^5 errors, 0 warnings/m);
         assert.match((status.tooltip as vscode.MarkdownString).value, /^Compared 45 of 5\d resources\n- 3/m);
         assert.equal(status.backgroundColor, undefined);
@@ -44,7 +44,7 @@ export const views: Test[] = [
       const { status } = extension();
       const editor = await open('live/legacy/main.tf');
       await editor.edit(edit => edit.insert(new vscode.Position(4, 12), 'new-'));
-      await waitUntil('the harm', () => status.text.startsWith('$(error) next apply: 1 destruction  $(layers)'));
+      await waitUntil('the harm', () => status.text.startsWith('$(error) next apply: 1 destruction'));
       await eventually(() => findNode('Next apply', 'live/legacy: bucket customer_uploads'));
       await vscode.commands.executeCommand('workbench.action.revertAndCloseActiveEditor');
       await waitUntil('the end of the harm', () => status.text.startsWith('$(layers)'));
@@ -57,28 +57,24 @@ export const views: Test[] = [
       const status = { stacks: 1, duplicates: 0, oldestState: null, unreadable: 0, errors: 0, warnings: 0, tree: 1 };
       const now = Date.parse('2026-03-01T12:00:00Z');
       const ago = (hours: number) => now / 1000 - hours * 3600;
+      // A wrong clock gives a negative age.
+      const ages = [1.5, 47, 49, -2].map(hours => formatAge(ago(hours), now));
+      assert.deepEqual(ages, ['90 min', '47 h', '2 d', '0 min']);
       const texts = [
-        formatText({ is: 'starting' }, undefined, now),
-        formatText(running, { ...status, stacks: 0, loading: true }, now),
-        formatText(running, { ...status, loading: true }, now),
-        formatText(running, { ...status, loading: false, duplicates: 1, unreadable: 2 }, now),
-        formatText(running, { ...status, loading: false, oldestState: ago(1.5) }, now),
-        formatText(running, { ...status, loading: false, oldestState: ago(47) }, now),
-        formatText(running, { ...status, loading: false, oldestState: ago(49) }, now),
-        // The clock was wrong when the state was written.
-        formatText(running, { ...status, loading: false, oldestState: ago(-2) }, now),
-        formatText({ is: 'stopped', why: '' }, { ...status, loading: false }, now),
-        formatText(running, { ...status, loading: false, failure: 'no thread' }, now),
+        formatText({ is: 'starting' }, undefined),
+        formatText(running, { ...status, stacks: 0, loading: true }),
+        formatText(running, { ...status, loading: true }),
+        formatText(running, { ...status, loading: false, duplicates: 1, unreadable: 2 }),
+        formatText(running, { ...status, loading: false, oldestState: ago(1.5) }),
+        formatText({ is: 'stopped', why: '' }, { ...status, loading: false }),
+        formatText(running, { ...status, loading: false, failure: 'no thread' }),
       ];
       assert.deepEqual(texts, [
         '$(loading~spin) gantrycd',
         '$(loading~spin) gantrycd',
         '$(loading~spin) 1 stack',
         '$(layers) 1 stack  $(copy) 1 duplicate  $(circle-slash) 2 unreadable',
-        '$(layers) 1 stack  $(history) 90 min',
-        '$(layers) 1 stack  $(history) 47 h',
-        '$(layers) 1 stack  $(history) 2 d',
-        '$(layers) 1 stack  $(history) 0 min',
+        '$(layers) 1 stack',
         '$(warning) gantrycd',
         '$(warning) gantrycd: analysis failed',
       ]);
@@ -91,7 +87,8 @@ export const views: Test[] = [
       const coverage = { compared: 0, total: 0, stacksWithoutState: 128, gaps: [] };
       const counts = { stacks: 128, duplicates: 0, unreadable: 0, errors: 1, warnings: 0, tree: 1 };
       const status = { ...counts, coverage, oldestState: null, loading: false };
-      assert.equal(formatText(running, status, 0), '$(layers) 128 stacks  $(cloud-download) 128 without a state');
+      assert.equal(formatText(running, status), '$(layers) 128 stacks  $(cloud-download) 128 without a state');
+      assert.equal(formatText(running, { ...status, harm: '1 failure' }), '$(error) next apply: 1 failure');
       const clicks = [{}, { oldestState: 1, errors: 0 }, { oldestState: 1 }, { loading: true }];
       assert.deepEqual(
         clicks.map(change => chooseCommand(running, { ...status, ...change })),

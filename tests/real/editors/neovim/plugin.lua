@@ -32,10 +32,7 @@ editor.run(function()
   local client = editor.open(DATA)
   editor.equal(client.config.root_dir, editor.root, 'the root')
   editor.becomes(editor.diagnostics, editor.example, 'the diagnostics')
-  editor.becomes(function()
-    local age = vim.o.verbose == 0 and gantrycd.status():gsub(', oldest state.*', '') or nil
-    return age
-  end, '8 stacks, 2 duplicates, 45 of 50 compared', 'the status')
+  editor.becomes(gantrycd.status, '8 stacks, 2 duplicates', 'the status')
 
   local server = require('gantrycd.server')
   server.status.failure = 'no thread'
@@ -45,7 +42,7 @@ editor.run(function()
   -- the status names harm first
   editor.open('live/legacy/main.tf')
   vim.api.nvim_buf_set_text(0, 4, 12, 4, 12, { 'new-' })
-  local function harm() return gantrycd.status():match('^(.-),') end
+  local function harm() return gantrycd.status():match('^[^,]*') end
   editor.becomes(harm, 'next apply: 1 destruction', 'the harm')
   vim.cmd.edit({ bang = true })
   editor.becomes(harm, '8 stacks', 'the status without harm')
