@@ -709,7 +709,7 @@ fn the_explanation_shows_tags_and_where_they_come_from() {
             "aws_vpc.gone",
             &[
                 "  declared   only in the `removed` block at net/main.tf:18:1",
-                "    after apply    not in the state: a removed block covers it",
+                "    after apply    not in the state: a `removed` block covers it",
             ],
         ),
     ] {

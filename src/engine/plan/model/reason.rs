@@ -106,7 +106,7 @@ impl PlanReason {
         let cause = match self {
             PlanReason::Deposed => "it is deposed",
             PlanReason::InstanceExcluded(exclusion) => exclusion.describe(),
-            PlanReason::Removed => "a removed block covers it",
+            PlanReason::Removed => "a `removed` block covers it",
             PlanReason::Undeclared => "its block is gone",
             PlanReason::Tainted => "it is tainted",
             PlanReason::Replaced(argument) | PlanReason::Renamed(argument) => {
@@ -151,7 +151,7 @@ impl PlanReason {
             PlanReason::UnreadFiles(MissingFiles::Unreadable) => {
                 "its block excludes it, but a file that could not be read may move it"
             }
-            PlanReason::Removed => "a removed block covers it",
+            PlanReason::Removed => "a `removed` block covers it",
             PlanReason::Undeclared => "the configuration does not declare it",
             PlanReason::BlockNotFound(MissingFiles::Terragrunt) => {
                 "its block was not found, but Terragrunt may add files"

@@ -93,7 +93,7 @@ fn a_copied_module_call_names_the_takeover_once_and_points_to_the_call() {
     repository.write("modules/m/main.tf", TOPIC);
     let report = repository.run("check").out;
     for expected in [
-        "also creates this topic, so the second apply takes it over",
+        "also creates this topic, so the second apply takes over",
         "if the settings differ, the apply fails instead",
         "with an argument of the module call",
     ] {
@@ -117,7 +117,7 @@ fn the_harm_of_one_replacement_can_be_accepted() {
     repository.edit("a/main.tf", "= \"sales\"", "= \"news\"");
     let mut editor = TestEditor::start(repository.root());
     assert_eq!(editor::list_problems(&mut editor).len(), 1);
-    let actions = editor.code_actions("a/main.tf", [0, 0, 2, 0], None);
+    let actions = editor.code_actions("a/main.tf", [0, 0, 99, 0], None);
     let title = "Accept this harm with a comment";
     assert!(actions.iter().any(|it| it["title"] == title), "{actions:?}");
 }

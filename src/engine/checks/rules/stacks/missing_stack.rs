@@ -187,7 +187,7 @@ fn state_findings(
             format!("{owner} had the state {name}, but its backend has changed"),
             format!(
                 "point {} to the new state of {} once it is there, or restore the old backend",
-                snapshot.describe_party(reader.into()),
+                snapshot.describe_party(reader),
                 join_briefly(count, &former.heirs)
             ),
         ),

@@ -55,7 +55,7 @@ use gantrycd_identity::naming::is_name_argument;
 use gantrycd_identity::overlap::{OverlapEffect, OverlapRelation};
 use gantrycd_plan::Action;
 
-use super::harm_wording::name_object;
+use super::harm_wording::{FAILS_IF_DIFFERENT, describe_double_creation, name_object};
 use super::overlap::{self, OverlapWording};
 use super::shared_object_help::SharedBlock;
 use crate::fixes::conflict_fixes;
@@ -77,7 +77,6 @@ pub(crate) const CHECK: Check = Check {
 
 fn finding(wording: &OverlapWording) -> Option<Finding> {
     let used = wording.used;
-    let noun = wording.noun();
     if used.rule().is_range && used.action == Action::Create {
         return Some(range_finding(wording));
     }
