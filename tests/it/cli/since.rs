@@ -34,6 +34,7 @@ mod two_clones;
 mod unchecked_edits;
 mod used_files;
 mod weak_evidence;
+mod work;
 mod workspaces;
 
 use std::fs;

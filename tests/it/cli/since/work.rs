@@ -1,0 +1,77 @@
+//! The work of a comparison, in the counts of `check --stats`.
+
+use super::behind::behind;
+use super::*;
+
+fn count(repository: &Repository, name: &str) -> u64 {
+    let stats = run(repository.root(), &["check", "--since=HEAD", "--stats"]).err;
+    let count = stats.lines().find_map(|line| line.strip_prefix(name));
+    count.unwrap().trim().parse().unwrap()
+}
+
+#[test]
+fn an_ignored_variable_file_costs_at_most_one_plan_for_each_unit() {
+    const UNITS: u64 = 20;
+    let create = |ignored: &str| {
+        let repository = Repository::new(&[]);
+        repository.write(".gitignore", ignored);
+        repository.write("secret.tfvars", "account = \"111122223333\"\n");
+        repository.write("root.hcl", r#"inputs = jsondecode(read_tfvars_file("${get_parent_terragrunt_dir()}/secret.tfvars"))"#);
+        for unit in 0..UNITS {
+            let name = format!("u{unit}");
+            let bucket = BUCKET.replace("shop-logs", &format!("shop-{}", unit.max(1)));
+            repository.add_stack(&name, &format!("variable \"account\" {{}}\n{bucket}"));
+            repository.edit(&format!("{name}/setup.tf"), "\"111122223333\"", "var.account");
+            repository.write(&format!("{name}/terragrunt.hcl"), "include \"root\" {\n  path = find_in_parent_folders(\"root.hcl\")\n}\n");
+        }
+        repository.commit();
+        for file in ["u8/locals.tf", "u9/locals.tf"] {
+            repository.write(file, "locals {\n  a = 1\n}\n");
+        }
+        repository
+    };
+    let with_ignored = create("secret.tfvars\n");
+    let further = count(&with_ignored, "plans") - count(&create(""), "plans");
+    assert!((1..=UNITS).contains(&further), "{further}");
+    let report = run(with_ignored.root(), &["check", "--since=HEAD"]).out;
+    assert!(report.contains("To accept it, use `--write-baseline`"), "{report}");
+}
+
+#[test]
+fn only_a_stack_with_its_state_searches_the_sources_of_unknown_arguments() {
+    let code = r#"variable "unset" {}
+locals {
+  topics = { a = "arn:aws:sns:eu-west-1:111122223333:sales" }
+}
+resource "aws_cloudwatch_metric_alarm" "a" {
+  alarm_name    = "a"
+  alarm_actions = [SOURCES]
+}
+"#;
+    let code = code.replace("SOURCES", &["local.topics[var.unset]"; 100].join(", "));
+    let repository = Repository::new(&[("a", &code)]);
+    let without_state = count(&repository, "evaluation steps");
+    repository.import_state("a", &[]);
+    let with_state = count(&repository, "evaluation steps");
+    assert!(3 * without_state < 2 * with_state, "{without_state} {with_state}");
+}
+
+#[test]
+fn a_second_save_on_a_branch_that_is_behind_plans_no_stack() {
+    let repository = behind(&[("a", TOPIC), ("b", READER), ("c", "")], |origin| {
+        origin.write("a/locals.tf", "locals {\n  a = 1\n}\n");
+        origin.write("c/main.tf", BUCKET);
+    });
+    let mut editor = TestEditor::start(repository.root());
+    let mut old = "= \"sales\"";
+    for new in ["= \"orders\"", "= \"returns\"", "= \"invoices\""] {
+        editor.replace("a/main.tf", old, new);
+        old = new;
+        let plans = editor.count_work("plans");
+        for save in 1..=3 {
+            editor.save("a/main.tf");
+            assert_eq!(editor.count_work("plans"), plans, "{new}, save {save}");
+        }
+        assert_says(&editor.all_problems().concat(), "breaks-reader", "syntax");
+    }
+}
