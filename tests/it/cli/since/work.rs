@@ -21,8 +21,15 @@ fn an_ignored_variable_file_costs_at_most_one_plan_for_each_unit() {
             let name = format!("u{unit}");
             let bucket = BUCKET.replace("shop-logs", &format!("shop-{}", unit.max(1)));
             repository.add_stack(&name, &format!("variable \"account\" {{}}\n{bucket}"));
-            repository.edit(&format!("{name}/setup.tf"), "\"111122223333\"", "var.account");
-            repository.write(&format!("{name}/terragrunt.hcl"), "include \"root\" {\n  path = find_in_parent_folders(\"root.hcl\")\n}\n");
+            repository.edit(
+                &format!("{name}/setup.tf"),
+                "\"111122223333\"",
+                "var.account",
+            );
+            repository.write(
+                &format!("{name}/terragrunt.hcl"),
+                "include \"root\" {\n  path = find_in_parent_folders(\"root.hcl\")\n}\n",
+            );
         }
         repository.commit();
         for file in ["u8/locals.tf", "u9/locals.tf"] {
@@ -34,7 +41,10 @@ fn an_ignored_variable_file_costs_at_most_one_plan_for_each_unit() {
     let further = count(&with_ignored, "plans") - count(&create(""), "plans");
     assert!((1..=UNITS).contains(&further), "{further}");
     let report = run(with_ignored.root(), &["check", "--since=HEAD"]).out;
-    assert!(report.contains("To accept it, use `--write-baseline`"), "{report}");
+    assert!(
+        report.contains("To accept it, use `--write-baseline`"),
+        "{report}"
+    );
 }
 
 #[test]
@@ -53,7 +63,10 @@ resource "aws_cloudwatch_metric_alarm" "a" {
     let without_state = count(&repository, "evaluation steps");
     repository.import_state("a", &[]);
     let with_state = count(&repository, "evaluation steps");
-    assert!(3 * without_state < 2 * with_state, "{without_state} {with_state}");
+    assert!(
+        3 * without_state < 2 * with_state,
+        "{without_state} {with_state}"
+    );
 }
 
 #[test]

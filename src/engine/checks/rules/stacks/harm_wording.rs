@@ -31,7 +31,7 @@ pub(super) fn describe_double_creation(
     fails: bool,
 ) -> String {
     let verb = if count == 1 { "creates" } else { "create" };
-    let result = if fails { "fails" } else { "takes over" };
+    let result = if fails { "fails" } else { "takes it over" };
     format!("{stacks} also {verb} {object}, so the second apply {result}")
 }
 

@@ -74,7 +74,7 @@ impl<'a> SharedBlock<'a> {
         let snapshot = self.snapshot;
         let names = self.select_names(arguments);
         let workspaces = self.rows.iter().map(|row| &snapshot.stack(*row).workspace);
-        let is_in_module = |row: &RowRef| snapshot.address(*row).to_text().starts_with("module.");
+        let is_in_module = |row: &RowRef| !snapshot.address(*row).module.steps().is_empty();
         let directories: BTreeSet<_> = self
             .rows
             .iter()
