@@ -181,7 +181,10 @@ fn the_page_about_json_has_all_fields() {
 fn the_page_about_json_has_all_reasons() {
     let page = fs::read_to_string(repository().join("docs/reference/json.md")).unwrap();
     let name = Regex::new(r#"(?:PlanReason|NoIdentity)::\S+ => "([a-z-]+)","#).unwrap();
-    for file in ["src/engine/plan/model/reason.rs", "src/identity/lib.rs"] {
+    for file in [
+        "src/engine/plan/model/reason.rs",
+        "src/identity/contract/no_identity.rs",
+    ] {
         let code = fs::read_to_string(repository().join(file)).unwrap();
         let mut names: Vec<_> = name
             .captures_iter(&code)
