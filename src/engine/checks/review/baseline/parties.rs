@@ -37,7 +37,7 @@ pub(super) struct AcceptedParties {
 }
 
 /// The evidence for the harm of one victim, from the weakest to the strongest.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 enum Certainty {
     Weak,
@@ -61,42 +61,38 @@ impl Certainty {
 impl AcceptedParties {
     pub(super) fn new(snapshot: &Snapshot, findings: &[Finding], rename: Rename) -> Self {
         let mut accepted = Self::default();
-        let mut added = VisitedSides::default();
+        let mut added = FxHashMap::<_, FxHashSet<_>>::default();
         for finding in findings {
-            if let Some(conflict) = tracked_conflict(finding) {
-                let mut add = |side| {
-                    accepted.add(
-                        finding,
-                        conflict,
-                        hashes(snapshot, finding, conflict, side, rename),
-                    )
-                };
-                add(Side::Own);
-                added.visit_once(finding, conflict, || add(Side::Opposite));
+            let Some(conflict) = tracked_conflict(finding) else {
+                continue;
+            };
+            // A severity from the settings is no evidence, so a change of it makes nothing new.
+            let is_error = finding.severity == Severity::Error || finding.has_custom_severity;
+            let kind = ConflictKind::new(finding, conflict, rename);
+            let added = added.entry(kind).or_default();
+            for party in list_parties(finding, conflict, is_error) {
+                if added.insert(party) {
+                    accepted.add(kind.hash_party(snapshot, party, rename), party, kind.harm);
+                }
             }
         }
         accepted
     }
 
-    fn add(&mut self, finding: &Finding, conflict: &Conflict, hashes: PartyHashes) {
-        let PartyHashes { causes, victims } = hashes;
-        for hash in causes {
-            self.causes.entry(hash).or_default().extend(conflict.harm);
+    fn add(&mut self, hash: String, party: Party, harm: Option<Harm>) {
+        let Some(mut certainty) = party.certainty else {
+            self.causes.entry(hash).or_default().extend(harm);
+            return;
+        };
+        if self.victims.contains_key(&hash) {
+            certainty = certainty.max(self.certainty(&hash));
         }
-        // A severity from the settings is no evidence, so a change of it makes nothing new.
-        let is_error = finding.severity == Severity::Error || finding.has_custom_severity;
-        for (hash, victim) in victims {
-            let mut certainty = Certainty::new(victim, is_error);
-            if self.victims.contains_key(&hash) {
-                certainty = certainty.max(self.certainty(&hash));
-            }
-            if certainty == Certainty::Proven {
-                self.unproven.remove(&hash);
-            } else {
-                self.unproven.insert(hash.clone(), certainty);
-            }
-            self.victims.entry(hash).or_default().extend(conflict.harm);
+        if certainty == Certainty::Proven {
+            self.unproven.remove(&hash);
+        } else {
+            self.unproven.insert(hash.clone(), certainty);
         }
+        self.victims.entry(hash).or_default().extend(harm);
     }
 
     fn certainty(&self, victim: &str) -> Certainty {
@@ -141,48 +137,44 @@ impl AcceptedParties {
         snapshot: &Snapshot,
         findings: &[Finding],
     ) -> Vec<Option<bool>> {
-        let mut visited = VisitedSides::default();
+        let mut visited = FxHashMap::<_, FxHashMap<_, _>>::default();
         let verdicts = findings.iter().map(|finding| {
             let conflict = tracked_conflict(finding)?;
             if conflict.subject == ConflictSubject::FormerObject {
                 return Some(self.accepts_applied(snapshot, finding, conflict));
             }
-            let accepts = |side| {
-                let hashes = hashes(snapshot, finding, conflict, side, &|stack| stack);
-                self.accepts(finding, conflict, hashes)
-            };
-            Some(
-                accepts(Side::Own)
-                    && visited.visit_once(finding, conflict, || accepts(Side::Opposite)),
-            )
+            let is_error = finding.severity == Severity::Error && !finding.has_custom_severity;
+            let kind = ConflictKind::new(finding, conflict, &|stack| stack);
+            let visited = visited.entry(kind).or_default();
+            Some(list_parties(finding, conflict, is_error).all(|party| {
+                *visited
+                    .entry(party)
+                    .or_insert_with(|| self.accepts(snapshot, kind, party))
+            }))
         });
         verdicts.collect()
     }
 
-    fn accepts(&self, finding: &Finding, conflict: &Conflict, hashes: PartyHashes) -> bool {
-        let PartyHashes { causes, victims } = hashes;
-        let is_known = |accepted: &HarmsByParty, hash: &String| match conflict.harm {
-            Some(harm) if !conflict.is_mutual() => {
-                accepted.get(hash).is_some_and(|it| it.contains(&harm))
-            }
-            // An accepted takeover becomes a plain duplicate when it is applied.
-            _ => {
-                let harms = [&self.causes, &self.victims].map(|it| it.get(hash));
-                let mut harms = harms.into_iter().flatten();
-                harms.any(|harms| conflict.is_resolved() || !harms.is_empty())
-            }
-        };
-        let is_error = finding.severity == Severity::Error && !finding.has_custom_severity;
-        let has_new_proof = |(hash, victim): &(String, &Victim)| {
-            Certainty::new(victim, is_error) > self.certainty(hash)
-        };
-        if !conflict.is_mutual() && victims.iter().any(has_new_proof) {
+    fn accepts(&self, snapshot: &Snapshot, kind: ConflictKind, party: Party) -> bool {
+        let hash = kind.hash_party(snapshot, party, &|stack| stack);
+        let has_new_proof = party.certainty > Some(self.certainty(&hash));
+        if has_new_proof && !kind.is_mutual {
             return false;
         }
-        causes.iter().all(|hash| is_known(&self.causes, hash))
-            && victims
-                .iter()
-                .all(|(hash, _)| is_known(&self.victims, hash))
+        match kind.harm {
+            Some(harm) if !kind.is_mutual => {
+                let accepted = match party.certainty {
+                    Some(_) => &self.victims,
+                    None => &self.causes,
+                };
+                accepted.get(&hash).is_some_and(|it| it.contains(&harm))
+            }
+            // An accepted takeover becomes a plain duplicate when it is applied.
+            _ => [&self.causes, &self.victims]
+                .into_iter()
+                .filter_map(|accepted| accepted.get(&hash))
+                .any(|harms| kind.is_resolved || !harms.is_empty()),
+        }
     }
 }
 
@@ -192,104 +184,86 @@ pub(super) fn tracked_conflict(finding: &Finding) -> Option<&Conflict> {
     (finding.harm().is_some() || conflict.is_about_managed_object()).then_some(conflict)
 }
 
-/// A part of the parties for which a finding answers.
-#[derive(Clone, Copy)]
-enum Side {
-    /// Those in its own stacks, and those in other repositories, which get no finding.
-    Own,
-    /// All victims if it blames a cause, and all causes if it warns a victim.
-    Opposite,
+/// Everything about a conflict that decides whether a party is accepted. If 500 stacks create one
+/// bucket, each has a finding with the same 500 victims. So a party is hashed once for each kind.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+struct ConflictKind<'a> {
+    code: &'static str,
+    /// The stack and the address of a broken read. A stack can read many objects and outputs.
+    read_stack: Option<StackId>,
+    read_address: Option<&'a str>,
+    harm: Option<Harm>,
+    is_mutual: bool,
+    is_resolved: bool,
 }
 
-struct PartyHashes<'a> {
-    causes: Vec<String>,
-    victims: Vec<(String, &'a Victim)>,
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+struct Party<'a> {
+    id: RowOrStack,
+    part: Option<&'a str>,
+    /// `None` for a cause.
+    certainty: Option<Certainty>,
 }
 
-/// The results for the opposite sides. If 500 stacks create one bucket, each has a finding with the
-/// same 500 victims.
-#[derive(Default)]
-struct VisitedSides<'a, T>(FxHashMap<*const RowOrStack, (&'a Finding, T)>);
-
-impl<'a, T: Copy> VisitedSides<'a, T> {
-    /// Runs `visit`, unless the last finding of this conflict had an equal opposite side.
-    fn visit_once(
-        &mut self,
-        finding: &'a Finding,
-        conflict: &Conflict,
-        visit: impl FnOnce() -> T,
-    ) -> T {
-        // The copies of one conflict share their list of causes.
-        let key = conflict.causes.as_ptr();
-        let describe = |it: &'a Finding| {
-            (
-                it.code,
-                it.is_cause(),
-                it.severity,
-                it.has_custom_severity,
-                &it.conflict,
-            )
-        };
-        // The hashes of a broken read also have the stack and the address of the finding.
-        if conflict.harm != Some(Harm::Breaks)
-            && let Some(&(last, result)) = self.0.get(&key)
-            && describe(last) == describe(finding)
-        {
-            return result;
+impl<'a> ConflictKind<'a> {
+    fn new(finding: &'a Finding, conflict: &Conflict, rename: Rename) -> Self {
+        let read = (conflict.harm == Some(Harm::Breaks)).then_some(finding);
+        Self {
+            // The code of a shared object changes when the states gain or lose its id.
+            code: if conflict.is_about_managed_object() {
+                "object"
+            } else {
+                finding.code
+            },
+            read_stack: read.and_then(Finding::stack).map(rename),
+            read_address: read.and_then(|it| it.address.as_deref()),
+            harm: conflict.harm,
+            is_mutual: conflict.is_mutual(),
+            is_resolved: conflict.is_resolved(),
         }
-        let result = visit();
-        self.0.insert(key, (finding, result));
-        result
+    }
+
+    fn hash_party(self, snapshot: &Snapshot, party: Party, rename: Rename) -> String {
+        let (stack, address) = identify(snapshot, party.id, rename);
+        let parts = [
+            Some(self.code),
+            Some(&stack),
+            address.as_deref(),
+            party.part,
+            self.read_stack.map(|it| it.name()),
+            self.read_address,
+        ];
+        hash_parts(parts.map(Option::unwrap_or_default))
     }
 }
 
-fn hashes<'a>(
-    snapshot: &Snapshot,
+/// Lists the causes and the victims, without those for which another finding answers.
+fn list_parties<'a>(
     finding: &Finding,
     conflict: &'a Conflict,
-    side: Side,
-    rename: Rename,
-) -> PartyHashes<'a> {
-    // The code of a shared object changes when the states gain or lose its id.
-    let kind = if conflict.is_about_managed_object() {
-        "object"
-    } else {
-        finding.code
-    };
-    // A stack can read many objects and outputs.
-    let read = match conflict.harm {
-        Some(Harm::Breaks) => [
-            finding.stack().map(|it| rename(it).name()),
-            finding.address.as_deref(),
-        ],
-        _ => [None; 2],
-    };
-    let hash = |party: RowOrStack, part: Option<&str>| {
-        let (stack, address) = identify(snapshot, party, rename);
-        let parts = [Some(kind), Some(&stack), address.as_deref(), part];
-        hash_parts(parts.into_iter().chain(read).map(Option::unwrap_or_default))
-    };
+    is_error: bool,
+) -> impl Iterator<Item = Party<'a>> {
     let stacks: FxHashSet<_> = finding.parties.iter().map(|party| party.stack).collect();
-    let is_own = |party: &RowOrStack| party.stack.is_elsewhere() || stacks.contains(&party.stack);
     let is_cause = finding.is_cause();
     let is_victim = !is_cause && !conflict.is_mutual();
-    let is_selected = |party: &RowOrStack, is_opposite: bool| match side {
-        Side::Own => !is_opposite && is_own(party),
-        Side::Opposite => is_opposite,
-    };
-    let causes = conflict
-        .causes
-        .iter()
-        .filter(|it| is_selected(it, is_victim));
-    let victims = conflict
-        .victims
-        .iter()
-        .filter(|victim| is_selected(&victim.party, is_cause));
-    let victims = victims.map(|victim| (hash(victim.party, victim.part.as_deref()), victim));
-    PartyHashes {
-        causes: causes.map(|it| hash(*it, None)).collect(),
-        victims: victims.collect(),
-    }
+    let causes = conflict.causes.iter().map(|&id| Party {
+        id,
+        part: None,
+        certainty: None,
+    });
+    let victims = conflict.victims.iter().map(move |victim| Party {
+        id: victim.party,
+        part: victim.part.as_deref(),
+        certainty: Some(Certainty::new(victim, is_error)),
+    });
+    causes.chain(victims).filter(move |party| {
+        let is_opposite = if party.certainty.is_some() {
+            is_cause
+        } else {
+            is_victim
+        };
+        is_opposite || party.id.stack.is_elsewhere() || stacks.contains(&party.id.stack)
+    })
 }
 
 /// The stack and the address of a party, as they stay across commits.
