@@ -86,7 +86,7 @@ impl Analyzer {
         let merge = loop {
             let merge = Arc::new(Merge::new(workspace, branch, upgrades.clone()));
             use_files(workspace, &snapshot, &merge);
-            let (merged, diff) = self.update_merge(workspace, &merge, is_first);
+            let (merged, diff) = self.update_merge(workspace, &merge);
             on_update(&merged, &diff);
             snapshot = merged;
             upgrades.extend(find_upgrades(branch, &snapshot, &diff));

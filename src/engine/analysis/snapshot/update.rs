@@ -104,13 +104,11 @@ impl Analyzer {
         Some(&self.cache.as_ref()?.snapshot)
     }
 
-    /// Analyses the merged files of a branch that is behind. `is_first` is set if the analyzer
-    /// comes from the checkout, so that the whole tip is new to it.
+    /// Analyses the merged files of a branch that is behind.
     pub(crate) fn update_merge(
         &mut self,
         workspace: &mut Workspace,
         merge: &Arc<Merge>,
-        is_first: bool,
     ) -> (Snapshot, SnapshotDiff) {
         let cache = self
             .cache
@@ -118,14 +116,8 @@ impl Analyzer {
         if cache.snapshot.merge.replace(merge.clone()).is_none() {
             cache.merged_plans.drop_unused();
         }
-        if is_first {
-            cache.purpose = Purpose::Merge;
-        }
-        let result = self.update(workspace);
-        if let Some(cache) = &mut self.cache {
-            cache.purpose = Purpose::Edit;
-        }
-        result
+        cache.purpose = Purpose::Merge;
+        self.update(workspace)
     }
 
     /// Analyses what changed since the last call. Returns the new snapshot, and how it differs from

@@ -19,8 +19,8 @@ fn an_ignored_variable_file_costs_at_most_one_plan_for_each_unit() {
         repository.write("root.hcl", r#"inputs = jsondecode(read_tfvars_file("${get_parent_terragrunt_dir()}/secret.tfvars"))"#);
         for unit in 0..UNITS {
             let name = format!("u{unit}");
-            let bucket = BUCKET.replace("shop-logs", &format!("shop-{}", unit.max(1)));
-            repository.add_stack(&name, &format!("variable \"account\" {{}}\n{bucket}"));
+            let topic = TOPIC.replace("sales", &format!("sales{}", unit.max(1)));
+            repository.add_stack(&name, &format!("variable \"account\" {{}}\n{topic}"));
             repository.edit(
                 &format!("{name}/setup.tf"),
                 "\"111122223333\"",
@@ -70,7 +70,7 @@ resource "aws_cloudwatch_metric_alarm" "a" {
 }
 
 #[test]
-fn a_second_save_on_a_branch_that_is_behind_plans_no_stack() {
+fn a_save_on_a_branch_that_is_behind_plans_no_stack() {
     let repository = behind(&[("a", TOPIC), ("b", READER), ("c", "")], |origin| {
         origin.write("a/locals.tf", "locals {\n  a = 1\n}\n");
         origin.write("c/main.tf", BUCKET);

@@ -139,8 +139,10 @@ impl AnalysisCache {
                 cache.as_ref(),
                 are_many,
             );
-            if self.purpose != Purpose::Edit {
-                kept.insert(&stack, &facts);
+            match self.purpose {
+                Purpose::Edit => {}
+                Purpose::Merge => kept.replace(&stack, &facts),
+                Purpose::Review => kept.insert(&stack, &facts),
             }
             (stack, Some(facts))
         });

@@ -42,6 +42,12 @@ impl ReviewedPlans {
             });
     }
 
+    /// Keeps only this plan of its stack, because each key press would add one.
+    pub(super) fn replace(&self, stack: &Arc<LazyStack>, facts: &Arc<StackFacts>) {
+        self.0.lock().remove(&stack.id);
+        self.insert(stack, facts);
+    }
+
     /// The plan that these inputs would give.
     pub(super) fn find(&self, input: &StackInput) -> Option<ReviewedPlan> {
         // The comparison reads the disk, so it must not hold the lock.
