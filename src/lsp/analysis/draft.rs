@@ -68,6 +68,18 @@ impl Analysis {
         self.drafts.send_modify(|all| all.push(Arc::new(draft)));
     }
 
+    /// Offers the draft of a workspace that is still loading. If a file is open, it also finds the
+    /// stacks of the draft, which would take twice as long beside the first analysis.
+    pub(super) fn offer_first_draft(&self, mut draft: SharedDraft, started_at: Instant) {
+        draft.loading_since = Some(started_at);
+        if !self.session.documents.is_empty()
+            && let Some(content) = draft.content.get_mut()
+        {
+            content.update(&self.session);
+        }
+        self.offer_draft(draft);
+    }
+
     /// Waits for a draft with the file, which may never come.
     pub(crate) async fn wait_for_draft(&self, path: &Path) -> Option<Arc<SharedDraft>> {
         let directory = path.parent()?;
@@ -118,11 +130,6 @@ impl SharedDraft {
                 file_event_count: 0,
             })),
         }
-    }
-
-    pub(super) fn while_loading(mut self, since: Instant) -> Self {
-        self.loading_since = Some(since);
-        self
     }
 
     pub(crate) fn is_loading(&self) -> bool {

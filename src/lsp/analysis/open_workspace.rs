@@ -66,10 +66,8 @@ impl OpenWorkspace {
             all.update_document(session, &path, [&mut workspace]);
         }
         let mut analyzer = Analyzer::default();
-        analysis.offer_draft(
-            SharedDraft::new(Draft::new(workspace.clone(), &analyzer), all)
-                .while_loading(started_at),
-        );
+        let draft = Draft::new(workspace.clone(), &analyzer);
+        analysis.offer_first_draft(SharedDraft::new(draft, all), started_at);
         tasks::block_on(Hold::Plans.wait_for_release());
         workspace.use_cache();
         workspace.load_all();
