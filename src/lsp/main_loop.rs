@@ -116,7 +116,9 @@ impl MainLoop<'_> {
         loop {
             let revision = session.revision();
             let mut lists = FuturesUnordered::new();
-            if !session.capabilities().pull_diagnostics {
+            if session.capabilities().pull_diagnostics {
+                self.publisher.offer_withheld(session);
+            } else {
                 for path in session.open_paths() {
                     lists.push(
                         diagnostics::list_early(self.analysis, path.clone())

@@ -26,7 +26,6 @@ use crate::runtime::tasks;
 use crate::session::Session;
 use crate::session::document::Document;
 use crate::session::spellings::is_same_spelling;
-use crate::session::typing::Typing;
 
 pub(crate) struct Publisher {
     /// The lists of diagnostics that the client has, by file.
@@ -71,9 +70,7 @@ impl Publisher {
             let paths = view.files_with_findings().chain(self.published.keys());
             files.append(&mut paths.cloned().collect());
         }
-        if *session.typing.borrow() != Typing::Active {
-            files.append(&mut session.shown_diagnostics.lock().incomplete);
-        }
+        files.append(&mut session.take_withheld_files());
         if !capabilities.pull_diagnostics {
             for path in &result.edited_documents {
                 if let Some(list) = self.published.get_mut(path) {
@@ -101,6 +98,13 @@ impl Publisher {
             log_new(session, &mut self.logged_warnings, warnings.clone());
         }
         self.publish_status(session, result).await;
+    }
+
+    /// Asks a client that pulls to request the diagnostics which have waited for the keys to rest.
+    pub(crate) fn offer_withheld(&self, session: &Session) {
+        if !session.take_withheld_files().is_empty() {
+            self.diagnostic_refresh.send();
+        }
     }
 
     pub(crate) async fn publish_status(&mut self, session: &Session, result: &AnalysisResult) {

@@ -58,7 +58,7 @@ pub(crate) struct Session {
     pub(crate) pending_changes: Mutex<SessionChanges>,
     pub(crate) file_events: FileEventDebouncer,
     pub(crate) typing: watch::Sender<Typing>,
-    pub(crate) shown_diagnostics: Mutex<ShownDiagnostics>,
+    shown_diagnostics: Mutex<ShownDiagnostics>,
     wake: Notify,
     revision: AtomicU64,
     /// True at first, because most editors do not distinguish trusted workspaces.

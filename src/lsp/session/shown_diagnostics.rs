@@ -17,7 +17,7 @@ use super::typing::Typing;
 pub(crate) struct ShownDiagnostics {
     by_file: HashMap<Arc<Path>, Vec<Mark>>,
     /// The files of which the client lacks a diagnostic.
-    pub(crate) incomplete: BTreeSet<Arc<Path>>,
+    incomplete: BTreeSet<Arc<Path>>,
 }
 
 /// The parts by which a diagnostic is recognised after a key press.
@@ -41,6 +41,14 @@ impl Mark {
 }
 
 impl Session {
+    /// Takes the files whose diagnostics must be listed again, because the keys rest.
+    pub(crate) fn take_withheld_files(&self) -> BTreeSet<Arc<Path>> {
+        if *self.typing.borrow() == Typing::Active {
+            return BTreeSet::new();
+        }
+        std::mem::take(&mut self.shown_diagnostics.lock().incomplete)
+    }
+
     /// Removes the diagnostics that must wait, and remembers the others as shown. The list belongs
     /// to `revision`.
     pub(crate) fn withhold_new(&self, path: &Path, revision: u64, list: &mut Vec<Diagnostic>) {

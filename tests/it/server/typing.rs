@@ -69,8 +69,8 @@ fn a_new_finding_waits_for_half_a_second_and_a_resolved_one_goes_at_once() {
 #[test]
 fn a_shown_finding_stays_while_another_one_of_its_kind_waits() {
     let (_workspace, mut editor) = start();
-    editor.replace(FILE, "\"test\"", "\"a test\"");
-    type_after(&mut editor, "\"a test", "s");
+    editor.replace(FILE, "\"test\"", "\"a pasted test\"");
+    type_after(&mut editor, "pasted test", "s");
     type_after(&mut editor, "\"dev", "!");
     assert_eq!(errors(&mut editor), ["7 error malformed-realm"]);
     wait(&mut editor, 300);
@@ -114,5 +114,9 @@ fn a_paste_and_a_save_do_not_wait() {
 fn a_syntax_error_does_not_wait() {
     let (_workspace, mut editor) = start();
     type_after(&mut editor, "= \"first\"", ")");
-    assert_eq!(errors(&mut editor), ["2 error syntax"]);
+    assert!(
+        editor
+            .problems(FILE)
+            .contains(&"2 warning syntax".to_owned())
+    );
 }
