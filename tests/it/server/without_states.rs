@@ -198,7 +198,7 @@ fn a_copy_of_a_slot_is_told_from_the_typed_side() {
     let mut editor = TestEditor::start(clone.root());
     editor.open_with("live/b/main.tf", &template);
     let shown = editor.all_problems().concat();
-    let expected = "live/b/main.tf:1 error same-slot: live/a also creates this launch template, so the second apply fails\n";
+    let expected = "live/b/main.tf:1 error same-slot: This launch template is also created by live/a, so the second apply fails\n";
     assert!(shown.starts_with(expected), "{shown}");
 }
 

@@ -101,8 +101,11 @@ pub(super) fn tell(anchors: &[Anchor], comment_target: &str) -> (Text, Account) 
         if let Some(note) = loss_note {
             text.add_essential(note);
         }
-        // A check offers its own comment for milder harm.
-        if main.harm() > Some(Harm::Overwrites) && parts[0].1.first().verb == ChangeVerb::Replace {
+        // A check offers its own comment for milder harm. A loss of data must not be one click away.
+        if losses.is_empty()
+            && main.harm() > Some(Harm::Overwrites)
+            && parts[0].1.first().verb == ChangeVerb::Replace
+        {
             let acceptable_codes = Story::new(anchors, parts).list_acceptable_codes();
             return (text, Account::Replacement { acceptable_codes });
         }

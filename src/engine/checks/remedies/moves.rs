@@ -99,8 +99,10 @@ impl<'a> Handover<'a> {
 }
 
 /// The help for the import of an object that another resource has.
-pub(crate) fn describe_move() -> String {
-    format!("to move the object, replace its old block by {FORGET}")
+pub(crate) fn describe_move(old_block: &str) -> String {
+    format!(
+        "to move the object, replace {old_block} by {FORGET}. To only read it, use a data source in place of the import"
+    )
 }
 
 /// The help for the blocks of a deleted stack whose state is not known.

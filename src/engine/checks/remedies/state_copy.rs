@@ -62,13 +62,15 @@ impl StateCopy {
     }
 
     pub(crate) fn advise(self, finding: Finding) -> Finding {
-        let condition = match self.check {
-            Some(fetch) => {
-                Phrase::from(fetch).then(format!(". Only if {} has no state, ", self.heir))
-            }
-            None => Phrase::default(),
-        };
-        finding.with_help(condition.then("copy the state to the new address before the next apply, or restore the old address")).with_details(COPY_STEPS)
+        let mut help = Phrase::from("restore the old address. To move the state instead, ");
+        if let Some(fetch) = self.check {
+            help = help
+                .then(fetch)
+                .then(format!(". Only if {} has no state, ", self.heir));
+        }
+        finding
+            .with_help(help.then("copy the state to the new address before the next apply"))
+            .with_details(COPY_STEPS)
     }
 
     /// Adds the help to rename the workspace in a service such as HCP Terraform. It asks for no

@@ -53,12 +53,18 @@ pub(super) fn ask_at_start(fetcher: &Arc<StateFetcher>, view: &AnalysisView, sna
     if has_chosen {
         return;
     }
-    let subject = match count_remote_stacks(snapshot) {
+    let (subject, pronoun) = match count_remote_stacks(snapshot) {
         0 => return,
-        1 => "1 stack has a remote state. gantrycd-ls needs it".to_owned(),
-        count => format!("{count} stacks have remote states. gantrycd-ls needs them"),
+        1 => ("1 stack has a remote state".to_owned(), "it"),
+        count => (format!("{count} stacks have remote states"), "them"),
     };
-    let mut message = format!("{subject} to find duplicates. {RISK}");
+    let lacks_states = snapshot.stacks.iter_lazy().any(|it| lacks_remote_state(it));
+    let reason = if lacks_states {
+        format!("gantrycd-ls needs {pronoun} to find duplicates")
+    } else {
+        format!("gantrycd-ls has stored {pronoun}, but sees a later apply only after a fetch")
+    };
+    let mut message = format!("{subject}. {reason}. {RISK}");
     if view.repositories().count() > 1 {
         // Neovim shows only the first sentence.
         let name = file_name(&snapshot.root);
@@ -70,7 +76,7 @@ pub(super) fn ask_at_start(fetcher: &Arc<StateFetcher>, view: &AnalysisView, sna
     let client = fetcher.session.capabilities();
     if client.shows_buttons && !client.blocks_on_questions {
         ask_for_answer(fetcher, &snapshot.root, message);
-    } else if snapshot.stacks.iter_lazy().any(|it| lacks_remote_state(it)) {
+    } else if lacks_states {
         // Neovim waits for a key after a message that is wider than the screen.
         let message =
             format!("gantrycd: to find duplicates, take the quick fix \"{FETCH_ACTION}\"");

@@ -93,7 +93,7 @@ fn a_copied_module_call_names_the_takeover_once_and_points_to_the_call() {
     repository.write("modules/m/main.tf", TOPIC);
     let report = repository.run("check").out;
     for expected in [
-        "also creates this topic, so the second apply takes it over",
+        "This topic is also created by",
         "if the settings differ, the apply fails instead",
         "with an argument of the module call",
     ] {

@@ -120,7 +120,7 @@ fn two_new_calls_name_each_other() {
 resource "aws_s3_bucket_notification" "n" { bucket = "x" }
 "#;
     let names = |line: &str, stack| {
-        line.contains(&format!("also in {stack}"))
+        line.contains(&format!("also created by {stack}"))
             || line.ends_with(&format!("that {stack} also creates"))
     };
     for module in [SHARED, slot] {

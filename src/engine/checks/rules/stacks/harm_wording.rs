@@ -23,16 +23,12 @@ pub(super) fn name_object(snapshot: &Snapshot, row: RowRef, noun: &str) -> Strin
 /// The note below a title that says "takes over", for a type that needs equal settings.
 pub(super) const FAILS_IF_DIFFERENT: &str = "if the settings differ, the apply fails instead";
 
-/// The title if `count` other stacks create an object that no state has yet.
-pub(super) fn describe_double_creation(
-    count: usize,
-    stacks: &str,
-    object: &str,
-    fails: bool,
-) -> String {
-    let verb = if count == 1 { "creates" } else { "create" };
+/// The title if other stacks create an object that no state has yet.
+pub(super) fn describe_double_creation(stacks: &str, object: &str, fails: bool) -> String {
+    // An address keeps its spelling.
+    let object = object.replacen("this ", "This ", 1);
     let result = if fails { "fails" } else { "takes it over" };
-    format!("{stacks} also {verb} {object}, so the second apply {result}")
+    format!("{object} is also created by {stacks}, so the second apply {result}")
 }
 
 /// The help if `cause` wants the name of another resource. The finding is in the stack `viewer`.

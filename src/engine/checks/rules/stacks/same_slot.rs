@@ -100,7 +100,10 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
             let help = describe_loss_remedy(wording.snapshot, wording.cause);
             wording.with_removal(finding).with_help(help)
         }
-        Action::Import => finding.with_help(describe_move()),
+        Action::Import => finding.with_help(describe_move(&format!(
+            "its block in {}",
+            wording.stack_names().1
+        ))),
         Action::Create => finding
             .with_notes((used.effect == OverlapEffect::AdoptsIfEqual).then_some(FAILS_IF_DIFFERENT))
             .with_help(
@@ -175,7 +178,7 @@ fn describe_slot_remedy(wording: &OverlapWording) -> String {
         format!("merge these settings into the block of {stacks}. {ending}")
     } else {
         format!(
-            "manage the {noun} in one stack, and turn off or change the resource that is not applied yet"
+            "if this block is not applied yet, remove it and edit the {noun} in {stacks}, or use another name or target"
         )
     }
 }
@@ -196,7 +199,7 @@ fn title(wording: &OverlapWording, harm: Harm) -> String {
         (Harm::Fails, true) => format!("The next apply fails, because {stacks} {has} {object}"),
         (Harm::TakesOver, true) => format!("The next apply takes over {object} from {stacks}"),
         (Harm::Fails | Harm::TakesOver, false) => {
-            describe_double_creation(count, &stacks, &object, harm == Harm::Fails)
+            describe_double_creation(&stacks, &object, harm == Harm::Fails)
         }
         _ => format!("{stacks} also {manages} {object}"),
     }

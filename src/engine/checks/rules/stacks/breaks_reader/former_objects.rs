@@ -115,6 +115,7 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
         .with_conflict(snapshot, &conflict, vec![(*owner).into()]);
     finding.address = Some(address.to_string());
     if let Fate::Relabelled(row) = former.fate {
+        finding = finding.with_label(format!("{address} has a new address, but no `moved` block"));
         finding = offer_to_keep(snapshot, finding, [row]);
     }
     let mut causes = former.causes.clone();

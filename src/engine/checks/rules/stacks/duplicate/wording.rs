@@ -162,8 +162,8 @@ impl DuplicateWording<'_> {
             Some(owner) => format!("{apply} takes over {object} from {owner}"),
             None if !self.group.claimants().across_stacks => return self.overwriting(),
             None => {
-                let (count, others) = self.names(self.claimants);
-                describe_double_creation(count, &others, &object, fails)
+                let (_, others) = self.names(self.claimants);
+                describe_double_creation(&others, &object, fails)
             }
         };
         let change = &self.snapshot.row(cause).change;
@@ -176,11 +176,14 @@ impl DuplicateWording<'_> {
         }
         let remedy = match (self.shared_block, owner) {
             (Some(block), _) if change.action == Action::Create => self.describe_separation(block),
-            (_, Some(_)) => describe_collision_remedy(self.snapshot, cause, self.row.stack, noun),
-            (_, None) => describe_rename_remedy(noun),
+            (_, None) if !change.action.removes_object() && change.action != Action::Rename => {
+                describe_rename_remedy(noun)
+            }
+            _ => describe_collision_remedy(self.snapshot, cause, self.row.stack, noun),
         };
         if change.action == Action::Import {
-            finding.with_help(describe_move())
+            let old = owner.map(|it| self.snapshot.describe_party(*it));
+            finding.with_help(describe_move(old.as_deref().unwrap_or("its old block")))
         } else if owner.is_some_and(|it| {
             it.stack != cause.stack
                 && !it.stack.is_elsewhere()

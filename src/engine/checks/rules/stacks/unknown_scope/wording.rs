@@ -116,7 +116,7 @@ impl<'a> ScopeWording<'a> {
             ":"
         };
         format!(
-            "declare the {noun}{way} add `stack {} {{ scopes = {{ {} = \"{example}\" }} }}` to {WORKSPACE_FILE}",
+            "to learn whether they collide, declare the {noun}{way} add `stack {} {{ scopes = {{ {} = \"{example}\" }} }}` to {WORKSPACE_FILE}",
             string_literal(
                 &self
                     .snapshot

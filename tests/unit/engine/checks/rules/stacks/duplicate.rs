@@ -510,7 +510,7 @@ fn a_default_vpc_is_not_destroyed() {
 #[test]
 fn an_object_can_be_new_in_two_stacks() {
     let stack = bucket("bucket = 'new'") + BACKEND;
-    let expected = "also creates this bucket, so the second apply fails";
+    let expected = ", so the second apply fails";
     assert_eq!(
         consequences(&format!("{stack}#- b/main.tf\n{stack}"), ""),
         format!("error: b {expected}\nerror: a {expected}")
