@@ -421,17 +421,17 @@ async fn run_limited<T>(
         Some(backend) if backend.is_cloud() => context.tool_turns.acquire().await.ok(),
         _ => None,
     };
-    let finished = context
-        .cancel
-        .run_until_cancelled(timeout(context.timeout, Box::pin(work)));
-    let result = finished
-        .await
-        .ok_or(DirectError::Cancelled)?
-        .unwrap_or_else(|_| {
-            let seconds = context.timeout.as_secs_f64();
-            let message = format!("its backend or login did not answer within {seconds} s");
-            Err(DirectError::failed(FailureKind::TimedOut, message))
-        });
+    let finished = tokio::select! {
+        // The cancellation frees the list for which this stack waits. It must not then request it.
+        biased;
+        () = context.cancel.cancelled() => return Err(DirectError::Cancelled),
+        finished = timeout(context.timeout, Box::pin(work)) => finished,
+    };
+    let result = finished.unwrap_or_else(|_| {
+        let seconds = context.timeout.as_secs_f64();
+        let message = format!("its backend or login did not answer within {seconds} s");
+        Err(DirectError::failed(FailureKind::TimedOut, message))
+    });
     match result {
         // If S3 has given its answer, the tool would get the same, or take it for a missing state.
         Err(DirectError::Failed(failure))

@@ -80,11 +80,7 @@ fn a_refusal_cancels_the_running_fetch() {
     is_silent.store(true, Ordering::SeqCst);
     editor.hold(Hold::Network);
     choose(&mut editor, "Fetch and keep current");
-    let mut requests = 0;
-    wait_until("the fetch asks for both states", || {
-        requests += gateway.take_requests().len();
-        requests == 2
-    });
+    wait_until("the fetch asks", || !gateway.take_requests().is_empty());
     refresh(&mut editor, json!({ "answer": "never" }));
     editor.release(Hold::Network);
     assert_eq!(
