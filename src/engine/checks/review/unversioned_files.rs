@@ -41,7 +41,9 @@ impl Reviewer<'_> {
         retain_unversioned: impl FnOnce(&mut BTreeSet<PathBuf>) -> Result<(), E>,
     ) -> Result<Option<UnversionedFiles>, E> {
         let snapshot = all.snapshot();
-        let parties: BTreeSet<_> = all.by_file().all().flat_map(list_parties).collect();
+        // `collect` would first hold all parties of all findings, which can be millions.
+        let mut parties = BTreeSet::new();
+        parties.extend(all.by_file().all().flat_map(list_parties));
         let stacks: Vec<_> = parties
             .iter()
             .filter_map(|id| snapshot.stacks.get_lazy(*id))
