@@ -3,6 +3,7 @@
 
 use crate::remedies::shared_object::is_one_of_instances;
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::capitalize;
 use gantrycd_base::text::name_stacks;
 use gantrycd_claims::RowRef;
 use gantrycd_inputs::project::StackId;
@@ -25,8 +26,7 @@ pub(super) const FAILS_IF_DIFFERENT: &str = "if the settings differ, the apply f
 
 /// The title if other stacks create an object that no state has yet.
 pub(super) fn describe_double_creation(stacks: &str, object: &str, fails: bool) -> String {
-    // An address keeps its spelling.
-    let object = object.replacen("this ", "This ", 1);
+    let object = capitalize(object);
     let result = if fails { "fails" } else { "takes it over" };
     format!("{object} is also created by {stacks}, so the second apply {result}")
 }

@@ -510,10 +510,11 @@ fn a_default_vpc_is_not_destroyed() {
 #[test]
 fn an_object_can_be_new_in_two_stacks() {
     let stack = bucket("bucket = 'new'") + BACKEND;
-    let expected = ", so the second apply fails";
+    let title =
+        |other| format!("This bucket is also created by {other}, so the second apply fails");
     assert_eq!(
         consequences(&format!("{stack}#- b/main.tf\n{stack}"), ""),
-        format!("error: b {expected}\nerror: a {expected}")
+        format!("error: {}\nerror: {}", title("b"), title("a"))
     );
 }
 
