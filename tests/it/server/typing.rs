@@ -70,6 +70,7 @@ fn a_new_finding_waits_for_half_a_second_and_a_resolved_one_goes_at_once() {
 fn a_shown_finding_stays_while_another_one_of_its_kind_waits() {
     let (_workspace, mut editor) = start();
     editor.replace(FILE, "\"test\"", "\"a pasted test\"");
+    assert_eq!(errors(&mut editor), ["7 error malformed-realm"]);
     type_after(&mut editor, "pasted test", "s");
     type_after(&mut editor, "\"dev", "!");
     assert_eq!(errors(&mut editor), ["7 error malformed-realm"]);
@@ -113,10 +114,21 @@ fn a_paste_and_a_save_do_not_wait() {
 #[test]
 fn a_syntax_error_does_not_wait() {
     let (_workspace, mut editor) = start();
+
     type_after(&mut editor, "= \"first\"", ")");
-    assert!(
-        editor
-            .problems(FILE)
-            .contains(&"2 warning syntax".to_owned())
-    );
+    assert!(editor.problems(FILE).contains(&"2 hint syntax".to_owned()));
+}
+
+#[test]
+fn a_client_that_pulls_is_told_to_ask_again() {
+    let (workspace, _) = start();
+    let mut editor = TestEditor::builder(workspace.root())
+        .pull_diagnostics()
+        .start();
+    editor.open(FILE);
+    editor.hold(Hold::Pauses);
+    type_after(&mut editor, "\"dev", "!");
+    assert!(errors(&mut editor).is_empty());
+    wait(&mut editor, 300);
+    assert_eq!(errors(&mut editor), [MALFORMED]);
 }

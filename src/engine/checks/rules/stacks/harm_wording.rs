@@ -3,8 +3,7 @@
 
 use crate::remedies::shared_object::is_one_of_instances;
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::capitalize;
-use gantrycd_base::text::name_stacks;
+use gantrycd_base::text::{capitalize, name_stacks};
 use gantrycd_claims::RowRef;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Action;
