@@ -202,8 +202,7 @@ pub trait ProviderBehavior: Sync {
     /// Whether an argument of a provider block names its scope.
     fn is_scope_argument(&self, name: &str) -> bool {
         self.placement_settings()
-            .iter()
-            .any(|setting| *setting == (PlacementPart::Account, name))
+            .contains(&(PlacementPart::Account, name))
     }
 
     /// The arguments of a provider block that choose a login, and with it usually the scope.

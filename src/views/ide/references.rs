@@ -30,7 +30,7 @@ pub fn references(
     if let Some((_, owners)) = declared_owners_at(snapshot, file, offset) {
         let mut found = related_targets(snapshot, &list_state_readers(snapshot, &owners));
         if declaration {
-            found.extend(targets(snapshot, owners.into_iter()));
+            found.extend(targets(snapshot, owners));
         }
         found.sort();
         return found;

@@ -76,7 +76,7 @@ impl Duplicate {
                 let claims = managers
                     .iter()
                     .filter(|it| !it.server().is_apart_from(server));
-                Self::on_one_server(&self.key, &claims.copied().into_iter().collect::<Vec<_>>())
+                Self::on_one_server(&self.key, &claims.copied().collect::<Vec<_>>())
             })
             .collect();
         if parts.is_empty() {

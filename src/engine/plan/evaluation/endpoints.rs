@@ -7,7 +7,7 @@
 //! ```
 //!
 //! This provider talks to an emulator such as LocalStack. Its buckets can have the ARNs of real
-//! buckets, although they are other objects.
+//! buckets, although these are separate objects.
 
 use std::sync::Arc;
 

@@ -111,9 +111,7 @@ impl Evaluation<'_> {
 
     /// The address that Terragrunt writes into a generated file, from an output of a dependency.
     pub(super) fn generated_address(&self, path: &Path, span: Span) -> Option<Value> {
-        if self.followed_addresses.is_none() {
-            return None;
-        }
+        self.followed_addresses?;
         let unit = self.stack.unit.as_ref()?;
         let generated = unit.generated.iter().find(|it| *it.file.path == *path)?;
         let written = generated.locate_piece(span.start)?;

@@ -89,9 +89,7 @@ impl Planner<'_> {
     pub(super) fn narrow_successors(&self, successors: Vec<Successor>) -> Vec<Successor> {
         let evaluation = self.without_defaults;
         let narrow = |successor: &Successor| {
-            if successor.doubt.is_none() {
-                return None;
-            }
+            successor.doubt.as_ref()?;
             let address = successor.address.as_ref()?;
             let id = self.evaluations.find_resource(address)?;
             let instance = evaluation.resource_at(address)?;
