@@ -46,6 +46,31 @@ pub(crate) fn is_kept_by_move(snapshot: &Snapshot, row: RowRef) -> bool {
     KeptObjects::find(snapshot, row).is_some_and(|kept| kept.is_moved)
 }
 
+/// The help for an object that is replaced because another block lacks its `moved` block, as a
+/// subnet is if its VPC gets a new label.
+pub(crate) fn describe_move_of_origin(snapshot: &Snapshot, replaced: RowRef) -> Option<String> {
+    let origin = snapshot
+        .row(replaced)
+        .change
+        .replacement()?
+        .new_origin()?
+        .to_string();
+    new_addresses(snapshot.stack(replaced))
+        .iter()
+        .find_map(|(&row, address)| {
+            let (NewAddress::Evident(Move { from, to }) | NewAddress::Likely(Move { from, to })) =
+                address
+            else {
+                return None;
+            };
+            // The move of a module call or of a whole block covers the addresses below it.
+            let below = origin.strip_prefix(&to.to_string())?;
+            let is_origin = below.is_empty() || below.starts_with(['.', '[']);
+            (is_origin && is_kept_by_move(snapshot, RowRef { row, ..replaced }))
+                .then(|| format!("write a `moved` block from {from} to {to}"))
+        })
+}
+
 /// The changes that keep one object. The first move or removal is that of the object itself.
 #[derive(Default)]
 struct KeptObjects<'a> {

@@ -394,6 +394,14 @@ impl<'a> Story<'a> {
 
     fn advise_on(&self, worst: Effect) -> Phrase {
         let first = self.first();
+        if let Some(help) = &first.move_of_origin
+            && self
+                .leaders
+                .iter()
+                .all(|(_, it)| it.move_of_origin == first.move_of_origin)
+        {
+            return help.clone().into();
+        }
         let stacks = self.effects.stacks();
         let who = name_stacks(&stacks);
         let is_one = self.leaders.len() == 1;

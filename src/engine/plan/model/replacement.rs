@@ -43,6 +43,12 @@ pub enum ReplacementDoubt {
 }
 
 impl Replacement {
+    /// The new resource whose id replaces the object.
+    pub fn new_origin(&self) -> Option<&Address> {
+        let origin = self.origin.as_ref()?;
+        (origin.event == OriginEvent::Created).then_some(&origin.address)
+    }
+
     /// Describes the cause in a clause after "because".
     pub(crate) fn describe(&self) -> String {
         let argument = self.argument;

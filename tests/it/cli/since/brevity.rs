@@ -121,3 +121,31 @@ fn the_harm_of_one_replacement_can_be_accepted() {
     let title = "Accept this harm with a comment";
     assert!(actions.iter().any(|it| it["title"] == title), "{actions:?}");
 }
+
+#[test]
+fn a_subnet_of_a_renamed_vpc_needs_the_move_of_that_vpc() {
+    let network = r#"resource "aws_vpc" "old" { cidr_block = "10.0.0.0/16" }
+resource "aws_subnet" "a" {
+  vpc_id     = aws_vpc.old.id
+  cidr_block = "10.0.1.0/24"
+}
+output "id" { value = aws_subnet.a.id }
+"#;
+    let user = remote_state("a")
+        + "resource \"aws_instance\" \"i\" { subnet_id = data.terraform_remote_state.other.outputs.id }\n";
+    let repository = Repository::new(&[("a", network), ("b", &user)]);
+    repository.edit("a/main.tf", "old", "new");
+    for text in repository.advice() {
+        assert_says(
+            &text,
+            "`moved` block from aws_vpc.old to aws_vpc.new",
+            "second subnet",
+        );
+    }
+    // The old VPC stays, so the new one is no new label.
+    let both = repository.read("a/main.tf") + network.lines().next().unwrap() + "\n";
+    repository.write("a/main.tf", both);
+    for text in repository.advice() {
+        assert_says(&text, "second subnet", "`moved`");
+    }
+}

@@ -44,7 +44,7 @@ use super::harm_wording::describe_change;
 use crate::evidence::sites::add_cause_sites;
 use crate::fixes::UnsoundState;
 use crate::fixes::forget_fix::takes_blocks;
-use crate::fixes::keep_fix::keep_fix;
+use crate::fixes::keep_fix::{describe_move_of_origin, keep_fix};
 use crate::fixes::restore_fix::{list_restorable_names, restore_fix};
 use crate::model::causes::ChangingParty;
 use crate::model::{Audience, Check, CheckScope, Finding, Fix, FixData, Severity, codes};
@@ -132,7 +132,9 @@ fn finding(snapshot: &Snapshot, row: RowRef) -> Option<Finding> {
             format!("the {noun} loses {content} for good"),
         )
     };
-    let help = if is_replaced && known.holds_data {
+    let help = if let Some(help) = describe_move_of_origin(snapshot, row) {
+        help
+    } else if is_replaced && known.holds_data {
         format!("undo the edit. Then you can add a second {noun} and copy the data to it")
     } else if is_replaced {
         format!("undo the edit. Then you can add a second {noun} beside this one")

@@ -19,7 +19,7 @@ use gantrycd_language::eval::Location;
 use gantrycd_plan::{Action, OverlapUse, object_noun};
 
 use super::harm_wording::{describe_change, describe_removal_remedy};
-use crate::fixes::keep_fix::{MOVE_REMEDY, is_kept_by_move};
+use crate::fixes::keep_fix::{MOVE_REMEDY, describe_move_of_origin, is_kept_by_move};
 use crate::model::{Audience, Check, Finding};
 use crate::remedies::kept_object::offer_to_keep;
 
@@ -172,6 +172,9 @@ impl<'a> OverlapWording<'a> {
 
     /// The help if the victims need an object that the cause removes.
     pub(super) fn describe_removal_remedy(&self) -> String {
+        if let Some(help) = describe_move_of_origin(self.snapshot, self.cause) {
+            return help;
+        }
         let action = match self.snapshot.row(self.cause).change.action {
             Action::Destroy if is_kept_by_move(self.snapshot, self.cause) => {
                 return MOVE_REMEDY.to_owned();

@@ -21,7 +21,7 @@ use gantrycd_plan::Action;
 
 use super::CHECK;
 use super::searches::{describe_search, is_search};
-use crate::fixes::keep_fix::{MOVE_REMEDY, is_kept_by_move};
+use crate::fixes::keep_fix::{MOVE_REMEDY, describe_move_of_origin, is_kept_by_move};
 use crate::model::{Audience, Finding, Severity};
 use crate::remedies::kept_object::offer_to_keep;
 use crate::rules::stacks::harm_wording::{describe_change, describe_removal_remedy};
@@ -121,6 +121,8 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
     let is_moved = is_kept_by_move(snapshot, owner);
     let help = if is_moved {
         MOVE_REMEDY.to_owned()
+    } else if let Some(help) = describe_move_of_origin(snapshot, owner) {
+        help
     } else if is_emptied {
         "undo the edit, or back up the data and restore it after the apply".to_owned()
     } else if is_unbound {
