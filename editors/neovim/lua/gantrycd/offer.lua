@@ -7,7 +7,7 @@ local M = {}
 local ENDINGS = {
   ['Fetch and keep current'] = {
     "Fetch with your login and this repository's tools: :GantrycdFetch keep|once|never",
-    'Use your login: :GantrycdFetch keep',
+    'Log in, then run :GantrycdFetch keep',
   },
   ['Fetch again'] = { 'After each apply, run :GantrycdFetch', 'Run :GantrycdFetch' },
   ['Replace the outdated states'] = {

@@ -62,14 +62,16 @@ impl StateCopy {
     }
 
     pub(crate) fn advise(self, finding: Finding) -> Finding {
-        let mut help = Phrase::from("restore the old address. To move the state instead, ");
+        let mut help =
+            Phrase::from("restore the old address in the backend. To use the new one instead, ");
         if let Some(fetch) = self.check {
-            help = help
-                .then(fetch)
-                .then(format!(". Only if {} has no state, ", self.heir));
+            help = help.then(fetch).then(format!(
+                " first. Only if {} has no state there, ",
+                self.heir
+            ));
         }
         finding
-            .with_help(help.then("copy the state to the new address before the next apply"))
+            .with_help(help.then("copy the state with `state pull` and `state push`"))
             .with_details(COPY_STEPS)
     }
 

@@ -60,9 +60,9 @@ pub(super) fn ask_at_start(fetcher: &Arc<StateFetcher>, view: &AnalysisView, sna
     };
     let lacks_states = snapshot.stacks.iter_lazy().any(|it| lacks_remote_state(it));
     let reason = if lacks_states {
-        format!("gantrycd-ls needs {pronoun} to find duplicates")
+        format!("Fetch {pronoun}, or gantrycd-ls misses some conflicts between stacks")
     } else {
-        format!("gantrycd-ls has stored {pronoun}, but sees a later apply only after a fetch")
+        format!("The stored copies may be outdated. Fetch {pronoun} again to see later applies")
     };
     let mut message = format!("{subject}. {reason}. {RISK}");
     if view.repositories().count() > 1 {

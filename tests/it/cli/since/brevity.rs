@@ -2,7 +2,7 @@
 
 use gantrycd_support::test_editor::TestEditor;
 
-use super::{READER, Repository, TOPIC, editor, json};
+use super::{READER, Repository, TOPIC, assert_says, editor, json, remote_state};
 
 const CALL: &str = "module \"m\" {\n  source = \"../modules/m\"\n}\n";
 

@@ -160,9 +160,9 @@ fn misfit_findings(snapshot: &Snapshot, conflict: &Conflict) -> impl Iterator<It
                 location.clone(),
                 format!("This expression does not fit the outputs of {owner}"),
             )
-            .with_label(format!("{names} fails here, also once {owner} is applied"))
+            .with_label(format!("it needs an index, a key or a type that the output lacks, so {names} fails here, also once {owner} is applied"))
             .with_help(format!(
-                "compare its names, keys and types with the `output` blocks of {owner}"
+                "correct the expression, or add the missing part to the `output` block of {owner}"
             ))
             .with_conflict(snapshot, conflict, readers)
     })

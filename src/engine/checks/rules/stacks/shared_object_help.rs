@@ -80,9 +80,11 @@ impl<'a> SharedBlock<'a> {
             .iter()
             .map(|row| &snapshot.stack(*row).directory)
             .collect();
+        let has_own_calls =
+            directories.len() == self.rows.len() && self.rows.iter().all(is_in_module);
         let source = if workspaces.into_iter().collect::<BTreeSet<_>>().len() == self.rows.len() {
             "`terraform.workspace`"
-        } else if directories.len() == self.rows.len() && self.rows.iter().all(is_in_module) {
+        } else if has_own_calls {
             "an argument of the module call"
         } else {
             "a variable"
@@ -92,6 +94,21 @@ impl<'a> SharedBlock<'a> {
             .iter()
             .filter(|row| snapshot.stack(**row).record(row.row).is_some());
         let owners: Vec<_> = recorded.map(|row| row.stack).collect();
+        if has_own_calls
+            && !names.is_empty()
+            && !owners.is_empty()
+            && let [new] = self
+                .rows
+                .iter()
+                .filter(|row| !owners.contains(&row.stack))
+                .collect::<Vec<_>>()[..]
+            && snapshot.knows_all_rows(new.stack)
+        {
+            return format!(
+                "change the module call in {}, so that the new {noun} gets another name",
+                new.stack
+            );
+        }
         let remedy = if !names.is_empty() {
             let names = join_with("or", names.iter().map(|name| format!("`{name}`")));
             format!("Give {names} a value that differs between them, with {source}")
