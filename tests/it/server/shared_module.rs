@@ -7,7 +7,7 @@ const MODULE: &str = "m/main.tf";
 const TEXT: &str = "resource \"aws_sqs_queue\" \"q\" {\n  \
     tags = { \"gantrycd:resource-identity-realm\" = \"ab\" }\n}\n";
 const SPACE_IN_REALM: ([u32; 4], &str) = ([1, 50, 1, 50], " pasted ");
-const UNDO: ([u32; 4], &str) = ([1, 50, 1, 51], "");
+const UNDO: ([u32; 4], &str) = ([1, 50, 1, 58], "");
 const ALL_STACKS: &str = "20 resources in 20 stacks";
 
 fn workspace() -> Example {

@@ -61,6 +61,7 @@ pub struct OutputChange {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum ShapeChange {
     OtherType,
+    ListToSet,
     /// An object loses some keys and gains others.
     OtherKeys,
     FewerKeys,
@@ -533,7 +534,11 @@ impl<'a> ShapeComparison<'a> {
         } else if elements.len() > shapes.len() {
             self.add_change(ShapeChange::MoreEntries);
         } else if is_set != (kind == SequenceKind::Set) {
-            self.add_change(ShapeChange::OtherType);
+            self.add_change(if is_set {
+                ShapeChange::ListToSet
+            } else {
+                ShapeChange::OtherType
+            });
         }
         let pairs = shapes.iter().zip(elements);
         let lasting: Box<[_]> = pairs

@@ -129,7 +129,11 @@ fn finding(snapshot: &Snapshot, row: RowRef) -> Option<Finding> {
         let content = known.loses.unwrap_or("its data");
         (
             format!("which loses {content}"),
-            format!("the {noun} loses {content} for good"),
+            if is_replaced {
+                format!("the old {noun} of {} loses {content} for good", row.stack)
+            } else {
+                format!("the {noun} loses {content} for good")
+            },
         )
     };
     let help = if let Some(help) = describe_move_of_origin(snapshot, row) {

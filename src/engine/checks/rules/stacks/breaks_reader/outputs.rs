@@ -156,6 +156,7 @@ fn describe_lost_keys(
 fn describe_shape_change(name: &str, change: ShapeChange) -> String {
     match change {
         ShapeChange::OtherType => format!("{name}, or a part of it, gets another type"),
+        ShapeChange::ListToSet => format!("a list in {name} becomes a set, which has no index"),
         ShapeChange::NullPart => format!("a part of {name} becomes null"),
         ShapeChange::OtherKeys => format!("{name} gets other attributes or keys"),
         ShapeChange::FewerKeys => format!("{name} loses an attribute or a key"),

@@ -157,6 +157,8 @@ impl DuplicateWording<'_> {
         };
         let owner = self.owners.iter().chain(older).find(|row| **row != cause);
         let object = self.object();
+        let change = &self.snapshot.row(cause).change;
+        let is_renamed = matches!(change.action, Action::Replace | Action::Rename);
         let title = match owner.map(|owner| self.name(*owner, cause)) {
             Some(owner) if fails => format!("{apply} fails, because {owner} has {object}"),
             Some(owner) => format!("{apply} takes over {object} from {owner}"),
@@ -166,19 +168,19 @@ impl DuplicateWording<'_> {
                 describe_double_creation(&others, &object, fails)
             }
         };
-        let change = &self.snapshot.row(cause).change;
         let needs_equal_settings = change.on_conflict == Some(OnConflict::AdoptsIfEqual);
-        let finding = self
+        let mut finding = self
             .titled(title)
             .with_notes(needs_equal_settings.then_some(FAILS_IF_DIFFERENT));
+        if is_renamed && cause == self.row {
+            finding = finding.with_label(describe_change(self.snapshot, cause));
+        }
         if let Some(advice) = self.realm_advice.filter(|advice| advice.needs_comment) {
             return advice.add_to(finding);
         }
         let remedy = match (self.shared_block, owner) {
             (Some(block), _) if change.action == Action::Create => self.describe_separation(block),
-            (_, None) if !change.action.removes_object() && change.action != Action::Rename => {
-                describe_rename_remedy(noun)
-            }
+            (_, None) if !is_renamed => describe_rename_remedy(noun),
             _ => describe_collision_remedy(self.snapshot, cause, self.row.stack, noun),
         };
         if change.action == Action::Import {
