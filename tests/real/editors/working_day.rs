@@ -45,7 +45,7 @@ pub(super) struct WorkingDay {
     gate: Gate,
 }
 
-const QUESTION: &str = "2 stacks have remote states.";
+const QUESTION: &str = "2 states are not fetched.";
 const DUPLICATE: &str = "also managed by ";
 /// Beside a second repository, the name of the stack starts with that of its own.
 const HARM: &str = "live/billing reads";
@@ -180,7 +180,7 @@ impl WorkingDay {
         assert_eq!(*self.gate.requests.lock(), [""; 0]);
 
         screen.open(self.downloads.path("other/a/stranger.tf").to_str().unwrap());
-        screen.wait_for("In other, 3 stacks have remote states.");
+        screen.wait_for("In other, 3 states are not fetched.");
         screen.choose("Not for this repository", ":GantrycdFetch never");
         screen.wait_for("other will not be fetched");
 

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::file_name;
+use gantrycd_base::text::count_noun;
 use gantrycd_checks::FETCH_ACTION;
 use tower_lsp::ls_types::{MessageType, ShowDocumentParams};
 
@@ -53,18 +54,18 @@ pub(super) fn ask_at_start(fetcher: &Arc<StateFetcher>, view: &AnalysisView, sna
     if has_chosen {
         return;
     }
-    let (subject, pronoun) = match count_remote_stacks(snapshot) {
-        0 => return,
-        1 => ("1 stack has a remote state".to_owned(), "it"),
-        count => (format!("{count} stacks have remote states"), "them"),
+    let missing = snapshot
+        .stacks
+        .iter_lazy()
+        .filter(|it| lacks_remote_state(it))
+        .count();
+    let fault = match (count_remote_stacks(snapshot), missing) {
+        (0, _) => return,
+        (stored, 0) => format!("{} may be outdated", count_noun(stored, "state")),
+        (_, 1) => "1 state is not fetched".to_owned(),
+        (_, count) => format!("{count} states are not fetched"),
     };
-    let lacks_states = snapshot.stacks.iter_lazy().any(|it| lacks_remote_state(it));
-    let reason = if lacks_states {
-        format!("Fetch {pronoun}, or gantrycd-ls misses some conflicts between stacks")
-    } else {
-        format!("The stored copies may be outdated. Fetch {pronoun} again to see later applies")
-    };
-    let mut message = format!("{subject}. {reason}. {RISK}");
+    let mut message = format!("{fault}. So gantrycd-ls can miss conflicts between stacks. {RISK}");
     if view.repositories().count() > 1 {
         // Neovim shows only the first sentence.
         let name = file_name(&snapshot.root);
@@ -76,7 +77,7 @@ pub(super) fn ask_at_start(fetcher: &Arc<StateFetcher>, view: &AnalysisView, sna
     let client = fetcher.session.capabilities();
     if client.shows_buttons && !client.blocks_on_questions {
         ask_for_answer(fetcher, &snapshot.root, message);
-    } else if lacks_states {
+    } else if missing > 0 {
         // Neovim waits for a key after a message that is wider than the screen.
         let message =
             format!("gantrycd: to find duplicates, take the quick fix \"{FETCH_ACTION}\"");

@@ -112,7 +112,10 @@ fn reader_findings(
     };
     let help = match suggest_name(snapshot, output) {
         Some(similar) => format!("did you mean {similar}?"),
-        None => format!("declare the output in {owner}, or read another one"),
+        None if output.is_recorded => format!("declare the output in {owner}, or read another one"),
+        None => format!(
+            "declare the output in {owner}, or read another one. If you mean another stack, correct the block that reads {owner}"
+        ),
     };
     let locations = readers_by_location(snapshot, conflict, output).into_iter();
     let unread = claims.facts(owner).outputs.only_possible_source(name);

@@ -165,10 +165,19 @@ impl DuplicateWording<'_> {
             None if !self.group.claimants().across_stacks => return self.overwriting(),
             None => {
                 let (_, others) = self.names(self.claimants);
-                describe_double_creation(&others, &object, fails)
+                if is_renamed {
+                    format!(
+                        "The new name of {object} collides with {} of {others}",
+                        with_article(noun)
+                    )
+                } else {
+                    describe_double_creation(&others, &object, fails)
+                }
             }
         };
-        let needs_equal_settings = change.on_conflict == Some(OnConflict::AdoptsIfEqual);
+        let names_result = owner.is_some() || !is_renamed;
+        let needs_equal_settings =
+            names_result && change.on_conflict == Some(OnConflict::AdoptsIfEqual);
         let mut finding = self
             .titled(title)
             .with_notes(needs_equal_settings.then_some(FAILS_IF_DIFFERENT));
