@@ -28,7 +28,7 @@ fn assert_exit_codes(repository: &Repository, states: &States, code: i32) {
 }
 
 fn block(header: &str, body: &str) -> String {
-    format!("{header} {{\n{body}\n}}\n")
+    format!("{header} {{\n  {}\n}}\n", body.replace('\n', "\n  "))
 }
 
 fn named(service: &str, prefix: &str, name: &str) -> Value {

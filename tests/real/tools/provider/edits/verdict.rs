@@ -58,7 +58,8 @@ fn reported_effect(finding: &Json, real: &Effects) -> Option<(Effect, String)> {
         Some(_) if finding["stack"] == "a" => return None,
         // The finding for a queue names both results, because its settings decide.
         Some("takes-over")
-            if message.contains("or fails") && real.contains(&(Effect::Fails, address.clone())) =>
+            if message.contains("fails instead")
+                && real.contains(&(Effect::Fails, address.clone())) =>
         {
             Effect::Fails
         }
