@@ -245,7 +245,7 @@ fn join<'a>(snapshot: &Snapshot, mut marks: Vec<&Mark<'a>>) -> Problem<'a> {
 
 /// Adds the address of a deleted block to the title, because the title stands above the next block,
 /// which is not to blame. The title for an output names it already. For a renamed block, the
-/// title names the missing `moved` block, and the harm follows.
+/// title names the missing `moved` block.
 fn name_deleted_block(problem: &mut Problem) {
     if problem.location.span.is_empty()
         && let Some(impact) = problem.anchors[0].impact()
@@ -258,8 +258,9 @@ fn name_deleted_block(problem: &mut Problem) {
             .iter()
             .all(|anchor| anchor.impact().is_some_and(|it| it.first().is_kept_by_move));
         if is_renamed {
-            problem.text.label = Some(problem.text.title.clone());
-            problem.text.title = format!("{address} has a new address, but no `moved` block");
+            // The label would say that the block is gone.
+            problem.text.label = None;
+            problem.text.title += &format!(" ({address} has a new address, but no `moved` block)");
         } else {
             problem.text.title += &format!(" ({address} is deleted)");
         }
