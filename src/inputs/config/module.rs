@@ -504,6 +504,13 @@ impl Module {
         self.facts.required_versions.iter().map(|it| &**it)
     }
 
+    /// Whether a missing file or a syntax error may hide a `backend` or `cloud` block.
+    pub(crate) fn may_hide_backend(&self) -> bool {
+        let mut broken = self.files.iter().filter(|file| !file.has_all_blocks());
+        self.missing_files.is_some()
+            || broken.any(|file| file.source().text().contains("terraform"))
+    }
+
     /// The `backend` or `cloud` block.
     pub fn backend(&self) -> Option<&Backend> {
         self.facts.backend.as_ref()

@@ -128,12 +128,13 @@ impl StackInput {
     /// Where the stack stores its state. `None` if that is unknown.
     pub fn find_state_address(&self) -> Option<StateAddress> {
         self.address_in(&self.workspace).or_else(|| {
-            let is_local = self.backend.as_ref().is_none_or(|it| it.is_local());
             let state = self.stored_state()?;
-            if !is_local {
-                return None;
-            }
-            Some(StateAddress::File(state.path.to_path_buf()))
+            let is_local = match &self.backend {
+                Some(backend) => backend.is_local(),
+                // A stored copy may come from the hidden backend.
+                None => !self.may_hide_backend() || state.file.cached_at.is_none(),
+            };
+            is_local.then(|| StateAddress::File(state.path.to_path_buf()))
         })
     }
 
@@ -170,13 +171,16 @@ impl StackInput {
         is_read.then(|| StateAddress::Unit(self.directory.to_path_buf()))
     }
 
+    fn may_hide_backend(&self) -> bool {
+        self.module().is_none_or(|module| module.may_hide_backend())
+    }
+
     /// Where the backend of the stack stores the state of a Terraform workspace.
     pub(super) fn address_in(&self, workspace: &str) -> Option<StateAddress> {
         let implicit = BackendConfig {
             kind: "local".into(),
             arguments: BTreeMap::new(),
-            // an unread file may have a backend
-            is_complete: self.has_all_files(),
+            is_complete: !self.may_hide_backend(),
         };
         let backend = self.backend.as_deref().unwrap_or(&implicit);
         StateAddress::new(backend, workspace, &self.directory)

@@ -58,6 +58,20 @@ fn a_new_address_is_reported_until_it_has_the_state() {
 }
 
 #[test]
+fn a_backend_in_an_unread_file_has_not_changed() {
+    let owner = format!("{TOPIC}\noutput \"id\" {{ value = 1 }}\n");
+    let repository = Repository::new(&[("a", &owner), ("b", &remote_state("a"))]);
+    repository.import_topic("a");
+    let moves = || repository.findings("--since=HEAD --only=missing-stack,abandoned-state");
+    repository.write("a/setup.tf", "\0GITCRYPT\0");
+    assert_eq!(moves(), NOTHING);
+    repository.write("a/setup.tf", "terraform {\n  backend \"s3\n");
+    assert_eq!(moves(), NOTHING);
+    repository.write("a/setup.tf", "");
+    assert_eq!(moves(), [ABANDONED[0], "warning missing-stack b"]);
+}
+
+#[test]
 fn an_empty_state_at_the_new_address_is_no_move() {
     let repository = Repository::new(&[("a", TOPIC)]);
     repository.edit("a/setup.tf", KEY, NEW_KEY);
