@@ -132,6 +132,11 @@ provider "aws" {{
                 .split_once('[')
                 .unwrap_or((address, ""));
             let parts = Vec::from_iter(block.rsplit('.'));
+            let provider = if parts[1].starts_with("postgresql_") {
+                "cyrilgdn/postgresql"
+            } else {
+                "hashicorp/aws"
+            };
             let mut instance = json!({ "attributes": attributes });
             if !key.is_empty() {
                 instance["index_key"] = key.parse().unwrap();
@@ -140,7 +145,7 @@ provider "aws" {{
                 "mode": if parts.len() == 3 { "data" } else { "managed" },
                 "type": parts[1], "name": parts[0], "instances": [instance],
                 "module": address.strip_prefix("module.m.").map(|_| "module.m"),
-                "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+                "provider": format!("provider[\"registry.terraform.io/{provider}\"]"),
             })
         });
         let resources = Vec::from_iter(resources);

@@ -216,7 +216,7 @@ impl LazyStack {
         of_state.max(of_stack).unwrap_or(0)
     }
 
-    /// Whether both versions of a stack remove, move and doubt the same rows.
+    /// Whether both versions of a stack lose, move and doubt the same rows.
     pub fn has_same_changes(&self, other: &Self) -> bool {
         self.has_same_state(other) && self.outline.changes == other.outline.changes
     }

@@ -40,7 +40,7 @@ pub struct StackOutline {
     pub destroys_data: bool,
     /// Whether the next apply imports an object, and replaces it or overwrites its secret.
     pub has_harmful_imports: bool,
-    /// Stands for the removals, the new addresses and the doubts of its rows. If an edit leaves it
+    /// Stands for the losses, the new addresses and the doubts of its rows. If an edit leaves it
     /// equal, the comparison with the older revision needs no plan of that.
     pub changes: Option<Digest>,
     pub move_signs: MoveSigns,
@@ -125,5 +125,7 @@ fn digest_changes(stack: &Stack) -> Digest {
             builder.add((id, &row.address, has_block, change));
         }
     }
+    // A row can also lose a name or a key, and keep its object.
+    builder.add(stack.losing_rows().collect::<Vec<_>>());
     builder.build()
 }

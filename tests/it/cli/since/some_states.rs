@@ -351,3 +351,26 @@ fn an_ignored_copy_is_no_stack_in_any_index() {
         );
     }
 }
+
+#[test]
+fn a_row_that_gives_up_only_its_key_harms_a_stack_without_a_state() {
+    let membership = |role: &str| {
+        let provider = block("provider \"postgresql\"", "host = \"db.example.com\"");
+        let body = format!("role = \"app\"\ngrant_role = \"{role}\"");
+        let source = "postgresql = { source = \"cyrilgdn/postgresql\" }";
+        block("terraform", &block("required_providers", source))
+            + &provider
+            + &block("resource \"postgresql_grant_role\" \"x\"", &body)
+    };
+    let old = membership("readers");
+    let repository = Repository::new(&[("a", &old), ("b", &old)]);
+    let row = json!({ "role": "app", "grant_role": "readers" });
+    repository.import_state("a", &[("postgresql_grant_role.x", row)]);
+    assert_eq!(repository.new_findings(), NOTHING);
+    repository.write("a/main.tf", membership("writers"));
+    let report = repository.run("check --since=HEAD");
+    assert!(
+        report.out.contains("destroys a membership of b"),
+        "{report:?}"
+    );
+}
