@@ -41,11 +41,25 @@ impl<T> Default for HashIndex<T> {
 }
 
 impl<T> HashIndex<T> {
-    fn add(&mut self, stack: StackId, list: &Arc<[T]>, hash: fn(&T) -> IdHash) {
-        let entries = list.iter().zip(0..);
-        self.entries
-            .extend(entries.map(|(item, position)| (hash(item), stack, position)));
-        self.lists.insert(stack, list.clone());
+    fn new(
+        stacks: &[(StackId, &ArgumentIds)],
+        select: fn(&ArgumentIds) -> &Arc<[T]>,
+        hash: fn(&T) -> IdHash,
+    ) -> Self {
+        // A growing list would need twice the memory.
+        let mut entries = Vec::with_capacity(stacks.iter().map(|(_, ids)| select(ids).len()).sum());
+        let mut lists = FxHashMap::default();
+        for &(stack, ids) in stacks {
+            let list = select(ids);
+            entries.extend(
+                list.iter()
+                    .zip(0..)
+                    .map(|(item, position)| (hash(item), stack, position)),
+            );
+            lists.insert(stack, list.clone());
+        }
+        entries.sort_unstable();
+        Self { lists, entries }
     }
 
     fn with_hash(&self, id: IdHash) -> impl Iterator<Item = (StackId, &T)> {
@@ -78,17 +92,12 @@ impl ConfiguredUses {
         former: &[(StackId, CarriedObject)],
         is_applied: impl Fn(StackId, &Reference) -> bool,
     ) -> Self {
-        let mut all = Self {
+        Self {
+            arguments: HashIndex::new(stacks, |ids| &ids.known, |it| it.mention.id),
+            names: HashIndex::new(stacks, |ids| &ids.declared, |it| it.name.id),
             carried: join_references(stacks, former, is_applied),
-            ..Self::default()
-        };
-        for &(stack, ids) in stacks {
-            all.arguments.add(stack, &ids.known, |it| it.mention.id);
-            all.names.add(stack, &ids.declared, |it| it.name.id);
+            meanings: KnownMeanings::default(),
         }
-        all.arguments.entries.sort_unstable();
-        all.names.entries.sort_unstable();
-        all
     }
 
     /// The uses of the object of a row, or of all objects of a stack that no state has.

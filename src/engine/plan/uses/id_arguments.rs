@@ -16,7 +16,7 @@
 //! defeats it. So the first analysis evaluates all arguments, and the cache keeps the few ids that
 //! no state has. Otherwise the first deletion would plan all stacks again.
 
-use std::cell::{LazyCell, OnceCell};
+use std::cell::{LazyCell, OnceCell, RefCell};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -24,7 +24,7 @@ use arcstr::ArcStr;
 use gantrycd_identity::mention::{Guess, ReferringType};
 use gantrycd_identity::naming::OWNER_ARGUMENTS;
 use gantrycd_identity::search::TextHash;
-use gantrycd_identity::{Address, IdHash, Mention, Mode, PlacementPart, ResourceType, StateRow};
+use gantrycd_identity::{Address, IdHash, Mention, PlacementPart, ResourceType, StateRow};
 use gantrycd_inputs::project::RowId;
 use gantrycd_language::eval::{Location, Value};
 use rustc_hash::FxHashSet;
@@ -194,12 +194,7 @@ impl IdSearch<'_, '_> {
         if is_planned || block.is_unused_alias(evaluations, stack) {
             return;
         }
-        let mode = match block.kind {
-            BlockKind::Reader => Mode::Data,
-            _ => Mode::Managed,
-        };
-        let rules = ReferringType::new(mode, block.find_type(evaluations));
-        let names = block.list_arguments(&rules);
+        let rules = block.find_rules(evaluations);
         for instance in block.list_instances(evaluations, stack) {
             let searched = SearchedBlock {
                 block,
@@ -217,7 +212,7 @@ impl IdSearch<'_, '_> {
                 continue;
             }
             let start = self.known.len();
-            for name in &names {
+            for name in &block.arguments {
                 self.add_argument(&searched, name);
             }
             if block.kind == BlockKind::Reader {
@@ -336,7 +331,16 @@ impl IdSearch<'_, '_> {
             Some(found) => evaluation.argument_or_blocks(&found, name),
             None => Value::unknown(),
         };
-        let find = |value: &Value| block.find_mentions(searched.rules, name, value);
+        // The evaluations with and without defaults, and those that guess, mostly give one value.
+        let last = RefCell::new((Value::unknown(), Vec::new()));
+        let find = |value: &Value| {
+            let (searched_value, mentions) = &mut *last.borrow_mut();
+            if searched_value != value {
+                *mentions = block.find_mentions(searched.rules, name, value);
+                *searched_value = value.clone();
+            }
+            mentions.clone()
+        };
         let doubt = || Doubt::UnknownArgument(block.describe_argument(address, name).into());
         let parts = evaluations.evaluate_parts(evaluate, find, doubt);
 

@@ -13,7 +13,7 @@
 use std::sync::Arc;
 
 use arcstr::ArcStr;
-use gantrycd_identity::mention::{KeyMeaning, ReferringType, is_policy_key};
+use gantrycd_identity::mention::{KeyMeaning, is_policy_key};
 use gantrycd_identity::naming::is_id_argument;
 use gantrycd_identity::search::SearchType;
 use gantrycd_identity::{Address, IdHash, InstanceKey, MentionKind, Mode, ResourceType};
@@ -138,8 +138,8 @@ fn list_references<Source>(
             .unwrap_or(evaluations.with_defaults),
     };
     for block in blocks.iter().filter(|block| block.manages_objects()) {
-        let rules = ReferringType::new(Mode::Managed, block.find_type(evaluations));
-        let mut names = block.list_arguments(&rules);
+        let rules = block.find_rules(evaluations);
+        let mut names: Vec<_> = block.arguments.iter().collect();
         // An object that is only named after another one does not need it.
         names.retain(|name| !rules.is_own_name(name) && !block.block.may_ignore_path(name));
         for instance in block.list_instances(evaluations, stack) {

@@ -45,6 +45,8 @@ pub(super) struct UsingBlock<'a> {
     pub block: &'a MergedBlock,
     /// `None` for a block that no state records.
     pub resource: Option<ResourceId>,
+    /// The arguments and nested blocks that may mention an object.
+    pub arguments: Vec<Box<str>>,
 }
 
 /// One instance of a [`UsingBlock`].
@@ -64,12 +66,15 @@ pub(super) fn list_using_blocks<'a>(evaluations: &Evaluations<'a>) -> Vec<UsingB
         let module = &module_node.module;
         let mut add = |kind, block: &'a MergedBlock, resource| {
             if !block.base().is_opted_out() {
-                blocks.push(UsingBlock {
+                let mut using = UsingBlock {
                     kind,
                     node,
                     block,
                     resource,
-                });
+                    arguments: Vec::new(),
+                };
+                using.arguments = using.list_arguments(&using.find_rules(evaluations));
+                blocks.push(using);
             }
         };
         for (position, block) in module.resources().iter().enumerate() {
@@ -113,8 +118,15 @@ pub(super) fn asks_by_name_or_id(data_type: &str) -> bool {
 }
 
 impl UsingBlock<'_> {
-    /// The arguments and nested blocks that may mention an object.
-    pub(super) fn list_arguments(&self, rules: &ReferringType) -> Vec<Box<str>> {
+    pub(super) fn find_rules(&self, evaluations: &Evaluations) -> ReferringType<'_> {
+        let mode = match self.kind {
+            BlockKind::Reader => Mode::Data,
+            BlockKind::Resource | BlockKind::Provider | BlockKind::UnreadCall => Mode::Managed,
+        };
+        ReferringType::new(mode, self.find_type(evaluations))
+    }
+
+    fn list_arguments(&self, rules: &ReferringType) -> Vec<Box<str>> {
         let lacks_mention = |name: &str, value: &Expression| match value.literal() {
             Some((text, _)) => to_mentions(&IdFinder::search_text(text), rules, name).is_empty(),
             None => matches!(
