@@ -40,6 +40,10 @@ use case::{in_repository, list_files};
 use failures::{catch_panic, install_panic_hook};
 use law::Group;
 
+/// As in the product. The laws would spend a tenth of their time in the allocator of the system.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// Makes a test of each function, with its path as the name.
 macro_rules! trials {
     ($($test:path,)*) => {

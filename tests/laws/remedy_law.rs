@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_checks::{Finding, Fix, Severity};
+use gantrycd_checks::{Finding, Fix, Problem, Severity};
 use gantrycd_plan::{Action, ResolvedRow, Stack};
 use gantrycd_views::ide;
 
@@ -39,7 +39,7 @@ pub fn the_advice_of_a_view_is_safe_in_the_whole_case(case: &CaseRun) -> Violati
                 report(&help, vec![harm.to_owned()]);
             }
         }
-        for fix in list_risky_fixes(part) {
+        for fix in list_risky_fixes(case, part) {
             let is_own_edit = *view != View::AppliedByColleague;
             if !is_own_edit && fix.title.starts_with("Finish the move") {
                 report(
@@ -96,7 +96,17 @@ fn judge_help(
     .then_some("leaves a state behind")
 }
 
-fn list_risky_fixes(part: &ReviewedEdit) -> Vec<Fix> {
+/// The replays have the same fifty duplicates, and each fix of them needs a review. So only one
+/// replay tries those.
+fn is_tried_in_another_case(case: &CaseRun, problem: &Problem) -> bool {
+    let is_old_duplicate =
+        |it: &Finding| it.code == "duplicate-identity" && it.caused_harm().is_none();
+    case.name.starts_with("replay/")
+        && case.name != "replay/tofu-tags"
+        && problem.findings().all(is_old_duplicate)
+}
+
+fn list_risky_fixes(case: &CaseRun, part: &ReviewedEdit) -> Vec<Fix> {
     let mut fixes = Vec::new();
     for file in part
         .editor
@@ -105,6 +115,9 @@ fn list_risky_fixes(part: &ReviewedEdit) -> Vec<Fix> {
         .flat_map(|path| part.editor.in_file(path))
     {
         for problem in &file.problems {
+            if is_tried_in_another_case(case, problem) {
+                continue;
+            }
             let offered = ide::actions(&part.snapshot, &file, problem.location.span, &[]);
             fixes.extend(offered.into_iter().map(|action| action.fix));
         }
