@@ -61,6 +61,23 @@ fn the_first_action_at_a_deleted_block_is_for_that_block() {
 }
 
 #[test]
+fn a_finding_offers_no_fetch_right_after_one() {
+    let repository = Repository::new(&[("a", TOPIC), ("b", READER)]);
+    repository.write("a/main.tf", "\n");
+    let offers_fetch = || {
+        let mut editor = TestEditor::start(repository.root());
+        assert_eq!(editor::list_problems(&mut editor).len(), 1);
+        let actions = editor.code_actions("a/main.tf", [0; 4], None);
+        actions.iter().any(|it| it["title"] == "Fetch the states")
+    };
+    let topic = json!({ "arn": super::TOPIC_ARN, "name": "sales" });
+    repository.import_state("a", &[("aws_sns_topic.sales", topic.clone())]);
+    assert!(offers_fetch());
+    repository.import_state("b", &[("data.aws_sns_topic.sales", topic)]);
+    assert!(!offers_fetch());
+}
+
+#[test]
 fn imports_into_one_call_are_one_problem_if_one_remedy_helps() {
     let repository = Repository::new(&[("a", CALL)]);
     let block =
