@@ -30,6 +30,7 @@ pub use fixes::opt_out::forbids_opt_out;
 pub use fixes::tag_reach::{UnreachedTag, unreached_tag};
 pub use fixes::trial::{Trial, try_edits};
 pub use fixes::{UnsoundState, align_edits, describe_old_state, ignore_comment_fix, scope_fix};
+pub use model::codes::SYNTAX;
 pub use model::{
     Check, DOWNLOAD_ACTION, Edit, FETCH_ACTION, Finding, Fix, FixKind, MAX_RELATED, Medium, Phrase,
     Severity, Text,

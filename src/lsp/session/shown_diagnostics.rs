@@ -7,7 +7,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 use std::sync::Arc;
 
-use gantrycd_checks::Check;
+use gantrycd_checks::{Check, SYNTAX};
 use tower_lsp::ls_types::{Diagnostic, DiagnosticSeverity, NumberOrString};
 
 use super::Session;
@@ -58,7 +58,7 @@ impl Session {
             Typing::Rested(since) if since <= revision => {
                 Check::by_code(code).is_some_and(Check::is_cross_stack)
             }
-            Typing::Active | Typing::Rested(_) => code != "syntax",
+            Typing::Active | Typing::Rested(_) => code != SYNTAX,
         };
         let mut shown = self.shown_diagnostics.lock();
         let old = shown.by_file.remove(path).unwrap_or_default();

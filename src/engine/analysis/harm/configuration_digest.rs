@@ -23,8 +23,8 @@ use gantrycd_language::syntax::{Body, Expression};
 use gantrycd_plan::{BlockInstances, Evaluation, Repetition, StackContext};
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
-/// The hashes of the known parts of a configuration, by the hash of their position. Comments, white
-/// space, the order of blocks, and unused locals and variables do not count.
+/// A hash for each known value of a configuration. Its key is a hash of the names that lead to the
+/// value. Comments, white space, the order of blocks, and unused locals and variables do not count.
 ///
 /// Equal digests prove nothing, because values can be unknown.
 #[derive(Default, PartialEq)]

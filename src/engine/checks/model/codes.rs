@@ -10,7 +10,7 @@ pub(crate) const DATA_LOSS: &str = "data-loss";
 pub(crate) const DESTROYS_PARENT: &str = "destroys-parent";
 pub(crate) const MISSING_OUTPUT: &str = "missing-output";
 pub(crate) const MISSING_STACK: &str = "missing-stack";
-pub(crate) const SYNTAX: &str = "syntax";
+pub const SYNTAX: &str = "syntax";
 pub(crate) const UNKNOWN_SCOPE: &str = "unknown-scope";
 pub(crate) const UNUSED_IGNORE: &str = "unused-ignore";
 

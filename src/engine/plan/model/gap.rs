@@ -95,7 +95,8 @@ impl GapReason {
         )
     }
 
-    /// Whether it lasts until the user completes the set-up. The others concern one pending change.
+    /// Whether the gap is there with or without an edit, as a missing state is. The other gaps
+    /// concern one pending change.
     pub fn is_of_setup(self) -> bool {
         !matches!(
             self,

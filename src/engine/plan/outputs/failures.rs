@@ -190,8 +190,9 @@ impl OutputTracer<'_> {
             .evaluate_with_doubt(position, scope.file, &scope.values, expression)
     }
 
-    /// Notes a use of outputs that names none of them, so that each change gets a rehearsal.
-    /// Returns the trace of a value that is computed from them.
+    /// Notes a use of outputs that names none of them, as in `jsonencode(outputs)`. After any change
+    /// of them, only a new evaluation shows whether the reader fails. Returns the trace of a value
+    /// that is computed from them.
     pub(super) fn escape(&self, parts: OutputParts, span: Span, scope: &TraceScope) -> OutputTrace {
         if parts.is_empty() {
             return OutputTrace::Empty;

@@ -220,7 +220,7 @@ impl<'a> Planner<'a> {
                 let key =
                     self.evaluation
                         .evaluate_expression(import.instance, repetition, file, index);
-                // The state shows a number in quotes in the same way.
+                // A sensitive key must not appear in an address.
                 let key = Some(key).filter(|it| !it.is_sensitive())?;
                 Some(Some(match &key.data {
                     ValueData::Number(_) => InstanceKey::Index(key.as_integer()?),

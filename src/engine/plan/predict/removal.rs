@@ -46,7 +46,8 @@ impl Planner<'_> {
             Some(Protection::Unprotected) => {}
             Some(Protection::Survives) => change.action = Action::Forget,
             Some(Protection::PlanFails) => {
-                // A table is too weak to end a duplicate.
+                // The replacement is only predicted, and its plan would fail. So the object keeps
+                // its old id, and stays a duplicate.
                 let identity_after = match change.replacement() {
                     Some(_) => IdentityAfter::Unchanged,
                     None => change.identity_after.clone(),
@@ -132,7 +133,7 @@ impl Planner<'_> {
             return Some(false);
         }
         if record.row.skip_destroy && removal != Action::Replace {
-            // Terraform ignores it.
+            // OpenTofu follows `skip_destroy` in a state, and Terraform ignores it.
             return Some(self.tool()? == Tool::Terraform);
         }
         Some(true)
