@@ -21,8 +21,8 @@ const MAX_TYPED_CHARACTERS: usize = 3;
 #[derive(Clone, Copy, PartialEq, Default)]
 pub(crate) enum Typing {
     Active,
-    /// The keys rest, but the findings between stacks can still be about a half-typed text. Has the
-    /// first revision that is no longer typed.
+    /// The keys rest, but the findings between stacks can still be about a half-typed text, or about
+    /// the text before an undo. Has the first revision with the present text.
     Rested(u64),
     #[default]
     Over,
@@ -49,11 +49,11 @@ pub(super) fn is_key_press(edit: &TextDocumentContentChangeEvent, old: &str, new
 impl Session {
     /// Records whether an edit was typed. It must be called before the edit is recorded.
     pub(super) fn note_edit(&self, is_typed: bool) {
-        if is_typed {
-            self.typing.send_replace(Typing::Active);
+        self.typing.send_replace(if is_typed {
+            Typing::Active
         } else {
-            self.rest_keys();
-        }
+            Typing::Rested(self.revision() + 1)
+        });
     }
 
     /// Lets the next change show all new findings.

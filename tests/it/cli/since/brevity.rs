@@ -1,6 +1,6 @@
 //! Reports and editors say each thing once.
 
-use gantrycd_support::test_editor::TestEditor;
+use gantrycd_support::test_editor::{Hold, TestEditor};
 
 use super::{READER, Repository, TOPIC, assert_says, editor, json, remote_state};
 
@@ -75,6 +75,22 @@ fn a_finding_offers_no_fetch_right_after_one() {
     assert!(offers_fetch());
     repository.import_state("b", &[("data.aws_sns_topic.sales", topic)]);
     assert!(!offers_fetch());
+}
+
+#[test]
+fn an_undo_uncovers_no_finding_about_the_undone_text() {
+    let bucket = |name| format!("resource \"aws_s3_bucket\" \"x\" {{\n  bucket = \"{name}\"\n}}\n");
+    let repository = Repository::new(&[
+        ("a", &bucket("shop-uploads")),
+        ("b", &bucket("shop-reports")),
+    ]);
+    let mut editor = TestEditor::start(repository.root());
+    editor.replace("a/main.tf", "uploads", "reports");
+    assert_eq!(editor.problems("a/main.tf").len(), 1);
+    editor.hold(Hold::Job);
+    editor.replace("a/main.tf", "reports", "uploads");
+    let shown = editor.problems("a/main.tf");
+    assert!(shown.is_empty(), "{shown:?}");
 }
 
 #[test]
