@@ -70,6 +70,7 @@ pub(super) fn describe(object: &TouchedObject) -> String {
     let verb = match object.action {
         Action::Destroy if output.is_some() => "removes",
         _ if output.is_some() => "changes",
+        Action::Unknown if object.edits.is_empty() => "may destroy",
         Action::Unknown => "may replace",
         Action::Forget => "stops managing",
         action => action.third_person(),

@@ -48,7 +48,7 @@ pub struct TouchedObject {
     pub stack: StackId,
     /// The address of an output starts with `output.`.
     pub address: String,
-    /// `Unknown` for an update that may be a replacement.
+    /// See [`ResourceEdit::action`].
     pub action: Action,
     /// The edited arguments, and the addresses of its edited parts, such as the rules of a group.
     pub edits: Vec<String>,

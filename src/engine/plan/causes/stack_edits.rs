@@ -40,7 +40,7 @@ pub struct ResourceEdit {
     pub address: Address,
     pub row: Option<RowId>,
     pub block: Option<ResourceId>,
-    /// `Unknown` for an update that may be a replacement.
+    /// `Unknown` for an update that may be a replacement, and for a deletion that may keep the object.
     pub action: Action,
     /// The arguments that get another value.
     pub arguments: Vec<Box<str>>,
@@ -118,8 +118,11 @@ impl StackEdits {
                 .remove_entry(&address)
                 .or_else(|| older_resources.remove_entry(recorded));
 
+            // A provider block also reaches the modules that get no edited value.
+            let is_displaced = after.is_displaced(&address) && !before.is_displaced(&address);
             if !is_reached(block.module_node)
                 && older.is_some()
+                && !is_displaced
                 && after.find_removal(&address).is_none()
             {
                 continue;
@@ -140,10 +143,14 @@ impl StackEdits {
                     &after.digest_resource(&edit.address, block),
                 );
             }
+            if is_displaced && edit.arguments.is_empty() {
+                edit.arguments.push("provider".into());
+            }
             // The older revision can have a pending removal too.
             edit.action = match after.find_removal(&edit.address) {
                 Some(action) if before.find_removal(&edit.address) != Some(action) => action,
                 _ if older.is_none() => Action::Create,
+                _ if is_displaced => Action::Unknown,
                 _ if edit.arguments.is_empty() => continue,
                 _ if may_replace(new, &edit.address, row, &edit.arguments) => Action::Unknown,
                 _ => Action::Update,
@@ -292,6 +299,12 @@ impl<'a> Revision<'a> {
     fn find_removal(&self, address: &Address) -> Option<Action> {
         let action = self.plan.rows.change(*self.rows.get(address)?).action;
         (action.removes_object() || action == Action::Forget).then_some(action)
+    }
+
+    /// Whether the provider of a resource has another region or account than its object.
+    fn is_displaced(&self, address: &Address) -> bool {
+        let row = self.rows.get(address);
+        row.is_some_and(|row| self.plan.rows[*row].extras.doubt == Some(Doubt::OtherPlacement))
     }
 
     fn list_resources(&self) -> BTreeMap<Address, ResourceId> {

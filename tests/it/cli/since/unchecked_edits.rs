@@ -95,3 +95,36 @@ fn a_reader_with_an_unknown_owner_is_named() {
         );
     }
 }
+
+fn with_applied_reader() -> Repository {
+    let repository = Repository::new(&[("a", TOPIC), ("b", READER)]);
+    let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
+    repository.import_state("a", &[("aws_sns_topic.sales", topic.clone())]);
+    repository.import_state("b", &[("data.aws_sns_topic.sales", topic)]);
+    repository
+}
+
+#[test]
+fn another_region_of_the_provider_is_named_only_by_its_own_change() {
+    let repository = with_applied_reader();
+    let setup = repository.read("a/setup.tf");
+    repository.write("a/setup.tf", setup.replace("eu-west-1", "eu-west-2"));
+    let report = repository.run("check --since=HEAD").out;
+    let touched = "a may replace aws_sns_topic.sales, which b uses (edited: provider)";
+    assert!(report.contains(touched), "{report}");
+    assert_eq!(list_unchecked(&repository).len(), 1);
+    repository.commit();
+    repository.write("a/more.tf", "locals { x = 1 }\n");
+    assert_eq!(list_unchecked(&repository), NOTHING);
+}
+
+#[test]
+fn a_removed_block_may_destroy_its_object_if_the_tool_is_unknown() {
+    let repository = with_applied_reader();
+    repository.write("a/main.tf", "removed {\n  from = aws_sns_topic.sales\n}\n");
+    let report = repository.run("check --since=HEAD").out;
+    assert!(
+        report.contains("a may destroy aws_sns_topic.sales"),
+        "{report}"
+    );
+}
