@@ -61,7 +61,11 @@ fn a_new_address_is_reported_until_it_has_the_state() {
 fn a_backend_in_an_unread_file_has_not_changed() {
     let owner = format!("{TOPIC}\noutput \"id\" {{ value = 1 }}\n");
     let repository = Repository::new(&[("a", &owner), ("b", &remote_state("a"))]);
-    repository.import_topic("a");
+    let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
+    repository.import_state(
+        "a",
+        &[("aws_sns_topic.sales", topic), ("output.id", json!(1))],
+    );
     let moves = || repository.findings("--since=HEAD --only=missing-stack,abandoned-state");
     repository.write("a/setup.tf", "\0GITCRYPT\0");
     assert_eq!(moves(), NOTHING);
