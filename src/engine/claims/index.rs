@@ -234,12 +234,10 @@ impl ClaimIndex {
         let shared = shared
             .with_min_len(OBJECTS_PER_TASK)
             .flat_map_iter(|entry| {
-                let facts = self.facts(entry.stack);
-                let ignored = facts.ignored_objects.of_row(entry.row);
-                facts
-                    .uses_of_row(entry.row)
-                    .iter()
-                    .chain(ignored)
+                self.facts(entry.stack)
+                    .indexed_objects()
+                    .into_iter()
+                    .flat_map(move |objects| objects.of_row(entry.row))
                     .map(ObjectUse::key)
             });
         let mut keys: Vec<_> = shared.collect();
@@ -250,8 +248,9 @@ impl ClaimIndex {
 
     fn examine_object(&self, key: &ObjectKey) -> ObjectUpdate {
         let ObjectUses { managers, readers } = self.object_uses(key);
+        let tentative: Vec<_> = self.tentative_managers(key).collect();
         ObjectUpdate {
-            duplicate: Duplicate::new(key, &managers).map(Arc::new),
+            duplicate: Duplicate::new(key, &managers, &tentative).map(Arc::new),
             is_removed: managers.iter().any(|it| it.object.removes_object()),
             readers: readers.iter().map(|reader| reader.stack.id).collect(),
         }
@@ -291,7 +290,8 @@ impl ClaimIndex {
         let uses = self.object_uses(key);
         let mut stacks: Vec<_> = uses
             .managers
-            .iter()
+            .into_iter()
+            .chain(self.tentative_managers(key))
             .map(|manager| manager.stack.id)
             .collect();
         if self.removed_objects.contains(key) {
@@ -355,15 +355,10 @@ fn differing_keys<'a>(
     other: Option<&'a StackFacts>,
 ) -> impl Iterator<Item = &'a UseKey> {
     let other = other.filter(|other| other.has_same_state_and_servers(facts));
-    let is_same = move |row| other.is_some_and(|it| it.objects.has_same_uses(&facts.objects, row));
-    let keys = facts.objects.keys().iter();
-    let has_same_ignored = move |row| {
-        other.is_some_and(|it| {
-            it.ignored_objects
-                .has_same_uses(&facts.ignored_objects, row)
-        })
-    };
-    let ignored = facts.ignored_objects.keys().iter();
-    keys.filter(move |key| !is_same(key.row))
-        .chain(ignored.filter(move |key| !has_same_ignored(key.row)))
+    let lists = facts.indexed_objects().into_iter().enumerate();
+    lists.flat_map(move |(position, objects)| {
+        let others = other.map(|it| it.indexed_objects()[position]);
+        let keys = objects.keys().iter();
+        keys.filter(move |key| others.is_none_or(|it| !it.has_same_uses(objects, key.row)))
+    })
 }

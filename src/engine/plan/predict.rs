@@ -32,6 +32,7 @@ mod replacement_signs;
 mod replacements;
 mod short_ids;
 mod successors;
+mod tentative;
 mod written_names;
 
 use gantrycd_identity::IdentityRegistry;
@@ -169,6 +170,9 @@ impl<'a> Planner<'a> {
         self.plan_imports(&mut plan);
         let without_identity = self.plan_new_instances(&mut plan);
         self.plan_overlaps(without_identity, &mut plan);
+        if self.stack.completeness.is_tentative() {
+            self.plan_tentative_claims(&mut plan);
+        }
         for row in plan.rows.iter_mut().skip(self.stack.record_count()) {
             let doubt = self.evaluations.find_unread_block(row);
             row.extras.update(|it| it.doubt = doubt);

@@ -336,7 +336,7 @@ fn managed_rows(
 }
 
 fn has_claim(row: &ResolvedRow) -> bool {
-    row.recorded_claim().is_some() || row.planned_claim().is_some()
+    row.recorded_claim().is_some() || row.predicted_claim().is_some()
 }
 
 fn has_no_claim(row: &ResolvedRow) -> bool {

@@ -282,7 +282,7 @@ impl<'a> ResourceQuery<'a> {
                 let arn = record.and_then(|it| it.row.attributes.arn.as_ref());
                 let relation = if resolved.recorded_claim().is_some_and(is_wanted) {
                     Relation::Claims
-                } else if resolved.planned_claim().is_some_and(is_wanted) {
+                } else if resolved.predicted_claim().is_some_and(is_wanted) {
                     Relation::WillClaim
                 } else if resolved.lookup.as_deref().is_some_and(is_wanted) {
                     Relation::Reads

@@ -38,7 +38,7 @@ pub(super) fn not_found_message<'a>(
                 .iter()
                 .filter_map(|row| {
                     let recorded = row.recorded_claim().or(row.lookup.as_deref());
-                    recorded.or(row.planned_claim()).map(Identity::to_string)
+                    recorded.or(row.predicted_claim()).map(Identity::to_string)
                 })
                 .collect::<Vec<_>>()
         });

@@ -59,6 +59,7 @@ impl UnreadUsers {
             }),
             with_unknown_scope: select(|it| {
                 it.real_state().is_none()
+                    && it.completeness.is_deployed()
                     && it
                         .outline
                         .coverage
@@ -255,6 +256,8 @@ pub(super) fn find_gap(
         .gap()
     };
     let gap = match (edit.row, edit.block) {
+        // A tentative identity reveals duplicates, but not what depends on the old object.
+        (Some(row), _) if stack.rows[row].extras.is_tentative => Some(GapReason::NoState),
         (Some(row), _) => match gap_of_row(row) {
             // An assumed row lacks its generated id.
             Some(GapReason::NoRule) if stack.assumed.is_some() => Some(GapReason::NoState),

@@ -76,6 +76,8 @@ pub struct Finding {
 
     /// Whether the severity comes from the settings.
     pub has_custom_severity: bool,
+    /// Whether it depends on a stack that may never be deployed. No setting raises its severity.
+    pub(crate) is_tentative: bool,
     pub(crate) fix_data: FixData,
     pub(crate) remedy: Remedy,
     /// The symbolic link through which a stack uses the file, if the finding has its real name.
@@ -134,6 +136,7 @@ impl Check {
             further_sources: Vec::new(),
             moved_stacks: Vec::new(),
             has_custom_severity: false,
+            is_tentative: false,
             fix_data: FixData::None,
             remedy: Remedy::Plain,
             link: None,
@@ -171,6 +174,16 @@ impl Finding {
     pub(crate) fn with_severity(mut self, severity: Severity) -> Self {
         self.severity = severity;
         self
+    }
+
+    /// Downgrades the finding to a note because `stack` may never be deployed, and says so.
+    pub(crate) fn tentative_in(mut self, stack: StackId) -> Self {
+        self.is_tentative = true;
+        self.with_severity(Severity::Information)
+            .with_caveats([format!(
+                "{} has no state or remote backend, so it may never be deployed",
+                stack.quoted()
+            )])
     }
 
     pub(crate) fn with_label(mut self, label: impl Into<String>) -> Self {

@@ -134,7 +134,7 @@ pub(super) fn apply_severity(settings: &MergedSettings, finding: &mut Finding) {
         return;
     };
     finding.has_custom_severity = true;
-    finding.severity = if finding.severity < check.severity {
+    finding.severity = if finding.is_tentative || finding.severity < check.severity {
         finding.severity.min(severity)
     } else {
         severity

@@ -38,6 +38,8 @@ pub struct StackFacts {
     pub overlap_uses: Arc<[OverlapUse]>,
     /// The objects that the stack keeps under an ignore comment.
     pub(crate) ignored_objects: PackedUses,
+    /// The objects that the stack would manage, if it turns out to be deployed.
+    pub(crate) tentative_objects: PackedUses,
     /// See [`Stack::ignored_overlap_uses`].
     pub(crate) ignored_overlap_uses: Arc<[OverlapUse]>,
     pub(crate) unscoped_names: Box<[UnscopedName]>,
@@ -118,8 +120,12 @@ impl StackFacts {
     pub fn new(stack: &Stack) -> Self {
         let mut objects = Vec::with_capacity(stack.rows.len());
         let mut ignored = Vec::new();
+        let mut tentative = Vec::new();
         for row in stack.rows.indices() {
-            ignored.extend(find_ignored_use(stack, row));
+            let resolved = &stack.rows[row];
+            let to_use = |identity| new_lasting_use(stack, row, identity);
+            ignored.extend(resolved.kept_ignored_claim().map(to_use));
+            tentative.extend(resolved.tentative_claim().map(to_use));
             add_object_uses(stack, row, &mut objects);
         }
         Self {
@@ -130,6 +136,7 @@ impl StackFacts {
             objects: PackedUses::new(&objects),
             overlap_uses: stack.overlap_uses.clone(),
             ignored_objects: PackedUses::new(&ignored),
+            tentative_objects: PackedUses::new(&tentative),
             ignored_overlap_uses: stack.ignored_overlap_uses.clone(),
             unscoped_names: UnscopedName::list(stack),
             ids: StackIds::new(stack),
@@ -144,6 +151,15 @@ impl StackFacts {
             output_uses: output_uses(stack),
             possible_reads: possible_reads(stack),
         }
+    }
+
+    /// Every list of objects that has entries in the index.
+    pub(crate) fn indexed_objects(&self) -> [&PackedUses; 3] {
+        [
+            &self.objects,
+            &self.ignored_objects,
+            &self.tentative_objects,
+        ]
     }
 
     pub(crate) fn uses_of_row(&self, row: RowId) -> &[ObjectUse] {
@@ -241,17 +257,17 @@ fn add_object_uses(stack: &Stack, row: RowId, uses: &mut Vec<ObjectUse>) {
     }
 }
 
-fn find_ignored_use(stack: &Stack, row: RowId) -> Option<ObjectUse> {
-    let identity = stack.rows[row].kept_ignored_claim()?;
+/// The use of an object that a row manages after the next apply.
+fn new_lasting_use(stack: &Stack, row: RowId, identity: &Identity) -> ObjectUse {
     let timing = Timing::new(stack.record(row).is_some(), true);
-    Some(ObjectUse {
+    ObjectUse {
         row,
         address: stack.address(row).clone(),
         id: identity.id.clone(),
         realm: identity.realm.clone(),
         timing,
         role: UseRole::Manager(Manager::new(stack, row, identity, timing)),
-    })
+    }
 }
 
 /// Joins a recorded and a planned identity if they are equal.

@@ -23,10 +23,14 @@ impl StackFacts {
     pub fn managed_ids(&self) -> impl Iterator<Item = ManagedId<'_>> {
         let objects = self.objects.select(|key| !key.is_reader);
         let known = objects.map(|object| (&object.address, &object.id, None));
-        let unscoped = self.unscoped_names.iter().filter_map(|it| match &it.name {
-            UniqueName::Id { id, .. } => Some((&it.address, id, Some(&it.key))),
-            UniqueName::Slot(_) => None,
-        });
+        let unscoped = self
+            .unscoped_names
+            .iter()
+            .filter(|it| !it.is_tentative)
+            .filter_map(|it| match &it.name {
+                UniqueName::Id { id, .. } => Some((&it.address, id, Some(&it.key))),
+                UniqueName::Slot(_) => None,
+            });
         (known.chain(unscoped)).map(|(address, id, missing_scope)| ManagedId {
             stack: self.id,
             address,

@@ -6,6 +6,7 @@
 use gantrycd_identity::{Address, Server};
 
 use crate::index::facts::{Manager, ObjectReader, ObjectUse, UseRole};
+use crate::index::packed_uses::PackedUses;
 use crate::index::table::{ClaimEntry, object_hash};
 use crate::{ClaimIndex, Duplicate, Harm, ObjectKey, RowRef, StackFacts, Timing, Usage, harm};
 
@@ -92,6 +93,34 @@ impl ClaimIndex {
         self.collect_uses(key, managers).managers
     }
 
+    /// The resources that would manage an object, in stacks that may never be deployed.
+    pub(crate) fn tentative_managers(&self, key: &ObjectKey) -> impl Iterator<Item = Claimant<'_>> {
+        self.managers_in(key, |stack| &stack.tentative_objects)
+    }
+
+    /// Finds an object's managers in one of the lists that [`Self::object_uses`] leaves out.
+    pub(crate) fn managers_in(
+        &self,
+        key: &ObjectKey,
+        list: fn(&StackFacts) -> &PackedUses,
+    ) -> impl Iterator<Item = Claimant<'_>> {
+        self.entries_of(key)
+            .iter()
+            .take_while(|entry| !entry.is_reader)
+            .filter_map(move |entry| {
+                let stack = self.facts(entry.stack);
+                let object = list(stack).of_row(entry.row).first()?;
+                match &object.role {
+                    UseRole::Manager(role) if object.key() == *key => Some(Claimant {
+                        stack,
+                        object,
+                        role,
+                    }),
+                    _ => None,
+                }
+            })
+    }
+
     pub(crate) fn entries_of(&self, key: &ObjectKey) -> &[ClaimEntry] {
         let hash = object_hash(&key.id, key.realm.as_ref(), &key.resource_type);
         self.entries.with_hash(hash)
@@ -126,6 +155,15 @@ impl ClaimIndex {
         let mut entries = self.entries.with_id(id).to_vec();
         entries.sort_by_key(|entry| (entry.stack, entry.row));
         entries.dedup_by_key(|entry| (entry.stack, entry.row));
+        for entry in &entries {
+            let tentative = self.facts(entry.stack).tentative_objects.of_row(entry.row);
+            if tentative.iter().any(|object| object.id == id) {
+                matches.planned.push(RowRef {
+                    stack: entry.stack,
+                    row: entry.row,
+                });
+            }
+        }
         for (stack, object) in self.uses_of_id(id, entries) {
             let row = RowRef {
                 stack: stack.id,
@@ -141,6 +179,7 @@ impl ClaimIndex {
                 UseRole::Reader(_) => matches.readers.push(row),
             }
         }
+        matches.planned.sort_unstable();
         matches
     }
 
@@ -151,14 +190,22 @@ impl ClaimIndex {
 
     /// The duplicates of the objects that a row manages, each with the time at which it does.
     pub fn duplicates_of_row(&self, row: RowRef) -> impl Iterator<Item = (&Duplicate, Timing)> {
-        let objects = &self.facts(row.stack).objects;
+        let facts = self.facts(row.stack);
+        let objects = &facts.objects;
         let claims = objects.keys_of(row.row).iter().filter(|key| !key.is_reader);
-        claims.filter_map(|key| {
-            Some((
-                &**self.duplicates.get(&objects.unpack(key).key())?,
-                key.timing,
-            ))
-        })
+        let certain = claims.filter_map(|key| {
+            let group = self.duplicates.get(&objects.unpack(key).key())?;
+            Some((&**group, key.timing))
+        });
+        let tentative = facts
+            .tentative_objects
+            .of_row(row.row)
+            .iter()
+            .filter_map(|object| {
+                let group = self.duplicates.get(&object.key())?;
+                Some((group.with_tentative_claims()?, object.timing))
+            });
+        certain.chain(tentative)
     }
 
     /// The objects that a row uses, recorded and planned.

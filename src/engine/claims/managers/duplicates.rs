@@ -44,6 +44,11 @@ pub struct Duplicate {
     pub separate_servers: Vec<Server>,
     /// One for each harm and server, the worst first. Never empty.
     pub conflicts: Vec<Conflict>,
+    /// Whether it includes claims from stacks that may never be deployed, and so proves nothing.
+    pub is_tentative: bool,
+    /// For a proven duplicate, the larger group that also includes tentative claims. It is stored
+    /// separately so that a scratch folder can't change the findings of deployed stacks.
+    extended: Option<Box<Self>>,
 }
 
 /// The claims on one object at one time.
@@ -56,9 +61,60 @@ pub struct Claimants {
 }
 
 impl Duplicate {
+    /// Returns the duplicate among `managers`, or else the one that `tentative` claims would cause.
+    pub(crate) fn new(
+        key: &ObjectKey,
+        managers: &[Claimant],
+        tentative: &[Claimant],
+    ) -> Option<Self> {
+        let extended = Self::tentative(key, managers, tentative);
+        match Self::proven(key, managers) {
+            Some(group) => Some(Self {
+                extended: extended.map(Box::new),
+                ..group
+            }),
+            None => extended,
+        }
+    }
+
+    /// The group that includes tentative claims, if the object has any.
+    pub fn with_tentative_claims(&self) -> Option<&Self> {
+        if self.is_tentative {
+            Some(self)
+        } else {
+            self.extended.as_deref()
+        }
+    }
+
+    fn tentative(key: &ObjectKey, managers: &[Claimant], tentative: &[Claimant]) -> Option<Self> {
+        let server = tentative.first()?.server();
+        let mut all = [managers, tentative].concat();
+        all.retain(|claim| !claim.server().is_apart_from(server));
+        let planned = Claimants::new(&distinct_claims(&all, |it| it.object.timing.is_planned()));
+        let rows = || planned.rows.iter().copied();
+        let conflict = Conflict {
+            subject: ConflictSubject::Duplicate(key.clone()),
+            causes: rows().map(Into::into).collect(),
+            harm: None,
+            victims: rows().map(|row| Victim::new(row, false)).collect(),
+            timing: Timing::AfterApply,
+        };
+        planned.are_several().then(|| Self {
+            key: key.clone(),
+            recorded: Claimants::default(),
+            planned,
+            existing: Claimants::default(),
+            named: None,
+            separate_servers: Vec::new(),
+            conflicts: vec![conflict],
+            is_tentative: true,
+            extended: None,
+        })
+    }
+
     /// `None` if the claims never overlap, unless an apply destroys the object while another row
     /// keeps or imports it.
-    pub(crate) fn new(key: &ObjectKey, managers: &[Claimant]) -> Option<Self> {
+    fn proven(key: &ObjectKey, managers: &[Claimant]) -> Option<Self> {
         let mut group = Self::on_one_server(key, managers)?;
         let servers = managers.iter().map(Claimant::server);
         let servers: BTreeSet<_> = servers.filter(|it| **it != Server::Unknown).collect();
@@ -153,11 +209,13 @@ impl Duplicate {
             existing: Claimants::new(&existing),
             named: None,
             separate_servers: Vec::new(),
+            is_tentative: false,
+            extended: None,
         })
     }
 
-    /// The worst harm of any next apply. `None` if the applies certainly end the duplicate, or if
-    /// each claim has its own server.
+    /// The worst harm of any next apply. `None` if the applies certainly end the duplicate, if
+    /// each claim has its own server, or if the duplicate is tentative.
     pub fn harm(&self) -> Option<Harm> {
         self.conflicts[0].harm
     }

@@ -91,6 +91,7 @@ impl ClaimIndex {
 fn lists(parent: &Duplicate, setting: &Duplicate) -> bool {
     let stacks = |rows: &[RowRef]| rows.iter().map(|it| it.stack).collect::<BTreeSet<_>>();
     parent.timing() == setting.timing()
+        && parent.is_tentative == setting.is_tentative
         && stacks(&parent.claimants().rows) == stacks(&setting.claimants().rows)
         && !setting.is_loss()
 }

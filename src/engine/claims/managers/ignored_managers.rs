@@ -14,27 +14,12 @@
 
 use gantrycd_plan::Action;
 
-use crate::index::facts::UseRole;
 use crate::index::object_uses::Claimant;
 use crate::{ClaimIndex, Conflict, ConflictSubject, HarmDoubt, ObjectKey, RowRef, Timing, Victim};
 
 impl ClaimIndex {
     pub(crate) fn ignored_managers(&self, key: &ObjectKey) -> impl Iterator<Item = Claimant<'_>> {
-        self.entries_of(key)
-            .iter()
-            .take_while(|entry| !entry.is_reader)
-            .filter_map(move |entry| {
-                let stack = self.facts(entry.stack);
-                let object = stack.ignored_objects.of_row(entry.row).first()?;
-                match &object.role {
-                    UseRole::Manager(role) if object.key() == *key => Some(Claimant {
-                        stack,
-                        object,
-                        role,
-                    }),
-                    _ => None,
-                }
-            })
+        self.managers_in(key, |stack| &stack.ignored_objects)
     }
 
     /// Builds one conflict for each row that destroys or renames an object of ignored resources.

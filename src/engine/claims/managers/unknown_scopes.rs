@@ -34,6 +34,7 @@ pub(crate) struct UnscopedName {
     pub(crate) name: UniqueName,
     pub(crate) address: Address,
     pub(crate) key: ScopeKey,
+    pub(crate) is_tentative: bool,
 }
 
 /// The scope of the other stack in a possible collision.
@@ -91,12 +92,17 @@ fn short_hash(name: impl Hash) -> u32 {
 
 impl UnscopedName {
     pub(crate) fn list(stack: &Stack) -> Box<[Self]> {
-        let names = stack.new_names.iter().filter(|new| new.lacks_only_scope);
+        let names = stack
+            .new_names
+            .iter()
+            .chain(&stack.tentative_names)
+            .filter(|new| new.lacks_only_scope);
         let names = names.filter_map(|new| {
             Some(Self {
                 key: new.missing_scope.clone()?,
                 name: new.name.clone(),
                 address: new.address.clone(),
+                is_tentative: stack.completeness.is_tentative(),
             })
         });
         names.collect()

@@ -238,6 +238,7 @@ impl FactsBuilder {
             objects: PackedUses::new(&self.objects),
             overlap_uses: self.overlap_uses.into(),
             ignored_objects: PackedUses::new(&[]),
+            tentative_objects: PackedUses::new(&[]),
             ignored_overlap_uses: Default::default(),
             scoped_names: Default::default(),
             unscoped_names: Box::default(),

@@ -88,7 +88,7 @@ impl<'a> ServerFinder<'a> {
         let rules = provider.behavior.endpoints()?;
         let identity = row
             .recorded_claim()
-            .or(row.planned_claim())
+            .or(row.predicted_claim())
             .or(row.planned_lookup());
         let service = (rules.service)(&address.resource_type, identity.map(|it| &*it.id))?;
         let (instance, configurations) = match evaluation.resource_at(address) {

@@ -161,8 +161,21 @@ impl ResolvedRow {
         ignored
     }
 
-    /// The identity that it claims after the next apply.
+    /// The identity that the resource claims after the next apply, unless that is only tentative.
     pub fn planned_claim(&self) -> Option<&Identity> {
+        self.predicted_claim().filter(|_| !self.extras.is_tentative)
+    }
+
+    /// The identity predicted for a resource in a stack that may never be deployed.
+    ///
+    /// This is kept apart from [`Self::planned_claim`] so that it can neither cause nor clear a
+    /// warning, for example by passing as the successor of an object that another stack destroys.
+    pub fn tentative_claim(&self) -> Option<&Identity> {
+        self.predicted_claim().filter(|_| self.extras.is_tentative)
+    }
+
+    /// The planned or tentative identity, for display. Checks should pick one of the two.
+    pub fn predicted_claim(&self) -> Option<&Identity> {
         match &self.change.identity_after {
             IdentityAfter::Unchanged => self.claim.as_ref()?.as_ref().ok(),
             IdentityAfter::Changed(claim) => claim.as_ref().ok(),

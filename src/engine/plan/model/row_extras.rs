@@ -24,6 +24,8 @@ pub struct RowExtras {
     /// Whether that identity counts in spite of the comment, because the next apply removes its
     /// object.
     pub is_ignored_removal: bool,
+    /// Whether the row's identity is a [tentative claim](super::ResolvedRow::tentative_claim).
+    pub is_tentative: bool,
     /// The id by which an import or a data source names an object whose identity is unknown here.
     pub short_id: Option<IdHash>,
     /// For a data source: the name or id by which it asks for its object. `None` if it searches.
@@ -40,6 +42,7 @@ impl RowExtras {
         replacement_doubt: None,
         ignored_claim: None,
         is_ignored_removal: false,
+        is_tentative: false,
         short_id: None,
         lookup_name: None,
         moved_to: None,
@@ -54,6 +57,7 @@ impl RowExtras {
                 replacement_doubt: None,
                 ignored_claim: None,
                 is_ignored_removal: false,
+                is_tentative: false,
                 short_id: None,
                 lookup_name: None,
                 moved_to: None,

@@ -33,7 +33,9 @@ pub(super) fn list_names(stack: &Stack) -> Box<[IndexedName]> {
     for (id, row) in stack.temporary().rows.unpack_all().iter_enumerated() {
         add(Some(id), IndexedNameKind::Address, &row.address.to_string());
         let recorded = row.recorded_claim();
-        let planned = row.planned_claim().filter(|claim| Some(*claim) != recorded);
+        let planned = row
+            .predicted_claim()
+            .filter(|claim| Some(*claim) != recorded);
         for identity in recorded.into_iter().chain(planned) {
             add(Some(id), IndexedNameKind::Id, &identity.id);
             if let Some(realm) = &identity.realm {

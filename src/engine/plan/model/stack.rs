@@ -50,6 +50,8 @@ pub struct Stack {
     pub(crate) unidentified: Box<[UnidentifiedInstances]>,
     /// The names of these resources, as far as they can be compared.
     pub new_names: Box<[NewName]>,
+    /// Replaces `new_names` in a stack that may never be deployed. These only produce notes.
+    pub tentative_names: Box<[NewName]>,
     pub imports: PendingImports,
     pub key_gaps: KeyGaps,
     pub(crate) shown_scopes: Box<[ShownScope]>,
@@ -100,6 +102,7 @@ pub(crate) struct StackPlan {
     pub overlap_uses: Vec<OverlapUse>,
     pub unidentified: Vec<UnidentifiedInstances>,
     pub new_names: Vec<NewName>,
+    pub tentative_names: Vec<NewName>,
     pub imports: PendingImports,
     pub key_gaps: KeyGaps,
     pub shown_scopes: Vec<ShownScope>,
@@ -221,6 +224,7 @@ impl Stack {
             ignored_overlap_uses,
             unidentified: plan.unidentified.into(),
             new_names: plan.new_names.into(),
+            tentative_names: plan.tentative_names.into(),
             imports: plan.imports,
             key_gaps: plan.key_gaps,
             shown_scopes: plan.shown_scopes.into(),

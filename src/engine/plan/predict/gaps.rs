@@ -34,10 +34,12 @@ impl Planner<'_> {
     ) -> IdentityGap {
         let known = ResourceType::find(&address.resource_type);
         let lacks_state = self.stack.state.is_none() && !self.stack.is_never_applied();
-        if known.has_predictable_id() && self.stack.completeness.is_deployed() {
+        if known.has_predictable_id() && self.stack.completeness.predicts_identities() {
             let object = self.evaluation.object(instance.clone());
             if object.predict_id().is_some() {
-                if predict_attributes(self.evaluations, address).is_none() {
+                if self.stack.completeness.is_deployed()
+                    && predict_attributes(self.evaluations, address).is_none()
+                {
                     return self.explain_refused_defaults(address, &[]);
                 }
             } else if let Some(gap) = self.explain_missing_placement(instance) {

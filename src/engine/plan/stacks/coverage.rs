@@ -244,8 +244,8 @@ impl Stack {
         // Nor does the parent of a new resource.
         let is_untested = record.is_none() && !has_harmless_second(&row.address.resource_type);
         let uses = uses.filter(|used| !is_untested || used.rule().finds_second_resource());
-        let has_id =
-            row.recorded_claim().or(row.planned_claim()).is_some() || row.extras.short_id.is_some();
+        let has_id = row.recorded_claim().or(row.predicted_claim()).is_some()
+            || row.extras.short_id.is_some();
         let has_only_lookups = !has_id && uses.clone().all(|used| used.has_lookup());
         let mut gap = has_only_lookups.then_some(GapReason::NoState);
         if !has_id && uses.count() == 0 {
@@ -336,8 +336,10 @@ impl Stack {
 
     fn count_without_row(&self, instances: &UnidentifiedInstances) -> usize {
         let rows = self.rows_of_resource(instances.block);
-        let with_keys = rows.filter(|row| self.rows[*row].has_only_keys());
-        instances.count.saturating_sub(with_keys.count())
+        let counted = rows
+            .map(|id| &self.rows[id])
+            .filter(|row| row.has_only_keys() || row.extras.is_tentative);
+        instances.count.saturating_sub(counted.count())
     }
 
     fn resource_type(&self, id: ResourceId) -> &str {

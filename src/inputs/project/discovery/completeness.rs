@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use super::unused_directories::is_sample_directory;
 use crate::config::{BackendConfig, MissingFiles, Module};
 use crate::project::{
     DEFAULT_WORKSPACE, InputVariables, StackDefinition, StateAddress, locating_arguments,
@@ -19,6 +20,8 @@ pub struct Completeness {
     pub state: Extent<RowsGap>,
     /// Whether the user says where the stack is applied, so that it is no example.
     has_own_scope: bool,
+    /// Whether the stack looks like an example or a test, or is a unit that Terragrunt skips.
+    is_sample: bool,
     /// Whether only a backend file that other directories can use too shows that the stack exists.
     pub(crate) has_only_shared_file: bool,
 }
@@ -87,6 +90,8 @@ impl Completeness {
             inputs: inputs.into(),
             state: find_rows_gap(stack, backend, files).into(),
             has_own_scope,
+            is_sample: (is_excluded(stack) || has_sample_path(stack))
+                && !is_confirmed_by_settings(stack, settings),
             has_only_shared_file: has_only_shared_file(stack)
                 && !gets_key_from_file(stack, module, backend)
                 && !is_confirmed_by_settings(stack, settings),
@@ -108,6 +113,18 @@ impl Completeness {
     /// examples and tests have one too.
     pub fn is_deployed(self) -> bool {
         self.state != Extent::Partial(RowsGap::NoLocalState) || self.has_own_scope
+    }
+
+    /// Whether the stack may be applied some day, although nothing shows that it is deployed. A
+    /// scratch folder is the typical case. Its predicted identities only ever produce notes.
+    pub fn is_tentative(self) -> bool {
+        !self.is_deployed() && !self.is_sample
+    }
+
+    /// Whether identities are predicted for the stack's new resources. Examples and tests are
+    /// skipped, because they reuse names on purpose.
+    pub fn predicts_identities(self) -> bool {
+        self.is_deployed() || self.is_tentative()
     }
 }
 
@@ -191,6 +208,12 @@ fn common_depth(one: &Path, other: &Path) -> usize {
         .zip(other)
         .take_while(|(one, other)| one == other)
         .count()
+}
+
+fn has_sample_path(stack: &StackDefinition) -> bool {
+    // Discovery doesn't skip `test`, which is also a common name for a deployed environment.
+    let mut steps = stack.base_name().split('/');
+    steps.any(|step| step == "test" || is_sample_directory(step))
 }
 
 fn is_excluded(stack: &StackDefinition) -> bool {

@@ -57,6 +57,11 @@ impl StackId {
         &self.0.as_ref().name
     }
 
+    /// Names the stack in a message: ``stack `live/web` ``, or `the root stack`.
+    pub fn quoted(self) -> String {
+        describe_root_stack(self.name()).unwrap_or_else(|| format!("stack `{self}`"))
+    }
+
     /// `the deleted stack live/web`, or `the deleted root stack`.
     pub fn describe_deleted(self) -> String {
         match describe_root_stack(self.name()) {

@@ -346,6 +346,18 @@ impl ModuleTree {
             .find(|location| is_editable(&location.path))
     }
 
+    /// The block that declares a resource instance, with its position in the tree.
+    pub fn find_resource(&self, address: &Address) -> Option<(ResourceId, &MergedBlock)> {
+        let node = self.find(&address.module)?;
+        let module = &self.nodes[node].module;
+        let position =
+            module.resource_index(address.mode, &address.resource_type, &address.name)?;
+        Some((
+            ResourceId::new(node, position),
+            &module.resources()[position],
+        ))
+    }
+
     /// A node, its caller, and so on up to the root module.
     pub fn with_callers(&self, node: NodeId) -> impl Iterator<Item = &ModuleNode> {
         std::iter::successors(Some(&self.nodes[node]), |called| {

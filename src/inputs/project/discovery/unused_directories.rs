@@ -18,6 +18,11 @@ use super::root_modules::{EXAMPLE_DIRECTORIES, RootEvidence, RootModules};
 /// Besides examples and modules, these directories have code that users do not apply as it is.
 const SAMPLE_DIRECTORIES: [&str; 4] = ["fixtures", "template", "templates", "tests"];
 
+/// Whether a directory with this name usually contains examples, tests or templates.
+pub(super) fn is_sample_directory(name: &str) -> bool {
+    EXAMPLE_DIRECTORIES.contains(&name) || SAMPLE_DIRECTORIES.contains(&name)
+}
+
 #[derive(Clone)]
 pub struct UnusedDirectory {
     pub module: Arc<Module>,
@@ -51,11 +56,7 @@ impl UnusedDirectory {
         {
             return None;
         }
-        let is_sample = |step: &str| {
-            step.contains("module")
-                || EXAMPLE_DIRECTORIES.contains(&step)
-                || SAMPLE_DIRECTORIES.contains(&step)
-        };
+        let is_sample = |step: &str| step.contains("module") || is_sample_directory(step);
         let following = (workspace.config_files)
             .range::<Path, _>((Bound::Included(&**directory), Bound::Unbounded));
         let paths = following.map(|(path, _)| path);

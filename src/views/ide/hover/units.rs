@@ -47,7 +47,7 @@ impl HoverPrinter<'_> {
 /// The rows that manage an object now, or after the next apply.
 pub(super) fn claiming_rows(stack: &Stack) -> impl Iterator<Item = RowRef> {
     let rows = stack.rows.unpack_all().iter_enumerated();
-    let claiming = rows.filter(|(_, row)| row.recorded_claim().or(row.planned_claim()).is_some());
+    let claiming = rows.filter(|(_, row)| row.recorded_claim().or(row.predicted_claim()).is_some());
     claiming.map(|(row, _)| RowRef {
         stack: stack.id,
         row,

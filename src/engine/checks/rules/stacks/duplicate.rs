@@ -17,7 +17,7 @@ pub(crate) mod realm_advice;
 mod wording;
 
 use crate::remedies::shared_object::offer_to_read;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::{ClaimedObjects, Snapshot};
 use gantrycd_base::text::join_briefly;
@@ -30,6 +30,7 @@ use gantrycd_plan::{Action, ResolvedRow};
 use super::harm_wording::describe_change;
 use super::shared_object_help::SharedBlock;
 use crate::evidence::calls::locate_claim;
+use crate::fixes::ignore_fixes;
 use crate::fixes::opt_out::has_correct_caller;
 use crate::fixes::restore_fix::restore_fix;
 use crate::model::{Check, Finding, Fix, Phrase, RelatedLocation, Step, limit_related};
@@ -55,6 +56,33 @@ pub(super) fn find<'a>(index: &'a ClaimIndex, conflicts: &[Conflict]) -> Option<
 /// A row without a block is shown at its call or state, but only has a finding there if no row of
 /// the group has a block. If the group has rows of other repositories, the texts name only these.
 pub(crate) fn findings(
+    snapshot: &Snapshot,
+    index: &ClaimIndex,
+    group: &Duplicate,
+    check: &Check,
+    texts: &DuplicateTexts,
+) -> Vec<Finding> {
+    let mut findings = report_group(snapshot, index, group, check, texts);
+    if !group.is_tentative
+        && let Some(extended) = group.with_tentative_claims()
+    {
+        let reported: BTreeSet<_> = findings.iter().map(|it| it.location.clone()).collect();
+        let notes = report_group(snapshot, index, extended, check, texts);
+        findings.extend(notes.into_iter().filter(|note| {
+            !reported.contains(&note.location)
+                && note.parties[0]
+                    .row()
+                    .is_some_and(|row| is_tentative(snapshot, row))
+        }));
+    }
+    findings
+}
+
+fn is_tentative(snapshot: &Snapshot, row: RowRef) -> bool {
+    !row.stack.is_elsewhere() && snapshot.row(row).extras.is_tentative
+}
+
+fn report_group(
     snapshot: &Snapshot,
     index: &ClaimIndex,
     group: &Duplicate,
@@ -123,7 +151,7 @@ pub(crate) fn findings(
         if group.is_loss() && objects != ClaimedObjects::OneEach {
             let causes = group.conflicts.iter().flat_map(|it| it.causes.iter());
             finding = offer_to_keep(snapshot, finding, causes.filter_map(|it| it.row()));
-        } else if !group.is_loss() && group.claimants().across_stacks {
+        } else if !group.is_loss() && !group.is_tentative && group.claimants().across_stacks {
             finding = offer_to_read(finding);
         }
         let declaration = related_block(snapshot, claim.row, location);
@@ -224,6 +252,9 @@ pub(crate) fn fixes(
     finding: &Finding,
     usual: impl FnOnce() -> Vec<Fix>,
 ) -> Vec<Fix> {
+    if finding.is_tentative && !has_correct_caller(snapshot, &finding.location) {
+        return ignore_fixes(snapshot, finding);
+    }
     if let Some(cause) = finding
         .conflict
         .as_deref()
@@ -296,6 +327,7 @@ impl Claim {
         }
         let verb = match snapshot.row(self.row).change.action {
             Action::Import => "imports",
+            _ if group.is_tentative => "declares",
             _ if group.recorded.rows.contains(&self.row) => "manages",
             _ => "will manage",
         };

@@ -8,7 +8,7 @@ use crate::remedies::moves::describe_move;
 use crate::remedies::shared_object::Release;
 use gantrycd_analysis::UNFINISHED_MOVE;
 use gantrycd_analysis::{ClaimedObjects, Snapshot};
-use gantrycd_base::text::{join_briefly, with_article};
+use gantrycd_base::text::{capitalize, join_briefly, with_article};
 use gantrycd_claims::{Conflict, Duplicate, Harm, RowRef, Timing};
 use gantrycd_identity::stand_in::readable_id;
 use gantrycd_identity::{IdOrigin, ResourceType, Server, TagScheme};
@@ -17,7 +17,7 @@ use gantrycd_language::eval::Location;
 use gantrycd_plan::{Action, ChangeEvidence, OnConflict, PlanReason, ResolvedRow, object_noun};
 
 use super::realm_advice::RealmAdvice;
-use super::{DuplicateTexts, describe_object, have_one_identity};
+use super::{DuplicateTexts, describe_object, have_one_identity, is_tentative};
 use crate::model::{Audience, Check, Finding, Severity};
 use crate::remedies::kept_object::describe_loss_remedy;
 use crate::rules::stacks::harm_wording::{
@@ -101,9 +101,50 @@ impl DuplicateWording<'_> {
             Some(Harm::Overwrites) => self.overwriting(),
             Some(harm) if harm.is_loss() => self.loss(cause, harm),
             Some(harm) => self.collision(self.newcomer.unwrap_or(cause), harm),
+            None if self.group.is_tentative => self.tentative(),
             None if !self.group.separate_servers.is_empty() => self.separate(),
             None => self.ending().with_severity(Severity::Information),
         }
+    }
+
+    /// The note for a duplicate that only matters if a stack without state is ever applied.
+    fn tentative(&self) -> Finding {
+        let mut rows = [&self.row].into_iter().chain(self.claimants.rows);
+        let tentative = *rows
+            .find(|row| is_tentative(self.snapshot, **row))
+            .unwrap_or(&self.row);
+        let (count, addresses) = self.names(self.claimants);
+        let others = if self.group.claimants().across_stacks {
+            let stacks = self
+                .claimants
+                .stacks
+                .iter()
+                .filter(|it| **it != self.row.stack);
+            format!("in {}", join_briefly(count, stacks.map(|it| it.quoted())))
+        } else {
+            format!("as {addresses}")
+        };
+        let claim = self.snapshot.row(tentative).tentative_claim();
+        let help = if claim.is_some_and(|it| it.origin == IdOrigin::Declared) {
+            format!(
+                "if these are different objects, {}",
+                self.describe_own_tags()
+            )
+        } else {
+            format!(
+                "if {} hasn't been applied yet, give its {} another name",
+                tentative.stack.quoted(),
+                self.noun()
+            )
+        };
+        self.titled(format!(
+            "{} is also declared {others}",
+            capitalize(&self.object())
+        ))
+        .tentative_in(tentative.stack)
+        .with_help(format!(
+            "{help}. If the duplicate is intended, add an ignore comment"
+        ))
     }
 
     /// The finding for resources that share an identity tag, although each has its own object.

@@ -23,13 +23,15 @@ use crate::rules::stacks::harm_wording::describe_rename_remedy;
 
 pub(super) fn check(snapshot: &Snapshot, id: StackId, findings: &mut StackFindings) {
     let stack = snapshot.stacks.plan(id);
+    let names = stack.new_names.iter().chain(&stack.tentative_names);
+    let names = names.filter(|new| new.is_exclusive);
     let mut groups: FxHashMap<_, Vec<&NewName>> = FxHashMap::default();
-    for new in stack.new_names.iter().filter(|new| new.is_exclusive) {
+    for new in names.clone() {
         let group = groups.entry((&new.name, new.configuration));
         group.or_default().push(new);
     }
     let mut reported = FxHashSet::default();
-    for new in stack.new_names.iter().filter(|new| new.is_exclusive) {
+    for new in names {
         let group = &groups[&(&new.name, new.configuration)];
         if (group.len() > 1 || new.owner.is_some()) && reported.insert(new.block) {
             report(snapshot, stack, (new, group), findings);
@@ -86,6 +88,9 @@ fn report(
             new.address, stack.id
         ))
         .with_help(help);
+    if stack.completeness.is_tentative() {
+        finding = finding.tentative_in(stack.id);
+    }
     finding.address = Some(new.address.to_string());
     // With an applied owner, a finding does not name the other new resources.
     finding.problem_id = (new.owner.is_none()).then(|| Digest::new((stack.id, &group[0].address)));
