@@ -137,13 +137,10 @@ impl<'a> Anchor<'a> {
             }
             Role::Edit => {
                 related.retain(|other| other.location != self.location);
-                // The backend block of that note only stands for its stack.
-                if !self.finding.asks_for_scope() {
-                    related.push(RelatedLocation::new(
-                        "the edit causes the problem here",
-                        block.clone(),
-                    ));
-                }
+                related.push(RelatedLocation::new(
+                    "the edit causes the problem here",
+                    block.clone(),
+                ));
             }
         }
         related

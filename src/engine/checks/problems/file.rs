@@ -176,7 +176,8 @@ impl<'a> ProblemKey<'a> {
             Role::Call(_) => false,
             Role::Own => Anchor::causes(finding).any(|cause| cause.location == finding.location),
         };
-        if is_at_cause {
+        // All environments of a directory have their possible duplicates at the same block.
+        if is_at_cause || finding.asks_for_scope() {
             return Some(at_line());
         }
         if let Some(impact) = anchor.impact() {

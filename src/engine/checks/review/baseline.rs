@@ -17,7 +17,7 @@ use gantrycd_claims::{ConflictSubject, Harm};
 use serde::{Deserialize, Serialize};
 
 use crate::model::{Finding, MAX_RELATED};
-use fingerprint::FingerprintForm;
+use fingerprint::{FingerprintForm, backend_fingerprints};
 
 pub use fingerprint::{fingerprints, with_harm};
 pub(super) use older_findings::OlderFindings;
@@ -95,7 +95,10 @@ impl Baseline {
         let mut known = self.find_known(snapshot, findings).into_iter();
         let mut is_uncertain = false;
         findings.retain(|finding| {
-            let is_known = known.next() == Some(true);
+            let is_known = known.next() == Some(true)
+                || backend_fingerprints(snapshot, finding)
+                    .iter()
+                    .any(|it| self.fingerprints.contains(it));
             is_uncertain |= is_known && self.conflicts.is_none() && has_unhashed_victims(finding);
             !is_known || finding.stops_apply()
         });

@@ -57,6 +57,7 @@ pub(crate) fn is_accepted_for(snapshot: &Snapshot, anchor: &Anchor) -> bool {
 pub(super) fn may_be_accepted_elsewhere(finding: &Finding) -> bool {
     finding.causes.locations().next().is_some()
         || finding.causes.deleted.is_some()
+        || finding.asks_for_scope()
         || list_victims(finding).is_some()
         || find_other_side(finding).is_some()
         || finding.cycle.is_some()
@@ -69,8 +70,9 @@ fn is_accepted_at_block(snapshot: &Snapshot, finding: &Finding) -> bool {
         return false;
     }
     // Plain `check` shows a deleted block at the backend.
-    if finding.causes.deleted.is_some()
-        && finding.location.span.is_empty()
+    let is_deleted = finding.causes.deleted.is_some() && finding.location.span.is_empty();
+    // An unknown scope concerns the whole stack, so one comment there covers all its resources.
+    if (is_deleted || finding.asks_for_scope())
         && let Some(backend) = finding
             .stack()
             .and_then(|stack| locate_backend(snapshot, stack))
@@ -155,7 +157,7 @@ fn find_other_side(finding: &Finding) -> Option<StackId> {
     others.all(|stack| stack == first).then_some(first)
 }
 
-fn locate_backend(snapshot: &Snapshot, stack: StackId) -> Option<Location> {
+pub(crate) fn locate_backend(snapshot: &Snapshot, stack: StackId) -> Option<Location> {
     Some(snapshot.written_location(snapshot.stacks.get_lazy(stack)?.backend_location()?))
 }
 

@@ -16,7 +16,7 @@ use std::hash::{BuildHasher, Hash};
 
 use gantrycd_identity::Address;
 use gantrycd_identity::stand_in::{find_unknown_part, last_name};
-use gantrycd_inputs::project::{OtherClaim, StackId};
+use gantrycd_inputs::project::{OtherClaim, ResourceId, StackId, is_editable};
 use gantrycd_plan::{OverlapUse, ScopeKey, Stack, UniqueName};
 use rayon::prelude::*;
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
@@ -35,6 +35,8 @@ pub(crate) struct UnscopedName {
     pub(crate) address: Address,
     pub(crate) key: ScopeKey,
     pub(crate) is_tentative: bool,
+    /// Whether the resource is in a downloaded module whose call has an ignore comment.
+    is_ignored: bool,
 }
 
 /// The scope of the other stack in a possible collision.
@@ -103,10 +105,22 @@ impl UnscopedName {
                 name: new.name.clone(),
                 address: new.address.clone(),
                 is_tentative: stack.completeness.is_tentative(),
+                is_ignored: is_ignored_at_call(stack, new.block),
             })
         });
         names.collect()
     }
+}
+
+fn is_ignored_at_call(stack: &Stack, block: ResourceId) -> bool {
+    let nodes = stack
+        .tree
+        .iter()
+        .flat_map(|tree| tree.with_callers(block.module_node));
+    nodes
+        .filter(|node| !is_editable(&node.module.directory))
+        .filter_map(|node| node.caller.as_ref())
+        .any(|(_, call)| call.base().is_opted_out())
 }
 
 impl StackFacts {
@@ -133,6 +147,27 @@ impl<'a> UnscopedNames<'a> {
         }
     }
 
+    /// Like [`Self::find_collision`], but keeps going until every wanted resource that may collide
+    /// is part of one collision.
+    pub fn list_collisions(
+        &self,
+        stack: StackId,
+        is_wanted: impl Fn(&Address) -> bool,
+        may_share: impl Fn(&ScopeKey, StackId, OtherScope) -> bool,
+    ) -> Vec<PossibleCollision<'a>> {
+        let mut collisions = Vec::new();
+        let mut listed = FxHashSet::<&Address>::default();
+        while let Some(collision) = self.find_collision(
+            stack,
+            |it| is_wanted(it) && !listed.contains(it),
+            &may_share,
+        ) {
+            listed.extend(&collision.addresses);
+            collisions.push(collision);
+        }
+        collisions
+    }
+
     /// The largest possible collision of the wanted resources of a stack. `may_share` decides
     /// whether one of its provider configurations may have the scope of another stack.
     pub fn find_collision(
@@ -153,7 +188,7 @@ impl ClaimIndex {
     fn find_name_users(&self) -> NameUsers<'_> {
         let mut users = NameUsers::default();
         for facts in self.all_facts() {
-            for unscoped in &facts.unscoped_names {
+            for unscoped in facts.unscoped_names.iter().filter(|it| !it.is_ignored) {
                 users.entry(&unscoped.name).or_default().push(NameUser {
                     is_unknown: true,
                     stack: facts.id,
@@ -247,7 +282,7 @@ fn largest_collision<'a>(
     let wanted = facts
         .unscoped_names
         .iter()
-        .filter(|it| is_wanted(&it.address));
+        .filter(|it| !it.is_ignored && is_wanted(&it.address));
     for unscoped in wanted.clone() {
         let others = users[&unscoped.name].iter().filter(|user| {
             let verdict = verdicts.entry((&unscoped.key, **user));

@@ -14,6 +14,7 @@ use sha2::{Digest, Sha256};
 
 use crate::evidence::calls::find_unread_call;
 use crate::model::Finding;
+use crate::run::allow::locate_backend;
 
 /// The ways in which a baseline can have hashed a finding.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -88,6 +89,25 @@ impl FingerprintForm {
         ];
         hash_parts(parts.into_iter().chain(victims.iter().map(|path| &**path)))
     }
+}
+
+/// The fingerprints that versions up to 0.6 gave an `unknown-scope` finding, which they reported once
+/// per stack at its backend. If that file is a symbolic link, they may have used either name.
+pub(super) fn backend_fingerprints(snapshot: &Snapshot, finding: &Finding) -> Vec<String> {
+    let stack = finding.stack().filter(|_| finding.asks_for_scope());
+    let Some(backend) = stack.and_then(|stack| locate_backend(snapshot, stack)) else {
+        return Vec::new();
+    };
+    let target = snapshot.symlinks.get(&backend.path);
+    let paths = [&backend.path].into_iter().chain(target);
+    let old_findings: Vec<_> = paths
+        .map(|path| Finding {
+            location: Location::new(path, backend.span),
+            address: None,
+            ..finding.clone()
+        })
+        .collect();
+    fingerprints(snapshot, &old_findings)
 }
 
 /// Hashes a list of texts to 32 hexadecimal digits.

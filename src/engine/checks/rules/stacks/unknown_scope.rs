@@ -1,11 +1,12 @@
-//! New resources would collide with another stack if both stacks had one scope.
+//! A resource has the same name as one in another stack, but its account is unknown.
 //!
-//! A scope is an account, a project, a subscription, a cluster or a server. Most provider blocks do
-//! not name it. So without a state, gantrycd-ls cannot tell a copied name from the same name in
-//! another account.
+//! Most names only have to be unique within a *scope*: an account, project, subscription, cluster or
+//! server. Provider blocks rarely name theirs, so without state gantrycd-ls can't tell a real duplicate
+//! from the same name in a different account.
 //!
-//! The editor shows this note at a block that you add. There it also appears if more is unknown, such
-//! as the zone of a DNS record.
+//! The note appears on each affected resource, or on the module call that declares it. Reports group
+//! the notes for a pair of stacks into one problem. While you type a new block, the editor also shows
+//! the note when other values are unknown, such as the zone of a DNS record.
 //!
 //! # Example
 //!
@@ -21,17 +22,18 @@
 //! #- live/test/main.tf
 //! terraform {
 //!   backend "s3" {}
-//!   ^^^^^^^^^^^^ unknown-scope: 1 new resource may collide with live/prod
 //! }
 //! resource "aws_iam_policy" "uploads" {
+//! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-scope: has the same name as one in stack `live/prod`
 //!   name = "uploads"
 //! }
 //! ```
 //!
 //! # Fixed
 //!
-//! Name the account in [`scopes`](../reference/scopes.md). If both stacks have the same one, each
-//! collision becomes an error. Here, `live/test` has its own:
+//! Set the account in [`scopes`](../reference/scopes.md), or take the resource out of the comparison with
+//! an [ignore comment](../reference/identity.md#ignore-comment). If both stacks turn out to use the same
+//! account, the note becomes an error. Here, `live/test` has its own:
 //!
 //! ```hcl
 //! #- gantrycd.hcl
@@ -49,11 +51,13 @@ use std::collections::BTreeMap;
 use gantrycd_analysis::{Snapshot, list_set_scopes};
 use gantrycd_base::cache::Digest;
 use gantrycd_claims::{OtherScope, PossibleCollision, UnscopedNames};
+use gantrycd_identity::Address;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::ScopeKey;
 use rayon::prelude::*;
 
-use crate::model::{Check, CheckScope, Finding, Severity, codes, no_fixes};
+use crate::fixes::ignore_comment_fix;
+use crate::model::{Check, CheckScope, Finding, Fix, Severity, codes};
 use namesakes::Namesakes;
 use typed_blocks::TypedBlock;
 use wording::ScopeWording;
@@ -63,7 +67,7 @@ pub(crate) const CHECK: Check = Check {
     page: include_str!("../../../../../docs/checks/unknown-scope.md"),
     severity: Severity::Information,
     scope: CheckScope::Workspace(check),
-    fixes: no_fixes,
+    fixes: |snapshot, finding| ignore_fix(snapshot, finding).into_iter().collect(),
 };
 
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
@@ -77,7 +81,9 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
         // The claims also know states, and settings without a name. But they have only proven
         // values.
         let finding = match find_typed_collision(snapshot, &names, block) {
-            Some(collision) => ScopeWording::new(snapshot, &collision, &taken).finding_at(block),
+            Some(collision) => {
+                Some(ScopeWording::new(snapshot, &collision, &taken).finding_at(block))
+            }
             None => namesakes.check(block, &taken),
         };
         if let Some(finding) = finding {
@@ -90,26 +96,40 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
 
     // The note at a typed block stands for both ends, so untouched code gets none because of it.
     let stacks: Vec<_> = snapshot.stacks.ids().collect();
-    let collisions = stacks.into_par_iter().filter_map(|stack| {
+    let collisions = stacks.into_par_iter().flat_map_iter(|stack| {
         let own = marked.get(&stack).map_or(&[][..], Vec::as_slice);
-        names.find_collision(
+        names.list_collisions(
             stack,
             |address| !own.iter().any(|block| block.declares(stack, address)),
             |key, other, scope| {
                 !marked.contains_key(&other)
+                    && is_worth_noting(snapshot, stack, other)
                     && has_same_login(snapshot, (stack, key), (other, scope))
             },
         )
     });
     let mut collisions: Vec<_> = collisions.collect();
-    collisions.sort_by_key(|collision| collision.stack);
+    collisions.sort_by_key(|collision| (collision.stack, collision.other));
     for collision in &collisions {
-        if let Some(mut finding) = ScopeWording::new(snapshot, collision, &taken).finding() {
-            finding.problem_id = Some(identify_problem(collision, &collisions));
-            findings.push(finding);
-        }
+        let problem = identify_problem(collision, &collisions);
+        findings.extend(ScopeWording::new(snapshot, collision, &taken).findings(problem));
     }
     findings
+}
+
+/// Whether `stack` should get a note about `other`. When a scratch folder copies a name from a
+/// deployed stack, only the scratch folder gets one.
+fn is_worth_noting(snapshot: &Snapshot, stack: StackId, other: StackId) -> bool {
+    let is_deployed = |id| snapshot.stacks.lazy(id).completeness.is_deployed();
+    is_deployed(other) || !is_deployed(stack)
+}
+
+/// Adds the ignore comment to the resource, or to the call of the downloaded module that declares it.
+fn ignore_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
+    let tree = snapshot.stacks.get_lazy(finding.stack()?)?.tree.as_ref()?;
+    let (id, resource) = tree.find_resource(&Address::parse(finding.address.as_ref()?)?)?;
+    let location = tree.editable_location(id.module_node, resource.base().header_location())?;
+    ignore_comment_fix(snapshot, &snapshot.block_at(&location)?)
 }
 
 fn find_typed_collision<'a>(
@@ -123,18 +143,20 @@ fn find_typed_collision<'a>(
             |address| block.declares(stack, address),
             // Environments share their blocks on purpose, so their logins tell them apart.
             |key, other, scope| {
-                !block.is_in(other) || has_same_login(snapshot, (stack, key), (other, scope))
+                is_worth_noting(snapshot, stack, other)
+                    && (!block.is_in(other)
+                        || has_same_login(snapshot, (stack, key), (other, scope)))
             },
         )
     })
 }
 
 /// Computes an id that is equal for both ends of a collision, and for further copies of the same
-/// resources. `all` is sorted by stack.
+/// resources. `all` is sorted by both stacks.
 fn identify_problem(own: &PossibleCollision, all: &[PossibleCollision]) -> Digest {
-    let position = all.binary_search_by_key(&own.other, |collision| collision.stack);
+    let position = all.binary_search_by_key(&(own.other, own.stack), |it| (it.stack, it.other));
     let end = match position.map(|position| &all[position]) {
-        Ok(reverse) if reverse.other == own.stack && own.stack < reverse.stack => reverse,
+        Ok(reverse) if own.stack < reverse.stack => reverse,
         _ => own,
     };
     Digest::new((end.other, &end.addresses))

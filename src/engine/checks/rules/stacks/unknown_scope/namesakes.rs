@@ -53,7 +53,8 @@ impl<'a> Namesakes<'a> {
         let snapshot = self.snapshot;
         let stacks = block.stacks().map(|id| &**snapshot.stacks.lazy(id));
         // A state shows the scope and the parents, so the exact comparison decides.
-        let stacks = stacks.filter(|it| it.state.is_none() && it.completeness.is_root_module());
+        let stacks =
+            stacks.filter(|it| it.state.is_none() && it.completeness.predicts_identities());
         for own in stacks.take(MAX_STACKS).flat_map(Namesake::list) {
             if own.is_from(block)
                 && let Some(other) = self.find_other(block, own)
@@ -97,7 +98,7 @@ fn list_of_type<'a>(snapshot: &'a Snapshot, resource_type: &str) -> Vec<Namesake
         .iter_lazy()
         .collect::<Vec<_>>()
         .into_par_iter()
-        .filter(|stack| stack.completeness.is_root_module() && has_type(stack, resource_type))
+        .filter(|stack| stack.completeness.predicts_identities() && has_type(stack, resource_type))
         .flat_map_iter(|stack| Namesake::list(stack))
         .filter(|it| it.name.address.resource_type == resource_type)
         .collect()
@@ -125,9 +126,6 @@ fn describe(
     let mut finding = CHECK
         .finding(block.header.clone(), title)
         .with_label(format!("{} has the same name there", other.name.address))
-        .with_caveats([
-            doubt.unwrap_or_else(|| "this rests on a default or an unknown value".to_owned())
-        ])
         .with_help(format!(
             "if this block was never applied and means the same {noun}, use a data source instead"
         ))
@@ -137,7 +135,16 @@ fn describe(
         )
         .with_choices(fixes.unwrap_or_default());
     finding.parties.push(own.stack.id.into());
-    finding
+    finding.address = Some(own.name.address.to_string());
+    let tentative = [own, other]
+        .into_iter()
+        .find(|it| it.stack.completeness.is_tentative());
+    match (doubt, tentative) {
+        (Some(doubt), _) => finding.with_caveats([doubt]),
+        // Declaring the scopes wouldn't tell these two apart.
+        (None, Some(namesake)) => finding.tentative_in(namesake.stack.id).with_choices([]),
+        (None, None) => finding.with_caveats(["this rests on a default or an unknown value"]),
+    }
 }
 
 impl<'a> Namesake<'a> {
@@ -163,10 +170,7 @@ impl<'a> Namesake<'a> {
     fn describe_doubt(self) -> Option<String> {
         let id = self.stack.id;
         match &self.name.list_unknown_parts()[..] {
-            [] if self.stack.completeness.is_deployed() => None,
-            [] => Some(format!(
-                "{id} may be an example, because it has neither a backend nor a state"
-            )),
+            [] => None,
             [part] => Some(format!("{part} is unknown in {id}")),
             parts => Some(format!("{} are unknown in {id}", join_with("and", parts))),
         }

@@ -3,20 +3,21 @@
 //! A fix adds blocks such as `stack "live/test" { scopes = { aws = "live_test" } }` to
 //! `gantrycd.hcl`. They say whether the two stacks use the same account.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{count_noun, join_briefly};
+use gantrycd_base::cache::Digest;
+use gantrycd_base::text::join_briefly;
 use gantrycd_claims::{OtherScope, PossibleCollision};
 use gantrycd_identity::stand_in::stand_in;
-use gantrycd_identity::{ProviderBehavior, ProviderRules};
-use gantrycd_inputs::project::{StackId, WORKSPACE_FILE};
+use gantrycd_identity::{Address, ProviderBehavior, ProviderRules};
+use gantrycd_inputs::project::{StackId, WORKSPACE_FILE, is_editable};
+use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::string_literal;
-use gantrycd_plan::causes::Likelihood;
+use gantrycd_plan::{LazyStack, object_noun};
 
 use super::{CHECK, TypedBlock, identify_problem};
 use crate::evidence::outdated_copies::awaits_fetch;
-use crate::evidence::sites::add_known_site;
 use crate::fixes::scope_fix::{NewScopes, add_scopes, format_key};
 use crate::model::{Finding, Fix, Phrase, Step};
 
@@ -42,52 +43,71 @@ impl<'a> ScopeWording<'a> {
         }
     }
 
-    pub(super) fn finding(&self) -> Option<Finding> {
+    /// Reports the collision at each block that takes part in it.
+    pub(super) fn findings(&self, problem: Digest) -> Vec<Finding> {
+        let stack = self.snapshot.stacks.lazy(self.collision.stack);
+        let mut blocks = BTreeMap::new();
+        for &address in &self.collision.addresses {
+            if let Some(location) = locate_in_stack(stack, address) {
+                blocks.entry(location).or_insert(address);
+            }
+        }
+        let fixes = self.list_fixes();
+        let findings = blocks.into_iter().map(|(location, address)| {
+            self.finding(location, address, problem)
+                .with_help(self.help(!fixes.is_empty()))
+                .with_choices(fixes.clone())
+        });
+        findings.collect()
+    }
+
+    pub(super) fn finding_at(&self, block: &TypedBlock) -> Finding {
+        let fixes = self.list_fixes();
+        let problem = identify_problem(self.collision, &[]);
+        self.finding(block.header.clone(), self.collision.addresses[0], problem)
+            .with_help(self.describe_setting(!fixes.is_empty()))
+            .with_choices(fixes)
+    }
+
+    fn finding(&self, location: Location, address: &Address, problem: Digest) -> Finding {
         let PossibleCollision {
             stack,
             other,
             addresses,
             ..
         } = self.collision;
-        let noun = self.behavior.scope_noun();
-        let count = addresses.len();
-        let resources = count_noun(count, "new resource");
-        let comparison = if count == 1 {
-            "has the same name as a resource"
+        let [own_stack, other_stack] = [stack, other].map(|id| self.snapshot.stacks.lazy(*id));
+        let noun = object_noun(&address.resource_type);
+        let is_at_resource = locate_resource(own_stack, address).as_ref() == Some(&location);
+        let subject = if is_at_resource && address.key.is_none() {
+            format!("This {noun}")
         } else {
-            "have the same names as resources"
+            format!("The {noun} `{address}`")
         };
-        let location = self.snapshot.stacks.lazy(*stack).backend_location()?;
-        let fixes = self.list_fixes();
+        let scope = self.behavior.scope_noun();
         let mut finding = CHECK
-            .finding(location, format!("{resources} may collide with {other}"))
-            .with_label(format!("the {noun} of {stack} is unknown"))
-            .with_note(format!(
-                "{} {comparison} in {other}, so they collide if both stacks use one {noun}",
-                join_briefly(count, addresses)
-            ))
-            .with_help(self.help(!fixes.is_empty()))
-            .with_choices(fixes);
-        if let Some(location) = self.snapshot.stacks.lazy(*other).location() {
-            finding = finding.with_related(format!("{other} has the same names"), location);
+            .finding(
+                location,
+                format!("{subject} has the same name as one in {}", other.quoted()),
+            )
+            .with_label(format!(
+                "they conflict if both stacks use the same {scope}, which is unknown for {}",
+                stack.quoted()
+            ));
+        if addresses.len() > 1 {
+            let rest = addresses.iter().filter(|it| **it != address);
+            let rest = join_briefly(addresses.len() - 1, rest.map(|it| format!("`{it}`")));
+            finding = finding.with_detail(format!("the same applies to {rest}"));
+        }
+        if let Some(location) = other_stack.location() {
+            finding =
+                finding.with_related(format!("{} uses the same name", other.quoted()), location);
         }
         finding.parties.push((*stack).into());
-        Some(finding)
-    }
-
-    pub(super) fn finding_at(&self, block: &TypedBlock) -> Option<Finding> {
-        let mut finding = self
-            .finding()?
-            .with_help(self.describe_setting(!self.list_fixes().is_empty()));
-        finding.problem_id = Some(identify_problem(self.collision, &[]));
-        // `check` has this note at the backend, so a comment there counts too.
-        let backend = std::mem::replace(&mut finding.location, block.header.clone());
-        add_known_site(
-            &mut finding,
-            self.snapshot.written_location(backend),
-            Likelihood::Unlikely,
-        );
-        Some(finding)
+        finding.address = Some(address.to_string());
+        finding.problem_id = Some(problem);
+        finding.is_tentative = own_stack.completeness.is_tentative();
+        finding
     }
 
     /// Advises a fetch of the states if that can show the scope, and otherwise the setting. A state
@@ -116,7 +136,8 @@ impl<'a> ScopeWording<'a> {
             ":"
         };
         format!(
-            "to learn whether they collide, declare the {noun}{way} add `stack {} {{ scopes = {{ {} = \"{example}\" }} }}` to {WORKSPACE_FILE}",
+            "to find out, declare the {noun}{way} add \
+             `stack {} {{ scopes = {{ {} = \"{example}\" }} }}` to {WORKSPACE_FILE}",
             string_literal(
                 &self
                     .snapshot
@@ -160,7 +181,7 @@ impl<'a> ScopeWording<'a> {
         if own == other {
             other += "_other";
         }
-        self.fix("another", "than", &own, &other)
+        self.fix("a different", "from", &own, &other)
     }
 
     /// Sets the scope of this stack, and that of the other one if it is unknown.
@@ -179,7 +200,7 @@ impl<'a> ScopeWording<'a> {
             scopes.insert(&names[1], [(key, of_other)].into());
         }
         let noun = self.behavior.scope_noun();
-        let title = format!("Declare that {stack} has {which} {noun} {conjunction} {other}");
+        let title = format!("Declare that {stack} uses {which} {noun} {conjunction} {other}");
         Some(Fix::new(
             title,
             add_scopes(self.snapshot, &stacks[0].root, &scopes)?,
@@ -199,4 +220,19 @@ impl<'a> ScopeWording<'a> {
         }
         label
     }
+}
+
+fn locate_resource(stack: &LazyStack, address: &Address) -> Option<Location> {
+    let (_, block) = stack.tree.as_ref()?.find_resource(address)?;
+    Some(block.base().header_location())
+}
+
+/// Finds the block in the stack's own directory that declares a resource: the resource itself, a
+/// module call, or a Terragrunt unit's source. A shared module would collect every caller's notes.
+fn locate_in_stack(stack: &LazyStack, address: &Address) -> Option<Location> {
+    let outermost_call = stack.module_call_locations(address).into_iter().next();
+    outermost_call
+        .or_else(|| locate_resource(stack, address))
+        .filter(|it| it.path.starts_with(&stack.directory) && is_editable(&it.path))
+        .or_else(|| stack.backend_location())
 }
