@@ -2,7 +2,7 @@
 
 use arcstr::ArcStr;
 
-use crate::TagScheme;
+use crate::{RealmError, TagScheme};
 
 /// Why a row has no identity.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -67,6 +67,14 @@ impl NoIdentity {
             NoIdentity::ForeignId(_) => "foreign-id",
             NoIdentity::OtherUniverse => "other-universe",
         }
+    }
+
+    /// Whether the resource's gantrycd tags rule out an identity, whatever its ID turns out to be.
+    pub fn is_caused_by_tags(&self) -> bool {
+        matches!(
+            self,
+            Self::OptedOutByTag(_) | Self::IdentityInDefaultTags(_) | Self::MalformedRealm(_)
+        )
     }
 
     /// The detail that some reasons have.
@@ -134,6 +142,9 @@ impl std::fmt::Display for NoIdentity {
                     f,
                     "its id is in {defaults}, and one id cannot identify all resources"
                 );
+            }
+            NoIdentity::MalformedRealm(error) if *error == RealmError::Sensitive.to_string() => {
+                return f.write_str("the realm is sensitive, so gantrycd can't read it");
             }
             NoIdentity::MalformedRealm(_) => "the realm is malformed",
             NoIdentity::ForeignArn(_) => "the arn of this resource type belongs to another object",

@@ -3,6 +3,8 @@
 use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
 
+use crate::SENSITIVE;
+
 /// `[A-Za-z0-9._-]{1,64}`. `null` has no special meaning.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Realm(ArcStr);
@@ -10,6 +12,8 @@ pub struct Realm(ArcStr);
 /// Why a text is no realm. The message continues "The realm is malformed: ".
 #[derive(PartialEq, Eq, Debug, thiserror::Error)]
 pub enum RealmError {
+    #[error("its value is sensitive")]
+    Sensitive,
     #[error("it is empty")]
     Empty,
     #[error("it is longer than {max} characters", max = Realm::MAX_LENGTH)]
@@ -33,6 +37,7 @@ impl Realm {
         let count = text.chars().count();
         let is_allowed = |c: &char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-');
         match text.chars().find(|c| !is_allowed(c)) {
+            _ if text == SENSITIVE => Err(RealmError::Sensitive),
             _ if count > Self::MAX_LENGTH => Err(RealmError::TooLong(count)),
             None if text.is_empty() => Err(RealmError::Empty),
             None => Ok(Self(text.into())),

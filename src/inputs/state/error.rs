@@ -48,7 +48,9 @@ pub enum FileFault {
     #[error("the state is encrypted: `tofu show -json > …` writes a readable copy")]
     Encrypted,
     /// JSON in none of the formats.
-    #[error("not a state: neither state format 4, nor `show -json`, nor a stored state")]
+    #[error(
+        "not a state: expected `\"version\": 4` and `resources`, or the output of `show -json`"
+    )]
     NotAState,
     /// The format is known, but its list of resources has the wrong type.
     #[error("its resources are malformed: get the state again")]

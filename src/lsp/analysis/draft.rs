@@ -10,7 +10,7 @@
 //! |---|---|---|
 //! | completion | tags, comments, settings. Realms and the owners of states are those of the last analysis | at the start: realms, outputs, `gantrycd.hcl`, and files that no stack uses |
 //! | hover | the value of a variable, a local or an argument in a module | identities, outputs, providers, and blocks with a gantrycd tag. At the start, also a called module, if states must be loaded |
-//! | findings at the edit | one stack checks a module of 16 or more stacks, and at the start a root module | findings between stacks |
+//! | findings at the edit | one stack checks a module of 16 or more stacks, and at the start any open file | findings between stacks |
 //!
 //! All other requests compare stacks, so they wait. A finding from one stack can disappear again,
 //! because the text is valid in another stack. At the start, a request about a root module that has

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use gantrycd_base::text::{Source, escape_control_characters};
-use gantrycd_checks::{DiagnosticText, Severity};
+use gantrycd_checks::{Check, DiagnosticText, Severity};
 use tower_lsp::ls_types as lsp;
 
 use crate::analysis::Analysis;
@@ -69,16 +69,20 @@ pub(crate) async fn list_early(
     }
     let answer = shared.query(&analysis.session, move |draft, view| {
         let source = draft.snapshot().source(&path)?;
-        // Without earlier findings, one caller of a module would decide about the whole file.
-        let may_check = before.is_some() || is_loading && !draft.is_called(path.parent()?);
+        let may_check = before.is_some() || is_loading;
         if !may_check || !source.is_same(&document.source) {
             return None;
         }
         let fresh = check_file(draft, &path, &view.editor_settings)?;
-        let shown = before
+        let mut shown = before
             .as_deref()
             .unwrap_or(&fresh)
             .shown_after_edit(&path, &fresh)?;
+        if before.is_none() && draft.is_called(path.parent()?) {
+            shown.retain(|it| {
+                Check::by_code(it.problem.main().code).is_some_and(Check::needs_only_one_caller)
+            });
+        }
         let diagnostics = shown
             .iter()
             .map(|shown| diagnostic(&session, shown, Some(source)));

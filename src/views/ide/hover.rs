@@ -1,5 +1,6 @@
 //! The hover text for a resource, a provider block, a gantrycd tag, an ignore comment or a name.
 
+mod configured_tags;
 mod known_parts;
 mod names;
 mod outputs;
@@ -150,6 +151,7 @@ fn find_hover(
         let paragraphs: Vec<_> = printer
             .resource(file, block)
             .into_iter()
+            .chain(printer.describe_pending_tags(file, block))
             .chain(printer.elsewhere(file, block))
             .collect();
         let markdown = (!paragraphs.is_empty()).then(|| paragraphs.join("\n\n"))?;
@@ -211,6 +213,9 @@ fn tag_locations<'a>(
 
 /// The diagnostic of the comment has the reason.
 const ORDINARY_COMMENT: &str = "gantrycd reads this as an ordinary comment.";
+
+const OUTSIDE_STACKS: &str = "No identity: this directory looks like a module or an example, and no \
+    stack calls it. If you apply it directly, add a `stack` block for it to `gantrycd.hcl`.";
 
 const COMMENT_AT_CALL: &str = "gantrycd-ls reports no duplicates for the resources of this module, \
     unless an apply destroys or renames the object. They keep their identities and dependencies, \
@@ -293,11 +298,15 @@ impl<'a> HoverPrinter<'a> {
     /// A block without a row. `None` if its provider has no rules, and its name is unknown.
     fn resource_without_row(&self, file: &Arc<ConfigFile>, block: &BlockHeader) -> Option<String> {
         let Some(at) = self.snapshot.nodes_of_file(file).first() else {
-            let advice = environment_advice(self.snapshot.stacks.iter_lazy().map(|it| &**it))?;
-            let advice = prose(&advice.to_string());
-            return Some(format!(
-                "No known stack uses this module. If a unit does, {advice}."
-            ));
+            return match environment_advice(self.snapshot.stacks.iter_lazy().map(|it| &**it)) {
+                Some(advice) => Some(format!(
+                    "No known stack uses this module. If a unit does, {}.",
+                    prose(&advice.to_string())
+                )),
+                None => {
+                    supports_block(self.snapshot, file, block).then(|| OUTSIDE_STACKS.to_owned())
+                }
+            };
         };
         if !supports_block(self.snapshot, file, block) {
             let (mode, resource_type, name) = block.resource()?;

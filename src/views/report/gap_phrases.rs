@@ -1,6 +1,42 @@
 //! The reason why one resource is not compared, in words.
 
+use gantrycd_base::text::join_names;
 use gantrycd_plan::GapReason;
+use gantrycd_plan::predict::MissingPart;
+
+use super::Markup;
+
+/// Explains why a resource that is not in the state has no identity.
+pub(crate) fn describe_missing_identity(missing: &MissingPart, markup: Markup) -> String {
+    let text = match missing {
+        MissingPart::Refused(reason) => &format!("no identity: {}", markup.reason(reason)),
+        MissingPart::Identity => "its provider gives this type no identity",
+        MissingPart::RecordedId => "its ID is only known after an apply",
+        MissingPart::Tags => "its identity depends on tags whose values are unknown",
+        MissingPart::Provider => "its identity depends on a provider configuration that is unknown",
+        MissingPart::Endpoint => {
+            "its provider may use a custom endpoint, so its ID is only known after an apply"
+        }
+        MissingPart::Instance => "no identity: `count` or `for_each` yields no known instance",
+        MissingPart::Deployment => {
+            "it isn't compared, because its stack has no state and looks like an example or a test"
+        }
+        MissingPart::ConfirmedDefault => {
+            "its identity depends on a variable default that your pipeline may override"
+        }
+        MissingPart::Arguments(values) if values.is_empty() => {
+            "its ID can't be predicted, because a part of it is generated, sensitive or invalid"
+        }
+        MissingPart::Arguments(values) => &format!(
+            "its identity needs the value of {}",
+            join_names(values.iter().map(|it| markup.code(it)), ", ")
+        ),
+        MissingPart::Placement(nouns) => {
+            &format!("its identity needs the {}", nouns.join(" and the "))
+        }
+    };
+    text.to_owned()
+}
 
 /// A clause after "because".
 pub(crate) fn describe_gap_reason(reason: GapReason) -> String {

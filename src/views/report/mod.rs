@@ -33,6 +33,7 @@ pub(crate) use endpoint::EndpointReport;
 pub use explanation::Explanation;
 pub(crate) use explanation::{ConfiguredTag, ConfiguredTags};
 pub use explanation_json::explanation_json;
+pub(crate) use gap_phrases::describe_missing_identity;
 pub(crate) use gap_phrases::{describe_gap_reason, name_missing_part};
 pub(crate) use harms::harmful_findings;
 pub use harms::summarise_harms;

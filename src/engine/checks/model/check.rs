@@ -56,6 +56,12 @@ impl Check {
         matches!(self.scopes()[0], CheckScope::File(_))
     }
 
+    /// Whether a finding in a shared module stands whatever the module's other callers do. Most tag
+    /// checks drop their finding if the tag has an effect for any caller.
+    pub fn needs_only_one_caller(&self) -> bool {
+        self.needs_no_stack() || self.code == codes::MALFORMED_REALM
+    }
+
     /// Whether the check compares several stacks.
     pub fn is_cross_stack(&self) -> bool {
         matches!(

@@ -8,6 +8,7 @@ pub(crate) const BRANCH_BEHIND: &str = "branch-behind";
 pub(crate) const BREAKS_READER: &str = "breaks-reader";
 pub(crate) const DATA_LOSS: &str = "data-loss";
 pub(crate) const DESTROYS_PARENT: &str = "destroys-parent";
+pub(crate) const MALFORMED_REALM: &str = "malformed-realm";
 pub(crate) const MISSING_OUTPUT: &str = "missing-output";
 pub(crate) const MISSING_STACK: &str = "missing-stack";
 pub const SYNTAX: &str = "syntax";

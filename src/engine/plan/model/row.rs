@@ -118,13 +118,8 @@ impl ResolvedRow {
     /// reasons for no identity only show that this id is unknown.
     pub(crate) fn change_to_new_id(&self, planned: IdentityResult) -> IdentityAfter {
         match planned {
-            Ok(_)
-            | Err(
-                NoIdentity::OptedOutByTag(_)
-                | NoIdentity::IdentityInDefaultTags(_)
-                | NoIdentity::MalformedRealm(_),
-            ) => self.change_to(planned),
-            Err(_) => IdentityAfter::UnknownId,
+            Err(reason) if !reason.is_caused_by_tags() => IdentityAfter::UnknownId,
+            _ => self.change_to(planned),
         }
     }
 

@@ -18,6 +18,7 @@ use gantrycd_inputs::state::RecordedRow;
 use gantrycd_language::eval::Value;
 
 use crate::evaluation::ServingBlock;
+use crate::evaluation::takes_tags;
 use crate::model::{
     Action, ChangeEvidence, Doubt, IdentityAfter, PlanReason, PlannedOutcome, PlannedTags,
     Replacement, ResolvedRow, ResourceConfig, UpdatedObject, has_gantrycd_tag,
@@ -136,7 +137,7 @@ impl Planner<'_> {
         if record.inventory_verdict().is_some() {
             return PlannedOutcome::kept(PlanReason::Inventory);
         }
-        if record.row.attributes.tags_all.is_none() {
+        if !self.takes_tags(&record.row) {
             return PlannedOutcome::kept(PlanReason::TakesNoTags);
         }
         let ignores_changes =
@@ -169,6 +170,13 @@ impl Planner<'_> {
         }
     }
 
+    /// Whether tags reach the state of a resource. A handwritten state may lack `tags_all` even
+    /// though the type supports tags.
+    fn takes_tags(&self, row: &StateRow) -> bool {
+        row.attributes.tags_all.is_some()
+            || takes_tags(self.stack, &row.address.resource_type, &row.provider) == Some(true)
+    }
+
     /// The outcome if the apply replaces or renames the object.
     fn outcome_with_new_id(
         &self,
@@ -184,7 +192,7 @@ impl Planner<'_> {
             recorded.provider.clone(),
             attributes.unwrap_or_default(),
         );
-        if recorded.attributes.tags_all.is_some() {
+        if self.takes_tags(recorded) && resource.record.inventory_verdict().is_none() {
             let tags = if action == Action::Rename {
                 self.updated_tags(resource, configured)
             } else {

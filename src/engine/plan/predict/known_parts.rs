@@ -8,15 +8,18 @@ use std::sync::Arc;
 
 use gantrycd_identity::naming::NAME_IN_METADATA;
 use gantrycd_identity::stand_in::UNKNOWN_PART;
-use gantrycd_identity::{Address, IdSource, Mode, PlacementPart, ResourceType};
+use gantrycd_identity::{
+    Address, IdSource, IdentityRegistry, Mode, NoIdentity, PlacementPart, ResourceType,
+};
 use gantrycd_inputs::project::ResourceId;
 use gantrycd_language::eval::TextPattern;
 
 use super::object_names::name_argument;
 use super::written_names::list_key_arguments;
-use super::{is_plain_name, with_evaluations};
+use super::{Planner, is_plain_name, with_planner};
 use crate::evaluation::{
-    BlockInstance, BlockInstances, Evaluation, InstanceId, Repetition, gets_identity,
+    BlockInstance, BlockInstances, Evaluation, Instance, InstanceId, PlannedObject, Repetition,
+    gets_identity,
 };
 use crate::model::Stack;
 
@@ -37,7 +40,21 @@ pub enum MissingPart {
     Identity,
     /// The id does not follow from the arguments.
     RecordedId,
-    /// Has the unknown variables or arguments. It is empty if neither is known.
+    /// A gantrycd tag opts the resource out, or is invalid.
+    Refused(NoIdentity),
+    /// The tags are unknown, and could set a realm or an ID.
+    Tags,
+    /// The provider configuration that serves the resource is unknown.
+    Provider,
+    /// The provider may talk to an emulator, whose IDs can't be predicted.
+    Endpoint,
+    /// `count` or `for_each` is unknown or yields no instance.
+    Instance,
+    /// The stack looks like an example or a test.
+    Deployment,
+    /// The ID depends on a variable default that a pipeline may override.
+    ConfirmedDefault,
+    /// The unknown variables or arguments. If there are none, the name is unset or sensitive.
     Arguments(Vec<String>),
     /// Has the nouns for its unknown parts, such as `account`.
     Placement(Vec<&'static str>),
@@ -46,15 +63,18 @@ pub enum MissingPart {
 /// Describes one instance of a block, or else all.
 pub fn find_known_parts(
     stack: &Stack,
+    registry: &IdentityRegistry,
     id: ResourceId,
     only: Option<&Address>,
 ) -> Option<KnownParts> {
-    with_evaluations(stack, |evaluations| {
+    with_planner(stack, registry, |mut planner| {
+        let evaluations = planner.evaluations;
         let evaluation = evaluations.with_defaults;
         let instances = list_instances(evaluation, stack, id, only);
         let names = list_names(evaluation, stack, id, only);
-        let (region, mut missing) = find_placement(evaluation, stack, &instances[0])
-            .unwrap_or((None, MissingPart::Arguments(Vec::new())));
+        let (region, missing_in_id) = find_placement(evaluation, stack, &instances[0])
+            .unwrap_or((None, Some(MissingPart::Provider)));
+        let mut missing = planner.find_missing_part(id, &instances[0], missing_in_id);
         if let MissingPart::Arguments(values) = &mut missing {
             *values = list_unknown_values(evaluation, stack, id, only);
         }
@@ -65,6 +85,45 @@ pub fn find_known_parts(
             missing,
         }
     })
+}
+
+impl Planner<'_> {
+    /// Picks the reason to show. `missing_in_id` is what the provider's own ID lacks, if anything.
+    fn find_missing_part(
+        &mut self,
+        id: ResourceId,
+        instance: &BlockInstance,
+        missing_in_id: Option<MissingPart>,
+    ) -> MissingPart {
+        let config = self.reader.instance_config(id, instance, None);
+        let modules = self.evaluation.module_instances(id.module_node);
+        let instances = self
+            .evaluation
+            .list_instances(id.module_node, &modules, instance.block);
+        let Some(first @ (Instance::Known(address) | Instance::Any(address, _))) =
+            instances.first()
+        else {
+            return MissingPart::Instance;
+        };
+        let tags = config.planned_tags(None).ok();
+        let by_tags = config
+            .provider
+            .source
+            .clone()
+            .zip(tags.clone())
+            .and_then(|(source, tags)| self.new_resource_identity(address, source, None, tags));
+        let has_unknown_id_tag = tags.is_none() && config.own_tags.identity.key.is_some();
+        match (by_tags, missing_in_id) {
+            (Some(Err(reason)), _) if reason.is_caused_by_tags() => MissingPart::Refused(reason),
+            _ if !self.stack.completeness.predicts_identities() => MissingPart::Deployment,
+            _ if has_unknown_id_tag => MissingPart::Tags,
+            (None | Some(Err(_)), Some(missing)) => missing,
+            _ if matches!(first, Instance::Any(..)) => MissingPart::Instance,
+            _ if tags.is_none() => MissingPart::Tags,
+            _ if self.evaluations.have_defaults() => MissingPart::ConfirmedDefault,
+            _ => MissingPart::RecordedId,
+        }
+    }
 }
 
 /// Lists the instance `only`, or else the first instances of a block. If the instances are unknown,
@@ -173,12 +232,12 @@ fn find_name(evaluation: &Evaluation, instance: &BlockInstance) -> Option<TextPa
     Some(TextPattern::from(&*name.to_visible_text()?))
 }
 
-/// The region in its id, and the part that the id lacks.
+/// The region in a resource's ID, and the part that the ID lacks, if any.
 fn find_placement(
     evaluation: &Evaluation,
     stack: &Stack,
     instance: &BlockInstance,
-) -> Option<(Option<Arc<str>>, MissingPart)> {
+) -> Option<(Option<Arc<str>>, Option<MissingPart>)> {
     let resource_type = instance.block.base().block().label()?;
     let provider = evaluation.placed_provider(instance)?;
     if matches!(
@@ -186,10 +245,10 @@ fn find_placement(
         IdSource::Attributes(_)
     ) && !gets_identity(stack, resource_type, &provider.source)
     {
-        return Some((None, MissingPart::Identity));
+        return Some((None, Some(MissingPart::Identity)));
     }
     if !ResourceType::find(resource_type).has_predictable_id() {
-        return Some((None, MissingPart::RecordedId));
+        return Some((None, Some(MissingPart::RecordedId)));
     }
     let behavior = provider.rules.behavior;
     let find = |part| match behavior
@@ -228,10 +287,14 @@ fn find_placement(
     } else {
         None
     };
-    let missing = if id.is_none() || nouns.is_empty() {
-        MissingPart::Arguments(Vec::new())
+    let missing = if provider.may_be_emulated {
+        Some(MissingPart::Endpoint)
+    } else if id.is_none() {
+        Some(MissingPart::Arguments(Vec::new()))
+    } else if evaluation.object(instance.clone()).predict_id().is_some() {
+        None
     } else {
-        MissingPart::Placement(nouns)
+        (!nouns.is_empty()).then_some(MissingPart::Placement(nouns))
     };
     Some((region, missing))
 }

@@ -315,8 +315,20 @@ impl<'a> Planner<'a> {
         address: &Address,
         provider: Arc<str>,
         attributes: Option<RowAttributes>,
-        (own, all): (identity::RowTags, identity::RowTags),
+        tags: (identity::RowTags, identity::RowTags),
     ) -> Option<Identity> {
+        self.new_resource_identity(address, provider, attributes, tags)?
+            .ok()
+    }
+
+    /// Applies the identity rules to a new resource. Returns `None` if the result is unknown.
+    pub(super) fn new_resource_identity(
+        &self,
+        address: &Address,
+        provider: Arc<str>,
+        attributes: Option<RowAttributes>,
+        (own, all): (identity::RowTags, identity::RowTags),
+    ) -> Option<Result<Identity, NoIdentity>> {
         let takes_tags_map = takes_tags(self.stack, &address.resource_type, &provider);
         let (tags, tags_all) = supported_tags(takes_tags_map, attributes.is_some(), own, all)?;
         let attributes = RowAttributes {
@@ -325,7 +337,7 @@ impl<'a> Planner<'a> {
             ..attributes.unwrap_or_default()
         };
         let row = identity::StateRow::new(address.clone(), (&*provider).into(), attributes);
-        self.registry.claim(&row, false).ok()
+        Some(self.registry.claim(&row, false))
     }
 }
 

@@ -5,13 +5,14 @@ use gantrycd_identity::Address;
 use gantrycd_inputs::config::{BlockHeader, ConfigFile};
 use gantrycd_inputs::project::{ResourceId, StackId};
 use gantrycd_plan::object_noun;
-use gantrycd_plan::predict::{KnownParts, MissingPart, find_known_parts};
+use gantrycd_plan::predict::{KnownParts, find_known_parts};
 
 use super::{HoverPrinter, code, prose, stack_name, stack_with_noun};
+use crate::report::{Markup, describe_missing_identity};
 use crate::setup::{Advisor, NextStep};
 
 /// A block without a row is evaluated for only the first callers of its module.
-const MAX_CALLERS: usize = 3;
+pub(super) const MAX_CALLERS: usize = 3;
 
 impl HoverPrinter<'_> {
     /// One line for each use of the module with a block.
@@ -40,7 +41,12 @@ impl HoverPrinter<'_> {
     /// Describes a resource by its name alone. This is for a provider without identities, whose
     /// types often have no known noun.
     pub(super) fn describe_name(&self, stack: StackId, id: ResourceId) -> Option<String> {
-        let known = find_known_parts(self.snapshot.stacks.plan(stack), id, None)?;
+        let known = find_known_parts(
+            self.snapshot.stacks.plan(stack),
+            &self.snapshot.registry,
+            id,
+            None,
+        )?;
         Some(format!(
             "Name {}. Its provider has no identities.",
             format_names(&known)?
@@ -55,21 +61,8 @@ impl HoverPrinter<'_> {
         instance: Option<&Address>,
     ) -> Option<String> {
         let stack = self.snapshot.stacks.plan(stack);
-        let known = find_known_parts(stack, id, instance)?;
-        let missing = match &known.missing {
-            MissingPart::Identity => "Its provider gives this type no identity".to_owned(),
-            MissingPart::RecordedId => "Its identity needs the id that an apply records".to_owned(),
-            MissingPart::Arguments(values) if values.is_empty() => {
-                "Its identity needs values that are unknown here".to_owned()
-            }
-            MissingPart::Arguments(values) => format!(
-                "Its identity needs the value of {}",
-                join_names(values.iter().map(code), ", ")
-            ),
-            MissingPart::Placement(nouns) => {
-                format!("Its identity needs the {}", nouns.join(" and the "))
-            }
-        };
+        let known = find_known_parts(stack, &self.snapshot.registry, id, instance)?;
+        let missing = capitalize(&describe_missing_identity(&known.missing, Markup::Markdown));
         let is_repeated = self.last_missing_part.replace(missing.clone()) == missing;
         let Some(names) = format_names(&known) else {
             return (!is_repeated).then(|| format!("{missing}."));
@@ -96,6 +89,13 @@ impl HoverPrinter<'_> {
             // The search for backend files is too slow for a hover, and `init` says if it finds none.
             Some(NextStep::Import) if stack.backend.as_ref().is_some_and(|it| it.takes_files()) => {
                 NextStep::Init
+            }
+            Some(NextStep::Import)
+                if !stack.completeness.is_deployed() && stack.unreadable.is_empty() =>
+            {
+                return Some(capitalize(&format!(
+                    "{name} has no state or remote backend"
+                )));
             }
             Some(step) => step,
             None if stack.is_never_applied() => {

@@ -2,9 +2,12 @@
 
 use gantrycd_identity::{DefaultTagsSyntax, TagScheme};
 use gantrycd_plan::GapReason;
+use gantrycd_plan::predict::{MissingPart, find_known_parts};
 use gantrycd_plan::{Action, Change, IdentityAfter, PlanReason, ResolvedTagValue};
 
-use super::super::{ConfiguredTag, ConfiguredTags, Explanation, IdentityStatus, Markup};
+use super::super::{
+    ConfiguredTag, ConfiguredTags, Explanation, IdentityStatus, Markup, describe_missing_identity,
+};
 use super::{EFFECTIVE_MARK, ReportPrinter};
 
 impl ReportPrinter<'_> {
@@ -45,7 +48,7 @@ impl ReportPrinter<'_> {
                 None if explanation.gap.is_some_and(GapReason::needs_provider_argument) => {
                     "unknown: its id needs the account or the region in its provider block".to_owned()
                 }
-                None => "unknown: its arguments do not decide its id".to_owned(),
+                None => self.explain_missing_identity(explanation).unwrap_or_else(|| "unknown".to_owned()),
             },
         };
         self.write_inner_field("after apply", &text);
@@ -65,6 +68,18 @@ impl ReportPrinter<'_> {
             );
             self.write_inner_field("limit", &text);
         }
+    }
+
+    fn explain_missing_identity(&self, explanation: &Explanation) -> Option<String> {
+        let stack = self.snapshot.stacks.plan(explanation.stack);
+        let address = &explanation.address;
+        let (id, _) = stack.tree.as_ref()?.find_resource(address)?;
+        let missing = find_known_parts(stack, &self.snapshot.registry, id, Some(address))?.missing;
+        let reason = describe_missing_identity(&missing, Markup::Plain);
+        Some(match missing {
+            MissingPart::Refused(_) | MissingPart::Instance => reason,
+            _ => format!("unknown: {reason}"),
+        })
     }
 
     fn write_configured_tags(&mut self, configured: &ConfiguredTags, scheme: &TagScheme) {

@@ -3,6 +3,9 @@
 //! A realm is a tag that keeps equal ids apart, such as those of two emulators. If it is not valid,
 //! the duplicates and dependencies of its resources are not found.
 //!
+//! When the tag's value is unknown, for example because your pipeline passes it in, gantrycd-ls checks
+//! the realm recorded in the state instead.
+//!
 //! # Example
 //!
 //! ```hcl
@@ -43,6 +46,7 @@
 
 mod branches;
 mod literals;
+mod recorded;
 mod templates;
 
 use std::collections::{HashMap, HashSet};
@@ -61,15 +65,18 @@ use gantrycd_plan::{
 use super::tag_keys;
 use crate::fixes::realm_fix::realm_fix;
 use crate::fixes::tag_fix;
-use crate::model::{Check, CheckScope, Finding, Fix, FixData, Severity, StackFindings};
+use crate::model::{Check, CheckScope, Finding, Fix, FixData, Severity, StackFindings, codes};
 
 pub(crate) const CHECK: Check = Check {
-    code: "malformed-realm",
+    code: codes::MALFORMED_REALM,
     page: include_str!("../../../../../docs/checks/malformed-realm.md"),
     severity: Severity::Error,
     scope: CheckScope::StackOrFile(check, literals::check_file),
     fixes: |snapshot, finding| fixes(snapshot, finding).unwrap_or_default(),
 };
+
+const CONSEQUENCE: &str =
+    "resources with this realm have no identity, so their duplicates are not found";
 
 /// Whether gantrycd reads a realm tag.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
@@ -93,7 +100,9 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
         let realm_use = || resource_realm_use(snapshot, stack, configured);
         let tag = configured.realm_tag();
         let scheme = configured.scheme;
-        let Some(mut finding) = check_tag(tag, scheme, realm_use, findings) else {
+        let finding = check_tag(tag, scheme, realm_use, findings)
+            .or_else(|| recorded::check(snapshot, stack, configured));
+        let Some(mut finding) = finding else {
             continue;
         };
         if !is_editable(&finding.location.path) {
@@ -266,9 +275,7 @@ fn finding(
     let consequence = match realm_use {
         RealmUse::Unread => return None,
         RealmUse::Unknown => "gantrycd does not accept it",
-        RealmUse::Read => {
-            "resources with this realm have no identity, so their duplicates are not found"
-        }
+        RealmUse::Read => CONSEQUENCE,
     };
     let finding = CHECK.finding(origin.location.clone(), title);
     Some(match scheme.refusal_by_cloud(text) {
@@ -279,12 +286,16 @@ fn finding(
         None => finding
             .with_label(error.to_string())
             .with_note(consequence)
-            .with_help(if scheme.has_strict_values {
-                "use 1 to 63 characters of `a-z 0-9 _ -`"
-            } else {
-                "use 1 to 64 characters of `A-Z a-z 0-9 . _ -`"
-            }),
+            .with_help(format!("use {}", describe_valid_realms(scheme))),
     })
+}
+
+fn describe_valid_realms(scheme: &TagScheme) -> &'static str {
+    if scheme.has_strict_values {
+        "1 to 63 characters of `a-z 0-9 _ -`"
+    } else {
+        "1 to 64 characters of `A-Z a-z 0-9 . _ -`"
+    }
 }
 
 fn resource_realm_use(snapshot: &Snapshot, stack: &Stack, configured: &ResourceConfig) -> RealmUse {
