@@ -76,8 +76,15 @@ local function check_clients()
   end
   for _, client in ipairs(clients) do
     local buffers = vim.tbl_count(client.attached_buffers)
-    local root = client.config.root_dir or 'no root'
-    health.ok(('The server runs for %s, with %d open buffers'):format(root, buffers))
+    local root = client.config.root_dir
+    if root then
+      health.ok(('The server runs for %s, with %d open buffers'):format(root, buffers))
+    else
+      health.warn(
+        'No workspace root was found, so directories outside a repository are not compared with each other',
+        'Start Neovim in the directory that contains your stacks, or create an empty gantrycd.hcl there.'
+      )
+    end
   end
   if server.status and server.status.failure then
     health.error('The analysis failed, so findings may be outdated or missing: ' .. server.status.failure)

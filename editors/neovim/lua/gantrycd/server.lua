@@ -56,15 +56,30 @@ local function is_supported(path)
     or vim.iter(GITHUB_FILES):any(function(pattern) return vim.fs.normalize(path):match(pattern) ~= nil end)
 end
 
+--- The working directory, if it contains `path`. The home directory and its ancestors are too large to search.
+---@param path string
+---@return string?
+local function working_directory_around(path)
+  ---@param directory string
+  ---@param inner string
+  ---@return boolean
+  local function contains(directory, inner)
+    return vim.startswith(vim.fs.normalize(inner) .. '/', (directory:gsub('/$', '')) .. '/')
+  end
+  local directory = vim.fs.normalize(vim.fn.getcwd())
+  local home = vim.fn.resolve(vim.fn.expand('~'))
+  return contains(directory, path) and not contains(directory, home) and directory or nil
+end
+
 --- Calls `start` if the server reads a buffer. The root is the nearest directory with a `gantrycd.hcl`, else the
---- repository. A loose file has none, so that the server does not search its neighbours.
+--- repository, else the working directory. Without a root, the server only reads the file's own directory.
 ---@param buffer integer
 ---@param start fun(root: string?)
 local function with_root(buffer, start)
   local path = vim.api.nvim_buf_get_name(buffer)
   local is_file = vim.bo[buffer].buftype == '' and path ~= '' and not path:match('^%a[%w+.-]+://')
   if is_file and is_supported(path) then
-    start(vim.fs.root(path, 'gantrycd.hcl') or vim.fs.root(path, '.git'))
+    start(vim.fs.root(path, 'gantrycd.hcl') or vim.fs.root(path, '.git') or working_directory_around(path))
   end
 end
 
