@@ -205,6 +205,10 @@ impl<'a> ScopeEvidence<'a> {
     }
 
     fn guess(&self, stack: &'a LazyStack, key: &'a ScopeKey) -> Option<ScopeGuess<'a>> {
+        // A scope marks its stack as deployed, which a guess must not do.
+        if !stack.completeness.is_deployed() {
+            return None;
+        }
         let login = stack.logins().iter().find(|login| login.key == *key)?;
         let candidates = [
             (self.role_account(stack, login), "the role of a workflow"),

@@ -294,7 +294,13 @@ impl BlockEditor<'_> {
                 let blocks = &self.snapshot.settings().stack;
                 taken.contains(&label(glob)) || blocks.has_scopes_for(&label(glob))
             };
-            for (glob, count) in index.cover(wanted, is_harmless, is_taken) {
+            // A directory's exact label takes precedence over a glob such as `live/*@dev`.
+            let (exact, joined): (BTreeSet<_>, BTreeSet<_>) = wanted.iter().partition(|it| {
+                !content.suffix.is_empty() && is_literal(content.suffix) && taken.contains(**it)
+            });
+            let mut labels = index.cover(&joined, is_harmless, is_taken);
+            labels.extend(exact.into_iter().map(|it| (it.to_owned(), 1)));
+            for (glob, count) in labels {
                 taken.insert(label(&glob));
                 blocks.push((label(&glob), self.body(content), count));
             }
