@@ -380,9 +380,11 @@ pub fn is_config_newer(snapshot: &Snapshot, stack: &LazyStack) -> bool {
         return true;
     };
     let modules = stack.tree.iter().flat_map(|tree| tree.nodes());
-    let files = modules.flat_map(|node| &node.module.files);
+    let files = modules.clone().flat_map(|node| &node.module.files);
     let mut editable = files
         .map(|file| &file.path)
+        // Deleting or moving a file only changes the time of its directory.
+        .chain(modules.map(|node| &node.module.directory))
         .chain(&stack.backend_files)
         .chain(stack.unit.iter().flat_map(|unit| unit.read_files()))
         .map(|path| snapshot.resolve_symlink(path))

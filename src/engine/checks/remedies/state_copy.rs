@@ -66,7 +66,7 @@ impl StateCopy {
             Phrase::from("restore the old address in the backend. To use the new one instead, ");
         if let Some(fetch) = self.check {
             help = help.then(fetch).then(format!(
-                " first. Only if {} has no state there, ",
+                " first. Only if it reports \"no state yet\" for {}, ",
                 self.heir
             ));
         }
