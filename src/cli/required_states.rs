@@ -1,21 +1,23 @@
 //! The option `--require-states` of `check`.
 
+use std::cell::LazyCell;
 use std::time::SystemTime;
 
-use gantrycd_analysis::{Snapshot, find_state_gap};
+use gantrycd_analysis::{Snapshot, StateGap, find_state_gap};
 use gantrycd_base::text::{escape_control_characters, join_names};
 use gantrycd_inputs::project::{INVENTORY_DIRECTORY, LikelyRole};
 use gantrycd_inputs::settings::Settings;
+use gantrycd_views::setup::Advisor;
 
 use super::LoadedWorkspace;
 
 /// Why `--require-states` fails.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum MissingStates {
-    /// Each stack has its reason.
+    /// One line per stack, with the reason and the remedy that `status` would show.
     #[error(
         "--require-states needs a current state of every stack:\n    {}\n  \
-         Fetch them with `gantrycd-ls refresh --all`, or use `gantrycd-ls import-state`",
+         To skip a stack whose state isn't available here, list it in `exclude` in gantrycd.hcl",
         join_names(.0.iter(), "\n    ")
     )]
     Stacks(Vec<String>),
@@ -48,9 +50,16 @@ pub(super) fn require_states(loaded: &LoadedWorkspace) -> Result<(), MissingStat
     }
     let settings = snapshot.merged_settings(&Settings::default()).states;
     let now = SystemTime::now();
+    let advisor = LazyCell::new(|| Advisor::new(snapshot));
     let reasons = snapshot.stacks.iter_lazy().filter_map(|stack| {
         let gap = find_state_gap(snapshot, stack, &settings, now)?;
-        Some(gap.describe(&escape_control_characters(&stack.name)))
+        let mut line = gap.describe(&stack.name);
+        if !matches!(gap, StateGap::UnfittingPlan(_))
+            && let Some(step) = advisor.next_step(stack)
+        {
+            line += &format!("; {}", advisor.describe_step(step, stack));
+        }
+        Some(escape_control_characters(&line))
     });
     let external = loaded.workspace.external_problems();
     let external = external.map(|problem| escape_control_characters(&problem));

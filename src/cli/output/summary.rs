@@ -24,8 +24,18 @@ pub(super) fn render(report: &CheckReport, problems: ProblemCounts) -> String {
         .iter()
         .map(|line| format!("{}\n", escape_control_characters(line)))
         .chain([summary_line(report, problems)])
+        .chain(describe_empty_comparison(report).map(|line| format!("{line}\n")))
         .chain(rest)
         .collect()
+}
+
+/// Warns against reading "0 errors" as an all-clear when no resource could be compared.
+fn describe_empty_comparison(report: &CheckReport) -> Option<&'static str> {
+    let coverage = &report.summary.coverage;
+    // A review can still find conflicts, through outputs or by assuming that its base was applied.
+    let has_conflicts = report.findings.iter().any(|it| it.conflict.is_some());
+    (coverage.compared == 0 && coverage.total > 0 && !has_conflicts)
+        .then_some("No resource could be compared, so duplicates between stacks may go unnoticed.")
 }
 
 pub(super) fn summary_line(report: &CheckReport, problems: ProblemCounts) -> String {

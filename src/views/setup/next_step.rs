@@ -168,11 +168,11 @@ impl<'a> Advisor<'a> {
     }
 
     fn find_remedy_without_address(&self, stack: &LazyStack) -> (u8, GapRemedy) {
-        match (self.find_backend_example(stack), find_first_scope(stack)) {
-            (Some(_), _) if self.has_unread_values(stack) => (2, GapRemedy::CorrectFiles),
-            (Some(example), _) => (3, GapRemedy::DescribeBackend(example)),
-            (None, Some(example)) => (4, GapRemedy::DeclareDeployment(example)),
-            (None, None) => (5, GapRemedy::Import),
+        match self.find_backend_example(stack) {
+            Some(_) if self.has_unread_values(stack) => (2, GapRemedy::CorrectFiles),
+            Some(example) => (3, GapRemedy::DescribeBackend(example)),
+            None if stack.completeness.is_deployed() => (5, GapRemedy::Import),
+            None => (4, GapRemedy::ImportIfDeployed),
         }
     }
 

@@ -16,6 +16,8 @@ use super::variable_block::propose_variable_block;
 use super::{Advisor, environment_advice};
 
 /// The best step. If it needs credentials, the best one without them follows.
+///
+/// If nothing could be compared at all, there is only one step, and it avoids credentials if it can.
 pub struct Recommendation {
     best: SetupStep,
     without_credentials: Option<SetupStep>,
@@ -31,6 +33,7 @@ struct SetupStep {
     /// An estimate of the resources that it adds to the compared ones.
     gain: usize,
     needs_credentials: bool,
+    runs_init: bool,
 }
 
 impl Recommendation {
@@ -46,15 +49,16 @@ impl Recommendation {
     pub(super) fn find(advisor: &Advisor, coverage: &Coverage) -> Option<Self> {
         // `init` changes which stacks exist, so all other numbers change with it.
         if let Some(proposal) = &advisor.proposal {
-            return Some(Self {
-                best: SetupStep::new(&proposal.remedy(), 0),
-                without_credentials: None,
-            });
+            return Some(Self::only(SetupStep::new(&proposal.remedy(), 0)));
         }
         let gaps = coverage.gaps.iter().filter(|gap| gap.reason.is_of_setup());
         let mut steps: Vec<_> = gaps
             .filter_map(|gap| find_step(advisor, coverage, gap))
             .collect();
+        let is_first_step = coverage.compared == 0;
+        if is_first_step && let Some(init) = steps.iter().position(|step| step.runs_init) {
+            return Some(Self::only(steps.swap_remove(init)));
+        }
         // Of two equal steps, the states come first, because only they show what exists.
         steps.sort_by_key(|step| Reverse((step.gain, step.needs_credentials)));
         let mut steps = steps.into_iter();
@@ -76,10 +80,20 @@ impl Recommendation {
                 .map(|remedy| SetupStep::new(&remedy, 0))
                 .or_else(|| steps.find(|step| !step.needs_credentials));
         }
+        if is_first_step {
+            return Some(Self::only(without_credentials.unwrap_or(best)));
+        }
         Some(Self {
             best,
             without_credentials,
         })
+    }
+
+    fn only(best: SetupStep) -> Self {
+        Self {
+            best,
+            without_credentials: None,
+        }
     }
 }
 
@@ -153,6 +167,7 @@ impl SetupStep {
             remedy: None,
             blocks,
             gain,
+            runs_init: false,
             needs_credentials: false,
         }
     }
@@ -163,6 +178,7 @@ impl SetupStep {
             remedy: Some(discriminant(remedy)),
             blocks: Vec::new(),
             gain,
+            runs_init: remedy.command().as_deref() == Some("gantrycd-ls init"),
             needs_credentials: false,
         }
     }

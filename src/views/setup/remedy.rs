@@ -40,11 +40,8 @@ pub enum GapRemedy {
          check a plan with `--plan`"
     )]
     ImportGenerated(&'static str),
-    #[error(
-        "run `gantrycd-ls import-state`, check a plan with `--plan`, or name the account of each real \
-         deployment in gantrycd.hcl, as in `{0}`"
-    )]
-    DeclareDeployment(ScopeExample),
+    #[error("if a stack is already deployed, import its state with `gantrycd-ls import-state`")]
+    ImportIfDeployed,
     #[error(
         "if the stack is gone, and its objects are destroyed or imported, delete its stored state with `gantrycd-ls refresh --force STACK`"
     )]
@@ -168,7 +165,7 @@ impl GapRemedy {
             | Self::AddStacks
             | Self::AddVariableFiles => "gantrycd-ls init",
             Self::DescribeBackend(_) => "gantrycd-ls status",
-            Self::Import | Self::ImportGenerated(_) | Self::DeclareDeployment(_) => {
+            Self::Import | Self::ImportGenerated(_) | Self::ImportIfDeployed => {
                 "gantrycd-ls import-state STACK FILE"
             }
             Self::DeleteCopy => "gantrycd-ls refresh --force STACK",
