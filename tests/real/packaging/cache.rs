@@ -6,7 +6,7 @@ use gantrycd_support::example::Example;
 use gantrycd_support::mock::{StateBucket, state};
 use serde_json::{Value, json};
 
-use crate::packaging::recipes::{FIRST_WORKFLOW, Repository, recipe};
+use crate::packaging::recipes::{FIRST_WORKFLOW, Repository, STATE_WORKFLOW, recipe};
 use crate::packaging::runner::{Job, newest_entry};
 use crate::packaging::yaml::{items, text};
 
@@ -126,7 +126,8 @@ fn each_workflow_starts_a_pull_request_with_the_cache_of_a_push() {
     // Only code scanning reports the old findings.
     for (pushed, code, heading, name, entries) in [
         (FIRST_WORKFLOW, 0, FIRST_WORKFLOW, "check", 2),
-        (FIRST_WORKFLOW, 0, "With plans", "plan", 1),
+        (STATE_WORKFLOW, 0, STATE_WORKFLOW, "check", 2),
+        (STATE_WORKFLOW, 0, "With plans", "plan", 1),
         ("Code scanning", 1, "Code scanning", "check", 2),
     ] {
         let cache = Example::empty();

@@ -16,6 +16,7 @@ use crate::packaging::{in_repository, read};
 
 const FINDING: &str = "The next apply breaks live/reader: it removes the output queue";
 pub const FIRST_WORKFLOW: &str = "Protect your pull requests";
+pub const STATE_WORKFLOW: &str = "Add state";
 const TARGET_BRANCH: &str = "CI_MERGE_REQUEST_TARGET_BRANCH_NAME";
 const FIRST_WORKFLOW_PAGE: &str = "docs/guide/protect-pull-requests.md";
 
@@ -200,7 +201,7 @@ fn the_first_steps_lead_to_a_protected_pull_request() {
 fn the_workflows_without_plans_fail_for_a_deleted_block() {
     let repository = Repository::new();
     repository.files.write("live/web/main.tf", "");
-    for heading in [FIRST_WORKFLOW, "Code scanning"] {
+    for heading in [FIRST_WORKFLOW, STATE_WORKFLOW, "Code scanning"] {
         let mut job = Job::new(&repository.files);
         let code = job.run_steps(&recipe(heading)["jobs"]["check"]["steps"]);
         assert_gate(&job, code, false);
@@ -244,6 +245,7 @@ fn the_action_downloads_modules_and_fails_only_if_they_are_required() {
 
     for (heading, job) in [
         (FIRST_WORKFLOW, "check"),
+        (STATE_WORKFLOW, "check"),
         ("Code scanning", "check"),
         ("With plans", "plan"),
     ] {
@@ -387,7 +389,11 @@ fn the_job_for_gitlab_sees_a_new_reader_in_the_target_branch() {
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
 fn a_merge_queue_that_rebases_checks_all_commits() {
-    let workflow = recipe(FIRST_WORKFLOW);
+    assert_checks_merge_queue(&recipe(FIRST_WORKFLOW));
+    assert_checks_merge_queue(&recipe(STATE_WORKFLOW));
+}
+
+fn assert_checks_merge_queue(workflow: &Value) {
     assert!(workflow["on"].get("merge_group").is_some());
     let steps = &workflow["jobs"]["check"]["steps"];
     for is_harmless in [true, false] {
@@ -509,7 +515,7 @@ fn assert_passes_without_defaults(run: impl Fn(&mut Job) -> i32) {
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
 fn the_workflows_without_plans_pass_for_new_stacks_and_named_workspaces() {
-    for heading in [FIRST_WORKFLOW, "Code scanning"] {
+    for heading in [STATE_WORKFLOW, "Code scanning"] {
         let steps = &recipe(heading)["jobs"]["check"]["steps"];
         assert_passes_without_defaults(|job| job.run_steps(steps));
     }
