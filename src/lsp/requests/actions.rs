@@ -42,7 +42,14 @@ pub(crate) fn code_actions(
     let span = file.span(range);
     let named = named_spans(file, &context.diagnostics);
     let shown = &file.workspace.list_problems(&file.path);
-    let actions = offered_actions(file, span, &named, context.only.as_deref()).into_iter();
+    let actions = offered_actions(file, span, &named, context.only.as_deref());
+    // If the state can settle a possible duplicate, fetching it beats guessing or ignoring it.
+    let is_fetch_first = actions
+        .iter()
+        .filter_map(|(_, it)| it.finding)
+        .any(|finding| {
+            finding.asks_for_scope() && finding.text.help.as_ref().is_some_and(|it| it.has_fetch())
+        });
     let to_action = |(kind, action): (CodeActionKind, OfferedFix)| {
         let (edit, data) = if file.session.capabilities().resolves_edits {
             let data = CodeActionData {
@@ -71,7 +78,13 @@ pub(crate) fn code_actions(
         }))
     };
     let commands = command_actions(file, shown, span, &named, context);
-    Some(actions.filter_map(to_action).chain(commands).collect())
+    let fixes = actions.into_iter().filter_map(to_action).collect();
+    let groups = if is_fetch_first {
+        [commands, fixes]
+    } else {
+        [fixes, commands]
+    };
+    Some(groups.concat())
 }
 
 /// The spans of our diagnostics in a request. Neovim sends those of the whole line, wherever the

@@ -20,7 +20,9 @@ use gantrycd_base::text::{MAX_NAMES, Span, capitalize, count_noun, join_names};
 use gantrycd_checks::{calls_download, describe_malformed_realm};
 use gantrycd_claims::{RowOrStack, RowRef};
 use gantrycd_identity::comment::IgnoreDirective;
-use gantrycd_identity::{Address, DefaultTagsSyntax, NoIdentity, TagScheme, opts_out};
+use gantrycd_identity::{
+    Address, DefaultTagsSyntax, NoIdentity, ProviderRules, TagScheme, opts_out,
+};
 use gantrycd_inputs::config::{BlockHeader, BlockRef, ConfigFile, mentions_gantrycd_tag};
 use gantrycd_inputs::project::{StackId, is_module_file};
 use gantrycd_inputs::settings::{Settings, StateSettings};
@@ -303,9 +305,9 @@ impl<'a> HoverPrinter<'a> {
                     "No known stack uses this module. If a unit does, {}.",
                     prose(&advice.to_string())
                 )),
-                None => {
-                    supports_block(self.snapshot, file, block).then(|| OUTSIDE_STACKS.to_owned())
-                }
+                None => ProviderRules::for_type(block.label()?)
+                    .has_identities()
+                    .then(|| OUTSIDE_STACKS.to_owned()),
             };
         };
         if !supports_block(self.snapshot, file, block) {

@@ -19,7 +19,7 @@ pub(crate) fn describe_missing_identity(missing: &MissingPart, markup: Markup) -
         }
         MissingPart::Instance => "no identity: `count` or `for_each` yields no known instance",
         MissingPart::Deployment => {
-            "it isn't compared, because its stack has no state and looks like an example or a test"
+            "it isn't compared, because its stack has no state and looks like an example, test or module"
         }
         MissingPart::ConfirmedDefault => {
             "its identity depends on a variable default that your pipeline may override"
@@ -61,7 +61,7 @@ pub(crate) fn describe_gap_reason(reason: GapReason) -> String {
         | GapReason::EmptySubmodule
         | GapReason::SparseCheckout => "a file cannot be read",
         GapReason::UnnamedStack | GapReason::StackOrModule => "its directory is no known stack",
-        GapReason::LegacyProvider => "its state is from Terraform 0.12",
+        GapReason::LegacyProvider => "its state has no `provider` source",
         GapReason::UnknownScope | GapReason::UnknownScopeWithoutKey => {
             "its account, project or subscription is unknown"
         }

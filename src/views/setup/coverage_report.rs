@@ -402,10 +402,7 @@ fn describe_size(gap: &Gap) -> String {
         GapReason::UnconfirmedDefault => (DEPEND, "defaults that the pipeline may override".into()),
         GapReason::InvalidTag => (HAVE, "an invalid gantrycd tag".into()),
         GapReason::UnsupportedProvider => (HAVE, "a provider without rules".into()),
-        GapReason::LegacyProvider => (
-            IN,
-            "a state of Terraform 0.12, which names no provider source".into(),
-        ),
+        GapReason::LegacyProvider => (IN, "a state that lacks their `provider` source".into()),
         GapReason::NoRule => (HAVE, "no known id".into()),
     };
     match gap.extent.resources {

@@ -33,7 +33,6 @@ struct SetupStep {
     /// An estimate of the resources that it adds to the compared ones.
     gain: usize,
     needs_credentials: bool,
-    runs_init: bool,
 }
 
 impl Recommendation {
@@ -56,11 +55,15 @@ impl Recommendation {
             .filter_map(|gap| find_step(advisor, coverage, gap))
             .collect();
         let is_first_step = coverage.compared == 0;
-        if is_first_step && let Some(init) = steps.iter().position(|step| step.runs_init) {
-            return Some(Self::only(steps.swap_remove(init)));
-        }
+        let last_resort = Some(discriminant(&GapRemedy::ImportIfDeployed));
         // Of two equal steps, the states come first, because only they show what exists.
-        steps.sort_by_key(|step| Reverse((step.gain, step.needs_credentials)));
+        steps.sort_by_key(|step| {
+            Reverse((
+                step.gain,
+                step.needs_credentials,
+                step.remedy != last_resort,
+            ))
+        });
         let mut steps = steps.into_iter();
         let best = steps.next()?;
         let mut without_credentials = None;
@@ -78,7 +81,9 @@ impl Recommendation {
                 .filter(|it| it.state.is_none());
             without_credentials = environment_advice(stacks.map(|it| &**it))
                 .map(|remedy| SetupStep::new(&remedy, 0))
-                .or_else(|| steps.find(|step| !step.needs_credentials));
+                .or_else(|| {
+                    steps.find(|step| !step.needs_credentials && (step.gain > 0 || !is_first_step))
+                });
         }
         if is_first_step {
             return Some(Self::only(without_credentials.unwrap_or(best)));
@@ -108,6 +113,8 @@ fn find_step(advisor: &Advisor, coverage: &Coverage, gap: &Gap) -> Option<SetupS
     };
     Some(match remedy {
         GapRemedy::Plan => return None,
+        // There is probably no state to import, so any other step comes first.
+        GapRemedy::ImportIfDeployed => SetupStep::new(remedy, 0),
         // A further stack without a state compares nothing, and neither does a deleted one.
         GapRemedy::AddStacks | GapRemedy::NameOrExclude(_) | GapRemedy::DeleteCopy => {
             with_subject(0)
@@ -167,7 +174,6 @@ impl SetupStep {
             remedy: None,
             blocks,
             gain,
-            runs_init: false,
             needs_credentials: false,
         }
     }
@@ -178,7 +184,6 @@ impl SetupStep {
             remedy: Some(discriminant(remedy)),
             blocks: Vec::new(),
             gain,
-            runs_init: remedy.command().as_deref() == Some("gantrycd-ls init"),
             needs_credentials: false,
         }
     }

@@ -73,7 +73,10 @@ pub enum GapRemedy {
         "if you apply one, add it to gantrycd.hcl, as in `stack {0} {{}}`. List modules in `exclude`"
     )]
     NameOrExclude(String),
-    #[error("apply the stack with Terraform 0.13, and get its state again")]
+    #[error(
+        "if the state is from Terraform 0.12, apply the stack with Terraform 0.13 and get it again. \
+         If it is handwritten, set each resource's `provider` as a real state does"
+    )]
     UpgradeState,
     #[error("run `git-crypt unlock`")]
     Decrypt,

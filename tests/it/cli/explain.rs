@@ -981,7 +981,7 @@ resource "oracle_x" "x" {}
                 "  state      this stack has no state",
                 not_known,
                 "                   of an unknown provider block",
-                "    after apply    unknown: its arguments do not decide its id",
+                "    after apply    unknown: its identity depends on a provider configuration that is unknown",
             ][..],
         ),
         (

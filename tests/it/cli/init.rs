@@ -139,3 +139,53 @@ fn it_warns_about_a_mistake_in_the_settings() {
         assert!(workspace.read("gantrycd.hcl").ends_with(BLOCK));
     }
 }
+
+#[test]
+fn its_settings_pass_check_when_directories_share_only_some_environments() {
+    let layouts = [
+        ["prod", "live", "main"],
+        ["prod", "prod", "live"],
+        ["prod", "prod", "prod"],
+    ];
+    for second_environments in layouts {
+        let workspace = Example::empty();
+        workspace.write(".git/HEAD", "");
+        let mut workflow = "on: push\njobs:\n".to_owned();
+        for (name, second) in ["shop", "blog", "wiki"]
+            .into_iter()
+            .zip(second_environments)
+        {
+            workspace.write(
+                &format!("live/{name}/main.tf"),
+                "terraform {\n  backend \"gcs\" {}\n}\nvariable \"name\" {}\n\
+                 resource \"google_storage_bucket\" \"b\" { name = var.name }\n",
+            );
+            for (environment, file) in [("dev", "dev"), (second, "production")] {
+                workspace.write(
+                    &format!("live/{name}/env/{file}.tfvars"),
+                    format!("name = \"{name}-{file}\"\n"),
+                );
+                workflow += &format!(
+                    "  {name}-{environment}:
+    runs-on: ubuntu-latest
+    steps:
+      - working-directory: live/{name}
+        run: |
+          terraform init -backend-config=bucket=states -backend-config=prefix={name}/{environment}
+          terraform apply -var-file=env/{file}.tfvars
+"
+                );
+            }
+        }
+        workspace.write(".github/workflows/apply.yml", workflow);
+        let init = run(workspace.root(), &["init"]);
+        let checked = run(workspace.root(), &["check"]);
+        assert_eq!(checked.code, Some(0), "{}{}", init.out, checked.out);
+        assert!(
+            checked.out.contains("Compared 6 of 6"),
+            "{}{}",
+            init.out,
+            checked.out
+        );
+    }
+}

@@ -8,6 +8,7 @@ mod conflicts;
 mod coverage;
 mod explain;
 mod finish_move;
+mod first_use;
 mod fix;
 mod flags;
 mod formats;
@@ -476,7 +477,9 @@ fn a_truncated_state_affects_only_its_own_stack() {
         [
             "- error duplicate-identity live/account/storage.tf 1:0-1:34",
             "- error duplicate-identity live/legacy/main.tf 3:0-3:43",
+            "+ information duplicate-identity live/account/storage.tf 1:0-1:34",
             "+ warning unreadable-state live/legacy/alerts.tf 0:0-0:35",
+            "+ information duplicate-identity live/legacy/main.tf 3:0-3:43",
         ]
     );
     let checked = run(example.root(), &["check"]);
@@ -532,6 +535,8 @@ fn an_empty_state_is_ignored() {
             [
                 "- error duplicate-identity live/account/storage.tf 1:0-1:34",
                 "- error duplicate-identity live/legacy/main.tf 3:0-3:43",
+                "+ information duplicate-identity live/account/storage.tf 1:0-1:34",
+                "+ information duplicate-identity live/legacy/main.tf 3:0-3:43",
             ]
         );
     }

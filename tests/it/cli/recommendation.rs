@@ -25,6 +25,15 @@ fn two_environments() -> Example {
     workspace
 }
 
+/// Adds a resource that is compared without any setup. Until there is one, only one step is shown.
+fn with_bucket(workspace: Example) -> Example {
+    workspace.write(
+        "dev/api/bucket.tf",
+        "resource \"aws_s3_bucket\" \"b\" { bucket = \"files\" }\n",
+    );
+    workspace
+}
+
 /// The lines from "Next step" on, which all three commands must share.
 fn find_step(workspace: &Example) -> String {
     let [init, status, check] = ["init", "status", "check"].map(|command| {
@@ -54,7 +63,7 @@ fn paste(workspace: &Example, step: &str) -> [u64; 2] {
 
 #[test]
 fn the_states_come_first_and_a_step_without_credentials_follows() {
-    let workspace = two_environments();
+    let workspace = with_bucket(two_environments());
     let step = find_step(&workspace);
     assert_eq!(
         step,
@@ -63,7 +72,7 @@ fn the_states_come_first_and_a_step_without_credentials_follows() {
          stack \"dev/*\" { scopes = { aws = \"ID_OF_ST_DEV\" } }\n  \
          stack \"prod/*\" { scopes = { aws = \"ID_OF_ST_PROD\" } }\n"
     );
-    assert_eq!(paste(&workspace, &step), [4, 0]);
+    assert_eq!(paste(&workspace, &step), [5, 0]);
     assert_eq!(
         find_step(&workspace),
         "Next step: run `gantrycd-ls refresh --all`\n"
@@ -88,7 +97,7 @@ fn a_label_that_a_block_has_is_not_repeated() {
 
 #[test]
 fn a_block_that_only_reveals_the_next_gap_promises_no_resources() {
-    let workspace = two_environments();
+    let workspace = with_bucket(two_environments());
     for name in ["dev/api", "dev/web", "prod/api", "prod/web"] {
         let path = format!("{name}/main.tf");
         let text = std::fs::read_to_string(workspace.path(&path)).unwrap();
@@ -96,7 +105,7 @@ fn a_block_that_only_reveals_the_next_gap_promises_no_resources() {
     }
     let step = find_step(&workspace);
     assert!(step.contains("Without credentials: add this"), "{step}");
-    assert_eq!(paste(&workspace, &step), [0, 0]);
+    assert_eq!(paste(&workspace, &step), [1, 0]);
     assert!(find_step(&workspace).contains("for about 4 resources: write the `region`"));
 }
 
@@ -186,7 +195,7 @@ fn a_block_for_variables_keeps_the_files_of_its_environment() {
 #[test]
 fn a_step_that_gains_nothing_comes_last_and_names_its_subject() {
     let loose = "resource \"aws_sqs_queue\" \"q\" {}\n";
-    let workspace = two_environments();
+    let workspace = with_bucket(two_environments());
     workspace.write("loose/main.tf", loose);
     let report = run(workspace.root(), &["check"]).out;
     assert!(

@@ -172,7 +172,9 @@ fn older_inventories_ask_for_a_refresh() {
             "{checked:?}"
         );
         assert!(
-            checked.err.contains("stored the state of b\n"),
+            checked
+                .err
+                .contains("stored the state of b; run `gantrycd-ls refresh b`\n"),
             "{checked:?}"
         );
         let status = run(workspace.root(), &["status"]).out;

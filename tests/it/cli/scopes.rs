@@ -59,7 +59,7 @@ fn a_copy_is_a_note_until_init_has_named_its_account() {
         (Some(0), "unknown-scope")
     );
     let report = json(&checked);
-    assert_eq!(report["findings"][0]["fixes"].as_array().unwrap().len(), 2);
+    assert_eq!(report["findings"][0]["fixes"].as_array().unwrap().len(), 3);
     let gaps = report["summary"]["coverage"]["gaps"].as_array().unwrap();
     let gap = gaps.iter().find(|gap| gap["reason"] == "unknown-scope");
     assert_eq!(gap.unwrap()["command"], "gantrycd-ls init");

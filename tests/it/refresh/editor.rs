@@ -67,7 +67,7 @@ fn refreshed_states_are_used_immediately() {
     let (before, _) = editor.hover("a/main.tf", 3, 12).unwrap();
     assert_eq!(
         before,
-        "Its identity needs values that are unknown here.  \n\
+        "Its ID can't be predicted, because a part of it is generated, sensitive or invalid.  \n\
          Stack `a` has no state: run `gantrycd-ls init`"
     );
 

@@ -236,6 +236,25 @@ fn an_older_state_replaces_a_newer_one_only_with_force() {
 }
 
 #[test]
+fn a_deleted_file_is_a_change() {
+    let world = World::new(&["a", "b"]);
+    world.workspace.write("a/table.tf", "");
+    world.run(&["refresh", "--all"]);
+    world.workspace.remove("a/table.tf");
+    // The clock of a file system can be too coarse to tell the two steps apart.
+    let cached_at = world.inventory("a").metadata().unwrap().modified().unwrap();
+    let directory = fs::File::open(world.workspace.path("a")).unwrap();
+    directory
+        .set_modified(cached_at + std::time::Duration::from_secs(1))
+        .unwrap();
+    let messages = world.run(&["refresh"]).stack_messages().join("\n");
+    assert!(
+        messages.starts_with("a: ") && !messages.contains("b: "),
+        "{messages}"
+    );
+}
+
+#[test]
 fn stacks_can_be_selected_by_name_glob_and_change() {
     let world = World::new(&["live/a", "live/b", "test/a"]);
     world.workspace.write(

@@ -181,3 +181,22 @@ fn the_first_findings_need_only_the_states_of_the_open_stacks() {
     assert_eq!(editor.count_work("loaded states"), 5 + 32);
     assert_eq!(editor.problems(STACK), ["2 error malformed-realm"]);
 }
+
+#[test]
+fn a_malformed_realm_in_a_module_does_not_wait_for_the_first_analysis() {
+    let example = workspace(300);
+    // Another caller might pass this map to a type that takes tags.
+    let route = format!(
+        "resource \"aws_route\" \"r\" {{ tags = {{ \"{}\" = \"a\" }} }}\n",
+        TAGS[0]
+    );
+    example.write(MODULE, with_realm("a b") + &route);
+    let mut editor = TestEditor::builder(example.root())
+        .hold(Hold::Plans)
+        .start();
+    editor.open(MODULE);
+    editor.advance(Duration::from_secs(1));
+    assert_eq!(editor.problems(MODULE), ["2 error malformed-realm"]);
+    editor.release(Hold::Plans);
+    assert_eq!(editor.problems(MODULE).len(), 2);
+}

@@ -18,7 +18,7 @@ fn the_fix_creates_the_settings_and_the_server_follows_them() {
     let mut without_files = TestEditor::builder(workspace.root())
         .capabilities(json!({ "textDocument": { "codeAction": resolves } }))
         .start();
-    let offered = json!(without_files.code_actions("b/main.tf", [1, 3, 1, 3], None));
+    let offered = json!(without_files.code_actions("b/main.tf", [3, 3, 3, 3], None));
     assert!(!offered.to_string().contains("Declare"), "{offered}");
 
     let edits = json!({ "documentChanges": true, "resourceOperations": ["create"] });
@@ -27,14 +27,14 @@ fn the_fix_creates_the_settings_and_the_server_follows_them() {
         .capabilities(capabilities)
         .start();
     for file in ["a/main.tf", "b/main.tf"] {
-        assert_eq!(editor.problems(file), ["2 information unknown-scope"]);
+        assert_eq!(editor.problems(file), ["4 information unknown-scope"]);
     }
     editor.open("b/main.tf");
 
-    let actions = editor.code_actions("b/main.tf", [1, 3, 1, 3], None);
+    let actions = editor.code_actions("b/main.tf", [3, 3, 3, 3], None);
     assert_eq!(
         actions[0]["title"],
-        "Declare that b has the same account as a"
+        "Declare that b uses the same account as a"
     );
     let changes = &actions[0]["edit"]["documentChanges"];
     assert_eq!(changes[0]["kind"], "create");
@@ -71,19 +71,19 @@ fn type_block(workspace: &Example, block: &str) -> (TestEditor, String) {
 fn one_answer_decides_a_copy_between_stacks_without_a_backend() {
     for (title, is_duplicate) in [
         ("the same account as", true),
-        ("another account than", false),
+        ("a different account from", false),
     ] {
         let workspace = Example::empty();
         workspace.write("a/main.tf", format!("{QUEUE}{PROVIDER}"));
         workspace.write("b/main.tf", PROVIDER);
         let (mut editor, note) = type_block(&workspace, QUEUE);
-        let expected = "b/main.tf:1 information unknown-scope: This queue may collide with a\n";
+        let expected = "b/main.tf:1 information unknown-scope: This queue has the same name as one in stack `a`\n";
         assert!(note.starts_with(expected), "{note}");
 
         let actions = editor.code_actions("b/main.tf", [0, 3, 0, 3], None);
         let fix = actions
             .iter()
-            .find(|it| it["title"] == format!("Declare that b has {title} a"));
+            .find(|it| it["title"] == format!("Declare that b uses {title} a"));
         let edit = &fix.unwrap()["edit"]["documentChanges"][1]["edits"][0];
         workspace.write("gantrycd.hcl", edit["newText"].as_str().unwrap());
         let after = editor.all_problems().concat();
@@ -124,7 +124,11 @@ fn a_typed_name_is_marked_unless_something_tells_the_objects_apart() {
         workspace.write("a/main.tf", owner + &rest);
         workspace.write("b/main.tf", rest);
         let (_, found) = type_block(&workspace, &typed);
-        assert_eq!(found.contains("may collide"), is_marked, "{typed}{found}");
+        assert_eq!(
+            found.contains("has the same name"),
+            is_marked,
+            "{typed}{found}"
+        );
     }
 }
 
@@ -158,8 +162,8 @@ fn the_note_names_the_unknown_parts_and_asks_only_for_an_open_scope() {
             PROVIDER,
             "aws_s3_bucket",
             "bucket = \"logs\"",
-            "b may be an example",
-            true,
+            "stack `b` has no state or remote backend",
+            false,
         ),
         (
             google,
@@ -193,7 +197,10 @@ fn the_note_names_the_likeliest_stack_and_yields_to_an_error() {
     workspace.write("b/main.tf", PROVIDER);
     workspace.write("c/main.tf", format!("{QUEUE}{PROVIDER}"));
     let (_, note) = type_block(&workspace, QUEUE);
-    assert!(note.contains("may collide with c\n"), "{note}");
+    assert!(
+        note.contains("has the same name as one in stack `c`\n"),
+        "{note}"
+    );
 
     workspace.write(
         "gantrycd.hcl",

@@ -56,7 +56,7 @@ fn the_hover_has_the_known_part_the_missing_part_and_one_remedy() {
         (
             "aws_iam_role",
             "name = format(\"%s-ci\", var.secret)",
-            "Its identity needs ",
+            "Its ID can't be predicted",
         ),
         (
             "fastly_service_vcl",
@@ -68,11 +68,7 @@ fn the_hover_has_the_known_part_the_missing_part_and_one_remedy() {
             "metadata {\n name = \"web\"\n}",
             "Name `web`.",
         ),
-        (
-            "aws_vpc",
-            "",
-            "Its identity needs the id that an apply records.",
-        ),
+        ("aws_vpc", "", "Its ID is only known after an apply."),
         (
             "aws_s3_bucket",
             "bucket = \"files\"",
@@ -123,7 +119,7 @@ fn a_typed_copy_is_marked_at_its_block_and_one_answer_decides_it() {
     let actions = editor.code_actions("live/b/main.tf", [0; 4], None);
     assert_eq!(
         actions[0]["title"],
-        "Declare that live/b has the same account as live/a"
+        "Declare that live/b uses the same account as live/a"
     );
     assert_eq!(
         actions[2]["title"],
@@ -168,11 +164,11 @@ fn a_copy_in_a_module_is_marked_there_but_its_environments_are_no_copies() {
     for (text, expected) in [
         (
             QUEUE.to_owned(),
-            Some("1 new resource may collide with live/a"),
+            Some("This queue has the same name as one in stack `live/a`"),
         ),
         (
             QUEUE.replace('}', "  region = var.unknown\n}"),
-            Some("This queue may collide with live/a"),
+            Some("This queue has the same name as one in stack `live/a`"),
         ),
         (QUEUE.replace("orders", "jobs"), None),
     ] {

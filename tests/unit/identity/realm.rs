@@ -12,7 +12,7 @@ fn realms_are_accepted_or_refused() {
         ("localstack/bob", "it has the character `/`"),
         ("émile", "it has the character `é`"),
         ("a\n", "it has the control character U+000A"),
-        ("(sensitive value)", "it has the character `(`"),
+        ("(sensitive value)", "its value is sensitive"),
         ("${var.realm}", "it has the character `$`"),
         (&"é".repeat(65), "it is longer than 64 characters"),
     ] {

@@ -106,8 +106,13 @@ fn find_call(
             .cloned()
             .or(backend.map(|it| snapshot.written_location(it)));
     };
-    // A note needs no action of the caller.
-    if conflict.harm != Some(Harm::Overwrites) || block.path.parent() == Some(&*stack.directory) {
+    let duplicate = conflict
+        .duplicate_key()
+        .and_then(|key| snapshot.duplicate(key));
+    // Other notes require no action from the caller.
+    let needs_action =
+        conflict.harm == Some(Harm::Overwrites) || duplicate.is_some_and(|it| it.is_tentative);
+    if !needs_action || block.path.parent() == Some(&*stack.directory) {
         return None;
     }
     if conflict.parties().any(|party| party.stack != row.stack) {

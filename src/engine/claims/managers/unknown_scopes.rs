@@ -185,6 +185,29 @@ impl<'a> UnscopedNames<'a> {
 }
 
 impl ClaimIndex {
+    /// Finds the resource in stack `other` that the resource at `address` may collide with.
+    pub fn find_same_name(
+        &self,
+        stack: StackId,
+        address: &Address,
+        other: StackId,
+    ) -> Option<&Address> {
+        let other = self.facts(other);
+        let names = self.facts(stack).unscoped_names.iter();
+        names.filter(|it| it.address == *address).find_map(|own| {
+            if let Some(unscoped) = other.unscoped_names.iter().find(|it| it.name == own.name) {
+                return Some(&unscoped.address);
+            }
+            let UniqueName::Id { id, .. } = &own.name else {
+                return None;
+            };
+            let mut scoped = other.objects.select(|key| {
+                !key.is_reader && find_unknown_part(id, other.objects.id(key)).is_some()
+            });
+            Some(&scoped.next()?.address)
+        })
+    }
+
     fn find_name_users(&self) -> NameUsers<'_> {
         let mut users = NameUsers::default();
         for facts in self.all_facts() {

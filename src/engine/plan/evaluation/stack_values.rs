@@ -36,12 +36,15 @@ pub fn argument_or_blocks_value(stack: &Stack, address: &Address, name: &str) ->
 pub fn instance_count(stack: &Stack, id: ResourceId) -> Option<usize> {
     // The user may have overridden a default, so a remote state may have instances that were not
     // read.
-    let inputs =
-        if stack.completeness.state.is_partial() && stack.rows_of_resource(id).next().is_none() {
-            &stack.input_variables.without_defaults(stack.module()?)
-        } else {
-            &*stack.input_variables
-        };
+    let inputs = if stack.completeness.state.is_partial()
+        && stack
+            .rows_of_resource(id)
+            .all(|row| stack.rows[row].extras.is_tentative)
+    {
+        &stack.input_variables.without_defaults(stack.module()?)
+    } else {
+        &*stack.input_variables
+    };
     let evaluation = Evaluation::new(stack.tree.as_ref()?, inputs, stack);
     let modules = evaluation.module_instances(id.module_node)?;
     evaluation.count_instances(stack.resource(id), &modules)

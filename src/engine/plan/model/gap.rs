@@ -195,6 +195,8 @@ pub(crate) struct UnidentifiedInstances {
     pub block: ResourceId,
     /// The number of instances, or 1 if they are unknown.
     pub count: usize,
+    /// Whether a tag opts out every one of them.
+    pub are_opted_out: bool,
     pub gap: IdentityGap,
 }
 

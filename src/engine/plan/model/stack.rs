@@ -177,7 +177,7 @@ impl Stack {
                 .unpack_all()
                 .iter_enumerated()
                 .filter(|(_, row)| match row.change.action {
-                    Action::Create | Action::Import => true,
+                    Action::Create | Action::Import => !row.extras.is_tentative,
                     Action::Replace => self.imports.by_address.contains_key(&row.address),
                     _ => false,
                 });

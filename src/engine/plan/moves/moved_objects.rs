@@ -154,7 +154,8 @@ fn list_new_resources(
             new.insert(address, None);
         }
     }
-    for row in stack.rows.unpack_all() {
+    let rows = stack.rows.unpack_all().iter();
+    for row in rows.filter(|row| !row.extras.is_tentative) {
         new.remove(row.planned_address());
     }
     new.extend(

@@ -106,12 +106,7 @@ impl Planner<'_> {
             return MissingPart::Instance;
         };
         let tags = config.planned_tags(None).ok();
-        let by_tags = config
-            .provider
-            .source
-            .clone()
-            .zip(tags.clone())
-            .and_then(|(source, tags)| self.new_resource_identity(address, source, None, tags));
+        let by_tags = self.identity_from_tags(address, &config);
         let has_unknown_id_tag = tags.is_none() && config.own_tags.identity.key.is_some();
         match (by_tags, missing_in_id) {
             (Some(Err(reason)), _) if reason.is_caused_by_tags() => MissingPart::Refused(reason),

@@ -50,12 +50,21 @@ struct NewRows {
 
 impl NewRows {
     /// Counts a new instance whose identity is unknown. The first one of a block gives the reason.
-    fn count_unidentified(&mut self, block: ResourceId, explain: impl FnOnce() -> IdentityGap) {
+    fn count_unidentified(
+        &mut self,
+        block: ResourceId,
+        is_opted_out: bool,
+        explain: impl FnOnce() -> IdentityGap,
+    ) {
         match self.unidentified.last_mut() {
-            Some(last) if last.block == block => last.count += 1,
+            Some(last) if last.block == block => {
+                last.count += 1;
+                last.are_opted_out &= is_opted_out;
+            }
             _ => self.unidentified.push(UnidentifiedInstances {
                 block,
                 count: 1,
+                are_opted_out: is_opted_out,
                 gap: explain(),
             }),
         }
@@ -193,7 +202,7 @@ impl<'a> Planner<'a> {
         let Some((Mode::Managed, ..)) = self.evaluations.resource(id).base().resource() else {
             return;
         };
-        new.count_unidentified(id, || GapReason::UnknownValue.into());
+        new.count_unidentified(id, false, || GapReason::UnknownValue.into());
         if self.needs_tags() {
             let instance = self.evaluation.any_resource_instance(id);
             new.resources
@@ -236,6 +245,7 @@ impl<'a> Planner<'a> {
         let attributes = predict_attributes(self.evaluations, &address);
         let is_ignored = self.stack.is_ignored(Some(id));
         let mut ignored_claim = None;
+        let mut refusal = None;
         if attributes.is_some() || self.needs_tags() {
             let configured = self.reader.instance_config(id, instance, None);
             let claim = if self.stack.completeness.lacks_var_files() {
@@ -257,10 +267,18 @@ impl<'a> Planner<'a> {
                     Some(ResolvedRow::planned(address, change, Some(id))),
                 ));
             }
+            refusal = self
+                .identity_from_tags(&address, &configured)
+                .and_then(Result::err)
+                .filter(NoIdentity::is_caused_by_tags);
             new.resources.push((configured, None));
         }
         if !self.is_scope_turned_off(instance) {
-            new.count_unidentified(id, || self.explain_missing_identity(&address, instance));
+            let is_opted_out = matches!(refusal, Some(NoIdentity::OptedOutByTag(_)));
+            new.count_unidentified(id, is_opted_out, || match refusal {
+                Some(_) if !is_opted_out => GapReason::InvalidTag.into(),
+                _ => self.explain_missing_identity(&address, instance),
+            });
         }
         if self.may_have_names(&address.resource_type) {
             let action = if self.stack.imports_of(&address).is_empty() {
@@ -321,8 +339,18 @@ impl<'a> Planner<'a> {
             .ok()
     }
 
+    /// What a new resource's tags alone say about its identity. `None` if they are unknown.
+    pub(super) fn identity_from_tags(
+        &self,
+        address: &Address,
+        configured: &ResourceConfig,
+    ) -> Option<Result<Identity, NoIdentity>> {
+        let source = configured.provider.source.clone()?;
+        self.new_resource_identity(address, source, None, configured.planned_tags(None).ok()?)
+    }
+
     /// Applies the identity rules to a new resource. Returns `None` if the result is unknown.
-    pub(super) fn new_resource_identity(
+    fn new_resource_identity(
         &self,
         address: &Address,
         provider: Arc<str>,

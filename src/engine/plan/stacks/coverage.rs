@@ -318,7 +318,7 @@ impl Stack {
     /// The coverage of the new instances of a block that have no row.
     pub fn block_coverage(&self, id: ResourceId, registry: &IdentityRegistry) -> ResourceCoverage {
         let instances = match self.find_unidentified(id) {
-            Some(instances) if !self.is_ignored(Some(id)) => instances,
+            Some(instances) if !self.is_ignored(Some(id)) && !instances.are_opted_out => instances,
             _ => return ResourceCoverage::LeftOut,
         };
         let resource_type = self.resource_type(id);

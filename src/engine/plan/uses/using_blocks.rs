@@ -181,6 +181,7 @@ impl UsingBlock<'_> {
         {
             let row = &stack.rows[id];
             if row.change.action != Action::Destroy
+                && !row.extras.is_tentative
                 && row.change.identity_after != IdentityAfter::Gone
             {
                 rows.insert(row.planned_address(), id);

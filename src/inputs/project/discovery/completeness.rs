@@ -20,7 +20,7 @@ pub struct Completeness {
     pub state: Extent<RowsGap>,
     /// Whether the user says where the stack is applied, so that it is no example.
     has_own_scope: bool,
-    /// Whether the stack looks like an example or a test, or is a unit that Terragrunt skips.
+    /// Whether the stack looks like an example, a test or a module, or Terragrunt skips it.
     is_sample: bool,
     /// Whether only a backend file that other directories can use too shows that the stack exists.
     pub(crate) has_only_shared_file: bool,
@@ -213,7 +213,7 @@ fn common_depth(one: &Path, other: &Path) -> usize {
 fn has_sample_path(stack: &StackDefinition) -> bool {
     // Discovery doesn't skip `test`, which is also a common name for a deployed environment.
     let mut steps = stack.base_name().split('/');
-    steps.any(|step| step == "test" || is_sample_directory(step))
+    steps.any(|step| ["test", "modules"].contains(&step) || is_sample_directory(step))
 }
 
 fn is_excluded(stack: &StackDefinition) -> bool {

@@ -35,6 +35,10 @@ impl HoverPrinter<'_> {
                 lines.push(self.describe_identity_source(at, identity));
                 lines.extend(self.describe_unreached_tag(at));
             }
+            _ if record.is_some_and(|it| it.row.provider.is_empty()) => {
+                lines
+                    .push("No identity: its entry in the state has no `provider` field".to_owned());
+            }
             status => lines.push(capitalize(&status.describe(Markup::Markdown))),
         }
         if record.is_some_and(|it| it.row.deposed.is_some()) {
@@ -73,6 +77,10 @@ impl HoverPrinter<'_> {
                 id,
                 Some(self.snapshot.address(report.row)),
             );
+        }
+        if let Some(claim) = self.snapshot.row(report.row).tentative_claim() {
+            let identity = IdentityStatus::Claims(claim).describe(Markup::Markdown);
+            return Some(format!("predicted identity: {identity}"));
         }
         report.describe_planned(Markup::Markdown)
     }

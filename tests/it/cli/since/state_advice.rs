@@ -25,7 +25,7 @@ fn a_directory_with_other_inputs_is_another_deployment() {
         for text in replace_directory(code, code).advice() {
             assert_says(
                 &text,
-                "Only if new has no state there, copy the state",
+                "Only if it reports \"no state yet\" for new, copy the state",
                 "may not fit",
             );
         }

@@ -106,7 +106,7 @@ fn the_reason_for_no_identity() {
     );
     assert_eq!(
         hover_at("resource \"aws_sqs_queue\" \"newer\""),
-        "Its identity needs values that are unknown here.  \nNot in the state of stack `web` yet"
+        "Its ID can't be predicted, because a part of it is generated, sensitive or invalid.  \nNot in the state of stack `web` yet"
     );
 }
 

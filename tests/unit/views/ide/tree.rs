@@ -68,7 +68,7 @@ fn duplicates_stand_above_the_stacks() {
         drawn(&snapshot, None, 3),
         "\
 Gaps Compared: 3 of 5 resources
-  Gap At least 1 resource is not compared in 1 stack without a state (live/new): run `gantrycd-ls import-state`, check a plan with `--plan`, or name the account of each real deployment in gantrycd.hcl, as in `stack \"live/new\" { scopes = { aws = \"ID\" } }`: 
+  Gap At least 1 resource is not compared in 1 stack without a state (live/new): if a stack is already deployed, import its state with `gantrycd-ls import-state`: 
   Gap 1 resource has no known id (aws_thing): 
 Duplicates Duplicates: 1
   Duplicate aws_s3_bucket: logs (arn:aws:s3:::logs in realm live)

@@ -70,6 +70,10 @@ pub(crate) const CHECK: Check = Check {
     fixes: |snapshot, finding| ignore_fix(snapshot, finding).into_iter().collect(),
 };
 
+/// A workspace with more undeployed stacks than this is a collection of samples rather than a
+/// scratch folder. Samples reuse names all the time, so they only get notes about deployed stacks.
+const MAX_SCRATCH_STACKS: usize = 10;
+
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let names = UnscopedNames::new(&snapshot.claims);
     let taken = list_set_scopes(snapshot);
@@ -94,6 +98,11 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
         }
     }
 
+    let tentative = snapshot
+        .stacks
+        .iter_lazy()
+        .filter(|it| it.completeness.is_tentative());
+    let is_sample_collection = tentative.count() > MAX_SCRATCH_STACKS;
     // The note at a typed block stands for both ends, so untouched code gets none because of it.
     let stacks: Vec<_> = snapshot.stacks.ids().collect();
     let collisions = stacks.into_par_iter().flat_map_iter(|stack| {
@@ -102,8 +111,10 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
             stack,
             |address| !own.iter().any(|block| block.declares(stack, address)),
             |key, other, scope| {
+                // If a scratch folder copies a deployed stack's name, only the copy gets a note.
                 !marked.contains_key(&other)
-                    && is_worth_noting(snapshot, stack, other)
+                    && (is_deployed(snapshot, other)
+                        || !is_deployed(snapshot, stack) && !is_sample_collection)
                     && has_same_login(snapshot, (stack, key), (other, scope))
             },
         )
@@ -117,11 +128,8 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     findings
 }
 
-/// Whether `stack` should get a note about `other`. When a scratch folder copies a name from a
-/// deployed stack, only the scratch folder gets one.
-fn is_worth_noting(snapshot: &Snapshot, stack: StackId, other: StackId) -> bool {
-    let is_deployed = |id| snapshot.stacks.lazy(id).completeness.is_deployed();
-    is_deployed(other) || !is_deployed(stack)
+fn is_deployed(snapshot: &Snapshot, stack: StackId) -> bool {
+    snapshot.stacks.lazy(stack).completeness.is_deployed()
 }
 
 /// Adds the ignore comment to the resource, or to the call of the downloaded module that declares it.
@@ -143,9 +151,7 @@ fn find_typed_collision<'a>(
             |address| block.declares(stack, address),
             // Environments share their blocks on purpose, so their logins tell them apart.
             |key, other, scope| {
-                is_worth_noting(snapshot, stack, other)
-                    && (!block.is_in(other)
-                        || has_same_login(snapshot, (stack, key), (other, scope)))
+                !block.is_in(other) || has_same_login(snapshot, (stack, key), (other, scope))
             },
         )
     })

@@ -66,7 +66,19 @@ fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
         let keys = configured
             .written_tags()
             .filter_map(|(key, tag)| Some((key, tag.key.as_ref()?)));
+        // Correcting the spelling wouldn't help here. A shared map may still be useful elsewhere.
+        let misspelled = configured
+            .own_tags
+            .unrecognized_keys
+            .iter()
+            .filter_map(|key| {
+                let block = stack.resource(configured.resource_id).base();
+                let is_own = key.location.path == block.file.path
+                    && block.block().span.contains(key.location.span);
+                is_own.then_some((key.intended_key?, &key.location))
+            });
         let keys: Vec<_> = keys
+            .chain(misspelled)
             .filter(|(_, location)| is_editable(&location.path))
             .collect();
         if keys.is_empty() {

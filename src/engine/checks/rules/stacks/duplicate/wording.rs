@@ -130,6 +130,11 @@ impl DuplicateWording<'_> {
                 "if these are different objects, {}",
                 self.describe_own_tags()
             )
+        } else if self.shared_block.is_some() {
+            format!(
+                "if {} hasn't been applied yet, use a variable to change the name in that stack only",
+                tentative.stack.quoted()
+            )
         } else {
             format!(
                 "if {} hasn't been applied yet, give its {} another name",

@@ -112,7 +112,10 @@ fn describe(
     taken: &BTreeSet<&str>,
 ) -> Finding {
     let noun = object_noun(&own.name.address.resource_type);
-    let title = format!("This {noun} may collide with {}", other.stack.id);
+    let title = format!(
+        "This {noun} has the same name as one in {}",
+        other.stack.id.quoted()
+    );
     let doubt = own.describe_doubt().or_else(|| other.describe_doubt());
     let collision = own
         .ask_for_scope(other)
@@ -125,7 +128,7 @@ fn describe(
         .header_location();
     let mut finding = CHECK
         .finding(block.header.clone(), title)
-        .with_label(format!("{} has the same name there", other.name.address))
+        .with_label(format!("it may conflict with `{}`", other.name.address))
         .with_help(format!(
             "if this block was never applied and means the same {noun}, use a data source instead"
         ))

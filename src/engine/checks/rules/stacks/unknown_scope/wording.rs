@@ -99,14 +99,17 @@ impl<'a> ScopeWording<'a> {
             let rest = join_briefly(addresses.len() - 1, rest.map(|it| format!("`{it}`")));
             finding = finding.with_detail(format!("the same applies to {rest}"));
         }
-        if let Some(location) = other_stack.location() {
+        let counterpart = self.snapshot.claims.find_same_name(*stack, address, *other);
+        let location = counterpart.and_then(|it| locate_in_stack(other_stack, it));
+        if let Some(location) = location.or_else(|| other_stack.location()) {
             finding =
                 finding.with_related(format!("{} uses the same name", other.quoted()), location);
         }
         finding.parties.push((*stack).into());
         finding.address = Some(address.to_string());
         finding.problem_id = Some(problem);
-        finding.is_tentative = own_stack.completeness.is_tentative();
+        finding.is_tentative =
+            own_stack.completeness.is_tentative() || other_stack.completeness.is_tentative();
         finding
     }
 

@@ -348,7 +348,17 @@ fn a_new_resource_is_compared_before_its_first_apply() {
     }
 }
 
-const UNKNOWN_SCOPE: &str = "information: 1 new resource may collide with owner";
+const UNKNOWN_SCOPE: &str = "information: This role has the same name as one in stack `owner`";
+
+#[test]
+fn a_duplicate_without_a_state_or_a_remote_backend_is_a_note() {
+    for setup in [PROVIDER, &BACKEND.replace("s3", "local")] {
+        assert_eq!(
+            consequences(&(bucket("bucket = 'shop'") + setup), ""),
+            "information: This bucket is also declared in stack `owner`"
+        );
+    }
+}
 
 #[test]
 fn a_new_resource_with_an_uncertain_arn_is_not_compared() {
@@ -359,11 +369,6 @@ fn a_new_resource_with_an_uncertain_arn_is_not_compared() {
     let checkout = bucket("bucket = 'new'")
         + "terraform {\n  backend 's3' {\n    bucket = 'b'\n    key = 'k'\n  }\n}\n";
     for (main, rows) in [
-        (bucket("bucket = 'shop'") + PROVIDER, ""),
-        (
-            bucket("bucket = 'shop'") + &BACKEND.replace("s3", "local"),
-            "",
-        ),
         (bucket("bucket = sensitive('shop')"), VPC),
         (bucket("bucket = 'shop'\n  count = var.unknown"), VPC),
         (bucket("bucket = 'shop'\n  tags = var.unknown"), VPC),

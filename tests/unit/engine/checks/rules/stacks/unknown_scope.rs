@@ -205,11 +205,16 @@ fn no_expression_reads_a_label() {
 #[test]
 fn a_stack_with_its_own_scope_is_no_example() {
     let files = format!("#- a/main.tf\n{POLICY}\n#- b/main.tf\n{REGION}\n{POLICY}\n");
-    assert_eq!(findings(&files, "scopes = { aws = \"x\" }"), "");
-    assert_eq!(
-        findings(&files, "stack \"*\" { scopes = { aws = \"x\" } }"),
-        DUPLICATE
-    );
+    for (settings, severity) in [
+        ("scopes = { aws = \"x\" }", "information"),
+        ("stack \"*\" { scopes = { aws = \"x\" } }", "error"),
+    ] {
+        assert_eq!(findings(&files, settings), DUPLICATE);
+        let snapshot = Fixture::new(&format!("{files}#- gantrycd.hcl\n{settings}\n")).snapshot();
+        for finding in gantrycd_checks::run(&snapshot, &Default::default()) {
+            assert_eq!(finding.severity.as_str(), severity);
+        }
+    }
 }
 
 #[test]

@@ -92,6 +92,7 @@ locals {
 }
 #- other.tf
 resource "aws_vpc" "v" {
+^^^^^^^^^^^^^^^^^^^^^^ information duplicate-in-stack
   for_each = toset(["a", "b"])
   tags     = local.tags
 }

@@ -41,6 +41,7 @@ locals {{
   tags = {{ "gantrycd:resource-identity" = "x" }}
 }}
 resource "aws_sqs_queue" "of_use" {{
+^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ information duplicate-identity
   tags = local.tags
 }}
 resource "azuread_storage_account" "s" {{

@@ -90,5 +90,5 @@ fn the_hover_of_a_new_resource_names_the_realm() {
         |realm| hover(&stack(&file(realm).replace("resource \"", "resource $0\""))).unwrap();
     assert!(hover(r#""a/b""#).contains(r#"The realm "a/b" is malformed"#));
     assert!(hover(r#""a/${var.who}""#).contains("it has the character `/`"));
-    assert!(hover(r#""a-b""#).contains("Its identity needs"));
+    assert!(hover(r#""a-b""#).contains("Configured realm: `a-b`"));
 }

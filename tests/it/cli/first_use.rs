@@ -1,0 +1,373 @@
+//! What a newcomer tries first: small folders without Git, credentials or real state.
+
+use gantrycd_support::example::Example;
+use gantrycd_support::fixture::{hover, state_json};
+
+use super::{json, run};
+
+const BUCKET: &str = "resource \"aws_s3_bucket\" \"b\" { bucket = \"photos\" }\n";
+const ROLE_AND_USER: &str = r#"resource "aws_iam_role" "ci" { name = "ci" }
+resource "aws_iam_user" "ci" { name = "ci" }
+"#;
+const IGNORE: &str = "# gantrycd:resource-identity: ignore=true\n";
+const REALM: &str = "\"gantrycd:resource-identity-realm\"";
+
+/// What version 0.6.0 wrote for `with_backends(ROLE_AND_USER)`.
+const OLD_BASELINE: &str = r#"{
+  "version": 2,
+  "fingerprints": [
+    "a78e7c3a33120156aba992d1f85cc4ac:1",
+    "f134c3a839687ce821c464111c88258e:1"
+  ],
+  "harm": {},
+  "conflicts": {
+    "causes": {},
+    "victims": {}
+  }
+}"#;
+
+fn with_copies(directories: &[&str], text: &str) -> Example {
+    let workspace = Example::empty();
+    for directory in directories {
+        workspace.write(&format!("{directory}/main.tf"), text);
+    }
+    workspace
+}
+
+fn write_backend(workspace: &Example, stack: &str, comment: &str) {
+    let backend = format!("backend \"http\" {{ address = \"http://states/{stack}\" }}");
+    workspace.write(
+        &format!("{stack}/backend.tf"),
+        format!("terraform {{\n{comment}  {backend}\n}}\n"),
+    );
+}
+
+fn with_backends(text: &str) -> Example {
+    let workspace = with_copies(&["a", "b"], text);
+    write_backend(&workspace, "a", "");
+    write_backend(&workspace, "b", "");
+    workspace
+}
+
+fn write_bucket_state(workspace: &Example, stack: &str, tags: &str) {
+    let path = format!("{stack}/terraform.tfstate");
+    let row = format!("aws_s3_bucket.b arn=arn:aws:s3:::photos {tags}");
+    workspace.write(&path, state_json(&path, &row));
+}
+
+/// Each finding as `SEVERITY CODE PATH:LINE`.
+fn list_findings(workspace: &Example, options: &[&str]) -> Vec<String> {
+    let checked = run(
+        workspace.root(),
+        &[&["check", "--format", "json"], options].concat(),
+    );
+    let findings = super::formatted_findings(&checked).into_iter();
+    findings
+        .map(|it| {
+            let (start, range) = it.rsplit_once(' ').unwrap();
+            let line: usize = range.split(':').next().unwrap().parse().unwrap();
+            format!("{start}:{}", line + 1)
+        })
+        .collect()
+}
+
+#[test]
+fn no_setting_makes_a_duplicate_in_a_scratch_folder_fail() {
+    let workspace = with_copies(&["a", "b"], &format!("{BUCKET}{ROLE_AND_USER}"));
+    workspace.write(
+        "gantrycd.hcl",
+        "checks {\n  duplicate-identity = \"error\"\n  unknown-scope = \"error\"\n}\n",
+    );
+    let checked = run(workspace.root(), &["check"]);
+    assert_eq!(checked.code, Some(0), "{checked:?}");
+    for part in [
+        "This bucket is also declared in stack `b`",
+        "0 errors, 0 warnings, 2 notes",
+        "Compared 2 of 6",
+    ] {
+        assert!(checked.out.contains(part), "{checked:?}");
+    }
+}
+
+#[test]
+fn examples_and_tests_stay_quiet_unless_the_settings_name_them() {
+    let directories = ["a", "examples/b", "test/c", "tests/d", "fixtures/e"];
+    let workspace = with_copies(&directories, &format!("provider \"aws\" {{}}\n{BUCKET}"));
+    workspace.write("examples/b/.terraform.lock.hcl", "");
+    assert_eq!(list_findings(&workspace, &[]), [""; 0]);
+    workspace.write("gantrycd.hcl", "stack \"test/c\" {}\n");
+    assert_eq!(
+        list_findings(&workspace, &[]),
+        [
+            "information duplicate-identity a/main.tf:2",
+            "information duplicate-identity test/c/main.tf:2"
+        ]
+    );
+}
+
+#[test]
+fn a_large_collection_of_samples_gets_no_notes_about_unknown_accounts() {
+    let directories = ["a", "b", "c", "d", "e", "f", "g", "h", "i", "j", "k"];
+    let count =
+        |stacks| list_findings(&with_copies(&directories[..stacks], ROLE_AND_USER), &[]).len();
+    assert_eq!([count(10), count(11)], [20, 0]);
+}
+
+#[test]
+fn a_scratch_copy_does_not_reopen_a_duplicate_in_the_baseline() {
+    let workspace = with_copies(&["a", "b"], BUCKET);
+    write_bucket_state(&workspace, "a", "");
+    write_bucket_state(&workspace, "b", "");
+    run(
+        workspace.root(),
+        &["check", "--write-baseline", "known.json"],
+    );
+    workspace.write("c/main.tf", BUCKET);
+    assert_eq!(
+        list_findings(&workspace, &["--baseline", "known.json"]),
+        ["information duplicate-identity c/main.tf:1"]
+    );
+}
+
+#[test]
+fn a_baseline_with_the_note_does_not_hide_the_error_after_both_applies() {
+    let workspace = with_copies(&["a", "b"], BUCKET);
+    run(
+        workspace.root(),
+        &["check", "--write-baseline", "known.json"],
+    );
+    write_bucket_state(&workspace, "a", "");
+    write_bucket_state(&workspace, "b", "");
+    assert_eq!(
+        run(workspace.root(), &["check", "--baseline", "known.json"]).code,
+        Some(1)
+    );
+}
+
+#[test]
+fn possible_duplicates_are_on_their_resources_and_form_one_problem() {
+    let workspace = with_backends(ROLE_AND_USER);
+    assert_eq!(list_findings(&workspace, &[]).len(), 4);
+    assert!(
+        run(workspace.root(), &["check"])
+            .out
+            .contains(", 1 note in")
+    );
+    let report = json(&run(workspace.root(), &["check", "--format", "json"]));
+    let first = &report["findings"][0];
+    assert_eq!(first["related"][0]["path"], "b/main.tf");
+    assert_eq!(
+        first["fixes"][2]["title"],
+        "Ignore aws_iam_role.ci with a comment"
+    );
+
+    workspace.write("a/main.tf", format!("{IGNORE}{ROLE_AND_USER}"));
+    assert_eq!(
+        list_findings(&workspace, &[]),
+        [
+            "information unknown-scope a/main.tf:3",
+            "information unknown-scope b/main.tf:2"
+        ]
+    );
+}
+
+#[test]
+fn an_ignore_comment_on_a_downloaded_module_resolves_a_possible_duplicate() {
+    let call = "module \"m\" { source = \"git::https://example.com/m\" }\n";
+    let workspace = with_backends(ROLE_AND_USER);
+    let module = json!({ "Key": "m", "Source": "git::https://example.com/m", "Dir": ".terraform/modules/m" });
+    workspace.write(
+        "a/.terraform/modules/modules.json",
+        json!({ "Modules": [module] }).to_string(),
+    );
+    workspace.write("a/.terraform/modules/m/main.tf", ROLE_AND_USER);
+    workspace.write("a/main.tf", call);
+    assert_eq!(
+        list_findings(&workspace, &[])[0],
+        "information unknown-scope a/main.tf:1"
+    );
+    workspace.write("a/main.tf", format!("{IGNORE}{call}"));
+    assert_eq!(list_findings(&workspace, &[]), [""; 0]);
+}
+
+#[test]
+fn suppressions_on_the_backend_still_cover_possible_duplicates() {
+    let workspace = with_backends(ROLE_AND_USER);
+    workspace.write("known.json", OLD_BASELINE);
+    assert_eq!(
+        list_findings(&workspace, &["--baseline", "known.json"]),
+        [""; 0]
+    );
+    write_backend(&workspace, "a", "  # gantrycd-ls: allow unknown-scope\n");
+    assert_eq!(
+        list_findings(&workspace, &[]),
+        [
+            "information unknown-scope b/main.tf:1",
+            "information unknown-scope b/main.tf:2"
+        ]
+    );
+}
+
+#[test]
+fn a_malformed_realm_in_the_state_is_reported_until_the_code_corrects_it() {
+    for (value, recorded, severity) in [
+        ("var.unset", "feature/login", Some("error")),
+        ("\"pr-${var.unset}\"", "pr-feature/login", Some("error")),
+        (
+            "replace(var.unset, \"/\", \"-\")",
+            "feature/login",
+            Some("information"),
+        ),
+        ("var.with_default", "feature/login", Some("information")),
+        ("\"feature-login\"", "feature/login", None),
+        ("var.unset", "feature-login", None),
+    ] {
+        let text = format!(
+            r#"provider "aws" {{
+  default_tags {{ tags = {{ {REALM} = {value} }} }}
+}}
+variable "unset" {{}}
+variable "with_default" {{ default = "dev" }}
+{BUCKET}"#
+        );
+        let workspace = with_copies(&["a"], &text);
+        write_bucket_state(&workspace, "a", &format!("all-realm={recorded}"));
+        let expected = severity.map(|it| format!("{it} malformed-realm a/main.tf:2"));
+        assert_eq!(
+            list_findings(&workspace, &[]),
+            expected.as_slice(),
+            "{value}"
+        );
+    }
+}
+
+#[test]
+fn a_realm_takes_effect_with_a_handwritten_state() {
+    let workspace = with_copies(&["a", "b"], BUCKET);
+    let state = json!({ "version": 4, "resources": [{
+        "mode": "managed", "type": "aws_s3_bucket", "name": "b",
+        "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+        "instances": [{ "attributes": { "arn": "arn:aws:s3:::photos" } }],
+    }] });
+    workspace.write("a/terraform.tfstate", state.to_string());
+    workspace.write("b/terraform.tfstate", state.to_string());
+    assert_eq!(run(workspace.root(), &["check"]).code, Some(1));
+    let arguments = format!("bucket = \"photos\"\ntags = {{ {REALM} = \"dev\" }}");
+    workspace.write(
+        "a/main.tf",
+        format!("resource \"aws_s3_bucket\" \"b\" {{\n{arguments}\n}}\n"),
+    );
+    assert_eq!(run(workspace.root(), &["check"]).code, Some(0));
+}
+
+#[test]
+fn the_hover_gives_the_identity_or_the_real_reason_why_there_is_none() {
+    const CONTEXT: &str = r#"variable "unset" {}
+variable "name" { default = "photos" }
+provider "aws" {
+  alias = "local"
+  endpoints { s3 = "http://localhost:4566" }
+}"#;
+    let realm = |value| format!("tags = {{ {REALM} = {value} }}");
+    for (directory, argument, expected) in [
+        ("a", "", "`arn:aws:s3:::photos`"),
+        (
+            "a",
+            &realm("\"dev\""),
+            "`arn:aws:s3:::photos` in realm `dev`",
+        ),
+        ("a", &realm("sensitive(\"dev\")"), "the realm is sensitive"),
+        ("a", &realm("var.unset"), "its realm tag is unknown"),
+        (
+            "a",
+            r#"tags = { "gantrycd:resource-identity" = "null" }"#,
+            "opts this resource out",
+        ),
+        ("a", "tags = var.unset", "tags whose values are unknown"),
+        ("a", "count = 0", "no known instance"),
+        ("a", "count = var.unset", "no known instance"),
+        ("a", "provider = aws.local", "custom endpoint"),
+        ("tests/a", "", "an example, test or module"),
+        ("tests/a", &realm("\"dev\""), "Configured realm: `dev`"),
+        ("examples/a", "", "no stack calls it"),
+    ] {
+        let block =
+            format!("$0resource \"aws_s3_bucket\" \"b\" {{\nbucket = var.name\n{argument}\n}}");
+        let text = hover(&format!("#- {directory}/main.tf\n{CONTEXT}\n{block}\n")).unwrap();
+        assert!(text.contains(expected), "{argument}: {text}");
+    }
+}
+
+#[test]
+fn an_empty_comparison_is_stated_and_followed_by_one_step_without_credentials() {
+    const EMPTY: &str = "No resource could be compared";
+    let out = run(with_backends(ROLE_AND_USER).root(), &["check"]).out;
+    let (_, advice) = out.split_once(EMPTY).expect(&out);
+    assert!(
+        advice.contains("scopes =") && !advice.contains("refresh"),
+        "{out}"
+    );
+    assert!(
+        !run(with_copies(&["a"], BUCKET).root(), &["check"])
+            .out
+            .contains(EMPTY)
+    );
+}
+
+#[test]
+fn require_states_gives_each_stack_its_own_remedy() {
+    let workspace = with_backends(ROLE_AND_USER);
+    workspace.write(
+        "bootstrap/main.tf",
+        format!("provider \"aws\" {{}}\n{BUCKET}"),
+    );
+    let checked = run(workspace.root(), &["check", "--require-states"]);
+    assert_eq!(checked.code, Some(2));
+    for part in ["refresh a`", "import-state bootstrap FILE`", "`exclude`"] {
+        assert!(checked.err.contains(part), "{checked:?}");
+    }
+}
+
+#[test]
+fn the_summary_does_not_blame_missing_state_for_a_tag() {
+    for (tag, expected) in [
+        (
+            &*format!("{REALM} = \"a b\""),
+            "1 resource has an invalid gantrycd tag",
+        ),
+        (
+            r#""gantrycd:resource-identity" = "null""#,
+            "Compared 1 of 1 ",
+        ),
+    ] {
+        let text = format!("{BUCKET}resource \"aws_vpc\" \"v\" {{ tags = {{ {tag} }} }}\n");
+        let out = run(with_copies(&["a"], &text).root(), &["check"]).out;
+        assert!(out.contains(expected), "{out}");
+    }
+}
+
+#[test]
+fn a_misspelled_label_on_an_untaggable_type_is_reported_as_both() {
+    let text = format!(
+        "resource \"google_project_iam_member\" \"m\" {{ labels = {{ {REALM} = \"a\" }} }}\n"
+    );
+    assert_eq!(
+        list_findings(&with_copies(&["a"], &text), &[]),
+        [
+            "warning unknown-gantrycd-tag a/main.tf:1",
+            "warning untaggable-type a/main.tf:1"
+        ]
+    );
+}
+
+#[test]
+fn the_hover_names_a_provider_that_is_missing_from_the_state() {
+    let state = json!({ "version": 4, "resources": [{
+        "mode": "managed", "type": "aws_s3_bucket", "name": "b", "instances": [{ "attributes": {} }],
+    }] });
+    let text = hover(&format!(
+        "#- main.tf\n$0{BUCKET}#- terraform.tfstate\n{state}\n"
+    ))
+    .unwrap();
+    assert!(text.contains("no `provider` field"), "{text}");
+}
